@@ -282,7 +282,7 @@ absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch, size_t m
   return frames;
 }
 
-void Outbox::Push(Frame frame) {
+void FrameQueue::Push(Frame frame) {
   const size_t bytes = FrameBytes(frame);
   OPENEFS_CHECK(bytes <= kMaxFrameBytes);
   bytes_ += bytes;
@@ -293,18 +293,18 @@ void Outbox::Push(Frame frame) {
   frames_.push_back(std::move(frame));
 }
 
-bool Outbox::TakesOneWay(const Frame& frame) const {
+bool FrameQueue::TakesOneWay(const Frame& frame) const {
   if (one_way_frames_ == 0) return true;
   return one_way_frames_ < kMaxOneWayMessages &&
          one_way_bytes_ + FrameBytes(frame) <= kMaxOneWayBytes;
 }
 
-void Outbox::Clear() {
+void FrameQueue::Clear() {
   frames_.clear();
   bytes_ = one_way_frames_ = one_way_bytes_ = 0;
 }
 
-BufferList Outbox::TakeBatch() {
+BufferList FrameQueue::TakeBatch() {
   BatchWriter writer;
   size_t bytes = 0;
   for (size_t n = 0; n < kMaxBatchFrames && !frames_.empty() && bytes < kBatchBytes; ++n) {

@@ -48,7 +48,7 @@ absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch,
                                                size_t max_bytes = kMaxBatchBytes);
 
 // Frames that wait for the stream. One thread at a time.
-class Outbox {
+class FrameQueue {
  public:
   void Push(Frame frame);
   bool empty() const { return frames_.empty(); }

@@ -90,19 +90,19 @@ void Stream::OnUp() {
 absl::Status Stream::Enqueue(Frame frame) {
   MutexLock lock(mu_);
   if (closed_ || draining_) return HasEnded();
-  if (outbox_.bytes() + FrameBytes(frame) > kMaxBytesInFlight) {
+  if (unsent_.bytes() + FrameBytes(frame) > kMaxBytesInFlight) {
     return absl::ResourceExhaustedError("too much queued");
   }
-  if (frame.kind == FrameKind::kOneWay && !outbox_.TakesOneWay(frame)) {
+  if (frame.kind == FrameKind::kOneWay && !unsent_.TakesOneWay(frame)) {
     return absl::ResourceExhaustedError("too many one-way messages queued");
   }
-  outbox_.Push(std::move(frame));
+  unsent_.Push(std::move(frame));
   return absl::OkStatus();
 }
 
 void Stream::DropQueued() {
   MutexLock lock(mu_);
-  outbox_.Clear();
+  unsent_.Clear();
 }
 
 bool Stream::IsUp() {
@@ -136,7 +136,7 @@ void Stream::Cancel() {
 // Replies that wait for a peer which hardly reads count too.
 bool Stream::OwesTooMuch(size_t more_bytes) const {
   return owed_calls_ >= kMaxCallsInFlight ||
-         owed_bytes_ + outbox_.bytes() + more_bytes >= kMaxBytesInFlight;
+         owed_bytes_ + unsent_.bytes() + more_bytes >= kMaxBytesInFlight;
 }
 
 void Stream::StepSoon() {
@@ -153,10 +153,10 @@ void Stream::Step() {
     MutexLock lock(mu_);
     port = port_;
     if (ended_ || port == nullptr) return;
-    if (closed_) outbox_.Clear();
-    if (up_ && !writing_ && !outbox_.empty()) {
+    if (closed_) unsent_.Clear();
+    if (up_ && !writing_ && !unsent_.empty()) {
       writing_ = true;
-      batch = outbox_.TakeBatch();
+      batch = unsent_.TakeBatch();
     }
     drained = draining_ && !closed_ && !writing_ && !serving_ && owed_calls_ == 0;
     const bool may_read = excess_ == Excess::kRefused || !OwesTooMuch(0);
@@ -276,7 +276,7 @@ void Stream::AnswerCall(uint64_t call_id, size_t request_bytes, absl::StatusOr<M
     MutexLock lock(mu_);
     --owed_calls_;
     owed_bytes_ -= request_bytes;
-    if (!closed_) outbox_.Push(ReplyFrame(call_id, std::move(result)));
+    if (!closed_) unsent_.Push(ReplyFrame(call_id, std::move(result)));
     idle = owed_calls_ == 0;
   }
   StepSoon();

@@ -118,7 +118,7 @@ class Stream final : public Origin,
 
   Mutex mu_;
   StreamPort* port_ ABSL_GUARDED_BY(mu_) = nullptr;  // null before Begin and after OnEnded
-  Outbox outbox_ ABSL_GUARDED_BY(mu_);
+  FrameQueue unsent_ ABSL_GUARDED_BY(mu_);
   size_t owed_calls_ ABSL_GUARDED_BY(mu_) = 0;  // requests of the peer whose reply is to come
   size_t owed_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these requests
   bool up_ ABSL_GUARDED_BY(mu_) = false;

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "datastore/node/log_writer.h"
+#include "datastore/node/segment_writer.h"
 
 namespace openefs::datastore {
 
-inline absl::Status SubmitAndWait(LogWriter* writer, Work work) {
+inline absl::Status SubmitAndWait(SegmentWriter* writer, Work work) {
   auto result = std::make_shared<std::promise<absl::Status>>();
   std::future<absl::Status> future = result->get_future();
   writer->Submit(std::move(work),

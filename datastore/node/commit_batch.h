@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "datastore/node/log_writer.h"
+#include "datastore/node/segment_writer.h"
 #include "datastore/node/store_changes.h"
 
 namespace openefs::datastore {

@@ -11,9 +11,9 @@
 #include "common/rate_limit.h"
 #include "datastore/node/fragment_reader.h"
 #include "datastore/node/index.h"
-#include "datastore/node/log_writer.h"
 #include "datastore/node/segment_files.h"
 #include "datastore/node/segment_set.h"
+#include "datastore/node/segment_writer.h"
 
 namespace openefs::datastore {
 
@@ -21,7 +21,7 @@ namespace openefs::datastore {
 class Compactor {
  public:
   Compactor(SegmentFiles* files, Index* index, const SegmentSet* segments,
-            const FragmentReader* reader, LogWriter* writer, NodeMetrics* metrics)
+            const FragmentReader* reader, SegmentWriter* writer, NodeMetrics* metrics)
       : files_(files),
         index_(index),
         segments_(segments),
@@ -45,7 +45,7 @@ class Compactor {
   Index* const index_;
   const SegmentSet* const segments_;
   const FragmentReader* const reader_;
-  LogWriter* const writer_;
+  SegmentWriter* const writer_;
   NodeMetrics* const metrics_;
   // Segments that could not be emptied, and how many fragments they still have: left alone while
   // that is so.

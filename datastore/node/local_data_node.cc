@@ -80,9 +80,9 @@ absl::Status LocalDataNode::Start() {
   corrupt_blocks_ = recovered->lost_records;
   index_->WaitForRoom(true);
 
-  writer_ = std::make_unique<LogWriter>(
-      LogWriterOptions{node.node_id, store_id_, node.segment_bytes, node.reserve_bytes}, &files_,
-      index_.get(), &segments_, *recovered, &health_, &metrics_);
+  writer_ = std::make_unique<SegmentWriter>(
+      SegmentWriterOptions{node.node_id, store_id_, node.segment_bytes, node.reserve_bytes},
+      &files_, index_.get(), &segments_, *recovered, &health_, &metrics_);
   reader_ = std::make_unique<FragmentReader>(
       index_.get(), &files_, &health_,
       [this](const FragmentId& id, const Location& at, FragmentReader::Finding finding) {

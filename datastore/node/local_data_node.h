@@ -17,12 +17,12 @@
 #include "datastore/node/disk_health.h"
 #include "datastore/node/fragment_reader.h"
 #include "datastore/node/index.h"
-#include "datastore/node/log_writer.h"
 #include "datastore/node/maintenance.h"
 #include "datastore/node/node_metrics.h"
 #include "datastore/node/scrubber.h"
 #include "datastore/node/segment_files.h"
 #include "datastore/node/segment_set.h"
+#include "datastore/node/segment_writer.h"
 
 namespace openefs::datastore {
 
@@ -75,7 +75,7 @@ class LocalDataNode final : public DataNode {
   SegmentFiles files_;
   std::unique_ptr<Index> index_;
   SegmentSet segments_;
-  std::unique_ptr<LogWriter> writer_;
+  std::unique_ptr<SegmentWriter> writer_;
   std::unique_ptr<FragmentReader> reader_;
   std::unique_ptr<Compactor> compactor_;
   std::unique_ptr<Scrubber> scrubber_;

@@ -242,30 +242,30 @@ TEST_CASE("rpc back: for a peer that does not read, one-way messages wait up to 
   }
 }
 
-TEST_CASE("rpc: one-way messages in an outbox are bounded in bytes and in number") {
-  Outbox outbox;
+TEST_CASE("rpc: one-way messages in a queue are bounded in bytes and in number") {
+  FrameQueue queue;
   Frame note{.kind = FrameKind::kOneWay, .method = 1, .message = {"x", {}}};
   for (size_t i = 0; i < kMaxOneWayMessages; ++i) {
-    REQUIRE(outbox.TakesOneWay(note));
-    outbox.Push(note);
+    REQUIRE(queue.TakesOneWay(note));
+    queue.Push(note);
   }
-  CHECK_FALSE(outbox.TakesOneWay(note));
-  (void)outbox.TakeBatch();
-  CHECK(outbox.TakesOneWay(note));
+  CHECK_FALSE(queue.TakesOneWay(note));
+  (void)queue.TakeBatch();
+  CHECK(queue.TakesOneWay(note));
   const Frame large{.kind = FrameKind::kOneWay,
                     .method = 1,
                     .message = {"", {Buffer::FromString(std::string(kMaxOneWayBytes / 2, 'x'))}}};
-  outbox.Push(large);
-  CHECK_FALSE(outbox.TakesOneWay(large));
-  CHECK(outbox.TakesOneWay(note));
-  outbox.Clear();
-  CHECK(outbox.TakesOneWay(large));
+  queue.Push(large);
+  CHECK_FALSE(queue.TakesOneWay(large));
+  CHECK(queue.TakesOneWay(note));
+  queue.Clear();
+  CHECK(queue.TakesOneWay(large));
   // Calls have a limit of their own and take none of this room.
   Frame call = large;
   call.kind = FrameKind::kRequest;
-  outbox.Push(call);
-  outbox.Push(call);
-  CHECK(outbox.TakesOneWay(large));
+  queue.Push(call);
+  queue.Push(call);
+  CHECK(queue.TakesOneWay(large));
 }
 
 }  // namespace openefs::calls

@@ -18,11 +18,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   auto frames = openefs::calls::DecodeBatch(batch);
   if (!frames.ok()) return 0;
   // What was accepted means the same when it is written again.
-  openefs::calls::Outbox outbox;
-  for (const openefs::calls::Frame& frame : *frames) outbox.Push(frame);
+  openefs::calls::FrameQueue queue;
+  for (const openefs::calls::Frame& frame : *frames) queue.Push(frame);
   size_t again = 0;
-  while (!outbox.empty()) {
-    const auto part = openefs::calls::DecodeBatch(outbox.TakeBatch());
+  while (!queue.empty()) {
+    const auto part = openefs::calls::DecodeBatch(queue.TakeBatch());
     OPENEFS_CHECK(part.ok());
     for (const openefs::calls::Frame& frame : *part) {
       const openefs::calls::Frame& first = frames->at(again++);

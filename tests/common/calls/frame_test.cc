@@ -31,9 +31,9 @@ Frame Request(uint64_t id, std::string header, BufferList payload = {}) {
 }
 
 std::string EncodeOne(Frame frame) {
-  Outbox outbox;
-  outbox.Push(std::move(frame));
-  return Join(outbox.TakeBatch());
+  FrameQueue queue;
+  queue.Push(std::move(frame));
+  return Join(queue.TakeBatch());
 }
 
 bool Rejects(const std::string& bytes) {
@@ -43,14 +43,14 @@ bool Rejects(const std::string& bytes) {
 }  // namespace
 
 TEST_CASE("a batch is what proto/calls.proto says") {
-  Outbox outbox;
-  outbox.Push(Request(0x0102030405060708, "hd", {Buffer::Copy("pay"), Buffer::Copy("load")}));
-  outbox.Push({.kind = FrameKind::kReply,
-               .status = absl::StatusCode::kUnauthenticated,
-               .call_id = 300,
-               .message = {std::string(200, 'e'), {}}});
+  FrameQueue queue;
+  queue.Push(Request(0x0102030405060708, "hd", {Buffer::Copy("pay"), Buffer::Copy("load")}));
+  queue.Push({.kind = FrameKind::kReply,
+              .status = absl::StatusCode::kUnauthenticated,
+              .call_id = 300,
+              .message = {std::string(200, 'e'), {}}});
   pb::Batch batch;
-  REQUIRE(batch.ParseFromString(Join(outbox.TakeBatch())));
+  REQUIRE(batch.ParseFromString(Join(queue.TakeBatch())));
   REQUIRE(batch.frames_size() == 2);
   CHECK(batch.frames(0).kind() == pb::Frame::REQUEST);
   CHECK(batch.frames(0).method() == 7);
@@ -90,20 +90,20 @@ TEST_CASE("frames come back whole however their bytes are cut") {
   SeededRandom random(1);
   const size_t sizes[] = {0, 1, 23, 1023, 1024, 1025, 70'000};
   std::vector<Frame> sent;
-  Outbox outbox;
+  FrameQueue queue;
   for (const size_t header_bytes : sizes) {
     for (const size_t payload_bytes : sizes) {
       BufferList payload = Cut(random.Bytes(payload_bytes), 1 + payload_bytes / 3);
       sent.push_back(Request(sent.size(), random.Bytes(header_bytes), std::move(payload)));
-      outbox.Push(sent.back());
+      queue.Push(sent.back());
     }
   }
   size_t total = 0;
   for (const Frame& frame : sent) total += FrameBytes(frame);
-  CHECK(outbox.bytes() == total);
-  const std::string bytes = Join(outbox.TakeBatch());
-  CHECK(outbox.empty());
-  CHECK(outbox.bytes() == 0);
+  CHECK(queue.bytes() == total);
+  const std::string bytes = Join(queue.TakeBatch());
+  CHECK(queue.empty());
+  CHECK(queue.bytes() == 0);
   for (const size_t step : {size_t{7}, size_t{48}, size_t{8192}, bytes.size()}) {
     const auto received = DecodeBatch(Cut(bytes, step));
     REQUIRE(received.ok());
@@ -121,9 +121,9 @@ TEST_CASE("frames come back whole however their bytes are cut") {
 
 TEST_CASE("payloads are shared with the batch, not copied") {
   const Buffer payload = Buffer::FromString(std::string(100'000, 'p'));
-  Outbox outbox;
-  outbox.Push(Request(1, "h", {payload}));
-  const BufferList batch = outbox.TakeBatch();
+  FrameQueue queue;
+  queue.Push(Request(1, "h", {payload}));
+  const BufferList batch = queue.TakeBatch();
   REQUIRE(batch.size() == 2);
   CHECK(batch[1].data() == payload.data());
   const auto frames = DecodeBatch(batch);
@@ -132,15 +132,15 @@ TEST_CASE("payloads are shared with the batch, not copied") {
 }
 
 TEST_CASE("batches stay within their bounds") {
-  Outbox outbox;
-  for (size_t i = 0; i < kMaxBatchFrames + 1; ++i) outbox.Push(Request(i, ""));
-  CHECK(DecodeBatch(outbox.TakeBatch())->size() == kMaxBatchFrames);
-  CHECK(DecodeBatch(outbox.TakeBatch())->size() == 1);
+  FrameQueue queue;
+  for (size_t i = 0; i < kMaxBatchFrames + 1; ++i) queue.Push(Request(i, ""));
+  CHECK(DecodeBatch(queue.TakeBatch())->size() == kMaxBatchFrames);
+  CHECK(DecodeBatch(queue.TakeBatch())->size() == 1);
   const Buffer large = Buffer::FromString(std::string(kBatchBytes - 1000, 'x'));
-  for (uint64_t i = 0; i < 4; ++i) outbox.Push(Request(i, "", {large}));
-  CHECK(DecodeBatch(outbox.TakeBatch())->size() == 2);
-  outbox.Clear();
-  CHECK(outbox.empty());
+  for (uint64_t i = 0; i < 4; ++i) queue.Push(Request(i, "", {large}));
+  CHECK(DecodeBatch(queue.TakeBatch())->size() == 2);
+  queue.Clear();
+  CHECK(queue.empty());
 }
 
 TEST_CASE("hostile batches are refused") {

@@ -60,20 +60,21 @@ struct SealWork {};
 using Work = std::variant<PutWork, DeleteWork, MoveWork, MoveTombstoneWork, MarkWork,
                           DropSegmentWork, SealWork>;
 
-struct LogWriterOptions {
+struct SegmentWriterOptions {
   NodeId node_id = 0;
   std::string store_id;
   uint64_t segment_bytes = 0;
   uint64_t reserve_bytes = 0;
 };
 
-class LogWriter {
+class SegmentWriter {
  public:
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
-  LogWriter(LogWriterOptions options, SegmentFiles* files, Index* index, SegmentSet* segments,
-            const Recovered& recovered, DiskHealth* health, NodeMetrics* metrics);
-  ~LogWriter();  // finishes what was submitted
+  SegmentWriter(SegmentWriterOptions options, SegmentFiles* files, Index* index,
+                SegmentSet* segments, const Recovered& recovered, DiskHealth* health,
+                NodeMetrics* metrics);
+  ~SegmentWriter();  // finishes what was submitted
 
   // `done` runs once, on the writer's thread, or inside the call if nothing can be queued:
   // UNAVAILABLE when too much waits, INTERNAL once the disk has failed. Any thread.
@@ -107,7 +108,7 @@ class LogWriter {
   absl::Status Fail(const absl::Status& why);
 
   // Constant.
-  const LogWriterOptions options_;
+  const SegmentWriterOptions options_;
   SegmentFiles* const files_;
   Index* const index_;
   SegmentSet* const segments_;

@@ -1,4 +1,4 @@
-#include "datastore/node/log_writer.h"
+#include "datastore/node/segment_writer.h"
 
 #include <algorithm>
 #include <utility>
@@ -42,9 +42,9 @@ absl::Status DiskFailed() {
 
 }  // namespace
 
-LogWriter::LogWriter(LogWriterOptions options, SegmentFiles* files, Index* index,
-                     SegmentSet* segments, const Recovered& recovered, DiskHealth* health,
-                     NodeMetrics* metrics)
+SegmentWriter::SegmentWriter(SegmentWriterOptions options, SegmentFiles* files, Index* index,
+                             SegmentSet* segments, const Recovered& recovered, DiskHealth* health,
+                             NodeMetrics* metrics)
     : options_(std::move(options)),
       files_(files),
       index_(index),
@@ -57,7 +57,7 @@ LogWriter::LogWriter(LogWriterOptions options, SegmentFiles* files, Index* index
       active_id_(recovered.active_id),
       thread_([this] { Run(); }) {}
 
-LogWriter::~LogWriter() {
+SegmentWriter::~SegmentWriter() {
   {
     MutexLock lock(mu_);
     stopping_ = true;
@@ -66,7 +66,7 @@ LogWriter::~LogWriter() {
   thread_.join();
 }
 
-void LogWriter::Submit(Work work, Done done) {
+void SegmentWriter::Submit(Work work, Done done) {
   const uint64_t bytes = LogBytes(work);
   absl::Status refused;
   {
@@ -85,7 +85,7 @@ void LogWriter::Submit(Work work, Done done) {
   work_.Signal();
 }
 
-void LogWriter::Run() {
+void SegmentWriter::Run() {
   while (true) {
     std::vector<Item> items = Take();
     if (items.empty()) return;
@@ -95,7 +95,7 @@ void LogWriter::Run() {
 }
 
 // Everything that waits and fits one batch and the active segment; at least one item. Empty: stop.
-std::vector<LogWriter::Item> LogWriter::Take() {
+std::vector<SegmentWriter::Item> SegmentWriter::Take() {
   std::vector<Item> items;
   MutexLock lock(mu_);
   while (queue_.empty() && !stopping_) work_.Wait(mu_);
@@ -114,7 +114,7 @@ std::vector<LogWriter::Item> LogWriter::Take() {
   return items;
 }
 
-void LogWriter::Commit(std::vector<Item>& items) {
+void SegmentWriter::Commit(std::vector<Item>& items) {
   uint64_t expected = 0;
   for (const Item& item : items) expected += item.bytes;
   const bool seal = std::any_of(items.begin(), items.end(), [](const Item& item) {
@@ -146,14 +146,14 @@ void LogWriter::Commit(std::vector<Item>& items) {
 }
 
 // Starts a new segment when the active one has no room for `bytes`. A batch never spans two.
-absl::Status LogWriter::MakeRoom(uint64_t bytes) {
+absl::Status SegmentWriter::MakeRoom(uint64_t bytes) {
   if (tail_ == 0 || tail_ + bytes <= options_.segment_bytes) return absl::OkStatus();
   return Roll();
 }
 
 // Takes the space of the active segment in steps, so that few syncs have to make a new file size
 // durable as well.
-void LogWriter::Preallocate(uint64_t end) {
+void SegmentWriter::Preallocate(uint64_t end) {
   if (end <= allocated_) return;
   const uint64_t ahead = full() ? 0 : kPreallocateBytes;
   const uint64_t wanted = std::min(allocated_ + ahead, options_.segment_bytes);
@@ -161,7 +161,7 @@ void LogWriter::Preallocate(uint64_t end) {
   allocated_ = std::max(wanted, end);
 }
 
-absl::Status LogWriter::Roll() {
+absl::Status SegmentWriter::Roll() {
   const uint64_t id = active_id_ + 1;
   // Gives back what it took in advance; if that fails it only takes more room.
   (void)active_->Truncate(tail_);
@@ -184,7 +184,7 @@ absl::Status LogWriter::Roll() {
   return status.ok() ? status : Fail(status);
 }
 
-absl::Status LogWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
+absl::Status SegmentWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
   Preallocate(tail_ + bytes);
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
   absl::Status status = active_->WriteAt(tail_, std::move(pieces));
@@ -201,13 +201,13 @@ absl::Status LogWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
   return status.ok() ? status : Fail(status);
 }
 
-uint64_t LogWriter::CheckSpace() {
+uint64_t SegmentWriter::CheckSpace() {
   const uint64_t free_bytes = files_->FreeBytes();
   if (reserve_.Note(free_bytes)) TellSpace(free_bytes);
   return free_bytes;
 }
 
-void LogWriter::TellSpace(uint64_t free_bytes) const {
+void SegmentWriter::TellSpace(uint64_t free_bytes) const {
   const bool is_full = full();
   Log(is_full ? LogLevel::kWarning : LogLevel::kInfo,
       is_full ? "datastore.disk_full" : "datastore.disk_has_room",
@@ -219,7 +219,7 @@ void LogWriter::TellSpace(uint64_t free_bytes) const {
 
 // After this nothing is acknowledged until the process starts again: what the disk holds of the
 // last writes is unknown, and writing them again cannot make it known.
-absl::Status LogWriter::Fail(const absl::Status& why) {
+absl::Status SegmentWriter::Fail(const absl::Status& why) {
   health_->Fail(why);
   return DiskFailed();
 }
