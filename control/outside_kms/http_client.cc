@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 
@@ -57,6 +58,9 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
   curl_easy_reset(curl_);  // the connection stays
   curl_easy_setopt(curl_, CURLOPT_URL, url.c_str());
   curl_easy_setopt(curl_, CURLOPT_PROTOCOLS_STR, "http,https");
+  // Keys and credentials go in clear only within this machine, so not by a proxy of the
+  // environment.
+  if (!absl::StartsWith(origin, "https://")) curl_easy_setopt(curl_, CURLOPT_PROXY, "");
   curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, request.method.c_str());
   curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, fields.get());
   if (!request.body.empty()) {

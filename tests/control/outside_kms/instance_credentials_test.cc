@@ -75,4 +75,13 @@ TEST_CASE("credentials of a machine's role are asked for again before they end",
   CHECK(absl::IsNotFound(again.Get().status()));
 }
 
+TEST_CASE("secrets in clear pass no proxy of the environment", "[outside_kms]") {
+  Machine machine;
+  ::unsetenv("no_proxy");
+  ::unsetenv("NO_PROXY");
+  ::setenv("http_proxy", "http://127.0.0.1:1", 1);
+  CHECK(InstanceCredentials(std::make_shared<StopSignal>()).Get().ok());
+  ::unsetenv("http_proxy");
+}
+
 }  // namespace openefs::control
