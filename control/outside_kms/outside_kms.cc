@@ -119,9 +119,11 @@ std::optional<OutsideKms::Question> OutsideKms::NextQuestion() {
     changed_.WaitForMs(mu_, wait_ms);
     return std::nullopt;
   }
-  // Those that are not known yet come first, each in its turn.
-  const auto rank = [](const DataKey& key) {
-    return std::make_pair(IsOpened(key.opened), IsOpened(key.opened) ? 0 : key.asked_ms);
+  // Those that are not known yet come first, each in its turn, unless the master key is in doubt. A
+  // damaged one tells nothing of that, and comes last.
+  const auto rank = [&](const DataKey& key) -> std::pair<int, int64_t> {
+    if (key.opened.ok()) return {next->second.in_doubt ? 0 : 2, 0};
+    return {IsOpened(key.opened) ? 3 : 1, key.asked_ms};
   };
   const auto& keys = next->second.data_keys;
   const auto key = std::min_element(keys.begin(), keys.end(), [&](const auto& a, const auto& b) {
@@ -166,10 +168,20 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
   if (key.opened.ok() && absl::IsDataLoss(answer.status())) {
     answer = absl::UnavailableError(message);
   }
+  const auto any_key = [&](const auto& holds) {
+    return std::any_of(master.data_keys.begin(), master.data_keys.end(),
+                       [&](const auto& each) { return holds(each.second); });
+  };
+  const bool was_in_doubt = std::exchange(master.in_doubt, false);
   switch (answer.status().code()) {
     case absl::StatusCode::kFailedPrecondition:
-      return TakeWord(question.master_key, &master,
-                      absl::UnavailableError(absl::StrCat(where, " refuses its key: ", message)));
+      answer = absl::UnavailableError(absl::StrCat(where, " refuses its key: ", message));
+      master.in_doubt =
+          !key.opened.ok() && any_key([](const DataKey& other) { return other.opened.ok(); });
+      if (!master.in_doubt) return TakeWord(question.master_key, &master, answer.status());
+      key.opened = std::move(answer);
+      master.ask_ms = key.asked_ms;
+      return;
     case absl::StatusCode::kNotFound:
       return TakeWord(question.master_key, &master,
                       absl::DataLossError(absl::StrCat(where, " has deleted its key: ", message)));
@@ -188,8 +200,10 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
   }
   if (!IsOpened(key.opened)) ++version_;
   key.opened = std::move(answer);
-  const bool more = std::any_of(master.data_keys.begin(), master.data_keys.end(),
-                                [](const auto& each) { return !IsOpened(each.second.opened); });
+  // What has just been refused waits for the next check.
+  const bool more = any_key([&](const DataKey& other) {
+    return !IsOpened(other.opened) && (!was_in_doubt || other.asked_ms == 0);
+  });
   if (more) master.ask_ms = key.asked_ms;
   TakeWord(question.master_key, &master, absl::OkStatus());
 }

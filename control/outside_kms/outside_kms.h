@@ -58,6 +58,9 @@ class OutsideKms final : public metadata::KeyService {
     absl::Status word;
     std::map<Encrypted, DataKey> data_keys;
     int64_t ask_ms = 0;  // when the KMS is asked again
+    // A data key was refused that was never opened, perhaps by a policy about its file system
+    // alone. One that was opened is asked for next, and speaks for the master key.
+    bool in_doubt = false;
   };
   struct Question {
     std::string master_key;

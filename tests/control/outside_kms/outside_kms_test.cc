@@ -199,6 +199,38 @@ TEST_CASE("a key is gone only if the KMS says so that has made it", "[outside_km
   });
 }
 
+TEST_CASE("a data key that is refused stops no other of its master key", "[outside_kms]") {
+  OtherCluster other;
+  OutsideKms kms(other.settings);
+  const pb::EfsFileSystem good = NewFileSystem(kms);
+  AwaitKey(kms, good);
+  pb::EfsFileSystem refused = good;
+  refused.set_id("fs-0");
+  refused.set_kms("https://another.test");
+  Await([&] {
+    return kms.OpenDataKey(refused, 0).status().message().find("refuses") != std::string::npos;
+  });
+  CHECK(kms.OpenDataKey(good, 0).ok());
+  AwaitKey(kms, NewFileSystem(kms, "fs-2"));
+  other.SetState(pb::KmsKey::DISABLED);
+  Await([&] { return absl::IsUnavailable(kms.OpenDataKey(good, 0).status()); });
+  other.SetState(pb::KmsKey::ENABLED);
+  AwaitKey(kms, good);
+}
+
+TEST_CASE("a damaged data key does not hide that its master key is disabled", "[outside_kms]") {
+  OtherCluster other;
+  OutsideKms kms(other.settings);
+  const pb::EfsFileSystem good = NewFileSystem(kms);
+  AwaitKey(kms, good);
+  pb::EfsFileSystem damaged = good;
+  damaged.set_id("fs-0");
+  damaged.set_data_keys(0, "no ciphertext");
+  Await([&] { return absl::IsDataLoss(kms.OpenDataKey(damaged, 0).status()); });
+  other.SetState(pb::KmsKey::DISABLED);
+  Await([&] { return absl::IsUnavailable(kms.OpenDataKey(good, 0).status()); });
+}
+
 TEST_CASE("a KMS that does not answer takes no key away", "[outside_kms]") {
   OtherCluster other;
   OutsideKms kms(other.settings);
