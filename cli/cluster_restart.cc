@@ -89,11 +89,7 @@ absl::Status AwaitWhole(const HostOptions& options, const std::string& config) {
   }
 }
 
-absl::Status RestartRole(const HostOptions& options, const std::string& config,
-                         const RoleToRestart& each) {
-  if (each.runs) {
-    if (absl::Status whole = AwaitWhole(options, config); !whole.ok()) return whole;
-  }
+absl::Status RestartRole(const HostOptions& options, const RoleToRestart& each) {
   if (absl::Status restarted = RestartUnit(each.role.Unit()); !restarted.ok()) return restarted;
   return AwaitRole(options, each.role);
 }
@@ -128,7 +124,11 @@ absl::Status Restart(const RestartOptions& options) {
     if (absl::Status well = CheckOtherHosts(records, host); !well.ok()) return well;
   }
   for (const RoleToRestart& each : roles) {
-    const absl::Status restarted = RestartRole(options.host, *config, each);
+    if (each.runs) {
+      if (absl::Status whole = AwaitWhole(options.host, *config); !whole.ok()) return whole;
+    }
+    if (absl::Status ours = (*turn)->Confirm(); !ours.ok()) return ours;
+    const absl::Status restarted = RestartRole(options.host, each);
     if (!restarted.ok()) {
       (void)control::HaltRestarts(records, host, each.role.name);  // the error is told in any case
       return restarted;

@@ -53,6 +53,12 @@ absl::StatusOr<std::unique_ptr<ClusterLease>> ClusterLease::Take(metadata::Metad
   return lease;
 }
 
+absl::Status ClusterLease::Confirm() {
+  const absl::StatusOr<bool> ours = Renew(kLeaseMs);
+  if (!ours.ok() || *ours) return ours.status();
+  return absl::AbortedError("this host was silent for too long, and another one has its turn now");
+}
+
 ClusterLease::~ClusterLease() {
   signal_->Stop();
   if (!thread_.joinable()) return;  // it never had it

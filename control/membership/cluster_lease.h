@@ -21,6 +21,10 @@ class ClusterLease {
                                                             int64_t patience_ms);
   ~ClusterLease();
 
+  // Before each step that needs it: it runs out while this process is paused or cut off.
+  // ABORTED: somebody else has it now.
+  absl::Status Confirm();
+
  private:
   ClusterLease(metadata::MetadataClient* client, std::string name, std::string holder);
   absl::StatusOr<bool> Renew(uint32_t lease_ms);
