@@ -64,7 +64,7 @@ class Leave {
     for (const HostRole& each : roles_) {
       if (each.config.role == role) units.push_back(each.Unit());
     }
-    return units.empty() || !SystemdRuns() ? absl::OkStatus() : DisableUnits(units);
+    return units.empty() || !UnitsAreMeant(options_.host) ? absl::OkStatus() : DisableUnits(units);
   }
 
   // Without this host every group must still have a majority that answers.

@@ -18,10 +18,6 @@ namespace {
 
 constexpr auto kLookAgain = std::chrono::milliseconds(300);
 
-bool UnitsAreMeant(const HostOptions& options) {
-  return SystemdRuns() && options.config_dir == HostOptions().config_dir;
-}
-
 bool Votes(const pb::MetadataNodeStatus::Group& group, NodeId node) {
   return std::find(group.voters().begin(), group.voters().end(), node) != group.voters().end() &&
          group.voters_outgoing().empty();
@@ -64,6 +60,10 @@ bool Serves(const HostOptions& options, const HostRole& role) {
 }
 
 }  // namespace
+
+bool UnitsAreMeant(const HostOptions& options) {
+  return SystemdRuns() && options.config_dir == HostOptions().config_dir;
+}
 
 absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles) {
   if (UnitsAreMeant(options)) {

@@ -9,8 +9,11 @@
 
 namespace openefs::cli {
 
-// Has systemd start them. Where it does not run, or the configuration is not where its units look,
-// says on standard error which commands somebody else must run.
+// Whether systemd runs, and the configuration is where its units look.
+bool UnitsAreMeant(const HostOptions& options);
+
+// Has systemd start them. Where its units are not meant, says on standard error which commands
+// somebody else must run.
 absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles);
 
 // Until the role does what it is for: a metadata node votes in every group, a data node is in the

@@ -157,6 +157,19 @@ class JoinTest(unittest.TestCase):
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
 
+    def test_leaving_stops_no_units_of_another_configuration(self):
+        """The units of a host are those of /etc/openefs, which may be another cluster's."""
+        as_if_systemd_ran = ["unshare", "--map-root-user", "--mount", "sh", "-c",
+                             'mount -t tmpfs none /run && mkdir -p /run/systemd/system && PATH=/run exec "$@"', "sh"]
+        if subprocess.run([*as_if_systemd_ran, "/bin/true"]).returncode != 0:
+            self.skipTest("no right to make namespaces")
+        first, second = self.hosts[:2]
+        self.join(second, self.init(first), ZONES[0], "--roles", "control")
+        left = subprocess.run([*as_if_systemd_ran, OPENEFS, "cluster", "leave", "--config-dir", second.path("etc")],
+                              capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        self.assertEqual(left.returncode, 0, left.stderr)  # it would not find systemctl
+        self.assertEqual(self.read_configurations(second), {})
+
     def join_in_two_steps(self, host, token):
         """What was written is used by the next try, whatever became of the first one."""
         code, _, errors = host.set_up("join", token, *host.options(ZONES[1]), "--no-start")
