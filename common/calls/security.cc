@@ -12,6 +12,7 @@
 #include <mutex>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "common/calls/file_in_memory.h"
@@ -198,6 +199,11 @@ absl::StatusOr<Loaded> LoadFiles(const SecurityFiles& files) {
                 std::move(credential)};
 }
 
+std::vector<std::string> TextsOf(const SecurityFiles& files) {
+  return {ReadSmallFile(files.authority).value_or(""),
+          ReadSmallFile(files.certificate).value_or(""), ReadSmallFile(files.key).value_or("")};
+}
+
 class MemberSecurity final : public Security {
  public:
   MemberSecurity(SecurityFiles files, Loaded loaded)
@@ -245,7 +251,16 @@ class MemberSecurity final : public Security {
  private:
   void Follow() {
     std::string last_error;
+    std::vector<std::string> last_texts;
+    int64_t end_s = 0;
     while (stop_.Sleep(kRefreshSeconds * 1000)) {
+      // OpenSSL takes milliseconds for them, too much for every second.
+      const std::vector<std::string> texts = TextsOf(files_);
+      const bool same = std::exchange(last_texts, texts) == texts;
+      if (same && last_error.empty() && NowSeconds() < end_s) {
+        Tell(end_s);
+        continue;
+      }
       absl::StatusOr<Loaded> loaded = LoadFiles(files_);
       if (loaded.ok() && loaded->self != self_) {
         loaded = Unusable(files_.certificate,
@@ -259,7 +274,8 @@ class MemberSecurity final : public Security {
       last_error = error;
       if (!loaded.ok()) continue;
       judge_->Set(std::move(loaded->trust));
-      Show(std::move(loaded->credential));
+      Show(loaded->credential);
+      end_s = credential_ == loaded->credential ? loaded->end_s : 0;  // 0: to be tried again
       Tell(loaded->end_s);
     }
   }
