@@ -37,6 +37,8 @@ for ((i = 0; i < 1000; i++)); do echo '$text' >nobody-else-has-this-name-\$i || 
 ln -s nobody-else-links-there link && flock nobody-else-has-this-name-7 mv nobody-else-has-this-name-{7,seven} || exit
 yes '$text' | head -c 3M >large && sync && echo 3 >/proc/sys/vm/drop_caches
 cmp large <(yes '$text' | head -c 3M)" || fail "writing and reading"
+# The cluster's first file system, in which the other cases work.
+in_guest "yes '$text' | head -c 3M >\$EXPORT/large-secret && sync" || fail "writing to the first file system"
 # The new replica gets all of it from the others.
 cluster kill metadata-b 2>/dev/null
 cluster replace metadata-b >"$capture/replaced" 2>&1 || fail "replacing a replica: $(tail -n 3 "$capture/replaced")"
