@@ -38,9 +38,8 @@ done
 echo "  checked: the new bytes are read after each write"
 
 sleep $((LEASE_SECONDS + 2))
-must client "for i in 1 2 3 4; do cat file >/dev/null; done; exec 7<file; until [[ -e go ]]; do sleep 0.1; done; cat <&7 >kept" &
-sleep 2
-must other "rm file; touch go"
+must client "for i in 1 2 3 4; do cat file >/dev/null; done; exec 7<file; touch opened; until [[ -e go ]]; do sleep 0.1; done; cat <&7 >kept" &
+must other "until ls | grep -qx opened; do sleep 0.1; done; rm file; touch go"
 wait $! || exit
 [[ $(in_guest other "cat kept") == "round 3" ]] || { echo "  FAILED: a file that was open by a delegation is lost"; exit 1; }
 echo "  checked: what is open by a delegation alone outlives its name"
