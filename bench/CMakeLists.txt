@@ -8,6 +8,7 @@ target_link_libraries(openefs_bench PUBLIC openefs_server)
 # bench/*_bench.cc: one program each, run by hand.
 # What a program links, where that is less than everything.
 set(blob_bench_libraries openefs_datastore)
+set(calls_bench_libraries openefs_common)
 set(large_node_bench_libraries openefs_datastore)
 set(limits_bench_libraries openefs_common)
 set(idle_groups_bench_libraries openefs_replication)
