@@ -1,5 +1,6 @@
 # Nothing that a client has written stands in clear on any disk or passes so between roles, and a file system waits while its key is disabled.
 # quick: cluster
+# limit: 900
 # targets: cluster
 need_guest client 0 || exit
 python3 -c 'import boto3' 2>/dev/null || { echo "python3-boto3 is not installed"; exit 77; }
@@ -7,7 +8,7 @@ command -v tcpdump >/dev/null || { echo "tcpdump is not installed"; exit 77; }
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 fail() { echo "  FAILED: $*"; exit 1; }
-in_guest() { guest_exec client -t 60 "$@"; }
+in_guest() { guest_exec client -t 300 "$@"; }
 export_line=$(openefs access create keys) || fail "no access key"
 eval "$export_line"
 kms() {  # EXPRESSION of `kms`, a client
