@@ -1,13 +1,13 @@
-# openefs_library(folder DEPS ... [PRECOMPILE HEADER...]): one static library from every source below the folder.
+# openefs_library(folder DEPS ...): one static library from every source below the folder.
 # A new file is picked up by itself; CONFIGURE_DEPENDS makes the next build look again.
 function(openefs_library folder)
-  cmake_parse_arguments(ARG "" "" "DEPS;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc)
   if(sources)
     add_library(openefs_${folder} STATIC ${sources})
     set(scope PUBLIC)
     target_compile_options(openefs_${folder} PRIVATE -Wall -Wextra -Werror -Wthread-safety)
-    openefs_precompile(openefs_${folder} ${ARG_PRECOMPILE})
+    openefs_precompile(openefs_${folder} ${OPENEFS_HEADERS_${folder}})
   else()
     add_library(openefs_${folder} INTERFACE)
     set(scope INTERFACE)

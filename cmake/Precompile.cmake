@@ -1,17 +1,27 @@
 # Headers of the standard library and of other projects that most files include are parsed once for each
-# target: that halves the processor time of a build. Headers of our own stay out, for they change.
+# target: that halves the processor time of a build. Headers of our own stay out, for they change, except
+# generated messages that nearly every file of a target includes anyway.
 option(OPENEFS_PRECOMPILE "Precompile what most files include; OFF shows includes that are missing" ON)
 
 set(OPENEFS_COMMON_HEADERS
   <algorithm> <array> <atomic> <chrono> <cstdint> <deque> <functional> <future> <map> <memory>
+  <filesystem> <fstream> <random> <span> <variant>
   <optional> <set> <string> <string_view> <thread> <utility> <vector>
   <absl/container/btree_map.h> <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
   <absl/container/inlined_vector.h> <absl/functional/any_invocable.h> <absl/status/statusor.h>
-  <absl/strings/str_cat.h> <absl/types/span.h>
+  <absl/strings/str_cat.h> <absl/strings/str_format.h> <absl/strings/str_join.h>
+  <absl/strings/str_split.h> <absl/synchronization/mutex.h> <absl/types/span.h>
   <google/protobuf/arena.h> <google/protobuf/generated_message_reflection.h>
   <google/protobuf/generated_message_util.h> <google/protobuf/io/coded_stream.h>
   <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <google/protobuf/repeated_field.h>
   <google/protobuf/unknown_field_set.h>)
+
+# What the files of a folder, and its tests, include besides.
+set(OPENEFS_HEADERS_replication <proto/raft.pb.h>)
+set(OPENEFS_HEADERS_metadata <proto/records.pb.h>)
+set(OPENEFS_HEADERS_server <proto/metadata.pb.h>
+  <boost/asio/any_io_executor.hpp> <boost/asio/awaitable.hpp> <boost/asio/use_awaitable.hpp>)
+set(OPENEFS_HEADERS_control <proto/metadata.pb.h> <proto/efs.pb.h> <boost/json/value.hpp>)
 
 # openefs_precompile(target [HEADER...]): those and, for this target, some more.
 function(openefs_precompile target)
