@@ -4,7 +4,7 @@ if(sources)
   target_include_directories(openefs PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(openefs PRIVATE -Wall -Wextra -Werror -Wthread-safety)
   target_link_libraries(openefs PRIVATE openefs_server openefs_control openefs_bench CLI11::CLI11)
-  openefs_precompile(openefs <CLI/CLI.hpp> ${OPENEFS_HEADERS_control})
+  openefs_precompile(openefs ${OPENEFS_HEADERS_control} cli11.h)
   set_source_files_properties(main.cc PROPERTIES
     COMPILE_DEFINITIONS OPENEFS_VERSION="${PROJECT_VERSION}" SKIP_PRECOMPILE_HEADERS ON)
   if(NOT OPENEFS_SANITIZE)
