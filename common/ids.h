@@ -33,6 +33,21 @@ constexpr InodeId MakeInodeId(uint16_t shard, uint64_t counter) {
          (counter & ((uint64_t{1} << kInodeCounterBits) - 1));
 }
 
+// On disk: never renumber. Colder classes have higher numbers.
+enum class StorageClass : uint8_t { kStandard = 0, kInfrequentAccess = 1, kArchive = 2 };
+
+// A placement group's id: storage class (2 bits) | in one zone (1 bit) | number from 1 (13 bits).
+// So the metadata knows the class of a blob without the cluster map.
+constexpr uint16_t MakePlacementGroupId(StorageClass storage_class, bool one_zone,
+                                        uint32_t number) {
+  return static_cast<uint16_t>(static_cast<uint32_t>(storage_class) << 14 |
+                               (one_zone ? 1u << 13 : 0) | number);
+}
+constexpr StorageClass ClassOfPlacementGroup(uint32_t id) {
+  return static_cast<StorageClass>(id >> 14 & 3);
+}
+constexpr uint32_t NumberOfPlacementGroup(uint32_t id) { return id & ((1u << 13) - 1); }
+
 // Names an immutable blob for ever.
 //   high: placement group (16 bits) | creation time, Unix milliseconds (48 bits)
 //   low:  version of the data key that encrypts it (8 bits; 0 where nothing is encrypted) | random
@@ -42,6 +57,7 @@ struct BlobId {
   uint64_t low = 0;
 
   constexpr uint16_t placement_group() const { return static_cast<uint16_t>(high >> 48); }
+  constexpr StorageClass storage_class() const { return ClassOfPlacementGroup(placement_group()); }
   constexpr uint8_t data_key() const { return static_cast<uint8_t>(low >> 56); }
   constexpr uint64_t created_ms() const { return high & ((uint64_t{1} << 48) - 1); }
   static constexpr BlobId Make(uint16_t placement_group, uint64_t created_ms, uint64_t random,

@@ -31,4 +31,12 @@ inline constexpr uint64_t kBlobOrphanMs = 2 * 60 * 60 * 1000;
 // them.
 inline constexpr int kMaxListedRecalls = 256;
 
+// In one operation of proto/meter.proto: each takes a few milliseconds at most.
+inline constexpr int kMaxIoReports = 64;
+inline constexpr int kMaxDemands = 1'024;
+inline constexpr int kMaxLifecycleFiles = 512;
+inline constexpr int kMaxFoundDirectories = 256;
+// Placement groups of each class beside those of Regional Standard: enough for eight zones.
+inline constexpr uint32_t kMaxPoolGroups = 1'024;
+
 }  // namespace openefs

@@ -123,6 +123,8 @@ inline std::string Network() { return "network"; }
 
 // ---- of all accounts
 
+// EfsSettings; none: all defaults.
+inline std::string Settings() { return "settings"; }
 // Id of the file system that front-ends serve at the addresses that they are configured with.
 inline std::string FirstFileSystem() { return "first-file-system"; }
 // How many hosts a new cluster waits for until it makes that one, as text.

@@ -1,0 +1,51 @@
+#include "common/metering/storage.h"
+
+#include <algorithm>
+
+namespace openefs::metering {
+namespace {
+
+int64_t OverheadOf(uint64_t bytes) {
+  return bytes == 0 || bytes >= kColdUnitBytes ? 0 : static_cast<int64_t>(kColdUnitBytes - bytes);
+}
+
+}  // namespace
+
+// A block that has bytes of two classes counts for the colder one.
+pb::UsageRecord UsageOfObject(uint64_t space_used, uint64_t ia_bytes, uint64_t archive_bytes) {
+  const uint64_t archive = std::min(RoundUp(archive_bytes, kBlockBytes), space_used);
+  const uint64_t ia = std::min(RoundUp(ia_bytes, kBlockBytes), space_used - archive);
+  pb::UsageRecord usage;
+  usage.set_bytes(static_cast<int64_t>(space_used));
+  usage.set_inodes(1);
+  usage.set_ia_bytes(static_cast<int64_t>(ia));
+  usage.set_ia_files(ia > 0 ? 1 : 0);
+  usage.set_ia_overhead_bytes(OverheadOf(ia));
+  usage.set_archive_bytes(static_cast<int64_t>(archive));
+  usage.set_archive_files(archive > 0 ? 1 : 0);
+  usage.set_archive_overhead_bytes(OverheadOf(archive));
+  return usage;
+}
+
+void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum) {
+  sum->set_bytes(sum->bytes() + factor * part.bytes());
+  sum->set_inodes(sum->inodes() + factor * part.inodes());
+  sum->set_ia_bytes(sum->ia_bytes() + factor * part.ia_bytes());
+  sum->set_ia_files(sum->ia_files() + factor * part.ia_files());
+  sum->set_ia_overhead_bytes(sum->ia_overhead_bytes() + factor * part.ia_overhead_bytes());
+  sum->set_archive_bytes(sum->archive_bytes() + factor * part.archive_bytes());
+  sum->set_archive_files(sum->archive_files() + factor * part.archive_files());
+  sum->set_archive_overhead_bytes(sum->archive_overhead_bytes() +
+                                  factor * part.archive_overhead_bytes());
+  sum->set_moving_files(sum->moving_files() + factor * part.moving_files());
+}
+
+uint64_t TotalBytes(const pb::UsageRecord& usage) {
+  return static_cast<uint64_t>(usage.bytes()) + static_cast<uint64_t>(usage.inodes()) * kInodeBytes;
+}
+
+uint64_t StandardBytes(const pb::UsageRecord& usage) {
+  return TotalBytes(usage) - static_cast<uint64_t>(usage.ia_bytes() + usage.archive_bytes());
+}
+
+}  // namespace openefs::metering

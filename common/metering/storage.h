@@ -1,0 +1,30 @@
+// Stored bytes as EFS meters them (EFS User Guide, "Metering"). Pure functions.
+#pragma once
+
+#include <cstdint>
+#include "proto/meter.pb.h"
+
+namespace openefs::metering {
+
+// Data counts in these units, and an object without data counts one.
+inline constexpr uint64_t kBlockBytes = 4096;
+// Metadata of each object. It is always in Standard.
+inline constexpr uint64_t kInodeBytes = 2048;
+// The least that is billed for a file in Infrequent Access or Archive, and the unit of reads there.
+inline constexpr uint64_t kColdUnitBytes = 128 << 10;
+
+constexpr uint64_t RoundUp(uint64_t bytes, uint64_t unit) {
+  return (bytes + unit - 1) / unit * unit;
+}
+
+// One object with this space_used, of whose data so many bytes are in the colder classes.
+pb::UsageRecord UsageOfObject(uint64_t space_used, uint64_t ia_bytes, uint64_t archive_bytes);
+// Adds `part` to `sum`, or takes it away with a `factor` of -1.
+void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum);
+
+// SizeInBytes.Value, and what `df` calls used.
+uint64_t TotalBytes(const pb::UsageRecord& usage);
+// SizeInBytes.ValueInStandard.
+uint64_t StandardBytes(const pb::UsageRecord& usage);
+
+}  // namespace openefs::metering
