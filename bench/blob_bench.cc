@@ -135,7 +135,7 @@ class Cluster {
     blobs_.clear();
     const Buffer data = Buffer::FromString(SeededRandom(2).Bytes(bytes));
     return MeasureAsync(seconds, depth, [&](auto done) {
-      client_->Write({data}, nullptr, [this, done](const absl::StatusOr<WrittenBlob>& blob) {
+      client_->Write({data}, {}, [this, done](const absl::StatusOr<WrittenBlob>& blob) {
         OPENEFS_CHECK(blob.ok());
         {
           const std::lock_guard<std::mutex> lock(mu_);

@@ -1,5 +1,7 @@
 // `openefs cluster status`: who leads, what is down, what is degraded, how far repair is; for a
 // person, or as JSON.
+#include "control/cluster_status.h"
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -19,7 +21,7 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "common/clock.h"
-#include "control/cluster_status.h"
+#include "common/config/storage_classes.h"
 #include "control/fragment_places.h"
 #include "control/name_clashes.h"
 #include "control/placement_plan.h"
@@ -130,13 +132,28 @@ const char* Describe(pb::NodeStatus status) {
   }
 }
 
+std::string DescribeClasses(const pb::DataNode& node) {
+  if (node.storage_classes() == 0) return "";
+  return ", class " + absl::StrJoin(StorageClassNames(node.storage_classes()), "+");
+}
+
 void PrintDataNodes(const pb::ClusterMap& map) {
   std::printf("data nodes (map epoch %llu)\n", static_cast<unsigned long long>(map.epoch()));
   for (const pb::DataNode& node : map.data_nodes()) {
-    std::printf("  node %-3u %-8s %-22s  %s, %u places%s%s\n", node.node_id(), node.az().c_str(),
+    std::printf("  node %-3u %-8s %-22s  %s, %u places%s%s%s\n", node.node_id(), node.az().c_str(),
                 node.address().empty() ? "in this process" : node.address().c_str(),
                 Describe(node.status()), control::PlacesOn(map, node.node_id()),
-                node.draining() ? ", drains" : "", node.full() ? ", DISK FULL" : "");
+                DescribeClasses(node).c_str(), node.draining() ? ", drains" : "",
+                node.full() ? ", DISK FULL" : "");
+  }
+}
+
+void PrintImpossiblePools(const pb::ClusterMap& map) {
+  for (const Pool& pool : {Pool{StorageClass::kInfrequentAccess}, Pool{StorageClass::kArchive}}) {
+    const absl::Status why = control::CodeOfPool(map, pool).status();
+    if (why.ok()) continue;
+    std::printf("  no file can move to %s: %s\n", pool.Name().c_str(),
+                std::string(why.message()).c_str());
   }
 }
 
@@ -148,13 +165,14 @@ void PrintPlacementGroups(const pb::ClusterMap& map, uint64_t now_ms) {
     const int up = control::PlacesUp(map, group);
     const bool whole = up == group.node_ids_size();
     ++alike[absl::StrCat(
-        pb::Code_Name(group.code()), ": ",
+        pb::Code_Name(group.code()), " for ", Pool::Of(group).Name(), ": ",
         whole ? "whole"
               : absl::StrCat("DEGRADED, ", up, " of ", group.node_ids_size(), " places up"))];
     moving += group.has_move() ? 1 : 0;
   }
   std::printf("placement groups\n");
   for (const auto& [what, groups] : alike) std::printf("  %d of %s\n", groups, what.c_str());
+  PrintImpossiblePools(map);
   const control::MovePlan plan = control::PlanMoves(map, {.now_ms = now_ms});
   if (moving > 0 || plan.places_waiting > 0) {
     std::printf("  %d places move to other data nodes, %u wait for that\n", moving,

@@ -16,6 +16,7 @@ void AddControlCommand(CLI::App& app, int* exit_code);
 
 void AddBenchCommand(CLI::App& app, int* exit_code);
 
+void AddTopCommand(CLI::App& app, int* exit_code);
 void AddFsckCommand(CLI::App& app, int* exit_code);
 
 void AddClusterStatusCommand(CLI::App& cluster, int* exit_code);
@@ -43,6 +44,8 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code);
 void AddFsListCommand(CLI::App& fs, int* exit_code);
 void AddFsDescribeCommand(CLI::App& fs, int* exit_code);
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code);
+void AddFsUsageCommand(CLI::App& fs, int* exit_code);
+void AddFsDuCommand(CLI::App& fs, int* exit_code);
 void AddFsDeleteCommand(CLI::App& fs, int* exit_code);
 
 void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code);
@@ -51,6 +54,7 @@ void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code);
 
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
+void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code);
 
 void AddAccessCreateCommand(CLI::App& access, int* exit_code);

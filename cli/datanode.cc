@@ -6,6 +6,7 @@
 #include "cli/roles/data_node_agent.h"
 #include "cli/roles/role_process.h"
 #include "common/calls/channel.h"
+#include "common/config/storage_classes.h"
 #include "datastore/node/data_node.h"
 
 namespace openefs::cli {
@@ -36,6 +37,7 @@ class DataNodeRole final : public RunningRole {
     self.set_node_id(config.node_id);
     self.set_az(config.az);
     self.set_host(config.host);
+    self.set_storage_classes(StorageClassBits(config.storage_classes));
     self.set_address(config.rpc_advertise);
     self.set_store_id(node_->store_id());
     client_ = ConnectToMetadata(config, security);

@@ -130,6 +130,9 @@ void AddDevCommand(CLI::App& app, int* exit_code) {
   dev->add_option("--lease-seconds", options->lease_seconds, "NFS lease")
       ->check(CLI::Range(1, 3600))
       ->capture_default_str();
+  dev->add_option("--days-ahead", options->days_ahead,
+                  "Puts the cluster's date forward, to try life-cycle policies; it never goes back")
+      ->check(CLI::Range(0, 3650));
   dev->add_flag("--read-leases,!--no-read-leases", options->read_leases,
                 "Metadata reads trust the leader's clock, which all replicas share, for a fraction "
                 "of a second")

@@ -1,15 +1,18 @@
-// `openefs fs create`: a file system, ready to be mounted in every zone.
+// `openefs fs create`: a file system, ready to be mounted in each of its zones.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/find_kms.h"
 #include "cli/roles/find_root_key.h"
+#include "cli/roles/fs_settings.h"
 #include "cli/roles/mount_targets.h"
 #include "common/random.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -21,11 +24,14 @@ struct CreateOptions : EfsOptions {
   bool no_mount_targets = false;
   bool no_encryption = false;
   std::string kms_key;
+  std::string zone;
+  FsSettings settings;
 };
 
 json::object Request(const CreateOptions& options) {
-  json::object request = {
-      {"CreationToken", absl::BytesToHexString(SystemRandom::Get()->Bytes(16))}};
+  json::object request = ModeMembers(options.settings);
+  request["CreationToken"] = absl::BytesToHexString(SystemRandom::Get()->Bytes(16));
+  if (!options.zone.empty()) request["AvailabilityZoneName"] = options.zone;
   if (!options.name.empty()) request["Tags"] = {{{"Key", "Name"}, {"Value", options.name}}};
   if (options.no_encryption) request["Encrypted"] = false;
   if (!options.kms_key.empty()) {
@@ -33,6 +39,22 @@ json::object Request(const CreateOptions& options) {
     request["KmsKeyId"] = options.kms_key;
   }
   return request;
+}
+
+// CreateFileSystem does not take these settings. If one is refused, the empty file system is
+// deleted.
+absl::Status Configure(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  absl::Status status = ApplyLifecycle(calls, id, settings);
+  if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
+  if (status.ok() || calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok()) return status;
+  return {status.code(), absl::StrCat(id, " was made without its settings: ", status.message())};
+}
+
+void WarnOfOneZone(const std::string& zone) {
+  std::fprintf(stderr,
+               "One Zone: the data is in %s alone. It cannot be read or written while that zone is "
+               "down, and it is lost if the zone's disks are lost.\n",
+               zone.c_str());
 }
 
 absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
@@ -55,6 +77,8 @@ absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
   auto available =
       calls.AwaitAvailable("DescribeFileSystems", "FileSystems", {{"FileSystemId", id}});
   if (!available.ok()) return available.status();
+  if (absl::Status set = Configure(calls, id, options.settings); !set.ok()) return set;
+  if (!options.zone.empty()) WarnOfOneZone(options.zone);
   json::array targets;
   if (!options.no_mount_targets) {
     auto made = MakeMountTargets(calls, id);
@@ -87,6 +111,9 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
                    "Id, ARN or alias of the key that protects it (aws kms), instead of the usual "
                    "one")
       ->excludes(plain);
+  create->add_option("--zone", options->zone,
+                     "One Zone: keep its data in this zone alone, and lose it with the zone");
+  AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
+#include "cli/roles/meter_text.h"
 #include "cli/roles/mount_targets.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -47,9 +48,12 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   if (!targets.ok()) return targets.status();
   const auto key_change = DescribeKeyChange(calls, *id);
   if (!key_change.ok()) return key_change.status();
+  const auto meter = calls.Call("DescribeMeter", which);
+  if (!meter.ok()) return meter.status();
   boost::json::object& file_system = found->at(0).as_object();
   if (options.json) {
     file_system["MountTargets"] = *targets;
+    file_system["Meter"] = *meter;
     if (!key_change->empty()) file_system["DataKey"] = *key_change;
     PrintJson(file_system);
     return absl::OkStatus();
@@ -61,6 +65,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
       TextOf(file_system.at("SizeInBytes"), "Value").c_str(),
       key.empty() ? "none, it is not encrypted" : key.c_str(), TextOf(file_system, "Tags").c_str());
   if (!key_change->empty()) std::printf("data key %s\n", key_change->c_str());
+  PrintMeter(file_system, *meter);
   PrintMountLines(*targets, calls.network().nfs_port);
   return absl::OkStatus();
 }

@@ -1,12 +1,16 @@
-// `openefs fs update`: another name for a file system, or another key for its data.
+// `openefs fs update`: changes a file system's name, throughput, life cycle or data key.
 #include <CLI/CLI.hpp>
+#include <array>
 #include <cstdio>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/find_kms.h"
 #include "cli/roles/find_root_key.h"
+#include "cli/roles/fs_settings.h"
 #include "control/change_data_key.h"
 #include "proto/efs_keys.h"
 
@@ -15,7 +19,9 @@ namespace {
 
 struct UpdateOptions : EfsOptions {
   std::string file_system;
-  std::string name;
+  std::optional<std::string> name;
+  std::string owner = efs_keys::kUsualAccount;
+  FsSettings settings;
   bool new_data_key = false;
 };
 
@@ -33,14 +39,24 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateOptions& options, const std:
   return absl::OkStatus();
 }
 
+// Archive needs the mode elastic, so that mode comes before the life cycle and goes after it. The
+// limits come last, because a mode turns them on.
+absl::Status ChangeSettings(EfsCalls& calls, const UpdateOptions& options, const std::string& id) {
+  std::array steps = {ApplyLifecycle, ApplyMode};
+  if (options.settings.mode == "elastic") std::swap(steps[0], steps[1]);
+  for (const auto step : steps) {
+    if (absl::Status done = step(calls, id, options.settings); !done.ok()) return done;
+  }
+  return ApplyLimits(calls, id, options.settings, options.owner);
+}
+
 absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
-  if (options.new_data_key) {
-    const absl::Status changed = ChangeKey(calls, options, *id);
-    if (!changed.ok() || options.name.empty()) return changed;
-  }
-  const boost::json::value tag = {{"Key", "Name"}, {"Value", options.name}};
+  absl::Status changed = ChangeSettings(calls, options, *id);
+  if (changed.ok() && options.new_data_key) changed = ChangeKey(calls, options, *id);
+  if (!changed.ok() || !options.name) return changed;
+  const boost::json::value tag = {{"Key", "Name"}, {"Value", *options.name}};
   return calls.Call("TagResource", {{"ResourceId", *id}, {"Tags", boost::json::array({tag})}})
       .status();
 }
@@ -50,13 +66,16 @@ absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<UpdateOptions>();
   CLI::App* update =
-      fs.add_subcommand("update", "Gives a file system another name, or its data another key");
+      fs.add_subcommand("update", "Changes a file system's name, throughput, life cycle or key");
   update->add_option("file-system", options->file_system, "Its id or its name")->required();
   CLI::Option_group* what = update->add_option_group("what", "At least one of them");
   what->add_option("--name", options->name, "The new name");
   what->add_flag("--new-data-key", options->new_data_key,
                  "Encrypts new data with another key, and then all that is there");
-  what->require_option(1, 2);
+  AddFsSettingsOptions(*what, &options->settings);
+  what->require_option();
+  update->add_option("--owner", options->owner,
+                     "Its account, to set limits and rates for another account's file system");
   AddEfsOptions(*update, options.get());
   update->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Update(calls, *options); });

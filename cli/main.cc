@@ -65,6 +65,8 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddFsListCommand(*fs, exit_code);
   AddFsDescribeCommand(*fs, exit_code);
   AddFsUpdateCommand(*fs, exit_code);
+  AddFsUsageCommand(*fs, exit_code);
+  AddFsDuCommand(*fs, exit_code);
   AddFsDeleteCommand(*fs, exit_code);
   AddFsCaCommand(*fs, exit_code);
 
@@ -80,6 +82,7 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   access_point->require_subcommand(1);
   AddAccessPointCreateCommand(*access_point, exit_code);
   AddAccessPointListCommand(*access_point, exit_code);
+  AddAccessPointUpdateCommand(*access_point, exit_code);
   AddAccessPointDeleteCommand(*access_point, exit_code);
 
   CLI::App* access = app.add_subcommand("access", "Keys of those who call the API");
@@ -121,6 +124,7 @@ int main(int argc, char** argv) {
   openefs::cli::AddControlCommand(app, &exit_code);
   openefs::cli::AddBenchCommand(app, &exit_code);
 
+  openefs::cli::AddTopCommand(app, &exit_code);
   openefs::cli::AddFsckCommand(app, &exit_code);
 
   AddClusterCommands(app, &exit_code);

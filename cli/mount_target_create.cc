@@ -1,12 +1,12 @@
 // `openefs mount-target create`: addresses at which a file system is mounted.
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/mount_targets.h"
+#include "control/api/network.h"
 
 namespace openefs::cli {
 namespace {
@@ -19,9 +19,7 @@ struct CreateOptions : EfsOptions {
 };
 
 absl::StatusOr<std::string> SubnetOf(const control::Network& network, const std::string& zone) {
-  const auto found = std::find_if(network.subnets.begin(), network.subnets.end(),
-                                  [&](const control::Subnet& each) { return each.zone == zone; });
-  if (found != network.subnets.end()) return found->id;
+  if (const control::Subnet* subnet = control::SubnetIn(network, zone)) return subnet->id;
   return absl::NotFoundError(absl::StrCat("there is no zone ", zone));
 }
 

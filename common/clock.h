@@ -47,6 +47,19 @@ class SystemClock final : public Clock {
   }
 };
 
+// The system's clock with another date.
+class ShiftedClock final : public Clock {
+ public:
+  explicit ShiftedClock(std::chrono::nanoseconds ahead) : ahead_ns_(ahead.count()) {}
+
+  int64_t MonotonicNs() const override { return SystemClock::Get()->MonotonicNs(); }
+  int64_t BootNs() const override { return SystemClock::Get()->BootNs(); }
+  int64_t WallNs() const override { return SystemClock::Get()->WallNs() + ahead_ns_; }
+
+ private:
+  const int64_t ahead_ns_;
+};
+
 // A clock that moves only when told to.
 class ManualClock final : public Clock {
  public:

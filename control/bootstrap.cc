@@ -69,24 +69,15 @@ absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& 
   return ToStatus("formatting the cluster", ExecuteOne(client, kSystemGroup, std::move(operation)));
 }
 
-absl::Status DefinePlacementGroups(metadata::MetadataClient& client,
-                                   const pb::ClusterState& state) {
-  std::set<uint32_t> there;
-  for (const pb::PlacementGroup& group : state.map().placement_groups()) there.insert(group.id());
-  if (there.size() >= kPlacementGroups) return absl::OkStatus();
-  // Which nodes are up at this moment says nothing about where places belong.
-  std::vector<pb::DataNode> nodes(state.map().data_nodes().begin(), state.map().data_nodes().end());
-  for (pb::DataNode& node : nodes) {
-    if (node.status() == pb::NODE_DOWN) node.set_status(pb::NODE_UP);
-  }
-  absl::StatusOr<std::vector<pb::PlacementGroup>> plan = PlanPlacementGroups(nodes);
+absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
+                                   const Pool& pool, const std::shared_ptr<StopSignal>& signal) {
+  absl::StatusOr<std::vector<pb::PlacementGroup>> plan = PlanMissingGroups(state.map(), pool);
   if (!plan.ok()) return plan.status();
   std::vector<pb::Operation> operations;
   for (pb::PlacementGroup& group : *plan) {
-    if (there.contains(group.id())) continue;
     *operations.emplace_back().mutable_define_placement_group()->mutable_group() = std::move(group);
   }
-  return ExecuteAll(client, kSystemGroup, std::move(operations));
+  return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
 }
 
 absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {

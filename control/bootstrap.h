@@ -7,6 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/pool.h"
+#include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 
@@ -22,8 +24,10 @@ struct BootstrapOptions {
 // secrets.
 absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& cluster_id);
 
-// The placement groups that are missing yet, over all data nodes of the map.
-absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::ClusterState& state);
+// The placement groups that `pool` lacks yet. INVALID_ARGUMENT: its data nodes are too few.
+absl::Status DefinePlacementGroups(
+    metadata::MetadataClient& client, const pb::ClusterState& state, const Pool& pool = {},
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
 // All of it. Returns the file system. DEADLINE_EXCEEDED with what was missing when patience ran
 // out.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "common/config/storage_classes.h"
 #include "control/fragment_places.h"
 #include "control/placement_plan.h"
 
@@ -76,11 +77,13 @@ const char* StatusName(pb::NodeStatus status) {
 json::array DescribeDataNodes(const pb::ClusterMap& map) {
   json::array nodes;
   for (const pb::DataNode& node : map.data_nodes()) {
+    const std::vector<std::string> classes = StorageClassNames(node.storage_classes());
     nodes.push_back({{"id", node.node_id()},
                      {"az", node.az()},
                      {"address", node.address()},
                      {"status", StatusName(node.status())},
                      {"places", PlacesOn(map, node.node_id())},
+                     {"classes", json::array(classes.begin(), classes.end())},
                      {"draining", node.draining()},
                      {"full", node.full()}});
   }
@@ -91,6 +94,7 @@ json::array DescribePlacementGroups(const pb::ClusterMap& map) {
   json::array groups;
   for (const pb::PlacementGroup& group : map.placement_groups()) {
     json::object one = {{"id", group.id()},
+                        {"pool", Pool::Of(group).Name()},
                         {"code", pb::Code_Name(group.code())},
                         {"nodes", Ids(group.node_ids())},
                         {"up", PlacesUp(map, group)}};

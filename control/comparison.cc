@@ -39,7 +39,7 @@ std::map<NodeId, uint32_t> AllowedOf(const pb::PlacementGroup* group) {
 
 // Who should have a fragment: the place's holder, or if it has none the node that takes it. 0:
 // nobody.
-NodeId HomeOf(const pb::PlacementGroup& group, uint32_t fragment) {
+NodeId HomeNodeOf(const pb::PlacementGroup& group, uint32_t fragment) {
   NodeId taker = 0;
   for (const FragmentPlace& place : PlacesOf(group)) {
     if (place.fragment != fragment) continue;
@@ -209,7 +209,7 @@ Stretch Comparison::Compare(const pb::PlacementGroup* group, const PlacedBlobs& 
     const PlacedBlobs::Blob& blob = placed.blobs[stray.at];
     const FragmentId id{blob.id, stray.index};
     const bool spare = stray.index >= 32 || (found[stray.at] >> stray.index & 1) != 0;
-    const NodeId home = HomeOf(*group, stray.index);
+    const NodeId home = HomeNodeOf(*group, stray.index);
     if (spare || blob.length == 0) {
       stretch.strays[stray.node].push_back(id);
     } else if (!stray.corrupt && home != 0) {

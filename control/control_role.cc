@@ -19,6 +19,8 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeMovePlacesJob());
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakeLifecycleJob());
+  jobs.push_back(MakeSampleMetersJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
   jobs.push_back(MakeSettleFileSystemsJob());
   jobs.push_back(MakeReleaseAddressesJob());

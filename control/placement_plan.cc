@@ -5,25 +5,32 @@
 #include <set>
 #include <utility>
 
+#include <climits>
 #include "absl/strings/str_cat.h"
+#include "common/limits.h"
 #include "control/placement_view.h"
 #include "datastore/client/placement.h"
 
 namespace openefs::control {
 namespace {
 
-// The code that survives a zone and a node more where the nodes allow it.
-pb::Code ChooseCode(const std::vector<pb::DataNode>& nodes) {
+// The code that survives a zone and a node more where the nodes allow it. A wider one takes
+// less room and more nodes for each read and repair, so colder classes get the wider ones.
+pb::Code ChooseCode(const std::vector<pb::DataNode>& nodes, const Pool& pool) {
   std::map<std::string, std::set<std::string>> in_zone;
   std::set<std::string> hosts;
   for (const pb::DataNode& node : nodes) {
+    if (node.status() == pb::NODE_GONE || node.draining() || !Serves(node, pool)) continue;
     in_zone[node.az()].insert(HostOf(node));
     hosts.insert(HostOf(node));
   }
+  if (!pool.zone.empty()) return hosts.size() >= 6 ? pb::RS_4_2_ONE_ZONE : pb::RS_1_1;
   if (in_zone.size() != datastore::kAzs) return hosts.size() >= 6 ? pb::RS_3_3 : pb::RS_1_2;
   size_t fewest = SIZE_MAX;
   for (const auto& [az, of_zone] : in_zone) fewest = std::min(fewest, of_zone.size());
   if (fewest == 1) return pb::RS_1_2;
+  if (fewest >= 4 && pool.storage_class == StorageClass::kArchive) return pb::RS_7_5;
+  if (fewest >= 4 && pool.storage_class == StorageClass::kInfrequentAccess) return pb::RS_5_4;
   return fewest == 3 ? pb::RS_5_4 : pb::RS_3_3;
 }
 
@@ -38,27 +45,62 @@ std::vector<const Record*> Pointers(const google::protobuf::RepeatedPtrField<Rec
 struct Homeless {
   const pb::PlacementGroup* group;
   size_t place;
-  int missing;  // places of the group that nobody can read from
+  // Further places that the group can lose. INT_MAX: this one is not lost, or cannot be rebuilt.
+  int spare;
 };
 
+using Groups = std::vector<const pb::PlacementGroup*>;
+
+std::map<Pool, Groups> GroupsByPool(const pb::ClusterMap& map) {
+  std::map<Pool, Groups> pools;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    pools[Pool::Of(group)].push_back(&group);
+  return pools;
+}
+
+// Adds the moves of one pool to a plan. Each pool is spread evenly by itself, because nobody knows
+// here how the bytes are divided among pools.
 class MovePlanner {
  public:
-  MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy)
+  MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy, const Pool& pool, Groups groups,
+              MovePlan* plan)
       : map_(map),
         policy_(policy),
-        view_(Pointers(map.data_nodes()), Pointers(map.placement_groups())) {}
+        groups_(std::move(groups)),
+        view_(Pointers(map.data_nodes()), groups_, pool),
+        under_way_(static_cast<size_t>(
+            std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
+                          [](const auto& group) { return group.has_move(); }))),
+        plan_(*plan) {}
 
-  MovePlan Plan() {
-    for (const pb::PlacementGroup& group : map_.placement_groups()) {
-      if (!group.has_move()) continue;
-      ++under_way_;
-      GiveUpIfPointless(group);
+  // First step: gives up moves that lead nowhere, and adds the places that need another holder.
+  void Survey(std::vector<Homeless>* found) {
+    for (const pb::PlacementGroup* group : groups_) {
+      if (group->has_move()) GiveUpIfPointless(*group);
+      FindHomeless(*group, found);
     }
-    for (const Homeless& place : FindHomeless()) FindHome(place);
+  }
+
+  // Second step, for each of those places.
+  void FindHome(const Homeless& homeless) {
+    ++plan_.places_waiting;
+    const pb::PlacementGroup& group = *homeless.group;
+    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    const bool data = HoldsData(group.code(), homeless.place);
+    PlacementView::Node* to = view_.Choose(members, homeless.place, data);
+    if (to == nullptr) {
+      ++unplaced_[view_.ZoneInNeed(members, homeless.place)][group.id()];
+      return;
+    }
+    home_found_ = true;
+    if (group.has_move() || begun_.contains(group.id()) || !Room()) return;
+    Begin(group, homeless.place, to);
+  }
+
+  // Last step. What has nowhere to go must not keep a new node elsewhere empty.
+  void Finish() {
     NoteNeeds();
-    // What has nowhere to go must not keep a new node elsewhere empty.
     if (!home_found_ && !AnyAwaited()) Even();
-    return std::move(plan_);
   }
 
  private:
@@ -109,36 +151,16 @@ class MovePlanner {
     });
   }
 
-  std::vector<Homeless> FindHomeless() {
-    std::vector<Homeless> found;
-    for (const pb::PlacementGroup& group : map_.placement_groups()) {
-      const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
-      const int missing = Missing(group);
-      for (size_t place = 0; place < members.size(); ++place) {
-        const bool lost = Lost(members[place]);
-        const bool leaves = !lost && (view_.Find(members[place])->record->draining() ||
-                                      !view_.MayKeep(members, place));
-        if (lost || leaves) found.push_back({&group, place, lost ? missing : 0});
-      }
-    }
-    std::stable_sort(found.begin(), found.end(),
-                     [](const Homeless& a, const Homeless& b) { return a.missing > b.missing; });
-    return found;
-  }
-
-  void FindHome(const Homeless& homeless) {
-    ++plan_.places_waiting;
-    const pb::PlacementGroup& group = *homeless.group;
+  void FindHomeless(const pb::PlacementGroup& group, std::vector<Homeless>* found) {
     const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
-    const bool data = HoldsData(group.code(), homeless.place);
-    PlacementView::Node* to = view_.Choose(members, homeless.place, data);
-    if (to == nullptr) {
-      ++unplaced_[view_.ZoneInNeed(members, homeless.place)][group.id()];
-      return;
+    const datastore::CodeSpec* code = datastore::FindCode(group.code());
+    const int spare = (code == nullptr ? 0 : code->m) - Missing(group);
+    for (size_t place = 0; place < members.size(); ++place) {
+      const bool lost = Lost(members[place]);
+      const bool leaves = !lost && (view_.Find(members[place])->record->draining() ||
+                                    !view_.MayKeep(members, place));
+      if (lost || leaves) found->push_back({&group, place, lost && spare >= 0 ? spare : INT_MAX});
     }
-    home_found_ = true;
-    if (group.has_move() || begun_.contains(group.id()) || !Room()) return;
-    Begin(group, homeless.place, to);
   }
 
   // A zone needs as many nodes as the group that lacks most there.
@@ -175,7 +197,9 @@ class MovePlanner {
 
   bool EvenOnce() {
     std::vector<const PlacementView::Node*> by_load;
-    for (const auto& [id, node] : view_.nodes()) by_load.push_back(&node);
+    for (const auto& [id, node] : view_.nodes()) {
+      if (node.of_pool) by_load.push_back(&node);
+    }
     std::stable_sort(by_load.begin(), by_load.end(),
                      [](const auto* a, const auto* b) { return a->Load() > b->Load(); });
     double least = std::numeric_limits<double>::infinity();
@@ -187,7 +211,8 @@ class MovePlanner {
   }
 
   bool Relieve(const PlacementView::Node& from) {
-    for (const pb::PlacementGroup& group : map_.placement_groups()) {
+    for (const pb::PlacementGroup* each : groups_) {
+      const pb::PlacementGroup& group = *each;
       if (group.has_move() || begun_.contains(group.id())) continue;
       const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
       const auto held = std::find(members.begin(), members.end(), from.record->node_id());
@@ -203,37 +228,73 @@ class MovePlanner {
 
   const pb::ClusterMap& map_;
   const MovePolicy policy_;
+  const Groups groups_;
   PlacementView view_;
-  size_t under_way_ = 0;
+  const size_t under_way_;    // in all pools
   bool home_found_ = false;   // by now, or soon, for a place that shall have another holder
   std::set<uint32_t> begun_;  // groups with a move in the plan
   std::map<std::string, std::map<uint32_t, uint32_t>> unplaced_;  // places by zone and group
-  MovePlan plan_;
+  MovePlan& plan_;
 };
+
+// Which nodes are up or full at this moment says nothing about where places belong. But a
+// node that is down and has no place in a running cluster was given up.
+std::vector<pb::DataNode> NodesAsIfUp(const pb::ClusterMap& map) {
+  std::vector<pb::DataNode> nodes(map.data_nodes().begin(), map.data_nodes().end());
+  std::set<uint32_t> holders;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    holders.insert(group.node_ids().begin(), group.node_ids().end());
+  for (pb::DataNode& node : nodes) {
+    const bool is_down = node.status() == pb::NODE_DOWN;
+    if (is_down) node.set_status(pb::NODE_UP);
+    if (is_down && !holders.empty() && !holders.contains(node.node_id())) node.set_draining(true);
+    node.set_full(false);
+  }
+  return nodes;
+}
+
+absl::Status TooFewNodes(const Pool& pool, const datastore::CodeSpec& code) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("no ", code.n(), " data nodes on hosts of their own are ",
+                   pool.zone.empty() ? "spread over the zones" : "there", " as ", code.name,
+                   " needs it for class ", pool.Name()));
+}
+
+// Zones share the ids of a class. Two planners may give one id to different pools; then one of
+// those stays short of a group, and gets another id next time.
+absl::Status GiveFreeIds(const pb::ClusterMap& map, const Pool& pool,
+                         std::vector<pb::PlacementGroup>* plan) {
+  std::set<uint32_t> taken;
+  for (const pb::PlacementGroup& group : map.placement_groups()) taken.insert(group.id());
+  auto next = plan->begin();
+  for (uint32_t number = 1; number <= kMaxPoolGroups && next != plan->end(); ++number) {
+    const uint32_t id = MakePlacementGroupId(pool.storage_class, !pool.zone.empty(), number);
+    if (!taken.contains(id)) (next++)->set_id(id);
+  }
+  if (next == plan->end()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("no more than ", kMaxPoolGroups / kPoolGroups,
+                                                 " zones can have One Zone file systems"));
+}
 
 }  // namespace
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
-    const std::vector<pb::DataNode>& nodes, uint32_t count) {
+    const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool) {
   if (nodes.size() < 3) {
     return absl::InvalidArgumentError(absl::StrCat(
         "at least 3 data nodes are needed to keep data safe, there are ", nodes.size()));
   }
   std::vector<const pb::DataNode*> pointers;
   for (const pb::DataNode& node : nodes) pointers.push_back(&node);
-  PlacementView view(pointers, {});
-  const datastore::CodeSpec& code = *datastore::FindCode(ChooseCode(nodes));
+  PlacementView view(pointers, {}, pool);
+  const datastore::CodeSpec& code = *datastore::FindCode(ChooseCode(nodes, pool));
   std::vector<pb::PlacementGroup> plan;
   for (uint32_t id = 1; id <= count; ++id) {
     std::vector<uint32_t> members(static_cast<size_t>(code.n()), 0);
     for (size_t place = 0; place < members.size(); ++place) {
       const bool data = HoldsData(code.code, place);
       PlacementView::Node* node = view.Choose(members, place, data);
-      if (node == nullptr) {
-        return absl::InvalidArgumentError(absl::StrCat(
-            "no ", members.size(), " data nodes on hosts of their own are spread over ",
-            "the zones as ", code.name, " needs it"));
-      }
+      if (node == nullptr) return TooFewNodes(pool, code);
       ++node->places;
       node->data_places += data ? 1 : 0;
       members[place] = node->record->node_id();
@@ -241,8 +302,29 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
     pb::PlacementGroup& group = plan.emplace_back();
     group.set_id(id);
     group.set_code(code.code);
+    group.set_zone(pool.zone);
     group.mutable_node_ids()->Add(members.begin(), members.end());
   }
+  return plan;
+}
+
+absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool) {
+  const Groups there = GroupsByPool(map)[pool];
+  if (!there.empty()) return there.front()->code();
+  const auto plan = PlanMissingGroups(map, pool);
+  if (!plan.ok()) return plan.status();
+  return plan->front().code();
+}
+
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
+                                                                  const Pool& pool) {
+  const uint32_t wanted = pool == Pool() ? kPlacementGroups : kPoolGroups;
+  const auto there = std::ssize(GroupsByPool(map)[pool]);
+  if (there >= wanted) return std::vector<pb::PlacementGroup>();
+  auto plan = PlanPlacementGroups(NodesAsIfUp(map), wanted, pool);
+  if (!plan.ok()) return plan;
+  plan->erase(plan->begin(), plan->begin() + there);
+  if (absl::Status given = GiveFreeIds(map, pool, &*plan); !given.ok()) return given;
   return plan;
 }
 
@@ -253,7 +335,18 @@ bool IsGivenUp(const pb::ClusterMap& map, const pb::DataNode& node, uint64_t now
 }
 
 MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy) {
-  return MovePlanner(map, policy).Plan();
+  MovePlan plan;
+  std::map<Pool, MovePlanner> planners;
+  std::vector<Homeless> homeless;
+  for (auto& [pool, groups] : GroupsByPool(map)) {
+    planners.try_emplace(pool, map, policy, pool, std::move(groups), &plan)
+        .first->second.Survey(&homeless);
+  }
+  std::stable_sort(homeless.begin(), homeless.end(),
+                   [](const Homeless& a, const Homeless& b) { return a.spare < b.spare; });
+  for (const Homeless& place : homeless) planners.at(Pool::Of(*place.group)).FindHome(place);
+  for (auto& [pool, planner] : planners) planner.Finish();
+  return plan;
 }
 
 }  // namespace openefs::control

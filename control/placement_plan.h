@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/pool.h"
 #include "proto/cluster.pb.h"
 #include "proto/metadata.pb.h"
 
@@ -21,7 +22,18 @@ inline constexpr uint32_t kPlacementGroups = 512;
 // The groups 1 to `count` over `nodes`: as many places of each in every zone, every node loaded by
 // its capacity with data fragments and with parity. INVALID_ARGUMENT if no code fits the nodes.
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
-    const std::vector<pb::DataNode>& nodes, uint32_t count = kPlacementGroups);
+    const std::vector<pb::DataNode>& nodes, uint32_t count = kPlacementGroups,
+    const Pool& pool = {});
+
+// Other pools than Regional Standard are made when they are first needed, with so many groups.
+inline constexpr uint32_t kPoolGroups = 128;
+
+// The code that `pool` has, or would get now (docs/storage-classes.md). INVALID_ARGUMENT with a
+// sentence for people: the data nodes are not enough for it.
+absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool);
+// The groups that `pool` lacks, under ids that are free. Errors as above.
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
+                                                                  const Pool& pool);
 
 // A node that is silent for longer is given up, unless the map says otherwise (`openefs cluster set
 // --rebuild-after`). Most hosts are back after a restart, and moving a disk's content takes hours.

@@ -12,6 +12,12 @@ std::string HostOf(const pb::DataNode& node) {
   return node.host().empty() ? absl::StrCat("data node ", node.node_id()) : node.host();
 }
 
+bool Serves(const pb::DataNode& node, const Pool& pool) {
+  const uint32_t classes = node.storage_classes();
+  const bool of_class = classes == 0 || (classes >> static_cast<int>(pool.storage_class) & 1) != 0;
+  return of_class && (pool.zone.empty() || pool.zone == node.az());
+}
+
 bool HoldsData(pb::Code code, size_t place) {
   const datastore::CodeSpec* spec = datastore::FindCode(code);
   return spec != nullptr && place < static_cast<size_t>(spec->k);
@@ -25,13 +31,16 @@ std::vector<uint32_t> PlacementView::MembersToBe(const pb::PlacementGroup& group
 }
 
 PlacementView::PlacementView(const std::vector<const pb::DataNode*>& nodes,
-                             const std::vector<const pb::PlacementGroup*>& groups) {
+                             const std::vector<const pb::PlacementGroup*>& groups,
+                             const Pool& pool) {
   for (const pb::DataNode* node : nodes) {
+    // A zone counts also if none of its nodes takes the class: the others must not get its places.
+    if (!pool.zone.empty() && node->az() != pool.zone) continue;
     const int here = node->status() == pb::NODE_GONE ? 0 : 1;
     zones_[node->az()] += here;
     if (here == 0) continue;
     const auto capacity = static_cast<double>(node->capacity_bytes());
-    nodes_[node->node_id()] = {node, capacity > 0 ? capacity : 1, 0, 0};
+    nodes_[node->node_id()] = {node, Serves(*node, pool), capacity > 0 ? capacity : 1, 0, 0};
   }
   for (const pb::PlacementGroup* group : groups) {
     const std::vector<uint32_t> members = MembersToBe(*group);
@@ -54,7 +63,7 @@ PlacementView::Node* PlacementView::Find(uint32_t node_id) {
 int PlacementView::MaxInZone(size_t places) const {
   const auto zones =
       std::count_if(zones_.begin(), zones_.end(), [](const auto& zone) { return zone.second > 0; });
-  const size_t spread = std::min<size_t>(static_cast<size_t>(zones), datastore::kAzs);
+  const size_t spread = std::clamp<size_t>(static_cast<size_t>(zones), 1, datastore::kAzs);
   return static_cast<int>((places + spread - 1) / spread);
 }
 
@@ -71,6 +80,7 @@ int PlacementView::InZone(const std::string& az, const std::vector<uint32_t>& me
 bool PlacementView::MayTake(const Node& node, const std::vector<uint32_t>& members,
                             size_t place) const {
   const pb::DataNode& record = *node.record;
+  if (!node.of_pool) return false;
   if (record.status() != pb::NODE_UP || record.draining() || record.full()) return false;
   for (size_t i = 0; i < members.size(); ++i) {
     const auto holder = nodes_.find(members[i]);
@@ -81,6 +91,7 @@ bool PlacementView::MayTake(const Node& node, const std::vector<uint32_t>& membe
 }
 
 bool PlacementView::MayKeep(const std::vector<uint32_t>& members, size_t place) const {
+  if (!nodes_.at(members[place]).of_pool) return false;
   const pb::DataNode& holder = *nodes_.at(members[place]).record;
   int before_in_zone = 0;
   for (size_t i = 0; i < place; ++i) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/pool.h"
 #include "proto/cluster.pb.h"
 
 namespace openefs::control {
@@ -15,15 +16,16 @@ class PlacementView {
  public:
   struct Node {
     const pb::DataNode* record = nullptr;
+    bool of_pool = true;       // it may hold places of the pool
     double weight = 1;         // its capacity
     uint32_t places = 0;       // held or on their way here
     uint32_t data_places = 0;  // of these, with data fragments: reads go there
     double Load(uint32_t more = 0) const { return (places + more) / weight; }
   };
 
-  // `nodes` and what the groups already have on them. The records must outlive the view.
+  // `nodes` and what the groups of `pool` already have on them. The records must outlive the view.
   PlacementView(const std::vector<const pb::DataNode*>& nodes,
-                const std::vector<const pb::PlacementGroup*>& groups);
+                const std::vector<const pb::PlacementGroup*>& groups, const Pool& pool);
 
   Node* Find(uint32_t node_id);
   std::map<uint32_t, Node>& nodes() { return nodes_; }
@@ -54,6 +56,9 @@ class PlacementView {
 
 // What fails as a whole: the host of a data node. A node that names none is one of its own.
 std::string HostOf(const pb::DataNode& node);
+
+// Whether the node is in the pool's zone and takes its class.
+bool Serves(const pb::DataNode& node, const Pool& pool);
 
 // A place that holds data of its blobs, not parity.
 bool HoldsData(pb::Code code, size_t place);

@@ -1,7 +1,6 @@
 #include "control/system_client.h"
 
 #include <algorithm>
-#include <future>
 #include <memory>
 #include <utility>
 
@@ -9,30 +8,26 @@
 #include "common/limits.h"
 
 namespace openefs::control {
-namespace {
 
-using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
-
-Response ExecuteAndWait(metadata::MetadataClient& client,
-                        std::unique_ptr<pb::SegmentRequest> request) {
-  auto promise = std::make_shared<std::promise<Response>>();
-  std::future<Response> answer = promise->get_future();
-  client.Execute(std::move(request),
-                 [promise](Response response) { promise->set_value(std::move(response)); });
-  return answer.get();
+absl::StatusOr<pb::OperationResult> Execute(const std::shared_ptr<StopSignal>& signal,
+                                            metadata::MetadataClient& client, GroupId group,
+                                            pb::Operation operation) {
+  auto result = ExecuteOne(signal, client, group, std::move(operation));
+  if (!result.ok() || result->error() == pb::FS_OK) return result;
+  return absl::FailedPreconditionError("refused: " + pb::FsError_Name(result->error()));
 }
 
-}  // namespace
-
-absl::Status ExecuteAll(metadata::MetadataClient& client, GroupId group,
-                        std::vector<pb::Operation> operations) {
+absl::Status ExecuteAll(const std::shared_ptr<StopSignal>& signal, metadata::MetadataClient& client,
+                        GroupId group, std::vector<pb::Operation> operations) {
+  using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   size_t done = 0;
   while (done < operations.size()) {
     auto request = std::make_unique<pb::SegmentRequest>();
     request->set_group(group);
     const size_t end = std::min(operations.size(), done + kMaxOperations);
     for (size_t i = done; i < end; ++i) *request->add_operations() = operations[i];
-    const Response response = ExecuteAndWait(client, std::move(request));
+    const Response response = StopSignal::Wait<Response>(
+        signal, [&](auto answered) { client.Execute(std::move(request), std::move(answered)); });
     if (!response.ok()) return response.status();
     const auto& results = (*response)->results();
     if (results.empty()) return absl::InternalError("no result came back");

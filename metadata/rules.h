@@ -73,8 +73,10 @@ inline constexpr uint32_t kRulesDelegations = 7;
 
 // Data is written anew that an earlier version of a data key encrypts.
 inline constexpr uint32_t kRulesOldData = 8;
+// Storage classes and their pools, the life cycle of files, and meters.
+inline constexpr uint32_t kRulesMetering = 9;
 
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesOldData;
+inline constexpr uint32_t kNewestRules = kRulesMetering;
 
 }  // namespace openefs::metadata

@@ -23,6 +23,8 @@
 #include "server/nfs4/recaller.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/server.h"
+#include "server/traffic/grant_agent.h"
+#include "server/traffic/meter_agent.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -79,6 +81,8 @@ class FrontEndImpl final : public FrontEnd {
     program_ = std::make_unique<NfsProgram>(services(), exports());
     lease_keeper_ = std::make_unique<LeaseKeeper>(services(), io_);
     if (options_.read_delegations) recaller_ = std::make_unique<Recaller>(services(), io_);
+    grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);
+    meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
     server_->Serve(program_.get());
     agent_ = MakeAgent();
     Log(LogLevel::kInfo, "server.started", {{"az", options_.az}, {"port", server_->port()}});
@@ -97,6 +101,8 @@ class FrontEndImpl final : public FrontEnd {
     if (recaller_ != nullptr) recaller_->Stop();
     server_->Stop(options_.stop_grace_ms);
     if (holds) keeper_->DropAll();
+    grants_ = nullptr;
+    meters_ = nullptr;
     if (services() != nullptr) services()->Close();
   }
 
@@ -172,7 +178,9 @@ class FrontEndImpl final : public FrontEnd {
     self->mutable_load()->set_written_bytes(load.written_bytes);
     self->mutable_load()->set_connections(static_cast<uint32_t>(server_->connections()));
     services()->name_clashes().Tell(self);
-    if (with_clients) program_->clients().Tell(kMaxToldClients, self);
+    if (!with_clients) return;
+    program_->clients().Tell(kMaxToldClients, self);
+    program_->flows().Tell(self);
   }
 
   // Both null before the first state; constant from then on.
@@ -220,6 +228,8 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<rpc::TcpServer> server_;
   std::unique_ptr<AddressKeeper> keeper_;  // null: this host has the addresses that it has
   std::unique_ptr<FrontEndAgent> agent_;
+  std::unique_ptr<traffic::GrantAgent> grants_;
+  std::unique_ptr<traffic::MeterAgent> meters_;
   bool stopped_ = false;
 };
 

@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "common/config/storage_classes.h"
+
 namespace openefs::cli {
 
 void AddHostOptions(CLI::App& command, HostOptions* options) {
@@ -9,6 +11,11 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option("--disk", options->disks,
                      "Directory for data, such as the mount point of a disk; once for each disk "
                      "(one below --data-dir if left out)");
+  command
+      .add_option("--class", options->storage_classes,
+                  "Storage classes that the new disks take (all if left out)")
+      ->delimiter(',')
+      ->check(CLI::IsMember(StorageClassNames(0)));
   command.add_option(
       "--address", options->address,
       "Address under which other hosts and clients reach this one (found out if left "

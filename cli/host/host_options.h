@@ -13,9 +13,10 @@ namespace openefs::cli {
 
 struct HostOptions {
   std::string az;
-  std::string address;             // empty: found out
-  std::vector<std::string> disks;  // directories; empty: one below data_dir
-  std::vector<std::string> roles;  // names; empty: all
+  std::string address;                       // empty: found out
+  std::vector<std::string> disks;            // directories; empty: one below data_dir
+  std::vector<std::string> roles;            // names; empty: all
+  std::vector<std::string> storage_classes;  // of the disks that are new; empty: all
   int nfs_port = 2049;
   std::string config_dir = "/etc/openefs";
   std::string data_dir = "/var/lib/openefs";

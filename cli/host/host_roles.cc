@@ -78,6 +78,7 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
     HostRole role = NewRole(options, address, Role::kDataNode,
                             absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
     role.config.data_dir = directory;
+    role.config.storage_classes = options.storage_classes;
     role.config.rpc_listen = HostPort(address, kDataNodePort + nth);
     if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
     roles->push_back(std::move(role));

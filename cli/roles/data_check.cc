@@ -95,7 +95,7 @@ class DataChecker {
   const control::ConnectDataNode connect_ = RemoteDataNodes(security_);
   metrics::Counter items_;
   control::JobContext context_{
-      client_, *blobs_, connect_, *SystemClock::Get(), std::make_shared<control::StopSignal>(),
+      client_, *blobs_, connect_, *SystemClock::Get(), std::make_shared<StopSignal>(),
       nullptr, items_};
   control::Comparison comparison_;
   DataCheck check_;

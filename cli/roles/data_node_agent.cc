@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/log.h"
+#include "control/system_client.h"
 
 namespace openefs::cli {
 namespace {

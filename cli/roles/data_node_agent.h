@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "control/jobs/calls.h"
+#include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 #include "proto/datastore.pb.h"
@@ -42,7 +42,7 @@ class DataNodeAgent {
   std::string last_refusal_;
 
   // A call may take as long as the metadata client's patience; stopping does not wait for it.
-  const std::shared_ptr<control::StopSignal> signal_ = std::make_shared<control::StopSignal>();
+  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
   std::thread thread_;
 };

@@ -1,11 +1,11 @@
 #include "cli/roles/efs_calls.h"
 
-#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <chrono>
 #include <thread>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
@@ -42,9 +42,10 @@ void Place(const control::ApiAction& action, const json::object& members,
 }
 
 const control::ApiAction& FindAction(const std::string& name) {
-  const auto& actions = control::EfsActions();
-  return *std::find_if(actions.begin(), actions.end(),
-                       [&](const control::ApiAction& action) { return action.name == name; });
+  const auto has_name = [&](const control::ApiAction& action) { return action.name == name; };
+  const auto of_efs = absl::c_find_if(control::EfsActions(), has_name);
+  if (of_efs != control::EfsActions().end()) return *of_efs;
+  return *absl::c_find_if(control::OpenefsActions(), has_name);
 }
 
 }  // namespace
@@ -114,6 +115,14 @@ absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_na
                                  ? absl::StrCat("there is no file system ", id_or_name)
                                  : absl::StrCat(ids.size(), " file systems have the name ",
                                                 id_or_name, ": say the id (openefs fs list)"));
+}
+
+absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id) {
+  const auto record = records_.Read(efs_keys::FileSystem(efs_keys::kUsualAccount, id));
+  if (!record.ok()) return record.status();
+  pb::EfsFileSystem file_system;
+  if (record->revision != 0 && file_system.ParseFromString(record->value)) return file_system;
+  return absl::NotFoundError("there is no file system " + id);
 }
 
 absl::StatusOr<json::object> EfsCalls::AwaitAvailable(const std::string& action,

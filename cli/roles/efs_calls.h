@@ -13,6 +13,7 @@
 #include "cli/roles/cluster_connection.h"
 #include "common/crypto/root_key.h"
 #include "control/api/action.h"
+#include "proto/efs.pb.h"
 
 namespace openefs::cli {
 
@@ -33,6 +34,7 @@ class EfsCalls {
 
   // A file system may be named by its id or by its Name tag, if only one has it.
   absl::StatusOr<std::string> FindFileSystem(const std::string& id_or_name);
+  absl::StatusOr<pb::EfsFileSystem> ReadFileSystem(const std::string& id);
 
   // Until an item, described by `action` under `list`, is "available". DEADLINE_EXCEEDED.
   absl::StatusOr<boost::json::object> AwaitAvailable(const std::string& action,

@@ -74,6 +74,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   control::ConnectDataNode ConnectDirectly();
 
   const EmbeddedClusterOptions options_;
+  const ShiftedClock date_{std::chrono::days(options_.days_ahead)};
   std::vector<control::ZoneSubnet> subnets_;
   std::string cluster_id_;
   RootKeyPtr root_key_;
@@ -172,8 +173,8 @@ absl::Status EmbeddedClusterImpl::StartMetadata() {
     service.read_leases = options_.read_leases;
     service.cache_bytes = options_.metadata_cache_mib << 20;
     transports_.push_back(network_->MakeTransport(service.node_id));
-    metadata_.push_back(metadata::MakeMetadataService(std::move(service), transports_.back().get(),
-                                                      SystemClock::Get()));
+    metadata_.push_back(
+        metadata::MakeMetadataService(std::move(service), transports_.back().get(), &date_));
     if (absl::Status status = metadata_.back()->Start(); !status.ok()) return status;
   }
   client_ = NewMetadataClient();

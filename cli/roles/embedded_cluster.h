@@ -21,6 +21,7 @@ struct EmbeddedClusterOptions {
   int azs = 3;
   int datanodes_per_az = 2;
   int lease_seconds = 60;
+  int days_ahead = 0;                                    // of the cluster's time
   bool read_leases = true;                               // all replicas read the same clock
   uint64_t read_cache_mib = kUsualReadCacheBytes >> 20;  // of all front-ends together; 0: none
   std::string tcp_congestion_control = RoleConfig().tcp_congestion_control;

@@ -31,10 +31,13 @@ absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string&
                                              const std::string& access_point) {
   const auto existing = ListMountTargets(calls, id, access_point);
   if (!existing.ok()) return existing.status();
+  const auto file_system = calls.ReadFileSystem(id);
+  if (!file_system.ok()) return file_system.status();
   std::set<std::string> served;
   for (const json::value& target : *existing) served.insert(TextOf(target, "SubnetId"));
   for (const control::Subnet& subnet : calls.network().subnets) {
-    if (served.contains(subnet.id)) continue;
+    const bool is_elsewhere = !file_system->zone().empty() && file_system->zone() != subnet.zone;
+    if (is_elsewhere || served.contains(subnet.id)) continue;
     json::object request = {{"FileSystemId", id}, {"SubnetId", subnet.id}};
     if (!access_point.empty()) request["AccessPointId"] = access_point;
     const auto made = calls.Call("CreateMountTarget", request);

@@ -29,10 +29,12 @@ void WaitForShutdownSignal() {
   sigwait(&signals, &signal);
 }
 
-bool ShutdownSignalled() {
+bool ShutdownSignalled() { return ShutdownSignalledWithin(0); }
+
+bool ShutdownSignalledWithin(int64_t wait_ms) {
   const sigset_t signals = ShutdownSignals();
-  const timespec at_once = {};
-  return sigtimedwait(&signals, nullptr, &at_once) > 0;
+  const timespec wait = {wait_ms / 1'000, wait_ms % 1'000 * 1'000'000};
+  return sigtimedwait(&signals, nullptr, &wait) > 0;
 }
 
 void RequestShutdown() { ::kill(::getpid(), SIGTERM); }

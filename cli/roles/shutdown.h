@@ -1,6 +1,8 @@
 // SIGTERM and SIGINT as something to wait for.
 #pragma once
 
+#include <cstdint>
+
 namespace openefs::cli {
 
 // Call once, before any thread is started: blocks the two signals in every thread, and SIGPIPE.
@@ -11,6 +13,8 @@ void WaitForShutdownSignal();
 
 // Whether SIGTERM or SIGINT has come since the last call; does not wait.
 bool ShutdownSignalled();
+// The same, but waits so long for one.
+bool ShutdownSignalledWithin(int64_t wait_ms);
 
 // Makes WaitForShutdownSignal return, as SIGTERM does. Any thread.
 void RequestShutdown();

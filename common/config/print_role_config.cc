@@ -23,6 +23,11 @@ std::string Quoted(const std::string& text) {
   return quoted + '"';
 }
 
+std::string QuotedList(const std::vector<std::string>& items) {
+  const auto quote = [](std::string* out, const std::string& item) { *out += Quoted(item); };
+  return absl::StrCat("[", absl::StrJoin(items, ", ", quote), "]");
+}
+
 void Line(std::string& text, const char* key, const std::string& value) {
   absl::StrAppend(&text, key, ": ", value, "\n");
 }
@@ -77,17 +82,13 @@ void PrintStoreKeys(const RoleConfig& config, std::string& text) {
     Line(text, "metadata_cache_bytes", absl::StrCat(config.metadata_cache_bytes));
   }
   if (config.role != Role::kDataNode) return;
+  if (!config.storage_classes.empty()) Line(text, "class", QuotedList(config.storage_classes));
   if (config.segment_bytes != usual.segment_bytes) {
     Line(text, "segment_bytes", absl::StrCat(config.segment_bytes));
   }
   if (config.reserve_bytes != usual.reserve_bytes) {
     Line(text, "reserve_bytes", absl::StrCat(config.reserve_bytes));
   }
-}
-
-std::string QuotedList(const std::vector<std::string>& items) {
-  const auto quote = [](std::string* out, const std::string& item) { *out += Quoted(item); };
-  return absl::StrCat("[", absl::StrJoin(items, ", ", quote), "]");
 }
 
 void PrintFrontendKeys(const RoleConfig& config, std::string& text) {

@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/config/parse_value.h"
+#include "common/config/storage_classes.h"
 #include "common/files.h"
 #include "common/ip_range.h"
 
@@ -109,6 +110,19 @@ absl::StatusOr<std::vector<std::string>> ParseRanges(const YAML::Node& node) {
   return ParseList(node, "ranges of addresses", &ParseRange);
 }
 
+absl::StatusOr<std::string> ParseClass(const YAML::Node& node) {
+  const absl::StatusOr<std::string> name = ParseText(node);
+  if (name.ok() && StorageClassBits({*name}) != 0) return name;
+  return ConfigError(node, "must be standard, ia or archive");
+}
+
+absl::StatusOr<std::vector<std::string>> ParseClasses(const YAML::Node& node) {
+  if (node.IsSequence()) return ParseList(node, "storage classes", &ParseClass);
+  const absl::StatusOr<std::string> one = ParseClass(node);
+  if (!one.ok()) return one.status();
+  return std::vector{*one};
+}
+
 absl::StatusOr<MetadataNodeConfig> ParseMetadataNode(const YAML::Node& node) {
   if (!node.IsMap()) return ConfigError(node, "must be {id, az, address}");
   MetadataNodeConfig parsed;
@@ -188,8 +202,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 36>& Keys() {
-  static const auto* keys = new std::array<Key, 36>{{
+const std::array<Key, 37>& Keys() {
+  static const auto* keys = new std::array<Key, 37>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseText)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -227,6 +241,7 @@ const std::array<Key, 36>& Keys() {
       {"metadata_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::metadata_cache_bytes, kMinMetadataCacheBytes, kMaxCacheBytes)},
       {"host", kOptional, Into(&RoleConfig::host, &ParseText)},
+      {"class", kOptional, Into(&RoleConfig::storage_classes, &ParseClasses)},
       {"segment_bytes", kOptional,
        IntegerInto(&RoleConfig::segment_bytes, kMinSegmentBytes, kMaxSegmentBytes)},
       {"reserve_bytes", kOptional, IntegerInto(&RoleConfig::reserve_bytes, 0, kMaxReserveBytes)},

@@ -86,6 +86,7 @@ struct RoleConfig {
   uint64_t metadata_cache_bytes = kUsualMetadataCacheBytes;  // MetadataServiceOptions::cache_bytes
   // datanode.
   std::string host;  // what fails as a whole; if left out, the host part of rpc_advertise
+  std::vector<std::string> storage_classes;  // the key is `class`; empty: all
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
 };

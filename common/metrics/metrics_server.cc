@@ -11,7 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include <map>
 #include "absl/strings/str_cat.h"
+#include "common/metrics/gauge_table.h"
 #include "common/metrics/registry.h"
 
 namespace openefs::metrics {
@@ -58,6 +60,16 @@ prometheus::MetricFamily ToFamily(const FamilyView& view) {
   return family;
 }
 
+void AddGaugeTables(std::vector<prometheus::MetricFamily>* families) {
+  std::map<std::string, prometheus::MetricFamily> by_name;
+  GaugeTable::VisitAll([&](const GaugeTable::Column& column, const Labels& labels, double value) {
+    prometheus::MetricFamily& family = by_name[column.name];
+    if (family.name.empty()) family = {column.name, column.help, prometheus::MetricType::Gauge, {}};
+    family.metric.emplace_back(ToMetric({labels})).gauge.value = value;
+  });
+  for (auto& [name, family] : by_name) families->push_back(std::move(family));
+}
+
 // The one figure about the process itself that every operator asks for first.
 prometheus::MetricFamily ResidentMemory() {
   prometheus::MetricFamily family;
@@ -79,6 +91,7 @@ class AllMetrics final : public prometheus::Collectable {
   std::vector<prometheus::MetricFamily> Collect() const override {
     std::vector<prometheus::MetricFamily> families;
     VisitMetrics([&families](const FamilyView& view) { families.push_back(ToFamily(view)); });
+    AddGaugeTables(&families);
     families.push_back(ResidentMemory());
     return families;
   }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
+#include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/efs/model.h"
 #include "control/api/kms/kms.h"
 #include "control/api/metadata_error.h"
@@ -23,14 +24,16 @@
 namespace openefs::control {
 namespace {
 
+constexpr char kCloudWatch[] = "monitoring";  // as signatures name it
+
 // Whose requests a key of the cluster may sign. One server answers them all.
-constexpr std::string_view kServices[] = {"elasticfilesystem", "ec2", "sts", "kms"};
+constexpr std::string_view kServices[] = {"elasticfilesystem", "ec2", "sts", "kms", kCloudWatch};
 
 // Every user may ask who he is, whatever his policy says; as with AWS. Terraform and the console
 // begin with it.
 constexpr std::string_view kAlwaysAllowed[] = {"sts:GetCallerIdentity", "openefs:GetCaller"};
 
-// Names the action of KMS.
+// Names the action of KMS or CloudWatch.
 constexpr char kTargetHeader[] = "x-amz-target";
 
 // Of a path in the log.
@@ -62,11 +65,15 @@ std::optional<ApiError> CheckService(Protocol protocol, const std::string& servi
   // The protocol is told by more than the signature covers; the policy is asked about the service.
   const bool fits = (protocol == Protocol::kEc2) == (service == "ec2") &&
                     (protocol == Protocol::kJson) == (service == "kms") &&
-                    (protocol != Protocol::kQuery || service != "elasticfilesystem");
+                    (protocol == Protocol::kQuery
+                         ? service != "elasticfilesystem"
+                         : (protocol == Protocol::kQueryJson) == (service == kCloudWatch));
   for (const std::string_view known : kServices) {
     if (fits && service == known) return std::nullopt;
   }
-  const char* correct = protocol == Protocol::kJson ? "kms" : "elasticfilesystem";
+  const char* correct = protocol == Protocol::kJson        ? "kms"
+                        : protocol == Protocol::kQueryJson ? kCloudWatch
+                                                           : "elasticfilesystem";
   return ErrorOf(protocol,
                  SignatureError{SignatureError::Kind::kMismatch,
                                 absl::StrCat("Credential should be scoped to correct service: '",
@@ -78,7 +85,8 @@ std::optional<ApiError> CheckService(Protocol protocol, const std::string& servi
 std::optional<SignatureError> CheckTarget(Protocol protocol, const Authorization& authorization) {
   const std::vector<std::string>& names = authorization.signed_headers;
   const bool is_signed = std::find(names.begin(), names.end(), kTargetHeader) != names.end();
-  if (protocol != Protocol::kJson || is_signed) return std::nullopt;
+  const bool has_target = protocol == Protocol::kJson || protocol == Protocol::kQueryJson;
+  if (!has_target || is_signed) return std::nullopt;
   return SignatureError{SignatureError::Kind::kIncomplete,
                         "'X-Amz-Target' must be one of the 'SignedHeaders'."};
 }
@@ -154,13 +162,21 @@ HttpResponse Dispatcher::Answer(Call& call) {
     return RenderError(call.protocol, *error, call.id);
   }
   const bool is_form = call.protocol == Protocol::kQuery || call.protocol == Protocol::kEc2;
-  if (is_form) return RunForm(call);
-  const ApiResult result = call.protocol == Protocol::kJson ? RunKms(call) : RunAction(call);
-  if (const auto* reply = std::get_if<ApiReply>(&result)) return RenderReply(call.protocol, *reply);
+  if (is_form && call.service != kCloudWatch) return RunForm(call);
+  const ApiResult result = Run(call);
+  if (const auto* reply = std::get_if<ApiReply>(&result)) {
+    return is_form ? cloudwatch::RenderAsXml(call.action, *reply, call.id)
+                   : RenderReply(call.protocol, *reply);
+  }
   const ApiError& error = std::get<ApiError>(result);
   const bool is_denied = error.status == 403 || error.code == "AccessDeniedException";
   if (is_denied || error.status >= 500) LogRefusal(call, error);
   return RenderError(call.protocol, error, call.id);
+}
+
+ApiResult Dispatcher::Run(Call& call) {
+  if (call.service == kCloudWatch) return RunCloudWatch(call);
+  return call.protocol == Protocol::kJson ? RunKms(call) : RunAction(call);
 }
 
 // ---- Who asks
@@ -227,6 +243,19 @@ ApiResult Dispatcher::RunKms(Call& call) {
     if (!IsAllowed(permission)) return Denied(call.protocol, permission);
   }
   return kms::RunAction(request, *action);
+}
+
+// ---- Actions of CloudWatch
+
+ApiResult Dispatcher::RunCloudWatch(Call& call) {
+  auto decoded = cloudwatch::Decode(call.request);
+  if (const auto* error = std::get_if<ApiError>(&decoded)) return *error;
+  auto& [action, body] = std::get<cloudwatch::Request>(decoded);
+  call.action = action->name;
+  const Permission permission =
+      DecideQuery(call.caller, "cloudwatch:" + call.action, "*", call.key->policy());
+  if (!IsAllowed(permission)) return Denied(call.protocol, permission);
+  return cloudwatch::RunAction({services_, call.caller, {}, {}, std::move(body)}, *action);
 }
 
 // ---- Forms

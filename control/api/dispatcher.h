@@ -34,8 +34,10 @@ class Dispatcher {
 
   HttpResponse Answer(Call& call);
   std::optional<ApiError> Authenticate(Call& call);
+  ApiResult Run(Call& call);
   ApiResult RunAction(Call& call);
   ApiResult RunKms(Call& call);
+  ApiResult RunCloudWatch(Call& call);
   HttpResponse RunForm(Call& call);
   void LogRefusal(const Call& call, const ApiError& error);
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include "absl/strings/str_cat.h"
 
 namespace openefs::control {
@@ -57,6 +59,16 @@ bool Draft::HasFewer(const std::string& prefix, size_t most) {
     if (page.end) return true;
     after = page.records.back().key;
   }
+}
+
+void Draft::Put(const std::string& key, const google::protobuf::MessageLite& message) {
+  std::string bytes(message.ByteSizeLong(), '\0');
+  google::protobuf::io::ArrayOutputStream array(bytes.data(), static_cast<int>(bytes.size()));
+  google::protobuf::io::CodedOutputStream stream(&array);
+  stream.SetSerializationDeterministic(true);  // sorts the entries of maps
+  message.SerializeWithCachedSizes(&stream);
+  stream.Trim();
+  PutText(key, std::move(bytes));
 }
 
 void Draft::PutText(const std::string& key, std::string text) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <google/protobuf/message_lite.h>
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -49,10 +50,8 @@ class Draft {
     return std::nullopt;
   }
 
-  template <typename Message>
-  void Put(const std::string& key, const Message& message) {
-    PutText(key, message.SerializeAsString());
-  }
+  // Equal messages give equal bytes, so a record that stays the same keeps its revision.
+  void Put(const std::string& key, const google::protobuf::MessageLite& message);
   void PutText(const std::string& key, std::string text);
   // The same where nothing may be yet.
   void AddText(const std::string& key, std::string text) {

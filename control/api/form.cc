@@ -7,6 +7,12 @@
 
 namespace openefs::control {
 
+bool Form::HasPart(const std::string& name) const {
+  const std::string prefix = absl::StrCat(prefix_, name, ".");
+  const auto first = fields_->lower_bound(prefix);
+  return first != fields_->end() && absl::StartsWith(first->first, prefix);
+}
+
 std::string Form::Text(const std::string& name) const {
   const auto found = fields_->find(prefix_ + name);
   return found == fields_->end() ? "" : found->second;
@@ -24,12 +30,10 @@ std::vector<std::string> Form::Texts(const std::string& name) const {
 
 std::vector<Form> Form::Parts(const std::string& name) const {
   std::vector<Form> parts;
-  for (int i = 1;; ++i) {
-    std::string prefix = absl::StrCat(prefix_, name, ".", i, ".");
-    const auto first = fields_->lower_bound(prefix);
-    if (first == fields_->end() || !absl::StartsWith(first->first, prefix)) return parts;
-    parts.emplace_back(fields_, std::move(prefix));
+  for (int i = 1; HasPart(absl::StrCat(name, ".", i)); ++i) {
+    parts.emplace_back(fields_, absl::StrCat(prefix_, name, ".", i, "."));
   }
+  return parts;
 }
 
 }  // namespace openefs::control

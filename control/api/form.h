@@ -1,5 +1,5 @@
-// What a request of EC2 or STS says: names and texts, where dots and numbers stand for structures
-// and lists ("Filter.1.Value.2"). Points to the fields, which must outlive it.
+// What a request of EC2, STS or CloudWatch says: names and texts, where dots and numbers stand for
+// structures and lists ("Filter.1.Value.2"). Points to the fields, which must outlive it.
 #pragma once
 
 #include <map>
@@ -17,6 +17,7 @@ class Form {
       : fields_(fields), prefix_(std::move(prefix)) {}
 
   bool Has(const std::string& name) const { return fields_->contains(prefix_ + name); }
+  bool HasPart(const std::string& name) const;      // some field begins with the name and a dot
   std::string Text(const std::string& name) const;  // empty: there is none
 
   // Lists are numbered from 1 on without a gap. What is listed twice comes once.

@@ -14,6 +14,7 @@ ApiError ErrorOf(const absl::Status& status) {
       return {
           503, "ServiceUnavailable", "The cluster does not answer for the moment; try again.", {}};
     case absl::StatusCode::kFailedPrecondition:
+    case absl::StatusCode::kUnimplemented:
       return {400, "BadRequest", std::string(status.message()), {}};
     default:
       return {500, "InternalServerError", "The request failed inside the cluster.", {}};

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 #include "common/check.h"
 #include "control/api/text.h"
 
@@ -85,6 +86,10 @@ json::value FromText(const Shape& shape, const std::string& text) {
   const bool is_number = shape.kind == Kind::kWhole || shape.kind == Kind::kReal;
   if (is_number && absl::SimpleAtod(text, &number)) return number;
   if (shape.kind == Kind::kFlag && (text == "true" || text == "false")) return text == "true";
+  absl::Time time;
+  if (shape.kind == Kind::kTime && absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
+    return absl::ToUnixSeconds(time);
+  }
   return json::string(text);
 }
 
@@ -96,7 +101,8 @@ std::string QueryName(const ApiRequest& request, std::string name) {
 
 }  // namespace
 
-Model::Model(std::span<const Shape> shapes, const char* code) : shapes_(shapes), code_(code) {
+Model::Model(std::span<const Shape> shapes, const char* code, const char* missing_code)
+    : shapes_(shapes), code_(code), missing_code_(missing_code == nullptr ? code : missing_code) {
   for (const Shape& shape : shapes_) {
     const bool has_pattern = shape.kind == Kind::kText && *shape.detail != '\0';
     if (has_pattern) patterns_.emplace(shape.name, shape.detail);
@@ -109,14 +115,9 @@ std::variant<json::object, ApiError> Model::Read(const ApiRequest& request,
   for (const Member& member : MembersOf(members)) {
     const Shape& shape = ShapeOf(member.name);
     json::value value = FindMember(request, shape);
-    std::string wrong;
-    if (!value.is_null()) {
-      wrong = Check(member.name, shape, value);
-    } else if (member.required) {
-      wrong = member.name + " is required.";
-    } else {
-      continue;
-    }
+    if (value.is_null() && !member.required) continue;
+    if (value.is_null()) return ApiError{400, missing_code_, member.name + " is required.", {}};
+    std::string wrong = Check(member.name, shape, value);
     if (!wrong.empty()) return ApiError{400, code_, std::move(wrong), {}};
     read[member.name] = std::move(value);
   }
@@ -157,6 +158,29 @@ json::value Model::FindMember(const ApiRequest& request, const Shape& shape) con
   if (json::value value = FromQuery(request, shape); !value.is_null()) return value;
   const json::value* in_body = request.body.if_contains(shape.name);
   return in_body == nullptr ? json::value() : *in_body;
+}
+
+json::object Model::FromForm(const Form& form, const char* members,
+                             const std::string& prefix) const {
+  json::object found;
+  for (const Member& member : MembersOf(members)) {
+    found[member.name] = FromField(form, ShapeOf(member.name), prefix + member.name);
+  }
+  return found;
+}
+
+// A list is read to one item more than it may have, so that the check refuses it.
+json::value Model::FromField(const Form& form, const Shape& shape, const std::string& name) const {
+  if (!form.Has(name) && !form.HasPart(name)) return nullptr;
+  if (shape.kind == Kind::kStructure) return FromForm(form, shape.detail, name + ".");
+  if (shape.kind != Kind::kList) return FromText(shape, form.Text(name));
+  json::array items;
+  for (int64_t i = 1; i <= shape.max + 1; ++i) {
+    json::value item = FromField(form, ShapeOf(shape.detail), absl::StrCat(name, ".member.", i));
+    if (item.is_null()) break;
+    items.push_back(std::move(item));
+  }
+  return items;
 }
 
 // ---- What they look like
@@ -226,6 +250,8 @@ std::string Model::CheckValue(const Shape& shape, const json::value& value) cons
       return CheckBytes(value, shape);
     case Kind::kChoice:
       return CheckChoice(value, shape);
+    case Kind::kTime:
+      return CheckNumber(value, shape).empty() ? "" : "must be a time from 1970 on";
     case Kind::kFlag:
       return value.is_bool() ? "" : "must be true or false";
     default:

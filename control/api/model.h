@@ -12,6 +12,7 @@
 #include <variant>
 
 #include "control/api/action.h"
+#include "control/api/form.h"
 #include "control/api/shape.h"
 
 namespace openefs::control {
@@ -20,8 +21,8 @@ namespace openefs::control {
 class Model {
  public:
   // `shapes` outlive it; a name means the same in all requests. `code`: of the error for a request
-  // that is wrong.
-  Model(std::span<const Shape> shapes, const char* code);
+  // that is wrong. `missing_code` takes its place where a required member is missing.
+  Model(std::span<const Shape> shapes, const char* code, const char* missing_code = nullptr);
 
   // The `members` of a request, wherever they stand: in the URI, the query or the body. They are
   // named with blanks between them, "!" behind those that are required: "FileSystemId! Tags". What
@@ -33,7 +34,12 @@ class Model {
   // The same members, whatever they look like.
   boost::json::object Find(const ApiRequest& request, const char* members) const;
 
+  // The body that a request of the query protocol would have in JSON. Nothing is checked yet.
+  boost::json::object FromForm(const Form& form, const char* members,
+                               const std::string& prefix = "") const;
+
  private:
+  boost::json::value FromField(const Form& form, const Shape& shape, const std::string& name) const;
   const Shape& ShapeOf(std::string_view name) const;
   boost::json::value FindMember(const ApiRequest& request, const Shape& shape) const;
   boost::json::value FromQuery(const ApiRequest& request, const Shape& shape) const;
@@ -54,6 +60,7 @@ class Model {
 
   const std::span<const Shape> shapes_;
   const char* const code_;
+  const char* const missing_code_;
   std::map<std::string_view, std::regex> patterns_;
 };
 

@@ -41,6 +41,13 @@ Network MakeNetwork(const std::string& cluster_id, const std::string& region,
   return network;
 }
 
+const Subnet* SubnetIn(const Network& network, const std::string& zone) {
+  for (const Subnet& subnet : network.subnets) {
+    if (subnet.zone == zone) return &subnet;
+  }
+  return nullptr;
+}
+
 absl::Status PublishNetwork(metadata::RecordStore& records, const Network& network) {
   pb::EfsNetwork record;
   record.set_region(network.region);

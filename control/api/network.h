@@ -21,6 +21,9 @@ struct ZoneSubnet {
 Network MakeNetwork(const std::string& cluster_id, const std::string& region,
                     const std::vector<ZoneSubnet>& subnets, int nfs_port);
 
+// Null: the network has no subnet in this zone.
+const Subnet* SubnetIn(const Network& network, const std::string& zone);
+
 absl::Status PublishNetwork(metadata::RecordStore& records, const Network& network);
 // NOT_FOUND: no API server was ever started.
 absl::StatusOr<Network> ReadNetwork(metadata::RecordStore& records);

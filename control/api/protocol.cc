@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "control/api/xml.h"
 
 namespace openefs::control {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 constexpr char kErrorType[] = "x-amzn-ErrorType";
 
 const char* JsonType(Protocol protocol) {
+  if (protocol == Protocol::kQueryJson) return "application/x-amz-json-1.0";
   return protocol == Protocol::kJson ? "application/x-amz-json-1.1" : "application/json";
 }
 
@@ -85,6 +87,29 @@ HttpResponse RenderKmsError(const ApiError& error) {
           boost::json::serialize(body)};
 }
 
+// Clients choose the class of an exception by the name that its shape has in CloudWatch's model.
+std::string ShapeOfError(const std::string& code) {
+  if (code == "MissingParameter") return "MissingRequiredParameterException";
+  return code.starts_with("InvalidParameter") ? code + "Exception" : code;
+}
+
+const char* FaultOf(const ApiError& error) { return error.status < 500 ? "Sender" : "Receiver"; }
+
+HttpResponse RenderQueryJsonError(const ApiError& error) {
+  const boost::json::object body{{"__type", "com.amazonaws.cloudwatch#" + ShapeOfError(error.code)},
+                                 {"message", error.message}};
+  return {error.status,
+          {{"Content-Type", JsonType(Protocol::kQueryJson)},
+           {"x-amzn-query-error", absl::StrCat(error.code, ";", FaultOf(error))}},
+          boost::json::serialize(body)};
+}
+
+HttpResponse RenderXml(int status, const std::string& xml) {
+  return {status,
+          {{"Content-Type", "text/xml;charset=UTF-8"}},
+          absl::StrCat(R"(<?xml version="1.0" encoding="UTF-8"?>)", "\n", xml)};
+}
+
 std::string Element(const char* name, const std::string& text) {
   const std::string escaped = absl::StrReplaceAll(
       text, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"'", "&apos;"}});
@@ -93,8 +118,8 @@ std::string Element(const char* name, const std::string& text) {
 
 std::string QueryErrorBody(const ApiError& error, const std::string& request_id) {
   return absl::StrCat(R"(<ErrorResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Error>)",
-                      Element("Type", error.status < 500 ? "Sender" : "Receiver"),
-                      Element("Code", error.code), Element("Message", error.message), "</Error>",
+                      Element("Type", FaultOf(error)), Element("Code", error.code),
+                      Element("Message", error.message), "</Error>",
                       Element("RequestId", request_id), "</ErrorResponse>");
 }
 
@@ -107,7 +132,9 @@ std::string Ec2ErrorBody(const ApiError& error, const std::string& request_id) {
 }  // namespace
 
 Protocol ProtocolOf(const HttpRequest& request) {
-  if (request.Header("x-amz-target") != nullptr) return Protocol::kJson;
+  if (const std::string* target = request.Header("x-amz-target")) {
+    return target->starts_with(kCloudWatchTarget) ? Protocol::kQueryJson : Protocol::kJson;
+  }
   const std::string* type = request.Header("content-type");
   const bool form =
       type != nullptr && absl::StartsWithIgnoreCase(*type, "application/x-www-form-urlencoded");
@@ -124,14 +151,28 @@ HttpResponse RenderReply(Protocol protocol, const ApiReply& reply) {
       reply.status, {{"Content-Type", JsonType(protocol)}}, boost::json::serialize(*reply.body)};
 }
 
+HttpResponse RenderQueryReply(const char* xmlns, const std::string& action,
+                              const std::string& result, const std::string& request_id) {
+  return RenderXml(200, absl::StrCat("<", action, "Response xmlns=\"", xmlns, "\">",
+                                     XmlTree((action + "Result").c_str(), result),
+                                     XmlTree("ResponseMetadata", XmlText("RequestId", request_id)),
+                                     "</", action, "Response>"));
+}
+
+HttpResponse RenderEc2Reply(const std::string& action, const std::string& result,
+                            const std::string& request_id) {
+  return RenderXml(
+      200,
+      absl::StrCat("<", action, R"(Response xmlns="http://ec2.amazonaws.com/doc/2016-11-15/">)",
+                   XmlText("requestId", request_id), result, "</", action, "Response>"));
+}
+
 HttpResponse RenderError(Protocol protocol, const ApiError& error, const std::string& request_id) {
   if (protocol == Protocol::kRestJson) return RenderJsonError(error);
   if (protocol == Protocol::kJson) return RenderKmsError(error);
-  const std::string body = protocol == Protocol::kEc2 ? Ec2ErrorBody(error, request_id)
-                                                      : QueryErrorBody(error, request_id);
-  return {error.status,
-          {{"Content-Type", "text/xml;charset=UTF-8"}},
-          absl::StrCat(R"(<?xml version="1.0" encoding="UTF-8"?>)", "\n", body)};
+  if (protocol == Protocol::kQueryJson) return RenderQueryJsonError(error);
+  const auto body = protocol == Protocol::kEc2 ? Ec2ErrorBody : QueryErrorBody;
+  return RenderXml(error.status, body(error, request_id));
 }
 
 ApiError ErrorOf(Protocol protocol, const SignatureError& error) {
@@ -140,6 +181,7 @@ ApiError ErrorOf(Protocol protocol, const SignatureError& error) {
       return ToError(JsonCode(error.kind), error);
     case Protocol::kJson:
       return ToError({400, JsonCode(error.kind).code}, error);
+    case Protocol::kQueryJson:
     case Protocol::kQuery:
       return ToError(QueryCode(error.kind), error);
     case Protocol::kEc2:
@@ -149,7 +191,8 @@ ApiError ErrorOf(Protocol protocol, const SignatureError& error) {
 }
 
 ApiError AccessDenied(Protocol protocol, std::string message) {
-  const char* code = protocol == Protocol::kQuery ? "AccessDenied"
+  const bool is_query = protocol == Protocol::kQuery || protocol == Protocol::kQueryJson;
+  const char* code = is_query                     ? "AccessDenied"
                      : protocol == Protocol::kEc2 ? "UnauthorizedOperation"
                                                   : "AccessDeniedException";
   return {protocol == Protocol::kJson ? 400 : 403, code, std::move(message), {}};

@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "control/api/ec2/actions.h"
 #include "control/api/fresh_id.h"
 #include "control/api/metadata_error.h"
@@ -13,7 +12,6 @@
 #include "control/api/request_id.h"
 #include "control/api/sts/actions.h"
 #include "control/api/text.h"
-#include "control/api/xml.h"
 
 namespace openefs::control {
 namespace {
@@ -36,6 +34,7 @@ constexpr QueryAction kEc2Actions[] = {
     {"RevokeSecurityGroupIngress", ec2::RevokeSecurityGroupIngress},
 };
 
+constexpr char kStsXmlns[] = "https://sts.amazonaws.com/doc/2011-06-15/";
 constexpr QueryAction kStsActions[] = {
     {"GetCallerIdentity", sts::GetCallerIdentity},
 };
@@ -81,20 +80,6 @@ QueryResult Run(Protocol protocol, const Form::Fields& fields, const Caller& cal
   return result;
 }
 
-std::string Ec2Answer(const std::string& action, const std::string& xml,
-                      const std::string& request_id) {
-  return absl::StrCat("<", action, R"(Response xmlns="http://ec2.amazonaws.com/doc/2016-11-15/">)",
-                      XmlText("requestId", request_id), xml, "</", action, "Response>");
-}
-
-std::string StsAnswer(const std::string& action, const std::string& xml,
-                      const std::string& request_id) {
-  return absl::StrCat("<", action, R"(Response xmlns="https://sts.amazonaws.com/doc/2011-06-15/">)",
-                      XmlTree((action + "Result").c_str(), xml),
-                      XmlTree("ResponseMetadata", XmlText("RequestId", request_id)), "</", action,
-                      "Response>");
-}
-
 }  // namespace
 
 HttpResponse HandleQuery(const HttpRequest& request,
@@ -107,11 +92,12 @@ HttpResponse HandleQuery(const HttpRequest& request,
     return RenderError(protocol, *error, request_id);
   }
   const std::string action = Form(&fields).Text("Action");
-  const auto answer = protocol == Protocol::kEc2 ? Ec2Answer : StsAnswer;
-  return {200,
-          {{"Content-Type", "text/xml;charset=UTF-8"}, {kRequestIdHeader, request_id}},
-          absl::StrCat(R"(<?xml version="1.0" encoding="UTF-8"?>)", "\n",
-                       answer(action, std::get<std::string>(result), request_id))};
+  const std::string& xml = std::get<std::string>(result);
+  HttpResponse response = protocol == Protocol::kEc2
+                              ? RenderEc2Reply(action, xml, request_id)
+                              : RenderQueryReply(kStsXmlns, action, xml, request_id);
+  response.headers.emplace_back(kRequestIdHeader, request_id);
+  return response;
 }
 
 }  // namespace openefs::control

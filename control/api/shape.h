@@ -8,7 +8,7 @@
 
 namespace openefs::control {
 
-// kBytes come as base64. kMap: names that the client chooses.
+// kBytes come as base64. kTime is read as seconds since 1970. kMap: names that the client chooses.
 enum class Kind {
   kText,
   kFreeText,
@@ -16,6 +16,7 @@ enum class Kind {
   kChoice,
   kWhole,
   kReal,
+  kTime,
   kFlag,
   kList,
   kMap,

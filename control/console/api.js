@@ -111,18 +111,26 @@ export class Api {
   cluster = () => this.#ask('GET', `${OWN}/cluster`, {});
   frontEnds = () => this.#ask('GET', `${OWN}/front-ends`, {});
   clients = (id) => this.#ask('GET', `${OWN}/clients`, id ? { FileSystemId: id } : {});
+  activity = (id) => this.#ask('GET', `${OWN}/activity`, { FileSystemId: id });
+  meter = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/meter`, {});
 
   fileSystems = async () => (await this.#list('/file-systems', 'FileSystems', {})).all;
   fileSystem = async (id) =>
     (await this.#ask('GET', `${EFS}/file-systems`, { FileSystemId: id })).FileSystems[0];
-  createFileSystem = (name, token) =>
+  createFileSystem = (name, token, members) =>
     this.#change('POST', `${EFS}/file-systems`, {
+      ...members,
       CreationToken: token,
       Tags: name ? [{ Key: 'Name', Value: name }] : [],
     }).catch((error) => {
       // An earlier attempt has made it, and its answer got lost.
       if (error.code !== 'FileSystemAlreadyExists') throw error;
       return error.members;
+    });
+  updateFileSystem = (id, members) => this.#change('PUT', `${EFS}/file-systems/${id}`, members);
+  putLifecycle = (id, policies) =>
+    this.#change('PUT', `${EFS}/file-systems/${id}/lifecycle-configuration`, {
+      LifecyclePolicies: policies,
     });
   deleteFileSystem = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}`);
 

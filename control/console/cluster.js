@@ -63,7 +63,8 @@ function Zone({ zone, status, activity }) {
     .map(
       (node) =>
         html`<${Node} name="node ${node.id}" state=${dataState(node)} title=${node.address}>
-          ${several(node.places, 'place')}
+          ${several(node.places, 'place')}${' '}
+          ${node.classes.length < 3 && `of ${node.classes.join('+')}`}
         <//>`,
     );
   const frontEnds =

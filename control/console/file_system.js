@@ -1,4 +1,4 @@
-// One file system: how to mount it, its access points, who is connected.
+// One file system: how to mount it, its throughput, storage and access points, and its clients.
 import { AccessPoints } from './access_points.js';
 import { Clients } from './clients.js';
 import { bytes, day, several } from './format.js';
@@ -6,6 +6,9 @@ import { knownClients, nameOf } from './file_systems.js';
 import { useLive } from './live.js';
 import { MountTargets } from './mount_targets.js';
 import { Copyable, Field, FormDialog, LifeCycle, Problem } from './parts.js';
+import { Storage } from './storage.js';
+import { CreditWarning, Throughput } from './throughput.js';
+import { Top } from './top.js';
 import { html, useState } from './vendor/preact.js';
 
 const EVERY_MS = 5000;
@@ -49,12 +52,13 @@ function DeleteDialog({ api, fileSystem, clients, close }) {
 }
 
 function Facts({ fileSystem }) {
-  const size = fileSystem.SizeInBytes;
+  const { SizeInBytes: size, AvailabilityZoneName: zone } = fileSystem;
   return html`
     <div class="facts">
       <${LifeCycle} state=${fileSystem.LifeCycleState} />
       <${Copyable} text=${fileSystem.FileSystemId} what="the id" className="inline" />
       ${size.Timestamp && html`<span>${bytes(size.Value)}</span>`}
+      <span>${zone ? `One Zone, in ${zone}` : 'Regional'}</span>
       <span>created ${day(fileSystem.CreationTime)}</span>
       <span title=${fileSystem.KmsKeyId}>${fileSystem.Encrypted ? 'encrypted' : 'in clear'}</span>
     </div>
@@ -103,8 +107,14 @@ export function FileSystem({ api, caller, id }) {
     () => CLIENTS_MS,
     [api, id],
   );
+  const metered = useLive(
+    () => api.meter(id),
+    (data) => (data && !data.Storage ? CHANGING_MS : EVERY_MS),
+    [api, id],
+  );
+  const reload = () => Promise.all([live.reload(), metered.reload()]);
   const clients = knownClients(seen.data);
-  const common = { api, caller, id, clients, ...live.data };
+  const common = { api, caller, id, clients, reload, meter: metered.data, ...live.data };
   return html`
     <a class="back" href="#/">File systems</a>
     <header class="title">
@@ -117,7 +127,11 @@ export function FileSystem({ api, caller, id }) {
       html`
         <${Facts} ...${common} />
         <${KeyProblem} ...${common} />
-        <${MountTargets} ...${common} reload=${live.reload} />
+        <${CreditWarning} ...${common} />
+        <${MountTargets} ...${common} />
+        <${Problem} error=${!live.error && metered.error} />
+        ${metered.data && html`<${Throughput} ...${common} /><${Storage} ...${common} />`}
+        <${Top} ...${common} />
         <${Clients} clients=${clients} more=${seen.data?.More} error=${seen.error} />
         <${AccessPoints} ...${common} />
       `

@@ -3,7 +3,8 @@ import { Activity } from './activity.js';
 import { bytes, count, day } from './format.js';
 import { useLive } from './live.js';
 import { awaitsAddresses } from './mount_targets.js';
-import { Field, FormDialog, LifeCycle, Problem } from './parts.js';
+import { Field, FormDialog, LifeCycle, Problem, Select } from './parts.js';
+import { ModeFields, modeMembers } from './throughput.js';
 import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
 
@@ -14,11 +15,23 @@ const MANY = 12;
 
 export const nameOf = (fileSystem) => fileSystem.Name || fileSystem.FileSystemId;
 
-function CreateDialog({ api, close }) {
+function ZoneField({ caller, zone, change }) {
+  const zones = caller.AvailabilityZones.map(({ Name }) => [Name, `One Zone, in ${Name}`]);
+  const hint = zone
+    ? `The data cannot be reached while ${zone} is down, and is lost if that zone's disks are lost.`
+    : 'The data is spread over the zones, and every zone gets an address to mount.';
+  const options = [['', 'Regional'], ...zones];
+  return html`<${Select} label="Zones" id="zone" value=${zone} ...${{ change, options, hint }} />`;
+}
+
+function CreateDialog({ api, caller, close }) {
+  const [zone, setZone] = useState('');
+  const [choice, setChoice] = useState({ mode: '', mibps: '' });
   const [name, setName] = useState('');
   const [token] = useState(newToken);
   const submit = async () => {
-    const { FileSystemId: id } = await api.createFileSystem(name.trim(), token);
+    const members = { ...modeMembers(choice), AvailabilityZoneName: zone || undefined };
+    const { FileSystemId: id } = await api.createFileSystem(name.trim(), token, members);
     awaitsAddresses.add(id);
     location.hash = `#/file-systems/${id}`;
   };
@@ -29,11 +42,13 @@ function CreateDialog({ api, close }) {
         id="name"
         value=${name}
         change=${setName}
-        hint="Only for people. Every zone gets an address to mount."
+        hint="Only for people."
         maxlength="256"
         autocomplete="off"
         autofocus
       />
+      <${ZoneField} caller=${caller} zone=${zone} change=${setZone} />
+      <${ModeFields} choice=${choice} change=${setChoice} withDefault />
     <//>
   `;
 }
@@ -138,6 +153,7 @@ export function FileSystems({ api, caller, activity }) {
     [api],
   );
   const create = () => setCreating(true);
+  const close = () => setCreating(false);
   return html`
     <header class="title">
       <h1 tabindex="-1">File systems</h1>
@@ -157,6 +173,6 @@ export function FileSystems({ api, caller, activity }) {
         more=${seen.data?.More}
       />`
     }
-    ${creating && html`<${CreateDialog} api=${api} close=${() => setCreating(false)} />`}
+    ${creating && html`<${CreateDialog} api=${api} caller=${caller} close=${close} />`}
   `;
 }

@@ -13,6 +13,8 @@ export function bytes(value) {
   return `${unit === 0 ? Math.round(value) : digits(value)} ${BYTE_UNITS[unit]}`;
 }
 
+export const rate = (value) => `${bytes(value)}/s`;
+
 export function count(value) {
   return Math.round(value).toLocaleString('en');
 }

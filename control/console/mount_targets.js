@@ -81,9 +81,11 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
     }
     reload();
   };
+  const only = fileSystem.AvailabilityZoneName;
+  const ownZones = caller.AvailabilityZones.filter((zone) => !only || zone.Name === only);
   const available = fileSystem.LifeCycleState === 'available';
   useEffect(() => {
-    if (available && awaitsAddresses.delete(id)) add(caller.AvailabilityZones);
+    if (available && awaitsAddresses.delete(id)) add(ownZones);
   }, [id, available]);
   const line = (zone) => html`
     <li class="zone-line" key=${zone.Name}>
@@ -108,7 +110,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
       ${
         available
           ? html`<ul class="panel rows">
-              ${caller.AvailabilityZones.map(line)}
+              ${ownZones.map(line)}
             </ul>`
           : html`<p class="note">The commands appear here when the file system is available.</p>`
       }

@@ -113,3 +113,49 @@ export function Field({ label, hint, id, value, change, ...attributes }) {
     </div>
   `;
 }
+
+/** A labelled list to choose from. `options` are pairs of a value and its words. */
+export function Select({ label, hint, id, value, change, options }) {
+  return html`
+    <div class="field">
+      <label for=${id}>${label}</label>
+      <select
+        id=${id}
+        value=${value}
+        onChange=${(event) => change(event.target.value)}
+        aria-describedby=${hint ? `${id}-hint` : undefined}
+      >
+        ${options.map(([option, words]) => html`<option value=${option}>${words}</option>`)}
+      </select>
+      ${hint && html`<p class="hint" id="${id}-hint">${hint}</p>`}
+    </div>
+  `;
+}
+
+/** A button that opens `dialog`, which gets the other properties and `close`. */
+export function DialogButton({ label, dialog, ...properties }) {
+  const [open, setOpen] = useState(false);
+  return html`
+    <button type="button" onClick=${() => setOpen(true)}>${label}</button>
+    ${open && html`<${dialog} ...${properties} close=${() => setOpen(false)} />`}
+  `;
+}
+
+/** `columns` are pairs of a heading and a function of a row. The first column names the row. */
+export function NumberTable({ columns: [[title, nameOf], ...numbers], rows }) {
+  const cells = (row) =>
+    numbers.map(([label, of]) => html`<td data-label=${label} class="number">${of(row)}</td>`);
+  return html`
+    <table class="numbers">
+      <thead>
+        <tr>
+          <th scope="col">${title}</th>
+          ${numbers.map(([label]) => html`<th scope="col" class="number">${label}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map((row) => html`<tr><th scope="row">${nameOf(row)}</th>${cells(row)}</tr>`)}
+      </tbody>
+    </table>
+  `;
+}

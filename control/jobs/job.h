@@ -15,10 +15,11 @@
 #include "common/ids.h"
 #include "common/metrics/metrics.h"
 #include "common/random.h"
-#include "control/jobs/calls.h"
+#include "control/system_client.h"
 #include "datastore/client/blob_client.h"
 #include "datastore/client/data_node_client.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/client/data_keys.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::control {
@@ -63,11 +64,12 @@ std::unique_ptr<Job> MakePurgeOrphansJob();
 std::unique_ptr<Job> MakeCompareJob();
 // A data node that is silent for longer is given up, and what it had rebuilt elsewhere.
 std::unique_ptr<Job> MakeMovePlacesJob();
-// `key_of`: of a file system's data, as metadata/client/data_keys.h.
-std::unique_ptr<Job> MakeMergeExtentsJob(
-    std::function<absl::StatusOr<DataKey>(FileSystemId)> key_of);
-std::unique_ptr<Job> MakeRewriteOldDataJob(
-    std::function<absl::StatusOr<DataKey>(FileSystemId)> key_of);
+// As DataKeys::Find.
+using HomeOf = std::function<absl::StatusOr<metadata::DataHome>(FileSystemId)>;
+std::unique_ptr<Job> MakeMergeExtentsJob(HomeOf home_of);
+std::unique_ptr<Job> MakeRewriteOldDataJob(HomeOf home_of);
+std::unique_ptr<Job> MakeLifecycleJob();
+std::unique_ptr<Job> MakeSampleMetersJob();
 // `role_authority`: the certificate (PEM) by which the roles know each other; empty: they call in
 // clear.
 std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_authority);

@@ -22,18 +22,14 @@ namespace {
 
 constexpr int64_t kIntervalMs = 10'000;
 constexpr int64_t kPatienceMs = 5'000;
-// In a round, each up to 1 MiB, one after the other. Then the job rests for as long as that took:
-// where clients keep the disks busy it takes longer, and so does the rest.
+// In a round, each up to 1 MiB.
 constexpr uint32_t kRuns = 16;
-constexpr int64_t kLongestRestMs = 5'000;
 // By then every front-end has heard of the new version.
 constexpr uint64_t kSettledMs = 60'000;
 
-using KeyOf = std::function<absl::StatusOr<DataKey>(FileSystemId)>;
-
 class RewriteOldDataJob final : public Job {
  public:
-  explicit RewriteOldDataJob(KeyOf key_of) : key_of_(std::move(key_of)) {}
+  explicit RewriteOldDataJob(HomeOf home_of) : home_of_(std::move(home_of)) {}
   const char* name() const override { return "rewrite_old_data"; }
   int64_t interval_ms() const override { return kIntervalMs; }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
@@ -42,7 +38,7 @@ class RewriteOldDataJob final : public Job {
   absl::StatusOr<RoundEnd> GoOn(JobContext& context, metadata::RecordStore& records,
                                 const metadata::Record& record, std::set<GroupId>* silent);
 
-  const KeyOf key_of_;
+  const HomeOf home_of_;
 };
 
 const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id) {
@@ -52,42 +48,16 @@ const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std:
   return nullptr;
 }
 
-uint64_t BytesOf(const pb::ReadPlanResult& plan) {
-  uint64_t bytes = 0;
-  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) bytes += piece.length();
-  return bytes;
-}
-
-// Runs of one file follow each other in `runs`, all as of one generation of its data. Each commit
-// is a new generation, so the next run may expect that one, as long as none was refused: then a
-// client has written, and what the list said of the file no longer counts.
-absl::Status RewriteRuns(JobContext& context, GroupId group, pb::MergesResult runs,
-                         const DataKey& key, pb::EfsKeyChange* change) {
-  std::string file;
-  uint64_t commits = 0;
-  bool refused = false;
+absl::Status RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
+                           const metadata::DataHome& home, pb::EfsKeyChange* change) {
+  std::vector<Rewrite> rewrites;
   for (pb::MergesResult::Merge& run : *runs.mutable_merges()) {
-    if (run.plan().pieces_size() == 0) continue;
-    change->set_found(true);
-    if (run.key() != file) {
-      file = run.key();
-      commits = 0;
-      refused = false;
-    }
-    if (refused) continue;
-    run.set_data_generation(run.data_generation() + commits);
-    const absl::Status written = RewriteRun(context, group, run, key, /*old_data=*/true);
-    if (absl::IsCancelled(written)) return written;
-    refused = !written.ok();
-    if (written.ok()) {
-      ++commits;
-      change->set_rewritten_bytes(change->rewritten_bytes() + BytesOf(run.plan()));
-    } else if (!absl::IsAborted(written)) {
-      Log(LogLevel::kWarning, "control.rewrite.failed",
-          {{"group", group}, {"error", written.ToString()}});
-    }
+    if (run.plan().pieces_size() > 0) rewrites.push_back({std::move(run), home});
   }
-  return absl::OkStatus();
+  if (!rewrites.empty()) change->set_found(true);
+  const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/true);
+  if (bytes.ok()) change->set_rewritten_bytes(change->rewritten_bytes() + *bytes);
+  return bytes.status();
 }
 
 // A pass that met something, or began too early, is followed by another one.
@@ -114,9 +84,9 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   const std::string id = record.key.substr(efs_keys::KeyChanges().size());
   const pb::FileSystem* const file_system = FindFileSystem(*context.cluster, id);
   if (change.done_ms() != 0 || file_system == nullptr) return RoundEnd::kIdle;
-  const absl::StatusOr<DataKey> key = key_of_(file_system->fs_id());
+  const absl::StatusOr<metadata::DataHome> home = home_of_(file_system->fs_id());
   // The data waits for its key (server.data_waits_for_key), or the new version is not known here.
-  const bool known = key.ok() && *key != nullptr && (*key)->size() > change.data_key();
+  const bool known = home.ok() && home->key != nullptr && home->key->size() > change.data_key();
   if (!known) return RoundEnd::kDone;
   const GroupId group = file_system->groups(0);
   if (silent->contains(group)) return RoundEnd::kIdle;
@@ -131,7 +101,7 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   if (listed->merges().merges().empty()) return absl::InternalError("a list without an end");
   change.set_after(listed->merges().merges().rbegin()->key());
   const absl::Status written =
-      RewriteRuns(context, group, std::move(*listed->mutable_merges()), *key, &change);
+      RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change);
   if (!written.ok()) return written;
   const bool ended = change.after().empty();
   if (ended) {
@@ -170,17 +140,14 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::RunRound(JobContext& context) {
     failed.Update(went_on.status());
   }
   if (end == RoundEnd::kIdle && !failed.ok()) return failed;
-  if (end == RoundEnd::kMore) {
-    const int64_t took_ms = context.clock.MonotonicMs() - began_ms;
-    (void)context.signal->Sleep(std::min(took_ms, kLongestRestMs));
-  }
+  if (end == RoundEnd::kMore) RestAfterRewriting(context, began_ms);
   return end;
 }
 
 }  // namespace
 
-std::unique_ptr<Job> MakeRewriteOldDataJob(KeyOf key_of) {
-  return std::make_unique<RewriteOldDataJob>(std::move(key_of));
+std::unique_ptr<Job> MakeRewriteOldDataJob(HomeOf home_of) {
+  return std::make_unique<RewriteOldDataJob>(std::move(home_of));
 }
 
 }  // namespace openefs::control

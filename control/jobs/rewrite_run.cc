@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
+#include "common/log.h"
+#include "control/fragment_places.h"
 
 namespace openefs::control {
 namespace {
@@ -31,24 +34,8 @@ BlobParts PartsOf(const pb::ReadPlanResult& plan) {
   return parts;
 }
 
-absl::Status Read(JobContext& context, const DataKey& key, BlobId id, BlobPart* part) {
-  const uint32_t length = part->end - part->begin;
-  const auto read = StopSignal::Wait<absl::StatusOr<BufferList>>(context.signal, [&](auto done) {
-    context.blobs.Read({id, part->blob_length, part->begin, length, key}, std::move(done));
-  });
-  if (!read.ok()) return read.status();
-  for (const Buffer& buffer : *read) part->bytes.append(buffer.view());
-  return part->bytes.size() == length ? absl::OkStatus()
-                                      : absl::InternalError("a blob gave fewer bytes than asked");
-}
-
 // Holes in it are zeros.
-absl::StatusOr<std::string> ReadAll(JobContext& context, const DataKey& key,
-                                    const pb::ReadPlanResult& plan) {
-  BlobParts parts = PartsOf(plan);
-  for (auto& [id, part] : parts) {
-    if (absl::Status status = Read(context, key, id, &part); !status.ok()) return status;
-  }
+std::string Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts) {
   std::string bytes;
   for (const Piece& piece : plan.pieces()) {
     if (piece.has_blob()) {
@@ -63,32 +50,179 @@ absl::StatusOr<std::string> ReadAll(JobContext& context, const DataKey& key,
   return bytes;
 }
 
+Pool PoolOf(const Rewrite& rewrite) {
+  return {static_cast<StorageClass>(rewrite.run.storage_class()), rewrite.home.zone};
+}
+
+// Calls that run beside each other. What follows from each answer happens on the job's thread.
+class Calls {
+ public:
+  explicit Calls(const std::shared_ptr<StopSignal>& signal)
+      : signal_(signal), answers_(std::make_shared<Inbox<absl::AnyInvocable<void()>>>(signal)) {}
+
+  // The callback for one call. `then` gets its answer inside Finish, and may begin further calls.
+  template <typename Then>
+  auto Expect(Then then) {
+    ++open_;
+    return [answers = std::weak_ptr(answers_), then](auto answer) {
+      const auto inbox = answers.lock();
+      if (inbox == nullptr) return;
+      inbox->Put([then, answer = std::move(answer)]() mutable { then(std::move(answer)); });
+    };
+  }
+
+  // Waits for all of them; each has a deadline of its own. False: the role stops.
+  bool Finish() {
+    constexpr int64_t kLookMs = 60'000;
+    while (open_ > 0 && !signal_->Stopped()) {
+      auto next = answers_->Take(kLookMs);
+      if (!next.has_value()) continue;
+      --open_;
+      (*next)();
+    }
+    return open_ == 0;
+  }
+
+ private:
+  const std::shared_ptr<StopSignal> signal_;
+  const std::shared_ptr<Inbox<absl::AnyInvocable<void()>>> answers_;
+  size_t open_ = 0;
+};
+
+class Rewriting {
+ public:
+  Rewriting(JobContext& context, GroupId group, bool old_data)
+      : context_(context), group_(group), old_data_(old_data), calls_(context.signal) {}
+
+  void Add(Rewrite rewrite) {
+    BlobParts parts = PartsOf(rewrite.run.plan());
+    tasks_.push_back({std::move(rewrite), std::move(parts), std::nullopt});
+  }
+
+  absl::StatusOr<uint64_t> Run() {
+    for (Task& task : tasks_) Read(task, task.parts.begin());
+    if (!calls_.Finish()) return absl::CancelledError("stopping");
+    for (size_t i = 0; i < tasks_.size(); ++i) {
+      if (!FollowsInFile(i)) Commit(i, 0);
+    }
+    if (!calls_.Finish()) return absl::CancelledError("stopping");
+    if (!failure_.ok()) {
+      Log(LogLevel::kWarning, "control.rewrite.failed",
+          {{"group", group_}, {"error", failure_.ToString()}});
+    }
+    return bytes_;
+  }
+
+ private:
+  struct Task {
+    Rewrite rewrite;
+    BlobParts parts;
+    std::optional<datastore::WrittenBlob> blob;
+  };
+
+  bool FollowsInFile(size_t i) const {
+    return i > 0 && i < tasks_.size() &&
+           tasks_[i].rewrite.run.key() == tasks_[i - 1].rewrite.run.key();
+  }
+
+  void Read(Task& task, BlobParts::iterator next) {
+    if (next == task.parts.end()) return Write(task);
+    const BlobPart& part = next->second;
+    const uint32_t length = part.end - part.begin;
+    const auto then = [this, &task, next, length](absl::StatusOr<BufferList> read) {
+      if (read.ok() && TotalBytes(*read) != length)
+        read = absl::InternalError("a blob gave fewer bytes than asked");
+      if (!read.ok()) return failure_.Update(read.status());
+      for (const Buffer& buffer : *read) next->second.bytes.append(buffer.view());
+      Read(task, std::next(next));
+    };
+    context_.blobs.Read({next->first, part.blob_length, part.begin, length, task.rewrite.home.key},
+                        calls_.Expect(then));
+  }
+
+  void Write(Task& task) {
+    std::string bytes = Assemble(task.rewrite.run.plan(), std::exchange(task.parts, {}));
+    const auto then = [this, &task](absl::StatusOr<datastore::WrittenBlob> written) {
+      if (!written.ok()) return failure_.Update(written.status());
+      task.blob = *written;
+    };
+    context_.blobs.Write({Buffer::FromString(std::move(bytes))},
+                         {task.rewrite.home.key, PoolOf(task.rewrite)}, calls_.Expect(then));
+  }
+
+  // Runs of one file are all as of one generation of its data. Each commit that is taken makes a
+  // new one, so a run may expect as many more as were seen to be `taken` before it. After a
+  // client's write the file is further than that for good: the remaining blobs are refused, and
+  // collected.
+  void Commit(size_t i, uint64_t taken) {
+    if (!tasks_[i].blob.has_value()) return CommitNext(i, taken);
+    const auto then = [this, i,
+                       taken](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
+      if (!answer.ok()) return failure_.Update(answer.status());
+      const auto& results = (*answer)->results();
+      if (results.empty() || !results[0].write().has_kept_blob()) return CommitNext(i, taken);
+      bytes_ += tasks_[i].blob->length;
+      context_.items.Add();
+      CommitNext(i, taken + 1);
+    };
+    context_.metadata.Execute(CommitOf(tasks_[i], taken), calls_.Expect(then));
+  }
+
+  void CommitNext(size_t i, uint64_t taken) {
+    if (FollowsInFile(i + 1)) Commit(i + 1, taken);
+  }
+
+  std::unique_ptr<pb::SegmentRequest> CommitOf(const Task& task, uint64_t taken) const {
+    auto request = std::make_unique<pb::SegmentRequest>();
+    request->set_group(group_);
+    pb::CommitMerge* commit = request->add_operations()->mutable_commit_merge();
+    commit->set_key(task.rewrite.run.key());
+    commit->set_offset(task.rewrite.run.offset());
+    commit->set_data_generation(task.rewrite.run.data_generation() + taken);
+    commit->set_old_data(old_data_);
+    *commit->mutable_blob()->mutable_id() = ToProto(task.blob->id);
+    commit->mutable_blob()->set_length(task.blob->length);
+    commit->mutable_blob()->set_missing_mask(task.blob->missing_mask);
+    commit->mutable_blob()->set_membership(task.blob->membership);
+    return request;
+  }
+
+  JobContext& context_;
+  const GroupId group_;
+  const bool old_data_;
+  Calls calls_;
+  std::vector<Task> tasks_;
+  absl::Status failure_;  // the first
+  uint64_t bytes_ = 0;
+};
+
 }  // namespace
 
-absl::Status RewriteRun(JobContext& context, GroupId group, const pb::MergesResult::Merge& run,
-                        const DataKey& key, bool old_data) {
-  absl::StatusOr<std::string> bytes = ReadAll(context, key, run.plan());
-  if (!bytes.ok()) return bytes.status();
-  const auto written =
-      StopSignal::Wait<absl::StatusOr<datastore::WrittenBlob>>(context.signal, [&](auto done) {
-        context.blobs.Write({Buffer::FromString(*std::move(bytes))}, key, std::move(done));
-      });
-  if (!written.ok()) return written.status();
-  pb::Operation commit;
-  pb::CommitMerge* request = commit.mutable_commit_merge();
-  request->set_key(run.key());
-  request->set_offset(run.offset());
-  request->set_data_generation(run.data_generation());
-  request->set_old_data(old_data);
-  *request->mutable_blob()->mutable_id() = ToProto(written->id);
-  request->mutable_blob()->set_length(written->length);
-  request->mutable_blob()->set_missing_mask(written->missing_mask);
-  request->mutable_blob()->set_membership(written->membership);
-  const auto committed = Execute(context.signal, context.metadata, group, std::move(commit));
-  if (!committed.ok()) return committed.status();
-  if (!committed->write().has_kept_blob()) return absl::AbortedError("the file has changed");
-  context.items.Add();
-  return absl::OkStatus();
+bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
+  const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
+  const auto& groups = map.placement_groups();
+  return pool.storage_class == StorageClass::kStandard ||
+         std::any_of(groups.begin(), groups.end(), [&](const pb::PlacementGroup& group) {
+           return Pool::Of(group) == pool &&
+                  std::all_of(group.node_ids().begin(), group.node_ids().end(), takes);
+         });
+}
+
+absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
+                                     std::vector<Rewrite> rewrites, bool old_data) {
+  Rewriting rewriting(context, group, old_data);
+  std::map<Pool, bool> takes;
+  for (Rewrite& rewrite : rewrites) {
+    const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
+    if (is_new) pool->second = TakesRewrites(context.cluster->map(), pool->first);
+    if (pool->second) rewriting.Add(std::move(rewrite));
+  }
+  return rewriting.Run();
+}
+
+void RestAfterRewriting(JobContext& context, int64_t began_ms) {
+  constexpr int64_t kLongestRestMs = 5'000;
+  (void)context.signal->Sleep(std::min(context.clock.MonotonicMs() - began_ms, kLongestRestMs));
 }
 
 }  // namespace openefs::control

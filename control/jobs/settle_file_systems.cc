@@ -12,6 +12,7 @@
 #include "control/adopt_file_systems.h"
 #include "control/api/draft.h"
 #include "control/api/file_system_count.h"
+#include "control/bootstrap.h"
 #include "control/jobs/job.h"
 #include "metadata/client/each_record.h"
 #include "metadata/client/execute_one.h"
@@ -115,6 +116,18 @@ absl::StatusOr<pb::FileSystem> MakeNamespace(JobContext& context, const std::str
   auto formatted = Ask(context, file_system.groups(0), std::move(format));
   if (!formatted.ok()) return formatted.status();
   return file_system;
+}
+
+// One Zone file systems need the placement groups of their zone before anybody writes. INTERNAL:
+// those cannot be made.
+absl::Status MakePool(JobContext& context, const std::string& zone) {
+  if (zone.empty()) return absl::OkStatus();
+  const auto state = NewestState(context);
+  if (!state.ok()) return state.status();
+  const absl::Status defined =
+      DefinePlacementGroups(context.metadata, *state, {.zone = zone}, context.signal);
+  const bool refused = absl::IsInvalidArgument(defined) || absl::IsFailedPrecondition(defined);
+  return refused ? absl::InternalError(defined.message()) : defined;
 }
 
 absl::Status Complete(JobContext& context, metadata::RecordStore& records, const std::string& key,
@@ -272,7 +285,8 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context,
   pb::EfsFileSystem file_system;
   if (record->revision == 0 || !file_system.ParseFromString(record->value)) return true;
   if (file_system.state() == pb::EFS_DELETING) return Delete(context, records, key, file_system);
-  const absl::Status done = Complete(context, records, key, file_system.id());
+  absl::Status done = MakePool(context, file_system.zone());
+  if (done.ok()) done = Complete(context, records, key, file_system.id());
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();
   return noted.ok() ? done : noted;

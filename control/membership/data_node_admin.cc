@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <set>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/fragment_places.h"
@@ -63,10 +64,18 @@ absl::Status SetDraining(metadata::MetadataClient& client, NodeId node, bool dra
 std::string MissingWithout(const pb::ClusterMap& map, const std::vector<NodeId>& nodes,
                            uint64_t now_ms) {
   pb::ClusterMap without = map;
+  std::set<std::string> zones = {""};
   for (pb::DataNode& node : *without.mutable_data_nodes()) {
     if (std::find(nodes.begin(), nodes.end(), node.node_id()) == nodes.end()) continue;
     node.set_draining(true);
+    zones.insert(node.az());
   }
+  // What One Zone pools of other zones lack is none of these nodes' business.
+  auto& groups = *without.mutable_placement_groups();
+  const auto is_elsewhere = [&zones](const pb::PlacementGroup& group) {
+    return !zones.contains(group.zone());
+  };
+  groups.erase(std::remove_if(groups.begin(), groups.end(), is_elsewhere), groups.end());
   const MovePlan plan = PlanMoves(without, {.now_ms = now_ms});
   return absl::StrJoin(plan.nodes_needed, ", ", [](std::string* out, const auto& needed) {
     absl::StrAppend(out, needed.second, " in ", needed.first);

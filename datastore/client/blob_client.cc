@@ -92,7 +92,7 @@ class StripedBlobClient final : public BlobClient {
     context_->SetMapRefresher(std::move(refresher));
   }
 
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) override;
   void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override;
   void Delete(std::vector<BlobId> ids, absl::AnyInvocable<void(absl::Status)> done) override;
@@ -109,7 +109,8 @@ class StripedBlobClient final : public BlobClient {
     return static_cast<uint64_t>(clock_->BootNs() / kNsPerMs + offset_ms);
   }
 
-  void WriteSomewhere(BufferList bytes, DataKey key, int64_t deadline_ms, WriteBlob::Done done);
+  void WriteSomewhere(BufferList bytes, BlobTarget target, int64_t deadline_ms,
+                      WriteBlob::Done done);
 
   // Constant.
   const std::shared_ptr<ClientContext> context_;
@@ -123,7 +124,7 @@ class StripedBlobClient final : public BlobClient {
   Placement::Connections connections_ ABSL_GUARDED_BY(map_mu_);
 };
 
-void StripedBlobClient::Write(BufferList bytes, DataKey key,
+void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
                               absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) {
   const size_t length = TotalBytes(bytes);
   if (length == 0 || length > kMaxBlobBytes) {
@@ -134,31 +135,33 @@ void StripedBlobClient::Write(BufferList bytes, DataKey key,
     CountWrite(started_ns, blob);
     done(std::move(blob));
   };
-  WriteSomewhere(std::move(bytes), std::move(key), context_->DeadlineMs(), std::move(counted));
+  WriteSomewhere(std::move(bytes), std::move(target), context_->DeadlineMs(), std::move(counted));
 }
 
 // A group that turns out to be full is no reason to fail while another one has room. Each try makes
 // one more node known as full, so this ends.
-void StripedBlobClient::WriteSomewhere(BufferList bytes, DataKey key, int64_t deadline_ms,
+void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int64_t deadline_ms,
                                        WriteBlob::Done done) {
   const std::shared_ptr<const Placement> placement = context_->placement();
   const PlacementGroup* group =
-      placement == nullptr ? nullptr
-                           : placement->Choose(turn_.fetch_add(1, std::memory_order_relaxed));
+      placement == nullptr
+          ? nullptr
+          : placement->Choose(target.pool, turn_.fetch_add(1, std::memory_order_relaxed));
   if (group == nullptr) return done(NoMap());
   if (group->IsFull(group->full_mask)) {
     return done(absl::ResourceExhaustedError("all placement groups are full"));
   }
+  const DataKey& key = target.key;
   const size_t version = key == nullptr ? 0 : key->size() - 1;
   const BlobId id = BlobId::Make(group->id, TimeMs(), SystemRandom::Get()->Next64(),
                                  static_cast<uint8_t>(version));
   BufferList stored = key == nullptr ? bytes : ApplyKey((*key)[version], id, 0, bytes);
-  auto written = [this, bytes = std::move(bytes), key = std::move(key), deadline_ms,
+  auto written = [this, bytes = std::move(bytes), target = std::move(target), deadline_ms,
                   done = std::move(done)](absl::StatusOr<WrittenBlob> blob) mutable {
     const bool elsewhere = absl::IsResourceExhausted(blob.status()) && NowMs() < deadline_ms &&
-                           context_->placement()->TakesAnywhere();
+                           context_->placement()->TakesAnywhere(target.pool);
     if (!elsewhere) return done(std::move(blob));
-    WriteSomewhere(std::move(bytes), std::move(key), deadline_ms, std::move(done));
+    WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(done));
   };
   std::make_shared<WriteBlob>(context_, id, *group->spec, std::move(stored), deadline_ms,
                               std::move(written))

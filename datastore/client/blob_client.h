@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/crypto/stream_cipher.h"
 #include "common/ids.h"
+#include "common/pool.h"
 #include "datastore/client/data_node_client.h"
 #include "proto/cluster.pb.h"
 
@@ -34,6 +35,12 @@ struct BlobRange {
   uint32_t offset = 0;
   uint32_t length = 0;
   DataKey key = nullptr;
+};
+
+// How a new blob is stored.
+struct BlobTarget {
+  DataKey key = nullptr;
+  Pool pool = {};
 };
 
 class BlobClient {
@@ -63,7 +70,7 @@ class BlobClient {
   // told at once, or within seconds where nodes are down as well. What an error leaves behind is
   // forgotten again. Data fragments are slices of `bytes`, unless there is a `key`: data nodes see
   // encrypted bytes alone. Callbacks as in DataNodeClient.
-  virtual void Write(BufferList bytes, DataKey key,
+  virtual void Write(BufferList bytes, BlobTarget target,
                      absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) = 0;
 
   // Fetches only the data fragments it needs, and parity in place of those that are missing,

@@ -76,9 +76,9 @@ class CachingBlobClient final : public BlobClient {
 
   // What was just written is not put in: a client that wrote it has it, and whoever reads it is
   // served from the data nodes' page caches once.
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) override {
-    client_->Write(std::move(bytes), std::move(key), std::move(done));
+    client_->Write(std::move(bytes), std::move(target), std::move(done));
   }
 
   void Read(BlobRange range, ReadDone done) override {

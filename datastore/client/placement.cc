@@ -53,6 +53,7 @@ PlacementGroup MakeGroup(const pb::PlacementGroup& group, const Nodes& nodes) {
   }
   made.id = static_cast<uint16_t>(group.id());
   made.membership = group.membership();
+  made.pool = Pool::Of(group);
   made.spec = spec;
   for (const uint32_t node_id : group.node_ids()) {
     const auto node = nodes.find(node_id);
@@ -86,7 +87,8 @@ bool PlacementGroup::SurvivesAnyAz(uint32_t durable) const {
   return true;
 }
 
-// In a lab with fewer than three AZs no quorum survives one; there, everything must be durable.
+// In One Zone, and in a lab with fewer than three AZs, no quorum survives one; there, everything
+// must be durable.
 bool PlacementGroup::IsEnoughOfAll(uint32_t durable) const {
   if (durable == spec->AllMask()) return true;
   return std::popcount(durable) >= spec->WriteQuorum() && SurvivesAnyAz(durable);
@@ -163,12 +165,11 @@ bool Placement::KnowsFull(const std::string& store_id) const {
 }
 
 void Placement::FindBest() {
-  int best_rank = 0;
   for (const auto& [id, group] : groups_) {
-    if (Rank(group) < best_rank) continue;
-    if (Rank(group) > best_rank) best_.clear();
-    best_rank = Rank(group);
-    best_.push_back(&group);
+    std::vector<const PlacementGroup*>& best = best_[group.pool];
+    const int lead = best.empty() ? 0 : Rank(group) - Rank(*best.front());
+    if (lead > 0) best.clear();
+    if (lead >= 0) best.push_back(&group);
   }
 }
 
@@ -182,8 +183,14 @@ const PlacementGroup* Placement::Find(uint16_t id, const CodeSpec& spec) const {
   return group == nullptr || group->spec->code != spec.code ? nullptr : group;
 }
 
-const PlacementGroup* Placement::Choose(uint64_t turn) const {
-  return best_.empty() ? nullptr : best_[turn % best_.size()];
+const PlacementGroup* Placement::Choose(const Pool& pool, uint64_t turn) const {
+  const auto best = best_.find(pool);
+  return best == best_.end() ? nullptr : best->second[turn % best->second.size()];
+}
+
+bool Placement::TakesAnywhere(const Pool& pool) const {
+  const PlacementGroup* best = Choose(pool, 0);
+  return best != nullptr && best->Takes();
 }
 
 }  // namespace openefs::datastore

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/pool.h"
 #include "datastore/client/blob_client.h"
 #include "datastore/client/data_node_client.h"
 #include "datastore/codes/code_table.h"
@@ -31,6 +32,7 @@ struct GroupMember {
 
 struct PlacementGroup {
   uint16_t id = 0;
+  Pool pool;
   uint64_t membership = 0;  // the number of these members; commits name it
   const CodeSpec* spec = nullptr;
   std::vector<GroupMember> members;  // one per fragment
@@ -104,16 +106,16 @@ class Placement {
   bool KnowsFull(const std::string& store_id) const;
 
   // For a new blob: the best kind there is (all nodes up and with room; enough of them for a write;
-  // too few of them up; full), the `turn`-th of its kind. Null: there are no groups.
-  const PlacementGroup* Choose(uint64_t turn) const;
+  // too few of them up; full), the `turn`-th of its kind. Null: the pool has no groups.
+  const PlacementGroup* Choose(const Pool& pool, uint64_t turn) const;
   // Whether that is one that can store it now.
-  bool TakesAnywhere() const { return !best_.empty() && best_.front()->Takes(); }
+  bool TakesAnywhere(const Pool& pool) const;
 
  private:
   void FindBest();
 
   std::map<uint16_t, PlacementGroup> groups_;
-  std::vector<const PlacementGroup*> best_;
+  std::map<Pool, std::vector<const PlacementGroup*>> best_;  // none is empty
 };
 
 }  // namespace openefs::datastore

@@ -8,8 +8,8 @@
 namespace openefs::datastore {
 
 inline constexpr int kAzs = 3;
-inline constexpr int kMaxDataFragments = 5;
-inline constexpr int kMaxFragments = 9;
+inline constexpr int kMaxDataFragments = 7;
+inline constexpr int kMaxFragments = 12;
 
 // One Reed-Solomon code: k data and m parity fragments, n / kAzs of them in each AZ.
 struct CodeSpec {
@@ -28,18 +28,21 @@ struct CodeSpec {
 };
 
 inline constexpr CodeSpec kCodeTable[] = {
-    {pb::RS_3_3, "rs3+3", 3, 3},  // the default: six nodes; survives an AZ and a node
-    {pb::RS_5_4, "rs5+4", 5, 4},  // nine nodes; survives an AZ and a node
-    {pb::RS_4_2, "rs4+2", 4, 2},  // a lab that wants less; survives an AZ
-    {pb::RS_1_2, "rs1+2", 1, 2},  // three copies, for small writes; survives an AZ at once
+    {pb::RS_3_3, "rs3+3", 3, 3},           // the default: six nodes; survives an AZ and a node
+    {pb::RS_5_4, "rs5+4", 5, 4},           // nine nodes; survives an AZ and a node
+    {pb::RS_4_2, "rs4+2", 4, 2},           // a lab that wants less; survives an AZ
+    {pb::RS_1_2, "rs1+2", 1, 2},           // three copies, for small writes; survives an AZ at once
+    {pb::RS_7_5, "rs7+5", 7, 5},           // twelve nodes, for Archive; survives an AZ and a node
+    {pb::RS_1_1, "rs1+1", 1, 1},           // two copies, for One Zone alone; survives a node
+    {pb::RS_4_2_ONE_ZONE, "rs4+2", 4, 2},  // survives two nodes
 };
 
 namespace internal {
 constexpr bool Sound(const CodeSpec& spec) {
-  return spec.n() % kAzs == 0 &&               // the same number in every AZ
-         spec.m >= spec.PerAz() &&             // an AZ can go
-         spec.WriteQuorum() <= spec.n() &&     // the quorum can be had
-         spec.DegradedQuorum() <= spec.n() &&  //
+  return (spec.n() % kAzs == 0 || spec.n() < kAzs) &&  // the same number in every AZ, or One Zone
+         spec.m >= spec.PerAz() &&                     // an AZ can go
+         spec.WriteQuorum() <= spec.n() &&             // the quorum can be had
+         spec.DegradedQuorum() <= spec.n() &&          //
          spec.k >= 1 && spec.k <= kMaxDataFragments && spec.n() <= kMaxFragments;
 }
 constexpr bool AllSound() {
@@ -55,6 +58,7 @@ static_assert(internal::AllSound());
 static_assert(internal::SurvivesAzAndNode(kCodeTable[0]));
 static_assert(internal::SurvivesAzAndNode(kCodeTable[1]));
 static_assert(internal::SurvivesAzAndNode(kCodeTable[3]));
+static_assert(internal::SurvivesAzAndNode(kCodeTable[4]));
 static_assert(kCodeTable[0].WriteQuorum() == 5 && kCodeTable[0].n() == 6);
 
 // Null for a code that this version does not know.

@@ -13,7 +13,9 @@ namespace openefs::datastore {
 const ReedSolomon& ReedSolomon::Of(const CodeSpec& spec) {
   static const ReedSolomon* const coders[] = {
       new ReedSolomon(kCodeTable[0]), new ReedSolomon(kCodeTable[1]),
-      new ReedSolomon(kCodeTable[2]), new ReedSolomon(kCodeTable[3])};
+      new ReedSolomon(kCodeTable[2]), new ReedSolomon(kCodeTable[3]),
+      new ReedSolomon(kCodeTable[4]), new ReedSolomon(kCodeTable[5]),
+      new ReedSolomon(kCodeTable[6])};
   static_assert(std::size(kCodeTable) == std::size(coders));
   for (const ReedSolomon* coder : coders) {
     if (coder->spec_.code == spec.code) return *coder;

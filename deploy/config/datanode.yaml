@@ -14,6 +14,8 @@ rpc_listen: 10.0.1.21:7002
 # Under which the others reach it, where that is not rpc_listen.
 rpc_advertise: 10.0.1.21:7002
 metrics_listen: 10.0.1.21:9102
+# The storage classes whose data it takes; all if left out.
+class: [standard, ia, archive]
 # Files of the fragment log: 64 MiB. Space of the disk that is never used: 256 MiB.
 segment_bytes: 67108864
 reserve_bytes: 268435456

@@ -24,14 +24,16 @@ DataKeys::DataKeys(MetadataClient* client, RootKeyPtr root, KeyServicePtr outsid
 // A file system without a record was made without the API, and is not encrypted. One that is being
 // made cannot be taken for it: its record says its id before a client can write, extents are merged
 // a minute after they were written, and what is read here is at most kFreshMs old.
-absl::StatusOr<DataKey> DataKeys::Find(FileSystemId file_system) const {
+absl::StatusOr<DataHome> DataKeys::Find(FileSystemId file_system) const {
   constexpr int64_t kFreshMs = 10'000;
   if (!records_.complete() || records_.IsSilentFor(kFreshMs)) {
     return absl::UnavailableError("the records of file systems are not known");
   }
   const auto record = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(file_system));
-  if (!record) return nullptr;
-  return OpenDataKey(own_kms_.get(), outside_kms_.get(), *record);
+  if (!record) return DataHome();
+  absl::StatusOr<DataKey> key = OpenDataKey(own_kms_.get(), outside_kms_.get(), *record);
+  if (!key.ok()) return key.status();
+  return DataHome{*std::move(key), record->zone()};
 }
 
 }  // namespace openefs::metadata

@@ -14,6 +14,12 @@
 
 namespace openefs::metadata {
 
+// How a file system's blobs are stored.
+struct DataHome {
+  DataKey key = nullptr;
+  std::string zone = {};  // empty: Regional
+};
+
 // Follows the records of file systems and master keys. Any thread.
 class DataKeys {
  public:
@@ -22,7 +28,7 @@ class DataKeys {
 
   // As OpenDataKey. UNAVAILABLE also as long as it cannot be sure: data that is read or written
   // with a wrong key is lost.
-  absl::StatusOr<DataKey> Find(FileSystemId file_system) const;
+  absl::StatusOr<DataHome> Find(FileSystemId file_system) const;
 
   // Ends its calls and waits for them.
   void Stop() { records_.Join(); }

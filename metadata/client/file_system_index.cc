@@ -15,8 +15,11 @@ bool FileSystemIndex::Take(const Record& record) {
     names_.insert(fs.id());
     if (fs.fs_id() != 0) keys_[fs.fs_id()] = record.key;
   }
-  const size_t matters =
-      absl::HashOf(fs.fs_id(), fs.state() == pb::EFS_DELETING, fs.policy(), fs.data_keys_size());
+  size_t matters = absl::HashOf(fs.fs_id(), fs.state() == pb::EFS_DELETING, fs.policy(),
+                                fs.data_keys_size(), fs.throughput().SerializeAsString());
+  for (const auto& [id, rates] : fs.access_point_rates()) {  // in any order
+    matters += absl::HashOf(id, rates.guaranteed(), rates.highest());
+  }
   size_t& known = known_[record.key];
   return std::exchange(known, matters) != matters;
 }

@@ -31,6 +31,9 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kChangeRecords:  // the second time it finds its changes in place
     case pb::Operation::kRemoveFileSystem:
     case pb::Operation::kPurgeFileSystem:
+    case pb::Operation::kRecordIo:  // its sequence number finds the repeat
+    case pb::Operation::kNoteAccess:
+    case pb::Operation::kApplyLifecycle:
       return true;
     case pb::Operation::kCreateFileSystem:  // a second one of the same name is refused
       return !operation.create_file_system().name().empty();

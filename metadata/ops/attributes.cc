@@ -2,7 +2,9 @@
 
 #include "common/limits.h"
 #include "metadata/ops/permission.h"
+#include "metadata/rules.h"
 #include "metadata/store/extents.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -11,7 +13,6 @@ constexpr uint32_t kDefaultDirectoryMode = 0755;
 constexpr uint32_t kDefaultFileMode = 0644;
 constexpr uint32_t kSymlinkMode = 0777;  // nobody looks at it
 constexpr uint32_t kMaxNanoseconds = 999'999'999;
-constexpr int64_t kNsPerMs = 1'000'000;
 
 bool ValidTime(const pb::SetTime& time) {
   return time.server_time() || time.time().nanoseconds() <= kMaxNanoseconds;
@@ -130,9 +131,9 @@ pb::FsError TruncateFile(OperationContext& context, uint64_t size, Inode* inode)
   if (size > kMaxFileBytes) return pb::FS_FBIG;
   pb::InodeRecord& record = inode->record;
   if (size < record.size()) {
-    const auto now_ms = static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs);
-    if (!TruncateExtents({context.txn, inode->fs, inode->id, record, now_ms}, size))
-      return pb::FS_DELAY;
+    const FileData data = DataOf(context, inode);
+    if (!TruncateExtents(data, size)) return pb::FS_DELAY;
+    if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   }
   record.set_size(size);
   record.set_mode(ModeAfterDataChange(context.credentials, record.mode()));

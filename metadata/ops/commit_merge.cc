@@ -8,6 +8,8 @@
 #include "metadata/store/blobs.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
+#include "metadata/store/merges.h"
 
 namespace openefs::metadata {
 namespace {
@@ -15,10 +17,22 @@ namespace {
 constexpr int64_t kNsPerMs = 1'000'000;
 constexpr size_t kIdBytes = 8 + 8;  // file system, inode
 
+void LeaveQueue(Transaction& txn, const std::string& key, Inode* inode) {
+  txn.Delete(key);
+  if (!inode->record.moving()) return;
+  inode->record.set_moving(false);
+  StoreInode(txn, inode);
+}
+
+// It needs no further pass: a write, which could have left small pieces, would have ended the move.
+bool HasReachedColderClass(const pb::InodeRecord& file) {
+  return file.moving() && IsSettled(file) && ClassOfMerges(file) != StorageClass::kStandard;
+}
+
 // The file's last run was merged, or there is none. What was merged in this pass may be worth
 // merging once more, because a run has no more than so many extents.
-void EndPass(Transaction& txn, const std::string& key, pb::MergeRecord* merge) {
-  if (merge->next_offset() == 0) return txn.Delete(key);
+void EndPass(Transaction& txn, const std::string& key, pb::MergeRecord* merge, Inode* inode) {
+  if (merge->next_offset() == 0) return LeaveQueue(txn, key, inode);
   merge->set_next_offset(0);
   txn.PutRecord(key, *merge);
 }
@@ -42,7 +56,7 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
                          FindInode(txn, fs, key.U64(), &inode) &&
                          inode.record.data_generation() == request.data_generation();
   if (!request.has_blob()) {
-    if (unchanged && !old_data) EndPass(txn, request.key(), &merge);
+    if (unchanged && !old_data) EndPass(txn, request.key(), &merge, &inode);
     return pb::FS_OK;
   }
   if (!unchanged || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
@@ -53,7 +67,9 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
   const uint64_t written =
       WriteBlobExtent(data, request.offset(), request.blob(), kMaxExtentsPerEntry);
   StoreInode(txn, &inode);
-  if (!old_data) {
+  if (HasReachedColderClass(inode.record)) {
+    LeaveQueue(txn, request.key(), &inode);
+  } else if (!old_data) {
     merge.set_next_offset(request.offset() + written);
     txn.PutRecord(request.key(), merge);
   }

@@ -130,7 +130,11 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   }
   *child = NewInode(context, directory->fs, directory->id, type);
   child->record.set_nlink(1);
-  if (type == pb::DIRECTORY) PlaceDirectory(*directory, name, child);
+  if (type == pb::DIRECTORY) {
+    PlaceDirectory(*directory, name, child);
+  } else if (context.environment.rules >= kRulesMetering) {
+    child->record.set_named_in(directory->id);
+  }
   SetOwner(context, *directory, child);
   pb::FsError error = InitializeAttributes(context, attributes, child);
   if (error != pb::FS_OK) return error;

@@ -16,7 +16,8 @@ constexpr int64_t kNsPerMs = 1'000'000;
 constexpr size_t kIdBytes = 8 + 8;     // file system, inode
 constexpr size_t kOffsetBytes = 8;     // behind a key: where to go on in that file
 constexpr uint64_t kMaxRows = 16'384;  // in one list
-constexpr uint32_t kMostMerges = 16;   // each carries up to 1 MiB of inline data
+constexpr uint32_t kMostMerges = 64;
+constexpr uint64_t kMostBytes = 4 << 20;  // of all runs but the last: they may be inline data
 
 // Where a list begins: behind a key, or at an offset of its file.
 struct Place {
@@ -44,7 +45,7 @@ class Lister {
   void Run(const Place& place) {
     const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kMergeQueue);
     auto it = txn_.Scan(place.key, PrefixEnd(queue));
-    for (; it->Valid() && static_cast<uint32_t>(list_.merges_size()) < limit_; it->Next()) {
+    for (; it->Valid() && HasRoom(); it->Next()) {
       pb::MergeRecord record;
       if (!ParseRecord(it->Value(), &record)) CorruptRecord(it->Key());
       const bool inside = it->Key() == place.key && place.offset > 0;
@@ -57,6 +58,10 @@ class Lister {
   }
 
  private:
+  bool HasRoom() const {
+    return static_cast<uint32_t>(list_.merges_size()) < limit_ && bytes_ < kMostBytes;
+  }
+
   bool IsQuiet(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
     const auto changed_ms = static_cast<uint64_t>(file.ctime().seconds()) * 1'000;
     return now_ms_ >= merge.due_ms() && now_ms_ >= changed_ms + kQuietMs;
@@ -69,20 +74,34 @@ class Lister {
     const FileSystemId fs = key.U64();
     const Inode inode = MustLoad(txn_, fs, key.U64());
     if (!IsQuiet(record, inode.record)) return false;
-    const uint64_t left = last_row_ - std::min(last_row_, txn_.rows());
-    std::optional<ScatteredRun> run =
-        FindScatteredRun(txn_, fs, inode.id, inode.record, left, &from);
-    pb::MergesResult::Merge* merge = list_.add_merges();
-    merge->set_key(queue_key);
-    merge->set_offset(from);
-    merge->set_data_generation(inode.record.data_generation());
-    if (run.has_value()) {
-      merge->set_offset(run->offset);
-      *merge->mutable_plan() = std::move(run->plan);
-    } else if (from != UINT64_MAX) {
-      merge->set_key(queue_key + EncodeU64(from));
+    if (!AddRun(queue_key, inode, &from)) {
+      Add(from == UINT64_MAX ? queue_key : queue_key + EncodeU64(from), inode, from);
+      return true;
+    }
+    // All of a file that moves is written anew, so one run in a pass would take too long.
+    while (inode.record.moving() && HasRoom() && AddRun(queue_key, inode, &from)) {
     }
     return true;
+  }
+
+  // False: there is none up to where `from` stands now.
+  bool AddRun(const std::string& queue_key, const Inode& inode, uint64_t* from) {
+    const uint64_t left = last_row_ - std::min(last_row_, txn_.rows());
+    std::optional<ScatteredRun> run =
+        FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left, from);
+    if (!run.has_value()) return false;
+    bytes_ += *from - run->offset;
+    *Add(queue_key, inode, run->offset)->mutable_plan() = std::move(run->plan);
+    return true;
+  }
+
+  pb::MergesResult::Merge* Add(std::string key, const Inode& inode, uint64_t offset) {
+    pb::MergesResult::Merge* merge = list_.add_merges();
+    merge->set_key(std::move(key));
+    merge->set_offset(offset);
+    merge->set_data_generation(inode.record.data_generation());
+    merge->set_storage_class(static_cast<uint32_t>(ClassOfMerges(inode.record)));
+    return merge;
   }
 
   const Transaction& txn_;
@@ -90,6 +109,7 @@ class Lister {
   const uint32_t limit_;
   pb::MergesResult& list_;
   const uint64_t last_row_;
+  uint64_t bytes_ = 0;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 //   with a plan                  read it, write it as a blob, and say so with COMMIT_MERGE
 //   offset UINT64_MAX, no plan   nothing is worth it: COMMIT_MERGE without a blob
 //   no plan                      it takes longer to look: go on behind this key
+// A file that moves to another class may have several runs, all as of one generation.
 // FS_INVAL: no key of the queue.
 #pragma once
 

@@ -17,6 +17,11 @@ constexpr uint64_t kMaxExtents = 256;  // in one run
 constexpr uint32_t kMostRuns = 64;     // each up to kMaxIoBytes
 constexpr size_t kPlaceBytes = 8 + 8;  // behind the prefix: inode, offset + 1
 
+// Data stays in its class when its key changes.
+uint32_t ClassOf(const pb::ReadPlanResult::Piece& piece) {
+  return static_cast<uint32_t>(FromProto(piece.blob().id()).storage_class());
+}
+
 class Lister {
  public:
   Lister(const OperationContext& context, const pb::ListOldData& request, pb::MergesResult* list)
@@ -71,13 +76,15 @@ class Lister {
     uint64_t end = begin;
     int old = 0;
     while (old < pieces->size() && pieces->at(old).has_blob() &&
-           IsOld(pieces->at(old).blob().id())) {
+           IsOld(pieces->at(old).blob().id()) &&
+           ClassOf(pieces->at(old)) == ClassOf(pieces->at(0))) {
       end += pieces->at(old++).length();
     }
     if (old == 0) return extent_end;
     pieces->DeleteSubrange(old, pieces->size() - old);
     run.set_key(keys::Merge(fs_, id));
     run.set_offset(begin);
+    run.set_storage_class(ClassOf(pieces->at(0)));
     run.set_data_generation(inode.record.data_generation());
     *list_.add_merges() = std::move(run);
     return end;

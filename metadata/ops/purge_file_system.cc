@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "metadata/ops/directory.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/meter_table.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/state_table.h"
 #include "metadata/store/keys.h"
@@ -112,6 +113,13 @@ bool HasExtentsToFree(const Transaction& txn, FileSystemId fs) {
   return txn.Scan(queue, keys::Purge(fs, ~uint64_t{0}))->Valid();
 }
 
+// True: the rows of its life cycle and of its meter are gone.
+bool EndMetering(OperationContext& context, FileSystemId fs) {
+  if (context.environment.rules < kRulesMetering) return true;
+  context.txn.Delete(keys::Lifecycle(fs));
+  return RemoveMeter(context.txn, fs, context.environment.WallMs());
+}
+
 // What is left of a file system without files: the root directory and the counters.
 void RemoveRoot(Transaction& txn, FileSystemId fs) {
   txn.Delete(keys::Inode(fs, kRootInode));
@@ -132,7 +140,8 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
     return pb::FS_OK;
   }
   const bool done = RemoveNames(context, root) && CloseOrphans(context, root.fs) &&
-                    FreeKeptOrphansOf(context, root.fs) && !HasExtentsToFree(context.txn, root.fs);
+                    FreeKeptOrphansOf(context, root.fs) &&
+                    !HasExtentsToFree(context.txn, root.fs) && EndMetering(context, root.fs);
   if (done) RemoveRoot(context.txn, root.fs);
   result->mutable_purge()->set_more(!done);
   return pb::FS_OK;

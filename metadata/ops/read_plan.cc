@@ -9,6 +9,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/inode.h"
 #include "metadata/store/extents.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -36,6 +37,10 @@ pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
   const uint64_t begin = std::min(request.offset(), size);
   const uint64_t count = std::min<uint64_t>(std::min(request.count(), kMaxIoBytes), size - begin);
   pb::ReadPlanResult* plan = result->mutable_read_plan();
+  if (context.environment.rules >= kRulesMetering && count > 0 &&
+      ReadIsNews(context.txn, inode.fs, inode.record, context.environment.WallMs())) {
+    plan->set_note_access(inode.id);
+  }
   if (context.environment.rules >= kRulesShortLooks &&
       PlanOneExtent(context.txn, inode.fs, inode.id, inode.record, begin, count, plan)) {
     plan->set_end_of_file(begin + count == size);

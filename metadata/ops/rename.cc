@@ -108,6 +108,8 @@ void Renaming::Move() {
   if (moved_.inode.IsDirectory()) {
     moved_.inode.record.set_parent(target_->id);
     moved_.inode.record.set_name_in_parent(request_.new_name());
+  } else if (context_.environment.rules >= kRulesMetering) {
+    moved_.inode.record.set_named_in(target_->id);
   }
   TouchStatus(context_.environment, &moved_.inode);
   StoreInode(context_.txn, &moved_.inode);

@@ -10,6 +10,7 @@
 #include "metadata/ops/access.h"
 #include "metadata/ops/acquire_job_lease.h"
 #include "metadata/ops/advance_moves.h"
+#include "metadata/ops/apply_lifecycle.h"
 #include "metadata/ops/begin_moves.h"
 #include "metadata/ops/change_records.h"
 #include "metadata/ops/check_blobs.h"
@@ -29,6 +30,7 @@
 #include "metadata/ops/exchange_id.h"
 #include "metadata/ops/expire_client.h"
 #include "metadata/ops/fence_placement_groups.h"
+#include "metadata/ops/find_directories.h"
 #include "metadata/ops/finish_collect.h"
 #include "metadata/ops/finish_repair.h"
 #include "metadata/ops/format_cluster.h"
@@ -40,7 +42,9 @@
 #include "metadata/ops/get_session.h"
 #include "metadata/ops/link.h"
 #include "metadata/ops/list_collectable.h"
+#include "metadata/ops/list_due_files.h"
 #include "metadata/ops/list_merges.h"
+#include "metadata/ops/list_months.h"
 #include "metadata/ops/list_old_data.h"
 #include "metadata/ops/list_placed_blobs.h"
 #include "metadata/ops/list_recalls.h"
@@ -50,6 +54,7 @@
 #include "metadata/ops/lock_test.h"
 #include "metadata/ops/lookup.h"
 #include "metadata/ops/lookup_parent.h"
+#include "metadata/ops/note_access.h"
 #include "metadata/ops/open.h"
 #include "metadata/ops/open_confirm.h"
 #include "metadata/ops/open_downgrade.h"
@@ -61,9 +66,11 @@
 #include "metadata/ops/raise_rules.h"
 #include "metadata/ops/read_dir.h"
 #include "metadata/ops/read_link.h"
+#include "metadata/ops/read_meter.h"
 #include "metadata/ops/read_plan.h"
 #include "metadata/ops/read_records.h"
 #include "metadata/ops/reclaim_complete.h"
+#include "metadata/ops/record_io.h"
 #include "metadata/ops/refuse_write.h"
 #include "metadata/ops/register_data_node.h"
 #include "metadata/ops/release_lock_owner.h"
@@ -95,6 +102,7 @@ using AllOperations = OperationList<
     AccessOp,
     AcquireJobLeaseOp,
     AdvanceMovesOp,
+    ApplyLifecycleOp,
     BeginMovesOp,
     ChangeRecordsOp,
     CheckBlobsOp,
@@ -114,6 +122,7 @@ using AllOperations = OperationList<
     ExchangeIdOp,
     ExpireClientOp,
     FencePlacementGroupsOp,
+    FindDirectoriesOp,
     FinishCollectOp,
     FinishRepairOp,
     FormatClusterOp,
@@ -125,7 +134,9 @@ using AllOperations = OperationList<
     GetSessionOp,
     LinkOp,
     ListCollectableOp,
+    ListDueFilesOp,
     ListMergesOp,
+    ListMonthsOp,
     ListOldDataOp,
     ListPlacedBlobsOp,
     ListRecallsOp,
@@ -135,6 +146,7 @@ using AllOperations = OperationList<
     LockTestOp,
     LookupOp,
     LookupParentOp,
+    NoteAccessOp,
     OpenOp,
     OpenConfirmOp,
     OpenDowngradeOp,
@@ -146,9 +158,11 @@ using AllOperations = OperationList<
     RaiseRulesOp,
     ReadDirOp,
     ReadLinkOp,
+    ReadMeterOp,
     ReadPlanOp,
     ReadRecordsOp,
     ReclaimCompleteOp,
+    RecordIoOp,
     RefuseWriteOp,
     RegisterDataNodeOp,
     ReleaseLockOwnerOp,

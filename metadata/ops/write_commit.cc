@@ -10,16 +10,11 @@
 #include "metadata/state/delegations.h"
 #include "metadata/state/inode.h"
 #include "metadata/store/extents.h"
+#include "metadata/store/lifecycle.h"
 #include "metadata/store/merges.h"
 
 namespace openefs::metadata {
 namespace {
-
-constexpr int64_t kNsPerMs = 1'000'000;
-
-uint64_t NowMs(const OperationContext& context) {
-  return static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs);
-}
 
 pb::FsError CheckRequest(const pb::WriteCommit& request) {
   const uint64_t bytes =
@@ -42,13 +37,14 @@ pb::FsError CheckWrite(OperationContext& context, const pb::Stateid& stateid, co
 
 // Returns how many bytes are written now.
 uint64_t PutData(OperationContext& context, const pb::WriteCommit& request, Inode* inode) {
-  const FileData data{context.txn, inode->fs, inode->id, inode->record, NowMs(context)};
+  const FileData data = DataOf(context, inode);
   const uint64_t max_extents = Bounded(context.environment, kMaxExtentsPerEntry);
   const uint64_t written =
       request.has_blob()
           ? WriteBlobExtent(data, request.offset(), request.blob(), max_extents)
           : WriteInlineExtent(data, request.offset(), request.inline_data(), max_extents);
   if (context.environment.rules >= kRulesMerges) NoteWrite(data, request.length());
+  if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   return written;
 }
 

@@ -45,12 +45,15 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms) {
   clients_wanted_until_ms_ = now_ms + kClientsWantedMs;
   pb::OperationResult result = Answer(now_ms);
   size_t clients = 0;
+  size_t activities = 0;
   for (const auto& [id, entry] : front_ends_) {
     if (entry.left) continue;
     pb::FrontEnd* listed = result.mutable_front_ends()->add_front_ends();
     *listed = entry.told;
     clients += static_cast<size_t>(listed->clients_size());
     if (clients > kMaxListedClients) listed->clear_clients();
+    activities += static_cast<size_t>(listed->activity_size());
+    if (activities > kMaxListedActivities) listed->clear_activity();
   }
   return result;
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/metering/storage.h"
 #include "metadata/ops/segment.h"
 #include "metadata/rules.h"
 #include "metadata/service/condemned_store.h"
@@ -13,6 +14,8 @@
 #include "metadata/service/request_check.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/cluster_table.h"
+#include "metadata/state/inode.h"
+#include "metadata/state/meter_table.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/store/keys.h"
 
@@ -111,6 +114,7 @@ void Group::OnLeader(uint64_t term) {
   ShowDelegations(*state);
   monitor_.Reset(NowMs());
   front_ends_.Reset(NowMs());
+  throughput_.Reset(NowMs());
   unlogged_.Begin(term);
   leading_.store(!odd_.load(std::memory_order_acquire), std::memory_order_release);
 }
@@ -338,10 +342,27 @@ void Group::AnswerFromMemory(std::unique_ptr<pb::SegmentRequest> request, Segmen
     for (uint64_t client : operation.renew_leases().client_ids()) leases_.Renew(client, now_ms);
     return done(OneResult(pb::FS_OK));
   }
+  if (operation.has_share_throughput()) {
+    return Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
+      done(ShareThroughput(request->operations(0).share_throughput()));
+    });
+  }
   if (parts_.id != kSystemGroup) return done(OneResult(pb::FS_NOTSUPP));
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) {
     done(OneResult(OnHeartbeat(request->operations(0).data_node_heartbeat())));
   });
+}
+
+std::unique_ptr<pb::SegmentResponse> Group::ShareThroughput(const pb::ShareThroughput& request) {
+  std::optional<Transaction> state;
+  const auto read_balance = [&](FileSystemId fs) {
+    if (!state.has_value()) state.emplace(machine_.Snapshot());
+    return ThroughputTable::Balance{metering::StandardBytes(UsageOf(*state, fs)),
+                                    CreditsOf(*state, fs, static_cast<uint64_t>(clock_.WallMs()))};
+  };
+  auto response = std::make_unique<pb::SegmentResponse>();
+  *response->add_results()->mutable_grants() = throughput_.Share(request, read_balance, NowMs());
+  return response;
 }
 
 // What is wrong with the sender is for it to act on: FS_NOENT and FS_NOT_SAME (other store, other

@@ -29,6 +29,7 @@
 #include "metadata/service/proposal_queue.h"
 #include "metadata/service/ready_reads.h"
 #include "metadata/service/service_metrics.h"
+#include "metadata/service/throughput_table.h"
 #include "metadata/service/unlogged_rows.h"
 #include "metadata/state_machine.h"
 
@@ -118,6 +119,7 @@ class Group {
   // Queues a job that owns a callback; a full pool answers it.
   void Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job);
 
+  std::unique_ptr<pb::SegmentResponse> ShareThroughput(const pb::ShareThroughput& request);
   pb::FsError OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat);
   void ExpireOverdue();
   void Expire(absl::Span<const uint64_t> clients);
@@ -149,6 +151,7 @@ class Group {
   LeaseTable leases_;
   NodeMonitor monitor_;
   FrontEndTable front_ends_;
+  ThroughputTable throughput_;
   JoinedRequests joined_;
   MetadataStateMachine machine_;
   UnloggedRows unlogged_;

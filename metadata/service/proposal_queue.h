@@ -1,8 +1,8 @@
 // Mutating segments on their way into the log. While earlier entries are being replicated, what
-// arrives is collected into the next one: the busier the group, the larger its entries.
+// arrives is collected into the next one: the busier the group, the larger its entries. File
+// systems and clients take turns in them.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/clock.h"
+#include "common/fair_queue.h"
 #include "common/mutex.h"
 #include "common/random.h"
 #include "metadata/client/metadata_client.h"
@@ -90,7 +91,7 @@ class ProposalQueue {
   UnloggedRows* const unlogged_;
 
   mutable Mutex mu_;
-  std::deque<Waiting> queue_ ABSL_GUARDED_BY(mu_);
+  FairQueue<Waiting> queue_ ABSL_GUARDED_BY(mu_);
   size_t segments_ ABSL_GUARDED_BY(mu_) = 0;       // queued and in flight
   size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;          // queued and in flight
   size_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // queued

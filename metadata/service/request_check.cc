@@ -15,7 +15,8 @@ namespace openefs::metadata {
 namespace {
 
 bool OfLeaderMemory(const pb::Operation& operation) {
-  return operation.has_renew_leases() || operation.has_data_node_heartbeat();
+  return operation.has_renew_leases() || operation.has_data_node_heartbeat() ||
+         operation.has_share_throughput();
 }
 
 bool AboutFrontEnds(const pb::Operation& operation) {
@@ -23,6 +24,7 @@ bool AboutFrontEnds(const pb::Operation& operation) {
 }
 
 bool TellsTooMuch(const pb::Operation& operation) {
+  if (operation.share_throughput().demands_size() > kMaxDemands) return true;
   if (!operation.has_front_end_heartbeat()) return false;
   const pb::FrontEnd& self = operation.front_end_heartbeat().self();
   return self.clients_size() > static_cast<int>(kMaxToldClients) ||
@@ -133,6 +135,9 @@ bool MeetsOpens(const pb::SegmentRequest& request) {
       case pb::Operation::kCommitMerge:
       case pb::Operation::kRaiseRules:
       case pb::Operation::kDelegReturn:
+      case pb::Operation::kRecordIo:
+      case pb::Operation::kNoteAccess:
+      case pb::Operation::kApplyLifecycle:
         return false;
       default:
         return IsMutating(operation);

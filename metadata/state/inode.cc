@@ -3,20 +3,19 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/metering/storage.h"
 #include "metadata/rules.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
 #include "metadata/store/merges.h"
 
 namespace openefs::metadata {
 namespace {
 
 constexpr int64_t kNsPerSecond = 1'000'000'000;
-constexpr int64_t kNsPerMs = 1'000'000;
-
-uint64_t RoundUp(uint64_t bytes) { return (bytes + kMeterBytes - 1) / kMeterBytes * kMeterBytes; }
 
 // As EFS meters it: data that is there, in units of 4 KiB, and never nothing.
 uint64_t MeteredBytes(const pb::InodeRecord& record) {
@@ -27,17 +26,30 @@ uint64_t MeteredBytes(const pb::InodeRecord& record) {
   } else if (record.type() == pb::DIRECTORY) {
     bytes = record.size();
   }
-  return std::max(RoundUp(bytes), kMeterBytes);
+  return std::max(metering::RoundUp(bytes, metering::kBlockBytes), metering::kBlockBytes);
 }
 
-void Count(Transaction& txn, FileSystemId fs, int64_t bytes, int64_t inodes) {
-  if (bytes == 0 && inodes == 0) return;
-  pb::UsageRecord usage;
-  txn.GetRecord(keys::Usage(fs), &usage);
-  usage.set_bytes(usage.bytes() + bytes);
-  usage.set_inodes(usage.inodes() + inodes);
+// The other fields follow from these.
+bool CountsAlike(const pb::UsageRecord& a, const pb::UsageRecord& b) {
+  return a.bytes() == b.bytes() && a.ia_bytes() == b.ia_bytes() &&
+         a.archive_bytes() == b.archive_bytes() && a.moving_files() == b.moving_files();
+}
+
+void Count(Transaction& txn, const pb::UsageRecord& share, Inode* inode) {
+  if (CountsAlike(share, inode->counted)) return;
+  pb::UsageRecord usage = UsageOf(txn, inode->fs);
+  metering::AddUsage(inode->counted, -1, &usage);
+  metering::AddUsage(share, 1, &usage);
   OPENEFS_CHECK(usage.bytes() >= 0 && usage.inodes() >= 0);
-  txn.PutRecord(keys::Usage(fs), usage);
+  txn.PutRecord(keys::Usage(inode->fs), usage);
+  inode->counted = share;
+}
+
+void SetIdleKey(Transaction& txn, std::string key, Inode* inode) {
+  if (key == inode->idle_key) return;
+  if (!inode->idle_key.empty()) txn.Delete(inode->idle_key);
+  if (!key.empty()) txn.Put(key, "");
+  inode->idle_key = std::move(key);
 }
 
 InodeId NextInodeId(Transaction& txn, FileSystemId fs, uint16_t shard) {
@@ -68,7 +80,8 @@ bool FindInode(const Transaction& txn, FileSystemId fs, InodeId id, Inode* inode
   if (!txn.GetRecord(keys::Inode(fs, id), &inode->record)) return false;
   inode->fs = fs;
   inode->id = id;
-  inode->counted_bytes = inode->record.space_used();
+  inode->counted = UsageOfInode(inode->record);
+  inode->idle_key = IdleKeyOf(fs, id, inode->record);
   return true;
 }
 
@@ -161,23 +174,21 @@ void TouchContents(const ApplyEnvironment& environment, Inode* inode) {
 }
 
 void StoreInode(Transaction& txn, Inode* inode) {
-  const uint64_t bytes = MeteredBytes(inode->record);
-  const bool is_new = inode->counted_bytes == 0;  // every stored inode counts kMeterBytes or more
-  inode->record.set_space_used(bytes);
-  Count(txn, inode->fs, static_cast<int64_t>(bytes - inode->counted_bytes), is_new ? 1 : 0);
-  inode->counted_bytes = bytes;
+  inode->record.set_space_used(MeteredBytes(inode->record));
+  Count(txn, UsageOfInode(inode->record), inode);
+  SetIdleKey(txn, IdleKeyOf(inode->fs, inode->id, inode->record), inode);
   txn.PutRecord(keys::Inode(inode->fs, inode->id), inode->record);
 }
 
 void DeleteInode(OperationContext& context, Inode* inode) {
   if (inode->IsRegular()) {
-    const auto now_ms = static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs);
-    const FileData data{context.txn, inode->fs, inode->id, inode->record, now_ms};
+    const FileData data = DataOf(context, inode);
     FreeAllExtents(data);
     if (context.environment.rules >= kRulesMerges) ForgetMerge(data);
   }
   context.txn.Delete(keys::Inode(inode->fs, inode->id));
-  Count(context.txn, inode->fs, -static_cast<int64_t>(inode->counted_bytes), -1);
+  Count(context.txn, {}, inode);
+  SetIdleKey(context.txn, "", inode);
 }
 
 void DropLink(OperationContext& context, Inode* inode) {
@@ -195,11 +206,18 @@ void DropLink(OperationContext& context, Inode* inode) {
   StoreInode(context.txn, inode);
 }
 
-uint64_t MeteredFileSystemBytes(const Transaction& txn, FileSystemId fs) {
+FileData DataOf(OperationContext& context, Inode* inode) {
+  return {context.txn, inode->fs, inode->id, inode->record, context.environment.WallMs()};
+}
+
+pb::UsageRecord UsageOf(const Transaction& txn, FileSystemId fs) {
   pb::UsageRecord usage;
   (void)txn.GetRecord(keys::Usage(fs), &usage);  // none yet: all zero
-  return static_cast<uint64_t>(usage.bytes()) +
-         static_cast<uint64_t>(usage.inodes()) * kMeterInodeBytes;
+  return usage;
+}
+
+uint64_t MeteredFileSystemBytes(const Transaction& txn, FileSystemId fs) {
+  return metering::TotalBytes(UsageOf(txn, fs));
 }
 
 void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
@@ -211,6 +229,8 @@ void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
   attributes->set_gid(record.gid());
   attributes->set_size(inode.IsDirectory() ? record.space_used() : record.size());
   attributes->set_space_used(record.space_used());
+  attributes->set_ia_bytes(record.ia_bytes());
+  attributes->set_archive_bytes(record.archive_bytes());
   *attributes->mutable_file() = inode.Ref();
   *attributes->mutable_atime() = record.atime();
   *attributes->mutable_mtime() = record.mtime();

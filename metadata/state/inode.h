@@ -2,16 +2,13 @@
 // keeps the file system's usage counters in step.
 #pragma once
 
+#include <string>
 #include "common/ids.h"
 #include "metadata/state/context.h"
+#include "metadata/store/extents.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {
-
-// What EFS reports as space_used of anything that has no data.
-inline constexpr uint64_t kMeterBytes = 4096;
-// Metadata that EFS meters for each object besides.
-inline constexpr uint64_t kMeterInodeBytes = 2048;
 
 // One inode in an operation's hands. Load each inode once per operation: two copies would
 // overwrite each other.
@@ -19,7 +16,9 @@ struct Inode {
   FileSystemId fs = 0;
   InodeId id = 0;
   pb::InodeRecord record;
-  uint64_t counted_bytes = 0;  // its share of the usage counter now
+  // As it was loaded or last stored: its share of the usage, and its row in the life cycle's index.
+  pb::UsageRecord counted;
+  std::string idle_key;
 
   pb::FileRef Ref() const;
   bool IsDirectory() const { return record.type() == pb::DIRECTORY; }
@@ -73,7 +72,13 @@ void DropLink(OperationContext& context, Inode* inode);
 // left to PurgeOrphans.
 void DeleteInode(OperationContext& context, Inode* inode);
 
+// The file's bytes, for the functions of metadata/store that change them.
+FileData DataOf(OperationContext& context, Inode* inode);
+
 // ---- reporting
+
+// Without inodes: there is no such file system.
+pb::UsageRecord UsageOf(const Transaction& txn, FileSystemId fs);
 
 // What a file system's use is by EFS's metering: data in units of 4 KiB and 2 KiB of metadata for
 // each object.

@@ -41,9 +41,14 @@ CodeShape ShapeOf(pb::Code code) {
     case pb::RS_5_4:
       return {9, 5};
     case pb::RS_4_2:
+    case pb::RS_4_2_ONE_ZONE:
       return {6, 4};
     case pb::RS_1_2:
       return {3, 1};
+    case pb::RS_7_5:
+      return {12, 7};
+    case pb::RS_1_1:
+      return {2, 1};
     default:
       return {};
   }

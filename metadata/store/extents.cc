@@ -79,11 +79,21 @@ void DropReference(Transaction& txn, const pb::ExtentRecord& record, uint64_t no
   if (record.has_blob()) DropBlobReference(txn, record.blob(), now_ms);
 }
 
+// `sign`: 1 for an extent that comes, -1 for one that goes.
+void Count(const FileData& data, const pb::ExtentRecord& extent, int64_t sign) {
+  pb::InodeRecord& file = data.record;
+  const uint64_t change = extent.length() * static_cast<uint64_t>(sign);
+  file.set_data_bytes(file.data_bytes() + change);
+  const StorageClass in = ClassOfExtent(extent);
+  if (in == StorageClass::kInfrequentAccess) file.set_ia_bytes(file.ia_bytes() + change);
+  if (in == StorageClass::kArchive) file.set_archive_bytes(file.archive_bytes() + change);
+}
+
 void Free(const FileData& data, const Extent& extent) {
   data.txn.Delete(keys::Extent(data.fs, data.inode, extent.end));
   DropReference(data.txn, extent.record, data.now_ms);
   OPENEFS_CHECK(data.record.data_bytes() >= extent.record.length());
-  data.record.set_data_bytes(data.record.data_bytes() - extent.record.length());
+  Count(data, extent.record, -1);
 }
 
 // The part [begin, end) of an extent, as an extent of its own.
@@ -106,7 +116,7 @@ Extent PutPart(const FileData& data, const Extent& whole, uint64_t begin, uint64
   Extent part = Part(whole, begin, end);
   Put(data, part);
   if (part.record.has_blob()) AddBlobReference(data.txn, part.record.blob());
-  data.record.set_data_bytes(data.record.data_bytes() + part.record.length());
+  Count(data, part.record, 1);
   return part;
 }
 
@@ -133,7 +143,7 @@ void Carve(const FileData& data, const Extent& extent, uint64_t begin, uint64_t 
   if (keeps_tail) {  // under the key of the whole, so that only the whole's reference goes
     left->after = PutPart(data, extent, end, extent.end);
     DropReference(data.txn, extent.record, data.now_ms);
-    data.record.set_data_bytes(data.record.data_bytes() - extent.record.length());
+    Count(data, extent.record, -1);
   } else {
     Free(data, extent);
   }
@@ -200,7 +210,7 @@ void PutFresh(const FileData& data, Extent* fresh) {
   fresh->record.set_length(fresh->end - fresh->begin);
   fresh->record.set_generation(data.record.data_generation());
   Put(data, *fresh);
-  data.record.set_data_bytes(data.record.data_bytes() + fresh->record.length());
+  Count(data, fresh->record, 1);
 }
 
 // Puts the file into the purge queue, to be gone through from `offset` on.
@@ -246,6 +256,11 @@ void AddPiece(const Extent& part, pb::ReadPlanResult* plan) {
 }
 
 }  // namespace
+
+StorageClass ClassOfExtent(const pb::ExtentRecord& extent) {
+  return extent.has_blob() ? FromProto(extent.blob().id()).storage_class()
+                           : StorageClass::kStandard;
+}
 
 bool ExtentIsDead(const pb::InodeRecord& record, uint64_t offset, const pb::ExtentRecord& extent) {
   for (const pb::Cut& cut : record.cuts())

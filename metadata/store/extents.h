@@ -78,6 +78,9 @@ uint64_t FirstExtentAt(const Transaction& txn, FileSystemId fs, InodeId inode, u
 bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRecord* record,
                   uint64_t now_ms, size_t* budget);
 
+// Inline bytes are in Standard.
+StorageClass ClassOfExtent(const pb::ExtentRecord& extent);
+
 // Whether a cut covers an extent that begins at `offset`.
 bool ExtentIsDead(const pb::InodeRecord& record, uint64_t offset, const pb::ExtentRecord& extent);
 

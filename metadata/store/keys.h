@@ -27,6 +27,10 @@ enum class KeyTag : uint8_t {
   kDenyByFile = 0x1A,        // inode, state                 -> empty: opens with a share_deny
   kPurgeCursor = 0x1B,       // directory                    -> cookie up to which it is purged
   kDelegationByFile = 0x1C,  // inode, client            -> delegation, 8 bytes big-endian
+  kLifecycle = 0x1D,         //                              -> LifecycleRecord
+  kIdleFile = 0x1E,          // IdleQueue, minute, inode     -> empty
+  kMeter = 0x1F,             //                              -> MeterRecord
+  kMeterMinute = 0x20,       // minute                       -> MeterMinute
   // Cluster-wide: data.
   kBlob = 0x30,              // blob                          -> BlobRecord
   kCollectQueue = 0x31,      // Unix ms when queued, blob     -> empty
@@ -35,6 +39,7 @@ enum class KeyTag : uint8_t {
   kPlacementFence = 0x34,    // placement group               -> PlacementFenceRecord
   kMergeQueue = 0x35,        // file system, inode            -> MergeRecord: perhaps in many pieces
   kKeptOrphan = 0x36,        // Unix ms when it goes, file system, inode -> empty: see ops/orphans.h
+  kMeterMonth = 0x37,        // month, file system            -> MeterMonth
   kRepairOrder = 0x39,       // missing mask, blob            -> empty: the queue as it is listed
   kUnloggedPosition = 0x3B,  //                             -> term and number, 8 bytes each
   kRules = 0x3C,             //                               -> RulesRecord
@@ -199,6 +204,15 @@ inline std::string PurgeCursor(FileSystemId fs, InodeId directory) {
   return KeyBuilder(fs, KeyTag::kPurgeCursor).U64(directory);
 }
 
+inline std::string Lifecycle(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kLifecycle); }
+inline std::string IdleFile(FileSystemId fs, uint8_t queue, uint64_t minute, InodeId inode) {
+  return KeyBuilder(fs, KeyTag::kIdleFile).U8(queue).U64(minute).U64(inode);
+}
+inline std::string Meter(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kMeter); }
+inline std::string MeterMinute(FileSystemId fs, uint64_t minute) {
+  return KeyBuilder(fs, KeyTag::kMeterMinute).U64(minute);
+}
+
 // ---- cluster-wide: data
 
 inline std::string Blob(BlobId id) { return KeyBuilder(kClusterWide, KeyTag::kBlob).Blob(id); }
@@ -221,6 +235,9 @@ inline std::string KeptOrphan(uint64_t until_ms, FileSystemId fs, InodeId inode)
 }
 inline std::string Merge(FileSystemId fs, InodeId inode) {
   return KeyBuilder(kClusterWide, KeyTag::kMergeQueue).U64(fs).U64(inode);
+}
+inline std::string MeterMonth(uint32_t month, FileSystemId fs) {
+  return KeyBuilder(kClusterWide, KeyTag::kMeterMonth).U32(month).U64(fs);
 }
 inline std::string Rules() { return KeyBuilder(kClusterWide, KeyTag::kRules); }
 inline std::string UnloggedPosition() {

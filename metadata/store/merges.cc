@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "common/blob_ids.h"
 #include "common/limits.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -13,14 +15,22 @@ constexpr uint64_t kPageBytes = 4096;
 // Runs end at multiples of this, so that looking at a merged file again finds one blob in each.
 constexpr uint64_t kWindowBytes = kMaxIoBytes;
 
+bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece) {
+  const StorageClass in =
+      piece.has_blob() ? FromProto(piece.blob().id()).storage_class() : StorageClass::kStandard;
+  return file.moving() && in != ClassOfMerges(file);
+}
+
 // The first pieces of `plan`, which begins at `offset`, that are worth merging.
-std::optional<ScatteredRun> FirstRun(const pb::ReadPlanResult& plan, uint64_t offset) {
+std::optional<ScatteredRun> FirstRun(const pb::InodeRecord& file, const pb::ReadPlanResult& plan,
+                                     uint64_t offset) {
   ScatteredRun run{offset, {}};
   int merged = 0;     // pieces with bytes
   int with_data = 0;  // up to the last of them
+  bool worth = false;
   for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) {
     const bool ends = piece.hole() && (piece.length() >= kPageBytes || merged == 0);
-    if (ends && merged >= kLeastMerged) break;
+    if (ends && worth) break;
     offset += piece.length();
     if (ends) {
       run = {offset, {}};
@@ -30,9 +40,10 @@ std::optional<ScatteredRun> FirstRun(const pb::ReadPlanResult& plan, uint64_t of
     *run.plan.add_pieces() = piece;
     if (piece.hole()) continue;
     ++merged;
+    worth = worth || merged >= kLeastMerged || IsMisplaced(file, piece);
     with_data = run.plan.pieces_size();
   }
-  if (merged < kLeastMerged) return std::nullopt;
+  if (!worth) return std::nullopt;
   auto* pieces = run.plan.mutable_pieces();  // without a hole at the end
   pieces->DeleteSubrange(with_data, pieces->size() - with_data);
   return run;
@@ -57,8 +68,15 @@ void NoteWrite(const FileData& data, uint64_t length) {
   data.txn.PutRecord(std::move(key), merge);
 }
 
+StorageClass ClassOfMerges(const pb::InodeRecord& record) {
+  const bool was_written = !record.moving() && !IsSettled(record);
+  return was_written ? StorageClass::kStandard : static_cast<StorageClass>(record.storage_class());
+}
+
 void ForgetMerge(const FileData& data) {
-  if (data.record.data_generation() < kSmallWritesPerLook) return;  // it never was in the queue
+  const bool never_queued =
+      data.record.data_generation() < kSmallWritesPerLook && !data.record.indexed();
+  if (never_queued) return;
   data.txn.Delete(keys::Merge(data.fs, data.inode));
 }
 
@@ -76,7 +94,7 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
     pb::ReadPlanResult plan;
     const uint64_t planned =
         PlanExtents(txn, fs, inode, record, begin, end - begin, kMaxExtentsPerEntry, &plan);
-    if (std::optional<ScatteredRun> run = FirstRun(plan, begin)) {
+    if (std::optional<ScatteredRun> run = FirstRun(record, plan, begin)) {
       *from = run->offset + BytesOf(run->plan);
       return run;
     }

@@ -3,6 +3,9 @@
 //
 // A write costs nothing but one small write in kSmallWritesPerLook: then the file goes to the merge
 // queue, if it is not there. Nobody looks at it before it has been left alone for kQuietMs.
+//
+// A file that moves to another storage class (lifecycle.h) is in the same queue. Each of its runs
+// that has bytes in another class is worth being written anew.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +23,8 @@ inline constexpr int kLeastMerged = 8;
 
 // After a write of `length` bytes.
 void NoteWrite(const FileData& data, uint64_t length);
+// Where the blobs go that take the place of the file's runs.
+StorageClass ClassOfMerges(const pb::InodeRecord& record);
 // The file goes.
 void ForgetMerge(const FileData& data);
 

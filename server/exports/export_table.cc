@@ -13,6 +13,7 @@
 #include "common/address_pool.h"
 #include "common/policy/arn.h"
 #include "metadata/client/data_key.h"
+#include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
 #include "metadata/client/own_kms.h"
 #include "server/exports/access_point.h"
@@ -64,7 +65,7 @@ ExportTable::ExportTable(Services* services, RootKeyPtr root_key,
           &services->metadata(),
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
            efs_keys::AllSecurityGroups(), efs_keys::AccessKeys(), efs_keys::KmsKeys(),
-           efs_keys::Network()},
+           efs_keys::Network(), efs_keys::Settings()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             const auto matters = [this](const auto& record) { return Matters(record); };
             // Counting looks at all of them, as the index needs it.
@@ -183,6 +184,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   if (arrival.root) exported->root = *arrival.root;
   exported->identity = arrival.identity;
   SetDataKey(to->file_system, exported.get());
+  SetTraffic(to->file_system, exported.get());
   exported->may_mount = rights.mount;
   exported->may_write = rights.write;
   exported->may_be_root = rights.root;
@@ -214,6 +216,22 @@ void ExportTable::SetDataKey(const pb::EfsFileSystem& file_system, Export* expor
   }
   exported->data_status = absl::IsUnavailable(key.status()) ? NFS4ERR_DELAY : NFS4ERR_IO;
   exported->data_reason = std::string(key.status().message());
+}
+
+void ExportTable::SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const {
+  exported->zone = file_system.zone();
+  traffic::FlowSettings& flow = exported->flow;
+  flow.file_system = file_system.id();
+  flow.account = file_system.account();
+  // Read again, so that the settings are those of the revision.
+  const metadata::Record record =
+      records_.Find(efs_keys::FileSystem(flow.account, flow.file_system));
+  pb::EfsFileSystem latest;
+  if (!latest.ParseFromString(record.value)) return;
+  flow.throughput =
+      metadata::EffectiveThroughput(latest, record.revision, records_.Find(efs_keys::Settings()));
+  const auto rates = latest.access_point_rates().find(flow.access_point);
+  if (rates != latest.access_point_rates().end()) flow.access_point_rates = rates->second;
 }
 
 // Addresses that are configured count as mount targets: to a client they are the same.

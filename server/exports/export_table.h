@@ -73,6 +73,7 @@ class ExportTable final : public ExportSource {
   std::optional<Destination> FindOldest() const ABSL_LOCKS_EXCLUDED(mu_);
   boost::asio::awaitable<void> AwaitDataKey(const pb::EfsFileSystem& file_system) const;
   void SetDataKey(const pb::EfsFileSystem& file_system, Export* exported) const;
+  void SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const;
   policy::MountRights RightsOf(const Arrival& arrival, const pb::EfsFileSystem& file_system) const;
 
   // Constant.

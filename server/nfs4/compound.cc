@@ -220,6 +220,9 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   context.services = &services;
   context.exported = std::move(call.exported);
   context.client = std::move(call.client);
+  context.traffic = call.traffic;
+  context.exported_now = std::move(call.exported_now);
+  context.io.message_bytes = call.record_bytes;
   const DecodedOperation& first = compound->operations.front();
   if (compound->minor_version == 0) {
     context.claimed = std::move(call.credentials);

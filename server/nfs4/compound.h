@@ -8,11 +8,16 @@
 #include <memory>
 #include <string>
 
+#include <functional>
 #include "common/buffer.h"
 #include "proto/common.pb.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/session_table.h"
 #include "server/rpc/program.h"
+
+namespace openefs::traffic {
+class Connection;  // server/traffic/ticket.h
+}
 
 namespace openefs::nfs4 {
 
@@ -28,6 +33,9 @@ struct CompoundCall {
   uint32_t xid = 0;
   std::string peer = {};  // the client's address, without the port
   std::weak_ptr<rpc::CallbackPath> client = {};
+  traffic::Connection* traffic = nullptr;  // null: it is neither throttled nor counted
+  // With `traffic`: what is exported to the connection by now. Null: nothing any more.
+  std::function<std::shared_ptr<const Export>()> exported_now = {};
 };
 
 struct CompoundAnswer {

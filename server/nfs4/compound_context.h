@@ -6,10 +6,16 @@
 #include <optional>
 #include <vector>
 
+#include <functional>
+#include "common/metering/request_cost.h"
 #include "datastore/client/blob_client.h"
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
 #include "server/rpc/program.h"
+
+namespace openefs::traffic {
+class Connection;  // server/traffic/ticket.h
+}
 
 namespace openefs::nfs4 {
 
@@ -24,6 +30,11 @@ struct CompoundContext {
   std::shared_ptr<const Export> exported;  // to the connection, when the COMPOUND came
 
   std::weak_ptr<rpc::CallbackPath> client;  // on the connection by which the COMPOUND came
+
+  traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
+  // With `traffic`: what is exported to the connection by now. Null: nothing any more.
+  std::function<std::shared_ptr<const Export>()> exported_now = {};
+  metering::RequestIo io;  // what it has done so far
 
   uint32_t minor_version = 1;
 

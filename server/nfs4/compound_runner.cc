@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include <functional>
+#include <optional>
+#include "absl/hash/hash.h"
 #include "common/check.h"
 #include "common/log.h"
 #include "metadata/client/metadata_client.h"
@@ -11,6 +14,7 @@
 #include "server/nfs4/wire_stateid.h"
 #include "server/nfs4/wire_status.h"
 #include "server/rpc/await.h"
+#include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -42,9 +46,57 @@ bool MayFailLate(const Operation& operation) {
   return operation.info().opcode == OP_READ;  // its data may be unreachable
 }
 
+// Nothing: the COMPOUND names no file. What keeps clients, sessions and leases alive never waits.
+std::optional<metering::RequestIo> ExpectedIo(const std::vector<DecodedOperation>& operations,
+                                              metering::RequestIo io) {
+  bool names_file = false;
+  for (const auto& [opcode, status, operation] : operations) {
+    if (status != NFS4_OK) break;
+    names_file |= opcode == OP_PUTFH || opcode == OP_PUTROOTFH || opcode == OP_PUTPUBFH;
+    if (operation->ChangesFiles()) ++io.changes;
+    if (opcode == OP_READ) io.read_bytes = operation->ReplyBytes();
+    if (opcode == OP_WRITE) io.written_bytes = io.message_bytes;
+  }
+  return names_file ? std::optional(io) : std::nullopt;
+}
+
+// A client whose slots all wait here cannot renew its lease.
+std::function<void()> KeepLease(const CompoundContext& context) {
+  if (context.session == nullptr) return nullptr;
+  return [&context] { context.services->sessions().Touch(*context.session); };
+}
+
 }  // namespace
 
 boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
+  if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
+  const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
+  return expected.has_value() ? RunInTurn(first, *expected) : RunAll(first);
+}
+
+// NFSv4.0 has no slot that refuses a copy which comes very late. So what changes something there
+// runs at once, and its reply waits instead.
+boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::RequestIo expected) {
+  const bool has_session = context_.session != nullptr;
+  const uint64_t client =
+      has_session ? context_.client_id : absl::HashOf(context_.exported->client);
+  traffic::Ticket ticket(*context_.traffic, client, context_.services->clock());
+  const bool runs_first = !has_session && FirstChangeBehind(first) < operations_.size();
+  const bool waits = !ticket.TryBegin(expected);
+  if (waits && !runs_first) {
+    const bool may_run = co_await ticket.Wait(KeepLease(context_));
+    auto exported = context_.exported_now();  // rights and keys may have changed meanwhile
+    if (!may_run || exported == nullptr) co_return LeaveUndecided();
+    context_.exported = std::move(exported);
+  }
+  co_await RunAll(first);
+  if (waits && runs_first && !co_await ticket.Wait(nullptr)) ticket.BeginAnyway();
+  context_.io.changes = expected.changes;
+  context_.io.message_bytes = std::max<uint64_t>(context_.io.message_bytes, reply_.size());
+  ticket.Settle(context_.io, context_.registers.current().inode());
+}
+
+boost::asio::awaitable<void> CompoundRunner::RunAll(size_t first) {
   next_ = first;
   while (!stopped_ && next_ < operations_.size()) {
     co_await PlanRun();

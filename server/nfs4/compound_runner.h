@@ -31,7 +31,7 @@ class CompoundRunner {
                  ReplyLimit limit, xdr::Writer& reply)
       : context_(context), operations_(operations), limit_(limit), reply_(reply) {}
 
-  // Runs operations[first] and on, appending one result each. Once.
+  // Runs operations[first] and on, appending one result each, when the throttle lets it. Once.
   boost::asio::awaitable<void> Run(size_t first);
 
   // Of the last operation that has a result; NFS4_OK if none has.
@@ -50,6 +50,8 @@ class CompoundRunner {
   using SegmentAnswer = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   enum class Planned { kGoOn, kEndRun, kNotInThisRun };
 
+  boost::asio::awaitable<void> RunInTurn(size_t first, metering::RequestIo expected);
+  boost::asio::awaitable<void> RunAll(size_t first);
   boost::asio::awaitable<void> PlanRun();
   boost::asio::awaitable<Planned> PlanNext();
   bool NeedsOwnRun(const Operation& operation, OperationKind kind) const;

@@ -77,6 +77,8 @@ Export::Export(const pb::ClusterSecrets& secrets, const ExportIdentity& what)
   if (!what.access_point.empty()) {
     handle_realm = Derive(secrets, "handles", what.access_point).front() | 1;
   }
+  flow.fs_id = what.file_system;
+  flow.access_point = what.access_point;
   root.set_fs_id(what.file_system);
   root.set_inode(kRootInode);
 }

@@ -16,6 +16,7 @@
 #include "proto/nfs4.h"
 #include "server/nfs4/file_handle.h"
 #include "server/nfs4/siphash.h"
+#include "server/traffic/flow_settings.h"
 
 namespace openefs::nfs4 {
 
@@ -47,6 +48,8 @@ struct Export {
   bool may_be_root = true;                  // otherwise user 0 and group 0 are nobody
   std::string reason;                       // of what it allows: one line for the log
   DataKey data_key = nullptr;               // of its blobs
+  std::string zone;                         // of its blobs; empty: all
+  traffic::FlowSettings flow;
   // NFS4ERR_DELAY: its data waits for its key; NFS4ERR_IO: that is gone. No file is reached then.
   nfsstat4 data_status = NFS4_OK;
   std::string data_reason;                      // of that

@@ -47,10 +47,10 @@ void GatedBlobs::SetTime(int64_t cluster_ms) {
   gate_->Leave();
 }
 
-void GatedBlobs::Write(BufferList bytes, DataKey key,
+void GatedBlobs::Write(BufferList bytes, datastore::BlobTarget target,
                        absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) {
   if (!gate_->Enter()) return done(Stopped());
-  client_->Write(std::move(bytes), std::move(key), std::move(done));
+  client_->Write(std::move(bytes), std::move(target), std::move(done));
   gate_->Leave();
 }
 

@@ -47,7 +47,7 @@ class GatedBlobs final : public datastore::BlobClient {
 
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap> map) override;
   void SetTime(int64_t cluster_ms) override;
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, datastore::BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override;
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override;

@@ -7,8 +7,10 @@
 #include <chrono>
 #include <utility>
 
+#include <optional>
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
+#include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -17,12 +19,25 @@ namespace {
 // any more, or another export.
 class Mount final : public rpc::ConnectionState {
  public:
-  Mount(const ExportSource* exports, MountLog* log, ClientList* clients, Arrival arrival)
-      : exports_(exports), log_(log), clients_(clients), arrival_(std::move(arrival)) {}
+  Mount(const ExportSource* exports, MountLog* log, ClientList* clients, traffic::FlowTable* flows,
+        Arrival arrival)
+      : exports_(exports),
+        log_(log),
+        clients_(clients),
+        flows_(flows),
+        arrival_(std::move(arrival)) {}
   ~Mount() override { clients_->Remove(this); }
 
   // Changed only before its first request.
   Arrival* arrival() { return &arrival_; }
+
+  // Null while the client has never had the right to mount.
+  traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
+
+  void End() override {
+    ConnectionState::End();
+    if (traffic_.has_value()) traffic_->End();
+  }
 
   bool MayGoOn() override {
     // What it gets is not decided before the first request: it may be about to begin with TLS.
@@ -50,6 +65,13 @@ class Mount final : public rpc::ConnectionState {
     if (latest->data_status != before) log_->KeyChanged(arrival_, *latest);
     exported_ = std::move(latest);
     clients_->Put(this, arrival_, *exported_);
+    if (exported_->may_mount) JoinFlow(exported_->flow);
+  }
+
+  void JoinFlow(const traffic::FlowSettings& settings) {
+    if (!traffic_.has_value())
+      traffic_.emplace(flows_->Join(settings), settings, arrival_.peer, this);
+    traffic_->flow().Update(settings);
   }
 
   static bool SameRights(const Export& a, const Export& b) {
@@ -60,6 +82,8 @@ class Mount final : public rpc::ConnectionState {
   const ExportSource* const exports_;
   MountLog* const log_;
   ClientList* const clients_;
+  traffic::FlowTable* const flows_;
+  std::optional<traffic::Connection> traffic_;
   Arrival arrival_;
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
@@ -88,7 +112,7 @@ std::unique_ptr<rpc::ConnectionState> NfsProgram::Accept(const std::string& addr
   Arrival arrival{.address = address, .peer = peer};
   const absl::Status accepted = exports_->Accept(arrival);
   if (accepted.ok()) {
-    return std::make_unique<Mount>(exports_, &log_, &clients_, std::move(arrival));
+    return std::make_unique<Mount>(exports_, &log_, &clients_, &flows_, std::move(arrival));
   }
   log_.TurnedAway(arrival, accepted);
   return nullptr;
@@ -118,9 +142,11 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
   if (mount->ending) co_return rpc::Results{.undecided = true};
   std::shared_ptr<const Export> exported = mount->exported();
   if (exported == nullptr) co_return rpc::Results{.undecided = true};
-  CompoundCall compound{std::move(call.arguments), std::move(call.credentials), std::move(exported),
-                        call.connection_id,        call.record_bytes,           call.xid,
-                        mount->arrival()->peer,    std::move(call.client)};
+  CompoundCall compound{std::move(call.arguments), std::move(call.credentials),
+                        std::move(exported),       call.connection_id,
+                        call.record_bytes,         call.xid,
+                        mount->arrival()->peer,    std::move(call.client),
+                        mount->traffic(),          [mount] { return mount->exported(); }};
   const int64_t began_ns = services_->clock().MonotonicNs();
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};

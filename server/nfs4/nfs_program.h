@@ -11,6 +11,7 @@
 #include "server/nfs4/mount_log.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/program.h"
+#include "server/traffic/flow_table.h"
 
 namespace openefs::nfs4 {
 
@@ -18,7 +19,10 @@ class NfsProgram final : public rpc::Program {
  public:
   // Both outlive it and its connections.
   NfsProgram(Services* services, ExportSource* exports)
-      : services_(services), exports_(exports), log_(&services->clock()) {}
+      : services_(services),
+        exports_(exports),
+        log_(&services->clock()),
+        flows_(&services->clock()) {}
 
   uint32_t number() const override { return kNfsProgram; }
   uint32_t version() const override { return kNfsVersion; }
@@ -33,12 +37,14 @@ class NfsProgram final : public rpc::Program {
   boost::asio::awaitable<rpc::Results> Run(rpc::Call call) override;
 
   const ClientList& clients() const { return clients_; }
+  traffic::FlowTable& flows() { return flows_; }
 
  private:
   Services* const services_;
   ExportSource* const exports_;
   MountLog log_;
   ClientList clients_;
+  traffic::FlowTable flows_;
   EfsProxyProgram efs_proxy_;
 };
 

@@ -230,6 +230,7 @@ awaitable<void> Connection::Identify() {
 }
 
 awaitable<void> Connection::ReadLoop() {
+  if (state_ != nullptr) state_->on_park = std::bind_front(&Connection::OnPark, this);
   while (!closed_ && !draining_) {
     while (auto record = assembler_.Next()) {
       if (!TakeRecord(std::move(*record))) assembler_.Fail();
@@ -301,6 +302,13 @@ void Connection::Charge() {
   if (held != charged_bytes_) {
     environment_.budget->Change(held - std::exchange(charged_bytes_, held));
   }
+}
+
+void Connection::OnPark(bool waits, size_t record_bytes) {
+  const int64_t change = static_cast<int64_t>(record_bytes + kReplyEstimate) * (waits ? 1 : -1);
+  parked_bytes_ += change;
+  environment_.budget->ChangeParked(change);
+  if (!waits && !Full()) room_.cancel();
 }
 
 // A record that has begun must become complete in time.
@@ -506,6 +514,7 @@ void Connection::EndRequest(size_t record_bytes) {
 }
 
 bool Connection::Full() const {
+  if (parked_bytes_ > 0 && environment_.budget->HasParkedEnough()) return true;
   return requests_ >= environment_.limits.max_requests ||
          request_bytes_ >= environment_.limits.max_request_bytes;
 }
@@ -518,7 +527,7 @@ awaitable<void> Connection::WaitForRoom() {
 
 void Connection::Drain() {
   draining_ = true;
-  if (state_ != nullptr) state_->ending = true;
+  if (state_ != nullptr) state_->End();
   EndCallbacks();
   room_.cancel();
   boost::system::error_code ignored;  // wakes the reader; fails only if the peer is gone
@@ -533,7 +542,7 @@ void Connection::CloseIfDrained() {
 void Connection::Close() {
   if (std::exchange(closed_, true)) return;
   draining_ = true;
-  if (state_ != nullptr) state_->ending = true;
+  if (state_ != nullptr) state_->End();
   EndCallbacks();
   Forget(std::exchange(replies_, {}));
   room_.cancel();

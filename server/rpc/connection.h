@@ -118,6 +118,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   bool Full() const;
   boost::asio::awaitable<void> WaitForRoom();
   boost::asio::awaitable<void> WaitForBudget();
+  void OnPark(bool waits, size_t record_bytes);
   void Charge();
   void Write();
   void Written(const boost::system::error_code& error, size_t bytes);
@@ -145,6 +146,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   boost::asio::steady_timer room_;    // cancelled when a request ends
   bool held_up_ = false;              // waits for the server's budget
   int64_t charged_bytes_ = 0;         // to the server's budget
+  int64_t parked_bytes_ = 0;          // of them: for requests that wait for their turn
   RecordAssembler assembler_;
 
   bool drained_socket_ = false;

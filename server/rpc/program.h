@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include <functional>
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/buffer.h"
@@ -49,6 +50,12 @@ class ConnectionState {
   // Set when the connection is being closed: the client may send again elsewhere what was not
   // answered, so that nothing must begin any more.
   bool ending = false;
+  // Sets it. May be called more than once.
+  virtual void End() { ending = true; }
+
+  // Set by the connection. The program says by it that a request of so many bytes begins or ends to
+  // wait for its turn, which may take long: such a request leaves the server's budget to others.
+  std::function<void(bool waits, size_t record_bytes)> on_park;
 };
 
 struct Call {

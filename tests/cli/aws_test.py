@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import subprocess
+import time
 import unittest
 
 import dev
@@ -60,6 +61,15 @@ class AwsTest(unittest.TestCase):
         self.aws("efs", "delete-mount-target", "--mount-target-id", target["MountTargetId"])
         self.aws("efs", "delete-file-system", "--file-system-id", fs)
         dev.wait(lambda: "(FileSystemNotFound)" in self.run_aws("efs", "describe-file-systems", "--file-system-id", fs).stderr)
+
+    def test_metrics(self):
+        metric = ["--namespace", "AWS/EFS", "--metric-name", "BurstCreditBalance"]
+        dimensions = dev.wait(lambda: self.aws("cloudwatch", "list-metrics", *metric, "--query", "Metrics[0].Dimensions"))
+        now = int(time.time())
+        points = dev.wait(lambda: self.aws(
+            "cloudwatch", "get-metric-statistics", *metric, "--dimensions", json.dumps(dimensions), "--period", "60",
+            "--statistics", "Minimum", "--start-time", str(now - 600), "--end-time", str(now + 600))["Datapoints"])
+        self.assertEqual(points[0]["Minimum"], int(2.1 * 2**40))
 
     def test_keys(self):
         # As in docs/kms.md.

@@ -21,7 +21,7 @@ try:
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.by import By
     from selenium.webdriver.common.keys import Keys
-    from selenium.webdriver.support.ui import WebDriverWait
+    from selenium.webdriver.support.ui import Select, WebDriverWait
 except ImportError:
     dev.skip("python3-selenium is not installed")
 CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
@@ -90,6 +90,9 @@ class ConsoleTest(unittest.TestCase):
         """Into whatever has the keyboard."""
         self.browser.switch_to.active_element.send_keys(text)
 
+    def choose(self, field, words):
+        Select(self.browser.find_element(By.ID, field)).select_by_visible_text(words)
+
     def sign_in(self, key=None):
         identity, secret = key or self.key
         self.see("Access key ID")
@@ -137,6 +140,37 @@ class ConsoleTest(unittest.TestCase):
         self.see("File systems", "h1")
         self.gone("photos")
         self.assert_quiet()
+
+    def test_throughput_and_life_cycle_in_one_zone(self):
+        self.sign_in()
+        self.press("Create file system")
+        self.choose("zone", "One Zone, in az-b")
+        self.see("is lost if that zone's disks are lost", "dialog")
+        self.choose("mode", "Bursting")
+        self.press("Create", "dialog")
+        self.see("One Zone, in az-b", ".facts")
+        self.see("2.1 TiB", ".figure")
+        self.see("mount -t nfs4 ", ".zone-line:only-child")
+        with self.dev.load(re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)):
+            self.press("Change mode")
+            self.choose("mode", "Provisioned")
+            self.browser.find_element(By.ID, "mibps").send_keys("12.5" + Keys.ENTER)
+            self.see("12.5 MiB/s", ".figure")
+            self.press("Change life cycle")
+            self.choose("IAAfterDays", "After 30 days without access")
+            self.press("Save", "dialog")
+            self.see("Files move to Infrequent Access after 30 days")
+            self.see("127.", "[aria-labelledby=top] tbody th")
+            self.see("bench", "[aria-labelledby=top] tbody th")
+        self.assert_quiet()
+
+    def test_the_end_of_credits_is_told_hours_before(self):
+        """Spending them takes hours, so the page's part is given the numbers."""
+        def warning(seconds):
+            return self.browser.execute_async_script(CREDIT_WARNING, seconds)
+        self.assertEqual(warning(7 * 3600), "")
+        self.assertIn("end in 5 h at the present load. Without them clients get 1.0 MiB/s", warning(5 * 3600))
+        self.assertIn("used up", warning(0))
 
     def test_a_disabled_key_is_told(self):
         kms, efs = self.dev.client("kms"), self.dev.client("efs")
@@ -199,6 +233,17 @@ class ConsoleTest(unittest.TestCase):
         """Nothing was refused by the page's own policy, and no script has failed."""
         self.assertEqual([entry["message"] for entry in self.browser.get_log("browser")], [])
 
+
+CREDIT_WARNING = """
+const [seconds, done] = arguments;
+(async () => {
+  const { CreditWarning } = await import('/console/throughput.js');
+  const { render } = await import('/console/vendor/preact.js');
+  const place = document.createElement('div');
+  render(CreditWarning({ meter: { Throughput: { CreditSecondsLeft: seconds, ThroughputWithoutCredits: 2 ** 20 } } }), place);
+  done(place.textContent);
+})();
+"""
 
 SIGNATURES = """
 const done = arguments[arguments.length - 1];

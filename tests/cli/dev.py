@@ -1,5 +1,6 @@
 """`openefs dev` as its users start it, and what tests that stand before it have in common."""
 
+import contextlib
 import os
 import shutil
 import signal
@@ -58,9 +59,10 @@ def wait(look):
 class Dev:
     """`openefs dev`, and what it prints for a shell."""
 
-    def __init__(self, *options, **variables):
+    def __init__(self, *options, metrics="", **variables):
         self.directory = tempfile.mkdtemp(prefix="openefs-test-")
         self.options = options
+        self.metrics = metrics
         self.variables = variables
         self.api_port = free_port()  # which others may know it by
         self.start()
@@ -70,7 +72,7 @@ class Dev:
         self.log = open(os.path.join(self.directory, "log"), "a")
         self.process = subprocess.Popen(
             [OPENEFS, "dev", "--data-dir", os.path.join(self.directory, "data"), "--nfs-port", str(self.nfs_port),
-             "--api-listen", f"127.0.0.1:{self.api_port}", "--metrics-listen", "", *self.options],
+             "--api-listen", f"127.0.0.1:{self.api_port}", "--metrics-listen", self.metrics, *self.options],
             env={**os.environ, **self.variables}, stdout=subprocess.PIPE, stderr=self.log, text=True)
         self.mount_line = self.process.stdout.readline()
         exports = self.process.stdout.readline().split()
@@ -96,6 +98,17 @@ class Dev:
     def run(self, *command):
         return subprocess.run([OPENEFS, *command, "--data-dir", os.path.join(self.directory, "data")],
                               capture_output=True, text=True, timeout=PATIENCE_S)
+
+    @contextlib.contextmanager
+    def load(self, address):
+        """One client writes 50 small files a second meanwhile."""
+        with subprocess.Popen([OPENEFS, "bench", "small-write", "--server", f"{address}:{self.nfs_port}", "--sessions", "1",
+                               "--in-flight", "1", "--rate", "50", "--seconds", "600", "--quiet", "--keep"],
+                              stdout=subprocess.DEVNULL) as bench:
+            try:
+                yield
+            finally:
+                bench.kill()
 
     def restart(self, meanwhile):
         """Stops it, does something, and starts it again with the same data."""

@@ -34,17 +34,18 @@ REQUIRED = {
     "UpdateFileSystemProtection": {"ReplicationOverwriteProtection": "ENABLED"},
 }
 
-# Features that are not there, with the error that says so.
+# Features that are not there and settings that cannot be, with the error that says so.
 NOT_OFFERED = [
     ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "Backup": True}),
     ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "PerformanceMode": "maxIO"}),
-    ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "ThroughputMode": "elastic"}),
+    ("ThroughputLimitExceeded", "CreateFileSystem",
+     {"CreationToken": "n", "ThroughputMode": "provisioned", "ProvisionedThroughputInMibps": 5000.0}),
     ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "ProvisionedThroughputInMibps": 10.0}),
-    ("UnsupportedAvailabilityZone", "CreateFileSystem", {"CreationToken": "n", "AvailabilityZoneName": "az-a"}),
+    ("UnsupportedAvailabilityZone", "CreateFileSystem", {"CreationToken": "n", "AvailabilityZoneName": "az-z"}),
     ("BadRequest", "UpdateFileSystem", {"FileSystemId": "FS", "ThroughputMode": "provisioned"}),
     ("BadRequest", "PutBackupPolicy", {"FileSystemId": "FS", "BackupPolicy": {"Status": "ENABLED"}}),
     ("BadRequest", "PutLifecycleConfiguration",
-     {"FileSystemId": "FS", "LifecyclePolicies": [{"TransitionToIA": "AFTER_7_DAYS"}]}),
+     {"FileSystemId": "FS", "LifecyclePolicies": [{"TransitionToIA": "AFTER_7_DAYS"}, {"TransitionToIA": "AFTER_30_DAYS"}]}),
     ("BadRequest", "PutAccountPreferences", {"ResourceIdType": "SHORT_ID"}),
     ("ValidationException", "CreateReplicationConfiguration",
      {"SourceFileSystemId": "FS", "Destinations": [{"Region": "eu-west-1"}]}),
@@ -74,21 +75,18 @@ CONFLICTS = [
 
 # Those with a test of their own below.
 OTHERS = {"AccessPointNotFound", "FileSystemLimitExceeded", "FileSystemNotFound", "IncorrectFileSystemLifeCycleState",
-          "MountTargetNotFound", "NoFreeAddressesInSubnet"}
+          "MountTargetNotFound", "NoFreeAddressesInSubnet", "AvailabilityZonesMismatch", "TooManyRequests"}
 
 # The rest of the API's errors, and why nobody meets them here.
 NEVER = {
-    "AvailabilityZonesMismatch": "no file system is in one zone only",
     "ConflictException": "there is no replication that a change could get in the way of",
     "DependencyTimeout": "deleting a mount target waits for nothing",
     "IncorrectMountTargetState": "security groups can be read and changed in every state",
-    "InsufficientThroughputCapacity": "throughput cannot be ordered",
+    "InsufficientThroughputCapacity": "provisioned throughput is not checked against the hardware",
     "InternalServerError": "it would be a fault of the cluster itself",
     "NetworkInterfaceLimitExceeded": "an account may have as many mount targets as there are addresses",
     "ReplicationAlreadyExists": "there is no replication",
     "ThrottlingException": "requests are not counted",
-    "ThroughputLimitExceeded": "throughput cannot be ordered",
-    "TooManyRequests": "requests are not counted",
 }
 
 MOST_FILE_SYSTEMS = 8
@@ -113,8 +111,8 @@ class ErrorsTest(unittest.TestCase):
         cls.dev.stop()
 
     @classmethod
-    def create(cls, token):
-        fs = cls.efs.create_file_system(CreationToken=token)["FileSystemId"]
+    def create(cls, token, **members):
+        fs = cls.efs.create_file_system(CreationToken=token, **members)["FileSystemId"]
         dev.wait(lambda: cls.state(fs) == "available")
         return fs
 
@@ -176,6 +174,16 @@ class ErrorsTest(unittest.TestCase):
     def test_what_is_not_offered(self):
         for code, operation, arguments in NOT_OFFERED:
             self.refused(code, operation, **self.filled(arguments))
+
+    def test_a_subnet_outside_the_one_zone(self):
+        fs = self.create("one zone", AvailabilityZoneName="az-b")
+        self.addCleanup(self.delete, fs)
+        self.refused("AvailabilityZonesMismatch", "CreateMountTarget", FileSystemId=fs, SubnetId=self.made["SUBNET"])
+
+    def test_leaving_provisioned_throughput_too_early(self):
+        fs = self.made["OTHER"]
+        self.efs.update_file_system(FileSystemId=fs, ThroughputMode="provisioned", ProvisionedThroughputInMibps=10)
+        self.refused("TooManyRequests", "UpdateFileSystem", FileSystemId=fs, ThroughputMode="bursting")
 
     def test_conflicts(self):
         for code, operation, arguments in CONFLICTS:

@@ -57,7 +57,7 @@ class FakeBlobs final : public datastore::BlobClient {
     map_ = std::move(map);
     changed_.SignalAll();
   }
-  void Write(BufferList, DataKey,
+  void Write(BufferList, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     done(absl::UnimplementedError("not of use here"));
   }

@@ -329,4 +329,59 @@ TEST_CASE("a node that fills up keeps what it takes if nobody else has it or cou
   CHECK(PlanMoves(map, {}).give_up.size() == 1);
 }
 
+TEST_CASE("colder classes get wider codes as the nodes allow, and One Zone stays in its zone") {
+  const Pool ia{StorageClass::kInfrequentAccess}, archive{StorageClass::kArchive},
+      zone{.zone = "az-1"};
+  const struct {
+    int per_az;
+    Pool pool;
+    pb::Code code;
+  } rows[] = {{1, archive, pb::RS_1_2}, {2, archive, pb::RS_3_3},      {3, archive, pb::RS_5_4},
+              {4, archive, pb::RS_7_5}, {4, ia, pb::RS_5_4},           {2, zone, pb::RS_1_1},
+              {5, zone, pb::RS_1_1},    {6, zone, pb::RS_4_2_ONE_ZONE}};
+  for (const auto& row : rows) {
+    pb::ClusterMap map = Placed(Cluster(3, row.per_az));
+    CHECK(CodeOfPool(map, row.pool).value() == row.code);
+    const auto plan = PlanMissingGroups(map, row.pool);
+    for (const pb::PlacementGroup& group : plan.value()) {
+      REQUIRE(Pool::Of(group) == row.pool);
+      REQUIRE(FragmentsByAz(map, group)["az-1"] ==
+              group.node_ids_size() / (row.pool == zone ? 1 : 3));
+      *map.add_placement_groups() = group;
+    }
+    CHECK(PlanMissingGroups(map, row.pool)->empty());
+    CHECK(PlanMoves(map, {}).moves.empty());
+  }
+  CHECK(absl::IsInvalidArgument(CodeOfPool(Cluster(3, 1), zone).status()));
+  CHECK(absl::IsInvalidArgument(CodeOfPool(Cluster(3, 2), {.zone = "nowhere"}).status()));
+}
+
+TEST_CASE("a new pool does not count on a node that was given up") {
+  pb::ClusterMap map = Placed(Cluster(3, 3));
+  Add(&map, "az-0");
+  Add(&map, "az-1");
+  Add(&map, "az-2")->set_status(pb::NODE_DOWN);
+  CHECK(CodeOfPool(map, {StorageClass::kArchive}).value() == pb::RS_5_4);
+}
+
+TEST_CASE("places go only to nodes of their class and zone") {
+  pb::ClusterMap map = Placed(Cluster(3, 2));
+  const auto one_zone = PlanMissingGroups(map, {.zone = "az-0"});
+  for (const pb::PlacementGroup& group : one_zone.value()) *map.add_placement_groups() = group;
+  for (pb::DataNode& node : *map.mutable_data_nodes()) node.set_storage_classes(1);
+  for (const char* az : {"az-0", "az-1", "az-1"}) Add(&map, az)->set_storage_classes(4);
+  CHECK(PlanMoves(map, {}).moves.empty());
+  CHECK_FALSE(CodeOfPool(map, {StorageClass::kArchive}).ok());  // a zone is missing
+  Add(&map, "az-2")->set_storage_classes(4);
+  CHECK(CodeOfPool(map, {StorageClass::kArchive}).value() == pb::RS_1_2);
+
+  map.mutable_data_nodes(0)->set_storage_classes(4);
+  CHECK(PlanMoves(map, {}).moves.empty());
+  CHECK(PlanMoves(map, {}).nodes_needed == std::map<std::string, uint32_t>{{"az-0", 1}});
+  const uint32_t fresh = Add(&map, "az-0")->node_id();
+  const MovePlan plan = PlanMoves(map, {.max_moves = 10'000});
+  CHECK(plan.moves.size() == kPlacementGroups + kPoolGroups);
+  for (const auto& move : plan.moves) REQUIRE(move.to() == fresh);
+}
+
 }  // namespace openefs::control

@@ -44,9 +44,9 @@ class CountedReads final : public BlobClient {
  public:
   CountedReads(BlobClient* client, int* reads) : client_(client), reads_(reads) {}
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) override {
-    client_->Write(std::move(bytes), std::move(key), std::move(done));
+    client_->Write(std::move(bytes), std::move(target), std::move(done));
   }
   void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
     ++*reads_;
@@ -344,7 +344,8 @@ class HeldReads final : public BlobClient {
   explicit HeldReads(std::vector<absl::AnyInvocable<void(absl::StatusOr<BufferList>)>>* held)
       : held_(held) {}
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList, DataKey, absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)>) override {}
+  void Write(BufferList, BlobTarget,
+             absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)>) override {}
   void Read(BlobRange, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
     held_->push_back(std::move(done));
   }

@@ -210,7 +210,7 @@ TEST_CASE("acknowledged means five of six fragments") {
   CHECK(cluster.Durable(blob.id) == 0x1f);
   cluster.way(4).Hang();
   Awaited<absl::StatusOr<WrittenBlob>> second;
-  cluster.client().Write({Buffer::Copy("x")}, nullptr, second.Callback());
+  cluster.client().Write({Buffer::Copy("x")}, {}, second.Callback());
   LetThingsHappen();
   CHECK_FALSE(second.Ready());
   // Hanging calls fail, and are made again.
@@ -223,7 +223,7 @@ TEST_CASE("two nodes dead but not yet down in the map: the write waits for the m
   Awaited<absl::StatusOr<WrittenBlob>> done;
   cluster.Kill(1);
   cluster.Kill(5);
-  cluster.client().Write({Buffer::Copy(TestBytes(300'000, 1))}, nullptr, done.Callback());
+  cluster.client().Write({Buffer::Copy(TestBytes(300'000, 1))}, {}, done.Callback());
   LetThingsHappen();
   CHECK_FALSE(done.Ready());
   cluster.SetStatus({1, 5}, pb::NODE_DOWN);
@@ -253,7 +253,7 @@ TEST_CASE("with an AZ gone, writes and reads go on; with one node more, writes w
   cluster.Kill(1);
   cluster.SetStatus(1, pb::NODE_DOWN);
   Awaited<absl::StatusOr<WrittenBlob>> waiting;
-  cluster.client().Write({Buffer::Copy(bytes)}, nullptr, waiting.Callback());
+  cluster.client().Write({Buffer::Copy(bytes)}, {}, waiting.Callback());
   CHECK(cluster.Read(before).value() == bytes);
   CHECK(cluster.Read(without_az).value() == bytes);
   LetThingsHappen();
@@ -270,7 +270,7 @@ TEST_CASE("what a node acknowledged before it went down does not count") {
   TestCluster cluster(OptionsFor(Over::kDirect));
   for (const int i : {4, 5}) cluster.way(i).Hang();
   Awaited<absl::StatusOr<WrittenBlob>> done;
-  cluster.client().Write({Buffer::Copy("bytes")}, nullptr, done.Callback());
+  cluster.client().Write({Buffer::Copy("bytes")}, {}, done.Callback());
   LetThingsHappen();
   CHECK_FALSE(done.Ready());
   // Three nodes left, 2, 4 and 5, of which only one has its fragment.
@@ -315,7 +315,7 @@ TEST_CASE("a node that is busy or failing is tried again until it takes the frag
   cluster.way(0).FailPutsWith(absl::StatusCode::kUnavailable);
   cluster.way(1).FailPutsWith(absl::StatusCode::kInternal);
   Awaited<absl::StatusOr<WrittenBlob>> done;
-  cluster.client().Write({Buffer::Copy("bytes")}, nullptr, done.Callback());
+  cluster.client().Write({Buffer::Copy("bytes")}, {}, done.Callback());
   LetThingsHappen();
   CHECK_FALSE(done.Ready());
   cluster.way(0).FailPutsWith(absl::StatusCode::kOk);
@@ -383,7 +383,7 @@ TEST_CASE("a fragment moves while a blob is written: the new node gets it") {
   TestCluster cluster(std::move(options));
   for (const int i : {4, 5}) cluster.way(i).Hang();
   Awaited<absl::StatusOr<WrittenBlob>> done;
-  cluster.client().Write({Buffer::Copy("bytes")}, nullptr, done.Callback());
+  cluster.client().Write({Buffer::Copy("bytes")}, {}, done.Callback());
   LetThingsHappen();
   cluster.Kill(0);
   cluster.SetMember(0, 6);
@@ -435,7 +435,7 @@ TEST_CASE("without a map nothing can be done") {
   const auto connect = [](const pb::DataNode&) { return std::shared_ptr<DataNodeClient>(); };
   auto client = MakeBlobClient(connect, {}, SystemClock::Get());
   Awaited<absl::StatusOr<WrittenBlob>> written;
-  client->Write({Buffer::Copy("x")}, nullptr, written.Callback());
+  client->Write({Buffer::Copy("x")}, {}, written.Callback());
   CHECK(absl::IsUnavailable(written.Get().status()));
   // A map of groups that cannot be served is as good as none.
   pb::ClusterMap map;
@@ -444,7 +444,7 @@ TEST_CASE("without a map nothing can be done") {
   group->add_node_ids(1);
   client->SetClusterMap(std::make_shared<const pb::ClusterMap>(map));
   Awaited<absl::StatusOr<WrittenBlob>> again;
-  client->Write({Buffer::Copy("x")}, nullptr, again.Callback());
+  client->Write({Buffer::Copy("x")}, {}, again.Callback());
   CHECK(absl::IsUnavailable(again.Get().status()));
 }
 
@@ -455,7 +455,7 @@ TEST_CASE("a client that goes ends what waits") {
     TestCluster cluster(OptionsFor(Over::kDirect));
     const WrittenBlob blob = cluster.Write(TestBytes(1000, 1)).value();
     for (const int i : {0, 1, 2, 3}) cluster.way(i).Cut();
-    cluster.client().Write({Buffer::Copy("x")}, nullptr, written.Callback());
+    cluster.client().Write({Buffer::Copy("x")}, {}, written.Callback());
     cluster.client().Read({blob.id, blob.length, 0, blob.length}, read.Callback());
   }
   CHECK(absl::IsUnavailable(written.Get().status()));
@@ -468,7 +468,7 @@ TEST_CASE("in one AZ only, every fragment must be durable") {
   TestCluster cluster(std::move(options));
   cluster.way(3).Hang();
   Awaited<absl::StatusOr<WrittenBlob>> done;
-  cluster.client().Write({Buffer::Copy("x")}, nullptr, done.Callback());
+  cluster.client().Write({Buffer::Copy("x")}, {}, done.Callback());
   LetThingsHappen();
   CHECK_FALSE(done.Ready());
   cluster.way(3).Release();
@@ -515,7 +515,7 @@ TEST_CASE("nothing acknowledged is lost while nodes die and come back") {
       for (uint64_t i = 0; !stop; ++i) {
         const uint64_t seed = t * 1'000'000 + i;
         Awaited<absl::StatusOr<WrittenBlob>> done;
-        cluster.client().Write({Buffer::Copy(TestBytes(20'000 + i * 100, seed))}, nullptr,
+        cluster.client().Write({Buffer::Copy(TestBytes(20'000 + i * 100, seed))}, {},
                                done.Callback());
         const absl::StatusOr<WrittenBlob> blob = done.GetAnyThread();
         if (!blob.ok()) ++refused;

@@ -30,7 +30,7 @@ TEST_CASE("blob client: with a key, data nodes hold other bytes, and any range r
   const std::string bytes = TestBytes(300'000, 1);
   const auto write = [&] {
     Awaited<absl::StatusOr<WrittenBlob>> written;
-    cluster.client().Write({Buffer::Copy(bytes)}, key, written.Callback());
+    cluster.client().Write({Buffer::Copy(bytes)}, {key}, written.Callback());
     return written.Get().value();
   };
   const auto read = [&](const WrittenBlob& blob, const DataKey& with, uint32_t at, uint32_t size) {
@@ -55,7 +55,7 @@ TEST_CASE("a blob names the version of the data key that encrypts it") {
   const DataKey after = MakeDataKey("kl");
   const auto write = [&](const DataKey& key) {
     Awaited<absl::StatusOr<WrittenBlob>> written;
-    cluster.client().Write({Buffer::Copy(bytes)}, key, written.Callback());
+    cluster.client().Write({Buffer::Copy(bytes)}, {key}, written.Callback());
     return written.Get().value();
   };
   const auto read = [&](const WrittenBlob& blob, const DataKey& key) {

@@ -85,8 +85,8 @@ TEST_CASE("every erasure pattern of every code is rebuilt, at every small size")
   for (const CodeSpec& spec : kCodeTable) {
     const uint32_t last = static_cast<uint32_t>(spec.k) * kFragmentAlign + 1;
     for (uint32_t length = 1; length <= last; ++length) {
-      // All patterns at some sizes of the large code, whose patterns are many.
-      if (spec.n() == kMaxFragments && length % 7 > 1 && length < last - 2) continue;
+      // All patterns at some sizes of the large codes, whose patterns are many.
+      if (spec.n() >= 9 && length % (spec.n() == 9 ? 7 : 64) > 1 && length < last - 2) continue;
       CheckAllErasures(spec, {Buffer::FromString(random.Bytes(length))});
     }
   }

@@ -146,7 +146,7 @@ TEST_CASE("full and down at once: no room is an error, a node that comes back is
   cluster.SetStatus(3, pb::NODE_UP);
   // Node 4 full and node 0 down: with node 0 it will do.
   Awaited<absl::StatusOr<WrittenBlob>> waiting;
-  cluster.client().Write({Buffer::Copy("x")}, nullptr, waiting.Callback());
+  cluster.client().Write({Buffer::Copy("x")}, {}, waiting.Callback());
   std::this_thread::sleep_for(std::chrono::milliseconds(50));
   CHECK_FALSE(waiting.Ready());
   cluster.SetStatus(0, pb::NODE_UP);
@@ -179,7 +179,7 @@ TEST_CASE("of many that wait only the first do so for long") {
   TestCluster cluster(Options(0, {.patience_ms = 300'000, .crowd_patience_ms = 50}));
   for (int i = 0; i < 6; ++i) cluster.way(i).Cut();
   std::vector<Awaited<absl::StatusOr<WrittenBlob>>> done(kCrowd + 5);
-  for (auto& write : done) cluster.client().Write({Buffer::Copy("x")}, nullptr, write.Callback());
+  for (auto& write : done) cluster.client().Write({Buffer::Copy("x")}, {}, write.Callback());
   for (size_t i = kCrowd; i < done.size(); ++i) {
     CHECK(absl::IsUnavailable(done[i].Get().status()));
   }
@@ -195,7 +195,7 @@ TEST_CASE("a node that the map drops takes its calls with it") {
   client->SetClusterMap(std::make_shared<const pb::ClusterMap>(map));
   Awaited<absl::StatusOr<WrittenBlob>> written;
   Awaited<absl::StatusOr<BufferList>> read;
-  client->Write({Buffer::Copy("bytes")}, nullptr, written.Callback());
+  client->Write({Buffer::Copy("bytes")}, {}, written.Callback());
   client->Read({BlobId::Make(1, 1, 1), 1000, 0, 1000}, read.Callback());
   for (uint64_t epoch = 2; map.data_nodes_size() > 0; ++epoch) {
     map.mutable_data_nodes()->RemoveLast();

@@ -69,7 +69,7 @@ TEST_CASE("what a node acknowledged on a disk that was replaced since does not c
   TestCluster cluster({});
   for (const int node : {3, 4, 5}) cluster.way(node).FailPutsWith(absl::StatusCode::kUnavailable);
   Awaited<absl::StatusOr<WrittenBlob>> written;
-  cluster.client().Write({Buffer::FromString(TestBytes(1000, 1))}, nullptr, written.Callback());
+  cluster.client().Write({Buffer::FromString(TestBytes(1000, 1))}, {}, written.Callback());
   Await([&] { return cluster.node(0).Status().fragments() == 1; });
   cluster.Wipe(0);
   for (const int node : {3, 4, 5}) cluster.way(node).FailPutsWith(absl::StatusCode::kOk);

@@ -265,7 +265,7 @@ void TestCluster::Corrupt(BlobId id, uint32_t index, uint32_t blob_length) {
 
 absl::StatusOr<WrittenBlob> TestCluster::Write(const std::string& bytes) {
   Awaited<absl::StatusOr<WrittenBlob>> done;
-  client_->Write({Buffer::Copy(bytes)}, nullptr, done.Callback());
+  client_->Write({Buffer::Copy(bytes)}, {}, done.Callback());
   return done.Get();
 }
 

@@ -11,7 +11,7 @@ namespace openefs::moves {
 // Calls fail before or after they had their effect, or their caller is gone by then.
 class ControlProcess::Metadata final : public metadata::MetadataClient {
  public:
-  Metadata(World* world, control::StopSignal* signal) : world_(world), signal_(signal) {}
+  Metadata(World* world, StopSignal* signal) : world_(world), signal_(signal) {}
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
@@ -47,7 +47,7 @@ class ControlProcess::Metadata final : public metadata::MetadataClient {
   }
 
   World* const world_;
-  control::StopSignal* const signal_;
+  StopSignal* const signal_;
 };
 
 // Repairs as the real client does: both nodes of a place that moves get the fragment.
@@ -58,7 +58,7 @@ class ControlProcess::Blobs final : public datastore::BlobClient {
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap> map) override {
     placement_ = world_->PlacementOf(*map);
   }
-  void Write(BufferList, DataKey,
+  void Write(BufferList, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     done(absl::UnavailableError("not in this world"));
   }
@@ -239,7 +239,7 @@ void ControlProcess::Start() {
   jobs_.push_back(control::MakeRepairJob());
   jobs_.push_back(control::MakeCollectJob());
   jobs_.push_back(control::MakeCompareJob());
-  signal_ = std::make_shared<control::StopSignal>();
+  signal_ = std::make_shared<StopSignal>();
   metadata_ = std::make_unique<Metadata>(world_, signal_.get());
   blobs_ = std::make_unique<Blobs>(world_);
 }

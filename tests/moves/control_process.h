@@ -29,7 +29,7 @@ class ControlProcess {
 
   World* const world_;
   std::vector<std::unique_ptr<control::Job>> jobs_;
-  std::shared_ptr<control::StopSignal> signal_;
+  std::shared_ptr<StopSignal> signal_;
   std::unique_ptr<Metadata> metadata_;
   std::unique_ptr<Blobs> blobs_;
   control::ConnectDataNode connect_;

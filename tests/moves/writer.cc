@@ -34,7 +34,7 @@ void Writer::Step() {
 }
 
 void Writer::Begin() {
-  const datastore::PlacementGroup* group = placement_->Choose(turn_++);
+  const datastore::PlacementGroup* group = placement_->Choose({}, turn_++);
   if (group == nullptr) return;
   Write write;
   write.id = BlobId::Make(group->id, static_cast<uint64_t>(world_->clock().WallMs()),

@@ -12,26 +12,45 @@
 #include "control/api/efs/tags.h"
 #include "control/api/efs/throughput.h"
 #include "control/api/file_system_count.h"
+#include "control/api/metadata_error.h"
+#include "control/api/network.h"
+#include "control/placement_plan.h"
+#include "control/timed_calls.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
 namespace {
 
 std::optional<ApiError> CheckOffered(const Input& input) {
-  if (input.Has("AvailabilityZoneName")) {
-    return ApiError{400,
-                    "UnsupportedAvailabilityZone",
-                    "File systems are in all Availability Zones here; leave AvailabilityZoneName "
-                    "out.",
-                    {}};
-  }
   if (input.Text("PerformanceMode") == "maxIO") {
     return BadRequest("PerformanceMode maxIO is not offered; use generalPurpose.");
   }
   if (input.Flag("Backup")) {
     return BadRequest("Automatic backups are not offered; set Backup to false.");
   }
-  return CheckThroughput(input);
+  return std::nullopt;
+}
+
+ApiError UnsupportedZone(const std::string& zone, absl::string_view why) {
+  return {
+      400,
+      "UnsupportedAvailabilityZone",
+      absl::StrCat("AvailabilityZoneName ", zone, " cannot have One Zone file systems: ", why, "."),
+      {}};
+}
+
+std::optional<ApiError> SetZone(const Call& call, pb::EfsFileSystem* file_system) {
+  const std::string zone = call.input.Text("AvailabilityZoneName");
+  if (zone.empty()) return std::nullopt;
+  if (SubnetIn(call.services.network, zone) == nullptr) {
+    return UnsupportedZone(zone, "the cluster has no subnet there");
+  }
+  const auto cluster = GetClusterStateWithin(kApiPatienceMs, call.services.metadata);
+  if (!cluster.ok()) return ErrorOf(cluster.status());
+  const auto code = CodeOfPool(cluster->map(), {StorageClass::kStandard, zone});
+  if (!code.ok()) return UnsupportedZone(zone, code.status().message());
+  file_system->set_zone(zone);
+  return std::nullopt;
 }
 
 ApiError LimitExceeded(std::string message) {
@@ -72,6 +91,8 @@ ApiResult CreateFileSystem(const Call& call) {
   file_system.set_account(account);
   file_system.set_creation_token(token);
   file_system.set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
+  if (auto error = SetThroughput(call.input, file_system.mutable_throughput())) return *error;
+  if (auto error = SetZone(call, &file_system)) return *error;
   if (auto error = AddTags(call, file_system.mutable_tags())) return *error;
   if (auto error = AddEncryption(call, &file_system)) return *error;
 

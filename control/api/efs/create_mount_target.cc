@@ -28,9 +28,20 @@ std::optional<ApiError> CheckAddressType(const Input& input) {
   return BadRequest("Mount targets have IPv4 addresses; IpAddressType must be IPV4_ONLY.");
 }
 
+std::optional<ApiError> CheckZone(const pb::EfsFileSystem& file_system, const Subnet& subnet) {
+  if (file_system.zone().empty() || file_system.zone() == subnet.zone) return std::nullopt;
+  return ApiError{
+      400,
+      "AvailabilityZonesMismatch",
+      absl::StrCat("File system '", file_system.id(), "' is in Availability Zone ",
+                   file_system.zone(), " alone, and the subnet is in ", subnet.zone, "."),
+      {}};
+}
+
 std::optional<ApiError> CheckPlace(const Call& call, const pb::EfsFileSystem& file_system,
                                    const std::string& access_point, const Subnet& subnet) {
   if (file_system.state() != pb::EFS_AVAILABLE) return NotAvailable(file_system);
+  if (auto error = CheckZone(file_system, subnet)) return error;
   const std::string place = efs_keys::MountTargetIn(file_system.id(), access_point, subnet.zone);
   if (call.records.FindText(place).empty()) return std::nullopt;
   const std::string what =

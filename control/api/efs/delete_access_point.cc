@@ -23,6 +23,7 @@ ApiResult DeleteAccessPoint(const Call& call) {
   call.records.Remove(efs_keys::ClientToken(account, access_point->client_token()));
   if (auto file_system = FindFileSystem(call, access_point->file_system())) {
     file_system->set_access_points(file_system->access_points() - 1);
+    file_system->mutable_access_point_rates()->erase(access_point->id());
     Store(call, *file_system);
   }
   return Reply(204);

@@ -1,14 +1,17 @@
 #include "control/api/efs/describe.h"
 
 #include <map>
-#include <optional>
 #include <string>
 
+#include "common/metering/storage.h"
 #include "common/policy/arn.h"
 #include "control/api/efs/key_problem.h"
 #include "control/api/efs/permissions.h"
-#include "control/api/efs/sizes.h"
+#include "control/api/efs/throughput.h"
+#include "control/api/json_text.h"
 #include "control/api/master_keys.h"
+#include "control/api/network.h"
+#include "control/meters.h"
 
 namespace openefs::control::efs {
 namespace {
@@ -28,12 +31,29 @@ void AddTags(const Tags& tags, json::object* description) {
 }
 
 // Without a time: the number is not known at the moment.
-json::object DescribeSize(const Call& call, std::optional<uint64_t> bytes) {
-  const uint64_t value = bytes.value_or(0);
-  json::object size = {
-      {"Value", value}, {"ValueInStandard", value}, {"ValueInIA", 0}, {"ValueInArchive", 0}};
-  if (bytes) size["Timestamp"] = Seconds(static_cast<uint64_t>(call.services.clock.WallMs()));
+json::object DescribeSize(const Call& call, const pb::UsageRecord* known) {
+  const pb::UsageRecord usage = known == nullptr ? pb::UsageRecord() : *known;
+  json::object size = {{"Value", metering::TotalBytes(usage)},
+                       {"ValueInStandard", metering::StandardBytes(usage)},
+                       {"ValueInIA", usage.ia_bytes()},
+                       {"ValueInArchive", usage.archive_bytes()}};
+  if (known != nullptr) {
+    size["Timestamp"] = Seconds(static_cast<uint64_t>(call.services.clock.WallMs()));
+  }
   return size;
+}
+
+void AddThroughput(const pb::Throughput& throughput, json::object* description) {
+  (*description)["ThroughputMode"] = ModeName(throughput.mode());
+  if (throughput.mode() != pb::Throughput::PROVISIONED) return;
+  (*description)["ProvisionedThroughputInMibps"] = JsonNumber(throughput.provisioned_mibps());
+}
+
+void AddZone(const Call& call, const std::string& zone, json::object* description) {
+  if (zone.empty()) return;
+  (*description)["AvailabilityZoneName"] = zone;
+  const Subnet* subnet = SubnetIn(call.services.network, zone);
+  if (subnet != nullptr) (*description)["AvailabilityZoneId"] = subnet->zone_id;
 }
 
 json::object DescribeUser(const pb::EfsPosixUser& user) {
@@ -54,7 +74,7 @@ json::object DescribeRoot(const pb::EfsAccessPoint& access_point) {
 }
 
 json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_system,
-                                std::optional<uint64_t> bytes) {
+                                const pb::UsageRecord* usage) {
   const std::string arn =
       policy::FileSystemArn(call.services.network.region, file_system.account(), file_system.id());
   json::object description = {{"CreationTime", Seconds(file_system.created_ms())},
@@ -67,8 +87,9 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
                               {"NumberOfMountTargets", file_system.mount_targets()},
                               {"OwnerId", file_system.account()},
                               {"PerformanceMode", "generalPurpose"},
-                              {"SizeInBytes", DescribeSize(call, bytes)},
-                              {"ThroughputMode", "bursting"}};
+                              {"SizeInBytes", DescribeSize(call, usage)}};
+  AddThroughput(file_system.throughput(), &description);
+  AddZone(call, file_system.zone(), &description);
   if (!file_system.master_key().empty()) {
     const std::string& key = file_system.master_key();  // an ARN where it is not the cluster's own
     description["KmsKeyId"] =
@@ -122,8 +143,7 @@ json::object Describe(const Call& call, const pb::EfsAccessPoint& access_point) 
 }
 
 json::object Describe(const Call& call, const pb::EfsMountTarget& mount_target) {
-  json::object description = {{"AvailabilityZoneName", mount_target.zone()},
-                              {"FileSystemId", mount_target.file_system()},
+  json::object description = {{"FileSystemId", mount_target.file_system()},
                               {"IpAddress", mount_target.address()},
                               {"LifeCycleState", LifeCycleState(mount_target.state())},
                               {"MountTargetId", mount_target.id()},
@@ -134,21 +154,19 @@ json::object Describe(const Call& call, const pb::EfsMountTarget& mount_target) 
   if (!mount_target.access_point().empty()) {  // beyond EFS
     description["AccessPointId"] = mount_target.access_point();
   }
-  for (const Subnet& subnet : call.services.network.subnets) {
-    if (subnet.id == mount_target.subnet()) description["AvailabilityZoneId"] = subnet.zone_id;
-  }
+  AddZone(call, mount_target.zone(), &description);
   return description;
 }
 
 json::array Describe(const Call& call, const std::vector<pb::EfsFileSystem>& file_systems) {
   std::vector<uint64_t> fs_ids;
   for (const pb::EfsFileSystem& one : file_systems) fs_ids.push_back(one.fs_id());
-  const std::map<uint64_t, uint64_t> sizes = ReadSizes(call.services.metadata, fs_ids);
+  const auto meters = ReadMeters(call.services.metadata, fs_ids);
   json::array all;
   for (const pb::EfsFileSystem& one : file_systems) {
-    const auto size = sizes.find(one.fs_id());
-    all.push_back(DescribeFileSystem(
-        call, one, size == sizes.end() ? std::nullopt : std::optional(size->second)));
+    const auto meter = meters.find(one.fs_id());
+    all.push_back(
+        DescribeFileSystem(call, one, meter == meters.end() ? nullptr : &meter->second.usage()));
   }
   // Whoever looks at a list does not need all keys to be opened.
   if (file_systems.size() != 1) return all;

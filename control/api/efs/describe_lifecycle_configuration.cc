@@ -1,15 +1,15 @@
-#include <boost/json/array.hpp>
-
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/lifecycle.h"
 #include "control/api/efs/resources.h"
 
 namespace openefs::control::efs {
 
 ApiResult DescribeLifecycleConfiguration(const Call& call) {
   const std::string id = call.input.Text("FileSystemId");
-  if (!FindFileSystem(call, id)) return FileSystemNotFound(id);
-  return Reply(200, {{"LifecyclePolicies", boost::json::array()}});
+  const auto file_system = FindFileSystem(call, id);
+  if (!file_system) return FileSystemNotFound(id);
+  return Reply(200, {{"LifecyclePolicies", DescribeLifecycle(*file_system)}});
 }
 
 }  // namespace openefs::control::efs

@@ -38,6 +38,11 @@ int64_t Input::Number(const char* name) const {
   return value == nullptr ? 0 : ToNumber(*value);
 }
 
+double Input::Real(const char* name) const {
+  const json::value* value = Find(name);
+  return value == nullptr ? 0 : value->to_number<double>();
+}
+
 std::string Input::Bytes(const char* name) const {
   std::string bytes;
   absl::Base64Unescape(Text(name), &bytes);

@@ -20,6 +20,7 @@ class Input {
   std::string Text(const char* name) const;
   bool Flag(const char* name) const;
   int64_t Number(const char* name) const;
+  double Real(const char* name) const;
   std::string Bytes(const char* name) const;  // decoded
   Input Part(const char* name) const;
 

@@ -9,6 +9,7 @@
 namespace openefs::control::efs {
 
 inline constexpr int64_t kMaxId = std::numeric_limits<uint32_t>::max();  // of a user or a group
+inline constexpr int64_t kMaxMibps = 1'000'000;  // more than any network carries
 
 inline constexpr char kFileSystemId[] =
     "(arn:aws[-a-z]*:elasticfilesystem:[-0-9a-z:]+:file-system/)?fs-[0-9a-f]{8,40}";
@@ -87,7 +88,12 @@ inline constexpr Shape kShapes[] = {
     Choice("TransitionToPrimaryStorageClass", "AFTER_1_ACCESS"),
     Whole("Uid", 0, kMaxId),
     Text("Value", 0, 256, kTagValue, kTagWords),
-    Flag("WithAccessPoints"),  // beyond EFS
+    // Beyond EFS.
+    {"GuaranteedMibps", Kind::kReal, 0, kMaxMibps},
+    {"HighestMibps", Kind::kReal, 0, kMaxMibps},
+    Choice("Limits", "on|off|default"),
+    Text("OwnerId", 12, 12, "[0-9]+", "the 12 digits of an account"),
+    Flag("WithAccessPoints"),
 };
 
 }  // namespace openefs::control::efs

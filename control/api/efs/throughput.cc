@@ -1,20 +1,47 @@
 #include "control/api/efs/throughput.h"
 
+#include "absl/strings/str_cat.h"
 #include "control/api/efs/errors.h"
 
 namespace openefs::control::efs {
+namespace {
 
-std::optional<ApiError> CheckThroughput(const Input& input) {
-  const std::string mode = input.Text("ThroughputMode");
-  if (!mode.empty() && mode != "bursting") {
-    return BadRequest("ThroughputMode " + mode + " is not offered; use bursting.");
+constexpr char kAmount[] = "ProvisionedThroughputInMibps";
+// The quota of EFS in its largest regions.
+constexpr double kMaxProvisionedMibps = 3'414;
+
+pb::Throughput::Mode ModeOf(const std::string& name) {
+  if (name == "provisioned") return pb::Throughput::PROVISIONED;
+  return name == "elastic" ? pb::Throughput::ELASTIC : pb::Throughput::BURSTING;
+}
+
+std::optional<ApiError> CheckAmount(const pb::Throughput& throughput) {
+  const bool is_provisioned = throughput.mode() == pb::Throughput::PROVISIONED;
+  if (is_provisioned != (throughput.provisioned_mibps() > 0)) {
+    return BadRequest(absl::StrCat(kAmount, is_provisioned ? " is required" : " is allowed only",
+                                   " with ThroughputMode provisioned."));
   }
-  if (input.Has("ProvisionedThroughputInMibps")) {
-    return BadRequest(
-        "ProvisionedThroughputInMibps belongs to ThroughputMode provisioned, which is not "
-        "offered.");
-  }
-  return std::nullopt;
+  if (throughput.provisioned_mibps() <= kMaxProvisionedMibps) return std::nullopt;
+  return ApiError{400,
+                  "ThroughputLimitExceeded",
+                  absl::StrCat(kAmount, " must be at most ", kMaxProvisionedMibps, "."),
+                  {}};
+}
+
+}  // namespace
+
+const char* ModeName(pb::Throughput::Mode mode) {
+  if (mode == pb::Throughput::PROVISIONED) return "provisioned";
+  return mode == pb::Throughput::ELASTIC ? "elastic" : "bursting";
+}
+
+std::optional<ApiError> SetThroughput(const Input& input, pb::Throughput* throughput) {
+  if (!input.Has("ThroughputMode") && !input.Has(kAmount)) return std::nullopt;
+  throughput->set_limits(pb::Throughput::ENFORCED);
+  if (input.Has("ThroughputMode")) throughput->set_mode(ModeOf(input.Text("ThroughputMode")));
+  if (throughput->mode() != pb::Throughput::PROVISIONED) throughput->clear_provisioned_mibps();
+  if (input.Has(kAmount)) throughput->set_provisioned_mibps(input.Real(kAmount));
+  return CheckAmount(*throughput);
 }
 
 }  // namespace openefs::control::efs

@@ -2,12 +2,15 @@
 #pragma once
 
 #include <optional>
-
 #include "control/api/efs/call.h"
+#include "proto/meter.pb.h"
 
 namespace openefs::control::efs {
 
-// BadRequest for what is not offered: there is one mode, `bursting`.
-std::optional<ApiError> CheckThroughput(const Input& input);
+const char* ModeName(pb::Throughput::Mode mode);  // "bursting"
+
+// Takes ThroughputMode and ProvisionedThroughputInMibps. A request that has one of them asks for
+// the limits of the mode to be enforced.
+std::optional<ApiError> SetThroughput(const Input& input, pb::Throughput* throughput);
 
 }  // namespace openefs::control::efs

@@ -6,16 +6,19 @@
 namespace openefs::control {
 namespace {
 
-constexpr char kService[] = "openefs";
-constexpr char kClientsMembers[] = "FileSystemId";
+// The members of requests, as control/api/efs/model.h has them.
+constexpr char kNothing[] = "";
+constexpr char kAnyFileSystem[] = "FileSystemId";
+constexpr char kOneFileSystem[] = "FileSystemId!";
+constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
+constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
 
-template <efs::Meaning kMeaning>
-ApiResult Run(const ApiRequest& request) {
-  return efs::RunAction(request, "", kMeaning);
-}
-
-ApiResult RunDescribeClients(const ApiRequest& request) {
-  return efs::RunAction(request, kClientsMembers, api::DescribeClients);
+template <efs::Meaning kMeaning, const char* kMembers = kNothing>
+ApiAction Action(const char* name, const char* method, const char* uri) {
+  const auto run = [](const ApiRequest& request) {
+    return efs::RunAction(request, kMembers, kMeaning);
+  };
+  return {name, method, uri, run, kMembers, "openefs"};
 }
 
 }  // namespace
@@ -24,26 +27,34 @@ namespace api {
 
 bool IsAdministrator(const Caller& caller) { return caller.account == efs_keys::kUsualAccount; }
 
-std::optional<ApiError> RefuseOthers(const Caller& caller) {
+std::optional<ApiError> RefuseOthers(const Caller& caller, const char* privilege) {
   if (IsAdministrator(caller)) return std::nullopt;
-  return ApiError{403,
-                  "AccessDeniedException",
-                  absl::StrCat("Only access keys of account ", efs_keys::kUsualAccount,
-                               " see the cluster itself."),
-                  {}};
+  return ApiError{
+      403,
+      "AccessDeniedException",
+      absl::StrCat("Only access keys of account ", efs_keys::kUsualAccount, " ", privilege, "."),
+      {}};
 }
 
 }  // namespace api
 
 const std::vector<ApiAction>& OpenefsActions() {
   static const auto* actions = new std::vector<ApiAction>{
-      {"DescribeClients", "GET", "/openefs/2026-12-01/clients", RunDescribeClients, kClientsMembers,
-       kService},
-      {"DescribeCluster", "GET", "/openefs/2026-12-01/cluster", Run<api::DescribeCluster>, "",
-       kService},
-      {"DescribeFrontEnds", "GET", "/openefs/2026-12-01/front-ends", Run<api::DescribeFrontEnds>,
-       "", kService},
-      {"GetCaller", "GET", "/openefs/2026-12-01/caller", Run<api::GetCaller>, "", kService},
+      Action<api::DescribeActivity, kAnyFileSystem>("DescribeActivity", "GET",
+                                                    "/openefs/2026-12-01/activity"),
+      Action<api::DescribeClients, kAnyFileSystem>("DescribeClients", "GET",
+                                                   "/openefs/2026-12-01/clients"),
+      Action<api::DescribeCluster>("DescribeCluster", "GET", "/openefs/2026-12-01/cluster"),
+      Action<api::DescribeFrontEnds>("DescribeFrontEnds", "GET", "/openefs/2026-12-01/front-ends"),
+      Action<api::DescribeMeter, kOneFileSystem>(
+          "DescribeMeter", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/meter"),
+      Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
+      Action<api::UpdateAccessPointLimits, kAccessPointLimits>(
+          "UpdateAccessPointLimits", "PUT",
+          "/openefs/2026-12-01/access-points/{AccessPointId}/limits"),
+      Action<api::UpdateFileSystemLimits, kFileSystemLimits>(
+          "UpdateFileSystemLimits", "PUT",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/limits"),
   };
   return *actions;
 }

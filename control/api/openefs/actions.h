@@ -1,5 +1,5 @@
-// What the console needs and the API of EFS does not have, one action in each file of this folder.
-// They change nothing. Their parameters and answers are in docs/console.md.
+// What the console and the command line need and the API of EFS does not have, one action in each
+// file of this folder. Their parameters and answers are in docs/console.md.
 #pragma once
 
 #include <optional>
@@ -8,15 +8,20 @@
 
 namespace openefs::control::api {
 
+ApiResult DescribeActivity(const efs::Call& call);
 ApiResult DescribeClients(const efs::Call& call);
 ApiResult DescribeCluster(const efs::Call& call);
 ApiResult DescribeFrontEnds(const efs::Call& call);
+ApiResult DescribeMeter(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
+ApiResult UpdateAccessPointLimits(const efs::Call& call);
+ApiResult UpdateFileSystemLimits(const efs::Call& call);
 
 // Hosts, disks and the load of all accounts together are shown to the account of the cluster's
 // administrators only: the one whose keys `openefs access` makes unless it is told another.
 bool IsAdministrator(const Caller& caller);
 // Nothing: the caller is one.
-std::optional<ApiError> RefuseOthers(const Caller& caller);
+std::optional<ApiError> RefuseOthers(const Caller& caller,
+                                     const char* privilege = "see the cluster itself");
 
 }  // namespace openefs::control::api

@@ -8,10 +8,12 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/escaping.h"
 #include "common/limits.h"
+#include "common/metering/storage.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/check/inode_table.h"
 #include "metadata/store/check/row_form.h"
 #include "metadata/store/extents.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -51,6 +53,8 @@ struct Counted {
   uint64_t name_bytes = 0;
   uint64_t subdirectories = 0;
   uint64_t extent_bytes = 0;
+  uint64_t ia_bytes = 0;
+  uint64_t archive_bytes = 0;
   uint64_t last_extent_end = 0;
   uint64_t delegations = 0;
   // Sums over the entries by name and by cookie: equal where the two indices are.
@@ -99,6 +103,7 @@ class NamespaceCheck {
     inodes_.VisitLostDirectories(
         [this](InodeId inode) { Problem(inode, "directory does not hang below the root"); });
     CheckCounters();
+    CheckIdleFiles();
   }
 
  private:
@@ -123,6 +128,8 @@ class NamespaceCheck {
                  const Uses& uses);
   void CheckOrphan(InodeId inode, const Uses& uses);
   void CheckData(InodeId inode, const pb::InodeRecord& record, const Counted& counted);
+  void CheckLifecycle(InodeId inode, const pb::InodeRecord& record, const Counted& counted);
+  void CheckIdleFiles();
   void CheckLinks();
   void CheckCounters();
 
@@ -132,6 +139,7 @@ class NamespaceCheck {
   Reporter& reporter_;
   InodeTable inodes_;
   pb::UsageRecord usage_;
+  uint64_t idle_files_ = 0;  // rows of the life cycle's index that inodes account for
   // In step, inode by inode.
   Cursor inode_rows_, names_, cookies_, extents_, orphans_, opens_, delegations_;
 };
@@ -144,8 +152,7 @@ void NamespaceCheck::LoadInodes() {
       pb::InodeRecord record;
       if (!ParseRecord(rows.Value(), &record)) return;
       inodes_.Add(inode, record);
-      usage_.set_bytes(usage_.bytes() + static_cast<int64_t>(record.space_used()));
-      usage_.set_inodes(usage_.inodes() + 1);
+      metering::AddUsage(UsageOfInode(record), 1, &usage_);
     });
   }
   reporter_.report.inodes += inodes_.entries().size();
@@ -177,6 +184,7 @@ void NamespaceCheck::CheckOne(InodeId inode) {
     CheckFile(inode, *record, counted, uses);
   }
   CheckData(inode, *record, counted);
+  CheckLifecycle(inode, *record, counted);
 }
 
 // Rows of an inode that is not there.
@@ -258,6 +266,9 @@ void NamespaceCheck::ReadExtent(InodeId inode, const pb::InodeRecord* record, Co
     return;
   }
   counted->extent_bytes += extent.length();
+  if (ClassOfExtent(extent) == StorageClass::kInfrequentAccess)
+    counted->ia_bytes += extent.length();
+  if (ClassOfExtent(extent) == StorageClass::kArchive) counted->archive_bytes += extent.length();
   if (begin < counted->last_extent_end) Problem(inode, "extents overlap at ", begin);
   counted->last_extent_end = end;
   if (ExtentIsDead(*record, begin, extent)) {
@@ -355,6 +366,30 @@ void NamespaceCheck::CheckData(InodeId inode, const pb::InodeRecord& record,
   }
 }
 
+void NamespaceCheck::CheckLifecycle(InodeId inode, const pb::InodeRecord& record,
+                                    const Counted& counted) {
+  if (counted.ia_bytes != record.ia_bytes() || counted.archive_bytes != record.archive_bytes()) {
+    Problem(inode, "has other bytes in its storage classes than its record says");
+  }
+  if (record.moving() && !HasKey(snapshot_, keys::Merge(fs_, inode))) {
+    Problem(inode, "moves to another storage class and is not in the merge queue");
+  }
+  const std::string key = IdleKeyOf(fs_, inode, record);
+  if (key.empty()) return;
+  if (!HasKey(snapshot_, key)) return Problem(inode, "is missing in the life cycle's index");
+  ++idle_files_;
+}
+
+void NamespaceCheck::CheckIdleFiles() {
+  uint64_t count = 0;
+  for (SoundRows rows(snapshot_, fs_, KeyTag::kIdleFile); rows.Valid() && reporter_.Row();
+       rows.Next())
+    ++count;
+  if (count <= idle_files_) return;
+  reporter_.Problem("fs ", absl::Hex(fs_), ": ", count - idle_files_,
+                    " rows of the life cycle's index belong to no file");
+}
+
 void NamespaceCheck::CheckLinks() {
   for (const InodeTable::Entry& entry : inodes_.entries()) {
     if (entry.links == entry.nlink) continue;
@@ -372,6 +407,9 @@ void NamespaceCheck::CheckCounters() {
   if (said.bytes() != usage_.bytes() || said.inodes() != usage_.inodes()) {
     reporter_.Problem("fs ", absl::Hex(fs_), ": usage says ", said.bytes(), " bytes and ",
                       said.inodes(), " inodes, counted ", usage_.bytes(), " and ", usage_.inodes());
+  } else if (said.SerializeAsString() != usage_.SerializeAsString()) {
+    reporter_.Problem("fs ", absl::Hex(fs_), ": usage by class says ", said.ShortDebugString(),
+                      ", counted ", usage_.ShortDebugString());
   }
   if (inodes_.Find(kRootInode) == nullptr) {
     reporter_.Problem("fs ", absl::Hex(fs_), ": no root directory");

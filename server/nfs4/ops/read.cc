@@ -17,6 +17,7 @@
 #include "server/nfs4/ops/arguments.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/await.h"
+#include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -178,6 +179,18 @@ bool GoesOn(const pb::ReadPlanResult& plan) {
   return in_blobs && plan.pieces_size() <= kMaxPieces && !plan.end_of_file();
 }
 
+void Meter(CompoundContext& context, const pb::ReadPlanResult& plan) {
+  for (const Piece& piece : plan.pieces()) {
+    context.io.read_bytes += piece.length();
+    const StorageClass in = FromProto(piece.blob().id()).storage_class();
+    if (in == StorageClass::kInfrequentAccess) context.io.ia_read_bytes += piece.length();
+    if (in == StorageClass::kArchive) context.io.archive_read_bytes += piece.length();
+  }
+  if (plan.note_access() != 0 && context.traffic != nullptr) {
+    context.traffic->flow().NoteRead(plan.note_access());
+  }
+}
+
 awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationResult& result,
                                  xdr::Writer& reply) {
   const pb::ReadPlanResult& plan = result.read_plan();
@@ -196,6 +209,7 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
                                           context.exported->data_key);
   }
   Load::Add(context.services->load().read_bytes, TotalBytes(bytes));
+  Meter(context, plan);
   reply.Bool(plan.end_of_file());
   reply.OpaqueBuffers(std::move(bytes));
   co_return NFS4_OK;

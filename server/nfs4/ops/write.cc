@@ -82,7 +82,8 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
     blob_ = context.earlier_blobs[context.blobs.size()];
   } else {
     blob_ = co_await rpc::Await<StoredBlob>([&](auto done) {
-      context.services->blobs().Write({data_}, context.exported->data_key, std::move(done));
+      context.services->blobs().Write(
+          {data_}, {context.exported->data_key, {.zone = context.exported->zone}}, std::move(done));
     });
   }
   if (blob_->ok()) context.blobs.push_back(**blob_);
@@ -118,6 +119,7 @@ void Write::PlanRefusal(pb::RefuseWrite* refusal) const {
 awaitable<nfsstat4> Write::Finish(CompoundContext& context, const pb::OperationResult& result,
                                   xdr::Writer& reply) {
   Load::Add(context.services->load().written_bytes, result.write().count());
+  context.io.written_bytes += result.write().count();
   reply.U32(result.write().count());
   reply.U32(FILE_SYNC4);
   reply.FixedOpaque(context.services->write_verifier());

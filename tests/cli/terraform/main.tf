@@ -58,6 +58,11 @@ resource "aws_efs_file_system" "web" {
   encrypted      = true
   kms_key_id     = aws_kms_key.web.arn
   tags           = { Name = "web" }
+
+  throughput_mode = "elastic"
+  lifecycle_policy { transition_to_archive = "AFTER_90_DAYS" }
+  lifecycle_policy { transition_to_ia = "AFTER_30_DAYS" }
+  lifecycle_policy { transition_to_primary_storage_class = "AFTER_1_ACCESS" }
 }
 
 resource "aws_efs_mount_target" "web" {

@@ -68,6 +68,7 @@ TEST_CASE("the keys of each role are read back") {
   node.rpc_advertise = "node.example:7002";
   node.segment_bytes = 8 << 20;
   node.reserve_bytes = 0;
+  node.storage_classes = {"ia", "archive"};
   node.host = "rack-7";
   node.metrics_listen = "10.0.0.1:9102";
   node.log_level = LogLevel::kWarning;
@@ -79,6 +80,7 @@ TEST_CASE("the keys of each role are read back") {
   CHECK(read.rpc_advertise == node.rpc_advertise);
   CHECK(read.segment_bytes == node.segment_bytes);
   CHECK(read.reserve_bytes == node.reserve_bytes);
+  CHECK(read.storage_classes == node.storage_classes);
   CHECK(read.host == node.host);
 
   RoleConfig replica = Example(Role::kMetadata);

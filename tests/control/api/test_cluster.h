@@ -28,6 +28,9 @@ class TestCluster final : public metadata::MetadataClient {
     system.Execute(std::move(request), std::move(done));
   }
 
+  // Only while no request runs.
+  metadata::testing::TestGroup& namespaces() ABSL_NO_THREAD_SAFETY_ANALYSIS { return namespaces_; }
+
   // Each happens once: before the next change, or behind it where its answer gets lost.
   std::function<void()> before_change;
   std::function<void()> answer_lost;

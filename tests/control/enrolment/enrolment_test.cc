@@ -299,7 +299,9 @@ TEST_CASE("members renew their certificates, but who was taken out") {
   pb::Operation removal;
   removal.mutable_set_node_status()->set_node_id(node);
   removal.mutable_set_node_status()->set_status(pb::NODE_GONE);
-  REQUIRE(ExecuteAll(cluster.group, kSystemGroup, {registration, removal}).ok());
+  REQUIRE(ExecuteAll(std::make_shared<StopSignal>(), cluster.group, kSystemGroup,
+                     {registration, removal})
+              .ok());
   CHECK(absl::IsPermissionDenied(RenewCertificate(file, security, nodes)));
   CHECK(ReadSmallFile(file).value() == after);
 }

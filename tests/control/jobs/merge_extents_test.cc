@@ -15,7 +15,7 @@ const std::string kKey = metadata::keys::Merge(7, 5);
 class Blobs final : public datastore::BlobClient {
  public:
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, DataKey,
+  void Write(BufferList bytes, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     std::string& blob = written.emplace_back();
     for (const Buffer& buffer : bytes) blob.append(buffer.view());
@@ -71,7 +71,7 @@ struct Fixture {
   Blobs blobs;
   JobFixture job{MakeMergeExtentsJob([](FileSystemId id) {
                    CHECK(id == 7);
-                   return DataKey();
+                   return metadata::DataHome();
                  }),
                  Cluster({}), std::ref(queue)};
   JobContext context{job.metadata, blobs,    job.connect, job.clock, std::make_shared<StopSignal>(),

@@ -49,12 +49,12 @@ class Blobs final : public datastore::BlobClient {
  public:
   explicit Blobs(Steps* steps) : steps_(steps) {}
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, datastore::BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     if (!steps_->Begin()) return;
     std::string blob;
     for (const Buffer& buffer : bytes) blob.append(buffer.view());
-    const BlobId id = Store(blob, static_cast<uint8_t>(key->size() - 1));
+    const BlobId id = Store(blob, static_cast<uint8_t>(target.key->size() - 1));
     if (steps_->End()) done(datastore::WrittenBlob{id, static_cast<uint32_t>(blob.size()), 0});
   }
   void Read(datastore::BlobRange range,
@@ -192,7 +192,7 @@ struct World {
   bool RunProcess(bool all = true) {
     const auto job = MakeRewriteOldDataJob([all](FileSystemId id) {
       if (all) CHECK(id == kFs);
-      return KeyOf(2);
+      return metadata::DataHome{KeyOf(2)};
     });
     JobContext context{metadata, blobs, connect, clock, steps.signal, cluster, items};
     for (int round = 0; round < 100; ++round) {

@@ -44,7 +44,7 @@ void FakeMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
   done(std::make_unique<pb::SegmentResponse>(*std::move(response)));
 }
 
-void FakeBlobs::Write(BufferList bytes, DataKey,
+void FakeBlobs::Write(BufferList bytes, datastore::BlobTarget,
                       absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) {
   if (!fail.ok()) return done(fail);
   const BlobId id = BlobId::Make(1, 1000, next_++);

@@ -61,7 +61,7 @@ class FakeBlobs final : public datastore::BlobClient {
   const char* written_from = nullptr;
 
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, DataKey,
+  void Write(BufferList bytes, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override;
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override;

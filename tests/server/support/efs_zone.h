@@ -31,7 +31,8 @@ void Await(const Condition& condition) {
 }
 
 struct EfsZone : LocalServer {
-  explicit EfsZone(size_t front_ends = 1) : LocalServer(front_ends, {"fs-1", "fs-2"}) {
+  explicit EfsZone(size_t front_ends = 1, int64_t lease_ms = 60'000)
+      : LocalServer(front_ends, {"fs-1", "fs-2"}, lease_ms) {
     pb::Operation get;
     get.mutable_get_cluster_state();
     const pb::OperationResult cluster = metadata->RunOne(kSystemGroup, get);

@@ -73,6 +73,11 @@ std::unique_ptr<pb::SegmentResponse> LocalMetadata::Serve(const pb::SegmentReque
     OPENEFS_CHECK(engine.Write(txn.TakeWrites()).ok());
   } else if (request.operations_size() > 0 && request.operations(0).has_renew_leases()) {
     response->add_results();  // the leader's memory only: nothing to keep
+  } else if (request.operations(0).has_share_throughput()) {
+    *response->add_results()->mutable_grants() = throughput_.Share(
+        request.operations(0).share_throughput(),
+        [](FileSystemId) { return metadata::ThroughputTable::Balance(); },
+        SystemClock::Get()->MonotonicMs());
   } else if (metadata::IsAboutFrontEnds(request)) {
     const int64_t now_ms = SystemClock::Get()->MonotonicMs();
     *response->add_results() =
@@ -92,9 +97,11 @@ void LocalMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
   Answer answer = absl::UnavailableError("made to order");
   {
     MutexLock lock(mu_);
-    const bool system = request->group() == kSystemGroup;
-    if (!system) requests_.push_back(*request);
-    const Fate fate = fate_ == nullptr || system ? Fate::kServe : fate_(*request);
+    const pb::Operation& first = request->operations(0);
+    const bool background = request->group() == kSystemGroup || first.has_share_throughput() ||
+                            first.has_record_io() || first.has_note_access();
+    if (!background) requests_.push_back(*request);
+    const Fate fate = fate_ == nullptr || background ? Fate::kServe : fate_(*request);
     if (fate == Fate::kRepeat) Serve(*request);
     if (fate == Fate::kHold || fate == Fate::kRepeat) {
       held_.push_back({std::move(request), std::move(done)});

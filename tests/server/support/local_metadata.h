@@ -11,6 +11,7 @@
 #include "common/mutex.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/service/front_end_table.h"
+#include "metadata/service/throughput_table.h"
 #include "metadata/store/kv.h"
 #include "proto/metadata.pb.h"
 
@@ -39,7 +40,7 @@ class LocalMetadata final : public metadata::MetadataClient {
   void Release();
   size_t held() const;
 
-  // Requests so far, without those of group 0.
+  // Requests so far, without those of group 0 and of meters and grants.
   std::vector<pb::SegmentRequest> requests() const;
   void ClearRequests();
 
@@ -59,6 +60,7 @@ class LocalMetadata final : public metadata::MetadataClient {
   std::vector<std::unique_ptr<metadata::KvEngine>> engines_ ABSL_GUARDED_BY(mu_);  // by group
   uint64_t index_ ABSL_GUARDED_BY(mu_) = 0;
   metadata::FrontEndTable front_ends_ ABSL_GUARDED_BY(mu_);
+  metadata::ThroughputTable throughput_;
   std::function<Fate(const pb::SegmentRequest&)> fate_ ABSL_GUARDED_BY(mu_);
   std::vector<Held> held_ ABSL_GUARDED_BY(mu_);
   std::vector<pb::SegmentRequest> requests_ ABSL_GUARDED_BY(mu_);

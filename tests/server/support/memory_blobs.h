@@ -17,7 +17,7 @@ namespace openefs::testing {
 class NoBlobs : public datastore::BlobClient {
  public:
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList, DataKey,
+  void Write(BufferList, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     done(absl::UnavailableError("no data nodes"));
   }
@@ -38,7 +38,7 @@ class MemoryBlobs final : public datastore::BlobClient {
  public:
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
 
-  void Write(BufferList bytes, DataKey key,
+  void Write(BufferList bytes, datastore::BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
     datastore::WrittenBlob written;
     written.length = static_cast<uint32_t>(TotalBytes(bytes));
@@ -50,6 +50,7 @@ class MemoryBlobs final : public datastore::BlobClient {
     if (!failure.ok()) return done(failure);
     {
       MutexLock lock(mu_);
+      const DataKey& key = target.key;
       const size_t version = key == nullptr ? 0 : key->size() - 1;
       written.id = BlobId::Make(1, static_cast<uint64_t>(SystemClock::Get()->WallMs()), ++next_,
                                 static_cast<uint8_t>(version));

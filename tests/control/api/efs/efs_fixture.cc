@@ -29,9 +29,11 @@ void AddToQuery(std::string name, const json::value& value, ApiRequest* request)
 }  // namespace
 
 ApiResult EfsFixture::Run(const std::string& name, const json::object& members) {
-  const auto action = std::find_if(EfsActions().begin(), EfsActions().end(),
+  std::vector<ApiAction> actions = EfsActions();
+  actions.insert(actions.end(), OpenefsActions().begin(), OpenefsActions().end());
+  const auto action = std::find_if(actions.begin(), actions.end(),
                                    [&](const ApiAction& one) { return one.name == name; });
-  REQUIRE(action != EfsActions().end());
+  REQUIRE(action != actions.end());
   const std::string method = action->method;
   ApiRequest request{services, caller, {}, {}, {}};
   for (const auto& member : members) {

@@ -1,6 +1,5 @@
 // File systems from their creation to their end, as clients see them.
 #include <catch2/catch.hpp>
-
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -70,10 +69,9 @@ TEST_CASE("what file systems do not have here is refused by name") {
       {{{"PerformanceMode", "maxIO"}}, "BadRequest", "PerformanceMode"},
       {{{"Encrypted", true}}, "BadRequest", "Encrypted"},
       {{{"KmsKeyId", "alias/a"}}, "BadRequest", "KmsKeyId"},
-      {{{"ThroughputMode", "elastic"}}, "BadRequest", "ThroughputMode"},
       {{{"ThroughputMode", "provisioned"}}, "BadRequest", "ThroughputMode"},
       {{{"ProvisionedThroughputInMibps", 5.5}}, "BadRequest", "ProvisionedThroughputInMibps"},
-      {{{"AvailabilityZoneName", "az-1"}}, "UnsupportedAvailabilityZone", "AvailabilityZoneName"},
+      {{{"AvailabilityZoneName", "az-9"}}, "UnsupportedAvailabilityZone", "AvailabilityZoneName"},
       {{{"Backup", true}}, "BadRequest", "Backup"},
   };
   EfsFixture efs;
@@ -258,14 +256,12 @@ TEST_CASE("a mount target that comes while its file system is deleted saves it")
   CHECK(efs.ErrorCode("DeleteFileSystem", {{"FileSystemId", id}}) == "FileSystemInUse");
 }
 
-TEST_CASE("UpdateFileSystem accepts the throughput that there is") {
+TEST_CASE("UpdateFileSystem needs a file system that is available") {
   EfsFixture efs;
   const std::string id = efs.CreateFileSystem("one");
   const auto updated =
       efs.Ok("UpdateFileSystem", {{"FileSystemId", id}, {"ThroughputMode", "bursting"}}, 202);
   CHECK(TextOf(updated, "LifeCycleState") == "available");
-  CHECK(efs.ErrorCode("UpdateFileSystem", {{"FileSystemId", id}, {"ThroughputMode", "elastic"}}) ==
-        "BadRequest");
   const auto young = efs.Ok("CreateFileSystem", {{"CreationToken", "two"}}, 201);
   CHECK(efs.ErrorCode("UpdateFileSystem", {{"FileSystemId", young.at("FileSystemId")}}) ==
         "IncorrectFileSystemLifeCycleState");

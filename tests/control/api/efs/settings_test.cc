@@ -91,19 +91,6 @@ TEST_CASE("backups are off") {
             .status == 400);
 }
 
-TEST_CASE("there is one storage class") {
-  EfsFixture efs;
-  const std::string id = efs.CreateFileSystem("one");
-  const json::object none = {{"LifecyclePolicies", json::array()}};
-  CHECK(efs.Ok("DescribeLifecycleConfiguration", {{"FileSystemId", id}}) == none);
-  CHECK(efs.Ok("PutLifecycleConfiguration",
-               {{"FileSystemId", id}, {"LifecyclePolicies", json::array()}}) == none);
-  const json::array policies = {json::object{{"TransitionToIA", "AFTER_30_DAYS"}}};
-  CHECK(efs.Error("PutLifecycleConfiguration",
-                  {{"FileSystemId", id}, {"LifecyclePolicies", policies}})
-            .status == 400);
-}
-
 TEST_CASE("no file system is replicated") {
   EfsFixture efs;
   const std::string id = efs.CreateFileSystem("one");

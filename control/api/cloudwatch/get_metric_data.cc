@@ -1,0 +1,142 @@
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "control/api/cloudwatch/actions.h"
+#include "control/api/cloudwatch/queries.h"
+#include "control/api/json_text.h"
+#include "control/api/metadata_error.h"
+
+namespace openefs::control::cloudwatch {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int64_t kMaxDatapoints = 100'800;  // of one page, as in CloudWatch
+
+using Points = std::vector<std::pair<int64_t, double>>;
+
+// Where a page begins. NextToken is "QUERY:SECOND".
+struct Position {
+  size_t query = 0;
+  int64_t after_s = 0;  // the last point of the query that was returned; 0: none was
+};
+
+std::optional<Position> ReadPosition(const efs::Input& input) {
+  Position position;
+  if (!input.Has("NextToken")) return position;
+  const std::vector<std::string> parts = absl::StrSplit(input.Text("NextToken"), ':');
+  const bool is_valid = parts.size() == 2 && absl::SimpleAtoi(parts[0], &position.query) &&
+                        absl::SimpleAtoi(parts[1], &position.after_s) &&
+                        position.query < input.Parts("MetricDataQueries").size();
+  return is_valid ? std::optional(position) : std::nullopt;
+}
+
+Points PointsAfter(const Operand& series, int64_t after_s, bool ascending) {
+  const auto& all = series.points;
+  if (ascending) return {all.upper_bound(after_s), all.end()};
+  return {std::make_reverse_iterator(after_s == 0 ? all.end() : all.lower_bound(after_s)),
+          all.rend()};
+}
+
+std::string LabelOf(const efs::Input& query) {
+  if (query.Has("Label")) return query.Text("Label");
+  if (query.Has("Expression")) return query.Text("Id");
+  return query.Part("MetricStat").Part("Metric").Text("MetricName");
+}
+
+json::object Describe(const efs::Input& query, const Points& points, bool is_complete) {
+  json::array seconds;
+  json::array values;
+  for (const auto& [second, value] : points) {
+    seconds.push_back(second);
+    values.push_back(JsonNumber(value));
+  }
+  return {{"Id", query.Text("Id")},
+          {"Label", LabelOf(query)},
+          {"Timestamps", std::move(seconds)},
+          {"Values", std::move(values)},
+          {"StatusCode", is_complete ? "Complete" : "PartialData"}};
+}
+
+size_t RoomOfPage(const efs::Input& input) {
+  return input.Has("MaxDatapoints") ? std::min(input.Number("MaxDatapoints"), kMaxDatapoints)
+                                    : kMaxDatapoints;
+}
+
+// Answers the queries one after the other, as far as a page has room.
+class Page {
+ public:
+  Page(const efs::Call& call, Position position)
+      : asked_(call.input.Parts("MetricDataQueries")),
+        ascending_(call.input.Text("ScanBy") == "TimestampAscending"),
+        queries_(call),
+        position_(position),
+        room_(RoomOfPage(call.input)) {}
+
+  absl::Status Fill() {
+    absl::Status status;
+    for (const efs::Input& query : asked_) status.Update(queries_.Add(query));
+    while (status.ok() && HasMore() && room_ > 0 && !queries_.HasWorkedEnough()) {
+      status = Answer(asked_[position_.query]);
+    }
+    return status;
+  }
+
+  json::object TakeBody() {
+    json::object body = {{"MetricDataResults", std::move(results_)}, {"Messages", json::array()}};
+    if (HasMore()) body["NextToken"] = absl::StrCat(position_.query, ":", position_.after_s);
+    return body;
+  }
+
+ private:
+  bool HasMore() const { return position_.query < asked_.size(); }
+
+  absl::Status Answer(const efs::Input& query) {
+    if (query.Has("ReturnData") && !query.Flag("ReturnData")) {
+      position_ = {position_.query + 1};
+      return absl::OkStatus();
+    }
+    const absl::StatusOr<Operand> series = queries_.Find(query.Text("Id"));
+    if (!series.ok()) return series.status();
+    if (series->scalar) {
+      return absl::InvalidArgumentError("The query '" + query.Text("Id") +
+                                        "' must give a time series.");
+    }
+    Append(query, PointsAfter(*series, position_.after_s, ascending_));
+    return absl::OkStatus();
+  }
+
+  void Append(const efs::Input& query, Points points) {
+    const bool fits = points.size() <= room_;
+    if (!fits) points.resize(room_);
+    room_ -= points.size();
+    position_ =
+        fits ? Position{position_.query + 1} : Position{position_.query, points.back().first};
+    results_.push_back(Describe(query, points, fits));
+  }
+
+  const std::vector<efs::Input> asked_;
+  const bool ascending_;
+  Queries queries_;
+  Position position_;
+  size_t room_;  // for data points
+  json::array results_;
+};
+
+}  // namespace
+
+ApiResult GetMetricData(const efs::Call& call) {
+  const std::optional<Position> position = ReadPosition(call.input);
+  if (!position) return ApiError{400, "InvalidNextToken", "NextToken is not valid.", {}};
+  Page page(call, *position);
+  const absl::Status filled = page.Fill();
+  if (filled.ok()) return efs::Reply(200, page.TakeBody());
+  if (!absl::IsInvalidArgument(filled)) return ErrorOf(filled);
+  return ApiError{400, "ValidationError", std::string(filled.message()), {}};
+}
+
+}  // namespace openefs::control::cloudwatch

@@ -1,0 +1,75 @@
+#include <utility>
+#include <vector>
+#include "absl/algorithm/container.h"
+#include "control/api/cloudwatch/actions.h"
+#include "control/api/cloudwatch/history.h"
+#include "control/api/efs/listing.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control::cloudwatch {
+namespace {
+
+namespace json = boost::json;
+
+constexpr size_t kMetricsPerPage = 500;  // as in CloudWatch
+
+bool Passes(const efs::Input& filter, const Metric& metric, const std::string& file_system) {
+  const std::string name = filter.Text("Name");
+  const std::string value = filter.Text("Value");
+  if (name == "FileSystemId") return value.empty() || value == file_system;
+  if (name != "StorageClass" || metric.storage_class.empty()) return false;
+  return value.empty() || value == metric.storage_class;
+}
+
+// Every file system is sampled, so RecentlyActive leaves nothing out.
+bool IsWanted(const efs::Input& input, const Metric& metric) {
+  if (input.Has("Namespace") && input.Text("Namespace") != kNamespace) return false;
+  if (input.Has("MetricName") && input.Text("MetricName") != metric.name) return false;
+  const std::string file_system = DimensionOf(input, "FileSystemId");
+  return absl::c_all_of(input.Parts("Dimensions"), [&](const efs::Input& filter) {
+    return Passes(filter, metric, file_system);
+  });
+}
+
+json::object Describe(const Metric& metric, const std::string& file_system) {
+  json::array dimensions;
+  dimensions.push_back({{"Name", "FileSystemId"}, {"Value", file_system}});
+  if (!metric.storage_class.empty()) {
+    dimensions.push_back({{"Name", "StorageClass"}, {"Value", metric.storage_class}});
+  }
+  return {{"Namespace", kNamespace},
+          {"MetricName", metric.name},
+          {"Dimensions", std::move(dimensions)}};
+}
+
+ApiReply ReplyWith(const std::vector<Metric>& metrics,
+                   const std::vector<pb::EfsFileSystem>& file_systems,
+                   const std::string& next = "") {
+  json::object body;
+  if (!next.empty()) body["NextToken"] = next;
+  json::array& listed = body["Metrics"].emplace_array();
+  for (const pb::EfsFileSystem& file_system : file_systems) {
+    for (const Metric& metric : metrics) listed.push_back(Describe(metric, file_system.id()));
+  }
+  return efs::Reply(200, std::move(body));
+}
+
+}  // namespace
+
+ApiResult ListMetrics(const efs::Call& call) {
+  const std::string token = call.input.Text("NextToken");
+  if (!token.empty() && !token.starts_with("fs-")) return InvalidValue("NextToken is not valid.");
+  std::vector<Metric> metrics(AllMetrics().begin(), AllMetrics().end());
+  std::erase_if(metrics, [&](const Metric& metric) { return !IsWanted(call.input, metric); });
+  if (metrics.empty()) return ReplyWith({}, {});
+  if (const std::string id = DimensionOf(call.input, "FileSystemId"); !id.empty()) {
+    const auto file_system = FindByDimension(call, id);
+    return file_system ? ReplyWith(metrics, {*file_system}) : ReplyWith({}, {});
+  }
+  const efs::PageWanted page = {token, static_cast<uint32_t>(kMetricsPerPage / metrics.size())};
+  const efs::Listing listing =
+      efs::ListRecords(call, efs_keys::FileSystems(call.caller.account), page);
+  return ReplyWith(metrics, efs::ParseAll<pb::EfsFileSystem>(call, listing), listing.next);
+}
+
+}  // namespace openefs::control::cloudwatch

@@ -1,0 +1,119 @@
+// A file system's throughput mode, what the mode permits, and how long its credits last.
+import { bytes, duration, rate } from './format.js';
+import { DialogButton, Field, FormDialog, Problem, Select } from './parts.js';
+import { html, useState } from './vendor/preact.js';
+
+// Bursting at the full rate spends a new file system's credits in about this time.
+const WARN_SECONDS = 6 * 3600;
+
+const NAMES = { bursting: 'Bursting', provisioned: 'Provisioned', elastic: 'Elastic' };
+const HINTS = {
+  '': 'There are no limits unless an administrator has turned them on.',
+  bursting: 'The rate grows with what is stored. Credits allow more for some hours.',
+  provisioned: 'A fixed rate. After a change it cannot be lowered or left for 24 hours.',
+  elastic: 'The highest rates, without credits. Archive needs this mode.',
+};
+
+/** The members of the API for what ModeFields has chosen. */
+export const modeMembers = ({ mode, mibps }) => ({
+  ThroughputMode: mode || undefined,
+  ProvisionedThroughputInMibps: mode === 'provisioned' ? Number(mibps) : undefined,
+});
+
+/** `choice` is { mode, mibps }. The empty mode is the cluster's default. */
+export function ModeFields({ choice, change, withDefault }) {
+  return html`
+    <${Select}
+      label="Throughput mode"
+      id="mode"
+      value=${choice.mode}
+      change=${(mode) => change({ ...choice, mode })}
+      options=${Object.entries(withDefault ? { '': "The cluster's default", ...NAMES } : NAMES)}
+      hint=${HINTS[choice.mode]}
+    />
+    ${
+      choice.mode === 'provisioned' &&
+      html`<${Field}
+        label="MiB per second"
+        id="mibps"
+        value=${choice.mibps}
+        change=${(mibps) => change({ ...choice, mibps })}
+        type="number"
+        min="1"
+        step="any"
+        required
+      />`
+    }
+  `;
+}
+
+function ModeDialog({ api, id, fileSystem, meter, reload, close }) {
+  const [choice, setChoice] = useState({
+    mode: fileSystem.ThroughputMode,
+    mibps: fileSystem.ProvisionedThroughputInMibps ?? '',
+  });
+  const submit = () => api.updateFileSystem(id, modeMembers(choice)).then(reload);
+  return html`
+    <${FormDialog} title="Change the throughput mode" action="Save" submit=${submit} close=${close}>
+      <${ModeFields} choice=${choice} change=${setChoice} />
+      ${!meter.Settings.Enforced && html`<p>Saving turns the limits of the mode on.</p>`}
+    <//>
+  `;
+}
+
+export function CreditWarning({ meter }) {
+  const seconds = meter?.Throughput?.CreditSecondsLeft ?? Infinity;
+  if (seconds > WARN_SECONDS) return null;
+  const when = seconds === 0 ? 'are used up' : `end in ${duration(seconds)} at the present load`;
+  const after = rate(meter.Throughput.ThroughputWithoutCredits);
+  const message = `Burst credits ${when}. Without them clients get ${after}. Elastic needs none.`;
+  return html`<${Problem} error=${{ message }} />`;
+}
+
+const figure = (label, value, note) => html`
+  <div class="figure">
+    <dt>${label}</dt>
+    <dd>${value}</dd>
+    <dd class="note">${note}</dd>
+  </div>
+`;
+
+function ratesText({ GuaranteedMibps: guaranteed, HighestMibps: highest }) {
+  const parts = [
+    guaranteed && `${rate(guaranteed * 2 ** 20)} guaranteed`,
+    highest && `at most ${rate(highest * 2 ** 20)}`,
+  ];
+  return parts.filter(Boolean).join(', ');
+}
+
+function credits({ BurstCreditBalance: balance, CreditSecondsLeft: seconds = Infinity }) {
+  if (balance === undefined) return ['–', 'not needed'];
+  const lasts = seconds > 7 * 86400 ? 'more than a week' : duration(seconds);
+  return [bytes(balance), `for ${lasts} at this load`];
+}
+
+function Figures({ fileSystem, meter: { Settings: settings, Throughput: now } }) {
+  if (!now) return html`<p class="note">Not known at the moment.</p>`;
+  const limits = settings.Enforced ? 'limits are on' : 'limits are off';
+  const permitted = now.PermittedThroughput ? rate(now.PermittedThroughput) : 'No limit';
+  return html`
+    <dl class="figures">
+      ${figure('Mode', NAMES[fileSystem.ThroughputMode], limits)}
+      ${figure('Permitted', permitted, ratesText(settings))}
+      ${figure('Used, 5-minute mean', rate(now.MeteredBytesPerSecond), 'reads count a third')}
+      ${figure('Burst credits', ...credits(now))}
+    </dl>
+  `;
+}
+
+export function Throughput(properties) {
+  return html`
+    <section aria-labelledby="throughput">
+      <header class="title">
+        <h2 id="throughput">Throughput</h2>
+        <${DialogButton} label="Change mode" dialog=${ModeDialog} ...${properties} />
+      </header>
+      <${Figures} ...${properties} />
+    </section>
+  `;
+}

@@ -1,0 +1,49 @@
+#include "metadata/ops/list_due_files.h"
+
+#include <algorithm>
+#include "metadata/state/inode.h"
+#include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
+
+namespace openefs::metadata {
+namespace {
+
+// False: the list is full.
+bool AddDue(const Transaction& txn, const pb::ListDueFiles& request, IdleQueue queue,
+            uint64_t before, pb::DueFilesResult* list) {
+  const std::string begin =
+      std::max(keys::IdleFile(request.fs_id(), queue, 0, 0), request.after() + '\0');
+  const std::string end = keys::IdleFile(request.fs_id(), queue, before, 0);
+  if (begin >= end) return true;
+  for (auto it = txn.Scan(begin, end); it->Valid(); it->Next()) {
+    list->add_inodes(DecodeU64(it->Key().substr(it->Key().size() - sizeof(InodeId))));
+    if (list->inodes_size() < kMaxLifecycleFiles) continue;
+    list->set_after(std::string(it->Key()));
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& request,
+                                  pb::OperationResult* result) {
+  const pb::LifecycleRecord lifecycle = LifecycleOf(context.txn, request.fs_id());
+  pb::DueFilesResult* list = result->mutable_due_files();
+  list->set_policy_version(lifecycle.policy().version());
+  list->set_unindexed(UnindexedInodes(context.txn, request.fs_id(), lifecycle) > 0);
+  list->set_busy(UsageOf(context.txn, request.fs_id()).moving_files() + kMaxLifecycleFiles >
+                 kMaxMovingFiles);
+  if (list->busy()) {
+    list->set_after(request.after());
+    return pb::FS_OK;
+  }
+  const pb::LifecyclePolicy policy = WithoutClosed(lifecycle.policy(), request.closed());
+  for (const IdleQueue queue : {kMixedFiles, kStandardFiles, kInfrequentFiles}) {
+    const uint64_t before = DueBefore(policy, queue, context.environment.WallMs());
+    if (!AddDue(context.txn, request, queue, before, list)) break;
+  }
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,21 @@
+// Files that the policy sends to another class now, for APPLY_LIFECYCLE. It reads only the ranges
+// of the index that are due, so its cost does not depend on how many files there are.
+#pragma once
+
+#include "common/limits.h"
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+struct ListDueFilesOp {
+  using Request = pb::ListDueFiles;
+  static constexpr bool kMutating = false;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesMetering;
+  static constexpr uint64_t kMaxRows = kMaxLifecycleFiles + kFewRows;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata

@@ -1,0 +1,137 @@
+#include "metadata/service/rate_division.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace openefs::metadata {
+namespace {
+
+// A division looks at all flows of the file system, so not every report causes one.
+constexpr int64_t kDivideEveryMs = 25;
+constexpr double kSmoothingMs = 400;
+// Requests come in lumps, so this much of the total may be used early without being a debt.
+constexpr double kSlackSeconds = 1;
+constexpr double kRepaySeconds = 2;
+constexpr double kMostDebtSeconds = 10;
+// Who repays a debt, or stands behind the guarantees of others, still gets on.
+constexpr double kLeastPartInDebt = 0.1;
+constexpr double kMostGuaranteedPart = 0.99;
+
+struct Claim {
+  double clients = 0;
+  double wanted = 0;
+  double floor = 0;
+  double ceiling = kNoLimit;
+
+  double ShareAt(double per_client) const {
+    return std::min(std::max(per_client * clients, floor), ceiling);
+  }
+};
+
+// The rate for each client at which the claims take `total`, or `total` if they want less.
+double PerClient(const std::vector<Claim>& claims, double total) {
+  constexpr int kHalvings = 32;
+  if (total == kNoLimit) return kNoLimit;
+  double low = 0;
+  double high = total;
+  for (int i = 0; i < kHalvings; ++i) {
+    const double middle = (low + high) / 2;
+    double taken = 0;
+    for (const Claim& claim : claims) taken += std::min(claim.wanted, claim.ShareAt(middle));
+    (taken > total ? high : low) = middle;
+  }
+  return high;
+}
+
+// Guarantees that are more than there is shrink alike.
+void FitFloors(double total, std::vector<Claim>* claims) {
+  double asked = 0;
+  for (const Claim& claim : *claims) asked += std::min(claim.floor, claim.wanted);
+  const double room = total * kMostGuaranteedPart;
+  if (asked <= room) return;
+  for (Claim& claim : *claims) claim.floor = std::min(claim.floor, claim.wanted) * room / asked;
+}
+
+Claim Together(const std::vector<Claim>& front_ends, const pb::Rates& rates) {
+  Claim all{.floor = static_cast<double>(rates.guaranteed())};
+  if (rates.highest() != 0) all.ceiling = static_cast<double>(rates.highest());
+  for (const Claim& claim : front_ends) {
+    all.clients += claim.clients;
+    all.wanted += claim.wanted;
+  }
+  return all;
+}
+
+}  // namespace
+
+double RateDivision::Grant(const Flow& flow, double total, int64_t now_ms) {
+  if (Hear(flow, now_ms) || total != total_ || now_ms - divided_ms_ >= kDivideEveryMs) {
+    ForgetSilent(now_ms);
+    Divide(Repay(total, now_ms));
+    divided_ms_ = now_ms;
+    total_ = total;
+  }
+  const AccessPoint& point = points_.at(flow.access_point);
+  return std::min(point.share, point.per_client * std::max(flow.clients, 1u));
+}
+
+bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
+  AccessPoint& point = points_[flow.access_point];
+  point.rates = flow.rates;
+  const auto [place, is_new] = point.front_ends.try_emplace(flow.front_end);
+  Heard& heard = place->second;
+  const auto used = static_cast<double>(flow.use.used());
+  const double elapsed_ms = std::max(flow.elapsed_ms, 1u);
+  const double weight = is_new ? 1 : std::min(1.0, elapsed_ms / kSmoothingMs);
+  heard = {now_ms, std::max(flow.clients, 1u),
+           heard.used + weight * (used * 1'000 / elapsed_ms - heard.used), flow.use.exhausted()};
+  debt_ += used;
+  return is_new;
+}
+
+void RateDivision::ForgetSilent(int64_t now_ms) {
+  for (auto& [id, point] : points_) {
+    std::erase_if(point.front_ends,
+                  [now_ms](const auto& each) { return now_ms - each.second.at_ms > kForgetMs; });
+  }
+  std::erase_if(points_, [](const auto& each) { return each.second.front_ends.empty(); });
+}
+
+// Returns what is left of `total` to be divided. What was used under a much higher limit is no
+// debt.
+double RateDivision::Repay(double total, int64_t now_ms) {
+  if (total == kNoLimit || total_ == 0 || total < total_ * 0.9) {
+    debt_ = 0;
+    return total;
+  }
+  debt_ -= total * static_cast<double>(now_ms - divided_ms_) / 1'000;
+  debt_ = std::clamp(debt_, 0.0, total * kMostDebtSeconds);
+  const double due = std::max(0.0, debt_ - total * kSlackSeconds);
+  return std::max(total - due / kRepaySeconds, total * kLeastPartInDebt);
+}
+
+void RateDivision::Divide(double total) {
+  std::vector<Claim> of_points;
+  std::vector<std::vector<Claim>> of_front_ends;
+  used_ = clients_ = 0;
+  for (auto& [id, point] : points_) {
+    std::vector<Claim>& claims = of_front_ends.emplace_back();
+    point.used = 0;
+    for (const auto& [front_end, heard] : point.front_ends) {
+      claims.push_back(
+          {static_cast<double>(heard.clients), heard.exhausted ? kNoLimit : heard.used});
+      point.used += heard.used;
+      clients_ += heard.clients;
+    }
+    used_ += point.used;
+    of_points.push_back(Together(claims, point.rates));
+  }
+  FitFloors(total, &of_points);
+  const double per_client = PerClient(of_points, total);
+  for (size_t i = 0; auto& [id, point] : points_) {
+    point.share = std::min(total, of_points[i].ShareAt(per_client));
+    point.per_client = PerClient(of_front_ends[i++], point.share);
+  }
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,71 @@
+// Divides one rate of one file system among its access points, and theirs among front-ends, so that
+// every client gets the same unless it wants less (max-min fairness).
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <string>
+#include "proto/meter.pb.h"
+
+namespace openefs::metadata {
+
+inline constexpr double kNoLimit = std::numeric_limits<double>::infinity();
+
+// Rates are per second, times a monotonic clock's milliseconds. One thread at a time.
+class RateDivision {
+ public:
+  // A front-end that is silent for longer has no part any more. It tells every 100 ms.
+  static constexpr int64_t kForgetMs = 600;
+
+  // The clients of one access point at one front-end.
+  struct Flow {
+    uint64_t front_end = 0;
+    const std::string& access_point;
+    const pb::Rates& rates;  // of the access point
+    uint32_t clients = 0;
+    const pb::ShareThroughput::Use& use;
+    uint32_t elapsed_ms = 0;
+  };
+
+  // The rate that `flow` may use from now on, of `total`; either may be kNoLimit. A flow that wants
+  // less than its share is granted all of it, so that it need not ask before it grows, while the
+  // others get what it leaves.
+  double Grant(const Flow& flow, double total, int64_t now_ms);
+
+  // The rate that is in use, and by how many clients.
+  double used() const { return used_; }
+  double UsedBy(const std::string& access_point) const { return points_.at(access_point).used; }
+  uint32_t clients() const { return clients_; }
+
+ private:
+  struct Heard {
+    int64_t at_ms = 0;
+    uint32_t clients = 0;
+    double used = 0;  // smoothed
+    bool exhausted = false;
+  };
+  struct AccessPoint {
+    pb::Rates rates;
+    std::map<uint64_t, Heard> front_ends;
+    double used = 0;
+    double share = 0;
+    double per_client = 0;
+  };
+
+  // True: the flow is new.
+  bool Hear(const Flow& flow, int64_t now_ms);
+  void ForgetSilent(int64_t now_ms);
+  double Repay(double total, int64_t now_ms);
+  void Divide(double total);
+
+  std::map<std::string, AccessPoint> points_;
+  int64_t divided_ms_ = 0;
+  double total_ = 0;  // then
+  // What was used above the total, because flows grew between two divisions.
+  double debt_ = 0;
+  double used_ = 0;
+  uint32_t clients_ = 0;
+};
+
+}  // namespace openefs::metadata

@@ -1,0 +1,102 @@
+#include "metadata/service/throughput_table.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include "common/metering/request_cost.h"
+#include "common/metering/throughput.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr int64_t kBalanceMs = 1'000;
+constexpr int64_t kSweepMs = 100;
+// A file system's debt is repaid by then.
+constexpr int64_t kKeepMs = 10'000;
+
+uint64_t ToWire(double rate) {
+  return rate == kNoLimit ? 0 : static_cast<uint64_t>(std::ceil(rate));
+}
+
+bool IsEnforced(const pb::Throughput& throughput) {
+  return throughput.limits() == pb::Throughput::ENFORCED;
+}
+
+}  // namespace
+
+void ThroughputTable::Reset(int64_t now_ms) {
+  MutexLock lock(mu_);
+  reset_ms_ = now_ms;
+}
+
+pb::GrantsResult ThroughputTable::Share(const pb::ShareThroughput& request,
+                                        ReadBalance read_balance, int64_t now_ms) {
+  pb::GrantsResult result;
+  for (const Demand& demand : request.demands()) {
+    std::optional<Balance> balance;
+    if (Hear(demand, now_ms)) balance = read_balance(demand.fs_id());  // may wait for the disk
+    MutexLock lock(mu_);
+    if (balance.has_value()) {
+      file_systems_[demand.fs_id()].balance = *balance;
+      file_systems_[demand.fs_id()].balance_until_ms = now_ms + kBalanceMs;
+    }
+    Grant(request, demand, now_ms, result.add_grants());
+  }
+  MutexLock lock(mu_);
+  if (now_ms - swept_ms_ >= kSweepMs) Sweep(now_ms);
+  return now_ms - reset_ms_ < kListenMs ? pb::GrantsResult() : result;
+}
+
+bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
+  MutexLock lock(mu_);
+  FileSystem& file_system = file_systems_[demand.fs_id()];
+  file_system.heard_ms = now_ms;
+  if (demand.throughput().revision() >= file_system.throughput.revision()) {
+    file_system.throughput = demand.throughput();
+  }
+  return IsEnforced(file_system.throughput) && now_ms >= file_system.balance_until_ms;
+}
+
+void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& demand,
+                            int64_t now_ms, pb::GrantsResult::Grant* grant) {
+  FileSystem& fs = file_systems_[demand.fs_id()];
+  const auto flow = [&](const pb::Rates& rates, const pb::ShareThroughput::Use& use) {
+    return RateDivision::Flow{
+        request.front_end(), demand.access_point(), rates, demand.clients(), use,
+        request.elapsed_ms()};
+  };
+  const uint64_t permitted =
+      metering::PermittedRate(fs.throughput, fs.balance.standard_bytes, fs.balance.credit_bytes);
+  const double bytes = permitted == 0 ? kNoLimit : static_cast<double>(permitted);
+  const double io_ns = IsEnforced(fs.throughput) ? metering::kIoNsPerSecond : kNoLimit;
+  grant->set_bytes_per_second(
+      ToWire(fs.bytes.Grant(flow(demand.access_point_rates(), demand.bytes()), bytes, now_ms)));
+  grant->set_io_ns_per_second(ToWire(fs.io_ns.Grant(flow({}, demand.io_ns()), io_ns, now_ms)));
+  grant->set_window(WindowOf(fs, demand));
+}
+
+// Clients that get less than is guaranteed need not hold back for others.
+uint32_t ThroughputTable::WindowOf(const FileSystem& file_system, const Demand& demand) const {
+  const RateDivision& bytes = file_system.bytes;
+  const auto lacks = [](double used, const pb::Rates& rates) {
+    return used < static_cast<double>(rates.guaranteed());
+  };
+  const uint64_t parts = uint64_t{std::max(at_work_, 1u)} * bytes.clients();
+  if (parts <= 1 || lacks(bytes.used(), file_system.throughput.rates()) ||
+      lacks(bytes.UsedBy(demand.access_point()), demand.access_point_rates())) {
+    return 0;
+  }
+  return std::max(kLeastWindow, static_cast<uint32_t>(kSharedWindow / parts));
+}
+
+void ThroughputTable::Sweep(int64_t now_ms) {
+  swept_ms_ = now_ms;
+  std::erase_if(file_systems_,
+                [now_ms](const auto& each) { return now_ms - each.second.heard_ms > kKeepMs; });
+  at_work_ = static_cast<uint32_t>(
+      std::count_if(file_systems_.begin(), file_systems_.end(), [now_ms](const auto& each) {
+        return now_ms - each.second.heard_ms <= RateDivision::kForgetMs;
+      }));
+}
+
+}  // namespace openefs::metadata

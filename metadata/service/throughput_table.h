@@ -1,0 +1,65 @@
+// What the clients of a group's file systems may use at each front-end: memory of the group's
+// leader, and nowhere else (docs/throughput.md). Front-ends keep their last grant while there is no
+// leader.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include "absl/functional/function_ref.h"
+#include "common/ids.h"
+#include "common/mutex.h"
+#include "metadata/service/rate_division.h"
+
+namespace openefs::metadata {
+
+// Times are a monotonic clock's milliseconds. Any thread.
+class ThroughputTable {
+ public:
+  // A new leader grants nothing for so long, because it has not heard every front-end yet.
+  static constexpr int64_t kListenMs = 400;
+  // Requests that all clients together may have running without showing that they delay nobody.
+  static constexpr uint32_t kSharedWindow = 32;
+  static constexpr uint32_t kLeastWindow = 1;
+
+  // Of a file system, from the group's state.
+  struct Balance {
+    uint64_t standard_bytes = 0;
+    uint64_t credit_bytes = 0;
+  };
+  using ReadBalance = absl::FunctionRef<Balance(FileSystemId)>;
+
+  // A term begins.
+  void Reset(int64_t now_ms);
+
+  // `read_balance` is called once a second for each file system whose limits are enforced.
+  pb::GrantsResult Share(const pb::ShareThroughput& request, ReadBalance read_balance,
+                         int64_t now_ms);
+
+ private:
+  using Demand = pb::ShareThroughput::Demand;
+
+  struct FileSystem {
+    pb::Throughput throughput;
+    Balance balance;
+    int64_t balance_until_ms = 0;
+    int64_t heard_ms = 0;
+    RateDivision bytes;
+    RateDivision io_ns;
+  };
+
+  // True: the file system's balance has to be read.
+  bool Hear(const Demand& demand, int64_t now_ms) ABSL_LOCKS_EXCLUDED(mu_);
+  void Grant(const pb::ShareThroughput& request, const Demand& demand, int64_t now_ms,
+             pb::GrantsResult::Grant* grant) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  uint32_t WindowOf(const FileSystem& file_system, const Demand& demand) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Sweep(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  Mutex mu_;
+  int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  int64_t swept_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  uint32_t at_work_ ABSL_GUARDED_BY(mu_) = 0;  // file systems, then
+  std::map<FileSystemId, FileSystem> file_systems_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace openefs::metadata

@@ -1,0 +1,41 @@
+// Who was busy in the last seconds, and on which files: for `openefs top` and the console.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include "absl/container/flat_hash_map.h"
+#include "common/metering/request_cost.h"
+#include "common/random.h"
+
+namespace openefs::traffic {
+
+// A request that has ended.
+struct Outcome {
+  metering::RequestIo io;
+  uint64_t inode = 0;  // of its last current file; 0: none
+  int64_t came_ns = 0;
+  int64_t waited_ns = 0;
+};
+
+// Times are a monotonic clock's nanoseconds. One thread at a time.
+class Activity {
+ public:
+  explicit Activity(int64_t now_ns) : began_ns_(now_ns), random_(static_cast<uint64_t>(now_ns)) {}
+
+  void Add(const std::string& address, const Outcome& outcome, int64_t now_ns);
+  // Begins the next window if this one has lasted two seconds.
+  void Tick(int64_t now_ns);
+  // The last whole window, without file system and access point.
+  const pb::Activity& last() const { return last_; }
+
+ private:
+  void Sample(uint64_t inode, uint64_t metered_bytes);
+
+  int64_t began_ns_;
+  SeededRandom random_;
+  absl::flat_hash_map<std::string, pb::Activity::Client> clients_;  // by address
+  pb::Activity current_;
+  pb::Activity last_;
+};
+
+}  // namespace openefs::traffic

@@ -1,0 +1,75 @@
+// All requests for one file system and access point at this front-end: throttled and counted.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+#include "absl/container/flat_hash_set.h"
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "server/traffic/activity.h"
+#include "server/traffic/flow_settings.h"
+#include "server/traffic/throttle.h"
+
+namespace openefs::traffic {
+
+// Any thread.
+class Flow : public std::enable_shared_from_this<Flow> {
+ public:
+  // `clock` outlives every request.
+  Flow(FlowSettings settings, const Clock* clock);
+
+  // ---- for connections
+
+  // Settings that are older than the flow's are ignored.
+  void Update(const FlowSettings& settings);
+  void AddConnections(int change);
+
+  // As Throttle's. TryBegin sets the request's cost from `expected`.
+  bool TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request);
+  void BeginAnyway(const Request& request);
+  void Wait(Waiter waiter);
+  void End(const Request& request, const std::string& address, const Outcome& outcome,
+           int64_t now_ns);
+  void Dismiss(const void* connection);
+
+  // The life cycle has to hear that the file was read.
+  void NoteRead(InodeId inode);
+
+  // ---- for the front-end's agents
+
+  // Every 100 ms. Nothing: no client is at work.
+  std::optional<pb::ShareThroughput::Demand> Tick();
+  void SetGrant(const pb::GrantsResult::Grant& grant);
+
+  // Adds what was counted since the last call, and the most connections since then.
+  void TakeReport(pb::RecordIo::Report* report);
+  std::vector<InodeId> TakeReads();
+  bool HasUntold();
+  pb::Activity LastActivity();
+  FileSystemId fs_id() const { return fs_id_; }
+
+ private:
+  Cost CostOf(const metering::RequestIo& io) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void LimitUntilGranted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Lets those go whose turn has come, and sets a timer for the next.
+  void Dispatch(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OnTimer();
+
+  const FileSystemId fs_id_;
+  const Clock* const clock_;
+
+  Mutex mu_;
+  FlowSettings settings_ ABSL_GUARDED_BY(mu_);
+  Throttle throttle_ ABSL_GUARDED_BY(mu_);
+  bool has_grant_ ABSL_GUARDED_BY(mu_) = false;
+  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  Activity activity_ ABSL_GUARDED_BY(mu_);
+  pb::IoStatistics io_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<InodeId> reads_ ABSL_GUARDED_BY(mu_);
+  int connections_ ABSL_GUARDED_BY(mu_) = 0;
+  int most_connections_ ABSL_GUARDED_BY(mu_) = 0;  // since the last report
+};
+
+}  // namespace openefs::traffic

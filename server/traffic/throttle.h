@@ -1,0 +1,94 @@
+// Decides when each request of one file system and access point may run at this front-end: within
+// the granted rates, with at most a window of each client's requests at a time, and in the order of
+// start-time fair queueing (Goyal, Vin and Cheng, 1996). No request is ever refused.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <set>
+#include <utility>
+#include <vector>
+#include "absl/container/node_hash_map.h"
+#include "absl/functional/any_invocable.h"
+#include "server/traffic/spare_window.h"
+#include "server/traffic/token_bucket.h"
+
+namespace openefs::traffic {
+
+struct Cost {
+  double bytes = 0;  // metered
+  double io_ns = 0;
+};
+
+// A client's READs and WRITEs wait apart from its other requests, so that a `stat` does not stand
+// behind 64 MiB.
+struct Request {
+  uint64_t client = 0;
+  bool has_data = false;
+  Cost cost;  // as far as it is known before it runs
+};
+
+struct Waiter {
+  Request request;
+  const void* connection = nullptr;
+  // Is called under a lock: it may only hand the request to its own thread.
+  absl::AnyInvocable<void(bool may_run)> go;
+  // May be empty. Tick calls it for the first waiter of each client; it must not block.
+  std::function<void()> still_waits = {};
+};
+
+// Times are a monotonic clock's nanoseconds. One thread at a time. It holds no more waiters than
+// the connections let in (server/rpc/connection.h).
+class Throttle {
+ public:
+  void SetGrant(const pb::GrantsResult::Grant& grant, int64_t now_ns);
+
+  // True: the request runs now, until End. False: it has to Wait.
+  bool TryBegin(const Request& request, int64_t now_ns);
+  void BeginAnyway(const Request& request, int64_t now_ns);
+  void Wait(Waiter waiter);
+  void End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns);
+
+  // The waiters that run now, until End. To be asked after each other call that changes something,
+  // and when DueInNs has passed.
+  std::vector<Waiter> TakeDue(int64_t now_ns);
+  // 0: nobody waits for a rate.
+  int64_t DueInNs(int64_t now_ns) { return ready_.empty() ? 0 : RatesWaitNs(now_ns); }
+  // The waiters of a connection that ends. They never run.
+  std::vector<Waiter> TakeOf(const void* connection);
+
+  // Every 100 ms, after TakeDue. Fills in clients, bytes and io_ns.
+  void Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand);
+  bool idle() const { return lanes_.empty(); }
+
+ private:
+  using LaneId = std::pair<uint64_t, bool>;  // client, has_data
+
+  struct Lane {
+    std::list<Waiter> waiters;
+    uint32_t running = 0;
+    double tag = 0;  // virtual time at which its next request starts
+    SpareWindow spare;
+    bool held_back = false;  // by its window, since the last tick
+    bool stalled = false;
+    int64_t moved_ns = 0;  // when a request last began or ended
+  };
+
+  static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
+  int64_t RatesWaitNs(int64_t now_ns);
+  bool HasRoom(const Lane& lane) const;
+  double WeightOf(const Cost& cost) const;
+  void Begin(Lane& lane, const Cost& cost, int64_t now_ns);
+  // Puts the lane into `ready_` or takes it out, as it stands now.
+  void Place(const LaneId& id, Lane& lane);
+
+  TokenBucket bytes_;
+  TokenBucket io_ns_;
+  uint32_t window_ = 0;  // 0: no limit
+  double virtual_time_ = 0;
+  absl::node_hash_map<LaneId, Lane> lanes_;
+  std::set<std::pair<double, LaneId>> ready_;  // lanes that wait for the rates alone, by tag
+};
+
+}  // namespace openefs::traffic

@@ -1,0 +1,60 @@
+#include "server/traffic/ticket.h"
+
+#include <utility>
+#include "server/rpc/await.h"
+
+namespace openefs::traffic {
+
+Connection::Connection(std::shared_ptr<Flow> flow, const FlowSettings& settings,
+                       std::string address, rpc::ConnectionState* state)
+    : flow_(std::move(flow)),
+      address_(std::move(address)),
+      state_(state),
+      metrics_(settings, address_) {
+  flow_->AddConnections(1);
+}
+
+void Connection::End() {
+  if (waiting_ > 0) flow_->Dismiss(this);
+}
+
+Ticket::Ticket(Connection& connection, uint64_t client, const Clock& clock)
+    : connection_(connection), clock_(clock) {
+  request_.client = client;
+  outcome_.came_ns = clock.MonotonicNs();
+}
+
+Ticket::~Ticket() {
+  if (!began_) return;
+  const int64_t now_ns = clock_.MonotonicNs();
+  connection_.flow_->End(request_, connection_.address_, outcome_, now_ns);
+  connection_.metrics_.Add(outcome_, now_ns);
+}
+
+bool Ticket::TryBegin(const metering::RequestIo& expected) {
+  record_bytes_ = expected.message_bytes;
+  request_.has_data = expected.HasData();
+  began_ = connection_.flow_->TryBegin(expected, outcome_.came_ns, &request_);
+  return began_;
+}
+
+void Ticket::BeginAnyway() {
+  connection_.flow_->BeginAnyway(request_);
+  began_ = true;
+}
+
+boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {
+  if (connection_.state_->ending) co_return false;
+  const int64_t since_ns = clock_.MonotonicNs();
+  ++connection_.waiting_;
+  connection_.state_->on_park(true, record_bytes_);
+  began_ = co_await rpc::Await<bool>([&](auto go) {
+    connection_.flow_->Wait({request_, &connection_, std::move(go), std::move(still_waits)});
+  });
+  connection_.state_->on_park(false, record_bytes_);
+  --connection_.waiting_;
+  outcome_.waited_ns = clock_.MonotonicNs() - since_ns;
+  co_return began_;
+}
+
+}  // namespace openefs::traffic

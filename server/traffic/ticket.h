@@ -1,0 +1,67 @@
+// A connection's part in its flow, and one request's way through the flow.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+#include "server/rpc/program.h"
+#include "server/traffic/connection_metrics.h"
+#include "server/traffic/flow.h"
+
+namespace openefs::traffic {
+
+// On the connection's thread. It outlives the connection's requests.
+class Connection {
+ public:
+  Connection(std::shared_ptr<Flow> flow, const FlowSettings& settings, std::string address,
+             rpc::ConnectionState* state);
+  ~Connection() { flow_->AddConnections(-1); }
+
+  Flow& flow() { return *flow_; }
+  // The connection is ending: its requests that wait do not run.
+  void End();
+
+ private:
+  friend class Ticket;
+
+  const std::shared_ptr<Flow> flow_;
+  const std::string address_;
+  rpc::ConnectionState* const state_;
+  ConnectionMetrics metrics_;
+  int waiting_ = 0;
+};
+
+// On the connection's thread. A request that has had its turn is counted when its ticket goes.
+class Ticket {
+ public:
+  // `client` tells the NFS clients of a flow apart.
+  Ticket(Connection& connection, uint64_t client, const Clock& clock);
+  ~Ticket();
+  Ticket(const Ticket&) = delete;
+  Ticket& operator=(const Ticket&) = delete;
+
+  // False: the request has to Wait.
+  bool TryBegin(const metering::RequestIo& expected);
+  // False: the connection has ended. `still_waits`: as Waiter's.
+  boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
+
+  // The request has run without its turn: it is charged all the same.
+  void BeginAnyway();
+
+  // What the request has done, and on which file.
+  void Settle(const metering::RequestIo& io, InodeId inode) {
+    outcome_.io = io;
+    outcome_.inode = inode;
+  }
+
+ private:
+  Connection& connection_;
+  const Clock& clock_;
+  Request request_;
+  Outcome outcome_;
+  size_t record_bytes_ = 0;
+  bool began_ = false;
+};
+
+}  // namespace openefs::traffic

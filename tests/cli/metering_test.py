@@ -1,0 +1,182 @@
+#!/usr/bin/env python3
+"""What the command line, CloudWatch and Prometheus tell of the throughput and the storage of `openefs dev`.
+
+usage: metering_test.py OPENEFS_BINARY
+"""
+
+import csv
+import json
+import os
+import time
+import unittest
+import urllib.request
+
+import dev
+import nfs
+
+try:
+    from botocore.exceptions import ClientError
+except ImportError:
+    dev.skip("python3-boto3 is not installed")
+
+FILES = 5
+FILE_BYTES = 96 << 10
+STORED_BYTES = 6144 + FILES * (FILE_BYTES + 2048)
+
+
+class Cluster(unittest.TestCase):
+    """Has the file system `filled`."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.dev = dev.Dev(metrics=f"127.0.0.1:{dev.free_port()}")
+        cls.addClassCleanup(cls.dev.stop)
+        cls.efs, cls.watch = cls.dev.client("efs"), cls.dev.client("cloudwatch")
+        made = cls.ask("fs create filled --throughput-mode provisioned --provisioned-mibps 10 --ia-after 7")
+        cls.fs = made["FileSystemId"]
+        with nfs.Client(made["MountTargets"][0]["IpAddress"], cls.dev.nfs_port) as client:
+            for i in range(FILES):
+                assert client.write(b"%d" % i, os.urandom(FILE_BYTES)) == nfs.OK
+        dev.wait(lambda: [point for point in cls.statistics("DataWriteIOBytes") if point["SampleCount"] == FILES])
+
+    @classmethod
+    def say(cls, command):
+        done = cls.dev.run(*command.split())
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    @classmethod
+    def ask(cls, command):
+        return json.loads(cls.say(command + " --json"))
+
+    @classmethod
+    def metric(cls, name):
+        return {"Namespace": "AWS/EFS", "MetricName": name, "Dimensions": [{"Name": "FileSystemId", "Value": cls.fs}]}
+
+    @staticmethod
+    def this_hour():
+        return {"StartTime": time.time() - 1800, "EndTime": time.time() + 1800}
+
+    @classmethod
+    def statistics(cls, name, watch=None, **changes):
+        request = {**cls.metric(name), **cls.this_hour(), "Period": 3600, "Statistics": ["Sum", "SampleCount", "Maximum"]}
+        return (watch or cls.watch).get_metric_statistics(**{**request, **changes})["Datapoints"]
+
+
+class MeteringTest(Cluster):
+    def refused(self, command, why):
+        done = self.dev.run(*command.split())
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn(why, done.stderr)
+
+    def watch_as(self, user):
+        identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
+        return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
+
+    def scrape(self):
+        with urllib.request.urlopen(f"http://{self.dev.metrics}/metrics") as answer:
+            return answer.read().decode()
+
+    def test_limits_follow_the_cluster_unless_they_are_set(self):
+        self.say("fs create limited --no-mount-targets")
+        for command, mibps in [("fs list", 0), ("cluster set --throughput-limits on", 100),
+                               ("fs update limited --limits off", 0), ("fs update limited --limits default", 100),
+                               ("cluster set --throughput-limits off", 0), ("fs update limited --highest-mibps 7", 7),
+                               ("fs update limited --highest-mibps 0 --throughput-mode elastic", 5120)]:
+            self.say(command)
+            throughput = self.ask("fs describe limited")["Meter"]["Throughput"]
+            self.assertEqual(throughput.get("PermittedThroughput", 0), mibps << 20, command)
+        self.refused("fs update limited --highest-mibps 2 --guaranteed-mibps 3", "must not be more")
+        self.refused("fs update limited --highest-mibps nan", "HighestMibps")
+        self.refused("fs update limited", "At least 1")
+
+    def test_a_life_cycle_is_changed_in_parts(self):
+        self.say("fs create cold --no-mount-targets --ia-after 30 --back-after-access")
+        self.say("fs update cold --archive-after 90 --throughput-mode elastic")
+        self.assertIn("to IA after 30 d, to Archive after 90 d, back after one access", self.say("fs describe cold"))
+        self.say("fs update cold --archive-after 0 --throughput-mode bursting --no-back-after-access")
+        self.assertRegex(self.say("fs describe cold"), r"(?s)to IA after 30 d\n.*credits 2.1 TiB")
+        self.refused("fs create wrong --archive-after 90", "elastic")
+        dev.wait(lambda: "wrong" not in self.say("fs list"))
+
+    def test_one_zone(self):
+        done = self.dev.run("fs", "create", "--zone", "az-c", "--json")
+        self.assertIn("it is lost if", done.stderr)
+        made = json.loads(done.stdout)
+        target, = made["MountTargets"]
+        self.assertEqual((made["AvailabilityZoneName"], made["AvailabilityZoneId"]), ("az-c", target["AvailabilityZoneId"]))
+        self.assertIn("for standard in az-c: whole", self.say("cluster status"))
+
+    def test_access_points_have_rates_and_a_size(self):
+        point = self.ask("access-point create filled")["AccessPointId"]
+        self.say(f"access-point update {point} --guaranteed-mibps 1.5 --highest-mibps 4")
+        self.assertIn(f"1.5 MiB/s guaranteed, at most 4 MiB/s for {point}", self.say("fs describe filled"))
+        self.assertEqual(self.ask(f"fs du --access-point {point}")["Bytes"], STORED_BYTES)
+        self.refused("fs du filled /nowhere", "no such file")
+
+    def test_top(self):
+        made = self.ask("fs create busy")
+        with self.dev.load(made["MountTargets"][0]["IpAddress"]):
+            dev.wait(lambda: "bench" in self.say("top --once"))
+            top = self.ask("top busy --once")
+        client, = top["Clients"]
+        self.assertGreater(client["WrittenBytesPerSecond"], 0)
+        self.assertAlmostEqual(sum(one["RequestsPerSecond"] for one in top["Directories"]), client["RequestsPerSecond"], delta=3)
+
+    def test_statistics(self):
+        written, = self.statistics("DataWriteIOBytes")
+        self.assertEqual((written["Sum"], written["Maximum"], written["Unit"]), (FILES * FILE_BYTES, FILE_BYTES, "Bytes"))
+        self.assertEqual(self.statistics("TimeSinceLastSync"), [])
+        self.assertEqual(self.statistics("DataWriteIOBytes", Unit="Seconds"), [])
+        self.assertEqual(self.statistics("DataWriteIOBytes", Dimensions=[]), [])
+        for code, change in [("Value", {"Period": 90}), ("Value", {"EndTime": 0}), ("Value", {"Statistics": ["Median"]}),
+                             ("Combination", {"StartTime": 0})]:
+            with self.assertRaisesRegex(ClientError, f"InvalidParameter{code}"):
+                self.statistics("DataWriteIOBytes", **change)
+
+    def test_utilization_by_metric_math(self):
+        def query(name, metric, stat):
+            return {"Id": name, "ReturnData": False, "MetricStat": {"Metric": self.metric(metric), "Period": 3600, "Stat": stat}}
+        result, = self.watch.get_metric_data(**self.this_hour(), MetricDataQueries=[
+            query("m1", "MeteredIOBytes", "Sum"), query("m2", "PermittedThroughput", "Average"),
+            {"Id": "e1", "Expression": "(m1/PERIOD(m1))*100/m2", "Label": "<used> & more"}])["MetricDataResults"]
+        self.assertEqual(result["Label"], "<used> & more")
+        self.assertAlmostEqual(result["Values"][0], self.statistics("MeteredIOBytes")[0]["Sum"] / 36 / (10 << 20))
+
+    def test_metrics_keep_to_accounts_and_policies(self):
+        stranger = self.watch_as("bob --account 111111111111")
+        self.assertEqual((stranger.list_metrics()["Metrics"], self.statistics("TotalIOBytes", stranger)), ([], []))
+        with open(os.path.join(self.dev.directory, "policy"), "w") as policy:
+            json.dump({"Statement": [{"Effect": "Allow", "Action": "cloudwatch:List*", "Resource": "*"}]}, policy)
+        lister = self.watch_as("ann --policy " + policy.name)
+        self.assertEqual(lister.list_metrics(**self.metric("TotalIOBytes"))["Metrics"], [self.metric("TotalIOBytes")])
+        with self.assertRaisesRegex(ClientError, "AccessDenied"):
+            self.statistics("TotalIOBytes", lister)
+
+    def test_prometheus(self):
+        gauge = f'openefs_efs_storage_bytes{{file_system="{self.fs}",storage_class="Standard"}} {STORED_BYTES}\n'
+        dev.wait(lambda: gauge in self.scrape())
+
+
+class MonthsLaterTest(Cluster):
+    def size(self):
+        return self.ask("fs describe filled")["SizeInBytes"]
+
+    def test_classes_and_the_usage_report(self):
+        self.dev.options = ("--days-ahead", "70")
+        self.dev.restart(lambda: None)
+        dev.wait(lambda: self.size()["ValueInIA"] == FILES * FILE_BYTES)
+        self.assertEqual(self.size()["ValueInStandard"], STORED_BYTES - FILES * FILE_BYTES)
+        self.assertEqual(self.ask("fs du filled")["Classes"][1],
+                         {"Name": "IA", "Bytes": FILES * FILE_BYTES, "Objects": FILES, "OverheadBytes": FILES * (32 << 10)})
+        dev.wait(lambda: len(self.ask("fs usage filled")) >= 3)
+        months = self.ask("fs usage filled")
+        self.assertEqual(sum(month["DataWriteIOBytes"] for month in months), FILES * FILE_BYTES)
+        whole, = csv.DictReader(self.say(f"fs usage filled --csv --month {months[1]['Month']}").splitlines())
+        self.assertAlmostEqual(float(whole["StandardGiBMonths"]), STORED_BYTES / 2**30)
+        self.assertAlmostEqual(float(whole["ProvisionedMibpsMonths"]), 10, delta=0.01)
+        self.assertIn(self.fs, self.say("fs usage"))
+
+
+if __name__ == "__main__":
+    dev.run_tests()

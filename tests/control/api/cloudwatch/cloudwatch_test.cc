@@ -1,0 +1,142 @@
+#include "control/api/cloudwatch/cloudwatch.h"
+
+#include <boost/json/serialize.hpp>
+#include <catch2/catch.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "common/metering/request_cost.h"
+#include "control/api/protocol.h"
+#include "tests/control/api/efs/efs_fixture.h"
+
+namespace openefs::control {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int64_t kFirstSecond = 1'700'000'000 / 60 * 60;  // where a TestGroup begins
+constexpr int kDayMinutes = 1'440;
+
+struct Watched : EfsFixture {
+  // Records one write, and lets so many minutes pass.
+  void Write(uint64_t bytes, int64_t minutes = 1) {
+    pb::Operation record;
+    record.mutable_record_io()->set_reporter(1);
+    record.mutable_record_io()->set_sequence(++sequence);
+    pb::RecordIo::Report* report = record.mutable_record_io()->add_reports();
+    report->set_fs_id(metadata::testing::kFs);
+    metering::AddRequest({.written_bytes = bytes}, {}, report->mutable_io());
+    REQUIRE(cluster.namespaces().Run({record}).error() == pb::FS_OK);
+    cluster.namespaces().AdvanceMs(minutes * 60'000);
+  }
+
+  // The answer, or the error under "Code".
+  json::object Ask(const std::string& action, const json::object& members) {
+    const auto decoded = std::get<cloudwatch::Request>(
+        cloudwatch::Decode({"POST",
+                            "/",
+                            {{"x-amz-target", kCloudWatchTarget + action}},
+                            json::serialize(members),
+                            ""}));
+    const ApiResult result =
+        cloudwatch::RunAction({services, caller, {}, {}, decoded.body}, *decoded.action);
+    if (const auto* error = std::get_if<ApiError>(&result)) return {{"Code", error->code}};
+    return std::get<ApiReply>(result).body->as_object();
+  }
+
+  json::object Query(const char* query, const char* name, const char* stat, int period_s = 60) {
+    json::object metric = {{"Namespace", "AWS/EFS"}, {"MetricName", name}};
+    metric["Dimensions"].emplace_array().push_back({{"Name", "FileSystemId"}, {"Value", id}});
+    return {{"Id", query},
+            {"MetricStat", {{"Metric", metric}, {"Period", period_s}, {"Stat", stat}}}};
+  }
+
+  // The values of the first query from all pages, or the code of the error.
+  std::string Values(const std::vector<json::object>& queries) {
+    json::object request = options;
+    request["MetricDataQueries"] = json::array(queries.begin(), queries.end());
+    json::array values;
+    do {
+      json::object page = Ask("GetMetricData", request);
+      if (page.contains("Code")) return TextOf(page, "Code");
+      const json::value& first = page.at("MetricDataResults").at(0);
+      if (first.at("Id") != queries.front().at("Id")) break;
+      for (const json::value& value : first.at("Values").as_array()) values.push_back(value);
+      request["NextToken"] = page["NextToken"];
+    } while (!request["NextToken"].is_null());
+    return json::serialize(values);
+  }
+
+  std::string Math(const std::string& expression) {
+    return Values({{{"Id", "e"}, {"Expression", expression}},
+                   Query("w", "DataWriteIOBytes", "Sum"),
+                   Query("r", "DataReadIOBytes", "Sum")});
+  }
+
+  const std::string id = CreateFileSystem("one");
+  uint64_t sequence = 0;
+  json::object options = {
+      {"StartTime", kFirstSecond}, {"EndTime", 2 * kFirstSecond}, {"ScanBy", "TimestampAscending"}};
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Watched, "CloudWatch sums requests by period, and pages in both directions") {
+  for (const int bytes : {10, 30, 50, 70, 90}) Write(bytes);
+  options["MaxDatapoints"] = 2;
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Sum", 120)}) == "[40,120,90]");
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Minimum", 120)}) == "[10,50,90]");
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Average", 120)}) == "[20,60,90]");
+  options.erase("ScanBy");
+  options["EndTime"] = kFirstSecond + 240;
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Maximum")}) == "[70,50,30,10]");
+  options["NextToken"] = "1:0";
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Sum")}) == "InvalidNextToken");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch carries levels over idle minutes, but not over an outage") {
+  Write(10, 100);
+  Write(10, 4);
+  options["StartTime"] = kFirstSecond + 60;
+  CHECK(Values({Query("m", "BurstCreditBalance", "SampleCount", 3'600)}) == "[30,5]");
+  CHECK(Values({Query("m", "TotalIOBytes", "SampleCount", 3'600)}) == "[1]");
+  CHECK(Values({Query("m", "PermittedThroughput", "Average")}) == "[]");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch reads several days, and bounds the work of an expression") {
+  for (int minute = 0; minute < 2 * kDayMinutes + 1; ++minute) Write(1);
+  CHECK(Values({Query("m", "DataWriteIOBytes", "Sum", 60 * kDayMinutes)}) == "[1440,1440,1]");
+  std::string endless = "w";
+  for (int i = 0; i < 1'000; ++i) endless += "+1";
+  CHECK(Math(endless) == "ValidationError");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch's metric math") {
+  Write(600);
+  Write(1'200);
+  CHECK(Math(" (w/10) / PERIOD( w ) ") == "[1,2]");
+  CHECK(Math("1 + 2*-w - 3 - .5e1") == "[-1207,-2407]");
+  CHECK(Math("r + w") == "[600,1200]");
+  CHECK(Math("w / (w - 600)") == "[2]");
+  for (const char* wrong :
+       {"e", "x", "1+1", "w+", "(w", "w)", "w w", "SUM(w)", "w/PERIOD(1)", "w*1e999", " "}) {
+    CAPTURE(wrong);
+    CHECK(Math(wrong) == "ValidationError");
+  }
+  CHECK(Math(std::string(1'000, '(') + "w" + std::string(1'000, ')')) == "ValidationError");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch lists at most 500 metrics at a time") {
+  for (int i = 1; i < 40; ++i) CreateFileSystem(absl::StrCat(i));
+  const json::object first = Ask("ListMetrics", {});
+  const json::object second = Ask("ListMetrics", {{"NextToken", first.at("NextToken")}});
+  CHECK(first.at("Metrics").as_array().size() == 29 * 17);
+  CHECK(second.at("Metrics").as_array().size() == 11 * 17);
+  CHECK_FALSE(second.contains("NextToken"));
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch does not take a silent meter for an idle one") {
+  cluster.namespaces_answer = false;
+  CHECK(Math("w") == "ServiceUnavailable");
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,341 @@
+// The jobs lifecycle and merge_extents over the real state machine, with a clock that the test
+// moves.
+#include <catch2/catch.hpp>
+#include <cstdlib>
+#include "common/blob_ids.h"
+#include "common/limits.h"
+#include "common/random.h"
+#include "metadata/store/check.h"
+#include "metadata/store/keys.h"
+#include "metadata/store/transaction.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+#include "proto/records.pb.h"
+#include "tests/control/jobs/job_on_groups.h"
+
+namespace openefs::control {
+namespace {
+
+namespace nfs = metadata::testing;
+using enum StorageClass;
+using nfs::kFs;
+constexpr int64_t kHourMs = 3'600'000;
+
+class Blobs final : public datastore::BlobClient {
+ public:
+  void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
+  void Write(BufferList bytes, datastore::BlobTarget target,
+             absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
+    if (on_write) on_write();
+    done(Store(std::string(bytes.at(0).view()), target.pool.storage_class));
+  }
+  void Read(datastore::BlobRange range,
+            absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
+    done(BufferList{Buffer::Copy(stored.at(range.id.low).substr(range.offset, range.length))});
+  }
+  void Delete(std::vector<BlobId>, absl::AnyInvocable<void(absl::Status)>) override { FAIL(); }
+  void Repair(BlobId, uint32_t, uint32_t,
+              absl::AnyInvocable<void(absl::StatusOr<uint32_t>)>) override {
+    FAIL();
+  }
+
+  datastore::WrittenBlob Store(const std::string& bytes, StorageClass in) {
+    stored.push_back(bytes);
+    return {BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, stored.size() - 1),
+            static_cast<uint32_t>(bytes.size())};
+  }
+
+  uint64_t now_ms = 1'700'000'000'000;
+  std::vector<std::string> stored;
+  std::function<void()> on_write;
+};
+
+struct World {
+  World() {
+    for (uint32_t id = 1; id <= 6; ++id) {
+      pb::Operation operation;
+      operation.mutable_register_data_node()->set_cluster_id(std::string(16, 'c'));
+      pb::DataNode* node = operation.mutable_register_data_node()->mutable_node();
+      node->set_node_id(id);
+      node->set_az(std::to_string(id % 3));
+      node->set_store_id(std::string(16, static_cast<char>(id)));
+      REQUIRE(on.groups.system.Run({operation}).error() == pb::FS_OK);
+    }
+  }
+
+  void SetPolicy(uint32_t ia_days, uint32_t archive_days, bool back) {
+    policy.set_version(policy.version() + 1);
+    policy.set_ia_after_days(ia_days);
+    policy.set_archive_after_days(archive_days);
+    policy.set_back_after_access(back);
+    pb::EfsFileSystem fs;
+    fs.set_fs_id(kFs);
+    *fs.mutable_lifecycle() = policy;
+    REQUIRE(on.records
+                .Change(metadata::RecordChange().Put(efs_keys::FileSystem("0", "fs"),
+                                                     fs.SerializeAsString()))
+                .ok());
+    Settle();
+  }
+
+  void Pass(int64_t hours) {
+    names.AdvanceMs(hours * kHourMs);
+    blobs.now_ms += static_cast<uint64_t>(hours * kHourMs);
+    Settle();
+  }
+
+  // With new jobs, as after a crash.
+  void Settle() {
+    const auto lifecycle = MakeLifecycleJob();
+    const auto merge = MakeMergeExtentsJob([](FileSystemId) { return metadata::DataHome(); });
+    for (bool more = true; more;) {
+      auto cluster = std::make_shared<pb::ClusterState>(*on.groups.State());
+      cluster->add_file_systems()->set_fs_id(kFs);
+      cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
+      change_map(*cluster->mutable_map());
+      JobContext context{on.groups, blobs, on.connect, on.clock, on.signal, cluster, on.items};
+      more = lifecycle->RunRound(context).value() != RoundEnd::kIdle;
+      change_node_for_moves(*cluster->mutable_map()->mutable_data_nodes(0));
+      while (merge->RunRound(context).value() == RoundEnd::kMore) {
+      }
+    }
+  }
+
+  pb::FileRef Make(const std::string& bytes) {
+    const auto made = client.Run(
+        {nfs::Open(std::to_string(made_files++), 3, "o", pb::Open::GUARDED), nfs::GetFile()});
+    const pb::FileRef file = made.results(2).file();
+    client.Run({nfs::PutFile(file), nfs::Close(made.results(1).open().stateid())});
+    for (size_t at = 0; at < bytes.size(); at += kMaxIoBytes)
+      Write(file, at, bytes.substr(at, kMaxIoBytes));
+    return file;
+  }
+
+  void Write(const pb::FileRef& file, uint64_t offset, const std::string& bytes) {
+    pb::Operation operation;
+    pb::WriteCommit* write = operation.mutable_write_commit();
+    write->mutable_stateid()->set_other(std::string(12, '\0'));
+    write->set_offset(offset);
+    write->set_length(static_cast<uint32_t>(bytes.size()));
+    write->set_inline_data(bytes);
+    if (bytes.size() > kInlineBytes) {
+      *write->mutable_blob()->mutable_id() = ToProto(blobs.Store(bytes, kStandard).id);
+      write->mutable_blob()->set_length(write->length());
+    }
+    REQUIRE(names.Run({nfs::PutFile(file), operation}).error() == pb::FS_OK);
+  }
+
+  // `noted`: as a front-end does it.
+  std::string Read(const pb::FileRef& file, bool noted = true) {
+    std::string bytes;
+    for (pb::ReadPlanResult plan; !plan.end_of_file();) {
+      pb::Operation read, note;
+      read.mutable_read_plan()->mutable_stateid()->set_other(std::string(12, '\0'));
+      read.mutable_read_plan()->set_offset(bytes.size());
+      read.mutable_read_plan()->set_count(kMaxIoBytes);
+      const pb::OperationResult result = names.Run({nfs::PutFile(file), read});
+      REQUIRE(result.error() == pb::FS_OK);
+      plan = result.read_plan();
+      for (const auto& piece : plan.pieces()) {
+        bytes += piece.hole() ? std::string(piece.length(), '\0') : piece.inline_data();
+        if (piece.has_blob())
+          bytes.append(blobs.stored.at(piece.blob().id().low()), piece.blob().blob_offset(),
+                       piece.length());
+      }
+      if (!noted || plan.note_access() == 0) continue;
+      note.mutable_note_access()->set_fs_id(kFs);
+      note.mutable_note_access()->add_inodes(plan.note_access());
+      REQUIRE(names.Run({note}).error() == pb::FS_OK);
+      ++notes;
+    }
+    return bytes;
+  }
+
+  pb::UsageRecord Usage() {
+    pb::Operation read;
+    read.mutable_read_meter()->set_fs_id(kFs);
+    return names.Run({read}).meter().usage();
+  }
+
+  void CheckStore() {
+    REQUIRE(metadata::CheckStore(*names.Snapshot()).problems == std::vector<std::string>());
+  }
+
+  JobOnGroups on{nullptr};
+  nfs::TestGroup& names = on.groups.namespaces;
+  nfs::TestClient client{&names, "client"};
+  Blobs blobs;
+  pb::LifecyclePolicy policy;
+  std::function<void(pb::ClusterMap&)> change_map = [](auto&) {};
+  std::function<void(pb::DataNode&)> change_node_for_moves = [](auto&) {};
+  int made_files = 0;
+  int notes = 0;
+};
+
+// What the EFS User Guide says of a file.
+struct ModelFile {
+  pb::FileRef file;
+  std::string bytes;
+  uint32_t used_day = 0;
+  StorageClass in = kStandard;
+
+  void Use(uint32_t day, bool writes, const pb::LifecyclePolicy& policy) {
+    if (policy.back_after_access()) in = kStandard;
+    if (writes || in == kStandard) used_day = day;
+  }
+  void Age(uint32_t day, uint32_t ia_days, uint32_t archive_days) {
+    if (ia_days != 0 && in == kStandard && day > used_day + ia_days) in = kInfrequentAccess;
+    if (archive_days != 0 && day > used_day + archive_days) in = kArchive;
+  }
+};
+
+void Compare(World& world, const std::vector<ModelFile>& files) {
+  int64_t count[3] = {}, blocks[3] = {};
+  const auto snapshot = world.names.Snapshot();
+  auto row = snapshot->Scan(metadata::keys::Inode(kFs, kRootInode + 1),
+                            metadata::keys::Inode(kFs, UINT64_MAX));
+  pb::InodeRecord inode;
+  for (const ModelFile& file : files) {
+    const bool right = row->Valid() && metadata::ParseRecord(row->Value(), &inode) &&
+                       inode.ia_bytes() == (file.in == kInfrequentAccess ? file.bytes.size() : 0) &&
+                       inode.archive_bytes() == (file.in == kArchive ? file.bytes.size() : 0);
+    if (!right) FAIL("used on day " << file.used_day << ": " << inode.ShortDebugString());
+    ++count[static_cast<int>(file.in)];
+    blocks[static_cast<int>(file.in)] += (std::ssize(file.bytes) + 4095) / 4096;
+    row->Next();
+  }
+  const pb::UsageRecord usage = world.Usage();
+  REQUIRE(usage.ia_files() == count[1]);
+  REQUIRE(usage.ia_bytes() == blocks[1] * 4096);
+  REQUIRE(usage.archive_bytes() == blocks[2] * 4096);
+  REQUIRE(usage.archive_bytes() + usage.archive_overhead_bytes() == count[2] * (128 << 10));
+  REQUIRE(usage.moving_files() == 0);
+}
+
+void UseSome(World& world, uint32_t day, size_t count, SeededRandom& random,
+             std::vector<ModelFile>* files) {
+  for (size_t i = 0; i < count; ++i) {
+    ModelFile& file = (*files)[random.Next64() % files->size()];
+    const bool writes = random.Next64() % 4 == 0;
+    if (writes) {
+      const std::string more = random.Bytes(5);
+      world.Write(file.file, file.bytes.size(), more);
+      file.bytes += more;
+    } else {
+      REQUIRE(world.Read(file.file) == file.bytes);
+    }
+    file.Use(day, writes, world.policy);
+  }
+}
+
+// OPENEFS_LIFECYCLE_FILES=1000000 is the long form, in steps of ten days.
+TEST_CASE("life cycle: every file is in the right class at every step of 400 days") {
+  const char* const asked = std::getenv("OPENEFS_LIFECYCLE_FILES");
+  const size_t count = asked == nullptr ? 1'500 : std::stoul(asked);
+  const uint32_t step = asked == nullptr ? 2 : 10;
+  World world;
+  SeededRandom random(1);
+  std::vector<ModelFile> files;
+  const auto age = [&](uint32_t day) {
+    const uint32_t ia = world.policy.ia_after_days(), archive = world.policy.archive_after_days();
+    for (ModelFile& file : files) file.Age(day, ia, archive);
+  };
+  for (uint32_t day = 0; day < 400; day += step) {
+    CAPTURE(day);
+    if (day == 0) world.SetPolicy(30, 90, false);
+    if (day == 120) world.SetPolicy(7, 0, true);
+    if (day == 200) world.SetPolicy(0, 60, true);
+    if (day == 300) world.SetPolicy(14, 365, false);
+    age(day);
+    while (files.size() < std::min(count, count / 2 + count * day / 600)) {
+      const std::string bytes =
+          random.Bytes(random.Next64() % 500 == 0 ? 20'000 : 1 + random.Next64() % 12);
+      files.push_back({world.Make(bytes), bytes, day});
+    }
+    UseSome(world, day, count * step / 1'000 + 20, random, &files);
+    world.Pass(24 * step);
+    age(day + step);
+    Compare(world, files);
+  }
+  world.CheckStore();
+}
+
+TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do not") {
+  World world;
+  const pb::FileRef read = world.Make("read"), looked_at = world.Make("looked at");
+  world.SetPolicy(1, 0, false);
+  world.Pass(20);
+  for (int i = 0; i < 3; ++i) world.Read(read);
+  CHECK(world.notes == 1);
+  pb::Operation chmod;
+  chmod.mutable_set_attr()->mutable_change()->set_mode(0600);
+  REQUIRE(world.names.Run({nfs::PutFile(looked_at), chmod}).error() == pb::FS_OK);
+  world.Pass(4);
+  CHECK(world.Usage().ia_files() == 0);
+  world.Pass(1);
+  CHECK(world.Usage().ia_files() == 1);
+  world.SetPolicy(0, 0, false);
+  world.Pass(1'000);
+  CHECK(world.Usage().ia_files() == 1);
+}
+
+TEST_CASE("life cycle: a client that writes to a file while it moves always wins") {
+  const int when = GENERATE(range(0, 6));
+  const uint64_t where = GENERATE(uint64_t{7}, uint64_t{3} << 20, uint64_t{5} << 20);
+  World world;
+  std::string bytes = SeededRandom(2).Bytes(6 << 20);
+  const pb::FileRef file = world.Make(bytes);
+  world.SetPolicy(1, 0, false);
+  world.blobs.on_write = [&, writes = 0]() mutable {
+    REQUIRE((world.Read(file, false) == bytes));
+    if (writes++ == when)
+      world.Write(file, where, bytes.replace(where, 8192, 8192, 'w').substr(where, 8192));
+  };
+  world.Pass(25);
+  CHECK((world.Read(file, false) == bytes));
+  world.CheckStore();
+  world.Pass(23);
+  CHECK(world.Usage().ia_bytes() <= (6 << 20) - 8192);  // what was written is in Standard
+  world.Pass(2);
+  CHECK(world.Usage().ia_bytes() == 6 << 20);
+  CHECK((world.Read(file, false) == bytes));
+}
+
+TEST_CASE("life cycle: a class without data nodes does not keep files from the other one") {
+  World world;
+  world.change_map = [](pb::ClusterMap& map) {
+    for (pb::DataNode& node : *map.mutable_data_nodes()) node.set_storage_classes(0b011);
+  };
+  world.Make("a");
+  world.SetPolicy(1, 7, false);
+  world.Pass(1'000);
+  CHECK(world.Usage().ia_files() == 1);
+  CHECK(world.Usage().moving_files() == 0);
+}
+
+TEST_CASE("life cycle: moving files wait for a node that is down or full, and may be used") {
+  World world;
+  const pb::FileRef read = world.Make("a");
+  world.Make("b");
+  world.Write(world.Make("sparse"), uint64_t{1} << 40, "far");
+  world.SetPolicy(1, 0, false);
+  world.change_node_for_moves = [full = GENERATE(false, true)](pb::DataNode& node) {
+    full ? node.set_full(true) : node.set_status(pb::NODE_DOWN);
+  };
+  world.Pass(25);
+  CHECK(world.Usage().moving_files() == 3);
+  CHECK(world.blobs.stored.empty());
+  world.Read(read);
+  REQUIRE(world.client.Last({nfs::Remove("1")}).error() == pb::FS_OK);
+  world.CheckStore();
+  world.change_node_for_moves = [](auto&) {};
+  world.Pass(1);
+  CHECK(world.Usage().moving_files() == 0);
+  CHECK(world.Usage().ia_bytes() == 4096);
+  world.names.Damage(metadata::keys::IdleFile(kFs, 1, 1, 1), "");
+  CHECK(metadata::CheckStore(*world.names.Snapshot()).problems.size() == 1);
+}
+
+}  // namespace
+
+}  // namespace openefs::control

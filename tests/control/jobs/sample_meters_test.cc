@@ -1,0 +1,100 @@
+#include <catch2/catch.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "common/metering/throughput.h"
+#include "common/metrics/gauge_table.h"
+#include "control/meters.h"
+#include "proto/efs_keys.h"
+#include "tests/control/jobs/job_on_groups.h"
+
+namespace openefs::control {
+namespace {
+
+using metering::kMiB;
+
+int CountGauges(const std::string& name) {
+  int count = 0;
+  metrics::GaugeTable::VisitAll(
+      [&](const auto& column, const auto&, double) { count += column.name == name; });
+  return count;
+}
+
+struct Sampled : JobOnGroups {
+  Sampled() : JobOnGroups(MakeSampleMetersJob()) { file_system.set_fs_id(metadata::testing::kFs); }
+
+  void Put(const std::string& key, const google::protobuf::Message& value) {
+    REQUIRE(records.Change(metadata::RecordChange().Put(key, value.SerializeAsString())).ok());
+  }
+  void Store(const std::string& id = "fs-1") {
+    file_system.set_id(id);
+    Put(efs_keys::FileSystem("1", id), file_system);
+  }
+  uint64_t SamplesAfter(int64_t ms) {
+    clock.AdvanceMs(ms);
+    const uint64_t before = items.Value();
+    REQUIRE(Run().ok());
+    return items.Value() - before;
+  }
+  uint64_t Permitted() {
+    return ReadMeters(groups, {file_system.fs_id()}, 1).begin()->second.minutes(0).permitted();
+  }
+
+  pb::EfsFileSystem file_system;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Sampled, "a meter is sampled at first, with new settings, and every 15 minutes") {
+  Store();
+  CHECK(SamplesAfter(0) == 1);
+  CHECK(Permitted() == 0);
+  file_system.set_access_points(1);
+  Store();
+  CHECK(SamplesAfter(60'000) == 0);
+  CHECK(SamplesAfter(14 * 60'000) == 1);
+  pb::EfsSettings settings;
+  settings.set_throughput_limits(true);
+  Put(efs_keys::Settings(), settings);
+  CHECK(SamplesAfter(0) == 1);
+  CHECK(Permitted() == 100 * kMiB);
+  file_system.mutable_throughput()->mutable_rates()->set_highest(kMiB);
+  Store();
+  CHECK(SamplesAfter(0) == 1);
+  CHECK(Permitted() == kMiB);
+}
+
+TEST_CASE_METHOD(Sampled, "meters are read in bounded rounds, and a deleted one has no gauges") {
+  for (int i = 0; i < 300; ++i) Store(absl::StrCat("fs-", i));
+  CHECK(SamplesAfter(0) == 64);
+  CHECK(CountGauges("openefs_efs_storage_bytes") == 256);
+  CHECK(SamplesAfter(2'000) == 64);
+  CHECK(CountGauges("openefs_efs_storage_bytes") == 300);
+  REQUIRE(records.Change(metadata::RecordChange().Remove(efs_keys::FileSystem("1", "fs-7"))).ok());
+  SamplesAfter(0);
+  CHECK(CountGauges("openefs_efs_storage_bytes") == 299);
+}
+
+TEST_CASE("gauges end with their time, and old ones do not come back") {
+  metrics::GaugeTable table("key", {{"level", "help"}});
+  table.ShowForMs(60'000);
+  table.Set("a", {1.0});
+  CHECK(CountGauges("level") == 1);
+  table.ShowForMs(0);
+  CHECK(CountGauges("level") == 0);
+  table.ShowForMs(60'000);
+  CHECK(CountGauges("level") == 0);
+}
+
+TEST_CASE("credits are forecast by what is spent beyond what is earned") {
+  pb::Throughput bursting;
+  bursting.set_limits(pb::Throughput::ENFORCED);
+  pb::MeterResult meter;
+  meter.mutable_usage()->set_bytes(metering::kTiB);  // earns 50 MiB/s
+  meter.set_credit_bytes(3'600 * 30 * kMiB);
+  CHECK_FALSE(OutlookOf(meter, bursting).credit_seconds.has_value());
+  meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(kRecentMinutes * 60 * 80 * kMiB);
+  CHECK(OutlookOf(meter, bursting).credit_seconds == 3'600u);
+  CHECK(OutlookOf(meter, bursting).rate_without_credits == 50 * kMiB);
+}
+
+}  // namespace openefs::control

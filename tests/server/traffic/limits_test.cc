@@ -1,0 +1,92 @@
+// Requests that wait in a real front-end.
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include "tests/server/support/efs_zone.h"
+#include "tests/server/support/file_client.h"
+
+namespace openefs::testing {
+namespace {
+
+using namespace nfs4;
+
+// With one byte a second the first request runs, and the next waits for an hour.
+struct LimitedZone : EfsZone {
+  LimitedZone() : EfsZone(1, 1'200) {
+    Limit(1);
+    AddBoth();
+  }
+
+  void Limit(uint64_t rate) {
+    Edit<pb::EfsFileSystem>(efs_keys::FileSystem(kAccount, "fs-1"), [&](pb::EfsFileSystem& fs) {
+      fs.mutable_throughput()->mutable_rates()->set_highest(rate);
+      fs_id = fs.fs_id();
+    });
+  }
+
+  NfsClient Mount(const std::string& address) const {
+    NfsClient client(port(), address);
+    client.Mount();
+    REQUIRE(client.Run(client.InSession().PutRootFh()).status == NFS4_OK);
+    return client;
+  }
+
+  auto Count(pb::Operation::KindCase last) const {
+    const auto all = metadata->requests();
+    return std::count_if(all.begin(), all.end(), [&](const pb::SegmentRequest& request) {
+      return request.operations().rbegin()->kind_case() == last;
+    });
+  }
+
+  FileSystemId fs_id = 0;
+};
+
+TEST_CASE("above the limit a request waits and keeps its lease, while others go on") {
+  LimitedZone zone;
+  NfsClient client = zone.Mount(kFirst);
+  client.Send(client.InSession().PutRootFh().MakeDirectory("d"));
+  CHECK(client.Run(client.InSession(1)).count == 1);  // SEQUENCE alone is answered first
+  zone.metadata->ClearRequests();
+  Await([&] { return zone.Count(pb::Operation::kRenewLeases) >= 4; });
+  CHECK(zone.Count(pb::Operation::kCreate) == 0);
+  CHECK(FileClient(zone.Mount(kSecond)).MakeDirectory("d") == NFS4_OK);
+  zone.Limit(0);
+  CHECK(client.Receive().status == NFS4_OK);
+}
+
+TEST_CASE("requests that wait leave the front-end's memory to other file systems") {
+  LimitedZone zone;
+  std::vector<NfsClient> clients;
+  const std::string data(900 << 10, 'x');
+  for (int i = 0; i < 320; ++i) {  // more than the budget of 256 MiB
+    NfsClient& client = clients.emplace_back(zone.port(), kFirst);
+    client.Mount(std::to_string(i));
+    client.Send(client.InSession().PutRootFh().Write(std::string(16, '\0'), 0, data));
+  }
+  CHECK(FileClient(zone.Mount(kSecond)).MakeDirectory("d") == NFS4_OK);
+}
+
+TEST_CASE("a request that waits when its front-end stops runs once, at the next one") {
+  LimitedZone zone;
+  NfsClient client = zone.Mount(kFirst);
+  client.Send(client.InSession().PutRootFh().MakeDirectory("d"));
+  CHECK(client.Run(client.InSession(1)).count == 1);
+  zone.front_ends[0]->Stop();
+  CHECK(client.Receive().Next(OP_SEQUENCE) == NFS4ERR_DELAY);
+  zone.AddFrontEnd();
+  client.Reconnect(zone.port(1), kFirst);
+  CHECK(client.Run(client.Again().PutRootFh().MakeDirectory("d")).status == NFS4_OK);
+  CHECK(zone.Count(pb::Operation::kCreate) == 1);
+
+  zone.front_ends[1]->Stop();  // which tells what it has counted
+  pb::Operation read;
+  read.mutable_read_meter()->set_fs_id(zone.fs_id);
+  read.mutable_read_meter()->set_last_minutes(10);
+  const pb::MeterResult meter = zone.metadata->RunOne(kFirstNamespaceGroup, read).meter();
+  uint64_t metered = 0;
+  for (const pb::MeterMinute& minute : meter.minutes()) metered += minute.io().metered().sum();
+  CHECK(metered == 2 * 4096);
+}
+
+}  // namespace
+
+}  // namespace openefs::testing

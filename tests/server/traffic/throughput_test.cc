@@ -1,0 +1,236 @@
+// Front-ends' throttles and the leader's table together, in virtual time.
+#include "common/metering/throughput.h"
+#include <catch2/catch.hpp>
+#include <deque>
+#include <map>
+#include "metadata/service/throughput_table.h"
+#include "server/traffic/throttle.h"
+
+namespace openefs::traffic {
+namespace {
+
+using metering::kMiB;
+constexpr int64_t kMs = 1'000'000;
+
+struct Client {
+  uint64_t front_end = 0;
+  std::string access_point = {};
+  int depth = 1;  // requests that it has under way
+  Cost cost = {kMiB, 0};
+  int64_t think_ms = 0;
+
+  double mibps = 0;  // of the last measurement
+  int64_t longest_ms = 0;
+};
+
+// Behind the front-ends stands one queue, of which `served_per_ms` requests end in a millisecond.
+class World {
+ public:
+  explicit World(double provisioned_mibps) { Provision(provisioned_mibps); }
+
+  void Provision(double mibps) {
+    throughput_.set_mode(pb::Throughput::PROVISIONED);
+    throughput_.set_provisioned_mibps(mibps);
+    throughput_.set_limits(mibps > 0 ? pb::Throughput::ENFORCED : pb::Throughput::NOT_ENFORCED);
+  }
+
+  Client& Add(Client client) {
+    for (int i = 0; i < client.depth; ++i)
+      arrivals_.emplace(now_ms_ + clients_.size() * 7, clients_.size());
+    return clients_.emplace_back(std::move(client));
+  }
+
+  // MiB/s of all clients, after they have settled.
+  double Measure(int seconds = 20, int settle_seconds = 3) {
+    for (int i = 0; i < settle_seconds * 1'000; ++i) Step();
+    for (Client& client : clients_) client.mibps = client.longest_ms = 0;
+    for (int i = 0; i < seconds * 1'000; ++i) Step();
+    double sum = 0;
+    for (Client& client : clients_) sum += client.mibps /= seconds;
+    return sum;
+  }
+
+  void Elect() { leader.emplace().Reset(now_ms_); }
+
+  std::optional<metadata::ThroughputTable> leader{std::in_place};
+  std::map<std::string, pb::Rates> rates;
+  size_t served_per_ms = 64;
+
+ private:
+  struct Running {
+    uint64_t client;
+    int64_t came_ms, began_ms;
+  };
+
+  Throttle& ThrottleOf(uint64_t id) {
+    const auto [flow, is_new] =
+        flows_.try_emplace({clients_[id].front_end, clients_[id].access_point});
+    pb::GrantsResult::Grant first;
+    first.set_bytes_per_second(metering::PermittedRate(throughput_, 0, 0));
+    if (is_new) flow->second.SetGrant(first, now_ms_ * kMs);
+    return flow->second;
+  }
+
+  void Send(uint64_t id) {
+    const Request request{id, true, clients_[id].cost};
+    const auto go = [this, id, came_ms = now_ms_](bool) {
+      running_.push_back({id, came_ms, now_ms_});
+    };
+    if (ThrottleOf(id).TryBegin(request, now_ms_ * kMs)) return go(true);
+    ThrottleOf(id).Wait({request, nullptr, go});
+  }
+
+  void End(const Running& ended) {
+    Client& client = clients_[ended.client];
+    ThrottleOf(ended.client)
+        .End({ended.client, true, client.cost}, client.cost, ended.began_ms * kMs, now_ms_ * kMs);
+    client.mibps += client.cost.bytes / kMiB;
+    client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
+    arrivals_.emplace(now_ms_ + client.think_ms, ended.client);
+  }
+
+  void Share(uint64_t front_end, const std::string& access_point, Throttle& throttle) {
+    pb::ShareThroughput share;
+    share.set_front_end(front_end);
+    share.set_elapsed_ms(100);
+    pb::ShareThroughput::Demand* demand = share.add_demands();
+    demand->set_access_point(access_point);
+    *demand->mutable_throughput() = throughput_;
+    *demand->mutable_access_point_rates() = rates[access_point];
+    throttle.Tick(now_ms_ * kMs, demand);
+    if (!leader.has_value()) return;
+    const auto answer = leader->Share(
+        share, [](FileSystemId) { return metadata::ThroughputTable::Balance(); }, now_ms_);
+    for (const auto& grant : answer.grants()) throttle.SetGrant(grant, now_ms_ * kMs);
+  }
+
+  void Step() {
+    ++now_ms_;
+    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front())
+      End(running_.front());
+    while (!arrivals_.empty() && arrivals_.begin()->first <= now_ms_)
+      Send(arrivals_.extract(arrivals_.begin()).mapped());
+    for (auto& [key, throttle] : flows_) {
+      for (Waiter& waiter : throttle.TakeDue(now_ms_ * kMs)) waiter.go(true);
+      if ((now_ms_ + key.first * 37) % 100 == 0) Share(key.first, key.second, throttle);
+    }
+  }
+
+  int64_t now_ms_ = 1'000;
+  pb::Throughput throughput_;
+  std::deque<Client> clients_;
+  std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
+  std::multimap<int64_t, uint64_t> arrivals_;
+  std::deque<Running> running_;
+};
+
+Approx About(double value) { return Approx(value).epsilon(0.05); }
+
+TEST_CASE("a file system gets its rate in sum, from any number of sessions and front-ends") {
+  const uint64_t sessions = GENERATE(1, 64);
+  const uint64_t front_ends = GENERATE(1, 3, 16);
+  CAPTURE(sessions, front_ends);
+  World world(50);
+  for (uint64_t i = 0; i < sessions; ++i) world.Add({.front_end = i % front_ends});
+  CHECK(world.Measure() == About(50));
+  world.Provision(200);
+  CHECK(world.Measure(5, 1) == About(200));
+  world.Provision(10);
+  CHECK(world.Measure(40, 1) == About(10));
+}
+
+TEST_CASE("the lowest rate holds for the largest requests") {
+  World world(1);
+  for (uint64_t i = 0; i < 3; ++i) world.Add({.front_end = i, .depth = 64});
+  CHECK(world.Measure(120) == About(1));
+}
+
+TEST_CASE("nobody starves for what it did under a lower rate") {
+  World world(1);
+  const Client& first = world.Add({});
+  world.Measure(1);
+  world.Provision(200);
+  for (int i = 0; i < 9; ++i) world.Add({});
+  world.Measure(4, 1);
+  CHECK(first.mibps == About(20));
+}
+
+TEST_CASE("the rate holds while there is no leader, and under the next one") {
+  World world(60);
+  for (uint64_t i = 0; i < 3; ++i) world.Add({.front_end = i});
+  CHECK(world.Measure(2) == About(60));
+  world.leader.reset();
+  CHECK(world.Measure(2, 0) == About(60));
+  world.Elect();
+  CHECK(world.Measure(1, 0) == About(60));
+}
+
+TEST_CASE("clients get equal shares however they ask, and what one leaves goes to the others") {
+  World world(100);
+  const Client& deep = world.Add({.depth = 64});
+  const Client& small = world.Add({.depth = 16, .cost = {64 << 10, 0}});
+  const Client& elsewhere = world.Add({.front_end = 1});
+  const Client& modest = world.Add({.front_end = 2, .think_ms = 99});
+  CHECK(world.Measure() == About(100));
+  CHECK(modest.longest_ms == 1);
+  for (const Client* client : {&deep, &small, &elsewhere}) CHECK(client->mibps == About(30));
+}
+
+TEST_CASE("access points get what is guaranteed, and no more than their highest rate") {
+  World world(100);
+  world.rates["sure"].set_guaranteed(70 * kMiB);
+  world.rates["capped"].set_highest(2 * kMiB);
+  const Client& sure = world.Add({.access_point = "sure"});
+  const Client& capped = world.Add({.front_end = 1, .access_point = "capped"});
+  for (uint64_t i = 0; i < 6; ++i) world.Add({.front_end = i % 3});
+  CHECK(world.Measure() == About(100));
+  CHECK(sure.mibps == About(70));
+  CHECK(capped.mibps == About(2));
+  world.Provision(0);
+  CHECK(world.Measure() > 1'000);
+  CHECK(capped.mibps == About(2));
+}
+
+TEST_CASE("operations have a limit of their own") {
+  World world(1'000);
+  for (uint64_t i = 0; i < 2; ++i)
+    world.Add({.front_end = i, .depth = 16, .cost = {4096, 1e9 / 7'000}});
+  CHECK(world.Measure(3) * kMiB / 4096 == About(7'000));
+}
+
+TEST_CASE("a flood through one front-end keeps the queue short for the clients of others") {
+  World world(0);
+  world.served_per_ms = 8;
+  const Client& flood = world.Add({.depth = 64});
+  std::vector<const Client*> quiet;
+  for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 150}));
+  world.Measure(10);
+  for (const Client* client : quiet) CHECK(client->longest_ms <= 2);  // 8 behind all of the flood
+  CHECK(flood.mibps > 0.8 * 8'000);
+}
+
+TEST_CASE("waiters keep their leases, pass requests that hang, and go with their connection") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_window(1);
+  throttle.SetGrant(grant, 0);
+  const Request write{1, true, {}};
+  REQUIRE(throttle.TryBegin(write, 0));
+  REQUIRE_FALSE(throttle.TryBegin(write, 0));
+  CHECK(throttle.TryBegin({1, false, {}}, 0));
+  int stays = 0, ends = 0;
+  throttle.Wait({write, &stays, nullptr, [&] { ++stays; }});
+  throttle.Wait({write, &ends, nullptr});
+  CHECK(throttle.TakeOf(&ends).size() == 1);
+  pb::ShareThroughput::Demand demand;
+  throttle.Tick(100 * kMs, &demand);
+  CHECK(stays == 1);
+  CHECK(demand.clients() == 1);
+  CHECK(throttle.TakeDue(100 * kMs).empty());
+  throttle.Tick(1'000 * kMs, &demand);
+  CHECK(throttle.TakeDue(1'000 * kMs).size() == 1);
+}
+
+}  // namespace
+
+}  // namespace openefs::traffic
