@@ -117,3 +117,31 @@ groups:
         annotations:
           summary: "The time of metadata group {{ $labels.group }} stands ahead of its hosts' clocks"
           what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operations.md)"
+
+      - alert: OpenefsBurstCreditsEnd
+        expr: min by (file_system) (openefs_efs_burst_credit_left_seconds) < 6 * 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The burst credits of {{ $labels.file_system }} end in {{ $value | humanizeDuration }}"
+          what_to_do: "Give it another mode: openefs fs update --throughput-mode elastic"
+
+      - alert: OpenefsThroughputAtLimit
+        expr: >-
+          sum by (file_system) (rate(openefs_efs_metered_io_bytes_total[5m]))
+          / max by (file_system) (openefs_efs_permitted_throughput_bytes) > 0.9
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.file_system }} uses nearly all of its permitted throughput"
+          what_to_do: "openefs top shows who uses it; openefs fs update permits more"
+
+      - alert: OpenefsOperationsAtLimit
+        expr: >-
+          max by (file_system) (openefs_efs_percent_io_limit) > 95
+          and on (file_system) openefs_efs_permitted_throughput_bytes
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.file_system }} is near the limit on operations of its mode"
+          what_to_do: "openefs top shows who sends them; the mode elastic permits the most"

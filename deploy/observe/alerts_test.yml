@@ -212,3 +212,43 @@ tests:
             exp_annotations:
               summary: "The time of metadata group 1 stands ahead of its hosts' clocks"
               what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operations.md)"
+
+  - name: a file system at its limits, one below them, and a busy one without limits
+    interval: 1m
+    input_series:
+      - {series: 'openefs_efs_burst_credit_left_seconds{file_system="fs-1"}', values: '7200x30'}
+      - {series: 'openefs_efs_burst_credit_left_seconds{file_system="fs-2"}', values: '86400x30'}
+      - {series: 'openefs_efs_permitted_throughput_bytes{file_system="fs-1"}', values: '100x30'}
+      - {series: 'openefs_efs_permitted_throughput_bytes{file_system="fs-2"}', values: '100x30'}
+      - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-1", instance="f1"}', values: '0+3000x30'}
+      - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-1", instance="f2"}', values: '0+3000x30'}
+      - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-2"}', values: '0+3000x30'}
+      - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-3"}', values: '0+9000x30'}
+      - {series: 'openefs_efs_percent_io_limit{file_system="fs-1"}', values: '99x30'}
+      - {series: 'openefs_efs_percent_io_limit{file_system="fs-2"}', values: '50x30'}
+      - {series: 'openefs_efs_percent_io_limit{file_system="fs-3"}', values: '100x30'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: OpenefsBurstCreditsEnd, exp_alerts: []}
+      - eval_time: 25m
+        alertname: OpenefsBurstCreditsEnd
+        exp_alerts:
+          - exp_labels: {severity: ticket, file_system: fs-1}
+            exp_annotations:
+              summary: "The burst credits of fs-1 end in 2h 0m 0s"
+              what_to_do: "Give it another mode: openefs fs update --throughput-mode elastic"
+      - {eval_time: 8m, alertname: OpenefsThroughputAtLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: OpenefsThroughputAtLimit
+        exp_alerts:
+          - exp_labels: {severity: ticket, file_system: fs-1}
+            exp_annotations:
+              summary: "fs-1 uses nearly all of its permitted throughput"
+              what_to_do: "openefs top shows who uses it; openefs fs update permits more"
+      - {eval_time: 8m, alertname: OpenefsOperationsAtLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: OpenefsOperationsAtLimit
+        exp_alerts:
+          - exp_labels: {severity: ticket, file_system: fs-1}
+            exp_annotations:
+              summary: "fs-1 is near the limit on operations of its mode"
+              what_to_do: "openefs top shows who sends them; the mode elastic permits the most"
