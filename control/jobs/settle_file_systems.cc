@@ -13,8 +13,8 @@
 #include "control/api/draft.h"
 #include "control/api/file_system_count.h"
 #include "control/bootstrap.h"
+#include "control/follow_records.h"
 #include "control/jobs/job.h"
-#include "metadata/client/each_record.h"
 #include "metadata/client/execute_one.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
@@ -37,7 +37,6 @@ class SettleFileSystemsJob final : public Job {
 
  private:
   absl::Status Follow(metadata::RecordStore& records);
-  absl::Status ReadAll(metadata::RecordStore& records);
   void Note(const metadata::Record& record);
 
   absl::Status AdoptMissing(JobContext& context, metadata::RecordStore& records);
@@ -224,33 +223,13 @@ void SettleFileSystemsJob::Note(const metadata::Record& record) {
   if (file_system.state() != pb::EFS_AVAILABLE) open_.insert(record.key);
 }
 
-absl::Status SettleFileSystemsJob::ReadAll(metadata::RecordStore& records) {
-  known_.clear();
-  open_.clear();
-  return metadata::ForEachRecord(records, efs_keys::AllFileSystems(), [this](const auto& record) {
-    Note(record);
-    return absl::OkStatus();
-  });
-}
-
 absl::Status SettleFileSystemsJob::Follow(metadata::RecordStore& records) {
-  while (true) {
-    const auto changes = records.ChangesSince(revision_);
-    if (!changes.ok()) return changes.status();
-    std::vector<std::string> keys;
-    for (const std::string& key : changes->keys) {
-      if (absl::StartsWith(key, efs_keys::AllFileSystems())) keys.push_back(key);
-    }
-    if (changes->unknown) {
-      if (absl::Status read = ReadAll(records); !read.ok()) return read;
-    } else if (!keys.empty()) {
-      const auto changed = records.Read(keys);
-      if (!changed.ok()) return changed.status();
-      for (const metadata::Record& record : *changed) Note(record);
-    }
-    revision_ = changes->revision;
-    if (changes->keys.empty()) return absl::OkStatus();
-  }
+  const auto forget_all = [this] {
+    known_.clear();
+    open_.clear();
+  };
+  return FollowRecords(records, efs_keys::AllFileSystems(), &revision_, forget_all,
+                       [this](const metadata::Record& record) { Note(record); });
 }
 
 // Once in a cluster's life: what has no record later was left by somebody who was too late, and is
