@@ -40,8 +40,12 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateOptions& options, const std:
 }
 
 // Archive needs the mode elastic, so that mode comes before the life cycle and goes after it. The
-// limits come last, because a mode turns them on.
+// rates come first, because a mode may bind for 24 hours and must not stay behind when they are
+// refused. The limits come last, because a mode turns them on.
 absl::Status ChangeSettings(EfsCalls& calls, const UpdateOptions& options, const std::string& id) {
+  FsSettings rates;
+  rates.rates = options.settings.rates;
+  if (absl::Status done = ApplyLimits(calls, id, rates, options.owner); !done.ok()) return done;
   std::array steps = {ApplyLifecycle, ApplyMode};
   if (options.settings.mode == "elastic") std::swap(steps[0], steps[1]);
   for (const auto step : steps) {

@@ -116,14 +116,12 @@ void RateDivision::Divide(double total) {
   used_ = clients_ = 0;
   for (auto& [id, point] : points_) {
     std::vector<Claim>& claims = of_front_ends.emplace_back();
-    point.used = 0;
     for (const auto& [front_end, heard] : point.front_ends) {
       claims.push_back(
           {static_cast<double>(heard.clients), heard.exhausted ? kNoLimit : heard.used});
-      point.used += heard.used;
+      used_ += heard.used;
       clients_ += heard.clients;
     }
-    used_ += point.used;
     of_points.push_back(Together(claims, point.rates));
   }
   FitFloors(total, &of_points);

@@ -35,7 +35,6 @@ class RateDivision {
 
   // The rate that is in use, and by how many clients.
   double used() const { return used_; }
-  double UsedBy(const std::string& access_point) const { return points_.at(access_point).used; }
   uint32_t clients() const { return clients_; }
 
  private:
@@ -48,7 +47,6 @@ class RateDivision {
   struct AccessPoint {
     pb::Rates rates;
     std::map<uint64_t, Heard> front_ends;
-    double used = 0;
     double share = 0;
     double per_client = 0;
   };

@@ -72,20 +72,16 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
   grant->set_bytes_per_second(
       ToWire(fs.bytes.Grant(flow(demand.access_point_rates(), demand.bytes()), bytes, now_ms)));
   grant->set_io_ns_per_second(ToWire(fs.io_ns.Grant(flow({}, demand.io_ns()), io_ns, now_ms)));
-  grant->set_window(WindowOf(fs, demand));
+  grant->set_window(WindowOf(fs));
 }
 
-// Clients that get less than is guaranteed need not hold back for others.
-uint32_t ThroughputTable::WindowOf(const FileSystem& file_system, const Demand& demand) const {
+// A file system that gets less than is guaranteed need not hold back for others. The guarantee of
+// an access point does not count here, because every account may set its own.
+uint32_t ThroughputTable::WindowOf(const FileSystem& file_system) const {
   const RateDivision& bytes = file_system.bytes;
-  const auto lacks = [](double used, const pb::Rates& rates) {
-    return used < static_cast<double>(rates.guaranteed());
-  };
+  const auto guaranteed = static_cast<double>(file_system.throughput.rates().guaranteed());
   const uint64_t parts = uint64_t{std::max(at_work_, 1u)} * bytes.clients();
-  if (parts <= 1 || lacks(bytes.used(), file_system.throughput.rates()) ||
-      lacks(bytes.UsedBy(demand.access_point()), demand.access_point_rates())) {
-    return 0;
-  }
+  if (parts <= 1 || bytes.used() < guaranteed) return 0;
   return std::max(kLeastWindow, static_cast<uint32_t>(kSharedWindow / parts));
 }
 

@@ -4,6 +4,7 @@
 usage: metering_test.py OPENEFS_BINARY
 """
 
+import concurrent.futures
 import csv
 import json
 import os
@@ -80,7 +81,8 @@ class MeteringTest(Cluster):
     def test_limits_follow_the_cluster_unless_they_are_set(self):
         self.say("fs create limited --no-mount-targets")
         for command, mibps in [("fs list", 0), ("cluster set --throughput-limits on", 100),
-                               ("fs update limited --limits off", 0), ("fs update limited --limits default", 100),
+                               ("fs update limited --limits off", 0), ("fs update limited --throughput-mode bursting", 0),
+                               ("fs update limited --limits default", 100),
                                ("cluster set --throughput-limits off", 0), ("fs update limited --highest-mibps 7", 7),
                                ("fs update limited --highest-mibps 0 --throughput-mode elastic", 5120)]:
             self.say(command)
@@ -89,6 +91,8 @@ class MeteringTest(Cluster):
         self.refused("fs update limited --highest-mibps 2 --guaranteed-mibps 3", "must not be more")
         self.refused("fs update limited --highest-mibps nan", "HighestMibps")
         self.refused("fs update limited", "At least 1")
+        self.refused("fs update limited --throughput-mode provisioned --provisioned-mibps 9 --highest-mibps 0.5", "HighestMibps")
+        self.assertEqual(self.ask("fs describe limited")["ThroughputMode"], "elastic")
 
     def test_a_life_cycle_is_changed_in_parts(self):
         self.say("fs create cold --no-mount-targets --ia-after 30 --back-after-access")
@@ -122,6 +126,19 @@ class MeteringTest(Cluster):
         client, = top["Clients"]
         self.assertGreater(client["WrittenBytesPerSecond"], 0)
         self.assertAlmostEqual(sum(one["RequestsPerSecond"] for one in top["Directories"]), client["RequestsPerSecond"], delta=3)
+
+    def test_top_prints_no_controls_of_a_name(self):
+        name = nfs.opaque("evil\u009b2J\u202e".encode())
+        with nfs.Client(self.ask("fs create hostile")["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+            self.assertEqual(client.call(nfs.u32(24), nfs.u32(6, 2) + name + nfs.u32(0, 0))[0], nfs.OK)  # mkdir
+
+            def shown():
+                with concurrent.futures.ThreadPoolExecutor() as pool:
+                    top = pool.submit(self.say, "top hostile --once")
+                    while concurrent.futures.wait([top], 0.1).not_done:
+                        client.call(nfs.u32(24), nfs.u32(15) + name)
+                return "evil" in top.result() and top.result()
+            self.assertTrue(dev.wait(shown).isascii())
 
     def test_statistics(self):
         written, = self.statistics("DataWriteIOBytes")

@@ -37,7 +37,9 @@ const char* ModeName(pb::Throughput::Mode mode) {
 
 std::optional<ApiError> SetThroughput(const Input& input, pb::Throughput* throughput) {
   if (!input.Has("ThroughputMode") && !input.Has(kAmount)) return std::nullopt;
-  throughput->set_limits(pb::Throughput::ENFORCED);
+  if (throughput->limits() == pb::Throughput::CLUSTER_DEFAULT) {
+    throughput->set_limits(pb::Throughput::ENFORCED);
+  }
   if (input.Has("ThroughputMode")) throughput->set_mode(ModeOf(input.Text("ThroughputMode")));
   if (throughput->mode() != pb::Throughput::PROVISIONED) throughput->clear_provisioned_mibps();
   if (input.Has(kAmount)) throughput->set_provisioned_mibps(input.Real(kAmount));

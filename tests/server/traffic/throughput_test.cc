@@ -201,7 +201,8 @@ TEST_CASE("operations have a limit of their own") {
 TEST_CASE("a flood through one front-end keeps the queue short for the clients of others") {
   World world(0);
   world.served_per_ms = 8;
-  const Client& flood = world.Add({.depth = 64});
+  world.rates["own"].set_guaranteed(metering::kTiB);  // which any account may set
+  const Client& flood = world.Add({.access_point = "own", .depth = 64});
   std::vector<const Client*> quiet;
   for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 150}));
   world.Measure(10);
