@@ -41,6 +41,7 @@ if(OPENEFS_MOLD)
 endif()
 find_program(OPENEFS_CCACHE ccache)
 if(OPENEFS_CCACHE)
-  # What ccache must look past to work with precompiled headers (Precompile.cmake).
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${OPENEFS_CCACHE})
+  # What ccache must look past to work with precompiled headers (Precompile.cmake). In depend mode it
+  # does not run the preprocessor, which takes nearly as long as compiling a small file.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${OPENEFS_CCACHE})
 endif()
