@@ -1,7 +1,6 @@
 #include "common/crypto/file_key.h"
 
 #include "common/check.h"
-#include "common/random.h"
 
 namespace openefs {
 namespace {
@@ -14,9 +13,9 @@ FileCipher CipherOf(const std::string& key) {
 
 }  // namespace
 
-FileKey MakeFileKey(const SealingKey* root_key) {
+FileKey MakeFileKey(const SealingKey* root_key, RandomSource* random) {
   if (root_key == nullptr) return {};
-  const std::string key = SystemRandom::Get()->Bytes(StreamCipher::kKeyBytes);
+  const std::string key = random->Bytes(StreamCipher::kKeyBytes);
   FileKey made{root_key->Seal(key, kContext), CipherOf(key)};
   OPENEFS_CHECK(made.sealed.size() == kSealedFileKeyBytes);
   return made;

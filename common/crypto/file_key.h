@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "common/crypto/sealing_key.h"
 #include "common/crypto/stream_cipher.h"
+#include "common/random.h"
 
 namespace openefs {
 
@@ -25,7 +26,7 @@ struct FileKey {
 };
 
 // Of a new file. Without a root key the file is plain.
-FileKey MakeFileKey(const SealingKey* root_key);
+FileKey MakeFileKey(const SealingKey* root_key, RandomSource* random = SystemRandom::Get());
 
 // FAILED_PRECONDITION: there is no root key, or another one sealed the file's.
 absl::StatusOr<FileCipher> OpenFileKey(std::string_view sealed, const SealingKey* root_key);

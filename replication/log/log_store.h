@@ -25,6 +25,7 @@
 #include "common/crypto/root_key.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "common/random.h"
 #include "common/store_directory.h"
 #include "replication/log/group_index.h"
 #include "replication/log/segment.h"
@@ -39,8 +40,9 @@ struct LogStoreOptions {
   // A new segment is begun beyond this: the grain in which space is given back.
   uint64_t segment_bytes = uint64_t{64} << 20;
   size_t zero_ahead_bytes = kZeroAheadBytes;
-  FileSystem* files = PosixFileSystem();  // of the segments
-  RootKeyPtr root_key;                    // encrypts new segments; null: they are plain
+  FileSystem* files = PosixFileSystem();       // of the segments
+  RootKeyPtr root_key;                         // encrypts new segments; null: they are plain
+  RandomSource* random = SystemRandom::Get();  // for their keys
   // Called when the log turns out to be damaged before acknowledged data, while it is locked. OK:
   // its files are set aside (as `damaged-<n>` in the directory) and an empty log takes their place.
   // An error, or null: Open fails.

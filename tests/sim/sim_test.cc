@@ -44,6 +44,16 @@ TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
   }
 }
 
+TEST_CASE("a write that was put off gets through while an idle group's time stands ahead") {
+  SetLogLevel(LogLevel::kError);
+  CHECK(RunSeed(SimOptions::FromSeed(90'011'938)).violation == "");
+}
+
+TEST_CASE("a leader that is paused when the faults end logs its opens afterwards") {
+  SetLogLevel(LogLevel::kError);
+  CHECK(RunSeed(SimOptions::FromSeed(90'016'160)).violation == "");
+}
+
 TEST_CASE("a seed is the same run every time", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   std::set<uint64_t> hashes;

@@ -59,6 +59,7 @@ class LogDisk {
   const uint64_t segment_bytes_;
   SimRandom* const random_;
   Counts* const counts_;
+  SeededRandom keys_{node_};  // of the segments: a run can be repeated
   MemoryFileSystem files_;
   std::unique_ptr<replication::LogStore> store_;
 

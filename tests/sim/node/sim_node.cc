@@ -111,9 +111,17 @@ void SimNode::Post(int64_t delay_ns, Process::Task task) {
 void SimNode::Run(uint64_t incarnation, Process::Task task) {
   if (incarnation != incarnation_) return;
   if (!paused()) return task();
-  env_->scheduler.At(paused_until_ns_, [this, incarnation, task = std::move(task)]() mutable {
-    Run(incarnation, std::move(task));
-  });
+  const auto later = std::make_shared<Process::Task>(
+      [this, incarnation, task = std::move(task)]() mutable { Run(incarnation, std::move(task)); });
+  put_off_.push_back(later);
+  env_->scheduler.At(paused_until_ns_, [later] { (*later)(); });
+}
+
+void SimNode::Resume() {
+  paused_until_ns_ = env_->scheduler.now_ns();
+  for (const auto& each : std::exchange(put_off_, {})) {
+    if (const auto task = each.lock()) env_->scheduler.After(0, std::exchange(*task, [] {}));
+  }
 }
 
 void SimNode::SendBatch(NodeId to, const pb::RaftMessageBatch& batch) {

@@ -50,7 +50,8 @@ class SimNode {
   void InNextWrite(std::function<void()> crash) { in_next_write_ = std::move(crash); }
   // The process stands still, its messages and disk wait for it.
   void PauseFor(int64_t ns);
-  void Resume() { paused_until_ns_ = env_->scheduler.now_ns(); }
+  // Ends a pause early. What waited for its end, timers too, runs now.
+  void Resume();
 
   // What arrives from the network.
   void Receive(pb::RaftMessageBatch batch);
@@ -88,6 +89,7 @@ class SimNode {
   uint64_t incarnation_ = 0;
   std::map<GroupId, replication::raft::VolatileLog> memories_;  // a killed process leaves them
   int64_t paused_until_ns_ = 0;
+  std::vector<std::weak_ptr<Process::Task>> put_off_;  // by pauses
   bool refused_ = false;
   bool retired_ = false;
   std::function<void()> in_next_write_;

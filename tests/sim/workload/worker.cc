@@ -1,5 +1,6 @@
 #include "tests/sim/workload/worker.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -42,7 +43,9 @@ void Worker::Ask(const Op& op, size_t domain, uint64_t asked) {
 void Worker::AskLater(Op op, size_t domain, uint64_t asked) {
   env_->counts.Add(op.blob_ms != 0 ? "blobs put off" : "changes put off");
   env_->scheduler.After(kAskAgain, [this, op, domain, asked]() mutable {
-    if (op.blob_ms != 0) op.blob_ms = env_->cluster_time_ms();
+    // The refused blob is being collected, so the next one needs another id, also while the time
+    // stands still.
+    if (op.blob_ms != 0) op.blob_ms = std::max(env_->cluster_time_ms(), op.blob_ms + 1);
     Ask(op, domain, asked);
   });
 }
