@@ -8,7 +8,9 @@ namespace openefs::cli {
 ConnectDataNode RemoteDataNodes(calls::SecurityPtr security) {
   return [security = std::move(security)](const pb::DataNode& node) {
     return datastore::MakeRemoteDataNodeClient(
-        calls::MakeChannel(node.address(), nullptr, {security, Role::kDataNode, node.node_id()}),
+        calls::MakeChannel(
+            node.address(), nullptr,
+            {security, Role::kDataNode, node.node_id(), calls::Method::kPutFragment}),
         node.store_id());
   };
 }

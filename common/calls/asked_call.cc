@@ -48,21 +48,4 @@ void AskedCall::OnDone() {
   done_();
 }
 
-std::string PathOf(Method method) {
-  switch (method) {
-    case Method::kMetadataStatus:
-      return "/openefs.pb.Metadata/Status";
-    case Method::kMetadataCheck:
-      return "/openefs.pb.Metadata/Check";
-    case Method::kMetadataAdmin:
-      return "/openefs.pb.Metadata/Administer";
-    case Method::kDataNodeStatus:
-      return "/openefs.pb.DataNodes/Status";
-    case Method::kListFragments:
-      return "/openefs.pb.DataNodes/ListFragments";
-    default:
-      return "";
-  }
-}
-
 }  // namespace openefs::calls

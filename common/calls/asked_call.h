@@ -45,8 +45,4 @@ class AskedCall final : public grpc::ServerGenericBidiReactor,
   grpc::ByteBuffer reply_;
 };
 
-// The path under which a method can be asked by itself (proto/calls.proto), such as
-// /openefs.pb.Metadata/Status; empty: only over the stream.
-std::string PathOf(Method method);
-
 }  // namespace openefs::calls

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/calls/frame.h"
 #include "common/calls/grpc_options.h"
+#include "common/calls/methods.h"
 #include "common/calls/pending_calls.h"
-#include "common/calls/permissions.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
 #include "common/clock.h"
@@ -46,9 +46,9 @@ class DialedPort final : public StreamPort,
  public:
   explicit DialedPort(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
 
-  void Start(grpc::GenericStub& stub) {
+  void Start(grpc::GenericStub& stub, const char* path) {
     context_.set_wait_for_ready(true);
-    stub.PrepareBidiStreamingCall(&context_, kExchangeMethod, {}, this);
+    stub.PrepareBidiStreamingCall(&context_, path, {}, this);
     AddHold();  // writes come from other threads until End
     stream_->Begin(this);
     TsanRelease(this);
@@ -114,6 +114,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   ChannelCore(std::string address, std::shared_ptr<const Handlers> handlers,
               const ExpectedPeer& peer)
       : address_(std::move(address)),
+        path_(PathOf(peer.stream_of)),
         handlers_(WithoutOrigin(std::move(handlers))),
         rights_(RightsOf(address_, peer)),
         stub_(MakeGrpcChannel(address_, peer)),
@@ -143,6 +144,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
 
   // Constant.
   const std::string address_;
+  const char* const path_;
   const std::shared_ptr<const OriginHandlers> handlers_;
   const PeerRights rights_;
   grpc::GenericStub stub_;
@@ -151,6 +153,8 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   Mutex mu_;
   State state_ ABSL_GUARDED_BY(mu_) = State::kConnecting;
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
+  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // it did not know the last stream's path
+  std::vector<Frame> early_ ABSL_GUARDED_BY(mu_);    // calls that wait for the first connection
   int64_t up_since_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = kFirstPauseMs;
 };
@@ -167,7 +171,7 @@ void ChannelCore::StartStream() {
   if (state_ == State::kClosed) return;
   stream_ = std::make_shared<Stream>(weak_from_this(), handlers_, calls_, Stream::Excess::kRefused,
                                      rights_);
-  (new DialedPort(stream_))->Start(stub_);
+  (new DialedPort(stream_))->Start(stub_, peer_is_older_ ? kFormerStreamPath : path_);
 }
 
 void ChannelCore::GiveUpFirstConnect() {
@@ -175,7 +179,7 @@ void ChannelCore::GiveUpFirstConnect() {
     MutexLock lock(mu_);
     if (state_ != State::kConnecting) return;
     state_ = State::kDown;
-    if (stream_ != nullptr) stream_->DropQueued();
+    early_.clear();
     calls_->FailAll(NotSent(absl::UnavailableError(absl::StrCat("no connection to ", address_))));
   }
   calls_->RunReady();
@@ -183,7 +187,7 @@ void ChannelCore::GiveUpFirstConnect() {
 
 absl::Status ChannelCore::Admit() const {
   if (state_ == State::kClosed) return absl::CancelledError("channel closed");
-  if (state_ == State::kDown || stream_ == nullptr) {
+  if (state_ == State::kDown || (state_ == State::kUp && stream_ == nullptr)) {
     return absl::UnavailableError(absl::StrCat("no connection to ", address_));
   }
   return absl::OkStatus();
@@ -194,8 +198,12 @@ void ChannelCore::Call(Method method, Message request, int64_t timeout_ms, Reply
   {
     MutexLock lock(mu_);
     stream = stream_;
-    calls_->Add(method, std::move(request), timeout_ms, std::move(done), Admit(),
-                [&stream](Frame frame) { return stream->Enqueue(std::move(frame)); });
+    std::vector<Frame>* const early = state_ == State::kConnecting ? &early_ : nullptr;
+    calls_->Add(method, std::move(request), timeout_ms, std::move(done), Admit(), [&](Frame frame) {
+      if (early == nullptr) return stream->Enqueue(std::move(frame));
+      early->push_back(std::move(frame));
+      return absl::OkStatus();
+    });
   }
   if (stream != nullptr) stream->StepSoon();
 }
@@ -218,6 +226,8 @@ void ChannelCore::OnUp() {
   MutexLock lock(mu_);
   if (state_ == State::kClosed) return;
   state_ = State::kUp;
+  // A stream that refuses them has ended, and their calls end with it.
+  for (Frame& frame : std::exchange(early_, {})) (void)stream_->Enqueue(std::move(frame));
   up_since_ms_ = SystemClock::Get()->MonotonicMs();
   Log(LogLevel::kDebug, "common.calls.up", {{"peer", address_}});
 }
@@ -226,7 +236,7 @@ void ChannelCore::OnClosed(Stream& stream) {
   stream.Cancel();  // a write that the peer does not take would hold it up
   {
     MutexLock lock(mu_);
-    if (state_ == State::kClosed) return;
+    if (state_ == State::kClosed || state_ == State::kConnecting) return;  // OnEnded hears why
     absl::Status lost = absl::UnavailableError(absl::StrCat("connection to ", address_, " lost"));
     if (state_ != State::kUp) lost = NotSent(std::move(lost));
     const int64_t lasted_ms = SystemClock::Get()->MonotonicMs() - up_since_ms_;
@@ -245,6 +255,9 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
       {{"peer", address_},
        {"code", static_cast<int>(status.error_code())},
        {"error", status.error_message()}});
+  peer_is_older_ = !peer_is_older_ && status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+  if (peer_is_older_) return Later(0, &ChannelCore::StartStream);
+  if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
   pause_ms_ = std::min(pause_ms_ * 2, kLastPauseMs);
 }

@@ -125,6 +125,8 @@ struct ExpectedPeer {
   std::shared_ptr<const Security> security;  // null: in clear, to whoever it is
   Role role = Role::kMetadata;
   NodeId node_id = 0;  // 0: any
+  // The channel opens the stream that carries this method (proto/calls.proto).
+  Method stream_of = Method::kMetadataExecute;
 };
 
 // `address` is host:port. `handlers` serve what the peer asks back over the same stream; it may

@@ -11,9 +11,6 @@
 
 namespace openefs::calls {
 
-// The stream of batches between two roles: proto/calls.proto.
-inline constexpr char kExchangeMethod[] = "/openefs.pb.Roles/Exchange";
-
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
                                                const ExpectedPeer& peer = {});
 void ConfigureServer(grpc::ServerBuilder& builder);

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/calls/channel.h"
-#include "common/calls/permissions.h"
+#include "common/calls/methods.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/log_gate.h"

@@ -23,7 +23,7 @@ class PeerRights {
   PeerRights(std::string address, std::string why)
       : secured_(true), address_(std::move(address)), why_nobody_(std::move(why)) {}
 
-  // PERMISSION_DENIED: the table (permissions.h) does not let it. That is counted
+  // PERMISSION_DENIED: the table (methods.h) does not let it. That is counted
   // (openefs_peer_refused_total) and logged, a few lines a second, here.
   absl::Status Check(Method method) const;
 

@@ -16,7 +16,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/grpc_options.h"
 #include "common/calls/listener.h"
-#include "common/calls/permissions.h"
+#include "common/calls/methods.h"
 #include "common/calls/reflection.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
@@ -152,13 +152,13 @@ class Accepted final : public StreamOwner,
 };
 
 void Accepted::Declare() {
-  std::vector<std::string> services = {"openefs.pb.Roles"};
+  std::vector<std::string> services;
   for (const auto& [method, handler] : *handlers_) {
     const std::string path = PathOf(method);
     if (path.empty()) continue;
-    asked_[path] = &handler;
+    if (IsUnary(method)) asked_[path] = &handler;
     const std::string service = path.substr(1, path.rfind('/') - 1);
-    if (services.back() != service) services.push_back(service);
+    if (std::count(services.begin(), services.end(), service) == 0) services.push_back(service);
   }
   services.push_back("grpc.health.v1.Health");
   for (const char* path : kReflectionPaths) standard_[path] = AnswerReflection(services);
@@ -169,7 +169,7 @@ void Accepted::Declare() {
 grpc::ServerGenericBidiReactor* Accepted::CreateReactor(
     grpc::GenericCallbackServerContext* context) {
   TsanAcquire(this);
-  if (context->method() == kExchangeMethod) return BeginStream(context);
+  if (IsStreamPath(context->method())) return BeginStream(context);
   const auto asked = asked_.find(context->method());
   if (asked != asked_.end()) return BeginAsked(*asked->second, context);
   return new Refusal({grpc::StatusCode::UNIMPLEMENTED, "unknown method"});

@@ -100,11 +100,6 @@ absl::Status Stream::Enqueue(Frame frame) {
   return absl::OkStatus();
 }
 
-void Stream::DropQueued() {
-  MutexLock lock(mu_);
-  unsent_.Clear();
-}
-
 bool Stream::IsUp() {
   MutexLock lock(mu_);
   return up_ && !closed_ && !draining_;

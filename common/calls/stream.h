@@ -68,8 +68,6 @@ class Stream final : public Origin,
   // UNAVAILABLE: it is closed. RESOURCE_EXHAUSTED: too many bytes or one-way messages wait. What is
   // taken is written with the next Step.
   absl::Status Enqueue(Frame frame);
-  // Forgets the frames that wait.
-  void DropQueued();
   // Starts whatever its state asks for: a write, a read, the end.
   void Step();
   // The same at the end of the thread's turn, if it is in one: what a thread has for the peer goes

@@ -42,7 +42,8 @@ absl::StatusOr<Asked> MakeRequest(const JoinToken& token, const HostRequest& hos
 absl::StatusOr<pb::EnrolReply> Ask(const std::string& member, const calls::SecurityPtr& security,
                                    const std::string& request) {
   using Answer = absl::StatusOr<calls::Message>;
-  const auto channel = calls::MakeChannel(member, nullptr, {security, Role::kMetadata});
+  const auto channel = calls::MakeChannel(
+      member, nullptr, {.security = security, .stream_of = calls::Method::kEnrol});
   const Answer answer = StopSignal::Wait<Answer>(std::make_shared<StopSignal>(), [&](auto done) {
     channel->Call(calls::Method::kEnrol, {request, {}}, kAnswerMs, std::move(done));
   });

@@ -222,12 +222,13 @@ class RemoteTransport final : public Transport {
 std::unique_ptr<Transport> MakeRemoteTransport(
     calls::Server* server, NodeId self, const std::map<NodeId, std::string>& addresses,
     const std::shared_ptr<const calls::Security>& security) {
-  return MakeRemoteTransport(
-      server, self, addresses,
-      [security](NodeId peer, const std::string& address,
-                 std::shared_ptr<const calls::Handlers> handlers) {
-        return calls::MakeChannel(address, std::move(handlers), {security, Role::kMetadata, peer});
-      });
+  return MakeRemoteTransport(server, self, addresses,
+                             [security](NodeId peer, const std::string& address,
+                                        std::shared_ptr<const calls::Handlers> handlers) {
+                               return calls::MakeChannel(
+                                   address, std::move(handlers),
+                                   {security, Role::kMetadata, peer, calls::Method::kRaftMessages});
+                             });
 }
 
 std::unique_ptr<Transport> MakeRemoteTransport(calls::Server* server, NodeId self,

@@ -12,6 +12,7 @@
 
 #include "common/calls/grpc_bytes.h"
 #include "common/calls/grpc_options.h"
+#include "common/calls/methods.h"
 #include "common/calls/reflection.h"
 #include "common/calls/security.h"
 #include "proto/health.pb.h"
@@ -111,7 +112,7 @@ TEST_CASE("asked: a rare method answers by itself, as over the stream") {
   CHECK(asked.Ask("/openefs.pb.Metadata/Status", "wrong").status() ==
         absl::InvalidArgumentError("not like this"));
   // Not registered here, and not declared as a call of its own.
-  CHECK(absl::IsUnimplemented(asked.Ask("/openefs.pb.Metadata/Check", "").status()));
+  CHECK(absl::IsUnimplemented(asked.Ask("/openefs.pb.Administration/Check", "").status()));
   CHECK(absl::IsUnimplemented(asked.Ask("/openefs.pb.DataNodes/PutFragment", "").status()));
   asked.server().Stop();
   CHECK(absl::IsUnavailable(asked.Ask("/openefs.pb.Metadata/Status", "me").status()));
@@ -126,8 +127,8 @@ TEST_CASE("asked: reflection tells what can be called, and every path has a decl
   for (const auto& service : listed.list_services_response().service()) {
     names.push_back(service.name());
   }
-  CHECK(names == std::vector<std::string>{"openefs.pb.Roles", "openefs.pb.Metadata",
-                                          "grpc.health.v1.Health"});
+  CHECK(names == std::vector<std::string>{"openefs.pb.Metadata", "openefs.pb.Replication",
+                                          "openefs.pb.DataNodes", "grpc.health.v1.Health"});
   request.set_file_containing_symbol("openefs.pb.Metadata");
   CHECK(asked.Reflect(request).file_descriptor_response().file_descriptor_proto_size() == 1);
   request.set_file_by_filename("proto/metadata.proto");
@@ -144,7 +145,9 @@ TEST_CASE("asked: reflection tells what can be called, and every path has a decl
     if (name.empty()) continue;
     std::replace(name.begin(), name.end(), '/', '.');
     INFO(name);
-    CHECK(pool->FindMethodByName(name.substr(1)) != nullptr);
+    const auto* declared = pool->FindMethodByName(name.substr(1));
+    REQUIRE(declared != nullptr);
+    CHECK(declared->client_streaming() != IsUnary(static_cast<Method>(number)));
   }
 }
 
@@ -156,7 +159,7 @@ TEST_CASE("asked: the standard health check") {
   CHECK(response.status() == grpc::health::v1::HealthCheckResponse::SERVING);
   request.set_service("openefs.pb.Metadata");
   CHECK(asked.Ask(kHealthPath, request.SerializeAsString()).ok());
-  request.set_service("openefs.pb.DataNodes");
+  request.set_service("openefs.pb.Administration");
   CHECK(absl::IsNotFound(asked.Ask(kHealthPath, request.SerializeAsString()).status()));
 }
 

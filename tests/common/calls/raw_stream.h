@@ -9,7 +9,7 @@ namespace openefs::calls {
 
 // Sends one batch of raw bytes, compressed or not; returns what the stream ends with.
 absl::StatusCode SendRaw(const std::string& address, const std::string& bytes,
-                         const std::string& method = "/openefs.pb.Roles/Exchange",
+                         const std::string& method = "/openefs.pb.Metadata/Execute",
                          bool compressed = false);
 
 }  // namespace openefs::calls

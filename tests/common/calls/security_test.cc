@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/calls/channel.h"
-#include "common/calls/permissions.h"
+#include "common/calls/methods.h"
 #include "common/metrics/metrics.h"
 #include "tests/common/captured_log.h"
 #include "tests/common/notification.h"

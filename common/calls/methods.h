@@ -1,0 +1,29 @@
+// One table of all calls between roles: their names, their place in proto/calls.proto, and who may
+// make them.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include "common/calls/channel.h"
+#include "common/role.h"
+
+namespace openefs::calls {
+
+// The one stream of earlier builds. It is served and tried for as long as a cluster is being
+// upgraded from them.
+inline constexpr char kFormerStreamPath[] = "/openefs.pb.Roles/Exchange";
+
+// gRPC's path of the unary call or of the stream, such as /openefs.pb.Metadata/Status. Empty for an
+// unknown method.
+const char* PathOf(Method method);
+bool IsUnary(Method method);
+bool IsStreamPath(std::string_view path);
+
+// No `caller`: a peer that has not proven who it is. A data node that may call kMetadataExecute may
+// run few of its operations: metadata/service/operation_rights.h.
+bool MayCall(std::optional<Role> caller, Method method);
+
+// The handler of that method, behind this question.
+OriginHandler OnlyWhoMay(Method method, OriginHandler handler);
+
+}  // namespace openefs::calls
