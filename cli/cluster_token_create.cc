@@ -20,6 +20,7 @@ namespace {
 struct TokenOptions {
   ClusterLocation location;
   int64_t lasts_s = 24 * 3600;
+  uint32_t hosts = 1;
 };
 
 absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
@@ -40,7 +41,8 @@ absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   if (!config.ok()) return config.status();
   const absl::StatusOr<std::string> authority = ReadSmallFile(config->cluster_ca);
   if (!authority.ok()) return authority.status();
-  return control::CreateJoinToken(*cluster->client, *authority, members, options.lasts_s * 1'000);
+  return control::CreateJoinToken(*cluster->client, *authority, members, options.lasts_s * 1'000,
+                                  options.hosts);
 }
 
 int RunTokenCreate(const TokenOptions& options) {
@@ -56,12 +58,15 @@ void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code) {
   auto options = std::make_shared<TokenOptions>();
   CLI::App* create = token.add_subcommand(
       "create",
-      "Prints a token with which any number of hosts can join. Keep it secret: whoever has it can "
+      "Prints a token with which another host can join. Keep it secret: whoever has it can "
       "get the cluster's root key");
   AddClusterLocationOptions(*create, &options->location);
   const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
   create->add_option("--for", options->lasts_s, "How long it is good for: 90s, 15m, 2h, 30d (24h)")
       ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED));
+  create->add_option("--hosts", options->hosts, "How many hosts may use it; 0: any number")
+      ->check(CLI::Range(0u, control::kMaxTokenHosts))
+      ->capture_default_str();
   create->callback([options, exit_code] { *exit_code = RunTokenCreate(*options); });
 }
 

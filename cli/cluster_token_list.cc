@@ -24,8 +24,11 @@ int RunTokenList(const ClusterLocation& location) {
   if (!cluster.ok()) return ReportError(cluster.status());
   const auto tokens = control::ListJoinTokens(*cluster->client);
   if (!tokens.ok()) return ReportError(tokens.status());
-  Table table({"TOKEN", "LEFT"});
-  for (const control::TokenInfo& token : *tokens) table.Add({token.id, Left(token.left_ms)});
+  Table table({"TOKEN", "LEFT", "HOSTS LEFT"});
+  for (const control::TokenInfo& token : *tokens) {
+    table.Add({token.id, Left(token.left_ms),
+               token.hosts_left ? absl::StrCat(*token.hosts_left) : "any"});
+  }
   table.Print();
   return 0;
 }

@@ -188,7 +188,8 @@ absl::StatusOr<tls::Credential> EnrolmentService::Authority() {
 absl::Status EnrolmentService::CheckToken(const std::string& address,
                                           const pb::EnrolRequest& request, int64_t now_ms) {
   metadata::RecordStore records(&Client(), stop_);
-  const absl::Status good = CheckJoinToken(records, request.token_id(), request.secret(), now_ms);
+  absl::Status good = CheckJoinToken(records, request.token_id(), request.secret(), now_ms);
+  if (good.ok()) good = UseJoinToken(records, request.token_id(), calls::HostOfPeer(address));
   if (!absl::IsPermissionDenied(good)) return good;
   wrong_tokens_.Count(calls::HostOfPeer(address));
   Log(LogLevel::kWarning, "control.wrong_token", {{"peer", address}});

@@ -3,6 +3,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -32,6 +33,17 @@ absl::StatusOr<int64_t> TimeOf(metadata::MetadataClient& client) {
   return static_cast<int64_t>(state->time_ms());
 }
 
+absl::Status NotValid() {
+  return absl::PermissionDeniedError(
+      "the token is not valid, or not any more: make a new one with `openefs cluster token "
+      "create`");
+}
+
+std::optional<uint32_t> HostsLeft(const pb::JoinTokenRecord& token) {
+  if (token.most_hosts() == 0) return std::nullopt;
+  return token.most_hosts() - static_cast<uint32_t>(token.hosts_size());
+}
+
 // Up to a page of them: they end again and again.
 absl::Status RemoveEnded(metadata::RecordStore& records, int64_t now_ms) {
   const auto page = records.List(enrolment_keys::JoinTokens(), "", kPage);
@@ -51,7 +63,8 @@ absl::Status RemoveEnded(metadata::RecordStore& records, int64_t now_ms) {
 
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
                                           const std::string& authority,
-                                          std::vector<std::string> members, int64_t lasts_ms) {
+                                          std::vector<std::string> members, int64_t lasts_ms,
+                                          uint32_t hosts) {
   if (members.empty() || lasts_ms <= 0 || lasts_ms > kMaxTokenMs) {
     return absl::InvalidArgumentError("a token lasts up to 30 days, and names a metadata node");
   }
@@ -66,6 +79,7 @@ absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
                   SystemRandom::Get()->Bytes(JoinToken::kSecretBytes)};
   pb::JoinTokenRecord record;
   record.set_secret_hash(HashOf(token.secret));
+  record.set_most_hosts(std::min(hosts, kMaxTokenHosts));
   record.set_made_ms(*now_ms);
   record.set_end_ms(*now_ms + lasts_ms);
   const std::string key = enrolment_keys::JoinToken(token.id);
@@ -86,8 +100,8 @@ absl::StatusOr<std::vector<TokenInfo>> ListJoinTokens(metadata::MetadataClient& 
       metadata::ForEachRecord(records, prefix, [&](const metadata::Record& record) {
         pb::JoinTokenRecord token;
         if (token.ParseFromString(record.value)) {
-          tokens.push_back(
-              {record.key.substr(prefix.size()), token.made_ms(), token.end_ms() - *now_ms});
+          tokens.push_back({record.key.substr(prefix.size()), token.made_ms(),
+                            token.end_ms() - *now_ms, HostsLeft(token)});
         }
         return absl::OkStatus();
       });
@@ -113,10 +127,24 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& i
                     token.secret_hash().size() == hash.size() &&
                     CRYPTO_memcmp(token.secret_hash().data(), hash.data(), hash.size()) == 0 &&
                     now_ms < token.end_ms();
-  if (good) return absl::OkStatus();
-  return absl::PermissionDeniedError(
-      "the token is not valid, or not any more: make a new one with `openefs cluster token "
-      "create`");
+  return good ? absl::OkStatus() : NotValid();
+}
+
+absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
+                          const std::string& host) {
+  while (true) {  // again where another host was faster
+    const absl::StatusOr<metadata::Record> record = records.Read(enrolment_keys::JoinToken(id));
+    if (!record.ok()) return record.status();
+    pb::JoinTokenRecord token;
+    if (record->revision == 0 || !token.ParseFromString(record->value)) return NotValid();
+    const bool is_known = std::count(token.hosts().begin(), token.hosts().end(), host) > 0;
+    if (is_known || token.most_hosts() == 0) return absl::OkStatus();
+    if (HostsLeft(token) == 0u) return NotValid();
+    token.add_hosts(host);
+    const absl::StatusOr<bool> changed =
+        records.Change(metadata::RecordChange().Replace(*record, token.SerializeAsString()));
+    if (!changed.ok() || *changed) return changed.status();
+  }
 }
 
 }  // namespace openefs::control

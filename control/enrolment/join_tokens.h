@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,18 +16,23 @@
 namespace openefs::control {
 
 inline constexpr int64_t kMaxTokenMs = int64_t{30} * 24 * 3600 * 1000;
+// Their addresses are kept in one record.
+inline constexpr uint32_t kMaxTokenHosts = 1'000;
 
-// For any number of hosts, for `lasts_ms` (up to kMaxTokenMs) of the cluster's time. Whoever has it
-// can get the root key. `authority` is the certificate (PEM) by which the roles know each other,
-// `members` are host:port of metadata nodes. Also removes tokens that have ended.
+// For so many `hosts` (up to kMaxTokenHosts; 0: any number), for `lasts_ms` (up to kMaxTokenMs) of
+// the cluster's time. Whoever has it can get the root key. `authority` is the certificate (PEM) by
+// which the roles know each other, `members` are host:port of metadata nodes. Also removes tokens
+// that have ended.
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
                                           const std::string& authority,
-                                          std::vector<std::string> members, int64_t lasts_ms);
+                                          std::vector<std::string> members, int64_t lasts_ms,
+                                          uint32_t hosts = 0);
 
 struct TokenInfo {
   std::string id;
-  int64_t made_ms = 0;  // cluster's time
-  int64_t left_ms = 0;  // 0 or less: it has ended
+  int64_t made_ms = 0;                 // cluster's time
+  int64_t left_ms = 0;                 // 0 or less: it has ended
+  std::optional<uint32_t> hosts_left;  // unset: any number
 };
 absl::StatusOr<std::vector<TokenInfo>> ListJoinTokens(metadata::MetadataClient& client);
 
@@ -37,5 +43,11 @@ absl::Status RevokeJoinToken(metadata::MetadataClient& client, const std::string
 // (cluster's time). Who asks is not told which.
 absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& id,
                             const std::string& secret, int64_t now_ms);
+
+// Counts the host with this address as a user of a token that was checked. A host counts once: a
+// join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token
+// up.
+absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
+                          const std::string& host);
 
 }  // namespace openefs::control

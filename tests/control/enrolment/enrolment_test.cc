@@ -72,8 +72,8 @@ class Cluster {
     server_->Stop();
   }
 
-  JoinToken NewToken(int64_t lasts_ms = kHourMs) {
-    const auto token = CreateJoinToken(group, authority_.certificate, {address_}, lasts_ms);
+  JoinToken NewToken(int64_t lasts_ms = kHourMs, uint32_t hosts = 0) {
+    const auto token = CreateJoinToken(group, authority_.certificate, {address_}, lasts_ms, hosts);
     INFO(token.status().ToString());
     REQUIRE(token.ok());
     return *token;
@@ -145,6 +145,17 @@ absl::StatusCode CodeOf(const absl::StatusOr<Enrolled>& enrolled) {
 const HostRequest kDisk{"az-b", {{Role::kDataNode}}};
 
 }  // namespace
+
+TEST_CASE("a token for one host serves that host again and again, and no other") {
+  Cluster cluster;
+  metadata::RecordStore records(&cluster.group);
+  const JoinToken token = cluster.NewToken(kHourMs, 1);
+  for (int i = 0; i < 2; ++i) CHECK(Enrol(token, kDisk).ok());
+  CHECK(ListJoinTokens(cluster.group).value().at(0).hosts_left == 0u);
+  const JoinToken taken = cluster.NewToken(kHourMs, 1);
+  REQUIRE(UseJoinToken(records, taken.id, "another host").ok());
+  CHECK(CodeOf(Enrol(taken, kDisk)) == absl::StatusCode::kPermissionDenied);
+}
 
 TEST_CASE("a host with a token becomes what it asks for") {
   Cluster cluster;
