@@ -8,6 +8,7 @@
 #include "cli/roles/report.h"
 #include "common/config/role_config.h"
 #include "control/bootstrap.h"
+#include "control/outside_kms/outside_kms.h"
 
 namespace openefs::cli {
 namespace {
@@ -22,7 +23,11 @@ int RunClusterFormat(const FormatOptions& options) {
   if (!config.ok()) return ReportError(config.status());
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = options.config});
   if (!cluster.ok()) return ReportError(cluster.status());
+  const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config->root_key_file);
+  if (!root_key.ok()) return ReportError(root_key.status());
+  const auto kms = config->kms ? std::make_unique<control::OutsideKms>(*config->kms) : nullptr;
   control::BootstrapOptions bootstrap;
+  bootstrap.keys = {root_key->get(), kms.get()};
   bootstrap.cluster_id = config->cluster_id;
   bootstrap.data_nodes = options.data_nodes;
   absl::StatusOr<pb::FileSystem> fs = control::Bootstrap(*cluster->client, bootstrap);
@@ -39,7 +44,10 @@ void AddClusterFormatCommand(CLI::App& cluster, int* exit_code) {
       "format",
       "Sets up a new cluster whose metadata and data nodes run: secrets, placement groups and its "
       "first file system, whose name it prints. Done again, it changes nothing");
-  format->add_option("--config", options->config, "Configuration of any role of the cluster")
+  format
+      ->add_option(
+          "--config", options->config,
+          "Configuration of a control node; with a root key there, the file system is encrypted")
       ->required();
   format->add_option("--data-nodes", options->data_nodes, "Data nodes to wait for")
       ->check(CLI::Range(3, 1000))

@@ -1,5 +1,6 @@
 #include "control/bootstrap.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <thread>
@@ -10,6 +11,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "control/adopt_file_systems.h"
+#include "control/namespaces.h"
 #include "control/placement_plan.h"
 #include "control/system_client.h"
 
@@ -41,22 +43,6 @@ absl::StatusOr<pb::ClusterState> WaitForDataNodes(metadata::MetadataClient& clie
   }
 }
 
-absl::Status FormatFileSystem(metadata::MetadataClient& client, const pb::FileSystem& fs) {
-  pb::Operation operation;
-  operation.mutable_format_file_system()->set_fs_id(fs.fs_id());
-  return ToStatus("making the root directory",
-                  ExecuteOne(client, fs.groups(0), std::move(operation)));
-}
-
-absl::StatusOr<pb::FileSystem> MakeFirstFileSystem(metadata::MetadataClient& client,
-                                                   const pb::ClusterState& state) {
-  if (state.file_systems_size() == 0) return CreateFileSystem(client, "");
-  // An earlier bootstrap may have stopped between the file system's record and its root.
-  const pb::FileSystem& first = state.file_systems(0);
-  if (absl::Status status = FormatFileSystem(client, first); !status.ok()) return status;
-  return first;
-}
-
 }  // namespace
 
 absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& cluster_id) {
@@ -86,21 +72,6 @@ absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_
   return ToStatus("raising the rules", ExecuteOne(client, group, std::move(operation)));
 }
 
-absl::StatusOr<pb::FileSystem> CreateFileSystem(metadata::MetadataClient& client,
-                                                const std::string& name) {
-  pb::Operation operation;
-  operation.mutable_create_file_system()->set_name(name);
-  operation.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
-  absl::StatusOr<pb::OperationResult> created =
-      ExecuteOne(client, kSystemGroup, std::move(operation));
-  if (absl::Status status = ToStatus("creating a file system", created); !status.ok()) {
-    return status;
-  }
-  pb::FileSystem fs = created->file_system();
-  if (absl::Status status = FormatFileSystem(client, fs); !status.ok()) return status;
-  return fs;
-}
-
 absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
                                          const BootstrapOptions& options) {
   const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_ms;
@@ -108,8 +79,18 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
   absl::StatusOr<pb::ClusterState> state =
       WaitForDataNodes(client, options.data_nodes, deadline_ms);
   if (!state.ok()) return state.status();
+  if (state->file_systems().empty()) {
+    return BeginFileSystems(client, *state, options.keys, *SystemClock::Get(),
+                            *SystemRandom::Get());
+  }
   if (absl::Status status = DefinePlacementGroups(client, *state); !status.ok()) return status;
-  absl::StatusOr<pb::FileSystem> first = MakeFirstFileSystem(client, *state);
+  // The first file system is never deleted. An earlier bootstrap may have stopped before it had its
+  // root.
+  const auto& all = state->file_systems();
+  const auto oldest = std::min_element(all.begin(), all.end(), [](const auto& a, const auto& b) {
+    return a.created_ms() < b.created_ms();
+  });
+  absl::StatusOr<pb::FileSystem> first = Namespaces(&client).Make(oldest->name());
   // Of a store with more than one it may not be known which of them were made by the API.
   if (!first.ok() || state->file_systems_size() > 1) return first;
   metadata::RecordStore records(&client);

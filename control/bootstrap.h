@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "common/pool.h"
 #include "common/stop_signal.h"
+#include "control/membership/first_file_system.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 
@@ -18,6 +19,7 @@ struct BootstrapOptions {
   std::string cluster_id;        // 16 bytes
   int data_nodes = 6;            // how many must have registered first
   int64_t patience_ms = 60'000;  // for all of it
+  KeySource keys;
 };
 
 // The first step of it, which data nodes need before they can register: the cluster's id and
@@ -36,9 +38,5 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
 
 // Lets rules take effect by which a group applies its entries. All its replicas must know them.
 absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version);
-
-// Makes another file system and its root directory.
-absl::StatusOr<pb::FileSystem> CreateFileSystem(metadata::MetadataClient& client,
-                                                const std::string& name);
 
 }  // namespace openefs::control

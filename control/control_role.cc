@@ -9,8 +9,9 @@ namespace {
 constexpr size_t kHolderBytes = 16;
 
 std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
-                                          const RootKeyPtr& root_key, std::string role_authority,
-                                          RandomSource* random) {
+                                          const RootKeyPtr& root_key,
+                                          const metadata::KeyServicePtr& outside_kms,
+                                          std::string role_authority, RandomSource* random) {
   std::vector<std::unique_ptr<Job>> jobs;
   jobs.push_back(MakeCollectJob());
   jobs.push_back(MakeRepairJob());
@@ -25,7 +26,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeSettleFileSystemsJob());
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());
-  jobs.push_back(MakeBeginClusterJob(root_key, random));
+  jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));
   return jobs;
 }
 
@@ -41,10 +42,11 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
             blobs->SetClusterMap(metadata::MapOf(state));
           },
           metadata::ClusterWatcher::kPollMs, [blobs](int64_t time_ms) { blobs->SetTime(time_ms); }),
-      data_keys_(metadata, root_key, std::move(outside_kms)),
+      data_keys_(metadata, root_key, outside_kms),
       runner_(
-          AllJobs(&data_keys_, root_key, std::move(role_authority), random), metadata, blobs,
-          std::move(connect), [this] { return watcher_.Latest(); }, random->Bytes(kHolderBytes),
+          AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random), metadata,
+          blobs, std::move(connect), [this] { return watcher_.Latest(); },
+          options.is_only_runner ? std::string(kHolderBytes, '1') : random->Bytes(kHolderBytes),
           clock, options) {
   blobs->SetMapRefresher(watcher_.Refresher());
 }

@@ -21,6 +21,9 @@ struct JobRunnerOptions {
   // After a failed round; doubles up to max_retry_ms.
   int64_t retry_ms = 1'000;
   int64_t max_retry_ms = 30'000;
+  // No other process runs jobs for this cluster, so this one may go on with the leases that it had
+  // before a restart.
+  bool is_only_runner = false;
 };
 
 class JobRunner {

@@ -230,6 +230,7 @@ absl::Status EmbeddedClusterImpl::BootstrapCluster() {
   control::BootstrapOptions bootstrap;
   bootstrap.cluster_id = cluster_id_;
   bootstrap.data_nodes = static_cast<int>(data_nodes_.size());
+  bootstrap.keys = {root_key_.get(), kms_.get()};
   const auto made = control::Bootstrap(*client_, bootstrap);
   if (!made.ok()) return made.status();
   // All replicas are this program, whatever build has made the directory.
@@ -242,9 +243,9 @@ absl::Status EmbeddedClusterImpl::BootstrapCluster() {
 
 absl::Status EmbeddedClusterImpl::StartControl() {
   control_blobs_ = NewBlobClient();
-  control_ = std::make_unique<control::ControlRole>(client_.get(), control_blobs_.get(),
-                                                    ConnectDirectly(), root_key_, kms_,
-                                                    SystemClock::Get(), SystemRandom::Get());
+  control_ = std::make_unique<control::ControlRole>(
+      client_.get(), control_blobs_.get(), ConnectDirectly(), root_key_, kms_, SystemClock::Get(),
+      SystemRandom::Get(), control::JobRunnerOptions{.is_only_runner = true});
   return absl::OkStatus();
 }
 

@@ -15,8 +15,8 @@ constexpr int64_t kIdleIntervalMs = 5'000;
 
 class BeginClusterJob final : public Job {
  public:
-  BeginClusterJob(RootKeyPtr root_key, RandomSource* random)
-      : root_key_(std::move(root_key)), random_(random) {}
+  BeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, RandomSource* random)
+      : root_key_(std::move(root_key)), outside_kms_(std::move(outside_kms)), random_(random) {}
 
   const char* name() const override { return "begin_cluster"; }
   int64_t interval_ms() const override { return kIntervalMs; }
@@ -28,9 +28,10 @@ class BeginClusterJob final : public Job {
     if (!awaited.ok()) return awaited.status();
     if (*awaited == 0) return RoundEnd::kIdle;
     if (!MissingHosts(context.cluster->map(), *awaited).empty()) return RoundEnd::kDone;
-    const absl::Status begun = BeginFileSystems(context.metadata, records, *context.cluster,
-                                                root_key_.get(), context.clock, *random_);
-    if (!begun.ok()) return begun;
+    const auto begun =
+        BeginFileSystems(context.metadata, *context.cluster, {root_key_.get(), outside_kms_.get()},
+                         context.clock, *random_, context.signal);
+    if (!begun.ok()) return begun.status();
     Log(LogLevel::kInfo, "control.cluster_begins",
         {{"data_nodes", context.cluster->map().data_nodes_size()}});
     context.items.Add(1);
@@ -39,13 +40,15 @@ class BeginClusterJob final : public Job {
 
  private:
   const RootKeyPtr root_key_;
+  const metadata::KeyServicePtr outside_kms_;
   RandomSource* const random_;
 };
 
 }  // namespace
 
-std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, RandomSource* random) {
-  return std::make_unique<BeginClusterJob>(std::move(root_key), random);
+std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+                                         RandomSource* random) {
+  return std::make_unique<BeginClusterJob>(std::move(root_key), std::move(outside_kms), random);
 }
 
 }  // namespace openefs::control

@@ -20,6 +20,7 @@
 #include "datastore/client/data_node_client.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/client/data_keys.h"
+#include "metadata/client/key_service.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::control {
@@ -76,7 +77,8 @@ std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_autho
 std::unique_ptr<Job> MakeSettleFileSystemsJob();
 std::unique_ptr<Job> MakeReleaseAddressesJob();
 std::unique_ptr<Job> MakeRemoveMasterKeysJob();
-std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, RandomSource* random);
+std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+                                         RandomSource* random);
 
 // The groups that hold names of files, and so refer to blobs, in ascending order.
 std::vector<GroupId> NamespaceGroups(const pb::ClusterState& cluster);

@@ -15,7 +15,8 @@
 #include "control/bootstrap.h"
 #include "control/follow_records.h"
 #include "control/jobs/job.h"
-#include "metadata/client/execute_one.h"
+#include "control/namespaces.h"
+#include "control/system_client.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -25,9 +26,6 @@ namespace {
 
 // Clients look every few seconds whether their file system is there; people are less patient.
 constexpr int64_t kIntervalMs = 500;
-// Entries of one file system's purge in a round. Each removes a thousand files or so; others that
-// wait have their turn after them.
-constexpr int kPurgesInRound = 16;
 
 class SettleFileSystemsJob final : public Job {
  public:
@@ -54,101 +52,18 @@ bool IsId(const std::string& name) {
          name.find_first_not_of("0123456789abcdef", 3) == std::string::npos;
 }
 
-// INTERNAL: the group has answered, and does not do it.
-absl::StatusOr<pb::OperationResult> Ask(JobContext& context, GroupId group, pb::Operation asked) {
-  auto result = metadata::ExecuteOne(context.signal, context.metadata, group, std::move(asked));
-  if (!result.ok() || result->error() == pb::FS_OK || result->error() == pb::FS_EXIST) {
-    return result;
-  }
-  return absl::InternalError("refused: " + pb::FsError_Name(result->error()));
-}
-
-absl::StatusOr<pb::ClusterState> NewestState(JobContext& context) {
-  pb::Operation get;
-  get.mutable_get_cluster_state();
-  auto result = Ask(context, kSystemGroup, std::move(get));
-  if (!result.ok()) return result.status();
-  return std::move(*result->mutable_cluster_state());
-}
-
-// True: nothing is left of it.
-absl::StatusOr<bool> Purge(JobContext& context, const pb::FileSystem& file_system) {
-  for (int i = 0; i < kPurgesInRound; ++i) {
-    pb::Operation purge;
-    purge.mutable_purge_file_system()->set_fs_id(file_system.fs_id());
-    const auto purged = Ask(context, file_system.groups(0), std::move(purge));
-    if (!purged.ok()) return purged.status();
-    if (!purged->purge().more()) return true;
-  }
-  return false;
-}
-
-// True: the engine has no file system of this id any more.
-absl::StatusOr<bool> RemoveNamespace(JobContext& context, const std::string& id) {
-  const auto state = NewestState(context);
-  if (!state.ok()) return state.status();
-  const auto& all = state->file_systems();
-  const auto found =
-      std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.name() == id; });
-  if (found == all.end()) return true;
-  const auto purged = Purge(context, *found);
-  if (!purged.ok() || !*purged) return purged;
-  pb::Operation remove;
-  remove.mutable_remove_file_system()->set_fs_id(found->fs_id());
-  const auto removed = Ask(context, kSystemGroup, std::move(remove));
-  if (!removed.ok()) return removed.status();
-  return true;
-}
-
 // ---- creating
-
-// Both steps find what an earlier try has made.
-absl::StatusOr<pb::FileSystem> MakeNamespace(JobContext& context, const std::string& id) {
-  pb::Operation create;
-  create.mutable_create_file_system()->set_name(id);
-  create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
-  auto created = Ask(context, kSystemGroup, std::move(create));
-  if (!created.ok()) return created.status();
-  pb::FileSystem file_system = std::move(*created->mutable_file_system());
-  pb::Operation format;
-  format.mutable_format_file_system()->set_fs_id(file_system.fs_id());
-  auto formatted = Ask(context, file_system.groups(0), std::move(format));
-  if (!formatted.ok()) return formatted.status();
-  return file_system;
-}
 
 // One Zone file systems need the placement groups of their zone before anybody writes. INTERNAL:
 // those cannot be made.
 absl::Status MakePool(JobContext& context, const std::string& zone) {
   if (zone.empty()) return absl::OkStatus();
-  const auto state = NewestState(context);
+  const auto state = GetClusterState(context.metadata, context.signal);
   if (!state.ok()) return state.status();
   const absl::Status defined =
       DefinePlacementGroups(context.metadata, *state, {.zone = zone}, context.signal);
   const bool refused = absl::IsInvalidArgument(defined) || absl::IsFailedPrecondition(defined);
   return refused ? absl::InternalError(defined.message()) : defined;
-}
-
-absl::Status Complete(JobContext& context, metadata::RecordStore& records, const std::string& key,
-                      const std::string& id) {
-  const auto made = MakeNamespace(context, id);
-  if (!made.ok()) return made.status();
-  while (true) {
-    const auto record = records.Read(key);
-    if (!record.ok()) return record.status();
-    pb::EfsFileSystem file_system;
-    if (!file_system.ParseFromString(record->value)) return absl::DataLossError(key);
-    // Another process deletes it, or has done so, and may not have seen this namespace any more.
-    if (record->revision == 0 || file_system.state() == pb::EFS_DELETING) {
-      return RemoveNamespace(context, id).status();
-    }
-    file_system.set_fs_id(made->fs_id());
-    file_system.set_state(pb::EFS_AVAILABLE);
-    metadata::RecordChange change;
-    change.Replace(*record, file_system.SerializeAsString());
-    const auto changed = records.Change(change);
-    if (!changed.ok() || *changed) return changed.status();
-  }
 }
 
 // Whoever waits for it hears that it does not come, instead of waiting for ever. It is tried again
@@ -188,7 +103,7 @@ absl::Status RemoveAccessPoints(metadata::RecordStore& records, const std::strin
 
 absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
                             const std::string& key, const pb::EfsFileSystem& file_system) {
-  const auto gone = RemoveNamespace(context, file_system.id());
+  const auto gone = Namespaces(&context.metadata, context.signal).Remove(file_system.id());
   if (!gone.ok() || !*gone) return gone;
   absl::Status removed = RemoveAccessPoints(records, file_system.id());
   if (!removed.ok()) return removed;
@@ -244,7 +159,7 @@ absl::Status SettleFileSystemsJob::AdoptMissing(JobContext& context,
   }
   const auto first = records.Read(efs_keys::FirstFileSystem());
   if (!first.ok() || first->revision != 0) return first.status();
-  const auto state = NewestState(context);
+  const auto state = GetClusterState(context.metadata, context.signal);
   if (!state.ok()) return state.status();
   std::vector<pb::FileSystem> missing;
   for (const pb::FileSystem& file_system : state->file_systems()) {
@@ -265,7 +180,8 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context,
   if (record->revision == 0 || !file_system.ParseFromString(record->value)) return true;
   if (file_system.state() == pb::EFS_DELETING) return Delete(context, records, key, file_system);
   absl::Status done = MakePool(context, file_system.zone());
-  if (done.ok()) done = Complete(context, records, key, file_system.id());
+  if (done.ok())
+    done = Namespaces(&context.metadata, context.signal).Complete(key, file_system.id()).status();
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();
   return noted.ok() ? done : noted;

@@ -10,7 +10,9 @@
 #include "control/api/draft.h"
 #include "control/api/network.h"
 #include "control/bootstrap.h"
+#include "control/namespaces.h"
 #include "control/placement_view.h"
+#include "metadata/client/root_key_claim.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -34,7 +36,17 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   const ApiError& error = std::get<ApiError>(result);
   const auto there = error.fields.find("FileSystemId");
   if (there != error.fields.end()) return there->second;
-  return absl::UnavailableError(absl::StrCat(error.code, ": ", error.message));
+  return absl::UnavailableError(
+      absl::StrCat("the first file system cannot be made: ", error.message));
+}
+
+// The first file system cannot be deleted, so it must not be in clear by mistake.
+absl::Status CheckKeys(metadata::RecordStore& records, const KeySource& keys) {
+  if (keys.root_key != nullptr) return absl::OkStatus();
+  const absl::StatusOr<std::string> in_use = metadata::RootKeysInUse(records);
+  if (!in_use.ok() || in_use->empty()) return in_use.status();
+  return absl::FailedPreconditionError(
+      "the cluster has a root key, but this configuration has no `root_key_file`");
 }
 
 }  // namespace
@@ -74,22 +86,29 @@ std::string MissingHosts(const pb::ClusterMap& map, uint32_t awaited) {
   return absl::StrCat(text, ", in ", new_zones, new_zones == 1 ? " new zone" : " new zones");
 }
 
-absl::Status BeginFileSystems(metadata::MetadataClient& client, metadata::RecordStore& records,
-                              const pb::ClusterState& state, const SealingKey* root_key,
-                              const Clock& clock, RandomSource& random) {
-  if (absl::Status made = DefinePlacementGroups(client, state); !made.ok()) return made;
+absl::StatusOr<pb::FileSystem> BeginFileSystems(metadata::MetadataClient& client,
+                                                const pb::ClusterState& state,
+                                                const KeySource& keys, const Clock& clock,
+                                                RandomSource& random,
+                                                const std::shared_ptr<StopSignal>& signal) {
+  if (absl::Status made = DefinePlacementGroups(client, state, {}, signal); !made.ok()) return made;
+  metadata::RecordStore records(&client, signal);
+  if (absl::Status checked = CheckKeys(records, keys); !checked.ok()) return checked;
   const ApiLimits limits;
   const Network network;
-  const ApiServices services{records, network, limits, clock, random, client, nullptr, root_key};
-  const absl::StatusOr<std::string> id = CreateFirst(services);
+  const absl::StatusOr<std::string> id = CreateFirst(
+      {records, network, limits, clock, random, client, nullptr, keys.root_key, keys.outside_kms});
   if (!id.ok()) return id.status();
-  return Decide(records, [&](Draft& draft) {
+  const absl::Status noted = Decide(records, [&](Draft& draft) {
     if (draft.FindText(efs_keys::FirstFileSystem()).empty()) {
       draft.PutText(efs_keys::FirstFileSystem(), *id);
     }
     draft.Remove(efs_keys::AwaitedHosts());
     return true;
   });
+  if (!noted.ok()) return noted;
+  return Namespaces(&client, signal)
+      .Complete(efs_keys::FileSystem(efs_keys::kUsualAccount, *id), *id);
 }
 
 }  // namespace openefs::control

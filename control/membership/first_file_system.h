@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "common/crypto/root_key.h"
 #include "common/random.h"
+#include "metadata/client/key_service.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/record_store.h"
 #include "proto/cluster.pb.h"
@@ -28,9 +29,16 @@ absl::StatusOr<uint32_t> AwaitedHosts(metadata::RecordStore& records);
 // What data nodes of the map are missing for that, for people: "" none.
 std::string MissingHosts(const pb::ClusterMap& map, uint32_t awaited);
 
-// Makes both, the file system encrypted if there is a root key. May be done twice.
-absl::Status BeginFileSystems(metadata::MetadataClient& client, metadata::RecordStore& records,
-                              const pb::ClusterState& state, const SealingKey* root_key,
-                              const Clock& clock, RandomSource& random);
+// Where the first file system gets its data key.
+struct KeySource {
+  const SealingKey* root_key = nullptr;         // null: it is not encrypted
+  metadata::KeyService* outside_kms = nullptr;  // null: from the cluster's own KMS
+};
+
+// Makes both. May be done twice.
+absl::StatusOr<pb::FileSystem> BeginFileSystems(
+    metadata::MetadataClient& client, const pb::ClusterState& state, const KeySource& keys,
+    const Clock& clock, RandomSource& random,
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
 }  // namespace openefs::control

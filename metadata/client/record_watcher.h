@@ -40,6 +40,8 @@ class RecordWatcher {
 
   // Whether it has not known all for so long: what it has may be out of date. Any thread.
   bool IsSilentFor(int64_t ms) const;
+  // It has every change that was made before this time of the monotonic clock. Any thread.
+  int64_t heard_ms() const { return heard_ms_; }
 
   // As it was at the last answer; revision 0: there was none. Any thread.
   Record Find(const std::string& key) const ABSL_LOCKS_EXCLUDED(mu_);

@@ -85,7 +85,9 @@ void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   const pb::FileSystem oldest = OldestOf(cluster);
   MutexLock lock(mu_);
   oldest_name_ = oldest.name();
-  if (std::exchange(oldest_, oldest.fs_id()) != oldest.fs_id()) ++version_;
+  if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
+  oldest_since_ms_ = oldest_since_ms_ ? SystemClock::Get()->MonotonicMs() : 0;
+  ++version_;
 }
 
 void ExportTable::Stop() {
@@ -294,16 +296,19 @@ std::optional<ExportTable::Destination> ExportTable::FindMountTarget(const std::
 std::optional<ExportTable::Destination> ExportTable::FindOldest() const {
   FileSystemId oldest = 0;
   std::string name;
+  bool has_all_records = false;
   {
     MutexLock lock(mu_);
     oldest = oldest_;
     name = oldest_name_;
+    has_all_records = oldest_since_ms_ == 0 || records_.heard_ms() > oldest_since_ms_;
   }
   if (oldest == 0) return std::nullopt;
   // One that was made without the API has no record at first. That of another one is there before
-  // it says which file system it is of, and how that is encrypted.
+  // it says which file system it is of, and how that is encrypted. Served without its record, it
+  // would be written in clear.
   const auto fs = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(oldest));
-  if (!fs && file_systems_.HasName(name)) return std::nullopt;
+  if (!fs && (!has_all_records || file_systems_.HasName(name))) return std::nullopt;
   Destination to{fs.value_or(pb::EfsFileSystem()), {}};
   to.file_system.set_fs_id(oldest);
   return to;

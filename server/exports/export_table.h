@@ -90,6 +90,8 @@ class ExportTable final : public ExportSource {
   mutable Mutex mu_;
   FileSystemId oldest_ ABSL_GUARDED_BY(mu_) = 0;  // 0: there is none
   std::string oldest_name_ ABSL_GUARDED_BY(mu_);
+  // Monotonic; 0: before records were first asked for. Unset: the cluster was not heard of yet.
+  std::optional<int64_t> oldest_since_ms_ ABSL_GUARDED_BY(mu_);
   metadata::FileSystemIndex file_systems_;
   mutable PolicyCache file_system_policies_{policy::Kind::kFileSystem};
   mutable PolicyCache identity_policies_{policy::Kind::kIdentity};

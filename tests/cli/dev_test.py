@@ -108,6 +108,12 @@ class DevTest(unittest.TestCase):
         self.assertTrue(again.mount_line().startswith("mount -t nfs4 "))
         self.assertEqual(self.file_systems(), names)
 
+    def test_first_file_system_is_encrypted(self):
+        self.start().mount_line()
+        listed = subprocess.run([OPENEFS, "fs", "list", "--json", "--data-dir", self.data_dir],
+                                capture_output=True, text=True, check=True)
+        self.assertRegex(listed.stdout, r'"Encrypted": ?true')
+
     def test_refuses_another_root_key(self):
         dev = self.start()
         dev.mount_line()

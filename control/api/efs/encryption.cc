@@ -59,7 +59,9 @@ std::optional<ApiError> AddEncryption(const Call& call, pb::EfsFileSystem* file_
     if (error->status == 400) error->message.insert(0, "Encrypted can't be true: ");
     return error;
   }
-  if (!call.services.network.kms.empty()) return AddOutsideKey(call, file_system);
+  const bool is_outside =
+      !call.services.network.kms.empty() || call.services.outside_kms != nullptr;
+  if (is_outside) return AddOutsideKey(call, file_system);
   auto found = FindKey(call);
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
   const pb::KmsKey& key = std::get<pb::KmsKey>(found);

@@ -15,7 +15,7 @@ RootKeyPtr MakeKey() {
 }
 
 struct Fixture : JobOnGroups {
-  Fixture() : JobOnGroups(MakeBeginClusterJob(MakeKey(), SystemRandom::Get())) {}
+  Fixture() : JobOnGroups(MakeBeginClusterJob(MakeKey(), nullptr, SystemRandom::Get())) {}
 
   void Join(uint32_t id, const std::string& zone, const std::string& host) {
     pb::Operation join;

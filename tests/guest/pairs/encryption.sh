@@ -36,7 +36,7 @@ text='nobody else writes this text'
 in_guest "mkdir -p /mnt/secret && mount -t nfs4 -o vers=4.1,hard $address:/ /mnt/secret && cd /mnt/secret || exit
 for ((i = 0; i < 1000; i++)); do echo '$text' >nobody-else-has-this-name-\$i || exit; done
 ln -s nobody-else-links-there link && flock nobody-else-has-this-name-7 mv nobody-else-has-this-name-{7,seven} || exit
-yes '$text' | head -c 3M >large && sync && echo 3 >/proc/sys/vm/drop_caches
+yes '$text' | head -c 3M >large && cp large \$EXPORT/in-the-first-file-system && sync && echo 3 >/proc/sys/vm/drop_caches
 cmp large <(yes '$text' | head -c 3M)" || fail "writing and reading"
 # The cluster's first file system, in which the other cases work.
 in_guest "yes '$text' | head -c 3M >\$EXPORT/large-secret && sync" || fail "writing to the first file system"

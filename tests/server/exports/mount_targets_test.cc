@@ -190,6 +190,31 @@ TEST_CASE("a file system of the API is served once its record says which one it 
   Await(serves);
 }
 
+TEST_CASE("a new first file system is not served before the front-end has looked for its record") {
+  LocalServer server(1, {});
+  std::atomic<int> states{0};
+  server.metadata->SetFate(
+      [&](const pb::SegmentRequest& request) {
+        if (!request.operations(0).has_get_cluster_state()) return LocalMetadata::Fate::kRefuse;
+        ++states;
+        return LocalMetadata::Fate::kServe;
+      },
+      /*of_all=*/true);
+  pb::Operation create;
+  create.mutable_create_file_system()->set_name("fs-1");
+  create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
+  REQUIRE(server.metadata->RunOne(kSystemGroup, create).error() == pb::FS_OK);
+  Await([&, before = states.load()] { return states >= before + 2; });
+  const auto serves = [&] {
+    RpcClient rpc(server.port());
+    return rpc.SendRecord(rpc.Call(kNfsProgram, kNfsVersion, 0, "")) &&
+           rpc.ReceiveRecord().has_value();
+  };
+  CHECK_FALSE(serves());
+  server.metadata->SetFate(nullptr);
+  Await(serves);
+}
+
 TEST_CASE("a balancer passes on clients of addresses that only it has") {
   EfsZone zone(0);
   pb::EfsNetwork network;

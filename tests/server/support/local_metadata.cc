@@ -101,7 +101,8 @@ void LocalMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
     const bool background = request->group() == kSystemGroup || first.has_share_throughput() ||
                             first.has_record_io() || first.has_note_access();
     if (!background) requests_.push_back(*request);
-    const Fate fate = fate_ == nullptr || background ? Fate::kServe : fate_(*request);
+    const Fate fate =
+        fate_ == nullptr || (background && !fate_of_all_) ? Fate::kServe : fate_(*request);
     if (fate == Fate::kRepeat) Serve(*request);
     if (fate == Fate::kHold || fate == Fate::kRepeat) {
       held_.push_back({std::move(request), std::move(done)});
@@ -113,8 +114,9 @@ void LocalMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
   done(std::move(answer));
 }
 
-void LocalMetadata::SetFate(std::function<Fate(const pb::SegmentRequest&)> fate) {
+void LocalMetadata::SetFate(std::function<Fate(const pb::SegmentRequest&)> fate, bool of_all) {
   MutexLock lock(mu_);
+  fate_of_all_ = of_all;
   fate_ = std::move(fate);
 }
 

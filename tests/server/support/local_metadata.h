@@ -34,8 +34,9 @@ class LocalMetadata final : public metadata::MetadataClient {
     kHold,    // done and answered when Release is called
     kRepeat,  // the same, but done before, too: its first answer was lost
   };
-  // Asked for each request; called on any thread, one at a time.
-  void SetFate(std::function<Fate(const pb::SegmentRequest&)> fate);
+  // Asked for each request; called on any thread, one at a time. `of_all`: for those of group 0 and
+  // of meters too.
+  void SetFate(std::function<Fate(const pb::SegmentRequest&)> fate, bool of_all = false);
   // Serves what was held, in order.
   void Release();
   size_t held() const;
@@ -62,6 +63,7 @@ class LocalMetadata final : public metadata::MetadataClient {
   metadata::FrontEndTable front_ends_ ABSL_GUARDED_BY(mu_);
   metadata::ThroughputTable throughput_;
   std::function<Fate(const pb::SegmentRequest&)> fate_ ABSL_GUARDED_BY(mu_);
+  bool fate_of_all_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Held> held_ ABSL_GUARDED_BY(mu_);
   std::vector<pb::SegmentRequest> requests_ ABSL_GUARDED_BY(mu_);
 };

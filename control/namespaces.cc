@@ -1,0 +1,93 @@
+#include "control/namespaces.h"
+
+#include <algorithm>
+#include "control/system_client.h"
+#include "metadata/client/execute_one.h"
+#include "metadata/client/record_store.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control {
+namespace {
+
+// Entries of one file system's purge in a round. Each removes a thousand files or so; others that
+// wait have their turn after them.
+constexpr int kPurgesInRound = 16;
+
+}  // namespace
+
+absl::StatusOr<pb::OperationResult> Namespaces::Ask(GroupId group, pb::Operation asked) {
+  auto result = metadata::ExecuteOne(signal_, *client_, group, std::move(asked));
+  if (!result.ok() || result->error() == pb::FS_OK || result->error() == pb::FS_EXIST) {
+    return result;
+  }
+  return absl::InternalError("refused: " + pb::FsError_Name(result->error()));
+}
+
+// True: nothing is left of it.
+absl::StatusOr<bool> Namespaces::Purge(const pb::FileSystem& file_system) {
+  for (int i = 0; i < kPurgesInRound; ++i) {
+    pb::Operation purge;
+    purge.mutable_purge_file_system()->set_fs_id(file_system.fs_id());
+    const auto purged = Ask(file_system.groups(0), std::move(purge));
+    if (!purged.ok()) return purged.status();
+    if (!purged->purge().more()) return true;
+  }
+  return false;
+}
+
+absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
+  const auto state = GetClusterState(*client_, signal_);
+  if (!state.ok()) return state.status();
+  const auto& all = state->file_systems();
+  const auto found =
+      std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.name() == id; });
+  if (found == all.end()) return true;
+  const auto purged = Purge(*found);
+  if (!purged.ok() || !*purged) return purged;
+  pb::Operation remove;
+  remove.mutable_remove_file_system()->set_fs_id(found->fs_id());
+  const auto removed = Ask(kSystemGroup, std::move(remove));
+  if (!removed.ok()) return removed.status();
+  return true;
+}
+
+// Both steps find what an earlier try has made.
+absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id) {
+  pb::Operation create;
+  create.mutable_create_file_system()->set_name(id);
+  create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
+  auto created = Ask(kSystemGroup, std::move(create));
+  if (!created.ok()) return created.status();
+  pb::FileSystem file_system = std::move(*created->mutable_file_system());
+  pb::Operation format;
+  format.mutable_format_file_system()->set_fs_id(file_system.fs_id());
+  auto formatted = Ask(file_system.groups(0), std::move(format));
+  if (!formatted.ok()) return formatted.status();
+  return file_system;
+}
+
+absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, const std::string& id) {
+  const auto made = Make(id);
+  if (!made.ok()) return made.status();
+  metadata::RecordStore records(client_, signal_);
+  while (true) {
+    const auto record = records.Read(key);
+    if (!record.ok()) return record.status();
+    pb::EfsFileSystem file_system;
+    if (!file_system.ParseFromString(record->value)) return absl::DataLossError(key);
+    // Another process deletes it, or has done so, and may not have seen this namespace any more.
+    if (record->revision == 0 || file_system.state() == pb::EFS_DELETING) {
+      const auto removed = Remove(id);
+      return removed.ok() ? made : removed.status();
+    }
+    file_system.set_fs_id(made->fs_id());
+    file_system.set_state(pb::EFS_AVAILABLE);
+    metadata::RecordChange change;
+    change.Replace(*record, file_system.SerializeAsString());
+    const auto changed = records.Change(change);
+    if (!changed.ok()) return changed.status();
+    if (*changed) return made;
+  }
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,38 @@
+// Makes and removes what the metadata has of a file system: its place in the cluster's state, and
+// its files.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include "absl/status/statusor.h"
+#include "common/ids.h"
+#include "common/stop_signal.h"
+#include "metadata/client/metadata_client.h"
+
+namespace openefs::control {
+
+// Calls block, and any process may repeat them. `id` is the API's ("fs-..."). INTERNAL: a group has
+// answered, and does not do it.
+class Namespaces {
+ public:
+  explicit Namespaces(metadata::MetadataClient* client,
+                      std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>())
+      : client_(client), signal_(std::move(signal)) {}
+
+  // With its root directory.
+  absl::StatusOr<pb::FileSystem> Make(const std::string& id);
+  // The same for the file system whose record has this key, which is available then.
+  absl::StatusOr<pb::FileSystem> Complete(const std::string& key, const std::string& id);
+  // Does a part of the work. True: nothing is left.
+  absl::StatusOr<bool> Remove(const std::string& id);
+
+ private:
+  absl::StatusOr<pb::OperationResult> Ask(GroupId group, pb::Operation asked);
+  absl::StatusOr<bool> Purge(const pb::FileSystem& file_system);
+
+  metadata::MetadataClient* const client_;
+  const std::shared_ptr<StopSignal> signal_;
+};
+
+}  // namespace openefs::control
