@@ -1,10 +1,13 @@
 // The part of CloudWatch's metric math that dashboards of EFS use: numbers, the ids of other
-// queries, + - * /, parentheses and PERIOD(id).
+// queries, + - * /, parentheses, PERIOD(id), and SUM, AVG, MIN and MAX of a series, of [a, b] or of
+// METRICS("part of an id").
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
+
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -25,6 +28,8 @@ using SpendWork = absl::FunctionRef<absl::Status(size_t points)>;
 // As in CloudWatch, a point that one of two series lacks counts as 0, and a division by 0 gives no
 // point. INVALID_ARGUMENT says what is wrong with the expression. Errors of `find` and `spend` are
 // passed on.
-absl::StatusOr<Operand> Evaluate(const std::string& expression, FindOperand find, SpendWork spend);
+absl::StatusOr<Operand> Evaluate(const std::string& expression,
+                                 const std::vector<std::string>& metric_ids, FindOperand find,
+                                 SpendWork spend);
 
 }  // namespace openefs::control::cloudwatch

@@ -27,6 +27,7 @@ absl::Status Queries::Add(const efs::Input& query) {
   if (query.Has("AccountId") && query.Text("AccountId") != call_.caller.account) {
     return Invalid(id, "must not name another account");
   }
+  if (query.Has("MetricStat")) metric_ids_.push_back(id);
   return queries_.emplace(id, query).second ? absl::OkStatus() : Invalid(id, "is there twice");
 }
 
@@ -38,7 +39,7 @@ absl::StatusOr<Operand> Queries::Find(const std::string& id, int depth) {
     if (!value.ok()) return value;
     values_[id] = *std::move(value);
   }
-  if (absl::Status spent = Spend(values_[id].points.size()); !spent.ok()) return spent;
+  if (absl::Status spent = Spend(values_[id].points.size() + 1); !spent.ok()) return spent;
   return values_[id];
 }
 
@@ -47,7 +48,8 @@ bool Queries::HasWorkedEnough() const { return history_.rows_read() + points_ >=
 absl::StatusOr<Operand> Queries::Compute(const efs::Input& query, int depth) {
   if (query.Has("MetricStat")) return ReadMetric(query.Part("MetricStat"));
   return Evaluate(
-      query.Text("Expression"), [&](const std::string& id) { return Find(id, depth + 1); },
+      query.Text("Expression"), metric_ids_,
+      [&](const std::string& id) { return Find(id, depth + 1); },
       [&](size_t points) { return Spend(points); });
 }
 

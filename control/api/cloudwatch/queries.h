@@ -29,6 +29,7 @@ class Queries {
   const efs::Call& call_;
   History history_;
   std::map<std::string, efs::Input> queries_;
+  std::vector<std::string> metric_ids_;  // of those that are no expressions
   std::map<std::string, Operand> values_;
   int64_t points_ = 0;  // that were computed or copied
 };

@@ -117,8 +117,12 @@ TEST_CASE_METHOD(Watched, "CloudWatch's metric math") {
   CHECK(Math("1 + 2*-w - 3 - .5e1") == "[-1207,-2407]");
   CHECK(Math("r + w") == "[600,1200]");
   CHECK(Math("w / (w - 600)") == "[2]");
-  for (const char* wrong :
-       {"e", "x", "1+1", "w+", "(w", "w)", "w w", "SUM(w)", "w/PERIOD(1)", "w*1e999", " "}) {
+  CHECK(Math("SUM(METRICS())") == "[600,1200]");
+  CHECK(Math("SUM( METRICS(\"r\") )") == "[]");
+  CHECK(Math("AVG([w, w * 3])") == "[1200,2400]");
+  CHECK(Math("MAX(w) - w + MIN([w, -w])") == "[0,-1200]");
+  for (const char* wrong : {"SUM([w, 1])", "SUM([w)", "METRICS()", "e", "x", "1+1", "w+", "(w",
+                            "w)", "w w", "SUM(w)", "w/PERIOD(1)", "w*1e999", " "}) {
     CAPTURE(wrong);
     CHECK(Math(wrong) == "ValidationError");
   }
