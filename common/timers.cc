@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "common/clock.h"
+#include "common/thread_name.h"
 
 namespace openefs {
 
@@ -43,6 +44,7 @@ bool Timers::Cancel(TimerId id) {
 }
 
 void Timers::Loop() {
+  NameThread("timers");
   while (true) {
     Task task;
     {

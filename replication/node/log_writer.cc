@@ -8,6 +8,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread_name.h"
 
 namespace openefs::replication {
 namespace {
@@ -111,6 +112,7 @@ std::vector<WriteTask> LogWriter::Take() {
 }
 
 void LogWriter::Run() {
+  NameThread("log-writer");
   bool healthy = true;
   bool sealed = true;  // what this thread wrote: before its first write others may use the log
   while (true) {

@@ -6,6 +6,7 @@
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "common/thread_name.h"
 #include "common/turn.h"
 #include "replication/node/read_lease.h"
 
@@ -262,6 +263,7 @@ NodeState RaftNode::State() const {
 // ---- the loop
 
 void RaftNode::Run() {
+  NameThread("raft-loop");
   int64_t next_tick_ms = clock_->MonotonicMs() + options_.tick_ms;
   while (true) {
     const int64_t wait_ms = next_tick_ms - clock_->MonotonicMs();

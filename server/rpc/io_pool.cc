@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/thread_name.h"
 #include "common/turn.h"
 
 namespace openefs::rpc {
@@ -46,6 +47,7 @@ IoPool::IoPool(size_t threads) : impl_(std::make_unique<Impl>()) {
   for (size_t i = 0; i < threads; ++i) {
     Impl::Worker& worker = impl_->workers.emplace_back();
     worker.thread = std::thread([&worker] {
+      NameThread("nfs");
       while (RunTurn(worker.context)) {
       }
     });
