@@ -42,12 +42,12 @@ std::string MillisecondsOf(const json::value& item, const char* member) {
 
 void PrintClients(std::span<const json::value> clients) {
   Table table({"CLIENT", "FILE SYSTEM", "REQUESTS/S", "METERED/S", "READ/S", "WRITTEN/S", "LATENCY",
-               "WAITED", "ACCESS POINT"});
+               "P99", "WAITED", "ACCESS POINT"});
   for (const json::value& one : clients) {
     table.Add({TextOf(one, "IpAddress"), TextOf(one, "FileSystemId"),
                TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond"),
                BytesOf(one, "ReadBytesPerSecond"), BytesOf(one, "WrittenBytesPerSecond"),
-               MillisecondsOf(one, "RequestMicroseconds"),
+               MillisecondsOf(one, "RequestMicroseconds"), MillisecondsOf(one, "P99Microseconds"),
                MillisecondsOf(one, "WaitedMicroseconds"), TextOf(one, "AccessPointId")});
   }
   table.Print();

@@ -46,6 +46,7 @@ void Add(const pb::Activity::Client& client, double seconds, TopRow* row) {
   row->written_bytes += client.written_bytes() / seconds;
   row->request_us += client.request_us() / seconds;
   row->waited_us += client.waited_us() / seconds;
+  row->latencies.Add({client.latencies().data(), static_cast<size_t>(client.latencies_size())});
 }
 
 std::set<Paths::key_type> SampledInodes(const std::vector<pb::Activity>& activities) {

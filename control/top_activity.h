@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/metering/latency_buckets.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/meter.pb.h"
 
@@ -24,6 +25,7 @@ struct TopRow {
   double written_bytes = 0;
   double request_us = 0;
   double waited_us = 0;
+  metering::LatencyBuckets latencies = {};
 };
 
 // Both lists are ordered by metered bytes. The directories are estimated from samples, and finding

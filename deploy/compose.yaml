@@ -56,6 +56,7 @@ x-datanode: &datanode
   stop_grace_period: 20s
   mem_limit: "${DATANODE_MEMORY}"
   cpus: "${DATANODE_CPUS}"
+  cpu_shares: 205  # a fifth of the others', as in deploy/systemd
 
 x-frontend: &frontend
   <<: [*limits, *image]

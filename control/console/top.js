@@ -20,6 +20,7 @@ const CLIENTS = [
   ['Read', (one) => rate(one.ReadBytesPerSecond)],
   ['Written', (one) => rate(one.WrittenBytesPerSecond)],
   ['Latency', (one) => milliseconds(one.RequestMicroseconds / 1000)],
+  ['p99', (one) => milliseconds(one.P99Microseconds / 1000)],
   ['Waited', (one) => milliseconds(one.WaitedMicroseconds / 1000)],
 ];
 const DIRECTORIES = [

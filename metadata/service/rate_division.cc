@@ -84,7 +84,8 @@ bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
   const double elapsed_ms = std::max(flow.elapsed_ms, 1u);
   const double weight = is_new ? 1 : std::min(1.0, elapsed_ms / kSmoothingMs);
   heard = {now_ms, std::max(flow.clients, 1u),
-           heard.used + weight * (used * 1'000 / elapsed_ms - heard.used), flow.use.exhausted()};
+           heard.used + weight * (used * 1'000 / elapsed_ms - heard.used), flow.use.exhausted(),
+           std::min(flow.floods, flow.clients)};
   debt_ += used;
   return is_new;
 }
@@ -113,7 +114,7 @@ double RateDivision::Repay(double total, int64_t now_ms) {
 void RateDivision::Divide(double total) {
   std::vector<Claim> of_points;
   std::vector<std::vector<Claim>> of_front_ends;
-  used_ = clients_ = 0;
+  used_ = clients_ = floods_ = 0;
   for (auto& [id, point] : points_) {
     std::vector<Claim>& claims = of_front_ends.emplace_back();
     for (const auto& [front_end, heard] : point.front_ends) {
@@ -121,6 +122,7 @@ void RateDivision::Divide(double total) {
           {static_cast<double>(heard.clients), heard.exhausted ? kNoLimit : heard.used});
       used_ += heard.used;
       clients_ += heard.clients;
+      floods_ += heard.floods;
     }
     of_points.push_back(Together(claims, point.rates));
   }

@@ -26,6 +26,7 @@ class RateDivision {
     uint32_t clients = 0;
     const pb::ShareThroughput::Use& use;
     uint32_t elapsed_ms = 0;
+    uint32_t floods = 0;  // of the clients
   };
 
   // The rate that `flow` may use from now on, of `total`; either may be kNoLimit. A flow that wants
@@ -36,6 +37,7 @@ class RateDivision {
   // The rate that is in use, and by how many clients.
   double used() const { return used_; }
   uint32_t clients() const { return clients_; }
+  uint32_t floods() const { return floods_; }
 
  private:
   struct Heard {
@@ -43,6 +45,7 @@ class RateDivision {
     uint32_t clients = 0;
     double used = 0;  // smoothed
     bool exhausted = false;
+    uint32_t floods = 0;
   };
   struct AccessPoint {
     pb::Rates rates;
@@ -64,6 +67,7 @@ class RateDivision {
   double debt_ = 0;
   double used_ = 0;
   uint32_t clients_ = 0;
+  uint32_t floods_ = 0;
 };
 
 }  // namespace openefs::metadata

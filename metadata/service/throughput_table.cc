@@ -14,6 +14,9 @@ constexpr int64_t kSweepMs = 100;
 // A file system's debt is repaid by then.
 constexpr int64_t kKeepMs = 10'000;
 
+// However many clients there are, a flood goes on at a rate that is of some use.
+constexpr double kLeastFloodWindow = 1.0 / 32;
+
 uint64_t ToWire(double rate) {
   return rate == kNoLimit ? 0 : static_cast<uint64_t>(std::ceil(rate));
 }
@@ -51,6 +54,7 @@ bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
   MutexLock lock(mu_);
   FileSystem& file_system = file_systems_[demand.fs_id()];
   file_system.heard_ms = now_ms;
+  flood_window_.Hear(demand.quiet_requests(), demand.late_requests());
   if (demand.throughput().revision() >= file_system.throughput.revision()) {
     file_system.throughput = demand.throughput();
   }
@@ -62,8 +66,8 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
   FileSystem& fs = file_systems_[demand.fs_id()];
   const auto flow = [&](const pb::Rates& rates, const pb::ShareThroughput::Use& use) {
     return RateDivision::Flow{
-        request.front_end(), demand.access_point(), rates, demand.clients(), use,
-        request.elapsed_ms()};
+        request.front_end(),  demand.access_point(), rates, demand.clients(), use,
+        request.elapsed_ms(), demand.floods()};
   };
   const uint64_t permitted =
       metering::PermittedRate(fs.throughput, fs.balance.standard_bytes, fs.balance.credit_bytes);
@@ -73,6 +77,18 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
       ToWire(fs.bytes.Grant(flow(demand.access_point_rates(), demand.bytes()), bytes, now_ms)));
   grant->set_io_ns_per_second(ToWire(fs.io_ns.Grant(flow({}, demand.io_ns()), io_ns, now_ms)));
   grant->set_window(WindowOf(fs));
+  grant->set_disturbed(flood_window_.disturbs());
+  const double floods = std::max(flood_window_.requests(), LeastOfFloods(fs));
+  if (floods < FloodWindow::kOpen) grant->set_flood_window(floods);
+}
+
+// A flood keeps its equal part of two requests, or of one among many clients. Where most clients
+// flood, that is the load which the file system is there for, and they hardly pause.
+double ThroughputTable::LeastOfFloods(const FileSystem& file_system) const {
+  const RateDivision& bytes = file_system.bytes;
+  const double parts = std::max(1.0, static_cast<double>(bytes.clients()) * at_work_);
+  const double requests = std::clamp(std::floor(kSharedWindow / parts), 1.0, 2.0);
+  return std::max(requests * std::min(bytes.floods() / parts, 1.0), kLeastFloodWindow);
 }
 
 // A file system that gets less than is guaranteed need not hold back for others. The guarantee of
@@ -89,10 +105,17 @@ void ThroughputTable::Sweep(int64_t now_ms) {
   swept_ms_ = now_ms;
   std::erase_if(file_systems_,
                 [now_ms](const auto& each) { return now_ms - each.second.heard_ms > kKeepMs; });
-  at_work_ = static_cast<uint32_t>(
-      std::count_if(file_systems_.begin(), file_systems_.end(), [now_ms](const auto& each) {
-        return now_ms - each.second.heard_ms <= RateDivision::kForgetMs;
-      }));
+  const auto is_at_work = [now_ms](const auto& each) {
+    return now_ms - each.second.heard_ms <= RateDivision::kForgetMs;
+  };
+  at_work_ =
+      static_cast<uint32_t>(std::count_if(file_systems_.begin(), file_systems_.end(), is_at_work));
+  double least = FloodWindow::kOpen;
+  for (const auto& each : file_systems_) {
+    if (!is_at_work(each) || each.second.bytes.floods() == 0) continue;
+    least = std::min(least, LeastOfFloods(each.second));
+  }
+  flood_window_.Adjust(least, now_ms);
 }
 
 }  // namespace openefs::metadata

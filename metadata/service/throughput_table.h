@@ -8,6 +8,7 @@
 #include "absl/functional/function_ref.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "metadata/service/flood_window.h"
 #include "metadata/service/rate_division.h"
 
 namespace openefs::metadata {
@@ -52,12 +53,14 @@ class ThroughputTable {
   void Grant(const pb::ShareThroughput& request, const Demand& demand, int64_t now_ms,
              pb::GrantsResult::Grant* grant) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   uint32_t WindowOf(const FileSystem& file_system) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  double LeastOfFloods(const FileSystem& file_system) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Sweep(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t swept_ms_ ABSL_GUARDED_BY(mu_) = 0;
   uint32_t at_work_ ABSL_GUARDED_BY(mu_) = 0;  // file systems, then
+  FloodWindow flood_window_ ABSL_GUARDED_BY(mu_);
   std::map<FileSystemId, FileSystem> file_systems_ ABSL_GUARDED_BY(mu_);
 };
 

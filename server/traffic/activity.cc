@@ -7,7 +7,7 @@ namespace openefs::traffic {
 namespace {
 
 constexpr int64_t kWindowNs = 2'000'000'000;
-// Together some 2 KB of a front-end's heartbeat.
+// Together some 3 KB of a front-end's heartbeat.
 constexpr int kMostClients = 16;
 constexpr int kSamples = 64;
 
@@ -15,7 +15,8 @@ constexpr int kSamples = 64;
 
 void Activity::Add(const std::string& address, const Outcome& outcome, int64_t now_ns) {
   const uint64_t metered = metering::MeteredBytes(outcome.io);
-  pb::Activity::Client& client = clients_[address];
+  auto& [client, latencies] = clients_[address];
+  latencies.Observe(now_ns - outcome.came_ns);
   client.set_requests(client.requests() + 1);
   client.set_read_bytes(client.read_bytes() + outcome.io.read_bytes);
   client.set_written_bytes(client.written_bytes() + outcome.io.written_bytes);
@@ -45,8 +46,10 @@ void Activity::Tick(int64_t now_ns) {
       static_cast<uint32_t>((now_ns - std::exchange(began_ns_, now_ns)) / 1'000'000));
   auto& clients = *last_.mutable_clients();
   for (auto& [address, client] : std::exchange(clients_, {})) {
-    client.set_address(address);
-    clients.Add(std::move(client));
+    const std::vector<uint32_t>& latencies = client.latencies.counts();
+    client.counts.mutable_latencies()->Assign(latencies.begin(), latencies.end());
+    client.counts.set_address(address);
+    clients.Add(std::move(client.counts));
   }
   const int kept = std::min(clients.size(), kMostClients);
   std::partial_sort(

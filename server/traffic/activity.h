@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include "absl/container/flat_hash_map.h"
+#include "common/metering/latency_buckets.h"
 #include "common/metering/request_cost.h"
 #include "common/random.h"
 
@@ -29,11 +30,16 @@ class Activity {
   const pb::Activity& last() const { return last_; }
 
  private:
+  struct Client {
+    pb::Activity::Client counts;
+    metering::LatencyBuckets latencies;
+  };
+
   void Sample(uint64_t inode, uint64_t metered_bytes);
 
   int64_t began_ns_;
   SeededRandom random_;
-  absl::flat_hash_map<std::string, pb::Activity::Client> clients_;  // by address
+  absl::flat_hash_map<std::string, Client> clients_;  // by address
   pb::Activity current_;
   pb::Activity last_;
 };

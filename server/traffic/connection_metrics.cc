@@ -25,6 +25,8 @@ ConnectionMetrics::ConnectionMetrics(const metrics::Labels& flow, const metrics:
                                            "NFS requests on files, by client", client)),
       client_metered_(metrics::GetCounter("openefs_efs_client_metered_io_bytes_total",
                                           "MeteredIOBytes by client", client)),
+      client_seconds_(metrics::GetLatency("openefs_efs_client_request_seconds",
+                                          "Time of NFS requests, by client", client)),
       seconds_(metrics::GetLatency("openefs_efs_request_seconds",
                                    "Time of NFS requests, with their waiting", flow)),
       wait_seconds_(
@@ -44,6 +46,7 @@ void ConnectionMetrics::Add(const Outcome& outcome, int64_t now_ns) {
   requests_.Add();
   client_requests_.Add();
   client_metered_.Add(metering::MeteredBytes(io));
+  client_seconds_.ObserveNs(now_ns - outcome.came_ns);
   seconds_.ObserveNs(now_ns - outcome.came_ns);
   if (outcome.waited_ns > 0) wait_seconds_.ObserveNs(outcome.waited_ns);
 }

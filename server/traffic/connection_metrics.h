@@ -29,6 +29,7 @@ class ConnectionMetrics {
   metrics::Counter& requests_;
   metrics::Counter& client_requests_;
   metrics::Counter& client_metered_;
+  metrics::LatencyHistogram& client_seconds_;
   metrics::LatencyHistogram& seconds_;
   metrics::LatencyHistogram& wait_seconds_;
   metrics::Gauge& connections_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "common/metering/throughput.h"
+#include "common/metrics/metrics.h"
 #include "common/timers.h"
 
 namespace openefs::traffic {
@@ -13,6 +14,16 @@ namespace {
 constexpr size_t kMostReads = 1 << 18;
 // A timer is not taken back when the rate grows, so none is set for longer.
 constexpr int64_t kLongestTimerMs = 20;
+
+void CountFairness(const pb::ShareThroughput::Demand& demand) {
+  static metrics::Counter& quiet = metrics::GetCounter("openefs_efs_quiet_requests_total",
+                                                       "Requests of clients that do not flood");
+  static metrics::Counter& late = metrics::GetCounter(
+      "openefs_efs_late_requests_total",
+      "Those of them that took much longer than usual; floods are held back for them");
+  quiet.Add(demand.quiet_requests());
+  late.Add(demand.late_requests());
+}
 
 }  // namespace
 
@@ -115,6 +126,7 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
   *demand.mutable_access_point_rates() = settings_.access_point_rates;
   Dispatch(now_ns);
   throttle_.Tick(now_ns, &demand);
+  CountFairness(demand);
   Dispatch(now_ns);
   return demand;
 }

@@ -9,13 +9,23 @@ namespace {
 constexpr int64_t kIdleNs = 1'000'000'000;
 // Requests that take so long wait for something that is away, and put no load on anything.
 constexpr int64_t kStalledNs = 1'000'000'000;
+// A client floods when it has so many requests under way, running or waiting, at tick after tick.
+constexpr size_t kFloodDepth = 4;
+constexpr int kFloodTicks = 2;
+constexpr double kTickNs = 100e6;
+// Timers count in milliseconds, so shorter pauses are put together.
+constexpr double kShortestPauseNs = 2e6;
+constexpr double kLongestPauseNs = 500e6;
 
 }  // namespace
 
 void Throttle::SetGrant(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
   bytes_.SetRate(grant.bytes_per_second(), now_ns);
   io_ns_.SetRate(grant.io_ns_per_second(), now_ns);
-  if (std::exchange(window_, grant.window()) == grant.window()) return;
+  usual_.SetDisturbed(grant.disturbed());
+  if (window_ == grant.window() && flood_window_ == grant.flood_window()) return;
+  window_ = grant.window();
+  flood_window_ = grant.flood_window();
   for (auto& [id, lane] : lanes_) Place(id, lane);
 }
 
@@ -23,8 +33,18 @@ int64_t Throttle::RatesWaitNs(int64_t now_ns) {
   return std::max(bytes_.WaitNs(now_ns), io_ns_.WaitNs(now_ns));
 }
 
+bool Throttle::Floods(const Lane& lane) { return lane.deep_ticks >= kFloodTicks; }
+
+bool Throttle::OtherLaneFloods(const LaneId& id) const {
+  const auto other = lanes_.find({id.first, !id.second});
+  return other != lanes_.end() && Floods(other->second);
+}
+
 bool Throttle::HasRoom(const Lane& lane) const {
-  return window_ == 0 || lane.stalled || lane.running < window_ + lane.spare.requests();
+  if (window_ == 0 || lane.stalled) return true;
+  if (lane.pauses || (flood_window_ > 0 && Floods(lane) && lane.running >= flood_window_))
+    return false;
+  return lane.running < window_ + lane.spare.requests();
 }
 
 // Clients get equal shares of the rate that their requests need most. Tags count in bytes, because
@@ -82,10 +102,40 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   lane.stalled = lane.stalled && now_ns - began_ns >= kStalledNs;
   lane.moved_ns = now_ns;
   lane.spare.Observe(now_ns - began_ns);
+  lane.ran_ns += static_cast<double>(now_ns - began_ns);
+  if (Floods(lane)) Pause(id, lane, now_ns - began_ns, now_ns);
+  if (lane.deep_ticks == 0 && !OtherLaneFloods(id)) {
+    usual_.Observe(request.kind, now_ns - began_ns,
+                   flood_window_ == 0 || lane.mean_running < flood_window_);
+  }
   Place(id, lane);
 }
 
+void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
+  if (flood_window_ <= 0 || flood_window_ >= 1 || lane.running > 0 || lane.pauses) return;
+  lane.pause_ns += static_cast<double>(ran_ns) * (1 / flood_window_ - 1);
+  if (lane.pause_ns < kShortestPauseNs) return;
+  const double pause_ns = std::exchange(lane.pause_ns, 0);
+  pausing_.insert({now_ns + static_cast<int64_t>(std::min(pause_ns, kLongestPauseNs)), id});
+  lane.pauses = true;
+}
+
+void Throttle::EndPauses(int64_t now_ns) {
+  while (!pausing_.empty() && pausing_.begin()->first <= now_ns) {
+    const LaneId id = pausing_.extract(pausing_.begin()).value().second;
+    Lane& lane = lanes_.at(id);
+    lane.pauses = false;
+    Place(id, lane);
+  }
+}
+
+int64_t Throttle::DueInNs(int64_t now_ns) {
+  if (!ready_.empty()) return RatesWaitNs(now_ns);
+  return pausing_.empty() ? 0 : std::max<int64_t>(pausing_.begin()->first - now_ns, 1);
+}
+
 std::vector<Waiter> Throttle::TakeDue(int64_t now_ns) {
+  EndPauses(now_ns);
   std::vector<Waiter> due;
   while (!ready_.empty() && RatesWaitNs(now_ns) == 0) {
     const LaneId id = ready_.extract(ready_.begin()).value().second;
@@ -111,21 +161,33 @@ std::vector<Waiter> Throttle::TakeOf(const void* connection) {
   return taken;
 }
 
+void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
+  const bool is_deep = lane.running + lane.waiters.size() >= kFloodDepth;
+  lane.deep_ticks = std::clamp(lane.deep_ticks + (is_deep ? 1 : -1), 0, 2 * kFloodTicks);
+  lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
+  lane.spare.Adjust(std::exchange(lane.held_back, false));
+  if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
+  if (!lane.waiters.empty() && lane.waiters.front().still_waits) lane.waiters.front().still_waits();
+  Place(id, lane);
+}
+
 void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   absl::erase_if(lanes_, [now_ns](const auto& each) {
     const Lane& lane = each.second;
-    return lane.running == 0 && lane.waiters.empty() && now_ns - lane.moved_ns >= kIdleNs;
+    return lane.running == 0 && lane.waiters.empty() && !lane.pauses &&
+           now_ns - lane.moved_ns >= kIdleNs;
   });
+  for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
   uint32_t clients = 0;
-  for (auto& [id, lane] : lanes_) {
-    if (!id.second || !lanes_.contains({id.first, false})) ++clients;
-    lane.spare.Adjust(std::exchange(lane.held_back, false));
-    if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
-    if (!lane.waiters.empty() && lane.waiters.front().still_waits)
-      lane.waiters.front().still_waits();
-    Place(id, lane);
+  uint32_t floods = 0;
+  for (const auto& [id, lane] : lanes_) {
+    if (id.second && lanes_.contains({id.first, false})) continue;
+    ++clients;
+    if (Floods(lane) || OtherLaneFloods(id)) ++floods;
   }
   demand->set_clients(clients);
+  demand->set_floods(floods);
+  usual_.Tick(demand);
   *demand->mutable_bytes() = bytes_.TakeUse(now_ns);
   *demand->mutable_io_ns() = io_ns_.TakeUse(now_ns);
 }

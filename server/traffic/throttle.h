@@ -13,6 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "server/traffic/spare_window.h"
 #include "server/traffic/token_bucket.h"
+#include "server/traffic/usual_latency.h"
 
 namespace openefs::traffic {
 
@@ -26,7 +27,8 @@ struct Cost {
 struct Request {
   uint64_t client = 0;
   bool has_data = false;
-  Cost cost;  // as far as it is known before it runs
+  Cost cost;          // as far as it is known before it runs
+  uint32_t kind = 0;  // KindOf, once it has ended
 };
 
 struct Waiter {
@@ -53,12 +55,12 @@ class Throttle {
   // The waiters that run now, until End. To be asked after each other call that changes something,
   // and when DueInNs has passed.
   std::vector<Waiter> TakeDue(int64_t now_ns);
-  // 0: nobody waits for a rate.
-  int64_t DueInNs(int64_t now_ns) { return ready_.empty() ? 0 : RatesWaitNs(now_ns); }
+  // 0: nobody waits for a rate, and no flood pauses.
+  int64_t DueInNs(int64_t now_ns);
   // The waiters of a connection that ends. They never run.
   std::vector<Waiter> TakeOf(const void* connection);
 
-  // Every 100 ms, after TakeDue. Fills in clients, bytes and io_ns.
+  // Every 100 ms, after TakeDue. Fills in all that is counted.
   void Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   bool idle() const { return lanes_.empty(); }
 
@@ -72,12 +74,23 @@ class Throttle {
     SpareWindow spare;
     bool held_back = false;  // by its window, since the last tick
     bool stalled = false;
+    int deep_ticks = 0;  // of the last few, at how many it had several requests under way
+    bool pauses = false;
+    double pause_ns = 0;  // that it owes
+    double ran_ns = 0;    // its requests that ended since the last tick, in sum
+    double mean_running = 0;
     int64_t moved_ns = 0;  // when a request last began or ended
   };
 
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
   int64_t RatesWaitNs(int64_t now_ns);
+  static bool Floods(const Lane& lane);
+  bool OtherLaneFloods(const LaneId& id) const;
   bool HasRoom(const Lane& lane) const;
+  // A window of less than one request is a pause after each.
+  void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
+  void EndPauses(int64_t now_ns);
+  void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
   double WeightOf(const Cost& cost) const;
   void Begin(Lane& lane, const Cost& cost, int64_t now_ns);
   // Puts the lane into `ready_` or takes it out, as it stands now.
@@ -85,10 +98,13 @@ class Throttle {
 
   TokenBucket bytes_;
   TokenBucket io_ns_;
-  uint32_t window_ = 0;  // 0: no limit
+  uint32_t window_ = 0;      // 0: no limit
+  double flood_window_ = 0;  // 0: no limit
+  UsualLatency usual_;
   double virtual_time_ = 0;
   absl::node_hash_map<LaneId, Lane> lanes_;
-  std::set<std::pair<double, LaneId>> ready_;  // lanes that wait for the rates alone, by tag
+  std::set<std::pair<double, LaneId>> ready_;     // lanes that wait for the rates alone, by tag
+  std::set<std::pair<int64_t, LaneId>> pausing_;  // by the end of the pause
 };
 
 }  // namespace openefs::traffic

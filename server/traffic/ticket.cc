@@ -27,6 +27,7 @@ Ticket::Ticket(Connection& connection, uint64_t client, const Clock& clock)
 Ticket::~Ticket() {
   if (!began_) return;
   const int64_t now_ns = clock_.MonotonicNs();
+  request_.kind = KindOf(outcome_.io);
   connection_.flow_->End(request_, connection_.address_, outcome_, now_ns);
   connection_.metrics_.Add(outcome_, now_ns);
 }

@@ -74,6 +74,7 @@ json::object DescribeClient(const TopRow& row, const Ids& ids) {
   client["ReadBytesPerSecond"] = std::lround(row.read_bytes);
   client["WrittenBytesPerSecond"] = std::lround(row.written_bytes);
   client["RequestMicroseconds"] = mean(row.request_us);
+  client["P99Microseconds"] = row.latencies.PercentileNs(0.99) / 1'000;
   client["WaitedMicroseconds"] = mean(row.waited_us);
   return client;
 }

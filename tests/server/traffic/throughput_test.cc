@@ -18,9 +18,11 @@ struct Client {
   int depth = 1;  // requests that it has under way
   Cost cost = {kMiB, 0};
   int64_t think_ms = 0;
+  int64_t blocks_ms = 0;  // each of its requests holds up the whole queue for so long
 
   double mibps = 0;  // of the last measurement
   int64_t longest_ms = 0;
+  int delayed = 0;  // requests that took more than a millisecond
 };
 
 // Behind the front-ends stands one queue, of which `served_per_ms` requests end in a millisecond.
@@ -43,7 +45,7 @@ class World {
   // MiB/s of all clients, after they have settled.
   double Measure(int seconds = 20, int settle_seconds = 3) {
     for (int i = 0; i < settle_seconds * 1'000; ++i) Step();
-    for (Client& client : clients_) client.mibps = client.longest_ms = 0;
+    for (Client& client : clients_) client.mibps = client.longest_ms = client.delayed = 0;
     for (int i = 0; i < seconds * 1'000; ++i) Step();
     double sum = 0;
     for (Client& client : clients_) sum += client.mibps /= seconds;
@@ -86,6 +88,7 @@ class World {
         .End({ended.client, true, client.cost}, client.cost, ended.began_ms * kMs, now_ms_ * kMs);
     client.mibps += client.cost.bytes / kMiB;
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
+    client.delayed += now_ms_ - ended.came_ms > 1;
     arrivals_.emplace(now_ms_ + client.think_ms, ended.client);
   }
 
@@ -106,8 +109,11 @@ class World {
 
   void Step() {
     ++now_ms_;
-    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front())
+    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front()) {
+      if (blocked_ms_++ < clients_[running_.front().client].blocks_ms) break;
+      blocked_ms_ = 0;
       End(running_.front());
+    }
     while (!arrivals_.empty() && arrivals_.begin()->first <= now_ms_)
       Send(arrivals_.extract(arrivals_.begin()).mapped());
     for (auto& [key, throttle] : flows_) {
@@ -117,6 +123,7 @@ class World {
   }
 
   int64_t now_ms_ = 1'000;
+  int64_t blocked_ms_ = 0;
   pb::Throughput throughput_;
   std::deque<Client> clients_;
   std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
@@ -205,9 +212,78 @@ TEST_CASE("a flood through one front-end keeps the queue short for the clients o
   const Client& flood = world.Add({.access_point = "own", .depth = 64});
   std::vector<const Client*> quiet;
   for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 150}));
-  world.Measure(10);
+  world.Measure(10, 8);  // at first the flood gives way, until the usual latency is known
   for (const Client* client : quiet) CHECK(client->longest_ms <= 2);  // 8 behind all of the flood
   CHECK(flood.mibps > 0.8 * 8'000);
+}
+
+TEST_CASE("a flood whose single requests delay others pauses, and only while they are there") {
+  const bool flood_is_first = GENERATE(false, true);
+  World world(0);
+  const auto add_flood = [&] { return &world.Add({.depth = 64, .blocks_ms = 5}); };
+  const Client* flood = flood_is_first ? add_flood() : nullptr;
+  std::vector<Client*> quiet;
+  for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 90 + i}));
+  if (!flood_is_first) {
+    world.Measure(10);
+    flood = add_flood();
+  }
+  world.Measure(30);
+  int delayed = 0;
+  for (const Client* client : quiet) delayed += client->delayed;
+  CHECK(delayed < 6'000 / 4);  // all of them without pauses
+  CHECK(flood->mibps > 5);
+  for (Client* client : quiet) client->think_ms = 1'000'000;
+  world.Measure(1);
+  CHECK(flood->mibps > 160);
+}
+
+TEST_CASE("a request now and then does not make a flood pause") {
+  World world(0);
+  world.Add({.front_end = 1, .think_ms = 300});
+  world.Measure(120);
+  const Client& flood = world.Add({.depth = 64, .blocks_ms = 5});
+  world.Measure(20);
+  CHECK(flood.mibps > 160);
+}
+
+TEST_CASE("a flood keeps about as much as busy clients have") {
+  World world(0);
+  const Client* busy = nullptr;
+  for (int i = 0; i < 16; ++i) busy = &world.Add({.front_end = 1});
+  world.Measure(5);
+  const Client& flood = world.Add({.depth = 8, .blocks_ms = 2});
+  world.Measure(10);
+  CHECK(flood.mibps * 3 > busy->mibps / 3);  // in time: its requests take 3 ms, theirs 1 ms
+}
+
+TEST_CASE("no flood is held back for long for a client whose own requests have become slow") {
+  World world(0);
+  Client& lister = world.Add({.front_end = 1, .think_ms = 100});
+  world.Measure(200);
+  lister.blocks_ms = 5;
+  const Client& flood = world.Add({.depth = 8});
+  world.Measure(60);
+  CHECK(flood.mibps > 0.7 * 8'000);
+}
+
+TEST_CASE("neither a burst nor a flood changes what is usual") {
+  UsualLatency usual;
+  const auto late_in = [&](int ticks, int per_tick, int64_t latency_ms) {
+    pb::ShareThroughput::Demand demand;
+    for (int tick = 0; tick < ticks; ++tick) {
+      for (int i = 0; i < per_tick; ++i) usual.Observe(0, latency_ms * kMs);
+      usual.Tick(&demand);
+    }
+    return demand.late_requests();
+  };
+  late_in(5, 1'000, 50);
+  late_in(50, 20, 10);
+  usual.SetDisturbed(true);
+  CHECK(late_in(1, 20, 13) == 0);
+  CHECK(late_in(200, 20, 17) == 20);
+  usual.SetDisturbed(false);
+  CHECK(late_in(200, 20, 17) == 0);
 }
 
 TEST_CASE("waiters keep their leases, pass requests that hang, and go with their connection") {

@@ -1,0 +1,44 @@
+#include "common/metering/latency_buckets.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+namespace openefs::metering {
+namespace {
+
+constexpr double kFirstNs = 16'000;
+constexpr double kPerOctave = 4;
+
+}  // namespace
+
+void LatencyBuckets::Observe(int64_t ns) {
+  const double octaves = std::log2(std::max(static_cast<double>(ns) / kFirstNs, 1.0));
+  const size_t bucket =
+      std::min(static_cast<size_t>(std::ceil(octaves * kPerOctave)), kBuckets - 1);
+  if (bucket >= counts_.size()) counts_.resize(bucket + 1);
+  ++counts_[bucket];
+}
+
+void LatencyBuckets::Add(std::span<const uint32_t> counts) {
+  const size_t buckets = std::min(counts.size(), kBuckets);
+  if (buckets > counts_.size()) counts_.resize(buckets);
+  for (size_t i = 0; i < buckets; ++i) counts_[i] += counts[i];
+}
+
+uint64_t LatencyBuckets::total() const {
+  return std::accumulate(counts_.begin(), counts_.end(), uint64_t{0});
+}
+
+int64_t LatencyBuckets::PercentileNs(double share) const {
+  const double wanted = std::max(share * static_cast<double>(total()), 1.0);
+  double seen = 0;
+  for (size_t i = 0; i < counts_.size(); ++i) {
+    seen += counts_[i];
+    const double middle = static_cast<double>(i) - 0.5;
+    if (seen >= wanted) return std::llround(kFirstNs * std::exp2(middle / kPerOctave));
+  }
+  return 0;
+}
+
+}  // namespace openefs::metering

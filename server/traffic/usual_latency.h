@@ -1,0 +1,65 @@
+// How long the requests of quiet clients take while no flood disturbs them, and how many are late
+// by that measure. The leader holds floods back by this count (metadata/service/flood_window.h).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+#include "common/metering/latency_buckets.h"
+#include "common/metering/request_cost.h"
+
+namespace openefs::traffic {
+
+// Requests of one kind take about the same time.
+uint32_t KindOf(const metering::RequestIo& io);
+
+// A request is late if it takes half as long again as the usual 99th percentile of its kind. One
+// thread at a time.
+class UsualLatency {
+ public:
+  void SetDisturbed(bool disturbed) { disturbed_ = disturbed; }
+  // `may_be_late`: its client gets less than floods do.
+  void Observe(uint32_t kind, int64_t latency_ns, bool may_be_late = true);
+  // Every 100 ms. Fills in quiet_requests and late_requests.
+  void Tick(pb::ShareThroughput::Demand* demand);
+
+ private:
+  struct Limit {
+    void Learn(int64_t percentile_ns);
+
+    std::vector<int64_t> percentiles_ns;  // of the last blocks, the oldest first
+    int64_t ns = 0;                       // 0: too few requests are known
+  };
+
+  // The news of a flood comes some ticks after the flood, so latencies wait before they count as
+  // usual.
+  struct Kind {
+    void Learn();
+
+    metering::LatencyBuckets newest;
+    metering::LatencyBuckets waiting;
+    metering::LatencyBuckets block;
+    Limit late;  // by the 99th percentile
+    Limit slow;  // by the 90th
+  };
+
+  struct Counts {
+    uint32_t requests = 0;
+    uint32_t late = 0;
+  };
+
+  uint32_t Probe();
+  void JudgeCause();
+
+  std::map<uint32_t, Kind> kinds_;
+  bool disturbed_ = false;
+  uint32_t ticks_ = 0;
+  Counts of_tick_;
+  uint32_t slow_ = 0;
+  uint32_t unknown_ = 0;  // requests of this tick whose usual latency is not known
+  uint32_t probes_ = 0;   // ticks of this minute in which those counted
+  Counts unjudged_;
+  uint32_t late_by_themselves_ = 0;  // judgements in a row that found many late without a flood
+};
+
+}  // namespace openefs::traffic
