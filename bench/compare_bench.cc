@@ -106,10 +106,11 @@ class StoredFragments final : public datastore::DataNodeClient {
     }
     done(std::move(response));
   }
-  void Put(FragmentId, BufferList, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId, BufferList, const Requester&,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     done(absl::UnimplementedError("only lists"));
   }
-  void Get(FragmentId, uint32_t, uint32_t,
+  void Get(FragmentId, uint32_t, uint32_t, const Requester&,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     done(absl::UnimplementedError("only lists"));
   }

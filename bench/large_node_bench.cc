@@ -75,7 +75,7 @@ void Fill(LocalDataNode& node, uint64_t fragments, size_t bytes) {
       while (under_way == kUnderWay) changed.Wait(mu);
       ++under_way;
     }
-    node.Put(Numbered(i), {data}, [&](const absl::Status& stored) {
+    node.Put(Numbered(i), {data}, {}, [&](const absl::Status& stored) {
       OPENEFS_CHECK(stored.ok());
       MutexLock lock(mu);
       --under_way;
@@ -94,7 +94,7 @@ void MeasureStart(const char* after, const LocalDataNodeOptions& options) {
   bool read = false;
   Mutex mu;
   CondVar changed;
-  node->Get(Numbered(0), 0, 1, [&](const absl::StatusOr<Buffer>& got) {
+  node->Get(Numbered(0), 0, 1, {}, [&](const absl::StatusOr<Buffer>& got) {
     OPENEFS_CHECK(got.ok());
     MutexLock lock(mu);
     read = true;

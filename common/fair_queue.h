@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <list>
 #include <utility>
+
 #include "absl/container/flat_hash_map.h"
+#include "common/requester.h"
 
 namespace openefs {
 
@@ -16,8 +18,8 @@ class FairQueue {
   bool empty() const { return size_ == 0; }
   size_t size() const { return size_; }
 
-  void Push(uint64_t file_system, uint64_t client, Item item) {
-    file_systems_.Join(file_system).Join(client).push_back(std::move(item));
+  void Push(const Requester& requester, Item item) {
+    file_systems_.Join(requester.file_system).Join(requester.client).push_back(std::move(item));
     ++size_;
   }
 

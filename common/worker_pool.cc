@@ -1,6 +1,7 @@
 #include "common/worker_pool.h"
 
 #include <utility>
+#include "common/thread_name.h"
 
 namespace openefs {
 
@@ -8,11 +9,11 @@ WorkerPool::WorkerPool(int threads, size_t max_queued) : max_queued_(max_queued)
   for (int i = 0; i < threads; ++i) threads_.emplace_back([this] { Run(); });
 }
 
-bool WorkerPool::Submit(Job& job) {
+bool WorkerPool::Submit(Job& job, const Requester& requester) {
   {
     MutexLock lock(mu_);
     if (stopping_ || queue_.size() >= max_queued_) return false;
-    queue_.push_back(std::move(job));
+    queue_.Push(requester, std::move(job));
   }
   wake_.Signal();
   return true;
@@ -23,8 +24,7 @@ bool WorkerPool::RunOne() {
   {
     MutexLock lock(mu_);
     if (queue_.empty()) return false;
-    job = std::move(queue_.front());
-    queue_.pop_front();
+    job = queue_.Pop();
   }
   job(true);
   return true;
@@ -46,14 +46,14 @@ size_t WorkerPool::queued() const {
 }
 
 void WorkerPool::Run() {
+  NameThread("worker");
   while (true) {
     Job job;
     {
       MutexLock lock(mu_);
       while (queue_.empty() && !stopping_) wake_.Wait(mu_);
       if (queue_.empty()) return;
-      job = std::move(queue_.front());
-      queue_.pop_front();
+      job = queue_.Pop();
     }
     job(true);
   }

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <thread>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "common/fair_queue.h"
 #include "common/mutex.h"
 
 namespace openefs {
@@ -21,9 +21,10 @@ class WorkerPool {
   ~WorkerPool() { Stop(); }
 
   // False: the queue is full, or the pool has stopped; the job was not taken. Any thread.
-  [[nodiscard]] bool Submit(Job& job);
+  // Requesters take turns; the jobs of each begin in their order.
+  [[nodiscard]] bool Submit(Job& job, const Requester& requester = {});
 
-  // For a pool of no threads, whose owner has them all (a simulator): runs the oldest job on the
+  // For a pool of no threads, whose owner has them all (a simulator): runs the next job on the
   // calling thread. False: there is none.
   bool RunOne();
 
@@ -40,7 +41,7 @@ class WorkerPool {
   mutable Mutex mu_;
   CondVar wake_;
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
-  std::deque<Job> queue_ ABSL_GUARDED_BY(mu_);
+  FairQueue<Job> queue_ ABSL_GUARDED_BY(mu_);
 
   std::vector<std::thread> threads_;
 };

@@ -50,11 +50,10 @@ void ApplyEntry(Transaction& txn, ApplyEnvironment& environment, const pb::Metad
 
 MetadataStateMachine::MetadataStateMachine(GroupId group, std::unique_ptr<KvEngine> engine,
                                            Callbacks callbacks, NodeId self,
-                                           std::vector<NodeId> voters, size_t read_row_bytes)
+                                           std::vector<NodeId> voters)
     : group_(group),
       engine_(std::move(engine)),
       callbacks_(std::move(callbacks)),
-      shared_rows_(read_row_bytes),
       comparison_(self, std::move(voters)) {
   LoadPosition();
 }
@@ -90,7 +89,7 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   uint64_t applied = applied_index_.load(std::memory_order_relaxed);
   uint64_t hash = state_hash_;
   std::vector<replication::StateDigest> digests;
-  Transaction txn(engine_->WriterView());
+  Transaction txn(row_cache_.WriterView(*engine_));
   for (const replication::CommittedEntry& committed : entries) {
     if (committed.index <= applied) continue;
     OPENEFS_CHECK(applied == 0 || committed.index == applied + 1);
@@ -104,9 +103,9 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   txn.Put(keys::LastWallTime(), EncodeU64(static_cast<uint64_t>(time_ns())));
   if (hash_known_) txn.Put(keys::StateHash(), EncodeU64(hash));
   Changes changes = txn.TakeChanges();
-  shared_rows_.BeginWrite(changes);
+  row_cache_.BeginWrite(changes);
   if (absl::Status status = WriteAll(std::move(changes)); !status.ok()) return status;
-  shared_rows_.EndWrite();
+  row_cache_.EndWrite();
   applied_index_.store(applied, std::memory_order_release);
   state_hash_ = hash;
   const uint64_t steps = std::exchange(steps_last_, 0);
@@ -212,9 +211,9 @@ absl::StatusOr<uint64_t> MetadataStateMachine::Checkpoint(const std::string& dir
 
 absl::Status MetadataStateMachine::Install(const std::string& directory) {
   if (absl::Status status = EndFlush(); !status.ok()) return status;
-  shared_rows_.BeginWrite({});
+  row_cache_.BeginWrite({});
   const absl::Status installed = engine_->Install(directory);
-  shared_rows_.EndReplacement();
+  row_cache_.EndReplacement();
   if (!installed.ok()) return installed;
   if (planted_bug_ == PlantedBug::kSnapshotWithoutResults) {
     if (absl::Status status = ForgetResults(); !status.ok()) return status;
@@ -225,9 +224,9 @@ absl::Status MetadataStateMachine::Install(const std::string& directory) {
 
 absl::Status MetadataStateMachine::Clear() {
   (void)EndFlush();  // of what goes now
-  shared_rows_.BeginWrite({});
+  row_cache_.BeginWrite({});
   const absl::Status cleared = engine_->Clear();
-  shared_rows_.EndReplacement();
+  row_cache_.EndReplacement();
   if (!cleared.ok()) return cleared;
   LoadPosition();
   odd_.store(false, std::memory_order_release);

@@ -15,7 +15,7 @@
 #include "metadata/rules.h"
 #include "metadata/state_comparison.h"
 #include "metadata/store/kv.h"
-#include "metadata/store/shared_rows.h"
+#include "metadata/store/row_cache.h"
 #include "metadata/store/transaction.h"
 #include "replication/node/state_machine.h"
 
@@ -40,10 +40,8 @@ class MetadataStateMachine final : public replication::StateMachine {
   };
 
   // Takes up where the store on disk stands. `voters` judge over `self`'s state; 0: nobody does.
-  // Rows that readers met may take `read_row_bytes` of memory.
   MetadataStateMachine(GroupId group, std::unique_ptr<KvEngine> engine, Callbacks callbacks,
-                       NodeId self = 0, std::vector<NodeId> voters = {},
-                       size_t read_row_bytes = SharedRows::kMaxBytes);
+                       NodeId self = 0, std::vector<NodeId> voters = {});
 
   // Entries at or below the applied index are skipped. An entry proposed here has a SegmentProposal
   // as its context, which gets its responses. DATA_LOSS: an entry does not parse. Otherwise as
@@ -73,8 +71,8 @@ class MetadataStateMachine final : public replication::StateMachine {
   // has ended. So the log keeps what was applied since the last two. Before the first entry.
   void FlushInBackground() { flush_in_background_ = true; }
 
-  // Reads are not expected any more: the memory that serves them goes. Any thread.
-  void ForgetReadRows() { shared_rows_.Clear(); }
+  // What the row cache may take from now on. Any thread.
+  void SetCacheBytes(size_t bytes) { row_cache_.SetMaxBytes(bytes); }
 
   // Tests only; before the first entry: this is a program of the time when there were no newer
   // ones.
@@ -84,14 +82,14 @@ class MetadataStateMachine final : public replication::StateMachine {
   void LimitEntries(uint64_t rows) { entry_rows_ = rows; }
   // Tests only: something else wrote to the engine, while nothing was applied.
   void OnForeignWrite() {
-    shared_rows_.BeginWrite({});
-    shared_rows_.EndReplacement();
+    row_cache_.BeginWrite({});
+    row_cache_.EndReplacement();
   }
 
   // For reads, after a read barrier. Any thread. Must not outlive the machine.
   std::unique_ptr<KvSnapshot> Snapshot() { return engine_->Snapshot(); }
   // The same as KvEngine::MemoryView is to Snapshot; may throw NotInMemory.
-  std::unique_ptr<KvSnapshot> MemoryView() { return shared_rows_.Over(*engine_); }
+  std::unique_ptr<KvSnapshot> MemoryView() { return row_cache_.Over(*engine_); }
 
  private:
   // The messages of an entry under usual load, without their long strings.
@@ -120,7 +118,7 @@ class MetadataStateMachine final : public replication::StateMachine {
   std::atomic<uint32_t> rules_{kRulesFirst};
 
   // Any thread.
-  SharedRows shared_rows_;
+  RowCache row_cache_;
   StateComparison comparison_;
   std::atomic<bool> odd_{false};  // a majority of the replicas came to something else
 

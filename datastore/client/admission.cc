@@ -4,7 +4,8 @@
 
 namespace openefs::datastore {
 
-Admission::Verdict Admission::Enter(uint64_t bytes, absl::AnyInvocable<void()> go) {
+Admission::Verdict Admission::Enter(uint64_t bytes, absl::AnyInvocable<void()> go,
+                                    const Requester& requester) {
   MutexLock lock(mu_);
   if (waiting_.empty() && Fits(bytes)) {
     inside_bytes_ += bytes;
@@ -12,7 +13,7 @@ Admission::Verdict Admission::Enter(uint64_t bytes, absl::AnyInvocable<void()> g
   }
   if (waiting_bytes_ + bytes > max_waiting_bytes_) return Verdict::kRefused;
   waiting_bytes_ += bytes;
-  waiting_.push_back({bytes, std::move(go)});
+  waiting_.Push(requester, {bytes, std::move(go)});
   waiting_metric_->Add(1);
   return Verdict::kWait;
 }
@@ -32,8 +33,7 @@ std::optional<Admission::Waiting> Admission::Next() {
   MutexLock lock(mu_);
   letting_in_ = !waiting_.empty() && Fits(waiting_.front().bytes);
   if (!letting_in_) return std::nullopt;
-  Waiting next = std::move(waiting_.front());
-  waiting_.pop_front();
+  Waiting next = waiting_.Pop();
   inside_bytes_ += next.bytes;
   waiting_bytes_ -= next.bytes;
   waiting_metric_->Add(-1);

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 
 #include "absl/functional/any_invocable.h"
+#include "common/fair_queue.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
 
@@ -21,8 +21,8 @@ class Admission {
       : max_bytes_(max_bytes), max_waiting_bytes_(max_waiting_bytes), waiting_metric_(waiting) {}
 
   // kGo: `bytes` are charged until Leave. kWait: they will be, and `go` is called then, by somebody
-  // who leaves. Neither if refused.
-  Verdict Enter(uint64_t bytes, absl::AnyInvocable<void()> go);
+  // who leaves. Neither if refused. Requesters that wait take turns.
+  Verdict Enter(uint64_t bytes, absl::AnyInvocable<void()> go, const Requester& requester = {});
   void Leave(uint64_t bytes);
 
  private:
@@ -42,7 +42,7 @@ class Admission {
   Mutex mu_;
   uint64_t inside_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  std::deque<Waiting> waiting_ ABSL_GUARDED_BY(mu_);
+  FairQueue<Waiting> waiting_ ABSL_GUARDED_BY(mu_);
   bool letting_in_ ABSL_GUARDED_BY(mu_) = false;  // a thread calls those who may go
 };
 

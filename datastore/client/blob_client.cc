@@ -156,6 +156,7 @@ void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int6
   const BlobId id = BlobId::Make(group->id, TimeMs(), SystemRandom::Get()->Next64(),
                                  static_cast<uint8_t>(version));
   BufferList stored = key == nullptr ? bytes : ApplyKey((*key)[version], id, 0, bytes);
+  const Requester requester = target.requester;
   auto written = [this, bytes = std::move(bytes), target = std::move(target), deadline_ms,
                   done = std::move(done)](absl::StatusOr<WrittenBlob> blob) mutable {
     const bool elsewhere = absl::IsResourceExhausted(blob.status()) && NowMs() < deadline_ms &&
@@ -163,14 +164,14 @@ void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int6
     if (!elsewhere) return done(std::move(blob));
     WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(done));
   };
-  std::make_shared<WriteBlob>(context_, id, *group->spec, std::move(stored), deadline_ms,
+  std::make_shared<WriteBlob>(context_, id, *group->spec, std::move(stored), requester, deadline_ms,
                               std::move(written))
       ->Start();
 }
 
 void StripedBlobClient::Read(BlobRange range,
                              absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) {
-  const auto& [id, blob_length, offset, length, key] = range;
+  const auto& [id, blob_length, offset, length, key, requester] = range;
   if (blob_length == 0 || blob_length > kMaxBlobBytes || offset > blob_length ||
       length > blob_length - offset) {
     return done(absl::InvalidArgumentError("range outside of the blob"));
@@ -191,7 +192,7 @@ void StripedBlobClient::Read(BlobRange range,
     }
     done(std::move(bytes));
   };
-  ReadBlob(context_, *group->spec, id, blob_length, offset, length, std::move(counted));
+  ReadBlob(context_, *group->spec, range, std::move(counted));
 }
 
 void StripedBlobClient::Delete(std::vector<BlobId> ids,

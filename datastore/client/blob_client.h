@@ -15,6 +15,7 @@
 #include "common/crypto/stream_cipher.h"
 #include "common/ids.h"
 #include "common/pool.h"
+#include "common/requester.h"
 #include "datastore/client/data_node_client.h"
 #include "proto/cluster.pb.h"
 
@@ -35,12 +36,14 @@ struct BlobRange {
   uint32_t offset = 0;
   uint32_t length = 0;
   DataKey key = nullptr;
+  Requester requester = {};
 };
 
 // How a new blob is stored.
 struct BlobTarget {
   DataKey key = nullptr;
   Pool pool = {};
+  Requester requester = {};
 };
 
 class BlobClient {

@@ -36,6 +36,16 @@ class AheadReads {
     return true;
   }
 
+  // Whether the range that was last called a part is still being fetched.
+  bool FetchesPart() {
+    MutexLock lock(mu_);
+    return reads_.contains(part_);
+  }
+  void SetPart(const RangeKey& key) {
+    MutexLock lock(mu_);
+    part_ = key;
+  }
+
   struct Waiting {
     uint32_t length;
     ReadDone done;
@@ -56,6 +66,7 @@ class AheadReads {
   };
   Mutex mu_;
   absl::flat_hash_map<RangeKey, Read> reads_ ABSL_GUARDED_BY(mu_);
+  RangeKey part_ ABSL_GUARDED_BY(mu_) = {};
   size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
@@ -127,13 +138,17 @@ class CachingBlobClient final : public BlobClient {
   }
 
  private:
+  // One part at a time: between processes a part costs as much as thirty pieces, so the pieces that
+  // clients wait for would stand behind them.
   void FetchPartIfWorthIt(const BlobRange& piece) {
     constexpr uint32_t kMaxPieceBytes = kPartBytes / 8;
     if (piece.length > kMaxPieceBytes || piece.offset >= piece.blob_length) return;
     const uint32_t begin = piece.offset / kPartBytes * kPartBytes;
     const uint32_t length = std::min(kPartBytes, piece.blob_length - begin);
-    if (length <= piece.length || !piecewise_.Note({piece.id, begin})) return;
-    Prefetch({piece.id, piece.blob_length, begin, length, piece.key});
+    if (length <= piece.length || ahead_->FetchesPart() || !piecewise_.Note({piece.id, begin}))
+      return;
+    ahead_->SetPart({piece.id, begin});
+    Prefetch({piece.id, piece.blob_length, begin, length, piece.key, piece.requester});
   }
 
   const std::shared_ptr<BlobCache> cache_;

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "common/buffer.h"
 #include "common/ids.h"
+#include "common/requester.h"
 #include "proto/datastore.pb.h"
 
 namespace openefs::calls {
@@ -27,15 +28,16 @@ class DataNodeClient {
   // All callbacks run exactly once, on any thread, possibly inside the call; they must not block.
   // Any call may end with FAILED_PRECONDITION: another store answers at the node's address. Nothing
   // is known of the one that was meant, neither that it has a fragment nor that it has not.
+  // Where puts and gets have to wait for the disk, their requesters take turns.
 
   // Stores a whole fragment. OK: it is on disk (fsync) and checksummed. Storing the same fragment
   // again with the same bytes is OK; with other bytes ALREADY_EXISTS. RESOURCE_EXHAUSTED: disk
   // full. INTERNAL: the node's disk fails, it will not acknowledge again until it is looked after.
-  virtual void Put(FragmentId id, BufferList bytes,
+  virtual void Put(FragmentId id, BufferList bytes, const Requester& requester,
                    absl::AnyInvocable<void(absl::Status)> done) = 0;
 
   // Bytes [offset, offset + length), checked against their CRC32C. NOT_FOUND; DATA_LOSS: corrupt.
-  virtual void Get(FragmentId id, uint32_t offset, uint32_t length,
+  virtual void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                    absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) = 0;
 
   // Forgets fragments; ones it does not have are fine. Durable when done.

@@ -12,14 +12,15 @@ class DirectDataNodeClient final : public DataNodeClient {
   DirectDataNodeClient(DataNode* node, std::string store_id)
       : node_(node), store_id_(std::move(store_id)) {}
 
-  void Put(FragmentId id, BufferList bytes, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId id, BufferList bytes, const Requester& requester,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     if (absl::Status other = CheckStore(*node_, store_id_); !other.ok()) return done(other);
-    node_->Put(id, std::move(bytes), std::move(done));
+    node_->Put(id, std::move(bytes), requester, std::move(done));
   }
-  void Get(FragmentId id, uint32_t offset, uint32_t length,
+  void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     if (absl::Status other = CheckStore(*node_, store_id_); !other.ok()) return done(other);
-    node_->Get(id, offset, length, std::move(done));
+    node_->Get(id, offset, length, requester, std::move(done));
   }
   void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) override {
     if (absl::Status other = CheckStore(*node_, store_id_); !other.ok()) return done(other);

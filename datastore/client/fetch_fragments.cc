@@ -18,6 +18,7 @@ FetchFragments::FetchFragments(std::shared_ptr<ClientContext> context, const Cod
                                const FetchRequest& request, Done done)
     : context_(std::move(context)),
       id_(request.id),
+      requester_(request.requester),
       stripe_(spec, request.blob_length),
       wanted_(request.wanted),
       hedge_ms_(context_->options.hedge_ms),
@@ -37,7 +38,8 @@ void FetchFragments::Start() {
       [weak = std::weak_ptr<FetchFragments>(self), context = context_, bytes = turn_bytes_] {
         if (const std::shared_ptr<FetchFragments> waiting = weak.lock()) return waiting->Admitted();
         context->reads.Leave(bytes);  // it lost its patience
-      });
+      },
+      requester_);
   if (verdict == Admission::Verdict::kGo) return Admitted();
   if (verdict == Admission::Verdict::kRefused) {
     MutexLock lock(mu_);
@@ -66,9 +68,11 @@ void FetchFragments::Wake() {
   }
   if (step.wake_in_ms >= 0) context_->WakeAfter(step.wake_in_ms, self);
   for (Step::Fetch& fetch : step.fetches) {
-    fetch.client->Get({id_, fetch.index}, fetch.range.begin, fetch.range.end - fetch.range.begin,
-                      [self, this, index = fetch.index, ask = fetch.ask](
-                          absl::StatusOr<Buffer> bytes) { OnGet(index, ask, std::move(bytes)); });
+    fetch.client->Get(
+        {id_, fetch.index}, fetch.range.begin, fetch.range.end - fetch.range.begin, requester_,
+        [self, this, index = fetch.index, ask = fetch.ask](absl::StatusOr<Buffer> bytes) {
+          OnGet(index, ask, std::move(bytes));
+        });
   }
   if (step.refresh_map) {
     context_->RefreshMap(

@@ -31,6 +31,7 @@ struct ColumnRange {
 
 struct FetchRequest {
   BlobId id;
+  Requester requester;
   uint32_t blob_length = 0;
   std::array<ColumnRange, kMaxFragments> wanted;  // within each fragment's stored length
   uint32_t lost_mask = 0;                         // known to be missing: not asked for
@@ -116,6 +117,7 @@ class FetchFragments final : public Operation {
   // Constant.
   const std::shared_ptr<ClientContext> context_;
   const BlobId id_;
+  const Requester requester_;
   const Stripe stripe_;
   const std::array<ColumnRange, kMaxFragments> wanted_;
   const int64_t hedge_ms_;

@@ -1,6 +1,5 @@
-// Finds what is read in many small pieces. A piece of 4 KiB costs a front-end nearly as much as a
-// whole blob, so the second time that it comes back to a part of a blob for more is late enough to
-// fetch all of that part.
+// Finds what is read in many small pieces. A front-end that comes back to a part of a blob for the
+// second time will probably want more of it, and the whole part costs far less than its 256 pieces.
 #pragma once
 
 #include <algorithm>

@@ -21,14 +21,15 @@ std::array<ColumnRange, kMaxFragments> WantedOf(const Stripe& stripe, uint32_t o
 
 }  // namespace
 
-void ReadBlob(std::shared_ptr<ClientContext> context, const CodeSpec& spec, BlobId id,
-              uint32_t blob_length, uint32_t offset, uint32_t length,
+void ReadBlob(std::shared_ptr<ClientContext> context, const CodeSpec& spec, const BlobRange& range,
               absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) {
   FetchRequest request;
-  request.id = id;
-  request.blob_length = blob_length;
-  request.turn_bytes = std::max<uint64_t>(length, kMinReadBytes);
-  request.wanted = WantedOf(Stripe(spec, blob_length), offset, offset + length);
+  request.id = range.id;
+  request.requester = range.requester;
+  request.blob_length = range.blob_length;
+  request.turn_bytes = std::max<uint64_t>(range.length, kMinReadBytes);
+  request.wanted =
+      WantedOf(Stripe(spec, range.blob_length), range.offset, range.offset + range.length);
   auto joined = [done =
                      std::move(done)](absl::StatusOr<FetchFragments::Fragments> fragments) mutable {
     if (!fragments.ok()) return done(fragments.status());

@@ -9,10 +9,9 @@
 
 namespace openefs::datastore {
 
-// Bytes [offset, offset + length) of the blob; the caller has checked that they are within it and
-// that length is not 0.
-void ReadBlob(std::shared_ptr<ClientContext> context, const CodeSpec& spec, BlobId id,
-              uint32_t blob_length, uint32_t offset, uint32_t length,
+// The bytes as they are stored. The caller has checked that the range is within the blob and not
+// empty.
+void ReadBlob(std::shared_ptr<ClientContext> context, const CodeSpec& spec, const BlobRange& range,
               absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done);
 
 }  // namespace openefs::datastore

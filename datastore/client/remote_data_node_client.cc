@@ -24,6 +24,11 @@ void SetId(const FragmentId& id, pb::FragmentId* out) {
   out->set_index(id.index);
 }
 
+void SetRequester(const Requester& requester, pb::Requester* out) {
+  out->set_fs_id(requester.file_system);
+  out->set_client(requester.client);
+}
+
 // A channel that has too much under way says RESOURCE_EXHAUSTED, as a full data node does. But the
 // one is busy and the other is full.
 absl::Status Meaning(const absl::Status& status) {
@@ -74,20 +79,23 @@ class RemoteDataNodeClient final : public DataNodeClient {
   RemoteDataNodeClient(std::shared_ptr<calls::Channel> channel, std::string store_id)
       : channel_(std::move(channel)), store_id_(std::move(store_id)) {}
 
-  void Put(FragmentId id, BufferList bytes, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId id, BufferList bytes, const Requester& requester,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     pb::PutFragmentRequest header;
     header.set_store_id(store_id_);
     SetId(id, header.mutable_fragment());
+    SetRequester(requester, header.mutable_requester());
     header.set_crc32c(Crc32c(bytes));
     channel_->Call(Method::kPutFragment, {header.SerializeAsString(), std::move(bytes)},
                    kWriteTimeoutMs, StatusOnly(std::move(done)));
   }
 
-  void Get(FragmentId id, uint32_t offset, uint32_t length,
+  void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     pb::GetFragmentRequest header;
     header.set_store_id(store_id_);
     SetId(id, header.mutable_fragment());
+    SetRequester(requester, header.mutable_requester());
     header.set_offset(offset);
     header.set_length(length);
     channel_->Call(Method::kGetFragment, {header.SerializeAsString(), {}}, kReadTimeoutMs,

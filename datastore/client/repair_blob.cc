@@ -50,7 +50,7 @@ void RepairBlob::Start() {
     const uint32_t fragment = copies[i].fragment;
     // All of it, because a fragment with a corrupt block is to be rebuilt as well.
     copies[i].client->Get(
-        {id_, fragment}, 0, stripe_.LengthOf(static_cast<int>(fragment)),
+        {id_, fragment}, 0, stripe_.LengthOf(static_cast<int>(fragment)), Requester(),
         [self, i](absl::StatusOr<Buffer> bytes) { self->OnProbe(i, std::move(bytes)); });
   }
   OnProbe(copies.size(), absl::CancelledError());  // which kept us from going on too early
@@ -157,7 +157,7 @@ void RepairBlob::Put(FetchFragments::Fragments fragments) {
   }
   for (const auto& [index, copy] : puts) {
     copy.client->Put(
-        {id_, copy.fragment}, {fragments[copy.fragment]},
+        {id_, copy.fragment}, {fragments[copy.fragment]}, Requester(),
         [self, index = index](const absl::Status& status) { self->OnPut(index, status); });
   }
   OnPut(SIZE_MAX, absl::CancelledError());

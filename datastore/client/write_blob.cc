@@ -28,9 +28,10 @@ absl::Status NoRoom() { return absl::ResourceExhaustedError("the data nodes are 
 }  // namespace
 
 WriteBlob::WriteBlob(std::shared_ptr<ClientContext> context, BlobId id, const CodeSpec& spec,
-                     BufferList bytes, int64_t deadline_ms, Done done)
+                     BufferList bytes, const Requester& requester, int64_t deadline_ms, Done done)
     : context_(std::move(context)),
       id_(id),
+      requester_(requester),
       spec_(&spec),
       length_(static_cast<uint32_t>(TotalBytes(bytes))),
       deadline_ms_(deadline_ms),
@@ -42,10 +43,12 @@ void WriteBlob::Start() {
   context_->Begin(shared_from_this());
   const auto self = std::static_pointer_cast<WriteBlob>(shared_from_this());
   const Admission::Verdict verdict = context_->writes.Enter(
-      length_, [weak = std::weak_ptr<WriteBlob>(self), context = context_, length = length_] {
+      length_,
+      [weak = std::weak_ptr<WriteBlob>(self), context = context_, length = length_] {
         if (const std::shared_ptr<WriteBlob> waiting = weak.lock()) return waiting->Admitted();
         context->writes.Leave(length);  // it lost its patience
-      });
+      },
+      requester_);
   if (verdict == Admission::Verdict::kGo) return Admitted();
   if (verdict == Admission::Verdict::kRefused) {
     MutexLock lock(mu_);
@@ -76,7 +79,7 @@ void WriteBlob::Wake() {
   if (step.wake_in_ms >= 0) context_->WakeAfter(step.wake_in_ms, self);
   for (Step::Send& send : step.sends) {
     send.client->Put(
-        {id_, send.fragment}, std::move(send.bytes),
+        {id_, send.fragment}, std::move(send.bytes), requester_,
         [self, this, index = send.target](const absl::Status& status) { OnPut(index, status); });
   }
   if (step.leave) context_->writes.Leave(length_);

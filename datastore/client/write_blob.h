@@ -19,7 +19,7 @@ class WriteBlob final : public Operation {
 
   // `deadline_ms` as NowMs counts.
   WriteBlob(std::shared_ptr<ClientContext> context, BlobId id, const CodeSpec& spec,
-            BufferList bytes, int64_t deadline_ms, Done done);
+            BufferList bytes, const Requester& requester, int64_t deadline_ms, Done done);
 
   void Start();
   void Wake() override;
@@ -70,6 +70,7 @@ class WriteBlob final : public Operation {
   // Constant.
   const std::shared_ptr<ClientContext> context_;
   const BlobId id_;
+  const Requester requester_;
   const CodeSpec* const spec_;
   const uint32_t length_;
   const int64_t started_ms_ = NowMs();

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "common/buffer.h"
 #include "common/ids.h"
+#include "common/requester.h"
 #include "proto/datastore.pb.h"
 
 namespace openefs::calls {
@@ -35,9 +36,9 @@ class DataNode {
   // 16 random bytes, made when the directory was formatted.
   virtual const std::string& store_id() const = 0;
 
-  virtual void Put(FragmentId id, BufferList bytes,
+  virtual void Put(FragmentId id, BufferList bytes, const Requester& requester,
                    absl::AnyInvocable<void(absl::Status)> done) = 0;
-  virtual void Get(FragmentId id, uint32_t offset, uint32_t length,
+  virtual void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                    absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) = 0;
   virtual void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) = 0;
   virtual void DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,

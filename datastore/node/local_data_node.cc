@@ -134,7 +134,7 @@ LocalDataNode::~LocalDataNode() {
   }
 }
 
-void LocalDataNode::Put(FragmentId id, BufferList bytes,
+void LocalDataNode::Put(FragmentId id, BufferList bytes, const Requester& requester,
                         absl::AnyInvocable<void(absl::Status)> done) {
   if (TotalBytes(bytes) > kMaxFragmentBytes) {
     return done(absl::InvalidArgumentError("fragment too large"));
@@ -142,7 +142,7 @@ void LocalDataNode::Put(FragmentId id, BufferList bytes,
   BlockCrcs crcs = CrcsOf(bytes);
   const uint64_t length = TotalBytes(bytes);
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
-  writer_->Submit(PutWork{id, std::move(bytes), std::move(crcs)},
+  writer_->Submit(PutWork{id, std::move(bytes), std::move(crcs), requester},
                   [this, started_ns, length, done = std::move(done)](absl::Status status) mutable {
                     metrics_.put.ObserveNs(SystemClock::Get()->MonotonicNs() - started_ns);
                     if (status.ok()) metrics_.put_bytes.Add(length);
@@ -152,7 +152,7 @@ void LocalDataNode::Put(FragmentId id, BufferList bytes,
 
 // What is in the page cache is read at once, on the caller's thread: a copy and a checksum cost
 // less than waking another thread. The rest goes to threads that may wait for the disk.
-void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length,
+void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                         absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) {
   const int64_t started_ns = SystemClock::Get()->MonotonicNs();
   std::optional<IndexEntry> found;
@@ -171,7 +171,8 @@ void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length,
     CountGet(started_ns, bytes);
     (*callback)(std::move(bytes));
   };
-  if (!pool_->Submit(job)) (*callback)(absl::UnavailableError("data node busy: too many reads"));
+  if (!pool_->Submit(job, requester))
+    (*callback)(absl::UnavailableError("data node busy: too many reads"));
 }
 
 void LocalDataNode::CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes) {
@@ -194,8 +195,8 @@ void LocalDataNode::DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,
   Delete(std::move(ids), std::move(done));
 }
 
-// Deletions that were let in before may wait for the disk. The writer works in order: once it has
-// done this one, they are over, and what is listed is there to stay.
+// Deletions that were let in before may wait for the disk. The writer does them in order: once it
+// has done this one, they are over, and what is listed is there to stay.
 absl::Status LocalDataNode::Adopt(const pb::AdoptPlacesRequest& request) {
   if (absl::Status adopted = adopted_->Adopt(request); !adopted.ok()) return adopted;
   std::promise<absl::Status> over;

@@ -40,8 +40,9 @@ class LocalDataNode final : public DataNode {
   ~LocalDataNode() override;
 
   const std::string& store_id() const override { return store_id_; }
-  void Put(FragmentId id, BufferList bytes, absl::AnyInvocable<void(absl::Status)> done) override;
-  void Get(FragmentId id, uint32_t offset, uint32_t length,
+  void Put(FragmentId id, BufferList bytes, const Requester& requester,
+           absl::AnyInvocable<void(absl::Status)> done) override;
+  void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override;
   void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) override;
   void DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,

@@ -5,6 +5,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread_name.h"
 #include "datastore/node/commit_batch.h"
 
 namespace openefs::datastore {
@@ -68,6 +69,8 @@ SegmentWriter::~SegmentWriter() {
 
 void SegmentWriter::Submit(Work work, Done done) {
   const uint64_t bytes = LogBytes(work);
+  const auto* put = std::get_if<PutWork>(&work);
+  const Requester requester = put != nullptr ? put->requester : Requester();
   absl::Status refused;
   {
     MutexLock lock(mu_);
@@ -78,7 +81,7 @@ void SegmentWriter::Submit(Work work, Done done) {
     } else {
       queued_bytes_ += bytes;
       metrics_->queued_bytes.Set(static_cast<int64_t>(queued_bytes_));
-      queue_.push_back({std::move(work), bytes, std::move(done), absl::OkStatus()});
+      queue_.Push(requester, {std::move(work), bytes, std::move(done), absl::OkStatus()});
     }
   }
   if (!refused.ok()) return done(refused);
@@ -86,6 +89,7 @@ void SegmentWriter::Submit(Work work, Done done) {
 }
 
 void SegmentWriter::Run() {
+  NameThread("segment-writer");
   while (true) {
     std::vector<Item> items = Take();
     if (items.empty()) return;
@@ -106,8 +110,7 @@ std::vector<SegmentWriter::Item> SegmentWriter::Take() {
   uint64_t taken = 0;
   while (!queue_.empty() && taken + queue_.front().bytes <= limit) {
     taken += queue_.front().bytes;
-    items.push_back(std::move(queue_.front()));
-    queue_.pop_front();
+    items.push_back(queue_.Pop());
   }
   queued_bytes_ -= taken;
   metrics_->queued_bytes.Set(static_cast<int64_t>(queued_bytes_));

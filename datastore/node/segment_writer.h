@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <thread>
@@ -16,6 +15,7 @@
 #include "common/buffer.h"
 #include "common/disk/file_system.h"
 #include "common/disk_reserve.h"
+#include "common/fair_queue.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "datastore/node/disk_health.h"
@@ -31,6 +31,7 @@ struct PutWork {
   FragmentId id;
   BufferList bytes;
   BlockCrcs crcs;
+  Requester requester = {};
 };
 struct DeleteWork {
   std::vector<FragmentId> ids;
@@ -78,6 +79,7 @@ class SegmentWriter {
 
   // `done` runs once, on the writer's thread, or inside the call if nothing can be queued:
   // UNAVAILABLE when too much waits, INTERNAL once the disk has failed. Any thread.
+  // The puts of clients take turns; all other work keeps its order.
   void Submit(Work work, Done done);
 
   bool failing() const { return health_->failing(); }
@@ -125,7 +127,7 @@ class SegmentWriter {
 
   Mutex mu_;
   CondVar work_;
-  std::deque<Item> queue_ ABSL_GUARDED_BY(mu_);
+  FairQueue<Item> queue_ ABSL_GUARDED_BY(mu_);
   uint64_t queued_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
 

@@ -15,6 +15,7 @@ using calls::Message;
 using calls::ReplyCallback;
 
 FragmentId IdOf(const pb::FragmentId& id) { return {FromProto(id.blob()), id.index()}; }
+Requester RequesterOf(const pb::Requester& one) { return {one.fs_id(), one.client()}; }
 
 // Decodes the header of a request to `node`. False: it is none, or the request is meant for another
 // store, and was answered so.
@@ -40,13 +41,15 @@ void PutFragment(DataNode* node, Message request, ReplyCallback reply) {
   if (Crc32c(request.payload) != header.crc32c()) {
     return reply(absl::UnavailableError("fragment damaged on its way"));
   }
-  node->Put(IdOf(header.fragment()), std::move(request.payload), ReplyEmpty(std::move(reply)));
+  node->Put(IdOf(header.fragment()), std::move(request.payload), RequesterOf(header.requester()),
+            ReplyEmpty(std::move(reply)));
 }
 
 void GetFragment(DataNode* node, Message request, ReplyCallback reply) {
   pb::GetFragmentRequest header;
   if (!Decode(node, request, &header, reply)) return;
   node->Get(IdOf(header.fragment()), header.offset(), header.length(),
+            RequesterOf(header.requester()),
             [reply = std::move(reply)](absl::StatusOr<Buffer> bytes) mutable {
               if (!bytes.ok()) return reply(bytes.status());
               pb::GetFragmentResponse response;

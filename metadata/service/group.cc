@@ -28,6 +28,9 @@ constexpr size_t kExpiriesPerRound = 16;
 // thousands in a second, and they go as fast once their leases have run out.
 constexpr size_t kIdleExpiriesPerRound = 1'024;
 
+// A follower's row cache serves its applier alone: some ten thousand rows of sessions and inodes.
+constexpr size_t kFollowerCacheBytes = size_t{4} << 20;
+
 // Messages between replicas may be lost; a group that has gone idle says its last three times, and
 // again once in a while, for those that were restarted since.
 constexpr int kTellings = 3;
@@ -68,6 +71,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
     : parts_(parts),
       node_id_(options.node_id),
       planted_bug_(options.planted_bug),
+      leader_cache_bytes_(options.cache_bytes / 2),
       leases_(LapseMs(options.lease_ms), options.lease_ms),
       monitor_(options.data_node_timeout_ms),
       machine_(
@@ -81,12 +85,14 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_unlogged = [this](uint64_t term, uint64_t last) { unlogged_.OnApplied(term, last); },
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
            .on_cleared = [this] { return OnCleared(); }},
-          options.node_id, options.voters, options.cache_bytes / 2),
+          options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
       ready_reads_(std::make_shared<ReadyReads>(
           parts.workers,
           [this](const pb::SegmentRequest& request) { return ReadFromMemory(request); },
-          [this](const pb::SegmentRequest& request) { return ReadAnyhow(request); })),
+          [this](const pb::SegmentRequest& request) {
+            return ReadFrom(unlogged_.Snapshot(), request);
+          })),
       clock_(parts.clock,
              [this]() -> std::optional<int64_t> {
                if (planted_bug_ == PlantedBug::kLeaderKnowsTheTime) return parts_.clock->WallNs();
@@ -247,6 +253,7 @@ void Group::Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback do
   }
   if (parts_.node->MayReadAtOnce(parts_.id)) {
     if (auto response = ReadFromMemory(*request)) return counted(std::move(response));
+    return ready_reads_->Add({std::move(request), std::move(counted), /*missed=*/true});
   }
   parts_.node->ReadBarrier(parts_.id, [this, request = std::move(request),
                                        done = std::move(counted)](absl::Status reached) mutable {
@@ -276,11 +283,6 @@ std::unique_ptr<pb::SegmentResponse> Group::ReadFromMemory(const pb::SegmentRequ
   } catch (const NotInMemory&) {
     return nullptr;
   }
-}
-
-std::unique_ptr<pb::SegmentResponse> Group::ReadAnyhow(const pb::SegmentRequest& request) {
-  auto response = ReadFromMemory(request);
-  return response != nullptr ? std::move(response) : ReadFrom(unlogged_.Snapshot(), request);
 }
 
 std::unique_ptr<pb::SegmentResponse> Group::ReadFrom(std::unique_ptr<KvSnapshot> view,
@@ -459,7 +461,8 @@ void Group::Tend() {
              .lapsed = lapsed,
              .leading = leading});
   WatchTime(leading);
-  if (!leading) return machine_.ForgetReadRows();
+  machine_.SetCacheBytes(leading ? leader_cache_bytes_ : kFollowerCacheBytes);
+  if (!leading) return;
   try {
     // A snapshot would write down all that waits in memory.
     ShowDelegations(*unlogged_.MemoryView());

@@ -107,7 +107,6 @@ class Group {
   void ProposeWithoutGrowth(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done);
   void Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done);
   std::unique_ptr<pb::SegmentResponse> ReadFromMemory(const pb::SegmentRequest& request);
-  std::unique_ptr<pb::SegmentResponse> ReadAnyhow(const pb::SegmentRequest& request);
   std::unique_ptr<pb::SegmentResponse> ReadFrom(std::unique_ptr<KvSnapshot> view,
                                                 const pb::SegmentRequest& request);
   // For what is not an entry; `lapsed` lives as long.
@@ -143,6 +142,7 @@ class Group {
   const Parts parts_;
   const NodeId node_id_;
   const PlantedBug planted_bug_;
+  const size_t leader_cache_bytes_;
 
   // Any thread.
   std::atomic<bool> leading_{false};

@@ -1,5 +1,5 @@
 // Which operations a peer may run that may call kMetadataExecute at all
-// (common/calls/permissions.h).
+// (common/calls/methods.h).
 #pragma once
 
 #include "common/tls/identity.h"

@@ -7,25 +7,11 @@
 #include "common/turn.h"
 #include "metadata/service/request_check.h"
 #include "metadata/service/service_metrics.h"
-#include "metadata/state/client_id.h"
 
 namespace openefs::metadata {
-namespace {
-
-// 0: it names none, as background work and what is about clients and sessions.
-FileSystemId FileSystemOf(const pb::SegmentRequest& request) {
-  for (const pb::Operation& operation : request.operations()) {
-    if (operation.has_put_file()) return operation.put_file().file().fs_id();
-    if (operation.has_put_root()) return operation.put_root().fs_id();
-  }
-  return request.registers().current().fs_id();
-}
-
-}  // namespace
 
 void ProposalQueue::Push(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, Done done) {
-  const FileSystemId file_system = FileSystemOf(*request);
-  const uint64_t client = ClientOfSession(request->slot().session_id());
+  const Requester requester = RequesterOf(*request);
   const char* limit = nullptr;
   {
     MutexLock lock(mu_);
@@ -37,7 +23,7 @@ void ProposalQueue::Push(std::unique_ptr<pb::SegmentRequest> request, size_t byt
       ++segments_;
       bytes_ += bytes;
       waiting_bytes_ += bytes;
-      queue_.Push(file_system, client, {std::move(request), bytes, std::move(done)});
+      queue_.Push(requester, {std::move(request), bytes, std::move(done)});
     }
   }
   if (limit != nullptr) {

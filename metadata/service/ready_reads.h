@@ -1,5 +1,6 @@
 // Reads that have passed their barrier. Those that pass it in one turn of a thread are served
 // together: where they are few, by that thread, from memory; otherwise by workers, some at a time.
+// Each is tried from memory once; if that fails, a worker reads it from a snapshot.
 #pragma once
 
 #include <functional>
@@ -24,6 +25,7 @@ class ReadyReads final : public Deferred, public std::enable_shared_from_this<Re
   struct Read {
     std::unique_ptr<pb::SegmentRequest> request;
     SegmentCallback done;
+    bool missed = false;  // it was tried from memory
   };
   // Both answer by one request's content. `at_once` never waits; null: it would have to.
   using Serve = std::function<std::unique_ptr<pb::SegmentResponse>(const pb::SegmentRequest&)>;
@@ -40,7 +42,10 @@ class ReadyReads final : public Deferred, public std::enable_shared_from_this<Re
 
  private:
   std::vector<Read> Take();
+  // True: the read is answered.
+  bool TryFromMemory(Read& read) const;
   void Submit(std::vector<Read> reads);
+  void SubmitShare(const Requester& requester, std::vector<Read> share);
 
   WorkerPool* const workers_;
   const Serve at_once_;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "absl/status/status.h"
+#include "common/requester.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {
@@ -33,5 +34,8 @@ bool MayStayUnlogged(const pb::SegmentRequest& request);
 // Whether it may read or change, when it is applied, what such segments change or rely on: opens,
 // clients, and files that may go.
 bool MeetsOpens(const pb::SegmentRequest& request);
+
+// Background work, and what is about clients and sessions, has file system 0.
+Requester RequesterOf(const pb::SegmentRequest& request);
 
 }  // namespace openefs::metadata

@@ -6,7 +6,6 @@
 #include "common/mutex.h"
 #include "metadata/store/changes.h"
 #include "metadata/store/kv.h"
-#include "metadata/store/recent_rows.h"
 
 namespace openefs::metadata {
 namespace {
@@ -18,8 +17,8 @@ size_t BytesOf(const std::optional<std::string>& value) {
   return value.has_value() ? value->size() : 0;
 }
 
-bool Give(const RecentRows::Value& row, std::string* value) {
-  if (row.has_value()) value->assign(row->data(), row->size());
+bool Give(const std::optional<std::string>& row, std::string* value) {
+  if (row.has_value()) *value = *row;
   return row.has_value();
 }
 
@@ -27,15 +26,11 @@ bool Give(const RecentRows::Value& row, std::string* value) {
 class View final : public KvSnapshot {
  public:
   // `rows` are not changed for as long as the view is used; `mu` is held for what orders them.
-  View(std::unique_ptr<KvSnapshot> base, const ChangeTable& rows, Mutex* mu, RecentRows* recent)
-      : base_(std::move(base)), rows_(rows), mu_(mu), recent_(recent) {}
+  View(std::unique_ptr<KvSnapshot> base, const ChangeTable& rows, Mutex* mu)
+      : base_(std::move(base)), rows_(rows), mu_(mu) {}
   bool Get(absl::string_view key, std::string* value) const override {
     const size_t row = rows_.Find(key);
-    if (row != ChangeTable::kNone) return Give(rows_.at(row).second, value);
-    if (const auto recent = recent_->Find(key)) return Give(*recent, value);
-    const bool found = base_->Get(key, value);
-    recent_->Remember(key, found ? RecentRows::Value(*value) : std::nullopt);
-    return found;
+    return row != ChangeTable::kNone ? Give(rows_.at(row).second, value) : base_->Get(key, value);
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
     const OrderedChanges* ordered = nullptr;
@@ -50,7 +45,6 @@ class View final : public KvSnapshot {
   const std::unique_ptr<KvSnapshot> base_;
   const ChangeTable& rows_;
   Mutex* const mu_;
-  RecentRows* const recent_;
 };
 
 // The same with rows of its own.
@@ -102,7 +96,7 @@ class WriteBehindKv final : public KvEngine {
 
   // Only the writer changes the rows, so its own view of them needs no lock to find one.
   std::unique_ptr<KvSnapshot> WriterView() override ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    return std::make_unique<View>(inner_->WriterView(), rows_, &mu_, &recent_);
+    return std::make_unique<View>(inner_->WriterView(), rows_, &mu_);
   }
 
   absl::Status Flush() override {
@@ -136,18 +130,14 @@ class WriteBehindKv final : public KvEngine {
     row.second = std::move(change.second);
   }
 
-  // The next entries will ask for many of them.
   void Empty() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    for (const ChangedRow& row : rows_.Take()) {
-      if (!NeverWas(row)) recent_.Remember(row.first, row.second);
-    }
+    rows_.Take();
     bytes_ = 0;
   }
 
   void Forget() {
     MutexLock lock(mu_);
     Empty();
-    recent_.Clear();
   }
 
   absl::Status Settle() {
@@ -206,9 +196,6 @@ class WriteBehindKv final : public KvEngine {
   // Constant.
   const WriteBehindLimits limits_;
   const std::unique_ptr<KvEngine> inner_;
-
-  // The writer's thread only. As `inner_` has them, unless they are in `rows_`.
-  RecentRows recent_;
 
   Mutex mu_;
   ChangeTable rows_ ABSL_GUARDED_BY(mu_);  // changed by the writer alone

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include "common/metering/request_cost.h"
+#include "common/requester.h"
 #include "datastore/client/blob_client.h"
 #include "proto/metadata.pb.h"
 #include "proto/nfs4.h"
@@ -34,6 +35,7 @@ struct CompoundContext {
   traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
+  Requester requester;     // as the throttle knows the client
   metering::RequestIo io;  // what it has done so far
 
   uint32_t minor_version = 1;

@@ -80,6 +80,7 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   const bool has_session = context_.session != nullptr;
   const uint64_t client =
       has_session ? context_.client_id : absl::HashOf(context_.exported->client);
+  context_.requester = {context_.traffic->flow().fs_id(), client};
   traffic::Ticket ticket(*context_.traffic, client, context_.services->clock());
   const bool runs_first = !has_session && FirstChangeBehind(first) < operations_.size();
   const bool waits = !ticket.TryBegin(expected);

@@ -76,35 +76,37 @@ void ReadAhead::OnRead(const pb::Credentials& credentials, uint64_t client_id,
     if (!range) return;
     ++calls_;
   }
-  Fetch(RequestFor(credentials, file, *range), std::move(key));
+  Fetch(RequestFor(credentials, file, *range), std::move(key), {file.fs_id(), client_id});
 }
 
-void ReadAhead::Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key) {
+void ReadAhead::Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key,
+                      const Requester& requester) {
   const auto ended = [this] {
     MutexLock lock(mu_);
     if (--calls_ == 0) idle_.SignalAll();
   };
   if (const auto at_once = metadata_->TryRead(*request)) {
-    Take(*at_once, key);
+    Take(*at_once, key, requester);
     return ended();
   }
   metadata_->Execute(std::move(request),
-                     [this, ended, key = std::move(key)](
+                     [this, ended, requester, key = std::move(key)](
                          absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
-                       if (response.ok()) Take(**response, key);
+                       if (response.ok()) Take(**response, key, requester);
                        ended();
                      });
 }
 
-void ReadAhead::Take(const pb::SegmentResponse& response, const DataKey& key) {
+void ReadAhead::Take(const pb::SegmentResponse& response, const DataKey& key,
+                     const Requester& requester) {
   int blobs = 0;
   for (const pb::OperationResult& result : response.results()) {
     for (const auto& piece : result.read_plan().pieces()) {
       if (!piece.has_blob()) continue;
       if (++blobs > kMaxBlobs) return;
       const auto& blob = piece.blob();
-      blobs_->Prefetch(
-          {FromProto(blob.id()), blob.blob_length(), blob.blob_offset(), piece.length(), key});
+      blobs_->Prefetch({FromProto(blob.id()), blob.blob_length(), blob.blob_offset(),
+                        piece.length(), key, requester});
     }
   }
 }

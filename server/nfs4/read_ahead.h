@@ -11,6 +11,7 @@
 
 #include "common/crypto/stream_cipher.h"
 #include "common/mutex.h"
+#include "common/requester.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::datastore {
@@ -64,8 +65,8 @@ class ReadAhead {
               uint64_t offset, uint32_t count, DataKey key);
 
  private:
-  void Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key);
-  void Take(const pb::SegmentResponse& response, const DataKey& key);
+  void Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key, const Requester& requester);
+  void Take(const pb::SegmentResponse& response, const DataKey& key, const Requester& requester);
 
   metadata::MetadataClient* const metadata_;
   datastore::BlobClient* const blobs_;

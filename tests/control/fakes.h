@@ -100,13 +100,14 @@ class FakeBlobs final : public datastore::BlobClient {
 // A data node that has fragments to list, to give and to forget.
 class FakeDataNode final : public datastore::DataNodeClient {
  public:
-  void Put(FragmentId id, BufferList, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId id, BufferList, const Requester&,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     MutexLock lock(mu_);
     CHECK(id.index == fragment);
     blobs.insert(id.blob);
     done(absl::OkStatus());
   }
-  void Get(FragmentId id, uint32_t, uint32_t,
+  void Get(FragmentId id, uint32_t, uint32_t, const Requester&,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     MutexLock lock(mu_);
     if (id.index != fragment || !blobs.contains(id.blob)) return done(absl::NotFoundError("none"));

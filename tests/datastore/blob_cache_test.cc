@@ -262,9 +262,9 @@ TEST_CASE("a blob that is read in small pieces again and again is fetched whole,
     return JoinPieces(done.Get().value()) == bytes.substr(offset, length);
   };
   for (uint32_t i = 0; i < 3; ++i) CHECK(read(1'100'000 + i * 10'000, 4'096));
+  REQUIRE(WaitUntil([&] { return cache->Has(blob.id, 1 << 20, 1 << 20); }));
   // The last part is shorter; pieces of different parts have nothing to do with each other.
   for (uint32_t i = 0; i < 2; ++i) CHECK(read(2'200'000 + i * 10'000, 4'096));
-  REQUIRE(WaitUntil([&] { return cache->Has(blob.id, 1 << 20, 1 << 20); }));
   const int before = reads;
   CHECK(before == 6);
   for (uint32_t offset = 1 << 20; offset < (2 << 20) - 4'096; offset += 50'000) {

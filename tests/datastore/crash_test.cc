@@ -37,7 +37,8 @@ class Expectations {
   void PutTogether(LocalDataNode& node, std::vector<uint64_t> numbers) {
     std::vector<Awaited<absl::Status>> done(numbers.size());
     for (size_t i = 0; i < numbers.size(); ++i) {
-      node.Put(Fragment(numbers[i]), {Buffer::FromString(BytesOf(numbers[i]))}, done[i].Callback());
+      node.Put(Fragment(numbers[i]), {Buffer::FromString(BytesOf(numbers[i]))}, {},
+               done[i].Callback());
     }
     for (size_t i = 0; i < numbers.size(); ++i) {
       states_[numbers[i]] = done[i].Get().ok() ? kThere : kEither;

@@ -69,6 +69,26 @@ TEST_CASE("storing a fragment again is fine with the same bytes and refused with
   CHECK(Get(*node, Fragment(1), 0, 5000).value() == bytes);
 }
 
+TEST_CASE("a put does not wait behind all puts of another client") {
+  TestDirectory directory;
+  auto node = OpenNode(NodeOptions(directory.path()));
+  std::string order;
+  const auto put = [&](uint64_t number, char client) {
+    node->Put(Fragment(number), {Buffer::Copy("x")}, {1, static_cast<uint64_t>(client)},
+              [&order, client](const absl::Status&) { order += client; });
+  };
+  // They are queued from the writer's own thread, so it takes none of them meanwhile.
+  Awaited<absl::Status> queued;
+  node->Delete({}, [&, done = queued.Callback()](absl::Status status) mutable {
+    for (uint64_t i = 0; i < 5; ++i) put(i, 'f');
+    put(5, 'q');
+    done(status);
+  });
+  REQUIRE(queued.Get().ok());
+  node.reset();
+  CHECK(order == "fqffff");
+}
+
 TEST_CASE("the same fragment twice in one batch is stored once") {
   TestDirectory directory;
   auto node = OpenNode(NodeOptions(directory.path()));
@@ -76,9 +96,9 @@ TEST_CASE("the same fragment twice in one batch is stored once") {
   std::vector<Awaited<absl::Status>> same(50);
   Awaited<absl::Status> other;
   for (size_t i = 0; i < same.size(); ++i) {
-    node->Put(Fragment(1), {Buffer::Copy(bytes)}, same[i].Callback());
+    node->Put(Fragment(1), {Buffer::Copy(bytes)}, {}, same[i].Callback());
   }
-  node->Put(Fragment(1), {Buffer::Copy("other")}, other.Callback());
+  node->Put(Fragment(1), {Buffer::Copy("other")}, {}, other.Callback());
   for (auto& done : same) CHECK(done.Get().ok());
   CHECK(absl::IsAlreadyExists(other.Get()));
   CHECK(node->Status().fragments() == 1);
@@ -451,10 +471,10 @@ TEST_CASE("many threads put, get and delete while segments are compacted") {
       for (uint64_t i = 0; i < 60; ++i) {
         Awaited<absl::Status> put;
         const std::string bytes = TestBytes(3000 + i * 100, t * 1000 + i);
-        node->Put(Fragment(t * 1000 + i), {Buffer::Copy(bytes)}, put.Callback());
+        node->Put(Fragment(t * 1000 + i), {Buffer::Copy(bytes)}, {}, put.Callback());
         if (!put.Get().ok()) ++wrong;
         Awaited<absl::StatusOr<Buffer>> got;
-        node->Get(Fragment(t * 1000 + i / 2 * 2), 0, 3000, got.Callback());
+        node->Get(Fragment(t * 1000 + i / 2 * 2), 0, 3000, {}, got.Callback());
         const auto read = got.Get();
         if (!read.ok() || read->view() != TestBytes(3000, t * 1000 + i / 2 * 2)) ++wrong;
         if (i % 2 == 0) continue;

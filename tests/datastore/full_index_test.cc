@@ -64,7 +64,8 @@ struct FullIndex {
   std::vector<Awaited<absl::Status>> PutMany(DataNode& node) {
     std::vector<Awaited<absl::Status>> answers(30);
     for (Awaited<absl::Status>& answer : answers) {
-      node.Put(Fragment(stored), {Buffer::FromString(TestBytes(5'000, stored))}, answer.Callback());
+      node.Put(Fragment(stored), {Buffer::FromString(TestBytes(5'000, stored))}, {},
+               answer.Callback());
       ++stored;
     }
     return answers;

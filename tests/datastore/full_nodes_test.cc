@@ -47,10 +47,11 @@ class SilentClient final : public DataNodeClient {
     for (auto& done : puts_) done(absl::CancelledError("the channel goes"));
     for (auto& done : gets_) done(absl::CancelledError("the channel goes"));
   }
-  void Put(FragmentId, BufferList, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId, BufferList, const Requester&,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     puts_.push_back(std::move(done));
   }
-  void Get(FragmentId, uint32_t, uint32_t,
+  void Get(FragmentId, uint32_t, uint32_t, const Requester&,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     gets_.push_back(std::move(done));
   }

@@ -15,14 +15,14 @@ inline FragmentId Fragment(uint64_t number, uint32_t index = 0) {
 
 inline absl::Status Put(DataNode& node, FragmentId id, const std::string& bytes) {
   Awaited<absl::Status> done;
-  node.Put(id, {Buffer::Copy(bytes)}, done.Callback());
+  node.Put(id, {Buffer::Copy(bytes)}, {}, done.Callback());
   return done.Get();
 }
 
 inline absl::StatusOr<std::string> Get(DataNode& node, FragmentId id, uint32_t offset,
                                        uint32_t length) {
   Awaited<absl::StatusOr<Buffer>> done;
-  node.Get(id, offset, length, done.Callback());
+  node.Get(id, offset, length, {}, done.Callback());
   absl::StatusOr<Buffer> bytes = done.Get();
   if (!bytes.ok()) return bytes.status();
   return std::string(bytes->view());

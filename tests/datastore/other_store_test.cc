@@ -44,9 +44,9 @@ TEST_CASE("a node refuses every kind of request that is meant for another store"
   for (const std::string& store_id : {std::string(), std::string(16, 'x'), node->store_id()}) {
     const auto client = wiring->Connect(node.get(), store_id);
     Awaited<absl::Status> put;
-    client->Put(Fragment(1), {Buffer::Copy("one")}, put.Callback());
+    client->Put(Fragment(1), {Buffer::Copy("one")}, {}, put.Callback());
     Awaited<absl::StatusOr<Buffer>> got;
-    client->Get(Fragment(1), 0, 3, got.Callback());
+    client->Get(Fragment(1), 0, 3, {}, got.Callback());
     Awaited<absl::StatusOr<pb::ListFragmentsResponse>> listed;
     client->List({}, listed.Callback());
     Awaited<absl::StatusOr<pb::DataNodeStatus>> status;

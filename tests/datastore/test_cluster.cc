@@ -70,7 +70,7 @@ void FaultyClient::AwaitNobodyInside() {
   while (inside_ > 0) left_.Wait(mu_);
 }
 
-void FaultyClient::Put(FragmentId id, BufferList bytes,
+void FaultyClient::Put(FragmentId id, BufferList bytes, const Requester& requester,
                        absl::AnyInvocable<void(absl::Status)> done) {
   ++puts_;
   absl::StatusCode error;
@@ -82,18 +82,19 @@ void FaultyClient::Put(FragmentId id, BufferList bytes,
   auto shared = std::make_shared<absl::AnyInvocable<void(absl::Status)>>(std::move(done));
   const auto real = Pass([shared](absl::Status status) { (*shared)(std::move(status)); });
   if (real == nullptr) return;
-  real->Put(id, std::move(bytes), [shared](absl::Status status) { (*shared)(std::move(status)); });
+  real->Put(id, std::move(bytes), requester,
+            [shared](absl::Status status) { (*shared)(std::move(status)); });
   Leave();
 }
 
-void FaultyClient::Get(FragmentId id, uint32_t offset, uint32_t length,
+void FaultyClient::Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                        absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) {
   ++gets_;
   got_bytes_ += length;
   auto shared = std::make_shared<absl::AnyInvocable<void(absl::StatusOr<Buffer>)>>(std::move(done));
   const auto real = Pass([shared](absl::Status status) { (*shared)(std::move(status)); });
   if (real == nullptr) return;
-  real->Get(id, offset, length,
+  real->Get(id, offset, length, requester,
             [shared](absl::StatusOr<Buffer> bytes) { (*shared)(std::move(bytes)); });
   Leave();
 }

@@ -43,8 +43,9 @@ class FaultyClient final : public DataNodeClient {
   int puts() const { return puts_; }
   uint64_t got_bytes() const { return got_bytes_; }
 
-  void Put(FragmentId id, BufferList bytes, absl::AnyInvocable<void(absl::Status)> done) override;
-  void Get(FragmentId id, uint32_t offset, uint32_t length,
+  void Put(FragmentId id, BufferList bytes, const Requester& requester,
+           absl::AnyInvocable<void(absl::Status)> done) override;
+  void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override;
   void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) override;
   void List(pb::ListFragmentsRequest request,

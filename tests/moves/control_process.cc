@@ -91,7 +91,7 @@ class ControlProcess::Blobs final : public datastore::BlobClient {
     uint32_t durable = mask & there & ~bad;
     for (const size_t i : lacking) {
       const uint32_t fragment = group->fragment_of(i);
-      group->target(i).client->Put({id, fragment}, {}, [&](const absl::Status& status) {
+      group->target(i).client->Put({id, fragment}, {}, {}, [&](const absl::Status& status) {
         if (status.ok()) durable |= 1u << fragment;
       });
     }
@@ -109,7 +109,7 @@ class ControlProcess::Blobs final : public datastore::BlobClient {
   static absl::Status Has(const datastore::GroupMember& member, const FragmentId& id) {
     absl::Status had = absl::UnavailableError("down");
     if (member.status != pb::NODE_UP || member.client == nullptr) return had;
-    member.client->Get(id, 0, 0,
+    member.client->Get(id, 0, 0, {},
                        [&](const absl::StatusOr<Buffer>& bytes) { had = bytes.status(); });
     return had;
   }
@@ -125,13 +125,14 @@ class NodeClient final : public datastore::DataNodeClient {
   NodeClient(World* world, NodeId id, std::string store_id)
       : world_(world), id_(id), store_id_(std::move(store_id)) {}
 
-  void Put(FragmentId id, BufferList, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId id, BufferList, const Requester&,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     DataNodeState* node = Reach();
     if (node == nullptr) return done(absl::UnavailableError("down"));
     node->fragments.insert(id);
     done(absl::OkStatus());
   }
-  void Get(FragmentId id, uint32_t, uint32_t,
+  void Get(FragmentId id, uint32_t, uint32_t, const Requester&,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     DataNodeState* node = Reach();
     if (node == nullptr) return done(absl::UnavailableError("down"));

@@ -52,7 +52,7 @@ void Writer::Store(Write& write) {
     const datastore::GroupMember& target = group->target(i);
     if (write.stored[i].IsOn(target, *group) || world_->Chance(0.2)) continue;
     if (target.status != pb::NODE_UP || target.client == nullptr) continue;
-    target.client->Put({write.id, group->fragment_of(i)}, {}, [&](const absl::Status& status) {
+    target.client->Put({write.id, group->fragment_of(i)}, {}, {}, [&](const absl::Status& status) {
       if (!status.ok()) return;
       write.stored[i] = {target.store_id, group->membership};
       // Others act before the next one: they must know which disks this write relies on.

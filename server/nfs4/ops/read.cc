@@ -87,8 +87,7 @@ struct Fetch {
   absl::AnyInvocable<void(std::shared_ptr<Fetch>)> done;
 };
 
-void StartFetch(datastore::BlobClient& blobs, const DataKey& key,
-                const std::vector<const Piece*>& pieces,
+void StartFetch(const CompoundContext& context, const std::vector<const Piece*>& pieces,
                 absl::AnyInvocable<void(std::shared_ptr<Fetch>)> done) {
   auto fetch = std::make_shared<Fetch>();
   fetch->results.resize(pieces.size(), absl::UnknownError(""));
@@ -96,8 +95,9 @@ void StartFetch(datastore::BlobClient& blobs, const DataKey& key,
   fetch->done = std::move(done);
   for (size_t i = 0; i < pieces.size(); ++i) {
     const auto& blob = pieces[i]->blob();
-    blobs.Read(
-        {FromProto(blob.id()), blob.blob_length(), blob.blob_offset(), pieces[i]->length(), key},
+    context.services->blobs().Read(
+        {FromProto(blob.id()), blob.blob_length(), blob.blob_offset(), pieces[i]->length(),
+         context.exported->data_key, context.requester},
         [fetch, i](absl::StatusOr<BufferList> bytes) {
           fetch->results[i] = std::move(bytes);
           if (fetch->outstanding.fetch_sub(1) == 1) fetch->done(fetch);
@@ -110,13 +110,12 @@ nfsstat4 StatusOf(const absl::Status& status) {
 }
 
 // Fetches up to kMaxBlobReads pieces and hands their bytes to `data`, by index in the plan.
-awaitable<nfsstat4> FetchSome(datastore::BlobClient& blobs, const DataKey& key,
-                              const std::vector<size_t>& indexes, const pb::ReadPlanResult& plan,
-                              std::vector<BufferList>* data) {
+awaitable<nfsstat4> FetchSome(const CompoundContext& context, const std::vector<size_t>& indexes,
+                              const pb::ReadPlanResult& plan, std::vector<BufferList>* data) {
   std::vector<const Piece*> pieces;
   for (size_t index : indexes) pieces.push_back(&plan.pieces(static_cast<int>(index)));
   const auto fetch = co_await rpc::Await<std::shared_ptr<Fetch>>(
-      [&](auto done) { StartFetch(blobs, key, pieces, std::move(done)); });
+      [&](auto done) { StartFetch(context, pieces, std::move(done)); });
   for (size_t i = 0; i < pieces.size(); ++i) {
     absl::StatusOr<BufferList>& bytes = fetch->results[i];
     if (!bytes.ok()) co_return StatusOf(bytes.status());
@@ -126,14 +125,14 @@ awaitable<nfsstat4> FetchSome(datastore::BlobClient& blobs, const DataKey& key,
   co_return NFS4_OK;
 }
 
-awaitable<nfsstat4> FetchBlobs(datastore::BlobClient& blobs, const DataKey& key,
-                               const pb::ReadPlanResult& plan, std::vector<BufferList>* data) {
+awaitable<nfsstat4> FetchBlobs(const CompoundContext& context, const pb::ReadPlanResult& plan,
+                               std::vector<BufferList>* data) {
   std::vector<size_t> batch;
   const size_t count = data->size();
   for (size_t i = 0; i < count; ++i) {
     if (plan.pieces(static_cast<int>(i)).has_blob()) batch.push_back(i);
     if (batch.empty() || (batch.size() < kMaxBlobReads && i + 1 < count)) continue;
-    const nfsstat4 status = co_await FetchSome(blobs, key, batch, plan, data);
+    const nfsstat4 status = co_await FetchSome(context, batch, plan, data);
     if (status != NFS4_OK) co_return status;
     batch.clear();
   }
@@ -157,15 +156,15 @@ bool IsSane(const pb::ReadPlanResult& plan, uint32_t count) {
 }
 
 // All the bytes of the plan, in order.
-awaitable<nfsstat4> Collect(datastore::BlobClient& blobs, const DataKey& key,
-                            const pb::ReadPlanResult& plan, BufferList* bytes) {
+awaitable<nfsstat4> Collect(const CompoundContext& context, const pb::ReadPlanResult& plan,
+                            BufferList* bytes) {
   std::vector<BufferList> data(static_cast<size_t>(plan.pieces_size()));
   for (int i = 0; i < plan.pieces_size(); ++i) {
     const Piece& piece = plan.pieces(i);
     if (piece.has_blob()) continue;
     if (!TakeLocalPiece(piece, &data[static_cast<size_t>(i)])) co_return NFS4ERR_SERVERFAULT;
   }
-  const nfsstat4 status = co_await FetchBlobs(blobs, key, plan, &data);
+  const nfsstat4 status = co_await FetchBlobs(context, plan, &data);
   if (status != NFS4_OK) co_return status;
   for (BufferList& piece : data) std::move(piece.begin(), piece.end(), std::back_inserter(*bytes));
   co_return NFS4_OK;
@@ -196,15 +195,14 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
   const pb::ReadPlanResult& plan = result.read_plan();
   if (!IsSane(plan, count_)) co_return NFS4ERR_SERVERFAULT;
   BufferList bytes;
-  nfsstat4 status =
-      co_await Collect(context.services->blobs(), context.exported->data_key, plan, &bytes);
+  nfsstat4 status = co_await Collect(context, plan, &bytes);
   // Blobs that were replaced stay for a minute. Who was so slow asks again where the data is.
   constexpr int64_t kOldPlanMs = 30'000;
   const bool is_old = context.services->clock().MonotonicMs() - planned_ms_ > kOldPlanMs;
   if (status == NFS4ERR_IO && is_old) status = NFS4ERR_DELAY;
   if (status != NFS4_OK) co_return status;
   if (GoesOn(plan)) {
-    context.services->read_ahead().OnRead(context.credentials, context.client_id,
+    context.services->read_ahead().OnRead(context.credentials, context.requester.client,
                                           context.registers.current(), offset_, count_,
                                           context.exported->data_key);
   }

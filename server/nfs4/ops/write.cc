@@ -83,7 +83,9 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
   } else {
     blob_ = co_await rpc::Await<StoredBlob>([&](auto done) {
       context.services->blobs().Write(
-          {data_}, {context.exported->data_key, {.zone = context.exported->zone}}, std::move(done));
+          {data_},
+          {context.exported->data_key, {.zone = context.exported->zone}, context.requester},
+          std::move(done));
     });
   }
   if (blob_->ok()) context.blobs.push_back(**blob_);

@@ -35,14 +35,15 @@ class SwitchedClient final : public datastore::DataNodeClient {
                  std::shared_ptr<const std::atomic<bool>> unreachable)
       : inner_(std::move(inner)), unreachable_(std::move(unreachable)) {}
 
-  void Put(FragmentId id, BufferList bytes, absl::AnyInvocable<void(absl::Status)> done) override {
+  void Put(FragmentId id, BufferList bytes, const Requester& requester,
+           absl::AnyInvocable<void(absl::Status)> done) override {
     if (*unreachable_) return done(absl::UnavailableError("switched off"));
-    inner_->Put(id, std::move(bytes), std::move(done));
+    inner_->Put(id, std::move(bytes), requester, std::move(done));
   }
-  void Get(FragmentId id, uint32_t offset, uint32_t length,
+  void Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
            absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) override {
     if (*unreachable_) return done(absl::UnavailableError("switched off"));
-    inner_->Get(id, offset, length, std::move(done));
+    inner_->Get(id, offset, length, requester, std::move(done));
   }
   void Delete(std::vector<FragmentId> ids, absl::AnyInvocable<void(absl::Status)> done) override {
     if (*unreachable_) return done(absl::UnavailableError("switched off"));

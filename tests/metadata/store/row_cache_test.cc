@@ -1,4 +1,4 @@
-#include "metadata/store/shared_rows.h"
+#include "metadata/store/row_cache.h"
 
 #include <atomic>
 #include <catch2/catch.hpp>
@@ -10,7 +10,7 @@ namespace openefs::metadata {
 namespace {
 
 // Writes as the state machine does.
-void Write(KvEngine& engine, SharedRows& rows, const KvWrites& writes) {
+void Write(KvEngine& engine, RowCache& rows, const KvWrites& writes) {
   rows.BeginWrite(Changes(writes.begin(), writes.end()));
   REQUIRE(engine.Write(writes).ok());
   rows.EndWrite();
@@ -21,10 +21,10 @@ std::string Read(const KvSnapshot& view, const std::string& key) {
   return view.Get(key, &value) ? value : "none";
 }
 
-TEMPLATE_LIST_TEST_CASE("shared rows show what the engine has", "", AllEngines) {
+TEMPLATE_LIST_TEST_CASE("cached rows show what the engine has", "", AllEngines) {
   TestType maker;
   const std::unique_ptr<KvEngine> engine = maker.Open();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "1"}});
   (void)engine->Snapshot();  // rows that waited are where a memory view finds them
   for (int i = 0; i < 2; ++i) {
@@ -42,7 +42,7 @@ TEMPLATE_LIST_TEST_CASE("shared rows show what the engine has", "", AllEngines) 
 
 TEST_CASE("a view ends with the next write, also for rows that it did not touch") {
   const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "1"}, {"b", "1"}});
   const auto view = rows.Over(*engine);
   CHECK(Read(*view, "a") == "1");
@@ -58,7 +58,7 @@ TEST_CASE("a view ends with the next write, also for rows that it did not touch"
 
 TEST_CASE("what was read before a write is not remembered after it") {
   const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "1"}});
   const auto late = rows.Over(*engine);
   Write(*engine, rows, {{"a", "2"}});
@@ -66,21 +66,33 @@ TEST_CASE("what was read before a write is not remembered after it") {
   CHECK(Read(*rows.Over(*engine), "a") == "2");
 }
 
+TEST_CASE("readers find what the applier has read, but nobody finds a write that failed") {
+  const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
+  RowCache rows;
+  Write(*engine, rows, {{"a", "1"}});
+  CHECK(Read(*rows.WriterView(*engine), "a") == "1");
+  const std::unique_ptr<KvEngine> empty = MakeMemoryKv();
+  CHECK(Read(*rows.Over(*empty), "a") == "1");
+  rows.BeginWrite({ChangedRow("a", "2")});
+  CHECK(Read(*rows.WriterView(*engine), "a") == "1");
+  CHECK(Read(*rows.Over(*engine), "a") == "1");
+}
+
 TEST_CASE("rows that were given up are read again") {
   const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "1"}});
   CHECK(Read(*rows.Over(*engine), "a") == "1");
-  rows.Clear();
+  rows.SetMaxBytes(0);
   CHECK(Read(*rows.Over(*engine), "a") == "1");
   Write(*engine, rows, {{"a", "2"}});
-  rows.Clear();
+  rows.SetMaxBytes(0);
   CHECK(Read(*rows.Over(*engine), "a") == "2");
 }
 
 TEST_CASE("after a replacement nothing of before is left") {
   const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "1"}});
   CHECK(Read(*rows.Over(*engine), "a") == "1");
   rows.BeginWrite({});
@@ -92,7 +104,7 @@ TEST_CASE("after a replacement nothing of before is left") {
 TEMPLATE_LIST_TEST_CASE("readers beside a writer see all of a write or nothing", "", AllEngines) {
   TestType maker;
   const std::unique_ptr<KvEngine> engine = maker.Open();
-  SharedRows rows;
+  RowCache rows;
   Write(*engine, rows, {{"a", "0"}, {"b", "0"}});
   std::atomic<bool> stop{false};
   std::atomic<int> torn{0};

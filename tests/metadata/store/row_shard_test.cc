@@ -1,4 +1,4 @@
-#include "metadata/store/recent_rows.h"
+#include "metadata/store/row_shard.h"
 
 #include <catch2/catch.hpp>
 #include <map>
@@ -10,20 +10,20 @@ namespace {
 using Row = std::optional<std::string>;
 
 // What is remembered is copied.
-void Remember(RecentRows& rows, const std::string& key, const Row& value) {
+void Remember(RowShard& rows, const std::string& key, const Row& value) {
   rows.Remember(key, value);
 }
 
-bool Knows(RecentRows& rows, const std::string& key) { return rows.Find(key).has_value(); }
+bool Knows(RowShard& rows, const std::string& key) { return rows.Find(key).has_value(); }
 
-Row Find(RecentRows& rows, const std::string& key) {
-  const std::optional<RecentRows::Value> found = rows.Find(key);
+Row Find(RowShard& rows, const std::string& key) {
+  const std::optional<RowShard::Value> found = rows.Find(key);
   REQUIRE(found.has_value());
   return found->has_value() ? Row(std::string((*found)->data(), (*found)->size())) : Row();
 }
 
 TEST_CASE("rows are as they were remembered last, also those that are not there") {
-  RecentRows rows;
+  RowShard rows;
   CHECK(!Knows(rows, "a"));
   Remember(rows, "a", "1");
   Remember(rows, "none", std::nullopt);
@@ -40,7 +40,7 @@ TEST_CASE("rows are as they were remembered last, also those that are not there"
   Remember(rows, "none", "3");  // as long as before
   CHECK(Find(rows, "none") == Row("3"));
   // A row that grew too large to be kept is not found as it was.
-  Remember(rows, "none", std::string(RecentRows::kMaxValueBytes + 1, 'x'));
+  Remember(rows, "none", std::string(RowShard::kMaxValueBytes + 1, 'x'));
   CHECK(!Knows(rows, "none"));
   rows.Drop("a");
   CHECK(!Knows(rows, "a"));
@@ -50,7 +50,7 @@ TEST_CASE("rows are as they were remembered last, also those that are not there"
 }
 
 TEST_CASE("only rows that are known are updated") {
-  RecentRows rows;
+  RowShard rows;
   rows.Update("a", "1");
   CHECK(!Knows(rows, "a"));
   Remember(rows, "a", "1");
@@ -58,12 +58,12 @@ TEST_CASE("only rows that are known are updated") {
   CHECK(Find(rows, "a") == Row("longer"));
   rows.Update("a", std::nullopt);
   CHECK(Find(rows, "a") == Row());
-  rows.Update("a", std::string(RecentRows::kMaxValueBytes + 1, 'x'));
+  rows.Update("a", std::string(RowShard::kMaxValueBytes + 1, 'x'));
   CHECK(!Knows(rows, "a"));
 }
 
 TEST_CASE("rows that somebody asks for outlive those that nobody does") {
-  RecentRows rows(64 << 10);
+  RowShard rows(64 << 10);
   Remember(rows, "wanted", "value");
   for (int i = 0; i < 10'000; ++i) {
     Remember(rows, "once" + std::to_string(i), "value");
@@ -76,7 +76,7 @@ TEST_CASE("rows that somebody asks for outlive those that nobody does") {
 }
 
 TEST_CASE("what is found is what was remembered, in bounded memory") {
-  RecentRows rows;
+  RowShard rows;
   std::map<std::string, Row> truth;
   std::mt19937_64 random(20);
   const auto some_key = [&] { return "key-" + std::to_string(random() % 12'000); };
@@ -85,7 +85,7 @@ TEST_CASE("what is found is what was remembered, in bounded memory") {
     const std::string key = some_key();
     Row value;
     // Some of them too large to be kept.
-    if (random() % 4 != 0) value = std::string(random() % (2 * RecentRows::kMaxValueBytes), 'x');
+    if (random() % 4 != 0) value = std::string(random() % (2 * RowShard::kMaxValueBytes), 'x');
     Remember(rows, key, value);
     truth[key] = value;
     for (int i = 0; i < 2; ++i) {
@@ -94,10 +94,10 @@ TEST_CASE("what is found is what was remembered, in bounded memory") {
       ++found;
       REQUIRE(Find(rows, other) == truth.at(other));
     }
-    REQUIRE(rows.bytes() <= RecentRows::kMaxBytes);
+    REQUIRE(rows.bytes() <= RowShard::kMaxBytes);
   }
   CHECK(found > 1'000);
-  CHECK(rows.bytes() > RecentRows::kMaxBytes / 4);
+  CHECK(rows.bytes() > RowShard::kMaxBytes / 4);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "metadata/store/recent_rows.h"
+#include "metadata/store/row_shard.h"
 
 #include <cstring>
 #include <new>
@@ -13,23 +13,28 @@ constexpr size_t kRowOverhead = 32;
 
 }  // namespace
 
-RecentRows::Value RecentRows::Row::value() {
+RowShard::Value RowShard::Row::value() {
   if (!exists) return std::nullopt;
   return absl::string_view(data() + key_bytes, value_bytes);
 }
 
-size_t RecentRows::BytesOf(const Row& row) {
+size_t RowShard::BytesOf(const Row& row) {
   return sizeof(Row) + kRowOverhead + row.key_bytes + row.value_bytes;
 }
 
-void RecentRows::Clear() {
+void RowShard::Clear() {
   rows_ = Index();
   ring_ = Ring();
   hand_ = 0;
   bytes_ = 0;
 }
 
-std::optional<RecentRows::Value> RecentRows::Find(absl::string_view key) {
+void RowShard::SetMaxBytes(size_t max_bytes) {
+  max_bytes_ = max_bytes;
+  if (bytes_ > max_bytes_) Clear();
+}
+
+std::optional<RowShard::Value> RowShard::Find(absl::string_view key) {
   const auto found = rows_.find(key);
   if (found == rows_.end()) return std::nullopt;
   (*found)->wanted = true;
@@ -37,7 +42,7 @@ std::optional<RecentRows::Value> RecentRows::Find(absl::string_view key) {
 }
 
 // A row that was asked for before is one that is wanted.
-void RecentRows::Remember(absl::string_view key, Value value) {
+void RowShard::Remember(absl::string_view key, Value value) {
   const auto found = rows_.find(key);
   const bool known = found != rows_.end();
   const size_t value_bytes = value.has_value() ? value->size() : 0;
@@ -51,15 +56,15 @@ void RecentRows::Remember(absl::string_view key, Value value) {
   if (value_bytes <= kMaxValueBytes) Add(key, value, known);
 }
 
-void RecentRows::Update(absl::string_view key, Value value) {
+void RowShard::Update(absl::string_view key, Value value) {
   if (rows_.contains(key)) Remember(key, value);
 }
 
-void RecentRows::Drop(absl::string_view key) {
+void RowShard::Drop(absl::string_view key) {
   if (const auto found = rows_.find(key); found != rows_.end()) Erase(*found);
 }
 
-void RecentRows::Add(absl::string_view key, Value value, bool wanted) {
+void RowShard::Add(absl::string_view key, Value value, bool wanted) {
   const absl::string_view bytes = value.value_or(absl::string_view());
   auto* row = new (::operator new(sizeof(Row) + key.size() + bytes.size()))
       Row{static_cast<uint32_t>(key.size()), static_cast<uint32_t>(bytes.size()), 0,
@@ -76,20 +81,20 @@ void RecentRows::Add(absl::string_view key, Value value, bool wanted) {
   if (evicted) SwapPlaces(row->place, hand_ - 1);  // the hand comes to it after all others
 }
 
-void RecentRows::SwapPlaces(size_t a, size_t b) {
+void RowShard::SwapPlaces(size_t a, size_t b) {
   std::swap(ring_[a], ring_[b]);
   ring_[a]->place = static_cast<uint32_t>(a);
   ring_[b]->place = static_cast<uint32_t>(b);
 }
 
-void RecentRows::Erase(Row* row) {
+void RowShard::Erase(Row* row) {
   rows_.erase(row);
   bytes_ -= BytesOf(*row);
   SwapPlaces(row->place, ring_.size() - 1);
   ring_.pop_back();
 }
 
-void RecentRows::EvictOne() {
+void RowShard::EvictOne() {
   while (true) {
     if (hand_ >= ring_.size()) hand_ = 0;
     Row* row = ring_[hand_++].get();

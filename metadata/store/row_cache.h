@@ -1,5 +1,5 @@
-// Rows that readers met last, in front of the engine, for many threads at once. A look into
-// RocksDB costs a microsecond or two, and a GETATTR takes three of them.
+// The rows that the applier and readers met last, in front of the engine, for many threads at once.
+// A look into RocksDB costs a microsecond or more, and a GETATTR takes three of them.
 #pragma once
 
 #include <array>
@@ -11,24 +11,26 @@
 #include "absl/container/flat_hash_set.h"
 #include "common/mutex.h"
 #include "metadata/store/kv.h"
-#include "metadata/store/recent_rows.h"
+#include "metadata/store/row_shard.h"
 
 namespace openefs::metadata {
 
 // Every write to the engine is announced, so that a view can tell that nothing changed while it
 // read: what it shows is one moment's content, from these rows or from the engine.
-class SharedRows {
+class RowCache {
  public:
   // Threads that read different rows seldom meet.
   static constexpr size_t kShards = 16;
   // What all of them may take, unless it is told.
   static constexpr size_t kMaxBytes = 16 << 20;
 
-  explicit SharedRows(size_t max_bytes = kMaxBytes);
+  explicit RowCache(size_t max_bytes = kMaxBytes);
 
   // As KvEngine::MemoryView, which it reads from. Throws NotInMemory while something is written.
   // Any thread. The engine and the rows outlive the view.
   std::unique_ptr<KvSnapshot> Over(KvEngine& engine);
+  // As KvEngine::WriterView, which it reads from. The writer's thread.
+  std::unique_ptr<KvSnapshot> WriterView(KvEngine& engine);
 
   // The writer's thread, around each write of these rows. Between the two nobody reads here, so
   // what is known of them is from here on what is written; a write whose outcome is unknown does
@@ -38,15 +40,15 @@ class SharedRows {
   // In place of EndWrite: everything may be different.
   void EndReplacement();
 
-  // Gives the memory back, where nobody is expected to read any more. Any thread.
-  void Clear();
+  // Any thread.
+  void SetMaxBytes(size_t max_bytes);
 
  private:
   class View;
   struct Shard {
     explicit Shard(size_t max_bytes) : rows(max_bytes) {}
     Mutex mu;
-    RecentRows rows ABSL_GUARDED_BY(mu);
+    RowShard rows ABSL_GUARDED_BY(mu);
     // Files whose opens deny nothing, by the prefix of the rows that would say so. Every OPEN asks,
     // and a scan costs more than all rows that it looks for.
     absl::flat_hash_set<std::string> without_denials ABSL_GUARDED_BY(mu);
@@ -63,8 +65,6 @@ class SharedRows {
 
   std::array<std::unique_ptr<Shard>, kShards> shards_;  // constant
   std::atomic<uint64_t> version_{0};                    // odd while something is written
-  // Whether there ever was a row here: on a replica that nobody reads, no write need look for any.
-  std::atomic<bool> used_{false};
 };
 
 }  // namespace openefs::metadata

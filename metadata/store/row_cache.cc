@@ -1,4 +1,4 @@
-#include "metadata/store/shared_rows.h"
+#include "metadata/store/row_cache.h"
 
 #include <memory>
 #include <string>
@@ -32,9 +32,9 @@ class NoRows final : public KvIterator {
 
 }  // namespace
 
-class SharedRows::View final : public KvSnapshot {
+class RowCache::View final : public KvSnapshot {
  public:
-  View(SharedRows* rows, uint64_t version, std::unique_ptr<KvSnapshot> base)
+  View(RowCache* rows, uint64_t version, std::unique_ptr<KvSnapshot> base)
       : rows_(rows), version_(version), base_(std::move(base)) {}
 
   bool Get(absl::string_view key, std::string* value) const override {
@@ -60,26 +60,32 @@ class SharedRows::View final : public KvSnapshot {
   }
 
  private:
-  SharedRows* const rows_;
+  RowCache* const rows_;
   const uint64_t version_;
   const std::unique_ptr<KvSnapshot> base_;
 };
 
-SharedRows::SharedRows(size_t max_bytes) {
+RowCache::RowCache(size_t max_bytes) {
   for (auto& shard : shards_) shard = std::make_unique<Shard>(max_bytes / kShards);
 }
 
-std::unique_ptr<KvSnapshot> SharedRows::Over(KvEngine& engine) {
+std::unique_ptr<KvSnapshot> RowCache::Over(KvEngine& engine) {
   const uint64_t version = version_.load(std::memory_order_acquire);
   if (version % 2 != 0) throw NotInMemory();
   return std::make_unique<View>(this, version, engine.MemoryView());
 }
 
+// After a write that failed, the cache may have rows that the engine has not.
+std::unique_ptr<KvSnapshot> RowCache::WriterView(KvEngine& engine) {
+  if (version_.load(std::memory_order_relaxed) % 2 != 0) EndReplacement();
+  return std::make_unique<View>(this, version_.load(std::memory_order_relaxed),
+                                engine.WriterView());
+}
+
 // The version first: what was read before is not remembered from here on.
-void SharedRows::BeginWrite(const Changes& changes) {
+void RowCache::BeginWrite(const Changes& changes) {
   const uint64_t before = version_.load(std::memory_order_relaxed);
   if (before % 2 == 0) version_.store(before + 1, std::memory_order_seq_cst);
-  if (!used_.load(std::memory_order_seq_cst)) return;
   for (const Change& change : changes) {
     if (IsOfDenials(change.first)) ForgetNoDenials(change.first);
     Shard& shard = ShardOf(change.first);
@@ -88,32 +94,35 @@ void SharedRows::BeginWrite(const Changes& changes) {
   }
 }
 
-void SharedRows::EndReplacement() {
-  Clear();
-  version_.fetch_add(1, std::memory_order_acq_rel);
-}
-
-void SharedRows::Clear() {
+void RowCache::EndReplacement() {
   for (const auto& shard : shards_) {
     MutexLock lock(shard->mu);
     shard->rows.Clear();
     shard->without_denials.clear();
   }
+  EndWrite();
 }
 
-SharedRows::Shard& SharedRows::ShardOf(absl::string_view key) {
+void RowCache::SetMaxBytes(size_t max_bytes) {
+  for (const auto& shard : shards_) {
+    MutexLock lock(shard->mu);
+    shard->rows.SetMaxBytes(max_bytes / kShards);
+  }
+}
+
+RowCache::Shard& RowCache::ShardOf(absl::string_view key) {
   // The hash tables within go by the lower bits.
   return *shards_[(absl::HashOf(key) >> 48) % kShards];
 }
 
-void SharedRows::CheckUnchanged(uint64_t version) const {
+void RowCache::CheckUnchanged(uint64_t version) const {
   if (version_.load(std::memory_order_acquire) != version) throw NotInMemory();
 }
 
-bool SharedRows::Find(absl::string_view key, std::string* value, bool* exists) {
+bool RowCache::Find(absl::string_view key, std::string* value, bool* exists) {
   Shard& shard = ShardOf(key);
   MutexLock lock(shard.mu);
-  const std::optional<RecentRows::Value> row = shard.rows.Find(key);
+  const std::optional<RowShard::Value> row = shard.rows.Find(key);
   if (!row.has_value()) return false;
   *exists = row->has_value();
   if (*exists) value->assign((*row)->data(), (*row)->size());
@@ -122,24 +131,21 @@ bool SharedRows::Find(absl::string_view key, std::string* value, bool* exists) {
 
 // A writer that begins after the check updates the row afterwards, because it has to wait for the
 // lock.
-void SharedRows::Remember(absl::string_view key, const std::string* value, uint64_t version) {
-  // In this order, as BeginWrite in the other: one of the two sees what the other did.
-  if (!used_.load(std::memory_order_seq_cst)) used_.store(true, std::memory_order_seq_cst);
+void RowCache::Remember(absl::string_view key, const std::string* value, uint64_t version) {
   Shard& shard = ShardOf(key);
   MutexLock lock(shard.mu);
   if (version_.load(std::memory_order_seq_cst) != version) return;
-  shard.rows.Remember(key, value != nullptr ? RecentRows::Value(*value) : std::nullopt);
+  shard.rows.Remember(key, value != nullptr ? RowShard::Value(*value) : std::nullopt);
 }
 
-bool SharedRows::HasNoDenials(absl::string_view prefix) {
+bool RowCache::HasNoDenials(absl::string_view prefix) {
   Shard& shard = ShardOf(prefix);
   MutexLock lock(shard.mu);
   return shard.without_denials.contains(prefix);
 }
 
 // As Remember.
-void SharedRows::RememberNoDenials(absl::string_view prefix, uint64_t version) {
-  if (!used_.load(std::memory_order_seq_cst)) used_.store(true, std::memory_order_seq_cst);
+void RowCache::RememberNoDenials(absl::string_view prefix, uint64_t version) {
   Shard& shard = ShardOf(prefix);
   MutexLock lock(shard.mu);
   if (version_.load(std::memory_order_seq_cst) != version) return;
@@ -147,7 +153,7 @@ void SharedRows::RememberNoDenials(absl::string_view prefix, uint64_t version) {
   shard.without_denials.emplace(prefix);
 }
 
-void SharedRows::ForgetNoDenials(absl::string_view key) {
+void RowCache::ForgetNoDenials(absl::string_view key) {
   const absl::string_view prefix = key.substr(0, kDenialsPrefixBytes);
   Shard& shard = ShardOf(prefix);
   MutexLock lock(shard.mu);

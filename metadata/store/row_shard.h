@@ -1,6 +1,4 @@
-// The rows that somebody met last, in front of the engine: sessions, slots, counters and the
-// directories in use are read by nearly every entry, and a look into a table of RocksDB costs
-// several microseconds.
+// One shard of the row cache (row_cache.h): a hash table of rows with a bound in bytes.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +14,9 @@ namespace openefs::metadata {
 
 // Not thread-safe. It holds what the engine holds, so that whether a row is found here makes no
 // difference to any answer.
-class RecentRows {
+class RowShard {
  public:
-  // What it may take unless it is told: a group's share of an idle process's memory stays small,
-  // and 4 MiB are some ten thousand rows of sessions and inodes.
+  // What it may take unless it is told.
   static constexpr size_t kMaxBytes = 4 << 20;
   // Inline data and listings are not read by the next entry.
   static constexpr size_t kMaxValueBytes = 1024;
@@ -27,10 +24,12 @@ class RecentRows {
   // Unset: there is no such row.
   using Value = std::optional<absl::string_view>;
 
-  explicit RecentRows(size_t max_bytes = kMaxBytes) : max_bytes_(max_bytes) {}
+  explicit RowShard(size_t max_bytes = kMaxBytes) : max_bytes_(max_bytes) {}
 
   // The engine's content was replaced.
   void Clear();
+  // A shard that holds more than that is cleared.
+  void SetMaxBytes(size_t max_bytes);
 
   // Unset: not here. Otherwise the row's value, until the next change.
   std::optional<Value> Find(absl::string_view key);
