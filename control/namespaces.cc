@@ -1,6 +1,7 @@
 #include "control/namespaces.h"
 
 #include <algorithm>
+
 #include "control/system_client.h"
 #include "metadata/client/execute_one.h"
 #include "metadata/client/record_store.h"

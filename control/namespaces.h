@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 #include "common/stop_signal.h"

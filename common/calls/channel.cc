@@ -224,9 +224,10 @@ bool ChannelCore::IsUp() {
 
 void ChannelCore::OnUp() {
   MutexLock lock(mu_);
-  if (state_ == State::kClosed) return;
+  // On another thread the end of the stream may have overtaken this news.
+  if (state_ == State::kClosed || !stream_->IsUp()) return;
   state_ = State::kUp;
-  // A stream that refuses them has ended, and their calls end with it.
+  // A call whose frame is refused ends with the stream, or at its deadline.
   for (Frame& frame : std::exchange(early_, {})) (void)stream_->Enqueue(std::move(frame));
   up_since_ms_ = SystemClock::Get()->MonotonicMs();
   Log(LogLevel::kDebug, "common.calls.up", {{"peer", address_}});

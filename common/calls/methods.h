@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string_view>
+
 #include "common/calls/channel.h"
 #include "common/role.h"
 

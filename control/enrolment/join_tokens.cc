@@ -18,6 +18,8 @@ namespace openefs::control {
 namespace {
 
 constexpr size_t kIdBytes = 4;
+// So long its last host can repeat a join. Others may have the same address, behind NAT.
+constexpr int64_t kRepeatMs = 10 * 60 * 1'000;
 constexpr uint32_t kPage = 64;  // as many as one change may remove
 
 std::string HashOf(const std::string& secret) {
@@ -131,7 +133,7 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& i
 }
 
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host) {
+                          const std::string& host, int64_t now_ms) {
   while (true) {  // again where another host was faster
     const absl::StatusOr<metadata::Record> record = records.Read(enrolment_keys::JoinToken(id));
     if (!record.ok()) return record.status();
@@ -141,6 +143,7 @@ absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
     if (is_known || token.most_hosts() == 0) return absl::OkStatus();
     if (HostsLeft(token) == 0u) return NotValid();
     token.add_hosts(host);
+    if (HostsLeft(token) == 0u) token.set_end_ms(std::min(token.end_ms(), now_ms + kRepeatMs));
     const absl::StatusOr<bool> changed =
         records.Change(metadata::RecordChange().Replace(*record, token.SerializeAsString()));
     if (!changed.ok() || *changed) return changed.status();

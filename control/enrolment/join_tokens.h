@@ -48,6 +48,6 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& i
 // join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token
 // up.
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host);
+                          const std::string& host, int64_t now_ms);
 
 }  // namespace openefs::control

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+
 #include "common/limits.h"
 
 namespace openefs::metadata {

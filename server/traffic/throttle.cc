@@ -42,9 +42,8 @@ bool Throttle::OtherLaneFloods(const LaneId& id) const {
 
 bool Throttle::HasRoom(const Lane& lane) const {
   if (window_ == 0 || lane.stalled) return true;
-  if (lane.pauses || (flood_window_ > 0 && Floods(lane) && lane.running >= flood_window_))
-    return false;
-  return lane.running < window_ + lane.spare.requests();
+  if (flood_window_ > 0 && Floods(lane) && lane.running >= flood_window_) return false;
+  return !lane.pauses && lane.running < window_ + lane.spare.requests();
 }
 
 // Clients get equal shares of the rate that their requests need most. Tags count in bytes, because

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <vector>
+
 #include "common/metering/latency_buckets.h"
 #include "common/metering/request_cost.h"
 

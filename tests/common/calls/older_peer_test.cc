@@ -4,6 +4,7 @@
 #include <grpcpp/server.h>
 #include <catch2/catch.hpp>
 #include <future>
+
 #include "common/calls/grpc_options.h"
 #include "common/calls/methods.h"
 

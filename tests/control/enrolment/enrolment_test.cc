@@ -146,15 +146,17 @@ const HostRequest kDisk{"az-b", {{Role::kDataNode}}};
 
 }  // namespace
 
-TEST_CASE("a token for one host serves that host again and again, and no other") {
+TEST_CASE("a token for one host serves that host for a while, and no other") {
   Cluster cluster;
   metadata::RecordStore records(&cluster.group);
   const JoinToken token = cluster.NewToken(kHourMs, 1);
   for (int i = 0; i < 2; ++i) CHECK(Enrol(token, kDisk).ok());
   CHECK(ListJoinTokens(cluster.group).value().at(0).hosts_left == 0u);
   const JoinToken taken = cluster.NewToken(kHourMs, 1);
-  REQUIRE(UseJoinToken(records, taken.id, "another host").ok());
+  REQUIRE(UseJoinToken(records, taken.id, "another host", SystemClock::Get()->WallMs()).ok());
   CHECK(CodeOf(Enrol(taken, kDisk)) == absl::StatusCode::kPermissionDenied);
+  cluster.group.AdvanceMs(kHourMs / 4);
+  CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kPermissionDenied);
 }
 
 TEST_CASE("a host with a token becomes what it asks for") {

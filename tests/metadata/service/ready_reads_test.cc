@@ -1,4 +1,5 @@
 #include "metadata/service/ready_reads.h"
+
 #include <catch2/catch.hpp>
 #include <string>
 
