@@ -63,7 +63,7 @@ void Checkers::Turned(NodeId node, const replication::Group& group) {
   if (core.leads()) time_.Leads(core.configuration());
   if (!core.leads() || !elections_.Leads(node, core.term())) return;
   counts_->Add("leaders elected");
-  CheckLeaderCompleteness(core, committed_);
+  CheckLeaderCompleteness(core, committed_, durability_.CommittedBy(core.term()));
 }
 
 void Checkers::WillApply(NodeId node, absl::Span<const replication::CommittedEntry> entries) {

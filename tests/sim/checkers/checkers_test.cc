@@ -96,6 +96,8 @@ TEST_CASE("durability") {
   good.Durable(1, 1, core.term());
   CHECK_NOTHROW(good.Turned(core));
   CHECK(good.committed() == 1);
+  CHECK(good.CommittedBy(core.term()) == 1);
+  CHECK(good.CommittedBy(core.term() - 1) == 0);
   Durability installed;
   installed.DurableUpTo(1, 1);
   CHECK_NOTHROW(installed.Turned(core));
@@ -160,12 +162,14 @@ TEST_CASE("leader completeness") {
   CommittedLog log;
   log.Applies(1, 1, 1, "a");
   log.Applies(1, 2, 2, "b");
-  CHECK_NOTHROW(CheckLeaderCompleteness(CoreWithLog(1, {1, 2, 3}), log));
-  CHECK_THROWS_AS(CheckLeaderCompleteness(CoreWithLog(1, {1, 1, 3}), log), Violation);
+  CHECK_NOTHROW(CheckLeaderCompleteness(CoreWithLog(1, {1, 2, 3}), log, 2));
+  CHECK_THROWS_AS(CheckLeaderCompleteness(CoreWithLog(1, {1, 1, 3}), log, 2), Violation);
   log.Applies(1, 3, 3, "c");
-  CHECK_THROWS_AS(CheckLeaderCompleteness(CoreWithLog(1, {1, 2, 4, 4}), log), Violation);
+  CHECK_THROWS_AS(CheckLeaderCompleteness(CoreWithLog(1, {1, 2, 4, 4}), log, 3), Violation);
   // Deposed before that was committed.
-  CHECK_NOTHROW(CheckLeaderCompleteness(CoreWithLog(1, {1, 2}), log));
+  CHECK_NOTHROW(CheckLeaderCompleteness(CoreWithLog(1, {1, 2}), log, 2));
+  // Entry 2 is of term 2, but only term 4 has committed it.
+  CHECK_NOTHROW(CheckLeaderCompleteness(CoreWithLog(1, {1, 3}), log, 1));
 }
 
 TEST_CASE("log matching") {

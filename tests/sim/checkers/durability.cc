@@ -24,7 +24,17 @@ void Durability::DurableUpTo(NodeId node, uint64_t index) {
   up_to_[node] = std::max(up_to_[node], index);
 }
 
+uint64_t Durability::CommittedBy(uint64_t term) const {
+  uint64_t highest = 0;
+  for (const auto& [in, index] : committed_in_) {
+    if (in <= term) highest = std::max(highest, index);
+  }
+  return highest;
+}
+
 void Durability::Turned(const raft::Raft& core) {
+  uint64_t& of_term = committed_in_[core.term()];
+  of_term = std::max(of_term, core.commit_index());
   while (committed_ < core.commit_index()) {
     const uint64_t index = committed_ + 1;
     if (index >= core.log().first_index()) Check(core, index);

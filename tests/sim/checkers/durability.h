@@ -23,11 +23,15 @@ class Durability {
 
   // The highest commit index that any node has had.
   uint64_t committed() const { return committed_; }
+  // The highest index that was committed in `term` or before, whatever the terms of the entries
+  // are.
+  uint64_t CommittedBy(uint64_t term) const;
 
  private:
   void Check(const replication::raft::Raft& core, uint64_t index) const;
 
   uint64_t committed_ = 0;
+  std::map<uint64_t, uint64_t> committed_in_;  // by term: the highest commit index of any node
   std::map<std::pair<uint64_t, uint64_t>, uint64_t> holders_;  // (index, term): bit per node
   std::map<NodeId, uint64_t> up_to_;
 };
