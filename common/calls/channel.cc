@@ -153,8 +153,9 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   Mutex mu_;
   State state_ ABSL_GUARDED_BY(mu_) = State::kConnecting;
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
-  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // it did not know the last stream's path
-  std::vector<Frame> early_ ABSL_GUARDED_BY(mu_);    // calls that wait for the first connection
+  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // perhaps: it refused the last stream
+  bool stream_was_up_ ABSL_GUARDED_BY(mu_) = false;
+  std::vector<Frame> early_ ABSL_GUARDED_BY(mu_);  // calls that wait for the first connection
   int64_t up_since_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = kFirstPauseMs;
 };
@@ -227,6 +228,7 @@ void ChannelCore::OnUp() {
   // On another thread the end of the stream may have overtaken this news.
   if (state_ == State::kClosed || !stream_->IsUp()) return;
   state_ = State::kUp;
+  stream_was_up_ = true;
   // A call whose frame is refused ends with the stream, or at its deadline.
   for (Frame& frame : std::exchange(early_, {})) (void)stream_->Enqueue(std::move(frame));
   up_since_ms_ = SystemClock::Get()->MonotonicMs();
@@ -237,7 +239,7 @@ void ChannelCore::OnClosed(Stream& stream) {
   stream.Cancel();  // a write that the peer does not take would hold it up
   {
     MutexLock lock(mu_);
-    if (state_ == State::kClosed || state_ == State::kConnecting) return;  // OnEnded hears why
+    if (state_ == State::kClosed || state_ == State::kConnecting) return;  // OnEnded goes on
     absl::Status lost = absl::UnavailableError(absl::StrCat("connection to ", address_, " lost"));
     if (state_ != State::kUp) lost = NotSent(std::move(lost));
     const int64_t lasted_ms = SystemClock::Get()->MonotonicMs() - up_since_ms_;
@@ -256,7 +258,9 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
       {{"peer", address_},
        {"code", static_cast<int>(status.error_code())},
        {"error", status.error_message()}});
-  peer_is_older_ = !peer_is_older_ && status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+  // The status does not tell why a stream was refused: OnClosed's cancellation may take its place.
+  const bool was_refused = !std::exchange(stream_was_up_, false);
+  peer_is_older_ = was_refused && !peer_is_older_;
   if (peer_is_older_) return Later(0, &ChannelCore::StartStream);
   if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
