@@ -189,10 +189,10 @@ absl::Status EnrolmentService::CheckToken(const std::string& address,
                                           const pb::EnrolRequest& request, int64_t now_ms) {
   metadata::RecordStore records(&Client(), stop_);
   absl::Status good = CheckJoinToken(records, request.token_id(), request.secret(), now_ms);
-  if (good.ok())
-    good = UseJoinToken(records, request.token_id(), calls::HostOfPeer(address), now_ms);
+  const std::string host = calls::HostOfPeer(address);
+  if (good.ok()) good = UseJoinToken(records, request.token_id(), host, now_ms);
   if (!absl::IsPermissionDenied(good)) return good;
-  wrong_tokens_.Count(calls::HostOfPeer(address));
+  wrong_tokens_.Count(host);
   Log(LogLevel::kWarning, "control.wrong_token", {{"peer", address}});
   return good;
 }

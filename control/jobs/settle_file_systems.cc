@@ -180,8 +180,8 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context,
   if (record->revision == 0 || !file_system.ParseFromString(record->value)) return true;
   if (file_system.state() == pb::EFS_DELETING) return Delete(context, records, key, file_system);
   absl::Status done = MakePool(context, file_system.zone());
-  if (done.ok())
-    done = Namespaces(&context.metadata, context.signal).Complete(key, file_system.id()).status();
+  Namespaces namespaces(&context.metadata, context.signal);
+  if (done.ok()) done = namespaces.Complete(key, file_system.id()).status();
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();
   return noted.ok() ? done : noted;
