@@ -65,8 +65,8 @@ class RowCache::View final : public KvSnapshot {
   const std::unique_ptr<KvSnapshot> base_;
 };
 
-RowCache::RowCache(size_t max_bytes) {
-  for (auto& shard : shards_) shard = std::make_unique<Shard>(max_bytes / kShards);
+RowCache::RowCache() {
+  for (auto& shard : shards_) shard = std::make_unique<Shard>(kMaxBytes / kShards);
 }
 
 std::unique_ptr<KvSnapshot> RowCache::Over(KvEngine& engine) {

@@ -24,7 +24,7 @@ class RowCache {
   // What all of them may take, unless it is told.
   static constexpr size_t kMaxBytes = 16 << 20;
 
-  explicit RowCache(size_t max_bytes = kMaxBytes);
+  RowCache();
 
   // As KvEngine::MemoryView, which it reads from. Throws NotInMemory while something is written.
   // Any thread. The engine and the rows outlive the view.
@@ -34,7 +34,7 @@ class RowCache {
 
   // The writer's thread, around each write of these rows. Between the two nobody reads here, so
   // what is known of them is from here on what is written; a write whose outcome is unknown does
-  // not end before the engine's content is replaced.
+  // not end before EndReplacement or the next WriterView, which forget all rows.
   void BeginWrite(const Changes& changes);
   void EndWrite() { version_.fetch_add(1, std::memory_order_acq_rel); }
   // In place of EndWrite: everything may be different.
