@@ -6,20 +6,31 @@
 #include "common/tsan.h"
 
 namespace openefs::calls {
+namespace {
 
-grpc::ServerGenericBidiReactor* AskedCall::Begin(const OriginHandler& handler,
-                                                 std::shared_ptr<Stream> origin,
-                                                 std::function<void()> done) {
-  const std::shared_ptr<AskedCall> call(new AskedCall(handler, std::move(origin), std::move(done)));
-  call->self_ = call;
-  TsanRelease(call.get());
-  call->StartRead(&call->request_);
-  return call.get();
+// gRPC takes 8 KiB of trailers, and may need three bytes for one of the text.
+constexpr size_t kMaxErrorBytes = 2'048;
+
+}  // namespace
+
+void AskedCall::Begin() {
+  self_ = shared_from_this();
+  TsanRelease(this);
+  StartRead(&request_);
+}
+
+void AskedCall::Cancel() {
+  MutexLock lock(mu_);
+  if (context_ != nullptr) context_->TryCancel();
 }
 
 void AskedCall::OnReadDone(bool ok) {
   const TsanHandOver hand_over(this);
   if (!ok) return Finish(grpc::Status::OK);
+  if (rights().is_nobody() && request_.Length() > kMaxStrangersBatchBytes) {
+    return Finish({grpc::StatusCode::INVALID_ARGUMENT, "request too large"});
+  }
+  owes_ = true;
   Message request;
   for (const Buffer& piece : FromGrpc(request_)) request.header += piece.view();
   request_.Clear();
@@ -27,10 +38,11 @@ void AskedCall::OnReadDone(bool ok) {
 }
 
 void AskedCall::AnswerCall(uint64_t, size_t, absl::StatusOr<Message> result) {
+  owes_ = false;
   TsanRelease(this);
   if (!result.ok()) {
     return Finish({static_cast<grpc::StatusCode>(result.status().code()),
-                   std::string(result.status().message())});
+                   std::string(result.status().message().substr(0, kMaxErrorBytes))});
   }
   reply_ = ToGrpc({Buffer::FromString(std::move(result->header))});
   StartWrite(&reply_);
@@ -45,7 +57,11 @@ void AskedCall::OnWriteDone(bool ok) {
 void AskedCall::OnDone() {
   TsanAcquire(this);
   const std::shared_ptr<AskedCall> self = std::move(self_);
-  done_();
+  {
+    MutexLock lock(mu_);
+    context_ = nullptr;
+  }
+  done_(*this);
 }
 
 }  // namespace openefs::calls

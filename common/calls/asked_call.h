@@ -1,6 +1,5 @@
-// Calls that come by themselves, not over the stream between two roles: what a person asks with
-// grpcurl, or a program that is no part of the cluster. Includes gRPC: for .cc files of
-// common/calls.
+// The serving end of a call that comes by itself and is no frame of a stream: a unary call, or
+// reflection. Includes gRPC: for .cc files of common/calls.
 #pragma once
 
 #include <grpcpp/generic/async_generic_service.h>
@@ -10,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include <atomic>
 #include "common/calls/serving.h"
 #include "common/calls/stream.h"
 
@@ -23,15 +23,18 @@ class AskedCall final : public grpc::ServerGenericBidiReactor,
  public:
   // `handler` outlives the call, which ends with `done`. There is no way back to the client:
   // `origin` is a stream that is closed.
-  static grpc::ServerGenericBidiReactor* Begin(const OriginHandler& handler,
-                                               std::shared_ptr<Stream> origin,
-                                               std::function<void()> done);
+  AskedCall(const OriginHandler& handler, grpc::CallbackServerContext* context,
+            std::shared_ptr<Stream> origin, std::function<void(AskedCall&)> done)
+      : handler_(handler), origin_(std::move(origin)), done_(std::move(done)), context_(context) {}
+
+  // From here until `done` the call keeps itself alive.
+  void Begin();
+  // Any thread. The call ends once its handler owes no answer.
+  void Cancel();
+  bool Owes() const { return owes_; }
+  const PeerRights& rights() const { return origin_->rights(); }
 
  private:
-  AskedCall(const OriginHandler& handler, std::shared_ptr<Stream> origin,
-            std::function<void()> done)
-      : handler_(handler), origin_(std::move(origin)), done_(std::move(done)) {}
-
   void OnReadDone(bool ok) override;
   void OnWriteDone(bool ok) override;
   void OnDone() override;
@@ -39,10 +42,14 @@ class AskedCall final : public grpc::ServerGenericBidiReactor,
 
   const OriginHandler& handler_;
   const std::shared_ptr<Stream> origin_;
-  const std::function<void()> done_;
+  const std::function<void(AskedCall&)> done_;
   std::shared_ptr<AskedCall> self_;  // gRPC's reference, until OnDone
   grpc::ByteBuffer request_;
   grpc::ByteBuffer reply_;
+  std::atomic<bool> owes_{false};
+
+  Mutex mu_;
+  grpc::CallbackServerContext* context_ ABSL_GUARDED_BY(mu_);  // null after OnDone
 };
 
 }  // namespace openefs::calls

@@ -16,6 +16,7 @@
 #include "common/calls/pending_calls.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
+#include "common/calls/unary_calls.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mutex.h"
@@ -118,9 +119,12 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
         handlers_(WithoutOrigin(std::move(handlers))),
         rights_(RightsOf(address_, peer)),
         stub_(MakeGrpcChannel(address_, peer)),
-        calls_(std::make_shared<PendingCalls>(address_)) {}
+        calls_(std::make_shared<PendingCalls>(address_)),
+        unary_(std::make_shared<UnaryCalls>(calls_)),
+        state_(IsStreamPath(path_) ? State::kConnecting : State::kUp) {}
 
   void Start() {
+    if (!IsStreamPath(path_)) return;
     StartStream();
     Later(kFirstConnectMs, &ChannelCore::GiveUpFirstConnect);
   }
@@ -138,6 +142,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   enum class State { kConnecting, kUp, kDown, kClosed };  // kConnecting: for the first time
 
   absl::Status Admit() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status Transmit(Frame request, int64_t timeout_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void StartStream();
   void GiveUpFirstConnect();
   void Later(int64_t delay_ms, void (ChannelCore::*step)());
@@ -149,13 +154,15 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   const PeerRights rights_;
   grpc::GenericStub stub_;
   const std::shared_ptr<PendingCalls> calls_;  // its lock is taken under mu_
+  const std::shared_ptr<UnaryCalls> unary_;
 
   Mutex mu_;
-  State state_ ABSL_GUARDED_BY(mu_) = State::kConnecting;
+  State state_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
   bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // perhaps: it refused the last stream
   bool stream_was_up_ ABSL_GUARDED_BY(mu_) = false;
-  std::vector<Frame> early_ ABSL_GUARDED_BY(mu_);  // calls that wait for the first connection
+  // Calls that wait for the first connection, each with its timeout.
+  std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
   int64_t up_since_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = kFirstPauseMs;
 };
@@ -188,8 +195,22 @@ void ChannelCore::GiveUpFirstConnect() {
 
 absl::Status ChannelCore::Admit() const {
   if (state_ == State::kClosed) return absl::CancelledError("channel closed");
-  if (state_ == State::kDown || (state_ == State::kUp && stream_ == nullptr)) {
+  if (state_ == State::kDown) {
     return absl::UnavailableError(absl::StrCat("no connection to ", address_));
+  }
+  return absl::OkStatus();
+}
+
+// A peer that knows only the former stream takes rare calls as frames in it.
+absl::Status ChannelCore::Transmit(Frame request, int64_t timeout_ms) {
+  if (state_ == State::kConnecting) {
+    early_.emplace_back(std::move(request), timeout_ms);
+  } else if (IsUnary(static_cast<Method>(request.method)) && !peer_is_older_) {
+    unary_->Start(stub_, std::move(request), timeout_ms);
+  } else if (stream_ == nullptr) {
+    return absl::UnavailableError(absl::StrCat("no connection to ", address_));
+  } else {
+    return stream_->Enqueue(std::move(request));
   }
   return absl::OkStatus();
 }
@@ -199,12 +220,10 @@ void ChannelCore::Call(Method method, Message request, int64_t timeout_ms, Reply
   {
     MutexLock lock(mu_);
     stream = stream_;
-    std::vector<Frame>* const early = state_ == State::kConnecting ? &early_ : nullptr;
-    calls_->Add(method, std::move(request), timeout_ms, std::move(done), Admit(), [&](Frame frame) {
-      if (early == nullptr) return stream->Enqueue(std::move(frame));
-      early->push_back(std::move(frame));
-      return absl::OkStatus();
-    });
+    calls_->Add(method, std::move(request), timeout_ms, std::move(done), Admit(),
+                [&](Frame frame) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+                  return Transmit(std::move(frame), timeout_ms);
+                });
   }
   if (stream != nullptr) stream->StepSoon();
 }
@@ -230,7 +249,9 @@ void ChannelCore::OnUp() {
   state_ = State::kUp;
   stream_was_up_ = true;
   // A call whose frame is refused ends with the stream, or at its deadline.
-  for (Frame& frame : std::exchange(early_, {})) (void)stream_->Enqueue(std::move(frame));
+  for (auto& [frame, timeout_ms] : std::exchange(early_, {})) {
+    (void)Transmit(std::move(frame), timeout_ms);
+  }
   up_since_ms_ = SystemClock::Get()->MonotonicMs();
   Log(LogLevel::kDebug, "common.calls.up", {{"peer", address_}});
 }
@@ -239,13 +260,14 @@ void ChannelCore::OnClosed(Stream& stream) {
   stream.Cancel();  // a write that the peer does not take would hold it up
   {
     MutexLock lock(mu_);
-    if (state_ == State::kClosed || state_ == State::kConnecting) return;  // OnEnded goes on
-    absl::Status lost = absl::UnavailableError(absl::StrCat("connection to ", address_, " lost"));
-    if (state_ != State::kUp) lost = NotSent(std::move(lost));
+    if (state_ != State::kUp) return;  // no call was sent on it
+    const absl::Status lost =
+        absl::UnavailableError(absl::StrCat("connection to ", address_, " lost"));
+
     const int64_t lasted_ms = SystemClock::Get()->MonotonicMs() - up_since_ms_;
-    if (state_ == State::kUp && lasted_ms >= kLastedMs) pause_ms_ = kFirstPauseMs;
+    if (lasted_ms >= kLastedMs) pause_ms_ = kFirstPauseMs;
     state_ = State::kDown;
-    calls_->FailAll(lost);
+    peer_is_older_ ? calls_->FailAll(lost) : calls_->FailStreamed(lost);
   }
   calls_->RunReady();
 }
@@ -273,6 +295,7 @@ void ChannelCore::Close() {
     state_ = State::kClosed;
     if (stream_ != nullptr) stream_->Cancel();
     calls_->FailAll(absl::CancelledError("channel closed"));
+    unary_->CancelAll();
   }
   calls_->RunReady();
   calls_->AwaitCallbacks();

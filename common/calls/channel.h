@@ -2,7 +2,7 @@
 // of small frames: a header (an encoded protobuf) and, beside it, payload bytes that are never
 // copied into a protobuf. Either end may call the other over it: the one that connected by its
 // Channel, the other one by Origin::Back. Inside one process the same interfaces are implemented by
-// direct calls above this layer.
+// direct calls above this layer. Rare methods are unary calls on the same connection.
 //
 // Sizes and back-pressure: at most kMaxCallsInFlight calls and kMaxBytesInFlight payload bytes per
 // end of a stream; beyond them Call answers RESOURCE_EXHAUSTED at once. One-way messages that wait
@@ -125,7 +125,8 @@ struct ExpectedPeer {
   std::shared_ptr<const Security> security;  // null: in clear, to whoever it is
   Role role = Role::kMetadata;
   NodeId node_id = 0;  // 0: any
-  // The channel opens the stream that carries this method (proto/calls.proto).
+  // The channel opens the stream that carries this method (proto/calls.proto). If the method is
+  // unary it opens none, and counts as up.
   Method stream_of = Method::kMetadataExecute;
 };
 

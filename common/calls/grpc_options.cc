@@ -41,6 +41,8 @@ constexpr int kHandshakeMs = 10'000;
 // The same for one that nothing is asked on. Roles have a stream all the time, so it is a
 // stranger's, who could open others until this process can open no file.
 constexpr int kUnusedMs = 10'000;
+// A role has one stream and a few unary calls under way. Further calls wait at the caller.
+constexpr int kCallsOfConnection = 64;
 // How far a sender may be ahead of the receiver: a few blobs, and 4 GB/s at a round trip of 1 ms.
 // gRPC's own estimate of what a connection takes is off: its windows grew far beyond that, and a
 // MiB cost a third to a half more processor time (bench/calls_bench).
@@ -166,7 +168,7 @@ void ConfigureServer(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookAheadBytes);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kHttp2FrameBytes);
-  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, 4);  // per connection; one is used
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsOfConnection);
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kUnusedMs);
   // Roles compress nothing, and what others send may be a thousand times as large when it is read.

@@ -19,7 +19,6 @@ constexpr unsigned kNobody = 1u << 31;
 constexpr char kExecute[] = "/openefs.pb.Metadata/Execute";
 constexpr char kExchange[] = "/openefs.pb.Replication/Exchange";
 constexpr char kTransfer[] = "/openefs.pb.DataNodes/Transfer";
-constexpr char kEnrol[] = "/openefs.pb.Administration/Enrol";
 
 struct Row {
   Method method;
@@ -36,7 +35,7 @@ constexpr std::array kTable = {
         kMetadata | kControl},
     Row{Method::kMetadataAdmin, "metadata_admin", "/openefs.pb.Administration/Administer",
         kMetadata | kControl},
-    Row{Method::kEnrol, "enrol", kEnrol, kNobody},
+    Row{Method::kEnrol, "enrol", "/openefs.pb.Administration/EnrolHost", kNobody},
     Row{Method::kRenewCertificate, "renew_certificate",
         "/openefs.pb.Administration/RenewCertificate", kEveryRole},
     Row{Method::kRaftMessages, "raft_messages", kExchange, kMetadata},
@@ -72,8 +71,7 @@ bool IsUnary(Method method) {
 }
 
 bool IsStreamPath(std::string_view path) {
-  return path == kExecute || path == kExchange || path == kTransfer || path == kEnrol ||
-         path == kFormerStreamPath;
+  return path == kExecute || path == kExchange || path == kTransfer || path == kFormerStreamPath;
 }
 
 bool MayCall(std::optional<Role> caller, Method method) {

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/calls/call_metrics.h"
+#include "common/calls/methods.h"
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/timers.h"
@@ -114,6 +115,14 @@ void PendingCalls::Finish(uint64_t call_id, absl::StatusOr<Message> result) {
 void PendingCalls::FailAll(const absl::Status& status) {
   MutexLock lock(mu_);
   while (!pending_.empty()) Finish(pending_.begin()->first, status);
+}
+
+void PendingCalls::FailStreamed(const absl::Status& status) {
+  MutexLock lock(mu_);
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    const auto call = next++;
+    if (!IsUnary(call->second.method)) Finish(call->first, status);
+  }
 }
 
 // A callback leaves ready_ and is counted as running in one step, so that AwaitCallbacks overlooks

@@ -38,6 +38,8 @@ class PendingCalls : public std::enable_shared_from_this<PendingCalls> {
   // Ends all that are under way; their callbacks run with the next RunReady, which the caller owes
   // as soon as it holds no lock.
   void FailAll(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mu_);
+  // The same for all but unary calls, which outlive the stream beside them.
+  void FailStreamed(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mu_);
   void RunReady() ABSL_LOCKS_EXCLUDED(mu_);
 
   // After FailAll and RunReady, when no call is made any more: no callback runs after it, but one

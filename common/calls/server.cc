@@ -13,6 +13,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "common/calls/asked_call.h"
+#include "common/calls/call_metrics.h"
 #include "common/calls/channel.h"
 #include "common/calls/grpc_options.h"
 #include "common/calls/listener.h"
@@ -28,7 +29,7 @@
 namespace openefs::calls {
 namespace {
 
-// One stream per peer: far more than a cluster has roles.
+// Streams and unary calls together: far more than a cluster has roles.
 constexpr size_t kMaxStreams = 4096;
 
 // Peers that have not proven who they are can ask for enrolment and nothing else: a few at a time,
@@ -37,8 +38,8 @@ constexpr int64_t kMaxNobodies = 64;
 constexpr int64_t kMaxNobodiesOfHost = 8;
 constexpr int64_t kNobodyMs = 30'000;
 
-// Calls that come by themselves: people's questions and probes.
-constexpr int kMaxAskedCalls = 64;
+// Stop looks so often whether unary calls are answered.
+constexpr int64_t kLookMs = 20;
 
 // How long Stop waits for clients to take their last replies before it cuts their streams.
 constexpr int64_t kFlushMs = 1'000;
@@ -118,16 +119,18 @@ class Accepted final : public StreamOwner,
  private:
   grpc::ServerGenericBidiReactor* BeginStream(grpc::CallbackServerContext* context);
   grpc::ServerGenericBidiReactor* BeginAsked(const OriginHandler& handler,
-                                             grpc::CallbackServerContext* context);
+                                             grpc::GenericCallbackServerContext* context);
   std::shared_ptr<Stream> NewStream(grpc::CallbackServerContext* context) {
     return std::make_shared<Stream>(
         weak_from_this(), handlers_, std::make_shared<PendingCalls>(context->peer()),
         Stream::Excess::kWaits,
         security_ == nullptr ? PeerRights() : security_->RightsOf(*context));
   }
-  static void CancelLater(const std::weak_ptr<Stream>& stream) {
-    Timers::Get().RunAfter(kNobodyMs, [stream] {
-      if (const auto still_there = stream.lock()) still_there->Cancel();
+  template <typename Call>
+  static void LimitTimeOfNobody(const std::shared_ptr<Call>& call) {
+    if (!call->rights().is_nobody()) return;
+    Timers::Get().RunAfter(kNobodyMs, [weak = std::weak_ptr(call)] {
+      if (const auto still_there = weak.lock()) still_there->Cancel();
     });
   }
   void ForgetIfDone(Stream& stream);
@@ -135,35 +138,44 @@ class Accepted final : public StreamOwner,
     MutexLock lock(mu_);
     return streams_;
   }
+  grpc::Status Admit(const PeerRights& rights) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsEmpty() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return streams_.empty() && asked_calls_.empty();
+  }
   bool Owes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HasRoomForNobody(const std::string& host) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const SecurityPtr security_;  // null: in clear
   const std::shared_ptr<OriginHandlers> handlers_ = std::make_shared<OriginHandlers>();
-  std::map<std::string, OriginHandler> standard_;      // by path; constant once the server starts
-  std::map<std::string, const OriginHandler*> asked_;  // the same, with those of handlers_
+  std::map<std::string, OriginHandler> asked_;  // by path; constant once the server starts
 
   mutable Mutex mu_;
   CondVar changed_;  // while stopping: a stream went, or owes no reply any more
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
   // All that gRPC still knows, or that have a reply to come.
   absl::flat_hash_set<std::shared_ptr<Stream>> streams_ ABSL_GUARDED_BY(mu_);
-  int asked_calls_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::flat_hash_set<AskedCall*> asked_calls_ ABSL_GUARDED_BY(mu_);
 };
+
+OriginHandler Counted(Method method, const OriginHandler* handler) {
+  return [method, handler](Message request, ReplyCallback reply, Origin& origin) {
+    CountServed(method);
+    (*handler)(std::move(request), std::move(reply), origin);
+  };
+}
 
 void Accepted::Declare() {
   std::vector<std::string> services;
   for (const auto& [method, handler] : *handlers_) {
     const std::string path = PathOf(method);
     if (path.empty()) continue;
-    if (IsUnary(method)) asked_[path] = &handler;
+    if (IsUnary(method)) asked_[path] = Counted(method, &handler);
     const std::string service = path.substr(1, path.rfind('/') - 1);
     if (std::count(services.begin(), services.end(), service) == 0) services.push_back(service);
   }
   services.push_back("grpc.health.v1.Health");
-  for (const char* path : kReflectionPaths) standard_[path] = AnswerReflection(services);
-  standard_[kHealthPath] = AnswerHealth(services);
-  for (const auto& [path, handler] : standard_) asked_[path] = &handler;
+  for (const char* path : kReflectionPaths) asked_[path] = AnswerReflection(services);
+  asked_[kHealthPath] = AnswerHealth(services);
 }
 
 grpc::ServerGenericBidiReactor* Accepted::CreateReactor(
@@ -171,50 +183,56 @@ grpc::ServerGenericBidiReactor* Accepted::CreateReactor(
   TsanAcquire(this);
   if (IsStreamPath(context->method())) return BeginStream(context);
   const auto asked = asked_.find(context->method());
-  if (asked != asked_.end()) return BeginAsked(*asked->second, context);
+  if (asked != asked_.end()) return BeginAsked(asked->second, context);
   return new Refusal({grpc::StatusCode::UNIMPLEMENTED, "unknown method"});
+}
+
+grpc::Status Accepted::Admit(const PeerRights& rights) const {
+  if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server stops"};
+  if (streams_.size() + asked_calls_.size() >= kMaxStreams) {
+    return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
+  }
+  if (rights.is_nobody() && !HasRoomForNobody(HostOfPeer(rights.address()))) {
+    return {grpc::StatusCode::UNAVAILABLE, "too many hosts without a certificate call at once"};
+  }
+  return grpc::Status::OK;
 }
 
 grpc::ServerGenericBidiReactor* Accepted::BeginStream(grpc::CallbackServerContext* context) {
   const std::shared_ptr<Stream> stream = NewStream(context);
   {
     MutexLock lock(mu_);
-    if (stopping_) return new Refusal({grpc::StatusCode::UNAVAILABLE, "server stops"});
-    if (streams_.size() >= kMaxStreams) {
-      return new Refusal({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many streams"});
-    }
-    if (stream->rights().is_nobody() && !HasRoomForNobody(HostOfPeer(context->peer()))) {
-      return new Refusal({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many strangers"});
-    }
+    if (grpc::Status room = Admit(stream->rights()); !room.ok()) return new Refusal(room);
     streams_.insert(stream);
   }
-  if (stream->rights().is_nobody()) CancelLater(stream);
+  LimitTimeOfNobody(stream);
   auto* port = new AcceptedPort(stream, context);
   port->Begin();
   return port;
 }
 
 grpc::ServerGenericBidiReactor* Accepted::BeginAsked(const OriginHandler& handler,
-                                                     grpc::CallbackServerContext* context) {
+                                                     grpc::GenericCallbackServerContext* context) {
   const std::shared_ptr<Stream> origin = NewStream(context);
   origin->Close(grpc::Status::OK);
-  if (origin->rights().is_nobody()) {
-    const absl::Status refused = origin->rights().RefuseNobody("a call by itself");
+  if (origin->rights().is_nobody() && context->method() != PathOf(Method::kEnrol)) {
+    const absl::Status refused = origin->rights().RefuseNobody(context->method());
     return new Refusal({grpc::StatusCode::PERMISSION_DENIED, std::string(refused.message())});
   }
+  const auto call = std::make_shared<AskedCall>(handler, context, origin,
+                                                [self = shared_from_this()](AskedCall& done) {
+                                                  MutexLock lock(self->mu_);
+                                                  self->asked_calls_.erase(&done);
+                                                  self->changed_.SignalAll();
+                                                });
   {
     MutexLock lock(mu_);
-    if (stopping_) return new Refusal({grpc::StatusCode::UNAVAILABLE, "server stops"});
-    if (asked_calls_ >= kMaxAskedCalls) {
-      return new Refusal({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"});
-    }
-    ++asked_calls_;
+    if (grpc::Status room = Admit(call->rights()); !room.ok()) return new Refusal(room);
+    asked_calls_.insert(call.get());
   }
-  return AskedCall::Begin(handler, origin, [self = shared_from_this()] {
-    MutexLock lock(self->mu_);
-    --self->asked_calls_;
-    self->changed_.SignalAll();
-  });
+  LimitTimeOfNobody(call);
+  call->Begin();
+  return call.get();
 }
 
 void Accepted::OnClosed(Stream& stream) {
@@ -231,17 +249,19 @@ void Accepted::ForgetIfDone(Stream& stream) {
 bool Accepted::HasRoomForNobody(const std::string& host) const {
   int64_t all = 0;
   int64_t of_host = 0;
-  for (const auto& stream : streams_) {
-    if (!stream->rights().is_nobody()) continue;
+  const auto count = [&](const auto& call) {
+    if (!call->rights().is_nobody()) return;
     ++all;
-    if (HostOfPeer(stream->rights().address()) == host) ++of_host;
-  }
+    if (HostOfPeer(call->rights().address()) == host) ++of_host;
+  };
+  std::ranges::for_each(streams_, count);
+  std::ranges::for_each(asked_calls_, count);
   return all < kMaxNobodies && of_host < kMaxNobodiesOfHost;
 }
 
 bool Accepted::Owes() const {
-  return std::any_of(streams_.begin(), streams_.end(),
-                     [](const auto& stream) { return stream->Owes(); });
+  const auto owes = [](const auto& call) { return call->Owes(); };
+  return std::ranges::any_of(streams_, owes) || std::ranges::any_of(asked_calls_, owes);
 }
 
 void Accepted::Stop() {
@@ -252,16 +272,17 @@ void Accepted::Stop() {
   for (const auto& stream : Streams()) stream->Drain();
   {
     MutexLock lock(mu_);
-    while (Owes()) changed_.Wait(mu_);
+    while (Owes()) changed_.WaitForMs(mu_, kLookMs);
     const int64_t end_ms = SystemClock::Get()->MonotonicMs() + kFlushMs;
-    for (int64_t left_ms = kFlushMs; left_ms > 0 && !streams_.empty();) {
+    for (int64_t left_ms = kFlushMs; left_ms > 0 && !IsEmpty();) {
       changed_.WaitForMs(mu_, left_ms);
       left_ms = end_ms - SystemClock::Get()->MonotonicMs();
     }
   }
   for (const auto& stream : Streams()) stream->Cancel();
   MutexLock lock(mu_);
-  while (!streams_.empty() || asked_calls_ > 0) changed_.Wait(mu_);
+  for (AskedCall* call : asked_calls_) call->Cancel();
+  while (!IsEmpty()) changed_.Wait(mu_);
 }
 
 class GrpcServer final : public Server {

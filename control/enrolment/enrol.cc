@@ -47,6 +47,9 @@ absl::StatusOr<pb::EnrolReply> Ask(const std::string& member, const calls::Secur
   const Answer answer = StopSignal::Wait<Answer>(std::make_shared<StopSignal>(), [&](auto done) {
     channel->Call(calls::Method::kEnrol, {request, {}}, kAnswerMs, std::move(done));
   });
+  if (absl::IsUnimplemented(answer.status())) {
+    return absl::UnimplementedError("it enrols no hosts, or runs an older build: upgrade it first");
+  }
   if (!answer.ok()) return answer.status();
   pb::EnrolReply reply;
   if (reply.ParseFromString(answer->header)) return reply;

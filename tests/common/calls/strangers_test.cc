@@ -14,6 +14,7 @@
 #include <thread>
 #include <vector>
 
+#include <mutex>
 #include "common/calls/channel.h"
 #include "common/calls/frame.h"
 #include "common/calls/security.h"
@@ -24,6 +25,9 @@
 
 namespace openefs::calls {
 namespace {
+
+// A request of this size is not answered before the server goes.
+constexpr size_t kHeldBytes = 7;
 
 // Lets hosts enrol, and remembers the longest request.
 class Enrolling {
@@ -39,23 +43,37 @@ class Enrolling {
     server_ = MakeServer(LoadSecurity({own, own, ca}).value());
     server_->Register(Method::kEnrol, [this](const Message& request, ReplyCallback reply) {
       longest_ = std::max(longest_.load(), request.header.size());
+      if (request.header.size() == kHeldBytes) return Hold(std::move(reply));
       reply(Message{});
     });
     REQUIRE(server_->Start("127.0.0.1:0").ok());
   }
 
-  std::shared_ptr<Channel> Connect() const {
-    return MakeChannel(
-        "127.0.0.1:" + std::to_string(server_->port()), nullptr,
-        {SecurityOfNewHost(tls::FingerprintOf(authority_.certificate).value()), Role::kMetadata});
+  std::shared_ptr<Channel> Connect(Method stream_of = Method::kEnrol) const {
+    return MakeChannel("127.0.0.1:" + std::to_string(server_->port()), nullptr,
+                       {SecurityOfNewHost(tls::FingerprintOf(authority_.certificate).value()),
+                        Role::kMetadata, 0, stream_of});
   }
   size_t longest() const { return longest_; }
 
+  void AwaitHeld(size_t count) const {
+    while (held_count_ < count) std::this_thread::yield();
+  }
+
  private:
+  void Hold(ReplyCallback reply) {
+    const std::lock_guard lock(mu_);
+    held_.push_back(std::move(reply));
+    ++held_count_;
+  }
+
   const TempDir directory_;
   const tls::Credential authority_ = tls::MakeAuthority("openefs").value();
   std::atomic<size_t> longest_{0};
+  std::atomic<size_t> held_count_{0};
+  std::mutex mu_;
   std::unique_ptr<Server> server_;
+  std::vector<ReplyCallback> held_;
 };
 
 absl::Status Enrol(Channel& channel, size_t bytes) {
@@ -81,14 +99,19 @@ TEST_CASE("strangers are heard as far as a host needs that enrols") {
 }
 
 TEST_CASE("one host without certificates leaves room for others") {
-  const Enrolling server;
-  std::vector<std::shared_ptr<Channel>> channels;
-  size_t let_in = 0;
-  for (int i = 0; i < 20; ++i) {
-    channels.push_back(server.Connect());
-    if (Enrol(*channels.back(), 10).ok()) ++let_in;
+  Enrolling server;
+  std::vector<std::shared_ptr<Channel>> streams;
+  for (int i = 0; i < 3; ++i) {
+    streams.push_back(server.Connect(Method::kMetadataExecute));
+    while (!streams.back()->IsUp()) std::this_thread::yield();
   }
-  CHECK(let_in == 8);
+  const auto channel = server.Connect();
+  for (int i = 0; i < 5; ++i) {
+    channel->Call(Method::kEnrol, {std::string(kHeldBytes, 'x'), {}}, 60'000, [](const auto&) {});
+  }
+  server.AwaitHeld(5);
+  CHECK_THAT(Enrol(*channel, 10).ToString(), Catch::Contains("too many hosts"));
+  CHECK_FALSE(Enrol(*server.Connect(Method::kMetadataExecute), 10).ok());
 }
 
 // A MiB of it could be a GiB when it is read.
