@@ -178,7 +178,7 @@ absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostR
   const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
   if (!authority.ok()) return authority.status();
   const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
-      *cluster->client, *authority, {address}, options.token_hours * kHourMs);
+      *cluster->client, *authority, {address}, options.token_hours * kHourMs, options.hosts - 1);
   if (!token.ok()) return token.status();
   return token->ToString();
 }
@@ -204,8 +204,10 @@ absl::Status Init(const InitOptions& options) {
   }
   std::fprintf(stderr,
                "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n"
-               "On each other host, within %lld hours, with its own zone:\n",
-               metadata.config.root_key_file.c_str(), static_cast<long long>(options.token_hours));
+               "On each of the %u other hosts, within %lld hours, with its own zone "
+               "(for more hosts: `openefs cluster token create`):\n",
+               metadata.config.root_key_file.c_str(), options.hosts - 1,
+               static_cast<long long>(options.token_hours));
   std::printf("openefs cluster join %s --az AZ\n", token->c_str());
   return absl::OkStatus();
 }
@@ -229,7 +231,8 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
                    "ZONE=RANGE of the addresses for that zone's mount targets, such as "
                    "az-a=10.0.1.128/25, which nothing else uses; once for each zone");
   init->add_option("--hosts", options->hosts,
-                   "Make the first file system when that many hosts are there: from six on, two in "
+                   "Hosts to begin with. The token is good once for each, and the first file "
+                   "system is made when all are there: from six on, two in "
                    "each zone, files take twice their size instead of three times")
       ->check(CLI::Range(control::kFewestHosts, 1'000u))
       ->capture_default_str();

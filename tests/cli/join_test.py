@@ -130,6 +130,10 @@ class JoinTest(unittest.TestCase):
         self.assertTrue(found, said)
         return found[1]
 
+    def token(self, host, *words):
+        return subprocess.run([OPENEFS, "cluster", "token", *words, "--config", host.path("etc/control.yaml")],
+                              capture_output=True, text=True, check=True).stdout.strip()
+
     def join(self, host, token, zone, *options):
         code, said, errors = host.set_up("join", token, *host.options(zone), *options)
         self.assertEqual(code, 0, errors)
@@ -138,6 +142,7 @@ class JoinTest(unittest.TestCase):
     def test_a_cluster_is_made_host_by_host(self):
         first, second, third, fourth, _ = self.hosts
         token = self.init(first)
+        self.assertEqual(self.token(first, "list").split()[-1], "2", "once for each of the other two hosts")
         first.restart()  # it goes on with the cluster that it began
         wait_for(lambda: first.status()["serving"], "the first host serves again")
         self.assertIn("waits for 1 more host, in 1 new zone", self.join_in_two_steps(second, token))
@@ -151,6 +156,7 @@ class JoinTest(unittest.TestCase):
             wrote = subprocess.run([OPENEFS, "bench", "small-write", "--server", "%s:%d" % (host.address, NFS_PORT), "--seconds",
                                     "0.5", "--warmup-seconds", "0", "--sessions", "2"], capture_output=True, text=True)
             self.assertEqual(wrote.returncode, 0, wrote.stderr)
+        token = self.token(first, "create", "--hosts", "2")
         self.check_more_hosts(fourth, token)
         self.check_refusals(token)
         self.check_the_first_host_finds_the_others(first)
@@ -227,8 +233,7 @@ class JoinTest(unittest.TestCase):
     def check_it_joins_again(self, host, other):
         """The first token names the metadata node that is gone."""
         host.stop()
-        token = subprocess.run([OPENEFS, "cluster", "token", "create", "--config", other.path("etc/control.yaml")],
-                               capture_output=True, text=True, check=True).stdout.strip()
+        token = self.token(other, "create")
         os.remove(host.path("etc/metadata.yaml"))
         shutil.rmtree(host.path("data/metadata"))
         self.join(host, token, ZONES[0])

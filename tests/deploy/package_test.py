@@ -87,7 +87,9 @@ class PackageTest(unittest.TestCase):
                                          "/etc/openefs/control.yaml").stdout)
         self.assertTrue(described["Encrypted"])
         if HOSTS > 3:
-            others += self.join_at_once(join, HOSTS - 3)
+            token = first.run("openefs", "cluster", "token", "create", "--hosts", str(HOSTS - 3),
+                              "--config", "/etc/openefs/control.yaml").stdout.strip()
+            others += self.join_at_once(["openefs", "cluster", "join", token, "--az"], HOSTS - 3)
             status = self.await_whole(first)
             self.assertEqual([len(group["voters"]) for group in status["groups"]], [3, 3])
             self.assertEqual(len(status["data_nodes"]), HOSTS)
