@@ -19,36 +19,33 @@ constexpr int64_t kMaxDatapoints = 100'800;  // of one page, as in CloudWatch
 
 using Points = std::vector<std::pair<int64_t, double>>;
 
-// Where a page begins. NextToken is "QUERY:SECOND".
+// Where a page begins. NextToken is "QUERY:SERIES:SECOND".
 struct Position {
   size_t query = 0;
-  int64_t after_s = 0;  // the last point of the query that was returned; 0: none was
+  size_t series = 0;
+  int64_t after_s = 0;  // the last point of the series that was returned; 0: none was
 };
 
 std::optional<Position> ReadPosition(const efs::Input& input) {
   Position position;
   if (!input.Has("NextToken")) return position;
   const std::vector<std::string> parts = absl::StrSplit(input.Text("NextToken"), ':');
-  const bool is_valid = parts.size() == 2 && absl::SimpleAtoi(parts[0], &position.query) &&
-                        absl::SimpleAtoi(parts[1], &position.after_s) &&
+  const bool is_valid = parts.size() == 3 && absl::SimpleAtoi(parts[0], &position.query) &&
+                        absl::SimpleAtoi(parts[1], &position.series) &&
+                        absl::SimpleAtoi(parts[2], &position.after_s) &&
                         position.query < input.Parts("MetricDataQueries").size();
   return is_valid ? std::optional(position) : std::nullopt;
 }
 
-Points PointsAfter(const Operand& series, int64_t after_s, bool ascending) {
+Points PointsAfter(const Series& series, int64_t after_s, bool ascending) {
   const auto& all = series.points;
   if (ascending) return {all.upper_bound(after_s), all.end()};
   return {std::make_reverse_iterator(after_s == 0 ? all.end() : all.lower_bound(after_s)),
           all.rend()};
 }
 
-std::string LabelOf(const efs::Input& query) {
-  if (query.Has("Label")) return query.Text("Label");
-  if (query.Has("Expression")) return query.Text("Id");
-  return query.Part("MetricStat").Part("Metric").Text("MetricName");
-}
-
-json::object Describe(const efs::Input& query, const Points& points, bool is_complete) {
+json::object Describe(const efs::Input& query, const std::string& label, const Points& points,
+                      bool is_complete) {
   json::array seconds;
   json::array values;
   for (const auto& [second, value] : points) {
@@ -56,7 +53,7 @@ json::object Describe(const efs::Input& query, const Points& points, bool is_com
     values.push_back(JsonNumber(value));
   }
   return {{"Id", query.Text("Id")},
-          {"Label", LabelOf(query)},
+          {"Label", label},
           {"Timestamps", std::move(seconds)},
           {"Values", std::move(values)},
           {"StatusCode", is_complete ? "Complete" : "PartialData"}};
@@ -88,7 +85,9 @@ class Page {
 
   json::object TakeBody() {
     json::object body = {{"MetricDataResults", std::move(results_)}, {"Messages", json::array()}};
-    if (HasMore()) body["NextToken"] = absl::StrCat(position_.query, ":", position_.after_s);
+    if (HasMore())
+      body["NextToken"] =
+          absl::StrCat(position_.query, ":", position_.series, ":", position_.after_s);
     return body;
   }
 
@@ -100,23 +99,26 @@ class Page {
       position_ = {position_.query + 1};
       return absl::OkStatus();
     }
-    const absl::StatusOr<Operand> series = queries_.Find(query.Text("Id"));
-    if (!series.ok()) return series.status();
-    if (series->scalar) {
+    const Value value = queries_.Find(query.Text("Id"));
+    if (!value.ok()) return value.status();
+    if (value->kind != Operand::Kind::kSeries && value->kind != Operand::Kind::kArray) {
       return absl::InvalidArgumentError("The query '" + query.Text("Id") +
-                                        "' must give a time series.");
+                                        "' must give time series.");
     }
-    Append(query, PointsAfter(*series, position_.after_s, ascending_));
+    const std::vector<Series>& all = value->series;
+    while (position_.series < all.size() && room_ > 0) Append(query, all[position_.series]);
+    if (position_.series >= all.size()) position_ = {position_.query + 1};
     return absl::OkStatus();
   }
 
-  void Append(const efs::Input& query, Points points) {
+  void Append(const efs::Input& query, const Series& series) {
+    Points points = PointsAfter(series, position_.after_s, ascending_);
     const bool fits = points.size() <= room_;
     if (!fits) points.resize(room_);
     room_ -= points.size();
-    position_ =
-        fits ? Position{position_.query + 1} : Position{position_.query, points.back().first};
-    results_.push_back(Describe(query, points, fits));
+    if (fits) ++position_.series;
+    position_.after_s = fits ? 0 : points.back().first;
+    results_.push_back(Describe(query, series.label, points, fits));
   }
 
   const std::vector<efs::Input> asked_;

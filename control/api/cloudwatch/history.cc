@@ -56,12 +56,18 @@ History::History(const efs::Call& call)
              std::lround(std::ceil(call.input.Real("EndTime") / 60))} {}
 
 absl::StatusOr<Periods> History::Read(const efs::Input& name, const efs::Input& options) {
-  const int64_t period_s = options.Number("Period");
-  if (absl::Status checked = CheckTimes(call_.input, period_s); !checked.ok()) return checked;
   const Metric* metric = FindMetric(name);
+  if (metric != nullptr && options.Has("Unit") && options.Text("Unit") != metric->unit) {
+    metric = nullptr;
+  }
+  return Read(metric, DimensionOf(name, "FileSystemId"), options.Number("Period"));
+}
+
+absl::StatusOr<Periods> History::Read(const Metric* metric, const std::string& file_system,
+                                      int64_t period_s) {
+  if (absl::Status checked = CheckTimes(call_.input, period_s); !checked.ok()) return checked;
   if (metric == nullptr) return Periods();
-  if (options.Has("Unit") && options.Text("Unit") != metric->unit) return Periods();
-  if (absl::Status loaded = Load(DimensionOf(name, "FileSystemId")); !loaded.ok()) return loaded;
+  if (absl::Status loaded = Load(file_system); !loaded.ok()) return loaded;
   return Aggregate(meter_, *metric, range_, period_s);
 }
 

@@ -28,7 +28,11 @@ class History {
   // metric that does not exist has no samples. INVALID_ARGUMENT says what is wrong with the
   // request. Blocks.
   absl::StatusOr<Periods> Read(const efs::Input& name, const efs::Input& options);
+  // The same for a metric that is known. Null stands for one that does not exist.
+  absl::StatusOr<Periods> Read(const Metric* metric, const std::string& file_system,
+                               int64_t period_s);
 
+  MinuteRange range() const { return range_; }
   int64_t rows_read() const { return rows_read_; }
 
  private:

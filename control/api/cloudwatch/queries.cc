@@ -1,7 +1,12 @@
 #include "control/api/cloudwatch/queries.h"
 
 #include <utility>
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "control/api/cloudwatch/search.h"
+#include "control/api/cloudwatch/shapes.h"
 
 namespace openefs::control::cloudwatch {
 namespace {
@@ -11,10 +16,47 @@ namespace {
 constexpr int64_t kWorkOfPage = 250'000;
 constexpr int64_t kMaxWork = 2'000'000;
 // Expressions that refer to each other in a circle end here.
-constexpr int kMaxDepth = 16;
+constexpr size_t kMaxDepth = 16;
+// A meter has one row for each minute.
+constexpr int64_t kUsualPeriodS = 60;
+// A query that reads a file system's meter costs as much as so many points, also if it is empty.
+constexpr size_t kWorkOfRead = 500;
+constexpr size_t kMaxLabelBytes = 1'024;
 
 absl::Status Invalid(const std::string& id, const char* fault) {
   return absl::InvalidArgumentError(absl::StrCat("The query '", id, "' ", fault, "."));
+}
+
+bool IsStatistic(const std::string& name) {
+  if (double rank = 0; name.starts_with('p')) return absl::SimpleAtod(name.substr(1), &rank);
+  return absl::StrContains(absl::StrCat("|", kStatistics, "|"), absl::StrCat("|", name, "|"));
+}
+
+// The meter keeps no single samples, so percentiles have no data points.
+Series SeriesOf(const Periods& periods, const std::string& statistic, int64_t period_s) {
+  Series series{.period_s = period_s};
+  if (statistic.starts_with('p')) return series;
+  for (const auto& [second, samples] : periods) series.Put(second, samples.Statistic(statistic));
+  return series;
+}
+
+// Fills in CloudWatch's dynamic labels. The series of an array keep their own labels behind a label
+// that is the same for all.
+void Label(const efs::Input& query, Operand* value) {
+  const bool is_array = value->kind == Operand::Kind::kArray;
+  std::string label = query.Text("Label");
+  if (label.empty() && !is_array && query.Has("Expression")) label = query.Text("Id");
+  if (label.empty()) return;
+  if (is_array && !absl::StrContains(label, "${")) label += " ${LABEL}";
+  for (Series& series : value->series) {
+    series.label =
+        absl::StrReplaceAll(label, {{"${LABEL}", series.label},
+                                    {"${PROP('Dim.FileSystemId')}", series.name.file_system},
+                                    {"${PROP('Dim.StorageClass')}", series.name.storage_class},
+                                    {"${PROP('MetricName')}", series.name.metric},
+                                    {"${PROP('Namespace')}", kNamespace}})
+            .substr(0, kMaxLabelBytes);
+  }
 }
 
 }  // namespace
@@ -31,37 +73,84 @@ absl::Status Queries::Add(const efs::Input& query) {
   return queries_.emplace(id, query).second ? absl::OkStatus() : Invalid(id, "is there twice");
 }
 
-absl::StatusOr<Operand> Queries::Find(const std::string& id, int depth) {
+Value Queries::Find(const std::string& id) {
   if (!queries_.contains(id)) return Invalid(id, "does not exist");
-  if (depth > kMaxDepth) return Invalid(id, "refers to itself, or is nested too deeply");
+  if (computing_.size() > kMaxDepth)
+    return Invalid(id, "refers to itself, or is nested too deeply");
   if (!values_.contains(id)) {
-    absl::StatusOr<Operand> value = Compute(queries_.at(id), depth);
+    Value value = Compute(queries_.at(id));
     if (!value.ok()) return value;
+    Label(queries_.at(id), &*value);
     values_[id] = *std::move(value);
   }
-  if (absl::Status spent = Spend(values_[id].points.size() + 1); !spent.ok()) return spent;
+  if (absl::Status spent = Spend(values_[id].Size() + 1); !spent.ok()) return spent;
   return values_[id];
 }
 
 bool Queries::HasWorkedEnough() const { return history_.rows_read() + points_ >= kWorkOfPage; }
 
-absl::StatusOr<Operand> Queries::Compute(const efs::Input& query, int depth) {
+Value Queries::Compute(const efs::Input& query) {
   if (query.Has("MetricStat")) return ReadMetric(query.Part("MetricStat"));
-  return Evaluate(
-      query.Text("Expression"), metric_ids_,
-      [&](const std::string& id) { return Find(id, depth + 1); },
-      [&](size_t points) { return Spend(points); });
+  computing_.push_back(&query);
+  Value value = Evaluate(query.Text("Expression"), *this);
+  computing_.pop_back();
+  return value;
 }
 
-// The meter keeps no single samples, so percentiles have no data points.
-absl::StatusOr<Operand> Queries::ReadMetric(const efs::Input& stat) {
-  const absl::StatusOr<Periods> periods = history_.Read(stat.Part("Metric"), stat);
+Value Queries::ReadMetric(const efs::Input& stat) {
+  const efs::Input metric = stat.Part("Metric");
+  const absl::StatusOr<Periods> periods = history_.Read(metric, stat);
   if (!periods.ok()) return periods.status();
-  Operand series{.period_s = stat.Number("Period")};
-  const std::string name = stat.Text("Stat");
-  if (name.starts_with('p')) return series;
-  for (const auto& [second, samples] : *periods) series.points[second] = samples.Statistic(name);
-  return series;
+  Series series = SeriesOf(*periods, stat.Text("Stat"), stat.Number("Period"));
+  series.label = metric.Text("MetricName");
+  series.name = {series.label, DimensionOf(metric, "FileSystemId"),
+                 DimensionOf(metric, "StorageClass")};
+  return Operand::Of(std::move(series));
+}
+
+Value Queries::Metrics(const std::string& part) {
+  if (absl::Status spent = Spend(metric_ids_.size()); !spent.ok()) return spent;
+  Operand all = Operand::Array({});
+  for (const std::string& id : metric_ids_) {
+    if (!absl::StrContains(id, part)) continue;
+    Value one = Find(id);
+    if (!one.ok()) return one;
+    all.series.push_back(std::move(one->series[0]));
+  }
+  return all;
+}
+
+Value Queries::Search(const std::string& term, const std::string& statistic, int64_t period_s) {
+  if (!IsStatistic(statistic))
+    return absl::InvalidArgumentError(absl::StrCat("'", statistic, "' is not a statistic."));
+  if (absl::Status spent = Spend(kWorkOfRead); !spent.ok()) return spent;
+  const auto found = SearchMetrics(call_, term, *this);
+  if (!found.ok()) return found.status();
+  Operand all = Operand::Array({});
+  for (const auto& [metric, file_system, label] : *found) {
+    const absl::StatusOr<Periods> periods = history_.Read(metric, file_system, period_s);
+    if (!periods.ok()) return periods.status();
+    if (absl::Status spent = Spend(kWorkOfRead + periods->size()); !spent.ok()) return spent;
+    Series& series = all.series.emplace_back(SeriesOf(*periods, statistic, period_s));
+    series.label = label;
+    series.name = {metric->name, file_system, metric->storage_class};
+  }
+  return all;
+}
+
+int64_t Queries::Period() const {
+  if (computing_.back()->Has("Period")) return computing_.back()->Number("Period");
+  if (metric_ids_.empty()) return kUsualPeriodS;
+  return queries_.at(metric_ids_.front()).Part("MetricStat").Number("Period");
+}
+
+absl::StatusOr<std::vector<int64_t>> Queries::Grid(int64_t period_s) {
+  const auto [from, to] = history_.range();
+  const int64_t count = to > from ? (60 * (to - from) - 1) / period_s + 1 : 0;
+  if (absl::Status spent = Spend(count); !spent.ok()) return spent;
+  std::vector<int64_t> seconds;
+  for (int64_t i = 0; i < count; ++i) seconds.push_back(60 * from + i * period_s);
+  return seconds;
 }
 
 absl::Status Queries::Spend(size_t points) {

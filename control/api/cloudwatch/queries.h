@@ -10,27 +10,33 @@
 namespace openefs::control::cloudwatch {
 
 // INVALID_ARGUMENT says what is wrong with the request.
-class Queries {
+class Queries final : public MathSource {
  public:
   explicit Queries(const efs::Call& call) : call_(call), history_(call) {}
 
   absl::Status Add(const efs::Input& query);
-  // Blocks. `depth` counts the expressions that wait for this value.
-  absl::StatusOr<Operand> Find(const std::string& id, int depth = 0);
+
+  Value Find(const std::string& id) override;
+  Value Metrics(const std::string& part) override;
+  Value Search(const std::string& term, const std::string& statistic, int64_t period_s) override;
+  int64_t Period() const override;
+  absl::StatusOr<std::vector<int64_t>> Grid(int64_t period_s) override;
+  absl::Status Spend(size_t points) override;
 
   // Whether further queries should wait for the next page.
   bool HasWorkedEnough() const;
 
  private:
-  absl::StatusOr<Operand> Compute(const efs::Input& query, int depth);
-  absl::StatusOr<Operand> ReadMetric(const efs::Input& stat);
-  absl::Status Spend(size_t points);
+  Value Compute(const efs::Input& query);
+  Value ReadMetric(const efs::Input& stat);
 
   const efs::Call& call_;
   History history_;
   std::map<std::string, efs::Input> queries_;
   std::vector<std::string> metric_ids_;  // of those that are no expressions
   std::map<std::string, Operand> values_;
+  std::vector<const efs::Input*>
+      computing_;       // expressions that wait for a value, the innermost last
   int64_t points_ = 0;  // that were computed or copied
 };
 

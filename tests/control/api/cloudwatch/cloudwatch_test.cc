@@ -55,12 +55,15 @@ struct Watched : EfsFixture {
     json::object request = options;
     request["MetricDataQueries"] = json::array(queries.begin(), queries.end());
     json::array values;
+    labels.clear();
     do {
       json::object page = Ask("GetMetricData", request);
       if (page.contains("Code")) return TextOf(page, "Code");
-      const json::value& first = page.at("MetricDataResults").at(0);
-      if (first.at("Id") != queries.front().at("Id")) break;
-      for (const json::value& value : first.at("Values").as_array()) values.push_back(value);
+      for (const json::value& result : page.at("MetricDataResults").as_array()) {
+        if (result.at("Id") != queries.front().at("Id")) continue;
+        labels.push_back(TextOf(result.as_object(), "Label"));
+        for (const json::value& value : result.at("Values").as_array()) values.push_back(value);
+      }
       request["NextToken"] = page["NextToken"];
     } while (!request["NextToken"].is_null());
     return json::serialize(values);
@@ -74,6 +77,7 @@ struct Watched : EfsFixture {
 
   const std::string id = CreateFileSystem("one");
   uint64_t sequence = 0;
+  std::vector<std::string> labels;  // of what Values returned
   json::object options = {
       {"StartTime", kFirstSecond}, {"EndTime", 2 * kFirstSecond}, {"ScanBy", "TimestampAscending"}};
 };
@@ -89,7 +93,7 @@ TEST_CASE_METHOD(Watched, "CloudWatch sums requests by period, and pages in both
   options.erase("ScanBy");
   options["EndTime"] = kFirstSecond + 240;
   CHECK(Values({Query("m", "DataWriteIOBytes", "Maximum")}) == "[70,50,30,10]");
-  options["NextToken"] = "1:0";
+  options["NextToken"] = "1:0:0";
   CHECK(Values({Query("m", "DataWriteIOBytes", "Sum")}) == "InvalidNextToken");
 }
 
@@ -121,12 +125,89 @@ TEST_CASE_METHOD(Watched, "CloudWatch's metric math") {
   CHECK(Math("SUM( METRICS(\"r\") )") == "[]");
   CHECK(Math("AVG([w, w * 3])") == "[1200,2400]");
   CHECK(Math("MAX(w) - w + MIN([w, -w])") == "[0,-1200]");
-  for (const char* wrong : {"SUM([w, 1])", "SUM([w)", "METRICS()", "e", "x", "1+1", "w+", "(w",
-                            "w)", "w w", "SUM(w)", "w/PERIOD(1)", "w*1e999", " "}) {
+  for (const char* wrong : {"SUM([w, 1])",
+                            "SUM([w)",
+                            "METRICS() + METRICS()",
+                            "REPEAT",
+                            "FILL(w)",
+                            "FILL(w, UP)",
+                            "FILL(w, 0)",
+                            "NO(w)",
+                            "w + 'a'",
+                            "SEARCH('(', 'Sum')",
+                            "SEARCH('a', 'Mean')",
+                            "SEARCH('a', 'Sum', 0)",
+                            "e",
+                            "x",
+                            "1+1",
+                            "w+",
+                            "(w",
+                            "w)",
+                            "w w",
+                            "SUM(w)",
+                            "w/PERIOD(1)",
+                            "w*1e999",
+                            " "}) {
     CAPTURE(wrong);
     CHECK(Math(wrong) == "ValidationError");
   }
   CHECK(Math(std::string(1'000, '(') + "w" + std::string(1'000, ')')) == "ValidationError");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch's functions, on a series with a gap") {
+  Write(600, 2);
+  Write(1'200);
+  options["EndTime"] = kFirstSecond + 240;
+  options["MaxDatapoints"] = 3;
+  const std::pair<const char*, const char*> kCases[] = {
+      {"FILL(w, 7)", "[600,7,1200,7]"},
+      {"FILL(w, REPEAT)", "[600,600,1200,1200]"},
+      {"FILL(w, LINEAR)", "[600,900,1200]"},
+      {"FILL(METRICS(), 0) / 600", "[1,0,2,0,0,0,0,0]"},
+      {"IF(w > 600 AND w <= 1200, w)", "[1200]"},
+      {"IF(w == 600 || r, r, 5)", "[0,5]"},
+      {"RATE(w)", "[5]"},
+      {"DIFF(w) + DIFF_TIME(w)", "[720]"},
+      {"RUNNING_SUM(ABS(-w))", "[600,1800]"},
+      {"w + -2^3^2", "[88,688]"},
+      {"AVG(METRICS())", "[300,600]"},
+      {"w / STDDEV(w) * DATAPOINT_COUNT(w)", "[4,8]"},
+      {"MINUTE(r)", "[13,14,15,16]"},
+      {"TIME_SERIES(METRIC_COUNT(REMOVE_EMPTY(METRICS())))", "[1,1,1,1]"},
+      {"FIRST(SORT([r, w, 2 * w], MAX, DESC, 2))", "[1200,2400]"},
+      {"SLICE([w, -w, w], 1, 2)", "[-600,-1200]"},
+  };
+  for (const auto& [expression, values] : kCases) {
+    CAPTURE(expression);
+    CHECK(Math(expression) == values);
+  }
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch's SEARCH") {
+  Write(600);
+  CreateFileSystem("two");
+  const std::pair<std::string, size_t> kCases[] = {
+      {"{AWS/EFS,FileSystemId}", 22},
+      {"{AWS/EFS,StorageClass,FileSystemId}, StorageClass=ia", 4},
+      {"{AWS/EC2,FileSystemId}", 0},
+      {"metadata NOT (read OR Write)", 2},
+      {"IOBytes AND " + id, 7},
+      {R"("IOBytes")", 0},
+      {"meta", 0},
+  };
+  for (const auto& [term, count] : kCases) {
+    CAPTURE(term);
+    CHECK(Math("SEARCH('" + term + "', 'Sum')") != "ValidationError");
+    CHECK(labels.size() == count);
+  }
+  // This is the form that Grafana sends for a variable with several values.
+  const std::string search = R"(REMOVE_EMPTY(SEARCH('{"AWS/EFS","FileSystemId"} )"
+                             R"(MetricName="DataWriteIOBytes" "FileSystemId"=("fs-1" OR ")" +
+                             id + "\")', 'Sum', 60))";
+  CHECK(Values(
+            {{{"Id", "e"}, {"Expression", search}, {"Label", "of ${PROP('Dim.FileSystemId')}"}}}) ==
+        "[600]");
+  CHECK(labels == std::vector{"of " + id});
 }
 
 TEST_CASE_METHOD(Watched, "CloudWatch lists at most 500 metrics at a time") {

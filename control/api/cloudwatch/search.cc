@@ -1,0 +1,57 @@
+#include "control/api/cloudwatch/search.h"
+
+#include <algorithm>
+#include "control/api/cloudwatch/search_term.h"
+#include "control/api/efs/listing.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control::cloudwatch {
+namespace {
+
+constexpr size_t kMaxFound = 500;
+constexpr uint32_t kPage = 100;
+
+void AddMatches(const SearchTerm& matches, const std::string& file_system,
+                std::vector<FoundMetric>* found) {
+  for (const Metric& metric : AllMetrics()) {
+    Properties properties = {
+        {"Namespace", kNamespace}, {"MetricName", metric.name}, {"FileSystemId", file_system}};
+    if (!metric.storage_class.empty()) properties["StorageClass"] = metric.storage_class;
+    if (found->size() < kMaxFound && matches(properties)) found->push_back({&metric, file_system});
+  }
+}
+
+void Label(std::vector<FoundMetric>& all) {
+  const bool names_differ = std::ranges::any_of(
+      all, [&](const FoundMetric& one) { return one.metric->name != all[0].metric->name; });
+  for (FoundMetric& one : all) {
+    one.label = one.file_system;
+    if (!one.metric->storage_class.empty()) one.label += " " + one.metric->storage_class;
+    if (names_differ) one.label += " " + one.metric->name;
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call,
+                                                       const std::string& term,
+                                                       MathSource& source) {
+  const absl::StatusOr<SearchTerm> matches = ParseSearchTerm(term);
+  if (!matches.ok()) return matches.status();
+  std::vector<FoundMetric> found;
+  efs::Listing page;
+  do {
+    page = efs::ListRecords(call, efs_keys::FileSystems(call.caller.account), {page.next, kPage});
+    if (!call.records.status().ok()) return call.records.status();
+    const absl::Status spent =
+        source.Spend(page.records.size() * (AllMetrics().size() + term.size()));
+    if (!spent.ok()) return spent;
+    for (const auto& record : efs::ParseAll<pb::EfsFileSystem>(call, page))
+      AddMatches(*matches, record.id(), &found);
+  } while (!page.next.empty() && found.size() < kMaxFound);
+  Label(found);
+  return found;
+}
+
+}  // namespace openefs::control::cloudwatch
