@@ -1,4 +1,5 @@
 #include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/security/auth_context.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -43,6 +44,16 @@ constexpr int64_t kLookMs = 20;
 
 // How long Stop waits for clients to take their last replies before it cuts their streams.
 constexpr int64_t kFlushMs = 1'000;
+
+// The address alone could belong to somebody else by now. The certificate's key is proven.
+std::string ConnectionOf(const grpc::CallbackServerContext& context) {
+  std::string name = context.peer();
+  for (const grpc::string_ref& pem :
+       context.auth_context()->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME)) {
+    name.append(pem.data(), pem.size());
+  }
+  return name;
+}
 
 // Ends a call before it began.
 class Refusal final : public grpc::ServerGenericBidiReactor {
@@ -120,11 +131,14 @@ class Accepted final : public StreamOwner,
   grpc::ServerGenericBidiReactor* BeginStream(grpc::CallbackServerContext* context);
   grpc::ServerGenericBidiReactor* BeginAsked(const OriginHandler& handler,
                                              grpc::GenericCallbackServerContext* context);
-  std::shared_ptr<Stream> NewStream(grpc::CallbackServerContext* context) {
-    return std::make_shared<Stream>(
-        weak_from_this(), handlers_, std::make_shared<PendingCalls>(context->peer()),
-        Stream::Excess::kWaits,
-        security_ == nullptr ? PeerRights() : security_->RightsOf(*context));
+  PeerRights RightsOf(const grpc::CallbackServerContext& context) const {
+    return security_ == nullptr ? PeerRights() : security_->RightsOf(context);
+  }
+  PeerRights RightsOfAsked(const grpc::CallbackServerContext& context) const;
+  std::shared_ptr<Stream> NewStream(grpc::CallbackServerContext* context, PeerRights rights) {
+    return std::make_shared<Stream>(weak_from_this(), handlers_,
+                                    std::make_shared<PendingCalls>(context->peer()),
+                                    Stream::Excess::kWaits, std::move(rights));
   }
   template <typename Call>
   static void LimitTimeOfNobody(const std::shared_ptr<Call>& call) {
@@ -154,6 +168,8 @@ class Accepted final : public StreamOwner,
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
   // All that gRPC still knows, or that have a reply to come.
   absl::flat_hash_set<std::shared_ptr<Stream>> streams_ ABSL_GUARDED_BY(mu_);
+  // The connections of the open streams whose peers have proven who they are.
+  std::map<const Stream*, std::string> proven_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<AskedCall*> asked_calls_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -198,12 +214,27 @@ grpc::Status Accepted::Admit(const PeerRights& rights) const {
   return grpc::Status::OK;
 }
 
+// A connection shows the certificate of its handshake for as long as it lives, also when that one
+// has been renewed and has ended. So a unary call has the rights of the stream beside it.
+PeerRights Accepted::RightsOfAsked(const grpc::CallbackServerContext& context) const {
+  if (security_ == nullptr) return {};
+  const std::string connection = ConnectionOf(context);
+  {
+    MutexLock lock(mu_);
+    for (const auto& [stream, its_connection] : proven_) {
+      if (its_connection == connection) return stream->rights();
+    }
+  }
+  return RightsOf(context);
+}
+
 grpc::ServerGenericBidiReactor* Accepted::BeginStream(grpc::CallbackServerContext* context) {
-  const std::shared_ptr<Stream> stream = NewStream(context);
+  const std::shared_ptr<Stream> stream = NewStream(context, RightsOf(*context));
   {
     MutexLock lock(mu_);
     if (grpc::Status room = Admit(stream->rights()); !room.ok()) return new Refusal(room);
     streams_.insert(stream);
+    if (stream->rights().identity() != nullptr) proven_[stream.get()] = ConnectionOf(*context);
   }
   LimitTimeOfNobody(stream);
   auto* port = new AcceptedPort(stream, context);
@@ -213,7 +244,7 @@ grpc::ServerGenericBidiReactor* Accepted::BeginStream(grpc::CallbackServerContex
 
 grpc::ServerGenericBidiReactor* Accepted::BeginAsked(const OriginHandler& handler,
                                                      grpc::GenericCallbackServerContext* context) {
-  const std::shared_ptr<Stream> origin = NewStream(context);
+  const std::shared_ptr<Stream> origin = NewStream(context, RightsOfAsked(*context));
   origin->Close(grpc::Status::OK);
   if (origin->rights().is_nobody() && context->method() != PathOf(Method::kEnrol)) {
     const absl::Status refused = origin->rights().RefuseNobody(context->method());
@@ -242,7 +273,10 @@ void Accepted::OnClosed(Stream& stream) {
 
 void Accepted::ForgetIfDone(Stream& stream) {
   MutexLock lock(mu_);
-  if (stream.IsDone()) streams_.erase(std::static_pointer_cast<Stream>(stream.shared_from_this()));
+  if (stream.IsDone()) {
+    proven_.erase(&stream);
+    streams_.erase(std::static_pointer_cast<Stream>(stream.shared_from_this()));
+  }
   if (stopping_) changed_.SignalAll();
 }
 

@@ -239,6 +239,8 @@ TEST_CASE("renewed files count for new connections without a restart") {
   while (!CallOnce(*server, security, Method::kMetadataStatus).ok()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   }
+  // The certificate that this connection has shown would not be accepted any more.
+  CHECK(CallOnce(*own_channel, Method::kMetadataStatus).ok());
 }
 
 TEST_CASE("a file that was replaced by one that cannot be used changes nothing") {
