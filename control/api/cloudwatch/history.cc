@@ -65,11 +65,13 @@ absl::StatusOr<Periods> History::Read(const efs::Input& name, const efs::Input& 
 
 absl::StatusOr<Periods> History::Read(const Metric* metric, const std::string& file_system,
                                       int64_t period_s) {
-  if (absl::Status checked = CheckTimes(call_.input, period_s); !checked.ok()) return checked;
+  if (absl::Status checked = Check(period_s); !checked.ok()) return checked;
   if (metric == nullptr) return Periods();
   if (absl::Status loaded = Load(file_system); !loaded.ok()) return loaded;
   return Aggregate(meter_, *metric, range_, period_s);
 }
+
+absl::Status History::Check(int64_t period_s) const { return CheckTimes(call_.input, period_s); }
 
 absl::Status History::Load(const std::string& file_system) {
   if (std::exchange(file_system_, file_system) == file_system) return absl::OkStatus();

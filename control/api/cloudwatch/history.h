@@ -32,6 +32,9 @@ class History {
   absl::StatusOr<Periods> Read(const Metric* metric, const std::string& file_system,
                                int64_t period_s);
 
+  // INVALID_ARGUMENT: the period or the request's times are wrong.
+  absl::Status Check(int64_t period_s) const;
+
   MinuteRange range() const { return range_; }
   int64_t rows_read() const { return rows_read_; }
 

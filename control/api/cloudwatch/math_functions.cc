@@ -96,6 +96,7 @@ double OfStep(const std::string& name, const Step& step) {
 }
 
 Value Mapped(const Invocation& call) {
+  call.first().scalar = OfStep(call.name, {.value = call.first().scalar});
   for (Series& series : call.first().series) {
     Step step;
     for (const auto& [second, value] : std::exchange(series.points, {})) {
@@ -125,7 +126,8 @@ Value If(const Invocation& call) {
 template <typename ValueAt>
 Value OnGrid(Operand operand, MathSource& source, ValueAt value_at) {
   for (Series& series : operand.series) {
-    const auto grid = source.Grid(series.period_s == 0 ? source.Period() : series.period_s);
+    if (series.period_s == 0) series.period_s = source.Period();
+    const auto grid = source.Grid(series.period_s);
     if (!grid.ok()) return grid.status();
     const Series before = series;
     for (const int64_t second : *grid) series.Put(second, value_at(before, second));
@@ -242,7 +244,8 @@ struct Function {
 
 constexpr Function kFunctions[] = {
     {"SUM AVG MIN MAX STDDEV DATAPOINT_COUNT", "TS or TS[]", 0, Reduced},
-    {"ABS CEIL FLOOR LOG LOG10 DIFF DIFF_TIME RATE RUNNING_SUM", "TS or TS[]", 0, Mapped},
+    {"ABS CEIL FLOOR LOG LOG10", "S or TS or TS[]", 0, Mapped},
+    {"DIFF DIFF_TIME RATE RUNNING_SUM", "TS or TS[]", 0, Mapped},
     {"IF", "S or TS, S or TS, S or TS", 1, If},
     {"FILL", "TS or TS[], S or TS or String", 0, Fill},
     {"TIME_SERIES", "S", 0, Constant},

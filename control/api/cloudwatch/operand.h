@@ -19,6 +19,7 @@ struct Series {
     std::string metric;
     std::string file_system;
     std::string storage_class;
+    std::string statistic;
   };
   Name name = {};
 

@@ -4,8 +4,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "control/api/cloudwatch/labels.h"
 #include "control/api/cloudwatch/search.h"
+#include "control/api/cloudwatch/select.h"
 #include "control/api/cloudwatch/shapes.h"
 
 namespace openefs::control::cloudwatch {
@@ -21,7 +22,6 @@ constexpr size_t kMaxDepth = 16;
 constexpr int64_t kUsualPeriodS = 60;
 // A query that reads a file system's meter costs as much as so many points, also if it is empty.
 constexpr size_t kWorkOfRead = 500;
-constexpr size_t kMaxLabelBytes = 1'024;
 
 absl::Status Invalid(const std::string& id, const char* fault) {
   return absl::InvalidArgumentError(absl::StrCat("The query '", id, "' ", fault, "."));
@@ -29,7 +29,8 @@ absl::Status Invalid(const std::string& id, const char* fault) {
 
 bool IsStatistic(const std::string& name) {
   if (double rank = 0; name.starts_with('p')) return absl::SimpleAtod(name.substr(1), &rank);
-  return absl::StrContains(absl::StrCat("|", kStatistics, "|"), absl::StrCat("|", name, "|"));
+  return !absl::StrContains(name, "|") &&
+         absl::StrContains(absl::StrCat("|", kStatistics, "|"), absl::StrCat("|", name, "|"));
 }
 
 // The meter keeps no single samples, so percentiles have no data points.
@@ -40,23 +41,42 @@ Series SeriesOf(const Periods& periods, const std::string& statistic, int64_t pe
   return series;
 }
 
-// Fills in CloudWatch's dynamic labels. The series of an array keep their own labels behind a label
-// that is the same for all.
-void Label(const efs::Input& query, Operand* value) {
-  const bool is_array = value->kind == Operand::Kind::kArray;
-  std::string label = query.Text("Label");
-  if (label.empty() && !is_array && query.Has("Expression")) label = query.Text("Id");
-  if (label.empty()) return;
-  if (is_array && !absl::StrContains(label, "${")) label += " ${LABEL}";
-  for (Series& series : value->series) {
-    series.label =
-        absl::StrReplaceAll(label, {{"${LABEL}", series.label},
-                                    {"${PROP('Dim.FileSystemId')}", series.name.file_system},
-                                    {"${PROP('Dim.StorageClass')}", series.name.storage_class},
-                                    {"${PROP('MetricName')}", series.name.metric},
-                                    {"${PROP('Namespace')}", kNamespace}})
-            .substr(0, kMaxLabelBytes);
+// The metrics that GROUP BY puts together.
+struct Group {
+  Series::Name name;
+  Periods periods;
+};
+
+Group& GroupOf(const Select& select, const FoundMetric& found, const std::string& account,
+               std::map<std::string, Group>& by_label) {
+  Series::Name name{found.metric->name, "", "", select.statistic};
+  std::string label;
+  for (const std::string& dimension : select.group_by) {
+    std::string value = dimension == "AWS.AccountId" ? account : "";
+    if (dimension == "FileSystemId") value = name.file_system = found.file_system;
+    if (dimension == "StorageClass") value = name.storage_class = found.metric->storage_class;
+    absl::StrAppend(&label, label.empty() ? "" : " ", value.empty() ? "Other" : value);
   }
+  return by_label.try_emplace(label, Group{name, {}}).first->second;
+}
+
+Operand Ordered(const Select& select, const std::map<std::string, Group>& groups,
+                int64_t period_s) {
+  std::multimap<double, Series> by_rank;
+  for (const auto& [label, group] : groups) {
+    if (group.periods.empty()) continue;
+    Series series = SeriesOf(group.periods, select.statistic, period_s);
+    series.label = label;
+    series.name = group.name;
+    const double rank = select.order_by.empty() ? 0 : PointsOf(series).Statistic(select.order_by);
+    by_rank.emplace(select.descending ? -rank : rank, std::move(series));
+  }
+  std::vector<Series> all;
+  for (auto& [rank, series] : by_rank) {
+    if (all.size() < select.limit) all.push_back(std::move(series));
+  }
+  if (!select.group_by.empty()) return Operand::Array(std::move(all));
+  return Operand::Of(all.empty() ? Series{.period_s = period_s} : std::move(all[0]));
 }
 
 }  // namespace
@@ -80,7 +100,7 @@ Value Queries::Find(const std::string& id) {
   if (!values_.contains(id)) {
     Value value = Compute(queries_.at(id));
     if (!value.ok()) return value;
-    Label(queries_.at(id), &*value);
+    Label(call_, queries_.at(id), &*value);
     values_[id] = *std::move(value);
   }
   if (absl::Status spent = Spend(values_[id].Size() + 1); !spent.ok()) return spent;
@@ -92,7 +112,8 @@ bool Queries::HasWorkedEnough() const { return history_.rows_read() + points_ >=
 Value Queries::Compute(const efs::Input& query) {
   if (query.Has("MetricStat")) return ReadMetric(query.Part("MetricStat"));
   computing_.push_back(&query);
-  Value value = Evaluate(query.Text("Expression"), *this);
+  const std::string text = query.Text("Expression");
+  Value value = IsSelect(text) ? RunSelect(text) : Evaluate(text, *this);
   computing_.pop_back();
   return value;
 }
@@ -104,7 +125,7 @@ Value Queries::ReadMetric(const efs::Input& stat) {
   Series series = SeriesOf(*periods, stat.Text("Stat"), stat.Number("Period"));
   series.label = metric.Text("MetricName");
   series.name = {series.label, DimensionOf(metric, "FileSystemId"),
-                 DimensionOf(metric, "StorageClass")};
+                 DimensionOf(metric, "StorageClass"), stat.Text("Stat")};
   return Operand::Of(std::move(series));
 }
 
@@ -124,7 +145,9 @@ Value Queries::Search(const std::string& term, const std::string& statistic, int
   if (!IsStatistic(statistic))
     return absl::InvalidArgumentError(absl::StrCat("'", statistic, "' is not a statistic."));
   if (absl::Status spent = Spend(kWorkOfRead); !spent.ok()) return spent;
-  const auto found = SearchMetrics(call_, term, *this);
+  const absl::StatusOr<SearchTerm> matches = ParseSearchTerm(term, call_.caller.account);
+  if (!matches.ok()) return matches.status();
+  const auto found = SearchMetrics(call_, {*matches, term.size(), kMaxSeries}, *this);
   if (!found.ok()) return found.status();
   Operand all = Operand::Array({});
   for (const auto& [metric, file_system, label] : *found) {
@@ -133,9 +156,25 @@ Value Queries::Search(const std::string& term, const std::string& statistic, int
     if (absl::Status spent = Spend(kWorkOfRead + periods->size()); !spent.ok()) return spent;
     Series& series = all.series.emplace_back(SeriesOf(*periods, statistic, period_s));
     series.label = label;
-    series.name = {metric->name, file_system, metric->storage_class};
+    series.name = {metric->name, file_system, metric->storage_class, statistic};
   }
   return all;
+}
+
+Value Queries::RunSelect(const std::string& text) {
+  const absl::StatusOr<Select> select = ParseSelect(text, call_.caller.account);
+  if (!select.ok()) return select.status();
+  const auto found = SearchMetrics(call_, {select->matches, text.size()}, *this);
+  if (!found.ok()) return found.status();
+  std::map<std::string, Group> groups;
+  for (const FoundMetric& one : *found) {
+    const absl::StatusOr<Periods> periods = history_.Read(one.metric, one.file_system, Period());
+    if (!periods.ok()) return periods.status();
+    if (absl::Status spent = Spend(kWorkOfRead + periods->size()); !spent.ok()) return spent;
+    Group& group = GroupOf(*select, one, call_.caller.account, groups);
+    for (const auto& [second, samples] : *periods) group.periods[second].Add(samples);
+  }
+  return Ordered(*select, groups, Period());
 }
 
 int64_t Queries::Period() const {
@@ -145,6 +184,7 @@ int64_t Queries::Period() const {
 }
 
 absl::StatusOr<std::vector<int64_t>> Queries::Grid(int64_t period_s) {
+  if (absl::Status valid = history_.Check(period_s); !valid.ok()) return valid;
   const auto [from, to] = history_.range();
   const int64_t count = to > from ? (60 * (to - from) - 1) / period_s + 1 : 0;
   if (absl::Status spent = Spend(count); !spent.ok()) return spent;

@@ -29,6 +29,7 @@ class Queries final : public MathSource {
  private:
   Value Compute(const efs::Input& query);
   Value ReadMetric(const efs::Input& stat);
+  Value RunSelect(const std::string& text);
 
   const efs::Call& call_;
   History history_;

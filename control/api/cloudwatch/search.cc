@@ -9,16 +9,16 @@
 namespace openefs::control::cloudwatch {
 namespace {
 
-constexpr size_t kMaxFound = 500;
 constexpr uint32_t kPage = 100;
 
-void AddMatches(const SearchTerm& matches, const std::string& file_system,
+void AddMatches(const Sought& sought, const std::string& file_system,
                 std::vector<FoundMetric>* found) {
   for (const Metric& metric : AllMetrics()) {
     Properties properties = {
         {"Namespace", kNamespace}, {"MetricName", metric.name}, {"FileSystemId", file_system}};
     if (!metric.storage_class.empty()) properties["StorageClass"] = metric.storage_class;
-    if (found->size() < kMaxFound && matches(properties)) found->push_back({&metric, file_system});
+    if (found->size() < sought.most && sought.matches(properties))
+      found->push_back({&metric, file_system});
   }
 }
 
@@ -34,22 +34,19 @@ void Label(std::vector<FoundMetric>& all) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call,
-                                                       const std::string& term,
+absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call, const Sought& sought,
                                                        MathSource& source) {
-  const absl::StatusOr<SearchTerm> matches = ParseSearchTerm(term);
-  if (!matches.ok()) return matches.status();
   std::vector<FoundMetric> found;
   efs::Listing page;
   do {
     page = efs::ListRecords(call, efs_keys::FileSystems(call.caller.account), {page.next, kPage});
     if (!call.records.status().ok()) return call.records.status();
     const absl::Status spent =
-        source.Spend(page.records.size() * (AllMetrics().size() + term.size()));
+        source.Spend(page.records.size() * (AllMetrics().size() + sought.work));
     if (!spent.ok()) return spent;
     for (const auto& record : efs::ParseAll<pb::EfsFileSystem>(call, page))
-      AddMatches(*matches, record.id(), &found);
-  } while (!page.next.empty() && found.size() < kMaxFound);
+      AddMatches(sought, record.id(), &found);
+  } while (!page.next.empty() && found.size() < sought.most);
   Label(found);
   return found;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 #include "control/api/cloudwatch/metrics.h"
 #include "control/api/cloudwatch/operand.h"
+#include "control/api/cloudwatch/search_term.h"
 #include "control/api/efs/call.h"
 
 namespace openefs::control::cloudwatch {
@@ -15,9 +16,14 @@ struct FoundMetric {
   std::string label = {};  // what tells it from the others
 };
 
-// Returns at most the first 500, as CloudWatch does; those of one file system stand together.
-// INVALID_ARGUMENT: the term is wrong. The work is spent at `source`. Blocks.
-absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call,
-                                                       const std::string& term, MathSource& source);
+struct Sought {
+  SearchTerm matches;
+  size_t work = 0;  // of trying it on one file system, in points
+  size_t most = SIZE_MAX;
+};
+
+// The metrics of one file system stand together. The work is spent at `source`. Blocks.
+absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call, const Sought& sought,
+                                                       MathSource& source);
 
 }  // namespace openefs::control::cloudwatch

@@ -62,7 +62,7 @@ Parsed Join(Parsed left, Parsed right) {
 
 class Parser {
  public:
-  explicit Parser(const std::string& text) : text_(text) {}
+  Parser(const std::string& text, const std::string& account) : text_(text), account_(account) {}
 
   Parsed Whole() {
     const bool has_schema = text_.Take("{");
@@ -75,13 +75,10 @@ class Parser {
  private:
   Parsed Schema() {
     const std::string space = TakeWord().text;
-    std::set<std::string> names = {"Namespace", "MetricName"};
+    std::set<std::string> names;
     while (text_.Take(",")) names.insert(TakeWord().text);
     if (!text_.Take("}")) return text_.Expected("}");
-    return SearchTerm([space, names](const Properties& metric) {
-      return metric.at("Namespace") == space &&
-             std::ranges::equal(names, metric, {}, {}, &Properties::value_type::first);
-    });
+    return OfSchema(space, std::move(names));
   }
 
   Parsed Any(const std::string& property, int depth) {
@@ -111,7 +108,10 @@ class Parser {
     }
     const Word word = TakeWord();
     if (word.text.empty()) return text_.Expected("a name");
-    return text_.Take("=") ? One(word.text, depth + 1) : Matching(property, word);
+    if (text_.Take("=")) return One(word.text, depth + 1);
+    if (property != ":aws.AccountId") return Matching(property, word);
+    const bool is_own = word.text == "LOCAL" || word.text == account_;
+    return SearchTerm([is_own](const Properties&) { return is_own; });
   }
 
   Word TakeWord() {
@@ -120,10 +120,21 @@ class Parser {
   }
 
   Scanner text_;
+  const std::string& account_;
 };
 
 }  // namespace
 
-Parsed ParseSearchTerm(const std::string& text) { return Parser(text).Whole(); }
+SearchTerm OfSchema(std::string space, std::set<std::string> dimensions) {
+  dimensions.insert({"Namespace", "MetricName"});
+  return [space = std::move(space), names = std::move(dimensions)](const Properties& metric) {
+    return metric.at("Namespace") == space &&
+           std::ranges::equal(names, metric, {}, {}, &Properties::value_type::first);
+  };
+}
+
+Parsed ParseSearchTerm(const std::string& text, const std::string& account) {
+  return Parser(text, account).Whole();
+}
 
 }  // namespace openefs::control::cloudwatch

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include "absl/status/statusor.h"
 
@@ -13,7 +14,10 @@ namespace openefs::control::cloudwatch {
 using Properties = std::map<std::string, std::string>;
 using SearchTerm = std::function<bool(const Properties&)>;
 
-// INVALID_ARGUMENT says what is wrong with the text.
-absl::StatusOr<SearchTerm> ParseSearchTerm(const std::string& text);
+// Matches the metrics of this namespace that have exactly these dimensions.
+SearchTerm OfSchema(std::string space, std::set<std::string> dimensions);
+
+// INVALID_ARGUMENT says what is wrong with the text. All metrics belong to `account`.
+absl::StatusOr<SearchTerm> ParseSearchTerm(const std::string& text, const std::string& account);
 
 }  // namespace openefs::control::cloudwatch

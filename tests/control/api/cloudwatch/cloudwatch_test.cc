@@ -183,6 +183,31 @@ TEST_CASE_METHOD(Watched, "CloudWatch's functions, on a series with a gap") {
   }
 }
 
+TEST_CASE_METHOD(Watched, "CloudWatch's SELECT, and labels with figures") {
+  Write(600);
+  Write(1'200);
+  CreateFileSystem("two");  // which has the same meter here
+  const std::string sum = R"(SELECT SUM(DataWriteIOBytes) FROM "AWS/EFS" )";
+  const std::pair<std::string, const char*> kCases[] = {
+      {sum, "[1200,2400]"},
+      {sum + "WHERE FileSystemId != '" + id + "'", "[600,1200]"},
+      {sum + "WHERE AWS.AccountId = CURRENT_ACCOUNT_ID() AND FileSystemId = '" + id + "'",
+       "[600,1200]"},
+      {R"(select max(DataWriteIOBytes) from schema("AWS/EFS", StorageClass))", "[]"},
+      {sum + "LIMIT 0", "ValidationError"},
+      {sum + "GROUP", "ValidationError"},
+      {sum + "GROUP BY tag.team", "ValidationError"},
+  };
+  for (const auto& [statement, values] : kCases) {
+    CAPTURE(statement);
+    CHECK(Math(statement) == values);
+  }
+  const std::string top = sum + "GROUP BY FileSystemId ORDER BY MAX() DESC LIMIT 1";
+  CHECK(Values({{{"Id", "e"}, {"Expression", top}, {"Label", "${AVG}"}}}) == "[600,1200]");
+  REQUIRE(labels.size() == 1);
+  CHECK(labels.begin()->starts_with("900 fs-"));
+}
+
 TEST_CASE_METHOD(Watched, "CloudWatch's SEARCH") {
   Write(600);
   CreateFileSystem("two");
@@ -194,6 +219,8 @@ TEST_CASE_METHOD(Watched, "CloudWatch's SEARCH") {
       {"IOBytes AND " + id, 7},
       {R"("IOBytes")", 0},
       {"meta", 0},
+      {R"(PercentIOLimit :aws.AccountId="LOCAL")", 2},
+      {"PercentIOLimit :aws.AccountId=7", 0},
   };
   for (const auto& [term, count] : kCases) {
     CAPTURE(term);

@@ -1,0 +1,65 @@
+#include "control/api/cloudwatch/labels.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
+namespace openefs::control::cloudwatch {
+namespace {
+
+constexpr size_t kMaxLabelBytes = 1'024;
+
+using Texts = std::vector<std::pair<std::string, std::string>>;
+
+Texts PropertiesOf(const efs::Call& call, const Series& series) {
+  return {{"${LABEL}", series.label},
+          {"${PROP('AccountId')}", call.caller.account},
+          {"${PROP('Dim.FileSystemId')}", series.name.file_system},
+          {"${PROP('Dim.StorageClass')}", series.name.storage_class},
+          {"${PROP('MetricName')}", series.name.metric},
+          {"${PROP('Namespace')}", kNamespace},
+          {"${PROP('Period')}", absl::StrCat(series.period_s)},
+          {"${PROP('Region')}", call.services.network.region},
+          {"${PROP('Stat')}", series.name.statistic}};
+}
+
+void AddFigures(const Series& series, Texts* texts) {
+  const Samples all = PointsOf(series);
+  const bool has_points = !series.points.empty();
+  const std::pair<const char*, double> figures[] = {
+      {"${AVG}", has_points ? all.sum / all.count : 0},
+      {"${FIRST}", has_points ? series.points.begin()->second : 0},
+      {"${LAST}", has_points ? series.points.rbegin()->second : 0},
+      {"${MAX}", all.max},
+      {"${MIN}", all.min},
+      {"${SUM}", all.sum}};
+  for (const auto& [name, figure] : figures) {
+    texts->emplace_back(name, has_points ? absl::StrCat(figure) : "--");
+  }
+  texts->emplace_back("${DATAPOINT_COUNT}", absl::StrCat(series.points.size()));
+}
+
+}  // namespace
+
+Samples PointsOf(const Series& series) {
+  Samples all;
+  for (const auto& [second, value] : series.points) all.Add({1, value, value, value});
+  return all;
+}
+
+void Label(const efs::Call& call, const efs::Input& query, Operand* value) {
+  const bool is_array = value->kind == Operand::Kind::kArray;
+  std::string label = query.Text("Label").substr(0, kMaxLabelBytes);
+  if (label.empty() && !is_array && query.Has("Expression")) label = query.Text("Id");
+  if (label.empty()) return;
+  const bool tells_apart =
+      absl::StrContains(label, "${LABEL}") || absl::StrContains(label, "${PROP");
+  if (is_array && !tells_apart) label += " ${LABEL}";
+  for (Series& series : value->series) {
+    Texts texts = PropertiesOf(call, series);
+    AddFigures(series, &texts);
+    series.label = absl::StrReplaceAll(label, texts).substr(0, kMaxLabelBytes);
+  }
+}
+
+}  // namespace openefs::control::cloudwatch
