@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
 #include "cli/roles/cluster_connection.h"
+#include "cli/roles/id_file.h"
 #include "cli/roles/mount_line.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
@@ -67,6 +69,13 @@ absl::Status CheckSameCluster(const std::vector<HostRole>& roles, const std::str
         ": take it out first (openefs cluster leave)"));
   }
   return absl::OkStatus();
+}
+
+// It is on disk before the cluster hears of it, so that a join that is repeated counts once.
+absl::StatusOr<std::string> HostId(const std::string& config_dir) {
+  std::error_code ignored;  // writing the file tells what is wrong
+  std::filesystem::create_directories(config_dir, ignored);
+  return LoadOrCreateId(config_dir + "/host-id");
 }
 
 class Join {
@@ -119,6 +128,9 @@ class Join {
       request.roles.push_back({role.config.role});
     }
     if (fresh.empty()) return absl::OkStatus();
+    const absl::StatusOr<std::string> host_id = HostId(options_.host.config_dir);
+    if (!host_id.ok()) return host_id.status();
+    request.host_id = *host_id;
     const absl::StatusOr<control::Enrolled> enrolled = control::Enrol(token_, request);
     if (!enrolled.ok()) return enrolled.status();
     if (absl::Status right = CheckClock(enrolled->time_ms); !right.ok()) return right;

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/roles/access_keys.h"
 #include "cli/roles/api_role.h"
-#include "cli/roles/cluster_id.h"
 #include "cli/roles/data_node_agent.h"
 #include "cli/roles/front_end_patience.h"
+#include "cli/roles/id_file.h"
 #include "cli/roles/mount_line.h"
 #include "cli/roles/own_root_key.h"
 #include "cli/roles/role_addresses.h"
@@ -145,7 +145,7 @@ absl::Status EmbeddedClusterImpl::OpenDirectory() {
                           {"datanodes-per-az", absl::StrCat(options_.datanodes_per_az)}});
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
-  absl::StatusOr<std::string> id = LoadOrCreateClusterId(options_.data_dir + "/cluster-id");
+  absl::StatusOr<std::string> id = LoadOrCreateId(options_.data_dir + "/cluster-id");
   if (!id.ok()) return id.status();
   cluster_id_ = *id;
   absl::StatusOr<RootKeyPtr> key = OwnRootKey(

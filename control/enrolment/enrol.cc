@@ -27,6 +27,7 @@ absl::StatusOr<Asked> MakeRequest(const JoinToken& token, const HostRequest& hos
   asked.request.set_token_id(token.id);
   asked.request.set_secret(token.secret);
   asked.request.set_az(host.az);
+  asked.request.set_host_id(host.host_id);
   for (const RoleRequest& wanted : host.roles) {
     absl::StatusOr<tls::KeyRequest> key = tls::MakeKeyRequest();
     if (!key.ok()) return key.status();

@@ -15,6 +15,7 @@ namespace openefs::control {
 struct HostRequest {
   std::string az;
   std::vector<RoleRequest> roles;  // at least one
+  std::string host_id = {};        // tells the hosts apart that share an address
 };
 
 struct EnrolledRole {

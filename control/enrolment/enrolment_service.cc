@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/calls/peer_rights.h"
 #include "common/clock.h"
@@ -22,6 +23,8 @@
 namespace openefs::control {
 namespace {
 
+// The record of a token keeps the ids of its hosts.
+constexpr size_t kMaxHostIdBytes = 16;
 // Hosts that wait for their turn. Each takes some milliseconds, or seconds when nodes are down.
 constexpr size_t kMaxTasks = 64;
 constexpr int kMaxRoles = 64;  // of one host: a data node for each of its disks
@@ -190,7 +193,9 @@ absl::Status EnrolmentService::CheckToken(const std::string& address,
   metadata::RecordStore records(&Client(), stop_);
   absl::Status good = CheckJoinToken(records, request.token_id(), request.secret(), now_ms);
   const std::string host = calls::HostOfPeer(address);
-  if (good.ok()) good = UseJoinToken(records, request.token_id(), host, now_ms);
+  const std::string user =
+      absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes)));
+  if (good.ok()) good = UseJoinToken(records, request.token_id(), user, now_ms);
   if (!absl::IsPermissionDenied(good)) return good;
   wrong_tokens_.Count(host);
   Log(LogLevel::kWarning, "control.wrong_token", {{"peer", address}});

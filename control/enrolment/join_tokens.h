@@ -44,7 +44,7 @@ absl::Status RevokeJoinToken(metadata::MetadataClient& client, const std::string
 absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& id,
                             const std::string& secret, int64_t now_ms);
 
-// Counts the host with this address as a user of a token that was checked. A host counts once: a
+// Counts the host with this name as a user of a token that was checked. A host counts once: a
 // join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token
 // up.
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,

@@ -152,6 +152,8 @@ TEST_CASE("a token for one host serves that host for a while, and no other") {
   const JoinToken token = cluster.NewToken(kHourMs, 1);
   for (int i = 0; i < 2; ++i) CHECK(Enrol(token, kDisk).ok());
   CHECK(ListJoinTokens(cluster.group).value().at(0).hosts_left == 0u);
+  const HostRequest behind_same_nat{kDisk.az, kDisk.roles, "other id"};
+  CHECK(CodeOf(Enrol(token, behind_same_nat)) == absl::StatusCode::kPermissionDenied);
   const JoinToken taken = cluster.NewToken(kHourMs, 1);
   REQUIRE(UseJoinToken(records, taken.id, "another host", SystemClock::Get()->WallMs()).ok());
   CHECK(CodeOf(Enrol(taken, kDisk)) == absl::StatusCode::kPermissionDenied);

@@ -1,4 +1,4 @@
-// The cluster's id as files and people see it: 32 hex digits for 16 random bytes.
+// Random ids that are kept in a file: of the cluster of `dev`, and of a host that joins.
 #pragma once
 
 #include <string>
@@ -8,6 +8,6 @@
 namespace openefs::cli {
 
 // The id kept in `path`; makes one, durably, if the file is not there.
-absl::StatusOr<std::string> LoadOrCreateClusterId(const std::string& path);
+absl::StatusOr<std::string> LoadOrCreateId(const std::string& path);
 
 }  // namespace openefs::cli
