@@ -15,7 +15,7 @@ constexpr int64_t kSweepMs = 100;
 constexpr int64_t kKeepMs = 10'000;
 
 // However many clients there are, a flood goes on at a rate that is of some use.
-constexpr double kLeastFloodWindow = 1.0 / 32;
+constexpr double kLeastFloodWindow = 1.0 / 64;
 
 uint64_t ToWire(double rate) {
   return rate == kNoLimit ? 0 : static_cast<uint64_t>(std::ceil(rate));
@@ -82,13 +82,15 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
   if (floods < FloodWindow::kOpen) grant->set_flood_window(floods);
 }
 
-// A flood keeps its equal part of two requests, or of one among many clients. Where most clients
-// flood, that is the load which the file system is there for, and they hardly pause.
+// Among a few clients a flood keeps its equal part of two requests. Among many it keeps less, since
+// their 99th percentile is spoilt by a flood that runs for more than about a hundredth of the time.
+// Where most clients flood, that is the load which the file system is there for.
 double ThroughputTable::LeastOfFloods(const FileSystem& file_system) const {
   const RateDivision& bytes = file_system.bytes;
   const double parts = std::max(1.0, static_cast<double>(bytes.clients()) * at_work_);
-  const double requests = std::clamp(std::floor(kSharedWindow / parts), 1.0, 2.0);
-  return std::max(requests * std::min(bytes.floods() / parts, 1.0), kLeastFloodWindow);
+  const double share = std::min(bytes.floods() / parts, 1.0);
+  const double requests = 2 * parts <= kSharedWindow ? 2 : std::sqrt(share);
+  return std::max(requests * share, kLeastFloodWindow);
 }
 
 // A file system that gets less than is guaranteed need not hold back for others. The guarantee of

@@ -78,7 +78,7 @@ void UsualLatency::Limit::Learn(int64_t percentile_ns) {
   percentiles_ns.push_back(percentile_ns);
   std::vector<int64_t> sorted = percentiles_ns;
   std::sort(sorted.begin(), sorted.end());
-  ns = sorted[(sorted.size() - 1) / 2] * 3 / 2 + kUnnoticedNs;
+  ns = sorted[(sorted.size() - 1) / 2] * 4 / 3 + kUnnoticedNs;
 }
 
 void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {

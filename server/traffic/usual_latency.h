@@ -14,7 +14,8 @@ namespace openefs::traffic {
 // Requests of one kind take about the same time.
 uint32_t KindOf(const metering::RequestIo& io);
 
-// A request is late if it takes half as long again as the usual 99th percentile of its kind. One
+// A request is late if it takes a third longer than the usual 99th percentile of its kind. The
+// promise is a half, and the window swings around what it aims at. One
 // thread at a time.
 class UsualLatency {
  public:

@@ -231,8 +231,9 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   world.Measure(30);
   int delayed = 0;
   for (const Client* client : quiet) delayed += client->delayed;
-  CHECK(delayed < 6'000 / 4);  // all of them without pauses
-  CHECK(flood->mibps > 5);
+  // Without pauses all are delayed. Who came second has never seen its 99th percentile undisturbed.
+  CHECK(delayed < 6'000 / (flood_is_first ? 8 : 16));
+  CHECK(flood->mibps > 200.0 / 64);
   for (Client* client : quiet) client->think_ms = 1'000'000;
   world.Measure(1);
   CHECK(flood->mibps > 160);
