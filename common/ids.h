@@ -12,6 +12,13 @@ namespace openefs {
 using GroupId = uint32_t;
 inline constexpr GroupId kSystemGroup = 0;
 inline constexpr GroupId kFirstNamespaceGroup = 1;
+// Groups 0 and 1 live on the first metadata nodes. The others are placed by the system group.
+constexpr bool IsPlacedGroup(GroupId group) { return group > kFirstNamespaceGroup; }
+// Every id of a group is below this.
+inline constexpr GroupId kGroupIdLimit = 1 << 14;
+
+// Stateids name the shard of their file system, counted from 1, and never a group.
+inline constexpr uint32_t kOnlyShardTag = 1;
 
 // A member of a Raft group or a data node. 0 is nobody.
 using NodeId = uint32_t;

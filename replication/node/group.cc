@@ -149,6 +149,7 @@ void Group::OnSnapshotInstalled() {
 
 void Group::Fail(const absl::Status& why) {
   if (std::exchange(failed_, true)) return;
+  leads_metric_.Set(0);
   quiet_.Stop();
   callers_.Drop(why);
   membership_.Drop(why);

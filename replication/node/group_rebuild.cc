@@ -31,6 +31,7 @@ pb::GroupRebuild MarkToRebuild(const pb::GroupRebuild* before, GroupId group, st
   mark.set_life(before == nullptr ? 1 : before->life() + 1);
   mark.set_why(std::move(why));
   if (before != nullptr) {
+    mark.set_placed(before->placed());
     const int first = std::max(0, before->begun_ms_size() - kMaxRebuilds);
     for (int i = first; i < before->begun_ms_size(); ++i) mark.add_begun_ms(before->begun_ms(i));
   }
@@ -49,6 +50,7 @@ std::optional<pb::GroupRebuild> Granted(const pb::GroupRebuild& mark, NodeId sel
   pb::GroupRebuild granted = mark;
   granted.set_step(pb::GroupRebuild::RESETS);
   granted.set_term(reply.term());
+  granted.set_votes_from_index(reply.log_index());
   granted.set_leader(reply.from());
   *granted.mutable_configuration() = reply.configuration();
   return granted;
@@ -119,7 +121,7 @@ void GroupRebuild::OnResetFailed(const absl::Status& why, int64_t now_ms) {
 }
 
 void GroupRebuild::Complain(int64_t now_ms) {
-  if (now_ms < next_complaint_ms_) return;
+  if (now_ms < next_complaint_ms_ || (mark_.planned() && asks())) return;
   next_complaint_ms_ = now_ms + kComplainAgainMs;
   Log(LogLevel::kError, "raft.rebuild_waits",
       {{"group", mark_.group()}, {"why", mark_.why()}, {"waits_for", waits_for_}});

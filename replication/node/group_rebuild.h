@@ -55,6 +55,8 @@ class GroupRebuild {
 
   const pb::GroupRebuild& mark() const { return mark_; }
   bool asks() const { return mark_.step() == pb::GroupRebuild::ASKS; }
+  // Nobody misses this replica. It goes on asking, without complaints, in case it is added later.
+  void Excuse() { mark_.set_planned(true); }
 
   // The request to every other member, if it is time for one.
   std::optional<pb::RaftMessage> Request(NodeId self, int64_t now_ms, int64_t wall_ms);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <filesystem>
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
 #include "common/files.h"
@@ -30,6 +31,12 @@ absl::StatusOr<std::unique_ptr<Identity>> Identity::Open(const std::string& dire
   }
   if (!status.ok()) return status;
   return identity;
+}
+
+// An error is left to Open, which explains it.
+bool Identity::Exists(const std::string& directory) {
+  std::error_code error;
+  return std::filesystem::exists(absl::StrCat(directory, "/", kFileName), error) || error;
 }
 
 absl::Status Identity::Read() {

@@ -31,6 +31,8 @@ class Identity {
                                                         NodeId node_id, RandomSource* random,
                                                         FileSystem* files = PosixFileSystem());
 
+  static bool Exists(const std::string& directory);
+
   NodeId node_id() const { return node_id_; }
   const std::string& incarnation() const { return incarnation_; }
 
@@ -50,6 +52,11 @@ class Identity {
 
   // Null: the group was never rebuilt here.
   const pb::GroupRebuild* FindRebuild(GroupId group) const;
+  const std::map<GroupId, pb::GroupRebuild>& rebuilds() const { return rebuilds_; }
+  // Whether the group came by ReplicaNode::Place. Such a group says nothing of who is a peer.
+  bool WasPlaced(GroupId group) const {
+    return rebuilds_.contains(group) && rebuilds_.at(group).placed();
+  }
 
  private:
   Identity(std::string path, NodeId node_id, FileSystem* files)

@@ -28,7 +28,8 @@ size_t EntryBytes(const pb::RaftMessage& message) {
 
 bool LoopInput::NeedsOwnThread() const {
   return stop || !log_failure.ok() || !hellos.empty() || !welcomes.empty() || !members.empty() ||
-         !snapshots.empty() || !snapshot_news.empty() || !failures.empty() || !resets.empty();
+         !snapshots.empty() || !snapshot_news.empty() || !failures.empty() || !resets.empty() ||
+         !placements.empty();
 }
 
 void LoopInput::Drop(const char* why) {
@@ -98,6 +99,7 @@ void Inbox::AddFlushed(FlushedIndex flushed) { Put(&LoopInput::flushed, flushed)
 void Inbox::AddSnapshotNews(SnapshotNews news) { Put(&LoopInput::snapshot_news, news); }
 void Inbox::AddFailure(GroupFailure failure) { Put(&LoopInput::failures, failure); }
 void Inbox::AddReset(GroupReset reset) { Put(&LoopInput::resets, reset); }
+void Inbox::AddPlacement(GroupPlacement placement) { Put(&LoopInput::placements, placement); }
 
 void Inbox::AddPersisted(std::vector<PersistedWrite> writes) {
   With([&](LoopInput& in) {

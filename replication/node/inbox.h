@@ -20,6 +20,7 @@
 #include "common/mutex.h"
 #include "common/turn.h"
 #include "proto/raft.pb.h"
+#include "replication/node/group_placement.h"
 #include "replication/node/in_flight.h"
 #include "replication/node/membership.h"
 #include "replication/node/state_machine.h"
@@ -148,6 +149,7 @@ struct LoopInput {
   std::vector<SnapshotNews> snapshot_news;
   std::vector<GroupFailure> failures;
   std::vector<GroupReset> resets;
+  std::vector<GroupPlacement> placements;
   absl::Status log_failure;
   bool stop = false;
 
@@ -178,6 +180,7 @@ class Inbox final : public Deferred, public std::enable_shared_from_this<Inbox> 
   void AddSnapshotNews(SnapshotNews news);
   void AddFailure(GroupFailure failure);
   void AddReset(GroupReset reset);
+  void AddPlacement(GroupPlacement placement);
   void AddLogFailure(absl::Status why);
 
   // Ends the loop; what is added from now on is refused.

@@ -87,6 +87,9 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
     }
     now.learners.push_back(node);
     note.set_life(member.life());
+  } else if (note.observer() && !member.observer() && now.IsIncomingVoter(replaced)) {
+    note.clear_observer();
+    note.set_replaces(replaced);
   } else if (!now.Contains(replaced) || note.replaces() == replaced) {
     return std::nullopt;
   } else if (now.IsIncomingVoter(node)) {
@@ -101,6 +104,11 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
 
 }  // namespace
 
+bool IsObserver(const raft::Configuration& configuration, NodeId node) {
+  const std::optional<pb::ReplicaMember> note = NoteOf(configuration, node);
+  return note.has_value() && note->observer();
+}
+
 Target TargetOf(const raft::Configuration& now, const MemberChange& change) {
   return change.remove != 0 ? Without(now, change.remove) : With(now, change.add);
 }
@@ -108,7 +116,7 @@ Target TargetOf(const raft::Configuration& now, const MemberChange& change) {
 std::optional<raft::Configuration> Promoted(const raft::Configuration& now,
                                             const std::function<bool(NodeId)>& caught_up) {
   for (const NodeId learner : now.learners) {
-    if (!caught_up(learner)) continue;
+    if (IsObserver(now, learner) || !caught_up(learner)) continue;
     raft::Configuration target = now;
     Erase(target, learner);
     if (std::optional<pb::ReplicaMember> note = NoteOf(now, learner)) {
@@ -137,6 +145,7 @@ std::vector<pb::ReplicaMember> MembersIn(const raft::Configuration& configuratio
     std::optional<pb::ReplicaMember> member = NoteOf(configuration, node);
     if (!member || member->node_id() != node) continue;
     member->clear_replaces();
+    member->clear_observer();
     member->clear_life();  // each group has its own
     members.push_back(*std::move(member));
   }
@@ -255,7 +264,7 @@ void Membership::Tick(raft::Raft& core) {
       const auto found = core.progress().find(node);
       return found != core.progress().end() &&
              found->second.state() == raft::Progress::State::kReplicate &&
-             found->second.recently_active &&
+             found->second.recently_active && found->second.match() >= core.configuration_index() &&
              found->second.match() + kCaughtUpEntries >= core.log().last_index();
     });
     // 0: not now; the next tick asks again.

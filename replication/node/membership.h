@@ -24,7 +24,8 @@ namespace openefs::replication {
 struct MemberChange {
   // A replica that has nothing yet: becomes a learner, and by itself a voter when it has caught up.
   // It may stand for another one (`replaces`), which goes in the same step; or, in a later `life`,
-  // for itself (group_rebuild.h), which goes at once.
+  // for itself (group_rebuild.h), which goes at once. An `observer` stays a learner until it is
+  // added again in the place of a voter.
   pb::ReplicaMember add;
   NodeId remove = 0;  // 0: nobody
 };
@@ -108,6 +109,9 @@ absl::StatusOr<std::optional<raft::Configuration>> TargetOf(const raft::Configur
 // in place of whom it replaces. Nothing: none has.
 std::optional<raft::Configuration> Promoted(const raft::Configuration& now,
                                             const std::function<bool(NodeId)>& caught_up);
+
+// Whether the node is a learner that is not to become a voter.
+bool IsObserver(const raft::Configuration& configuration, NodeId node);
 
 // What the configuration says of its members.
 std::vector<pb::ReplicaMember> MembersIn(const raft::Configuration& configuration);

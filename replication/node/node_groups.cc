@@ -72,11 +72,13 @@ absl::Status NodeGroups::Open(GroupId id) {
   raft.election_ticks = options_.election_ticks;
   raft.seed = SystemRandom::Get()->Next64();
   if (options_.read_leases) raft.lease = ReadLeaseFor(options_.tick_ms);
+  const pb::GroupRebuild* const rebuilt = identity_->FindRebuild(id);
+  if (rebuilt != nullptr) raft.votes_from_index = rebuilt->votes_from_index();
   auto group = std::make_unique<Group>(id, std::move(raft), *std::move(durable), machines_.at(id),
                                        inbox_, clocks_, options_.flush_log_bytes,
                                        GroupSnapshots::Options{.log_directory = options_.directory,
                                                                .fault = options_.snapshot_fault});
-  if (const auto* rebuilt = identity_->FindRebuild(id)) group->SetLife(rebuilt->life());
+  if (rebuilt != nullptr) group->SetLife(rebuilt->life());
   group->SetKeepVolatile([memory](const raft::VolatileLog& log) { memory->Keep(log); });
   group->Start(&appliers_);
   groups_[id] = std::move(group);
@@ -111,7 +113,7 @@ void NodeGroups::EndTurn() {
 void NodeGroups::Tick(const std::function<bool(NodeId)>& alive) {
   for (auto at = awake_.begin(); at != awake_.end();) {
     const Group* const found = Find(*at);
-    if (found == nullptr || found->quiet()) {
+    if (found == nullptr || found->quiet() || found->failed()) {
       at = awake_.erase(at);
       continue;
     }

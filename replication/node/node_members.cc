@@ -98,18 +98,32 @@ absl::StatusOr<bool> NodeMembers::DemoteFor(const pb::RaftMessage& asked, Group*
   return reply->mutable_configuration()->ParseFromString(configuration);
 }
 
+// Placed groups come and go. A node that observes one of the others never hears of the rest.
+std::vector<const Group*> NodeMembers::GroupsThatKnowPeers() const {
+  std::vector<const Group*> knowing;
+  for (const auto& [id, group] : groups_->all()) {
+    if (IsObserver(group->core().configuration(), group->core().id())) return {group.get()};
+    if (!peers_->identity().WasPlaced(id)) knowing.push_back(group.get());
+  }
+  return knowing;
+}
+
 // Members that were in some group and are in none any more, for sure.
 std::vector<NodeId> NodeMembers::TakeGone() {
+  const std::vector<const Group*> knowing = GroupsThatKnowPeers();
   std::set<NodeId> in_use;
-  for (const auto& [id, group] : groups_->all()) {
+  for (const Group* group : knowing) {
     const raft::Raft& core = group->core();
+    // An emptied replica goes through configurations from before its newer peers came.
+    const pb::GroupRebuild* const mark = peers_->identity().FindRebuild(group->id());
+    if (mark != nullptr && core.commit_index() < mark->votes_from_index()) return {};
     if (!core.configuration_committed() || core.configuration().joint()) return {};
     for (const NodeId node : core.configuration().Members()) in_use.insert(node);
   }
   std::set<NodeId> gone;
-  for (const auto& [id, group] : groups_->all()) {
+  for (const Group* group : knowing) {
     const std::vector<NodeId> now = group->core().configuration().Members();
-    for (const NodeId node : std::exchange(committed_[id], now)) {
+    for (const NodeId node : std::exchange(committed_[group->id()], now)) {
       if (!in_use.contains(node)) gone.insert(node);
     }
   }
@@ -121,6 +135,7 @@ std::vector<NodeId> NodeMembers::TakeGone() {
 absl::Status NodeMembers::Note(const std::vector<ConfigurationChange>& changes, bool complete) {
   std::vector<pb::ReplicaMember> records;
   for (const ConfigurationChange& change : changes) {
+    if (peers_->identity().WasPlaced(change.group)) continue;
     for (pb::ReplicaMember& member : MembersIn(change.news.configuration)) {
       records.push_back(std::move(member));
     }

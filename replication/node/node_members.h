@@ -44,6 +44,7 @@ class NodeMembers {
   absl::StatusOr<bool> DemoteFor(const pb::RaftMessage& asked, Group* group,
                                  pb::RaftMessage* reply) const;
   bool IsSound(const Group& group, NodeId voter) const;
+  std::vector<const Group*> GroupsThatKnowPeers() const;
   std::vector<NodeId> TakeGone();
 
   const NodeGroups* const groups_;

@@ -33,6 +33,23 @@ absl::Status Mark(GroupId id, const absl::Status& why, Identity* identity, const
       MarkToRebuild(identity->FindRebuild(id), id, std::string(why.message()), clock->WallMs()));
 }
 
+// Such a node is no member of the other groups that it has had from its start.
+bool IsObserver(const NodeGroups& groups) {
+  return std::ranges::any_of(groups.all(), [](const auto& each) {
+    const raft::Raft& core = each.second->core();
+    return !each.second->failed() && replication::IsObserver(core.configuration(), core.id());
+  });
+}
+
+// They would keep an old root key in use for ever.
+absl::Status RemoveFilesOf(GroupId group, const std::string& directory) {
+  const std::string opens = absl::StrCat(directory, "/volatile-", group);
+  for (const std::string& path : {SnapshotPaths(directory, group).base(), opens, opens + ".new"}) {
+    if (absl::Status removed = RemoveTree(path); !removed.ok()) return removed;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 NodeRebuilds::NodeRebuilds(const ReplicaNodeOptions& options, Identity* identity, LogStore* store,
@@ -86,9 +103,10 @@ absl::Status NodeRebuilds::Recover(const std::map<GroupId, absl::Status>& condem
 
 void NodeRebuilds::Add(GroupId id) {
   const pb::GroupRebuild& mark = *identity_->FindRebuild(id);
-  Log(LogLevel::kError, "raft.rebuild_begins",
+  Log(mark.planned() ? LogLevel::kInfo : LogLevel::kError,
+      mark.planned() ? "raft.group_placed" : "raft.rebuild_begins",
       {{"node", options_.node_id}, {"group", id}, {"life", mark.life()}, {"why", mark.why()}});
-  SetRebuilding(options_.node_id, id, true);
+  SetRebuilding(options_.node_id, id, !mark.planned());
   rebuilds_[id] = std::make_unique<GroupRebuild>(mark, options_.rebuild_ask_ms);
 }
 
@@ -105,21 +123,49 @@ absl::Status NodeRebuilds::Begin(Group& group, const absl::Status& why, Outbox& 
   return marked;
 }
 
+// A replica that its leader still counts on stays, whatever was decided elsewhere.
+absl::Status NodeRebuilds::Place(const GroupPlacement& placement) {
+  const GroupId id = placement.group;
+  const auto mark = MarkToPlace(identity_->FindRebuild(id), placement);
+  if (!mark.has_value()) return absl::OkStatus();
+  if (Group* const group = groups_->Touch(id); group != nullptr && !group->failed()) {
+    const raft::Raft& core = group->core();
+    if (core.leader() != 0 && core.configuration().Contains(core.id())) return absl::OkStatus();
+    group->Fail(absl::UnavailableError(mark->why()));
+  }
+  if (auto status = identity_->RecordRebuild(*mark); !status.ok()) return status;
+  if (Reached(RebuildStep::kMarked).ok()) Add(id);
+  return absl::OkStatus();
+}
+
+bool NodeRebuilds::KnowsPeers() const {
+  return std::ranges::all_of(rebuilds_, [](const auto& each) {
+    return each.second->mark().placed() || each.second->mark().planned();
+  });
+}
+
 std::map<GroupId, std::string> NodeRebuilds::Describe() const {
   std::map<GroupId, std::string> lines;
-  for (const auto& [id, rebuild] : rebuilds_) lines[id] = rebuild->Describe();
+  for (const auto& [id, rebuild] : rebuilds_) {
+    lines[id] = rebuild->mark().planned() ? "" : rebuild->Describe();
+  }
   return lines;
 }
 
 void NodeRebuilds::Tick(Peers& peers) {
   const int64_t now_ms = clock_->MonotonicMs();
   for (const auto& [id, rebuild] : rebuilds_) {
+    if (!rebuild->mark().placed() && !rebuild->mark().planned() && IsObserver(*groups_)) {
+      rebuild->Excuse();
+      SetRebuilding(options_.node_id, id, false);
+    }
     if (auto request = rebuild->Request(options_.node_id, now_ms, clock_->WallMs())) {
       peers.Broadcast(*request);
     }
     if (!rebuild->BeginReset(now_ms)) continue;
-    WorkerPool::Job job = [this, mark = rebuild->mark(), old = groups_->Find(id)](bool) {
-      if (!stopping_) inbox_->AddReset({mark.group(), Empty(mark, old)});
+    WorkerPool::Job job = [this, mark = rebuild->mark(), machine = groups_->machines().at(id),
+                           old = groups_->Find(id)](bool) {
+      if (!stopping_) inbox_->AddReset({mark.group(), Empty(mark, machine, old)});
     };
     if (workers_ == nullptr) workers_ = std::make_unique<WorkerPool>(2, SIZE_MAX);
     (void)workers_->Submit(job);
@@ -144,8 +190,7 @@ absl::Status NodeRebuilds::OnReply(const pb::RaftMessage& reply) {
 }
 
 // On a worker: other groups go on while a state machine is emptied. Each step may be done again.
-absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, Group* old) {
-  StateMachine* const machine = groups_->machines().at(mark.group());
+absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, StateMachine* machine, Group* old) {
   // It fed the state machine; what it did not tell it any more is told here.
   if (old != nullptr) old->StopApplying();
   machine->OnFollower();
@@ -161,6 +206,9 @@ absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, Group* old) {
   // A snapshot that was about to be installed goes with the rest.
   if (status.ok()) status = FinishInstall(SnapshotPaths(options_.directory, mark.group()));
   if (status.ok()) status = Reached(RebuildStep::kIntentGone);
+  if (status.ok() && mark.step() == pb::GroupRebuild::LEAVES) {
+    status = RemoveFilesOf(mark.group(), options_.directory);
+  }
   if (status.ok()) status = machine->Clear();
   if (status.ok()) status = Reached(RebuildStep::kCleared);
   if (status.ok()) status = writer_->WriteAndWait(std::move(reset));
@@ -170,7 +218,9 @@ absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, Group* old) {
 void NodeRebuilds::OnReset(const GroupReset& reset) {
   GroupRebuild& rebuild = *rebuilds_.at(reset.group);
   const absl::Status status = reset.status.ok() ? End(rebuild.mark()) : reset.status;
-  if (status.ok()) {
+  if (status.ok() && rebuild.mark().step() == pb::GroupRebuild::LEAVES) {
+    rebuilds_.erase(reset.group);
+  } else if (status.ok()) {
     emptied_.push_back(reset.group);
   } else {
     rebuild.OnResetFailed(status, clock_->MonotonicMs());
@@ -178,9 +228,11 @@ void NodeRebuilds::OnReset(const GroupReset& reset) {
 }
 
 absl::Status NodeRebuilds::End(pb::GroupRebuild mark) {
-  mark.set_step(pb::GroupRebuild::DONE);
+  mark.set_step(mark.step() == pb::GroupRebuild::LEAVES ? pb::GroupRebuild::LEFT
+                                                        : pb::GroupRebuild::DONE);
   mark.clear_configuration();
   if (auto status = identity_->RecordRebuild(mark); !status.ok()) return status;
+  if (mark.planned()) return Reached(RebuildStep::kDone);
   Log(LogLevel::kInfo, "raft.rebuild_learns",
       {{"node", options_.node_id}, {"group", mark.group()}, {"life", mark.life()}});
   metrics::GetCounter("openefs_raft_rebuilds_total",

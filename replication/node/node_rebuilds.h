@@ -34,13 +34,16 @@ class NodeRebuilds {
   absl::Status Recover(const std::map<GroupId, absl::Status>& condemned);
 
   bool Contains(GroupId id) const { return rebuilds_.contains(id); }
-  bool empty() const { return rebuilds_.empty(); }
-  // One line for people about each.
+  // No group is out that has a say in who is a peer.
+  bool KnowsPeers() const;
+  // One line for people about each; it is empty where nothing is damaged.
   std::map<GroupId, std::string> Describe() const;
 
   // A group of the running node is condemned; it takes no part from here on. Errors, here and
   // below: this node must not go on.
   absl::Status Begin(Group& group, const absl::Status& why, Outbox& outbox);
+  // As ReplicaNode::Place. NodeGroups has the machine.
+  absl::Status Place(const GroupPlacement& placement);
   // Requests that are due go to everybody.
   void Tick(Peers& peers);
   absl::Status OnReply(const pb::RaftMessage& reply);
@@ -54,7 +57,7 @@ class NodeRebuilds {
 
  private:
   void Add(GroupId id);
-  absl::Status Empty(const pb::GroupRebuild& mark, Group* old);
+  absl::Status Empty(const pb::GroupRebuild& mark, StateMachine* machine, Group* old);
   absl::Status End(pb::GroupRebuild mark);
   absl::Status Reached(RebuildStep step) const {
     return options_.rebuild_fault ? options_.rebuild_fault(step) : absl::OkStatus();

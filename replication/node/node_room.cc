@@ -20,8 +20,7 @@ constexpr uint64_t kForSnapshots = 4;
 }  // namespace
 
 bool NodeRoom::Lacks(GroupId group) const {
-  const auto found = lacking_.find(group);
-  return found != lacking_.end() && found->second.load(std::memory_order_relaxed);
+  return lacking_.at(group).load(std::memory_order_relaxed);
 }
 
 void NodeRoom::OnHeartbeatReply(const pb::RaftMessage& message) {

@@ -4,8 +4,8 @@
 
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <set>
+#include <vector>
 
 #include "common/clock.h"
 #include "replication/log/log_store.h"
@@ -18,9 +18,6 @@ class NodeRoom {
  public:
   NodeRoom(const ReplicaNodeOptions& options, const Clock* clock)
       : options_(options), clock_(clock) {}
-
-  // Before the loop runs.
-  void AddGroup(GroupId group) { lacking_[group] = false; }
 
   // ---- any thread; as ReplicaNode says ----
   void SetFull(bool full) { full_ = full; }
@@ -44,7 +41,8 @@ class NodeRoom {
   const Clock* const clock_;
 
   std::atomic<bool> full_{false};
-  std::map<GroupId, std::atomic<bool>> lacking_;  // written by the loop
+  std::vector<std::atomic<bool>> lacking_ =
+      std::vector<std::atomic<bool>>(kGroupIdLimit);  // by group; written by the loop
 
   int64_t began_ms_ = 0;         // when the loop began
   std::set<NodeId> full_peers_;  // as they said last

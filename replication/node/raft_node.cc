@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
 #include "common/random.h"
@@ -16,14 +17,14 @@ RaftNode::RaftNode(ReplicaNodeOptions options, Transport* transport, const Clock
     : options_(std::move(options)),
       transport_(transport),
       clock_(clock),
+      readable_until_us_(kGroupIdLimit),
       clocks_(options_.node_id, clock),
       in_flight_(options_.max_proposals_in_flight, options_.max_proposal_bytes_in_flight),
       room_(options_, clock) {}
 
 void RaftNode::AddGroup(GroupId group, StateMachine* machine) {
+  OPENEFS_CHECK(group < kGroupIdLimit);
   machines_[group] = machine;
-  readable_until_us_[group] = 0;
-  room_.AddGroup(group);
 }
 
 // ---- start and end
@@ -34,6 +35,10 @@ absl::Status RaftNode::Start() {
   if (status.ok()) status = rebuilds_->Recover(condemned_);
   if (status.ok() && peers_->formed()) status = OpenGroups();
   if (!status.ok()) return status;
+  for (const auto& [id, machine] : machines_) {
+    MutexLock lock(status_mu_);
+    PublishStatus(id);
+  }
   PublishStatuses();
   started_ = true;
   writer_->Start();
@@ -123,7 +128,7 @@ absl::Status RaftNode::OpenGroup(GroupId id) {
   if (auto status = groups_->Open(id); !status.ok()) return status;
   members_->OnOpened(*groups_->Find(id));
   MutexLock lock(status_mu_);
-  statuses_[id] = groups_->Find(id)->Status();
+  PublishStatus(id);
   return absl::OkStatus();
 }
 
@@ -187,6 +192,15 @@ void RaftNode::TransferLeadership(GroupId group, NodeId to, MemberCallback done)
   inbox_->AddMembers({group, {}, true, to, std::move(done)});
 }
 
+std::vector<GroupId> RaftNode::LedGroups() const {
+  std::vector<GroupId> led;
+  MutexLock lock(status_mu_);
+  for (const auto& [id, status] : statuses_) {
+    if (status.is_leader) led.push_back(id);
+  }
+  return led;
+}
+
 void RaftNode::HandOver(int64_t timeout_ms) {
   struct Waiting {
     Mutex mu;
@@ -195,8 +209,7 @@ void RaftNode::HandOver(int64_t timeout_ms) {
   };
   const auto waiting = std::make_shared<Waiting>();
   const int64_t end_ms = clock_->MonotonicMs() + timeout_ms;
-  for (const auto& [group, machine] : machines_) {
-    if (!Status(group).is_leader) continue;
+  for (const GroupId group : LedGroups()) {
     {
       MutexLock lock(waiting->mu);
       ++waiting->left;
@@ -217,9 +230,7 @@ void RaftNode::HandOver(int64_t timeout_ms) {
 // First the lease, then the clock: if it has not run out by then, it was good when it was looked
 // at, and what was applied then is all that anybody was told.
 bool RaftNode::MayReadAtOnce(GroupId group) const {
-  const auto until = readable_until_us_.find(group);
-  if (until == readable_until_us_.end()) return false;
-  const uint64_t until_us = until->second.load(std::memory_order_acquire);
+  const uint64_t until_us = readable_until_us_.at(group).load(std::memory_order_acquire);
   return until_us != 0 && ReadLeaseTimeUs(*clock_) < until_us;
 }
 
@@ -233,18 +244,22 @@ void RaftNode::SendDigests(GroupId group, const std::vector<StateDigest>& digest
     added->set_index(digest.index);
     added->set_hash(digest.hash);
   }
-  peers_->Broadcast(message);
+  Outbox outbox(peers_.get());
+  for (const NodeId member : Status(group).configuration.Members()) {
+    message.set_to(member);
+    if (member != options_.node_id) outbox.Add(message);
+  }
+  outbox.Send();
 }
 
 void RaftNode::Fail(GroupId group, absl::Status why) {
-  if (machines_.contains(group)) inbox_->AddFailure({group, std::move(why)});
+  inbox_->AddFailure({group, std::move(why)});
 }
 
 void RaftNode::Rebuild(GroupId group, absl::Status why) {
-  if (!machines_.contains(group)) return;
   if (running_.load(std::memory_order_acquire)) {
     inbox_->AddFailure({group, std::move(why), true});
-  } else {
+  } else if (machines_.contains(group)) {
     condemned_[group] = std::move(why);
   }
 }
@@ -310,7 +325,7 @@ void RaftNode::EndTurn() {
   snapshots_->Serve();
   if (!out.configurations.empty()) {
     // Who belongs to groups that are rebuilt is not known here.
-    GiveUpIf(members_->Note(out.configurations, rebuilds_->empty()));
+    GiveUpIf(members_->Note(out.configurations, rebuilds_->KnowsPeers()));
   }
   // Before anybody hears what may end the lease.
   for (const Group* group : touched) PublishLease(group->id(), group->ReadableUntilUs());
@@ -340,6 +355,8 @@ void RaftNode::Dispatch(LoopInput& in) {
     for (const auto& [id, group] : groups_->all()) groups_->Touch(id)->Fail(in.log_failure);
   }
   for (const GroupFailure& failure : in.failures) OnFailure(failure);
+  // Before resets: a group whose mark they end is opened at the end of this turn.
+  for (const GroupPlacement& placement : in.placements) OnPlacement(placement);
   for (const GroupReset& reset : in.resets) rebuilds_->OnReset(reset);
   for (const PersistedWrite& write : in.persisted) {
     groups_->Touch(write.group)->OnPersisted(write.write_id);
@@ -418,7 +435,9 @@ void RaftNode::OnFailure(const GroupFailure& failure) {
   Group* const group = groups_->Touch(failure.group);
   if (group == nullptr) return;
   if (!failure.rebuild) return group->Fail(failure.why);
-  if (gave_up_ || rebuilds_->Contains(failure.group)) return;
+  const pb::GroupRebuild* const mark = peers_->identity().FindRebuild(failure.group);
+  const bool has_left = mark != nullptr && mark->step() == pb::GroupRebuild::LEFT;
+  if (gave_up_ || has_left || rebuilds_->Contains(failure.group)) return;
   const raft::Raft& core = group->core();
   const bool needed =
       core.leads() &&
@@ -436,6 +455,15 @@ void RaftNode::OnMemberRequest(MemberRequest request) {
   absl::Status status = members_->Check(*group, request.change);
   if (!status.ok()) return request.done(std::move(status));
   group->Add(std::move(request));
+}
+
+void RaftNode::OnPlacement(const GroupPlacement& placement) {
+  if (gave_up_ || !groups_opened_) return;
+  AddGroup(placement.group, placement.machine);
+  GiveUpIf(rebuilds_->Place(placement));
+  if (rebuilds_->Contains(placement.group)) snapshots_->Release(placement.group);
+  MutexLock lock(status_mu_);
+  PublishStatus(placement.group);
 }
 
 void RaftNode::TickPeers() {
@@ -462,9 +490,19 @@ void RaftNode::PublishLease(GroupId id, uint64_t readable_until_us) {
   readable_until_us_.at(id).store(readable_until_us, std::memory_order_release);
 }
 
+void RaftNode::PublishStatus(GroupId id) {
+  const Group* const group = groups_->Find(id);
+  GroupStatus& status = statuses_[id] =
+      group == nullptr ? GroupStatus{.group = id} : group->Status();
+  if (const pb::GroupRebuild* const mark = peers_->identity().FindRebuild(id)) {
+    status.life = mark->life();
+    status.placed = IsPlacedHere(*mark);
+  }
+}
+
 void RaftNode::PublishStatuses() {
   MutexLock lock(status_mu_);
-  for (const Group* group : groups_->touched()) statuses_[group->id()] = group->Status();
+  for (const Group* group : groups_->touched()) PublishStatus(group->id());
   for (auto& [id, line] : rebuilds_->Describe()) {
     statuses_[id].group = id;
     statuses_[id].rebuild = line;
@@ -495,6 +533,18 @@ void RaftNode::GiveUpIf(const absl::Status& why) {
   peers_->Leave();
   PublishState(why);
   if (options_.on_fatal) options_.on_fatal(why);
+}
+
+absl::StatusOr<std::map<GroupId, bool>> FindPlacedGroups(const std::string& directory,
+                                                         NodeId node) {
+  std::map<GroupId, bool> groups;
+  if (!Identity::Exists(directory)) return groups;
+  const auto identity = Identity::Open(directory, node, SystemRandom::Get());
+  if (!identity.ok()) return identity.status();
+  for (const auto& [id, mark] : (*identity)->rebuilds()) {
+    if (mark.placed()) groups[id] = mark.step() != pb::GroupRebuild::LEFT;
+  }
+  return groups;
 }
 
 std::unique_ptr<ReplicaNode> MakeReplicaNode(ReplicaNodeOptions options, Transport* transport,

@@ -41,6 +41,7 @@ class RaftNode final : public ReplicaNode {
   void AddGroup(GroupId group, StateMachine* machine) override;
   absl::Status Start() override;
   void Stop() override;
+  void Place(GroupPlacement placement) override { inbox_->AddPlacement(std::move(placement)); }
   void Propose(GroupId group, std::string data, std::shared_ptr<ProposalContext> context) override;
   void ReadBarrier(GroupId group, absl::AnyInvocable<void(absl::Status)> done) override;
   void AppendVolatile(GroupId group, VolatileEntry entry,
@@ -84,9 +85,12 @@ class RaftNode final : public ReplicaNode {
   void OnRebuildAsked(const pb::RaftMessage& asked);
   void OnFailure(const GroupFailure& failure);
   void OnMemberRequest(MemberRequest request);
+  void OnPlacement(const GroupPlacement& placement);
   void TickPeers();
   void PublishLease(GroupId id, uint64_t readable_until_us);
+  void PublishStatus(GroupId id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(status_mu_);
   void PublishStatuses();
+  std::vector<GroupId> LedGroups() const;
   void PublishState(const absl::Status& fatal);
   // Unless `why` is OK: this node takes no part any more.
   void GiveUpIf(const absl::Status& why);
@@ -95,12 +99,12 @@ class RaftNode final : public ReplicaNode {
   const ReplicaNodeOptions options_;
   Transport* const transport_;
   const Clock* const clock_;
-  NodeGroups::Machines machines_;
-  std::map<GroupId, std::atomic<uint64_t>> readable_until_us_;  // written by the loop
-  std::map<GroupId, absl::Status> condemned_;                   // before Start
+  std::vector<std::atomic<uint64_t>> readable_until_us_;  // by group; written by the loop
+  std::map<GroupId, absl::Status> condemned_;             // before Start
   bool started_ = false;
   std::atomic<bool> running_{false};  // since Start
 
+  NodeGroups::Machines machines_;  // once the loop runs, in its turns only
   VoterClocks clocks_;
   InFlight in_flight_;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();  // answers may come late

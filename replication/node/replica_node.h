@@ -18,6 +18,7 @@
 #include "common/crypto/root_key.h"
 #include "common/disk/file_system.h"
 #include "common/ids.h"
+#include "replication/node/group_placement.h"
 #include "replication/node/group_rebuild.h"
 #include "replication/node/membership.h"
 #include "replication/node/snapshot_step.h"
@@ -104,6 +105,8 @@ struct GroupStatus {
   bool configuration_committed = false;
   std::string rebuild;  // why it is being rebuilt and what that waits for; empty: it is not
   bool quiet = false;   // nothing is outstanding, no heartbeats are sent: quiet.h
+  uint64_t life = 0;    // how often this replica began anew
+  bool placed = false;  // ReplicaNode::Place has brought it here, and has not taken it away
 };
 
 class ReplicaNode {
@@ -111,6 +114,7 @@ class ReplicaNode {
   virtual ~ReplicaNode() = default;  // stops, as Stop
 
   // Before Start: the groups of this node and their state machines, which must outlive the node.
+  // Ids are below kGroupIdLimit.
   virtual void AddGroup(GroupId group, StateMachine* machine) = 0;
 
   // Opens the log, replays what the state machines have not got, and begins. A log of another node
@@ -119,6 +123,11 @@ class ReplicaNode {
   // the first time takes no part before it has met its peers: peers.h.
   virtual absl::Status Start() = 0;
   virtual void Stop() = 0;
+
+  // Brings a group to this node while it runs, or takes it away; Status tells when that is durable.
+  // It may come to nothing, and is then asked again. After a restart the group is added as any
+  // other (FindPlacedGroups). Any thread; never blocks.
+  virtual void Place(GroupPlacement) {}
 
   // Appends `data` as one entry if this node leads. `context` hears of it as ProposalContext says.
   // Never blocks; any thread. Beyond the limits in flight it is dropped as UNAVAILABLE.
@@ -191,6 +200,10 @@ class ReplicaNode {
   virtual GroupStatus Status(GroupId group) const = 0;
   virtual NodeState State() const = 0;
 };
+
+// The groups that Place has ever brought to the node whose log is in `directory`. False stands for
+// those that have left and need no state machine. Errors: as Identity::Open.
+absl::StatusOr<std::map<GroupId, bool>> FindPlacedGroups(const std::string& directory, NodeId node);
 
 // The transport must outlive the node.
 std::unique_ptr<ReplicaNode> MakeReplicaNode(ReplicaNodeOptions options, Transport* transport,

@@ -180,6 +180,13 @@ absl::Status RemoveWhole(const std::string& path) {
   return absl::OkStatus();
 }
 
+absl::Status RemoveTree(const std::string& path) {
+  std::error_code error;
+  const bool was_there = fs::remove_all(path, error) > 0;
+  if (error) return Failed("remove", path, error.message());
+  return was_there ? SyncDirectory(path.substr(0, path.rfind('/'))) : absl::OkStatus();
+}
+
 absl::Status EnsureSnapshotDirectory(const SnapshotPaths& paths) {
   std::error_code error;
   fs::create_directories(paths.base(), error);

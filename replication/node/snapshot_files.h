@@ -76,6 +76,8 @@ absl::Status FinishInstall(const SnapshotPaths& paths);
 
 // Removes a directory so that a crash leaves it whole or gone. No such directory: OK.
 absl::Status RemoveWhole(const std::string& path);
+// The same in place, for what the caller removes again after a crash.
+absl::Status RemoveTree(const std::string& path);
 
 // Makes the group's directory, if it is not there; durable either way.
 absl::Status EnsureSnapshotDirectory(const SnapshotPaths& paths);

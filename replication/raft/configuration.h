@@ -17,9 +17,8 @@
 
 namespace openefs::replication::raft {
 
-// Voters and learners together. More voters make every write dearer without need; learners are few
-// and pass.
-inline constexpr size_t kMaxMembers = 32;
+// Voters and learners together. Voters are few, but every metadata node observes the system group.
+inline constexpr size_t kMaxMembers = 512;
 inline constexpr size_t kMaxNoteBytes = 1024;  // an address and two identifiers
 
 struct Configuration {

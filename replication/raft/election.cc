@@ -59,7 +59,7 @@ void Raft::BecomeFollower(uint64_t term, NodeId leader) {
 // vote by an entry that may not be committed may be the only one whose log can win, although its
 // own vote does not count (thesis 4.2.2).
 bool Raft::MayBeElected() const {
-  if (installing_.has_value()) return false;
+  if (installing_.has_value() || log_.last_index() < options_.votes_from_index) return false;
   if (configuration().IsVoter(options_.id)) return true;
   return !configuration_committed() &&
          history_.At(history_.current_index() - 1).IsVoter(options_.id);
@@ -137,6 +137,7 @@ void Raft::BecomeLeader() {
 
 bool Raft::LogIsUpToDate(const pb::RaftMessage& m) const {
   if (options_.planted_bug == PlantedBug::kVoteForStaleLog) return true;
+  if (log_.last_index() < options_.votes_from_index) return false;
   return m.log_term() > log_.last_term() ||
          (m.log_term() == log_.last_term() && m.log_index() >= log_.last_index());
 }

@@ -89,6 +89,9 @@ struct RaftOptions {
   // leading, it would keep everybody waiting until it had applied them. Without a leader they
   // become no more, so it stands in the end. Above what is under way in a follower that keeps up.
   uint64_t max_unapplied_to_lead = 2048;
+  // A replica that was emptied neither votes nor stands until its log reaches the entry that made
+  // it a learner. A member that has slept since an earlier configuration would count its vote.
+  uint64_t votes_from_index = 0;
   PlantedBug planted_bug = PlantedBug::kNone;
 };
 

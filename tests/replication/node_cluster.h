@@ -202,6 +202,7 @@ class NodeCluster {
   ReplicaNodeOptions options;
   NodeId condemned = 0;                   // starts with a state that is known to be wrong
   std::map<NodeId, const Clock*> clocks;  // the system's, if it has no other
+  std::map<NodeId, std::map<GroupId, StateMachine*>> placed;  // for groups that Place may bring
 
   // The logs of all nodes are on disks in memory, which outlive the nodes. Before the first start.
   void UseMemoryDisks() {
@@ -221,6 +222,9 @@ class NodeCluster {
     transports_[id] = network_->MakeTransport(id);
     std::shared_ptr<ReplicaNode> node = MakeReplicaNode(o, transports_[id].get(), clock);
     node->AddGroup(kGroup, machines_[id].get());
+    for (const auto& [group, machine] : placed[id]) {
+      if (FindPlacedGroups(o.directory, id).value()[group]) node->AddGroup(group, machine);
+    }
     if (id == condemned) node->Rebuild(kGroup, absl::DataLossError("condemned"));
     const absl::Status started = node->Start();
     const std::lock_guard<std::mutex> lock(nodes_mu_);

@@ -83,6 +83,30 @@ Raft MakeLeader(RaftOptions options = {}) {
   return raft;
 }
 
+// Node 1 has slept since nodes 1 to 3 were the voters. Node 2 has left, was emptied, and is back.
+TEST_CASE("an emptied replica neither votes nor stands before it has the entry that added it") {
+  RaftOptions options;
+  options.votes_from_index = 2;
+  Raft raft = MakeRaft(2, Voters({1, 2, 3}), options);
+  const auto votes_in = [&](uint64_t term) {
+    M request = Message(M::VOTE, 1, 2, term);
+    request.set_log_index(9);
+    request.set_log_term(term - 1);
+    request.set_transfer(true);
+    raft.Step(request);
+    return !Drain(raft).back().reject();
+  };
+  raft.Campaign();
+  CHECK(Drain(raft).empty());
+  CHECK_FALSE(votes_in(2));
+  M append = Append(3, 2, 3, 0, 0);
+  AddEntry(append, 1, 1);
+  AddEntry(append, 2, 3);
+  raft.Step(append);
+  Drain(raft);
+  CHECK(votes_in(4));
+}
+
 TEST_CASE("configurations: what is valid") {
   CHECK(IsValid(Voters({1})));
   CHECK(IsValid({{1, 2, 4}, {1, 2, 3}, {3, 5}}));  // 3 becomes a learner

@@ -1,0 +1,142 @@
+// Groups that come to running nodes and go.
+#include <catch2/catch.hpp>
+#include <random>
+#include <set>
+#include "node_cluster.h"
+
+namespace openefs::replication::testing {
+namespace {
+
+constexpr GroupId kPlaced = 7;
+constexpr NodeId kNodes = 5;
+
+// Three voters and two observers, and one group that moves among them.
+class Placing {
+ public:
+  Placing() {
+    for (NodeId id = 1; id <= kNodes; ++id) cluster.placed[id][kPlaced] = &machines[id];
+    for (NodeId id = 1; id <= kNodes; ++id) REQUIRE(cluster.Start(id).ok());
+    for (const NodeId id : {4, 5}) {
+      MemberChange change = cluster.Adding(id);
+      change.add.set_observer(true);
+      REQUIRE(NodeCluster::Eventually(
+          [&] { return cluster.Change(cluster.WaitForLeader(), change).ok(); }));
+    }
+    for (const NodeId id : voters) Place(id, true);
+  }
+
+  void Place(NodeId id, bool here) {
+    REQUIRE(NodeCluster::Eventually([&] {
+      cluster.node(id).Place({kPlaced, &machines[id], {1, 2, 3}, here});
+      return cluster.node(id).Status(kPlaced).placed == here;
+    }));
+  }
+
+  // 0: none of those that run leads.
+  NodeId Leader() {
+    for (NodeId id = 1; id <= kNodes; ++id) {
+      if (cluster.Running(id) && cluster.node(id).Status(kPlaced).is_leader) return id;
+    }
+    return 0;
+  }
+
+  void Write() {
+    REQUIRE(NodeCluster::Eventually([&] {
+      const NodeId leader = Leader();
+      if (leader == 0) return false;
+      const auto context = std::make_shared<TestContext>();
+      cluster.node(leader).Propose(kPlaced, std::to_string(++proposed), context);
+      return context->Wait().ok();
+    }));
+    acknowledged.insert(std::to_string(proposed));
+  }
+
+  // `to` has been given the group.
+  void Replace(NodeId from, NodeId to) {
+    voters.erase(from);
+    voters.insert(to);
+    MemberChange change = cluster.Adding(to, from);
+    change.add.set_life(cluster.node(to).Status(kPlaced).life);
+    REQUIRE(NodeCluster::Eventually([&] {
+      const NodeId leader = Leader();
+      if (leader == 0) return false;
+      const GroupStatus status = cluster.node(leader).Status(kPlaced);
+      const raft::Configuration& now = status.configuration;
+      if (!now.Contains(to))
+        cluster.node(leader).ChangeMembers(kPlaced, change, [](const auto&) {});
+      return status.configuration_committed && !now.joint() &&
+             std::ranges::equal(now.voters, voters);
+    }));
+  }
+
+  void Restart(NodeId id) {
+    cluster.Kill(id);
+    machines[id].LoseUnflushed();
+    REQUIRE(cluster.Start(id).ok());
+  }
+
+  bool HasAll(NodeId id) {
+    const std::vector<std::string> values = machines[id].Values();
+    return std::ranges::includes(std::set(values.begin(), values.end()), acknowledged);
+  }
+
+  std::map<NodeId, MemoryMachine> machines;
+  NodeCluster cluster{3, 2};
+  std::set<NodeId> voters = {1, 2, 3};
+  int proposed = 0;
+  std::set<std::string> acknowledged;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Placing, "a group moves from node to node and back while they are restarted") {
+  std::mt19937 random(GENERATE(1, 2));
+  const auto pick = [&](bool voter) {
+    NodeId id = 0;
+    while (id == 0 || voters.contains(id) != voter) id = random() % kNodes + 1;
+    return id;
+  };
+  for (int move = 0; move < 12; ++move) {
+    const NodeId from = pick(true);
+    const NodeId to = pick(false);
+    Write();
+    Place(to, true);
+    if (random() % 2 == 0) Restart(to);
+    Replace(from, to);
+    if (random() % 2 == 0) Restart(pick(true));
+    Place(from, false);
+    if (random() % 2 == 0) Restart(from);
+  }
+  for (NodeId id = 1; id <= kNodes; ++id) {
+    CHECK(NodeCluster::Eventually(
+        [&] { return voters.contains(id) ? HasAll(id) : machines[id].AppliedIndex() == 0; }));
+    CHECK(cluster.node(id).State().fatal == absl::OkStatus());
+  }
+  CHECK(ToString(cluster.node(1).Status(kGroup).configuration) == "1,2,3 learners 4,5");
+}
+
+TEST_CASE_METHOD(Placing, "first voters that a group has left do not begin it anew") {
+  Write();
+  for (const NodeId from : {1, 2}) {
+    Place(from + 3, true);
+    Replace(from, from + 3);
+    Place(from, false);
+  }
+  for (const NodeId id : voters) cluster.Kill(id);
+  for (const NodeId id : {1, 2}) Place(id, true);
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));  // five elections
+  CHECK(Leader() == 0);
+  for (const NodeId id : voters) REQUIRE(cluster.Start(id).ok());
+  Replace(4, 1);
+  CHECK(NodeCluster::Eventually([&] { return HasAll(1); }));
+}
+
+TEST_CASE_METHOD(Placing, "an observer takes the place of a voter") {
+  REQUIRE(NodeCluster::Eventually(
+      [&] { return cluster.Change(cluster.WaitForLeader(), cluster.Adding(4, 1)).ok(); }));
+  CHECK(NodeCluster::Eventually([&] {
+    return ToString(cluster.node(5).Status(kGroup).configuration) == "2,3,4 learners 5";
+  }));
+}
+
+}  // namespace openefs::replication::testing
