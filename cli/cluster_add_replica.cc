@@ -1,4 +1,4 @@
-// `openefs cluster add-replica`: one more metadata replica for every group.
+// `openefs cluster add-replica`: one more metadata replica for the system group and group 1.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>
@@ -22,7 +22,7 @@ int RunAddReplica(const AddOptions& options) {
   if (!admin.ok()) return ReportError(admin.status());
   const absl::Status status = admin->Add(options.node, options.address, 0);
   if (!status.ok()) return ReportError(status);
-  std::printf("node %u is a voter of every group\n", options.node);
+  std::printf("node %u is a voter of groups 0 and 1\n", options.node);
   return 0;
 }
 
@@ -31,7 +31,8 @@ int RunAddReplica(const AddOptions& options) {
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<AddOptions>();
   CLI::App* add = cluster.add_subcommand(
-      "add-replica", "Makes a new metadata node a member, once it has copied what the others have");
+      "add-replica",
+      "Makes a new metadata node one more voter of groups 0 and 1, once it has copied them");
   AddClusterLocationOptions(*add, &options->location);
   add->add_option("--node", options->node, "Id of the new node, never used before")->required();
   add->add_option("--address", options->address,

@@ -197,6 +197,7 @@ class Join {
     if (!nodes.ok()) return nodes.status();
     std::map<NodeId, MetadataNodeConfig> members;
     for (const auto& [group, view] : nodes->LeadersViews()) {
+      if (IsPlacedGroup(group)) continue;
       for (const NodeId voter : view.voters()) {
         const auto known = nodes->addresses().find(voter);
         members[voter] = {voter, nodes->AzOf(voter),

@@ -20,6 +20,7 @@
 #include "cli/roles/report.h"
 #include "common/log.h"
 #include "control/fragment_places.h"
+#include "control/groups/draining.h"
 #include "control/membership/data_node_admin.h"
 #include "control/membership/metadata_places.h"
 #include "control/system_client.h"
@@ -149,6 +150,7 @@ class Leave {
     std::set<GroupId> led;
     NodeId other = 0;
     for (const auto& [id, group] : nodes.LeadersViews()) {
+      if (IsPlacedGroup(id)) continue;
       if (group.leader() == self) led.insert(id);
       for (const NodeId voter : group.voters()) {
         if (voter != self && nodes.nodes().contains(voter)) other = voter;
@@ -164,7 +166,9 @@ class Leave {
     auto nodes = ConnectToReplicas({.config = config_});
     if (!nodes.ok()) return nodes.status();
     if (absl::Status handed = HandOver(*nodes, own->config.node_id); !handed.ok()) return handed;
-    if (absl::Status removed = nodes->Remove(own->config.node_id); !removed.ok()) return removed;
+    const absl::Status removed =
+        control::DrainAndRemove(*nodes, *cluster_.client, own->config.node_id);
+    if (!removed.ok()) return removed;
     metadata::RecordStore records(cluster_.client.get());
     return control::LeaveMetadataPlace(records, own->config.rpc_listen);
   }

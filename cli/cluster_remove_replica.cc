@@ -1,4 +1,4 @@
-// `openefs cluster remove-replica`: one metadata replica less in every group.
+// `openefs cluster remove-replica`: a metadata node gives its groups away and goes.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>
@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "control/groups/draining.h"
 #include "control/membership/metadata_places.h"
 
 namespace openefs::cli {
@@ -17,21 +18,17 @@ struct RemoveOptions {
   NodeId node = 0;
 };
 
-// The next host of its zone that joins gets a replica.
-absl::Status LeavePlace(const ClusterLocation& location, const std::string& address) {
-  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
-  if (!cluster.ok()) return cluster.status();
-  metadata::RecordStore records(cluster->client.get());
-  return control::LeaveMetadataPlace(records, address);
-}
-
 int RunRemoveReplica(const RemoveOptions& options) {
   absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return ReportError(admin.status());
   const auto address = admin->addresses().find(options.node);
   const std::string place = address == admin->addresses().end() ? "" : address->second;
-  absl::Status status = admin->Remove(options.node);
-  if (status.ok()) status = LeavePlace(options.location, place);
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  if (!cluster.ok()) return ReportError(cluster.status());
+  absl::Status status = control::DrainAndRemove(*admin, *cluster->client, options.node);
+  metadata::RecordStore records(cluster->client.get());
+  // The next host of its zone that joins gets a replica.
+  if (status.ok()) status = control::LeaveMetadataPlace(records, place);
   if (!status.ok()) return ReportError(status);
   std::printf("node %u is in no group any more; its process can be stopped\n", options.node);
   return 0;

@@ -55,7 +55,8 @@ std::vector<RoleToRestart> FindRoles(const std::vector<HostRole>& all) {
 std::string FindMissing(const std::string& config) {
   const auto nodes = ConnectToReplicas({.config = config});
   if (!nodes.ok()) return std::string(nodes.status().message());
-  if (!nodes->Serve()) return "a group of metadata replicas has no leader";
+  if (nodes->LeadersViews().size() != nodes->Groups().size())
+    return "a group of metadata replicas has no leader";
   for (const auto& [id, group] : nodes->LeadersViews()) {
     for (const NodeId voter : group.voters()) {
       const auto status = nodes->nodes().find(voter);

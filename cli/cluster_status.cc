@@ -43,6 +43,9 @@ std::string DescribeMembers(const pb::MetadataNodeStatus::Group& group) {
   if (group.learners_size() > 0) {
     absl::StrAppend(&text, ", learners ", absl::StrJoin(group.learners(), ","));
   }
+  if (group.observers_size() > 0) {
+    absl::StrAppend(&text, ", observers ", absl::StrJoin(group.observers(), ","));
+  }
   if (!group.configuration_committed()) absl::StrAppend(&text, ", a change is under way");
   return text;
 }
@@ -91,7 +94,8 @@ std::string DescribeClock(int64_t ahead_ms) {
 
 std::string DescribeNode(const pb::MetadataNodeStatus& status) {
   if (!status.failure().empty()) return absl::StrCat("OUT OF SERVICE: ", status.failure());
-  if (!status.formed()) return "waits for its peers, or to be added (cluster add-replica)";
+  if (!status.formed())
+    return "waits for its peers, or to be added (cluster add-replica, add-node)";
   std::string text = absl::StrCat("in service", DescribeClock(status.clock_off_ms()));
   if (status.full())
     absl::StrAppend(&text, ", DISK FULL (", status.free_bytes() >> 20, " MiB left)");
@@ -310,8 +314,10 @@ absl::Status PrintStatus(const MetadataNodes& metadata, ClusterConnection& clust
   PrintPlacementGroups(state->cluster.map(), state->cluster.time_ms());
   PrintRepairs(state->backlog, state->cluster.map());
   std::printf("file systems\n");
+  const auto led = metadata.LeadersViews();
   for (const pb::FileSystem& fs : state->cluster.file_systems()) {
-    std::printf("  %s\n", fs.name().c_str());
+    std::printf("  %s  in group %u%s\n", fs.name().c_str(), fs.groups(0),
+                led.contains(fs.groups(0)) ? "" : ", WHICH HAS NO LEADER");
   }
   PrintRootKey(state->root_key);
   PrintNameClashes(state->clashes);

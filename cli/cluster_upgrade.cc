@@ -10,22 +10,16 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "control/bootstrap.h"
+#include "control/system_client.h"
 
 namespace openefs::cli {
 namespace {
-
-std::set<NodeId> MembersOf(const pb::MetadataNodeStatus::Group& group) {
-  std::set<NodeId> members(group.voters().begin(), group.voters().end());
-  members.insert(group.voters_outgoing().begin(), group.voters_outgoing().end());
-  members.insert(group.learners().begin(), group.learners().end());
-  return members;
-}
 
 // What every replica of the group can apply. One that does not answer may run any build.
 absl::StatusOr<uint32_t> CommonRules(const control::ReplicaAdmin& admin,
                                      const pb::MetadataNodeStatus::Group& group) {
   uint32_t common = UINT32_MAX;
-  for (const NodeId member : MembersOf(group)) {
+  for (const NodeId member : control::MembersOf(group)) {
     const auto status = admin.nodes().find(member);
     if (status == admin.nodes().end()) {
       return absl::UnavailableError(absl::StrCat(
@@ -37,18 +31,36 @@ absl::StatusOr<uint32_t> CommonRules(const control::ReplicaAdmin& admin,
   return common;
 }
 
+// An older one would tell clients that a file system in a placed group does not exist.
+absl::Status CheckFrontEnds(metadata::MetadataClient& client) {
+  pb::Operation list;
+  list.mutable_list_front_ends();
+  const auto listed = control::ExecuteOne(client, kSystemGroup, std::move(list));
+  if (!listed.ok()) return listed.status();
+  for (const pb::FrontEnd& front_end : listed->front_ends().front_ends()) {
+    if (front_end.knows_groups()) continue;
+    return absl::FailedPreconditionError(absl::StrCat("the front-end on ", front_end.host(), " in ",
+                                                      front_end.az(),
+                                                      " runs an older build: upgrade it first"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Upgrade(const ClusterLocation& location) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
   if (!cluster.ok()) return cluster.status();
   const absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(location);
   if (!admin.ok()) return admin.status();
+  if (absl::Status are_new = CheckFrontEnds(*cluster->client); !are_new.ok()) return are_new;
   const auto views = admin->LeadersViews();
   for (const GroupId id : admin->Groups()) {
     const auto view = views.find(id);
     if (view == views.end()) {
       return absl::UnavailableError(absl::StrCat("group ", id, " has no leader: try again"));
     }
-    const absl::StatusOr<uint32_t> common = CommonRules(*admin, view->second);
+    // A placed group may move to any node, and the system group has them all.
+    const auto common =
+        CommonRules(*admin, IsPlacedGroup(id) ? views.at(kSystemGroup) : view->second);
     if (!common.ok()) return common.status();
     const uint32_t now = view->second.rules();
     if (*common <= now) {

@@ -28,6 +28,7 @@ void AddClusterDrainCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRemoveCommand(CLI::App& cluster, int* exit_code);
 void AddClusterReplaceDiskCommand(CLI::App& cluster, int* exit_code);
 void AddClusterFormatCommand(CLI::App& cluster, int* exit_code);
+void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code);

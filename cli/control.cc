@@ -11,14 +11,32 @@
 #include "cli/roles/remote_blobs.h"
 #include "cli/roles/role_process.h"
 #include "common/clock.h"
+#include "common/config/members_file.h"
 #include "common/files.h"
 #include "common/random.h"
 #include "control/api/network.h"
 #include "control/control_role.h"
+#include "control/membership/replica_admin.h"
 #include "control/outside_kms/outside_kms.h"
 
 namespace openefs::cli {
 namespace {
+
+std::map<NodeId, std::string> MetadataAddresses(const RoleConfig& config) {
+  std::map<NodeId, std::string> addresses;
+  for (const auto& node : config.metadata_nodes) addresses[node.id] = node.address;
+  return addresses;
+}
+
+// Those of the configuration may all be gone by the time that this process gets the job.
+control::ConnectReplicas ReplicasOf(RoleConfig config, calls::SecurityPtr security) {
+  return [config = std::move(config), security = std::move(security)](auto signal) mutable {
+    if (!config.members_file.empty())
+      AddRememberedMembers(config.members_file, &config.metadata_nodes);
+    return std::make_unique<control::ReplicaAdmin>(MetadataAddresses(config), security, nullptr,
+                                                   signal);
+  };
+}
 
 class ControlProcess final : public RunningRole {
  public:
@@ -30,7 +48,7 @@ class ControlProcess final : public RunningRole {
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or("")) {}
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)) {}
 
   ~ControlProcess() override {
     if (kms_ != nullptr) kms_->Stop();  // for which the API would wait
@@ -41,14 +59,12 @@ class ControlProcess final : public RunningRole {
     if (config.api_listen.empty()) return absl::OkStatus();
     std::vector<control::ZoneSubnet> subnets;
     for (const SubnetConfig& subnet : config.subnets) subnets.push_back({subnet.az, subnet.cidr});
-    std::map<NodeId, std::string> metadata_nodes;
-    for (const auto& node : config.metadata_nodes) metadata_nodes[node.id] = node.address;
     control::Network network =
         control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
     if (config.kms) network.kms = config.kms->endpoint;
-    api_ =
-        std::make_unique<ApiRole>(client_.get(), metadata_nodes, security_, std::move(network),
-                                  config.api_limits, root_key_, kms_, ListenAt(config.api_listen));
+    api_ = std::make_unique<ApiRole>(client_.get(), MetadataAddresses(config), security_,
+                                     std::move(network), config.api_limits, root_key_, kms_,
+                                     ListenAt(config.api_listen));
     return api_->Start();
   }
 

@@ -12,6 +12,7 @@
 #include "cli/roles/fs_settings.h"
 #include "cli/roles/mount_targets.h"
 #include "common/random.h"
+#include "control/groups/group_choice.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -25,6 +26,7 @@ struct CreateOptions : EfsOptions {
   bool no_encryption = false;
   std::string kms_key;
   std::string zone;
+  std::string metadata_replicas;
   FsSettings settings;
 };
 
@@ -32,7 +34,12 @@ json::object Request(const CreateOptions& options) {
   json::object request = ModeMembers(options.settings);
   request["CreationToken"] = absl::BytesToHexString(SystemRandom::Get()->Bytes(16));
   if (!options.zone.empty()) request["AvailabilityZoneName"] = options.zone;
-  if (!options.name.empty()) request["Tags"] = {{{"Key", "Name"}, {"Value", options.name}}};
+  json::array tags;
+  if (!options.name.empty()) tags.push_back({{"Key", "Name"}, {"Value", options.name}});
+  if (!options.metadata_replicas.empty()) {
+    tags.push_back({{"Key", control::kReplicasTag}, {"Value", options.metadata_replicas}});
+  }
+  if (!tags.empty()) request["Tags"] = std::move(tags);
   if (options.no_encryption) request["Encrypted"] = false;
   if (!options.kms_key.empty()) {
     request["Encrypted"] = true;
@@ -113,6 +120,10 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->excludes(plain);
   create->add_option("--zone", options->zone,
                      "One Zone: keep its data in this zone alone, and lose it with the zone");
+  create
+      ->add_option("--metadata-replicas", options->metadata_replicas,
+                   "6: its names outlast the loss of a zone and one more node")
+      ->check(CLI::IsMember({"3", "6"}));
   AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {

@@ -209,11 +209,14 @@ int CheckLive(const FsckOptions& options) {
   }
   Outcome outcome;
   bool found = false;
-  for (size_t i = 0; i < cluster->metadata_nodes.size(); ++i) {
-    const NodeId node = cluster->metadata_nodes[i].node_id;
+  std::map<NodeId, std::string> configured;
+  for (const RoleAddress& node : cluster->metadata_nodes) configured[node.node_id] = node.address;
+  control::MetadataNodes nodes(configured, cluster->security);
+  nodes.Refresh();
+  for (const auto& [node, address] : nodes.addresses()) {
     if (options.node != 0 && options.node != node) continue;
     found = true;
-    CheckNode(node, *cluster->channels[i], &outcome);
+    CheckNode(node, *nodes.ChannelTo(node), &outcome);
   }
   if (!found) {
     outcome.NotChecked(absl::StrCat("node ", options.node),

@@ -36,6 +36,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterDrainCommand(*cluster, exit_code);
   AddClusterRemoveCommand(*cluster, exit_code);
   AddClusterReplaceDiskCommand(*cluster, exit_code);
+  AddClusterAddNodeCommand(*cluster, exit_code);
   AddClusterAddReplicaCommand(*cluster, exit_code);
   AddClusterRemoveReplicaCommand(*cluster, exit_code);
   AddClusterReplaceReplicaCommand(*cluster, exit_code);

@@ -10,6 +10,7 @@
 #include "common/mutex.h"
 #include "control/enrolment/enrolment_service.h"
 #include "control/membership/own_replica.h"
+#include "metadata/client/cluster_watcher.h"
 #include "metadata/service/metadata_service.h"
 #include "replication/node/transport.h"
 
@@ -24,6 +25,8 @@ class MetadataRole final : public RunningRole {
  public:
   ~MetadataRole() override {
     own_replica_ = nullptr;
+    watcher_ = nullptr;
+    client_ = nullptr;
     if (enrolment_) enrolment_->Stop();
     if (service_) service_->HandOver(kHandOverMs);
     if (service_) service_->Stop();
@@ -68,6 +71,9 @@ class MetadataRole final : public RunningRole {
     if (security != nullptr) ServeEnrolment(config, security);
     if (absl::Status status = service_->Start(); !status.ok()) return status;
     if (absl::Status status = server_->Start(config.rpc_listen); !status.ok()) return status;
+    client_ = ConnectToMetadata(config, security);
+    watcher_ = std::make_unique<metadata::ClusterWatcher>(
+        client_.get(), [this](const auto& state) { service_->FollowPlacement(*state); });
     if (config.joins) {
       for (const auto& node : config.metadata_nodes) peers[node.id] = node.address;
       own_replica_ =
@@ -103,6 +109,8 @@ class MetadataRole final : public RunningRole {
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<replication::Transport> transport_;
   std::unique_ptr<metadata::MetadataService> service_;
+  std::unique_ptr<metadata::MetadataClient> client_;
+  std::unique_ptr<metadata::ClusterWatcher> watcher_;
   std::unique_ptr<control::OwnReplica> own_replica_;  // null: it is a member, or somebody adds it
 };
 

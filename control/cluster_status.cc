@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "common/config/storage_classes.h"
 #include "control/fragment_places.h"
+#include "control/groups/group_plan.h"
 #include "control/placement_plan.h"
 
 namespace openefs::control {
@@ -57,6 +58,8 @@ json::array DescribeGroups(const MetadataNodes& metadata) {
                       {"time_ms", group.time_ms()},
                       {"voters", Ids(group.voters())},
                       {"learners", Ids(group.learners())},
+                      {"observers", Ids(group.observers())},
+                      {"store_bytes", group.store_bytes()},
                       {"need_snapshot", Ids(group.need_snapshot())},
                       {"changing", changing}});
   }
@@ -116,6 +119,16 @@ bool ReplicasFollow(const MetadataNodes& metadata) {
   });
 }
 
+// Every placed group is where its record says, on nodes that answer.
+bool GroupsRest(const MetadataNodes& metadata, const pb::ClusterState& state) {
+  auto views = metadata.LeadersViews();
+  return std::ranges::all_of(state.metadata_groups(), [&](const pb::MetadataGroup& record) {
+    const auto answers = [&](NodeId node) { return metadata.nodes().contains(node); };
+    return record.ready() && record.leaving().empty() && IsAsRecorded(record, views[record.id()]) &&
+           std::ranges::all_of(record.nodes(), answers);
+  });
+}
+
 // No place is on its way to another data node, or shall be.
 bool PlacesRest(const pb::ClusterState& state) {
   const MovePlan plan = PlanMoves(state.map(), {.now_ms = state.time_ms()});
@@ -134,7 +147,8 @@ bool IsWhole(const MetadataNodes& metadata, const pb::ClusterState& state,
   for (const pb::DataNode& node : state.map().data_nodes()) {
     if (node.status() == pb::NODE_DOWN) return false;
   }
-  return ReplicasFollow(metadata) && PlacesRest(state) && backlog.Nothing();
+  return ReplicasFollow(metadata) && GroupsRest(metadata, state) && PlacesRest(state) &&
+         backlog.Nothing();
 }
 
 void DescribeMoves(const pb::ClusterState& state, json::object& status) {
@@ -190,6 +204,8 @@ json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterSta
   json::array file_systems;
   for (const pb::FileSystem& fs : state->file_systems()) file_systems.emplace_back(fs.name());
   status["file_systems"] = std::move(file_systems);
+  json::object& group_of = status["group_of_file_system"].emplace_object();
+  for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);
   status["name_clashes"] = DescribeNameClashes(clashes);
   return status;
 }

@@ -121,11 +121,14 @@ std::optional<uint16_t> Comparison::NextGroup(const pb::ClusterMap& map) const {
 absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_group,
                                        BlobId after) {
   PlacedBlobs placed{{}, LastBlobOf(placement_group)};
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
+  // A stretch ends with the first full page, so groups share the size of one.
+  constexpr size_t kMostParts = 16;
+  const std::vector<GroupId> groups = NamespaceGroups(*context.cluster);
+  for (const GroupId group : groups) {
     pb::Operation list;
     list.mutable_list_placed_blobs()->set_placement_group(placement_group);
     *list.mutable_list_placed_blobs()->mutable_after() = ToProto(after);
-    list.mutable_list_placed_blobs()->set_limit(kMaxBlobs);
+    list.mutable_list_placed_blobs()->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
     const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
     if (!listed.ok()) return listed.status();
     const pb::PlacedBlobsResult& page = listed->placed_blobs();

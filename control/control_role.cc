@@ -2,6 +2,7 @@
 
 #include <utility>
 #include <vector>
+#include "control/groups/circuit_breaker.h"
 
 namespace openefs::control {
 namespace {
@@ -11,7 +12,8 @@ constexpr size_t kHolderBytes = 16;
 std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
                                           const RootKeyPtr& root_key,
                                           const metadata::KeyServicePtr& outside_kms,
-                                          std::string role_authority, RandomSource* random) {
+                                          std::string role_authority, RandomSource* random,
+                                          ConnectReplicas replicas) {
   std::vector<std::unique_ptr<Job>> jobs;
   jobs.push_back(MakeCollectJob());
   jobs.push_back(MakeRepairJob());
@@ -27,6 +29,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());
   jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));
+  if (replicas) jobs.push_back(MakePlaceGroupsJob(std::move(replicas)));
   return jobs;
 }
 
@@ -35,7 +38,8 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
 ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
                          ConnectDataNode connect, RootKeyPtr root_key,
                          metadata::KeyServicePtr outside_kms, const Clock* clock,
-                         RandomSource* random, JobRunnerOptions options, std::string role_authority)
+                         RandomSource* random, JobRunnerOptions options, std::string role_authority,
+                         ConnectReplicas replicas)
     : watcher_(
           metadata,
           [blobs](const metadata::ClusterStatePtr& state) {
@@ -43,9 +47,11 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
           },
           metadata::ClusterWatcher::kPollMs, [blobs](int64_t time_ms) { blobs->SetTime(time_ms); }),
       data_keys_(metadata, root_key, outside_kms),
+      jobs_client_(WithCircuitBreaker(metadata)),
       runner_(
-          AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random), metadata,
-          blobs, std::move(connect), [this] { return watcher_.Latest(); },
+          AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random,
+                  std::move(replicas)),
+          jobs_client_.get(), blobs, std::move(connect), [this] { return watcher_.Latest(); },
           options.is_only_runner ? std::string(kHolderBytes, '1') : random->Bytes(kHolderBytes),
           clock, options) {
   blobs->SetMapRefresher(watcher_.Refresher());

@@ -21,11 +21,11 @@ class ControlRole {
   // Starts at once; waits by itself for a cluster that is not formatted or not reachable yet.
   // Keeps the cluster map of `blobs` fresh. `connect` gives the client of a node in the map. What
   // the pointers name must outlive the role. `root_key` and `outside_kms`: for encrypted file
-  // systems. `role_authority`: as MakeSealAnewJob.
+  // systems. `role_authority`: as MakeSealAnewJob. Without `replicas` no groups are placed.
   ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
               ConnectDataNode connect, RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
               const Clock* clock, RandomSource* random, JobRunnerOptions options = {},
-              std::string role_authority = "");
+              std::string role_authority = "", ConnectReplicas replicas = nullptr);
   ~ControlRole();  // stops
 
   // Ends within the time of a call's reply or sooner. Jobs go on where they were, here or
@@ -35,6 +35,7 @@ class ControlRole {
  private:
   metadata::ClusterWatcher watcher_;
   metadata::DataKeys data_keys_;
+  const std::unique_ptr<metadata::MetadataClient> jobs_client_;
   JobRunner runner_;
 };
 

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include <algorithm>
 #include "common/calls/channel.h"
 
 namespace openefs::control {
@@ -31,6 +32,15 @@ void Ask(calls::Channel& channel, int64_t timeout_ms, Done done) {
 Answer AskMetadataNode(calls::Channel& channel, int64_t timeout_ms) {
   return StopSignal::Wait<Answer>(std::make_shared<StopSignal>(),
                                   [&](auto done) { Ask(channel, timeout_ms, std::move(done)); });
+}
+
+std::set<NodeId> MembersOf(const pb::MetadataNodeStatus::Group& group) {
+  std::set<NodeId> members;
+  for (const auto* some :
+       {&group.voters(), &group.voters_outgoing(), &group.learners(), &group.observers()}) {
+    members.insert(some->begin(), some->end());
+  }
+  return members;
 }
 
 MetadataNodes::MetadataNodes(const std::map<NodeId, std::string>& addresses,
@@ -112,6 +122,12 @@ std::vector<GroupId> MetadataNodes::Groups() const {
   return {groups.begin(), groups.end()};
 }
 
+std::vector<GroupId> MetadataNodes::FirstGroups() const {
+  std::vector<GroupId> groups = Groups();
+  std::erase_if(groups, IsPlacedGroup);
+  return groups;
+}
+
 std::map<GroupId, pb::MetadataNodeStatus::Group> MetadataNodes::LeadersViews() const {
   std::map<GroupId, pb::MetadataNodeStatus::Group> views;
   for (const auto& [node, status] : nodes_) {
@@ -126,8 +142,9 @@ std::map<GroupId, pb::MetadataNodeStatus::Group> MetadataNodes::LeadersViews() c
 }
 
 bool MetadataNodes::Serve() const {
-  const size_t led = LeadersViews().size();
-  return led > 0 && led == Groups().size();
+  const auto views = LeadersViews();
+  return !views.empty() &&
+         std::ranges::all_of(FirstGroups(), [&](GroupId id) { return views.contains(id); });
 }
 
 }  // namespace openefs::control

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <set>
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 #include "common/stop_signal.h"
@@ -22,6 +23,9 @@ namespace openefs::control {
 // UNAVAILABLE or DEADLINE_EXCEEDED: it does not answer within timeout_ms.
 absl::StatusOr<pb::MetadataNodeStatus> AskMetadataNode(calls::Channel& channel,
                                                        int64_t timeout_ms = 2'000);
+
+// Whoever gets the group's log.
+std::set<NodeId> MembersOf(const pb::MetadataNodeStatus::Group& group);
 
 // One thread.
 class MetadataNodes {
@@ -44,14 +48,16 @@ class MetadataNodes {
 
   // Of all groups that any node knows.
   std::vector<GroupId> Groups() const;
+  // Those of them that are not placed.
+  std::vector<GroupId> FirstGroups() const;
   // All groups, as whoever leads them sees them; those without a leader are missing.
   std::map<GroupId, pb::MetadataNodeStatus::Group> LeadersViews() const;
-  // Every group has a leader.
+  // The first groups have leaders.
   bool Serve() const;
+  calls::Channel* ChannelTo(NodeId node) const;  // null: nobody knows it
 
  protected:
   void Know(NodeId node, const std::string& address);
-  calls::Channel* ChannelTo(NodeId node) const;  // null: nobody knows it
   const std::string& cluster_id() const { return cluster_id_; }
 
  private:

@@ -6,7 +6,8 @@
 #include "common/metering/request_cost.h"
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::control {
 namespace {
@@ -17,7 +18,7 @@ constexpr uint64_t kMinuteMs = 60'000;
 
 pb::SegmentRequest AskFor(FileSystemId fs_id, uint32_t last_minutes) {
   pb::SegmentRequest request;
-  request.set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(fs_id, &request);
   pb::ReadMeter* read = request.add_operations()->mutable_read_meter();
   read->set_fs_id(fs_id);
   read->set_last_minutes(last_minutes);

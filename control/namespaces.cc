@@ -52,11 +52,26 @@ absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
   return true;
 }
 
+// The state is large where file systems are many, so it serves for several.
+absl::StatusOr<GroupId> Namespaces::ChooseGroup(uint32_t replicas) {
+  constexpr int kChoicesOfState = 16;
+  if (choices_left_ == 0) {
+    const auto state = GetClusterState(*client_, signal_);
+    if (!state.ok()) return state.status();
+    choice_.emplace(*state);
+    choices_left_ = kChoicesOfState;
+  }
+  --choices_left_;
+  return choice_->Take(replicas);
+}
+
 // Both steps find what an earlier try has made.
-absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id) {
+absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t replicas) {
+  const absl::StatusOr<GroupId> group = ChooseGroup(replicas);
+  if (!group.ok()) return group.status();
   pb::Operation create;
   create.mutable_create_file_system()->set_name(id);
-  create.mutable_create_file_system()->add_groups(kFirstNamespaceGroup);
+  create.mutable_create_file_system()->add_groups(*group);
   auto created = Ask(kSystemGroup, std::move(create));
   if (!created.ok()) return created.status();
   pb::FileSystem file_system = std::move(*created->mutable_file_system());
@@ -67,8 +82,9 @@ absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id) {
   return file_system;
 }
 
-absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, const std::string& id) {
-  const auto made = Make(id);
+absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, const std::string& id,
+                                                    uint32_t replicas) {
+  const auto made = Make(id, replicas);
   if (!made.ok()) return made.status();
   metadata::RecordStore records(client_, signal_);
   while (true) {

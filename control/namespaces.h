@@ -6,9 +6,11 @@
 #include <string>
 #include <utility>
 
+#include <optional>
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 #include "common/stop_signal.h"
+#include "control/groups/group_choice.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::control {
@@ -21,19 +23,23 @@ class Namespaces {
                       std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>())
       : client_(client), signal_(std::move(signal)) {}
 
-  // With its root directory.
-  absl::StatusOr<pb::FileSystem> Make(const std::string& id);
+  // With its root directory, in a group of so many replicas.
+  absl::StatusOr<pb::FileSystem> Make(const std::string& id, uint32_t replicas = kUsualReplicas);
   // The same for the file system whose record has this key, which is available then.
-  absl::StatusOr<pb::FileSystem> Complete(const std::string& key, const std::string& id);
+  absl::StatusOr<pb::FileSystem> Complete(const std::string& key, const std::string& id,
+                                          uint32_t replicas = kUsualReplicas);
   // Does a part of the work. True: nothing is left.
   absl::StatusOr<bool> Remove(const std::string& id);
 
  private:
   absl::StatusOr<pb::OperationResult> Ask(GroupId group, pb::Operation asked);
+  absl::StatusOr<GroupId> ChooseGroup(uint32_t replicas);
   absl::StatusOr<bool> Purge(const pb::FileSystem& file_system);
 
   metadata::MetadataClient* const client_;
   const std::shared_ptr<StopSignal> signal_;
+  std::optional<GroupChoice> choice_;
+  int choices_left_ = 0;
 };
 
 }  // namespace openefs::control

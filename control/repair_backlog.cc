@@ -6,6 +6,7 @@
 
 #include "control/fragment_places.h"
 #include "control/jobs/job.h"
+#include "control/system_client.h"
 #include "metadata/client/execute_one.h"
 
 namespace openefs::control {
@@ -55,7 +56,10 @@ absl::Status CountGroup(const std::shared_ptr<StopSignal>& signal, metadata::Met
     pb::Operation list;
     list.mutable_list_repairs()->set_limit(kMaxListed);
     list.mutable_list_repairs()->set_after(after);
-    const auto listed = metadata::ExecuteOne(signal, client, group, std::move(list));
+    // A placed group without a leader is shown as such, and its repairs are not counted.
+    const auto listed = IsPlacedGroup(group)
+                            ? ExecuteWithin(kApiPatienceMs, client, group, std::move(list), signal)
+                            : ExecuteOne(signal, client, group, std::move(list));
     if (!listed.ok()) return listed.status();
     const auto& repairs = listed->repairs().repairs();
     for (const pb::RepairsResult::Repair& repair : repairs) {
@@ -93,7 +97,9 @@ absl::StatusOr<RepairBacklog> CountRepairs(const std::shared_ptr<StopSignal>& si
   const std::map<uint32_t, uint32_t> writable = FindWritable(cluster.map());
   for (const GroupId group : NamespaceGroups(cluster)) {
     const absl::Status counted = CountGroup(signal, client, group, writable, backlog);
-    if (!counted.ok()) return counted;
+    if (!counted.ok() && !IsPlacedGroup(group)) return counted;
+    if (backlog.blobs >= uint64_t{kMaxPages} * kMaxListed) backlog.more = true;
+    if (backlog.more) break;
   }
   return backlog;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "control/fragment_places.h"
+#include "control/placement_plan.h"
 #include "datastore/client/placement.h"
 #include "metadata/client/repair_key.h"
 
@@ -75,12 +76,20 @@ absl::Status SurveyGroup(JobContext& context, GroupId group, std::vector<RepairR
 
 }  // namespace
 
-absl::StatusOr<std::vector<RepairRun>> SurveyRepairs(JobContext& context) {
-  std::vector<RepairRun> runs;
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
-    const absl::Status surveyed = SurveyGroup(context, group, &runs);
-    if (!surveyed.ok()) return surveyed;
+// When a data node comes or goes, and while places move, any group may have new work.
+absl::StatusOr<std::vector<RepairRun>> RepairOrder::SurveyRepairs(JobContext& context) {
+  std::vector<NodeId> up;
+  for (const pb::DataNode& node : context.cluster->map().data_nodes()) {
+    if (node.status() == pb::NODE_UP) up.push_back(node.node_id());
   }
+  if (std::exchange(up_, up) != up || PlacesUnderWay(context.cluster->map()) > 0) turns_.Reset();
+  std::vector<RepairRun> runs;
+  const auto surveyed = turns_.Run(context, [&](GroupId group) -> absl::StatusOr<RoundEnd> {
+    const size_t before = runs.size();
+    if (absl::Status listed = SurveyGroup(context, group, &runs); !listed.ok()) return listed;
+    return runs.size() == before ? RoundEnd::kIdle : RoundEnd::kDone;
+  });
+  if (!surveyed.ok()) return surveyed.status();
   std::stable_sort(runs.begin(), runs.end(),
                    [](const RepairRun& a, const RepairRun& b) { return a.spare < b.spare; });
   return runs;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
 
 namespace openefs::control {
@@ -27,9 +28,6 @@ struct RepairRun {
   int spare = 0;                 // so many more fragments may go before the blob is lost
   std::string before;  // a list behind this key begins with the run; empty: with the queue
 };
-
-// All runs that wait in the groups of `cluster`, least spare first.
-absl::StatusOr<std::vector<RepairRun>> SurveyRepairs(JobContext& context);
 
 // One thread.
 class RepairOrder {
@@ -55,8 +53,12 @@ class RepairOrder {
     bool listed = false;  // there is nothing behind the page
   };
 
+  // The runs that wait, least spare first.
+  absl::StatusOr<std::vector<RepairRun>> SurveyRepairs(JobContext& context);
   absl::Status ListMore(JobContext& context, Open& open) const;
 
+  GroupTurns turns_;
+  std::vector<NodeId> up_;  // data nodes at the last survey
   std::vector<Open> runs_;
   std::map<RunId, std::string> given_out_;  // up to this key
 };

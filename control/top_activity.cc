@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "common/limits.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::control {
 namespace {
@@ -65,7 +66,7 @@ std::vector<pb::SegmentRequest> PlanLookups(const std::vector<pb::Activity>& act
   for (const auto& [fs_id, inode] : SampledInodes(activities)) {
     if (last == nullptr || last->fs_id() != fs_id || last->inodes_size() == kMaxFoundDirectories) {
       if (lookups.size() == kMaxLookups) break;
-      lookups.emplace_back().set_group(kFirstNamespaceGroup);
+      metadata::RouteToFileSystem(fs_id, &lookups.emplace_back());
       last = lookups.back().add_operations()->mutable_find_directories();
       last->set_fs_id(fs_id);
     }

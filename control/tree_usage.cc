@@ -6,7 +6,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_split.h"
 #include "common/metering/storage.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::control {
 namespace {
@@ -19,7 +20,7 @@ constexpr int64_t kPatienceMs = 30'000;  // outlasts an election
 
 pb::SegmentRequest SegmentAt(const pb::FileRef& file) {
   pb::SegmentRequest request;
-  request.set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(file.fs_id(), &request);
   *request.add_operations()->mutable_put_file()->mutable_file() = file;
   return request;
 }
@@ -35,7 +36,7 @@ absl::StatusOr<pb::Attributes> AttributesAfter(metadata::MetadataClient& client,
 absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSystemId fs_id,
                                        const std::string& path) {
   pb::SegmentRequest root;
-  root.set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(fs_id, &root);
   root.add_operations()->mutable_put_root()->set_fs_id(fs_id);
   absl::StatusOr<pb::Attributes> found = AttributesAfter(client, std::move(root));
   for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {

@@ -1,9 +1,11 @@
 #include "control/usage_report.h"
 
+#include <map>
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "control/api/json_text.h"
-#include "control/timed_calls.h"
+#include "control/jobs/job.h"
+#include "control/system_client.h"
 
 namespace openefs::control {
 namespace {
@@ -15,23 +17,38 @@ double MinutesIn(uint32_t month) {
   return static_cast<double>(absl::CivilMinute(civil + 1) - absl::CivilMinute(civil));
 }
 
-}  // namespace
+using Months = std::map<std::pair<uint32_t, FileSystemId>, pb::MeterMonth>;
 
-absl::Status ForEachMonth(metadata::MetadataClient& client, uint32_t month,
-                          absl::FunctionRef<void(const pb::MeterMonth&)> visit) {
+absl::Status ListMonths(metadata::MetadataClient& client, GroupId group, uint32_t month,
+                        Months* months) {
   pb::Operation list;
   list.mutable_list_months()->set_after_month(month);
   for (bool more = true; more;) {
-    const auto page = ExecuteWithin(kPatienceMs, client, kFirstNamespaceGroup, list);
+    const auto page = ExecuteWithin(kPatienceMs, client, group, list);
     if (!page.ok()) return page.status();
     for (const pb::MeterMonth& one : page->months().months()) {
       if (month != 0 && one.month() != month) return absl::OkStatus();
-      visit(one);
+      (*months)[{one.month(), one.fs_id()}] = one;
       list.mutable_list_months()->set_after_month(one.month());
       list.mutable_list_months()->set_after_fs_id(one.fs_id());
     }
     more = page->months().more() && !page->months().months().empty();
   }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ForEachMonth(metadata::MetadataClient& client, uint32_t month,
+                          absl::FunctionRef<void(const pb::MeterMonth&)> visit) {
+  const auto state = GetClusterStateWithin(kPatienceMs, client);
+  if (!state.ok()) return state.status();
+  Months months;
+  for (const GroupId group : NamespaceGroups(*state)) {
+    if (absl::Status listed = ListMonths(client, group, month, &months); !listed.ok())
+      return listed;
+  }
+  for (const auto& [key, one] : months) visit(one);
   return absl::OkStatus();
 }
 

@@ -75,8 +75,10 @@ inline constexpr uint32_t kRulesDelegations = 7;
 inline constexpr uint32_t kRulesOldData = 8;
 // Storage classes and their pools, the life cycle of files, and meters.
 inline constexpr uint32_t kRulesMetering = 9;
+// Groups that the system group places on metadata nodes, and nodes that only observe it.
+inline constexpr uint32_t kRulesPlacedGroups = 10;
 
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesMetering;
+inline constexpr uint32_t kNewestRules = kRulesPlacedGroups;
 
 }  // namespace openefs::metadata

@@ -131,6 +131,8 @@ inline std::string FirstFileSystem() { return "first-file-system"; }
 inline std::string AwaitedHosts() { return "awaited-hosts"; }
 // The address of the metadata replica of each zone, where hosts join by themselves.
 inline std::string MetadataPlaces() { return "metadata-places"; }
+// One record for each metadata node that gives its placed groups away; its id follows.
+inline std::string DrainingMetadataNodes() { return "draining-metadata-node/"; }
 // The host and the role that did not come back after a restart, as text.
 inline std::string HaltedRestart() { return "halted-restart"; }
 

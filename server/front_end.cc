@@ -158,6 +158,7 @@ class FrontEndImpl final : public FrontEnd {
     pb::FrontEnd self;
     self.set_id(id_);
     self.set_az(options_.az);
+    self.set_knows_groups(true);
     self.set_host(HostName());
     self.set_holds_addresses(keeper_ != nullptr);
     return std::make_unique<FrontEndAgent>(

@@ -26,9 +26,13 @@ bool Votes(const pb::MetadataNodeStatus::Group& group, NodeId node) {
 bool MetadataServes(const HostOptions& options, const HostRole& role) {
   const auto nodes = ConnectToReplicas({.config = ConfigPath(options.config_dir, role.name)});
   if (!nodes.ok() || !nodes->Serve()) return false;
-  const auto views = nodes->LeadersViews();
-  return std::all_of(views.begin(), views.end(),
-                     [&](const auto& view) { return Votes(view.second, role.config.node_id); });
+  const NodeId self = role.config.node_id;
+  auto views = nodes->LeadersViews();
+  if (std::ranges::count(views[kSystemGroup].observers(), self) > 0) {
+    return nodes->nodes().contains(self) && nodes->nodes().at(self).formed();
+  }
+  return std::ranges::all_of(nodes->FirstGroups(),
+                             [&](GroupId id) { return Votes(views[id], self); });
 }
 
 // Where no role of this host may ask for the map, that the node answers must do.

@@ -52,8 +52,6 @@ absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& locati
   if (absl::Status found = Find(location, cluster); !found.ok()) return found;
   std::map<NodeId, std::string> addresses;
   for (const RoleAddress& node : cluster.metadata_nodes) {
-    cluster.channels.push_back(calls::MakeChannel(
-        node.address, nullptr, {cluster.security, Role::kMetadata, node.node_id}));
     addresses[node.node_id] = node.address;
   }
   metadata::MetadataClientOptions options;

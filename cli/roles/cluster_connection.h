@@ -27,7 +27,6 @@ void AddClusterLocationOptions(CLI::App& command, ClusterLocation* location);
 struct ClusterConnection {
   calls::SecurityPtr security;  // null: in clear
   std::vector<RoleAddress> metadata_nodes;
-  std::vector<std::shared_ptr<calls::Channel>> channels;  // one for each, in the same order
   std::unique_ptr<metadata::MetadataClient> client;
 };
 

@@ -23,6 +23,7 @@
 #include "control/api/network.h"
 #include "control/bootstrap.h"
 #include "control/control_role.h"
+#include "control/membership/replica_admin.h"
 #include "control/outside_kms/outside_kms.h"
 #include "datastore/client/blob_cache.h"
 #include "datastore/client/blob_client.h"
@@ -92,6 +93,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::vector<std::unique_ptr<calls::Server>> status_servers_;
   std::map<NodeId, std::string> status_addresses_;  // of the metadata nodes
   std::unique_ptr<metadata::MetadataClient> client_;
+  std::unique_ptr<metadata::ClusterWatcher> watcher_;
   std::map<NodeId, std::unique_ptr<datastore::DataNode>> data_nodes_;
   std::vector<std::unique_ptr<DataNodeAgent>> agents_;
   std::unique_ptr<rpc::IoPool> io_;
@@ -178,6 +180,9 @@ absl::Status EmbeddedClusterImpl::StartMetadata() {
     if (absl::Status status = metadata_.back()->Start(); !status.ok()) return status;
   }
   client_ = NewMetadataClient();
+  watcher_ = std::make_unique<metadata::ClusterWatcher>(client_.get(), [this](const auto& state) {
+    for (const auto& service : metadata_) service->FollowPlacement(*state);
+  });
   return control::FormatCluster(*client_, cluster_id_);
 }
 
@@ -234,7 +239,11 @@ absl::Status EmbeddedClusterImpl::BootstrapCluster() {
   const auto made = control::Bootstrap(*client_, bootstrap);
   if (!made.ok()) return made.status();
   // All replicas are this program, whatever build has made the directory.
-  for (const GroupId group : {kSystemGroup, kFirstNamespaceGroup}) {
+  const auto state = control::GetClusterState(*client_);
+  if (!state.ok()) return state.status();
+  std::vector<GroupId> groups = control::NamespaceGroups(*state);
+  groups.push_back(kSystemGroup);
+  for (const GroupId group : groups) {
     const absl::Status raised = control::RaiseRules(*client_, group, metadata::kNewestRules);
     if (!raised.ok()) return raised;
   }
@@ -245,7 +254,10 @@ absl::Status EmbeddedClusterImpl::StartControl() {
   control_blobs_ = NewBlobClient();
   control_ = std::make_unique<control::ControlRole>(
       client_.get(), control_blobs_.get(), ConnectDirectly(), root_key_, kms_, SystemClock::Get(),
-      SystemRandom::Get(), control::JobRunnerOptions{.is_only_runner = true});
+      SystemRandom::Get(), control::JobRunnerOptions{.is_only_runner = true}, "",
+      [this](auto signal) {
+        return std::make_unique<control::ReplicaAdmin>(status_addresses_, nullptr, nullptr, signal);
+      });
   return absl::OkStatus();
 }
 
@@ -373,6 +385,7 @@ void EmbeddedClusterImpl::Stop() {
   io_.reset();
   control_blobs_.reset();
   agents_.clear();
+  watcher_.reset();
   client_.reset();
   for (auto& server : status_servers_) server->Stop();
   data_nodes_.clear();

@@ -145,6 +145,7 @@ class FollowingClient final : public metadata::MetadataClient {
                metadata::SegmentCallback done) override {
     client_->Execute(std::move(request), std::move(done));
   }
+  GroupId GroupOf(FileSystemId fs_id) const override { return client_->GroupOf(fs_id); }
 
  private:
   std::unique_ptr<metadata::GrowingMetadataClient> client_;

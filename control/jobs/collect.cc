@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "control/data_nodes.h"
 #include "control/fragment_places.h"
+#include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
 
 namespace openefs::control {
@@ -34,18 +35,13 @@ class CollectJob final : public Job {
                                    const pb::CollectableResult& blobs);
 
   DataNodes nodes_;
+  GroupTurns turns_;
   // Where the next round goes on in the queue: behind blobs that cannot be deleted now.
   std::map<GroupId, std::string> after_;
 };
 
 absl::StatusOr<RoundEnd> CollectJob::RunRound(JobContext& context) {
-  RoundEnd end = RoundEnd::kIdle;
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
-    const absl::StatusOr<RoundEnd> collected = CollectGroup(context, group);
-    if (!collected.ok()) return collected.status();
-    end = std::max(end, *collected);
-  }
-  return end;
+  return turns_.Run(context, [&](GroupId group) { return CollectGroup(context, group); });
 }
 
 absl::StatusOr<RoundEnd> CollectJob::CollectGroup(JobContext& context, GroupId group) {

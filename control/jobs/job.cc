@@ -7,6 +7,7 @@ namespace openefs::control {
 std::vector<GroupId> NamespaceGroups(const pb::ClusterState& cluster) {
   // Also without a file system: what the last one held is collected after it is gone.
   std::set<GroupId> groups = {kFirstNamespaceGroup};
+  for (const pb::MetadataGroup& group : cluster.metadata_groups()) groups.insert(group.id());
   for (const pb::FileSystem& fs : cluster.file_systems()) {
     groups.insert(fs.groups().begin(), fs.groups().end());
   }

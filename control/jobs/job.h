@@ -74,6 +74,9 @@ std::unique_ptr<Job> MakeSampleMetersJob();
 // `role_authority`: the certificate (PEM) by which the roles know each other; empty: they call in
 // clear.
 std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_authority);
+class ReplicaAdmin;
+using ConnectReplicas = std::function<std::unique_ptr<ReplicaAdmin>(std::shared_ptr<StopSignal>)>;
+std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect);
 std::unique_ptr<Job> MakeSettleFileSystemsJob();
 std::unique_ptr<Job> MakeReleaseAddressesJob();
 std::unique_ptr<Job> MakeRemoveMasterKeysJob();

@@ -18,6 +18,8 @@ namespace {
 
 // Policies count in days, but people look whether theirs has begun to work.
 constexpr int64_t kIntervalMs = 10'000;
+// Where there are many policies, passes are rarer: ten thousand make one in a quarter of an hour.
+constexpr int64_t kIntervalOfEachMs = 90;
 // While files wait until fewer are moving.
 constexpr int64_t kBusyIntervalMs = 1'000;
 // File systems in a round, each with one list and one entry.
@@ -35,7 +37,7 @@ class LifecycleJob final : public Job {
  public:
   const char* name() const override { return "lifecycle"; }
   int64_t interval_ms() const override { return kBusyIntervalMs; }
-  int64_t idle_interval_ms() const override { return kIntervalMs; }
+  int64_t idle_interval_ms() const override { return pass_ms_; }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
@@ -46,6 +48,7 @@ class LifecycleJob final : public Job {
   std::map<FileSystemId, Open> open_;
   FileSystemId last_ = 0;  // that had its step
   int64_t read_ms_ = 0;
+  int64_t pass_ms_ = kIntervalMs;
   std::set<Pool> tried_;  // since then
 };
 
@@ -116,18 +119,23 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
 }
 
 absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
-  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= kIntervalMs) {
+  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= pass_ms_) {
     const absl::Status read = ReadPolicies(context);
     if (absl::IsFailedPrecondition(read)) return RoundEnd::kIdle;  // rules without records
     if (!read.ok()) return read;
+    pass_ms_ = std::max(kIntervalMs, std::ssize(open_) * kIntervalOfEachMs);
   }
   bool more = open_.size() > kStepsInRound;
   for (size_t steps = std::min(open_.size(), kStepsInRound); steps > 0; --steps) {
     auto next = open_.upper_bound(last_);
     if (next == open_.end()) next = open_.begin();
     last_ = next->first;
+    const GroupId group = next->second.group;
     const absl::StatusOr<RoundEnd> end = Step(context, last_, &next->second);
     if (end.value_or(RoundEnd::kIdle) == RoundEnd::kIdle) open_.erase(next);
+    if (absl::IsUnavailable(end.status())) {
+      std::erase_if(open_, [group](const auto& each) { return each.second.group == group; });
+    }
     if (!end.ok()) return end;
     more |= *end == RoundEnd::kMore;
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
 #include "control/jobs/rewrite_run.h"
 #include "metadata/client/merge_key.h"
@@ -51,17 +52,13 @@ class MergeExtentsJob final : public Job {
   };
   const HomeOf home_of_;
   std::map<GroupId, Pass> passes_;
+  GroupTurns turns_;
 };
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::RunRound(JobContext& context) {
   const int64_t began_ms = context.clock.MonotonicMs();
-  RoundEnd end = RoundEnd::kIdle;
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
-    const absl::StatusOr<RoundEnd> merged = MergeGroup(context, group);
-    if (!merged.ok()) return merged.status();
-    end = std::max(end, *merged);
-  }
-  if (end == RoundEnd::kMore) RestAfterRewriting(context, began_ms);
+  const auto end = turns_.Run(context, [&](GroupId group) { return MergeGroup(context, group); });
+  if (end.ok() && *end == RoundEnd::kMore) RestAfterRewriting(context, began_ms);
   return end;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
 
 namespace openefs::control {
@@ -25,16 +26,12 @@ class PurgeOrphansJob final : public Job {
 
  private:
   static absl::StatusOr<RoundEnd> PurgeGroup(JobContext& context, GroupId group);
+
+  GroupTurns turns_;
 };
 
 absl::StatusOr<RoundEnd> PurgeOrphansJob::RunRound(JobContext& context) {
-  RoundEnd end = RoundEnd::kIdle;
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
-    const absl::StatusOr<RoundEnd> purged = PurgeGroup(context, group);
-    if (!purged.ok()) return purged.status();
-    end = std::max(end, *purged);
-  }
-  return end;
+  return turns_.Run(context, [&](GroupId group) { return PurgeGroup(context, group); });
 }
 
 absl::StatusOr<RoundEnd> PurgeOrphansJob::PurgeGroup(JobContext& context, GroupId group) {

@@ -122,7 +122,7 @@ absl::Status RepairJob::SurveyIfDue(JobContext& context) {
   const absl::Status surveyed = order_.Survey(context);
   if (!surveyed.ok()) return surveyed;
   surveyed_ms_ = context.clock.MonotonicMs();
-  next_survey_ms_ = surveyed_ms_ + (surveyed_ms_ - now_ms) * kSurveyPart;
+  next_survey_ms_ = surveyed_ms_ + std::min((surveyed_ms_ - now_ms) * kSurveyPart, kInVainMs);
   surveyed_epoch_ = epoch;
   exhausted_ = false;
   finished_ = 0;

@@ -5,12 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include <algorithm>
 #include "common/limits.h"
 #include "control/follow_records.h"
 #include "control/jobs/job.h"
 #include "control/meter_gauges.h"
 #include "control/meters.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
 #include "metadata/client/effective_throughput.h"
 #include "proto/efs_keys.h"
 
@@ -44,10 +45,10 @@ class SampleMetersJob final : public Job {
   void Note(const metadata::Record& record);
   void NoteSettings(metadata::Record settings);
   void ForgetAll();
-  std::vector<Followed*> FindDue(int64_t now_ms);
+  std::vector<Followed*> FindDue(const JobContext& context);
   pb::Operation SampleOf(const std::vector<Followed*>& due) const;
   absl::StatusOr<RoundEnd> Sample(JobContext& context);
-  std::vector<const Followed*> TakeNextToRead(int64_t now_ms);
+  std::vector<const Followed*> TakeNextToRead(const JobContext& context);
   void ReadGauges(JobContext& context);
 
   pb::Throughput Effective(const Followed& one) const {
@@ -58,7 +59,8 @@ class SampleMetersJob final : public Job {
   uint64_t revision_ = UINT64_MAX;
   metadata::Record settings_;
   metrics::GaugeTable gauges_{"file_system", MeterColumns()};
-  std::string read_next_;  // the id at which the pass goes on
+  std::vector<std::pair<GroupId, std::string>> unread_;  // ids that are left of this pass
+  GroupId sampled_ = 0;                                  // last
   int64_t read_due_ms_ = 0;
 };
 
@@ -115,13 +117,23 @@ void SampleMetersJob::ForgetAll() {
 
 // ---- samples
 
-std::vector<Followed*> SampleMetersJob::FindDue(int64_t now_ms) {
-  std::vector<Followed*> due;
+// Some of the next group that has any. A file system waits until the cluster state has it.
+std::vector<Followed*> SampleMetersJob::FindDue(const JobContext& context) {
+  const int64_t now_ms = context.clock.MonotonicMs();
+  std::multimap<FileSystemId, Followed*> waiting;
   for (auto& [id, one] : followed_) {
-    if (one.due_ms <= now_ms) due.push_back(&one);
-    if (due.size() == kMaxIoReports) break;
+    if (one.due_ms <= now_ms) waiting.emplace(one.file_system.fs_id(), &one);
   }
-  return due;
+  std::map<GroupId, std::vector<Followed*>> due;
+  for (const pb::FileSystem& fs : context.cluster->file_systems()) {
+    for (auto [one, end] = waiting.equal_range(fs.fs_id()); one != end; ++one) {
+      if (due[fs.groups(0)].size() < kMaxIoReports) due[fs.groups(0)].push_back(one->second);
+    }
+  }
+  if (due.empty()) return {};
+  const auto next = due.upper_bound(sampled_);
+  sampled_ = (next == due.end() ? due.begin() : next)->first;
+  return due[sampled_];
 }
 
 pb::Operation SampleMetersJob::SampleOf(const std::vector<Followed*>& due) const {
@@ -138,34 +150,44 @@ pb::Operation SampleMetersJob::SampleOf(const std::vector<Followed*>& due) const
 
 absl::StatusOr<RoundEnd> SampleMetersJob::Sample(JobContext& context) {
   const int64_t now_ms = context.clock.MonotonicMs();
-  const std::vector<Followed*> due = FindDue(now_ms);
+  const std::vector<Followed*> due = FindDue(context);
   if (due.empty()) return RoundEnd::kIdle;
-  const auto recorded = ExecuteWithin(kSamplePatienceMs, context.metadata, kFirstNamespaceGroup,
-                                      SampleOf(due), context.signal);
+  const auto recorded =
+      ExecuteWithin(kSamplePatienceMs, context.metadata, sampled_, SampleOf(due), context.signal);
   if (absl::IsUnimplemented(recorded.status())) return RoundEnd::kIdle;  // the rules are too old
   if (!recorded.ok()) return recorded.status();
   for (Followed* one : due) one->due_ms = now_ms + kSampleEveryMs;
   context.items.Add(due.size());
-  return due.size() == kMaxIoReports ? RoundEnd::kMore : RoundEnd::kDone;
+  return std::ranges::any_of(followed_,
+                             [&](const auto& one) { return one.second.due_ms <= now_ms; })
+             ? RoundEnd::kMore
+             : RoundEnd::kDone;
 }
 
 // ---- gauges
 
-std::vector<const Followed*> SampleMetersJob::TakeNextToRead(int64_t now_ms) {
-  std::vector<const Followed*> next;
-  if (now_ms < read_due_ms_) return next;
-  auto it = followed_.lower_bound(read_next_);
-  for (; it != followed_.end() && next.size() < kReadsPerInterval; ++it) {
-    next.push_back(&it->second);
+// A pass goes group by group, so that the others stay quiet.
+std::vector<const Followed*> SampleMetersJob::TakeNextToRead(const JobContext& context) {
+  const int64_t now_ms = context.clock.MonotonicMs();
+  if (now_ms < read_due_ms_) return {};
+  if (unread_.empty()) {
+    for (const auto& [id, one] : followed_) {
+      unread_.emplace_back(context.metadata.GroupOf(one.file_system.fs_id()), id);
+    }
+    std::sort(unread_.rbegin(), unread_.rend());
   }
-  read_next_ = it == followed_.end() ? "" : it->first;
-  read_due_ms_ = now_ms + (read_next_.empty() ? kBetweenPassesMs : kIntervalMs);
+  std::vector<const Followed*> next;
+  for (; !unread_.empty() && next.size() < kReadsPerInterval; unread_.pop_back()) {
+    const auto one = followed_.find(unread_.back().second);
+    if (one != followed_.end()) next.push_back(&one->second);
+  }
+  read_due_ms_ = now_ms + (unread_.empty() ? kBetweenPassesMs : kIntervalMs);
   return next;
 }
 
 // A meter that does not answer has no gauges until the next pass.
 void SampleMetersJob::ReadGauges(JobContext& context) {
-  const std::vector<const Followed*> next = TakeNextToRead(context.clock.MonotonicMs());
+  const std::vector<const Followed*> next = TakeNextToRead(context);
   std::vector<FileSystemId> fs_ids;
   for (const Followed* one : next) fs_ids.push_back(one->file_system.fs_id());
   const auto meters = ReadMeters(context.metadata, fs_ids, kRecentMinutes, context.signal);

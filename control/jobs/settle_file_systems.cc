@@ -38,8 +38,8 @@ class SettleFileSystemsJob final : public Job {
   void Note(const metadata::Record& record);
 
   absl::Status AdoptMissing(JobContext& context, metadata::RecordStore& records);
-  absl::StatusOr<bool> Settle(JobContext& context, metadata::RecordStore& records,
-                              const std::string& key);
+  absl::StatusOr<bool> Settle(JobContext& context, Namespaces& namespaces,
+                              metadata::RecordStore& records, const std::string& key);
 
   uint64_t revision_ = UINT64_MAX;  // up to which changes of records are known
   std::set<std::string> known_;     // ids of file systems that have a record
@@ -171,7 +171,7 @@ absl::Status SettleFileSystemsJob::AdoptMissing(JobContext& context,
   return AdoptFileSystems(records, missing);
 }
 
-absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context,
+absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context, Namespaces& namespaces,
                                                   metadata::RecordStore& records,
                                                   const std::string& key) {
   const auto record = records.Read(key);
@@ -180,8 +180,11 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context,
   if (record->revision == 0 || !file_system.ParseFromString(record->value)) return true;
   if (file_system.state() == pb::EFS_DELETING) return Delete(context, records, key, file_system);
   absl::Status done = MakePool(context, file_system.zone());
-  Namespaces namespaces(&context.metadata, context.signal);
-  if (done.ok()) done = namespaces.Complete(key, file_system.id()).status();
+  if (done.ok())
+    done = namespaces
+               .Complete(key, file_system.id(),
+                         std::max(file_system.metadata_replicas(), kUsualReplicas))
+               .status();
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();
   return noted.ok() ? done : noted;
@@ -194,9 +197,10 @@ absl::StatusOr<RoundEnd> SettleFileSystemsJob::RunRound(JobContext& context) {
   if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;
   if (!followed.ok()) return followed;
   if (absl::Status adopted = AdoptMissing(context, records); !adopted.ok()) return adopted;
+  Namespaces namespaces(&context.metadata, context.signal);
   absl::Status failure;  // one that cannot be settled holds up no other
   for (const std::string& key : std::vector<std::string>(open_.begin(), open_.end())) {
-    const absl::StatusOr<bool> settled = Settle(context, records, key);
+    const absl::StatusOr<bool> settled = Settle(context, namespaces, records, key);
     if (context.signal->Stopped()) return absl::CancelledError("stopping");
     context.items.Add(settled.ok() && *settled ? 1 : 0);
     if (!settled.ok())

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/calls/channel.h"
+#include "metadata/client/features.h"
 
 namespace openefs::control {
 namespace {
@@ -34,6 +36,23 @@ std::string Missing(const pb::MetadataNodeStatus::Group& group, NodeId node, Nod
   if (!Has(group.voters(), node)) return absl::StrCat("node ", node, " is not a member yet");
   if (group.voters_outgoing_size() > 0) return "the change of voters is under way";
   if (Has(group.voters(), replaced)) return absl::StrCat("node ", replaced, " is still a voter");
+  return group.configuration_committed() ? "" : "the change is not committed yet";
+}
+
+bool IsSound(const MetadataNodes& all, NodeId node, GroupId group) {
+  const auto status = all.nodes().find(node);
+  if (status == all.nodes().end() || !status->second.failure().empty()) return false;
+  return absl::c_any_of(status->second.groups(), [group](const auto& own) {
+    return own.group() == group && own.rebuild().empty();
+  });
+}
+
+// What is still missing until `node` is no member: "" nothing.
+std::string MissingUntilOut(const pb::MetadataNodeStatus::Group& group, NodeId node) {
+  if (MembersOf(group).contains(node)) {
+    return absl::StrCat("node ", node, " is still a member",
+                        IsPlacedGroup(group.group()) ? "; a control node moves its replica" : "");
+  }
   return group.configuration_committed() ? "" : "the change is not committed yet";
 }
 
@@ -76,11 +95,12 @@ absl::StatusOr<pb::MetadataNodeStatus> ReplicaAdmin::FindNewNode(NodeId node,
   return status;
 }
 
-absl::Status ReplicaAdmin::AskOnce(const pb::MetadataAdminRequest& request,
-                                   calls::Channel& channel) {
+absl::Status ReplicaAdmin::AskNode(NodeId node, const pb::MetadataAdminRequest& request) {
+  calls::Channel* const channel = ChannelTo(node);
+  if (channel == nullptr) return absl::UnavailableError("no leader");
   return StopSignal::Wait<absl::Status>(signal_, [&](auto done) {
-    channel.Call(calls::Method::kMetadataAdmin, {request.SerializeAsString(), {}}, kAskTimeoutMs,
-                 [done](const absl::StatusOr<calls::Message>& reply) { done(reply.status()); });
+    channel->Call(calls::Method::kMetadataAdmin, {request.SerializeAsString(), {}}, kAskTimeoutMs,
+                  [done](const absl::StatusOr<calls::Message>& reply) { done(reply.status()); });
   });
 }
 
@@ -95,9 +115,8 @@ absl::Status ReplicaAdmin::Ask(const pb::MetadataAdminRequest& request) {
       const auto view = views.find(request.group());
       if (view != views.end()) leader = view->second.leader();
     }
-    calls::Channel* const channel = ChannelTo(leader);
-    if (channel != nullptr) {
-      last = AskOnce(request, *channel);
+    if (leader != 0) {
+      last = AskNode(leader, request);
       if (last.ok() || last.code() == absl::StatusCode::kInvalidArgument) return last;
       const bool elsewhere = last.code() == absl::StatusCode::kFailedPrecondition;
       if (elsewhere && absl::SimpleAtoi(last.message(), &hint)) continue;
@@ -108,8 +127,7 @@ absl::Status ReplicaAdmin::Ask(const pb::MetadataAdminRequest& request) {
       absl::StrCat("group ", request.group(), ": ", last.message(), "; it may be asked again"));
 }
 
-absl::Status ReplicaAdmin::WaitUntil(const Progress& progress) {
-  const std::vector<GroupId> groups = Groups();
+absl::Status ReplicaAdmin::WaitUntil(const std::vector<GroupId>& groups, const Progress& progress) {
   std::map<GroupId, std::string> said;
   for (int i = 0; i < kMaxLooks; ++i) {
     bool done = true;
@@ -129,51 +147,141 @@ absl::Status ReplicaAdmin::WaitUntil(const Progress& progress) {
   return absl::DeadlineExceededError("it takes longer than a day; the change goes on");
 }
 
-absl::Status ReplicaAdmin::Add(NodeId node, const std::string& address, NodeId replaces) {
-  absl::StatusOr<pb::MetadataNodeStatus> found = FindNewNode(node, address);
+absl::Status ReplicaAdmin::AskToAdd(const std::vector<GroupId>& groups, const std::string& address,
+                                    pb::MetadataAdminRequest::Add add) {
+  absl::StatusOr<pb::MetadataNodeStatus> found = FindNewNode(add.node_id(), address);
   if (!found.ok()) return found.status();
-  const std::string where = addresses().at(node);  // while groups are asked it may be forgotten
-  for (const GroupId group : Groups()) {
+  add.set_incarnation(found->incarnation());
+  add.set_address(addresses().at(add.node_id()));
+  add.set_az(found->az());
+  for (const GroupId group : groups) {
     pb::MetadataAdminRequest request;
     request.set_group(group);
-    request.mutable_add()->set_node_id(node);
-    request.mutable_add()->set_incarnation(found->incarnation());
-    request.mutable_add()->set_address(where);
-    request.mutable_add()->set_az(found->az());
-    request.mutable_add()->set_replaces(replaces);
+    *request.mutable_add() = add;
     if (absl::Status asked = Ask(request); !asked.ok()) return asked;
   }
-  return WaitUntil(
-      [&](const pb::MetadataNodeStatus::Group& group) { return Missing(group, node, replaces); });
+  return absl::OkStatus();
+}
+
+// Observers refuse a node as soon as the system group is without it. So one that still works leaves
+// that group last.
+std::vector<std::vector<GroupId>> ReplicaAdmin::StagesWithout(NodeId node) const {
+  if (!nodes().contains(node)) return {FirstGroups()};
+  return {{kFirstNamespaceGroup}, {kSystemGroup}};
+}
+
+absl::Status ReplicaAdmin::Add(NodeId node, const std::string& address, NodeId replaces) {
+  const auto observers = LeadersViews()[kSystemGroup].observers();
+  if (Has(observers, replaces)) {
+    const absl::Status added = AddObserver(node, address);
+    return added.ok() ? Remove(replaces) : added;
+  }
+  if (replaces == 0 && Has(observers, node)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("node ", node,
+                     " is a member already; it votes in the first groups only in another's place"));
+  }
+  pb::MetadataAdminRequest::Add add;
+  add.set_node_id(node);
+  add.set_replaces(replaces);
+  for (const std::vector<GroupId>& groups : StagesWithout(replaces)) {
+    absl::Status status = CheckMajoritiesWithout(replaces);
+    if (status.ok()) status = AskToAdd(groups, address, add);
+    if (status.ok())
+      status = WaitUntil(groups, [&](const auto& group) { return Missing(group, node, replaces); });
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
+bool ReplicaAdmin::TakesObservers() const {
+  return metadata::HasPlacedGroups(LeadersViews()[kSystemGroup].rules());
+}
+
+absl::Status ReplicaAdmin::AddObserver(NodeId node, const std::string& address) {
+  if (!TakesObservers()) {
+    return absl::FailedPreconditionError(
+        "the system group has no leader, or needs `openefs cluster upgrade` first");
+  }
+  if (MembersOf(LeadersViews()[kSystemGroup]).contains(node)) return absl::OkStatus();
+  pb::MetadataAdminRequest::Add add;
+  add.set_node_id(node);
+  add.set_observer(true);
+  return AskToAdd({kSystemGroup}, address, add);
+}
+
+// A removed node is refused by all others, also in a group that still counts on its vote. Every
+// replica's view counts, because a group without a majority has no leader.
+absl::Status ReplicaAdmin::CheckMajoritiesWithout(NodeId node) const {
+  const auto views = LeadersViews();
+  for (const auto& [id, status] : nodes()) {
+    for (const auto& own : status.groups()) {
+      const auto& group = views.contains(own.group()) ? views.at(own.group()) : own;
+      const auto stays = [&](NodeId voter) {
+        return voter != node && IsSound(*this, voter, group.group());
+      };
+      for (const auto* voters : {&group.voters(), &group.voters_outgoing()}) {
+        const bool needed =
+            Has(*voters, node) && 2 * absl::c_count_if(*voters, stays) <= voters->size();
+        if (!needed || !IsPlacedGroup(group.group())) continue;
+        return absl::FailedPreconditionError(
+            absl::StrCat("without node ", node, " group ", group.group(),
+                         " has no majority that answers: bring its other nodes back first"));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReplicaAdmin::AwaitWithout(const std::vector<GroupId>& groups, NodeId node) {
+  if (!signal_->Sleep(kLookAgainMs)) return absl::CancelledError("stopping");
+  Refresh(signal_);
+  return WaitUntil(groups, [&](const auto& group) { return MissingUntilOut(group, node); });
+}
+
+// 0: there is none. An heir that an interrupted try has brought into the first namespace stays it.
+NodeId ReplicaAdmin::FindHeir(NodeId voter) const {
+  auto views = LeadersViews();
+  if (!Has(views[kSystemGroup].voters(), voter)) return 0;
+  NodeId heir = 0;
+  for (const NodeId node : MembersOf(views[kSystemGroup])) {
+    const bool fits = !Has(views[kSystemGroup].voters(), node) && nodes().contains(node) &&
+                      AzOf(node) == AzOf(voter);
+    if (fits && (heir == 0 || MembersOf(views[kFirstNamespaceGroup]).contains(node))) heir = node;
+  }
+  return heir;
 }
 
 absl::Status ReplicaAdmin::Remove(NodeId node) {
-  for (const GroupId group : Groups()) {
+  if (absl::Status may = CheckMajoritiesWithout(node); !may.ok()) return may;
+  if (const NodeId heir = FindHeir(node); heir != 0) return Add(heir, "", node);
+  for (const GroupId group : {kFirstNamespaceGroup, kSystemGroup}) {
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_remove()->set_node_id(node);
     if (absl::Status asked = Ask(request); !asked.ok()) return asked;
   }
-  return WaitUntil([&](const pb::MetadataNodeStatus::Group& group) {
-    const bool member = Has(group.voters(), node) || Has(group.learners(), node) ||
-                        Has(group.voters_outgoing(), node);
-    if (member) return absl::StrCat("node ", node, " is still a member");
-    return std::string(group.configuration_committed() ? "" : "the change is not committed yet");
-  });
+  return AwaitWithout(FirstGroups(), node);
 }
 
 absl::Status ReplicaAdmin::Transfer(NodeId to, const std::function<bool(GroupId)>& chosen) {
-  for (const GroupId group : Groups()) {
-    if (!chosen(group)) continue;
+  const auto views = LeadersViews();
+  std::vector<GroupId> groups = Groups();
+  std::erase_if(groups, [&](GroupId id) {
+    return !chosen(id) || (views.contains(id) && !Has(views.at(id).voters(), to));
+  });
+  if (groups.empty())
+    return absl::InvalidArgumentError(absl::StrCat("node ", to, " votes in no such group"));
+  for (const GroupId group : groups) {
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_transfer()->set_to(to);
     if (absl::Status asked = Ask(request); !asked.ok()) return asked;
   }
   Refresh(signal_);
-  return WaitUntil([&](const pb::MetadataNodeStatus::Group& group) {
-    if (!chosen(group.group()) || group.leader() == to) return std::string();
-    return absl::StrCat("node ", group.leader(), " leads");
+  std::erase_if(groups, IsPlacedGroup);  // their leaders may be balanced again at once
+  return WaitUntil(groups, [&](const pb::MetadataNodeStatus::Group& group) {
+    return group.leader() == to ? "" : absl::StrCat("node ", group.leader(), " leads");
   });
 }
 

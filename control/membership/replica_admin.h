@@ -31,15 +31,29 @@ class ReplicaAdmin : public MetadataNodes {
   // Asks everybody. UNAVAILABLE: none that is in service answers.
   absl::Status Find();
 
-  // Makes a new node a voter of every group, in nobody's place (0) or in that of `replaces`.
+  // Makes a new node a voter of the first groups, in nobody's place (0) or in that of `replaces`.
   // `address`: where it is, if none of the others says so. Errors, one line each: it does not
   // answer, is another node or of another cluster.
   absl::Status Add(NodeId node, const std::string& address, NodeId replaces);
 
-  // Takes a node out of every group, for good.
+  // Makes a new node one that observes the system group and gets placed groups. Errors as above.
+  absl::Status AddObserver(NodeId node, const std::string& address);
+  // Whether the rules of the system group know observers.
+  bool TakesObservers() const;
+
+  // Takes a node out of the first groups, and so out of the cluster, for good. An observer of its
+  // zone takes the place of a voter. Its placed groups are better moved before: groups/draining.h.
   absl::Status Remove(NodeId node);
 
-  // Has a node lead the groups that `chosen` wants; 0: whoever else has most.
+  // FAILED_PRECONDITION: without the node a placed group would have no majority that answers.
+  absl::Status CheckMajoritiesWithout(NodeId node) const;
+  // Waits for a moment, and then until the node is in none of the groups.
+  absl::Status AwaitWithout(const std::vector<GroupId>& groups, NodeId node);
+
+  // One try at one node. Statuses as replication::MemberCallback.
+  absl::Status AskNode(NodeId node, const pb::MetadataAdminRequest& request);
+
+  // Has a node lead the groups that `chosen` wants, of those in which it votes.
   absl::Status Transfer(NodeId to, const std::function<bool(GroupId)>& chosen);
 
  private:
@@ -47,8 +61,11 @@ class ReplicaAdmin : public MetadataNodes {
 
   absl::StatusOr<pb::MetadataNodeStatus> FindNewNode(NodeId node, const std::string& address);
   absl::Status Ask(const pb::MetadataAdminRequest& request);
-  absl::Status AskOnce(const pb::MetadataAdminRequest& request, calls::Channel& channel);
-  absl::Status WaitUntil(const Progress& progress);
+  absl::Status AskToAdd(const std::vector<GroupId>& groups, const std::string& address,
+                        pb::MetadataAdminRequest::Add add);
+  std::vector<std::vector<GroupId>> StagesWithout(NodeId node) const;
+  NodeId FindHeir(NodeId voter) const;
+  absl::Status WaitUntil(const std::vector<GroupId>& groups, const Progress& progress);
 
   const Tell tell_;
   const std::shared_ptr<StopSignal> signal_;

@@ -18,6 +18,15 @@ groups:
           summary: "No replica of metadata group {{ $labels.group }} leads: clients wait"
           what_to_do: "Bring back enough metadata nodes for a majority"
 
+      # A placed group whose nodes are all down has no series for the rule above.
+      - alert: OpenefsGroupsWithoutLeader
+        expr: max(openefs_groups_without_leader and on (instance) openefs_job_leading{exported_job="place_groups"} == 1) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Metadata groups have no leader: their file systems wait, and no place of a data node can move"
+          what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
+
       - alert: OpenefsNodeDown
         expr: up{job=~"metadata|datanode|frontend|mount-target"} == 0
         for: 2m

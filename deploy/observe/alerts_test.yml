@@ -252,3 +252,18 @@ tests:
             exp_annotations:
               summary: "fs-1 is near the limit on operations of its mode"
               what_to_do: "openefs top shows who sends them; the mode elastic permits the most"
+
+  - name: groups without a leader count only where the job runs now
+    interval: 15s
+    input_series:
+      - {series: 'openefs_groups_without_leader{instance="c1"}', values: '2x40'}
+      - {series: 'openefs_job_leading{instance="c1", exported_job="place_groups"}', values: '1x19 0x20'}
+    alert_rule_test:
+      - alertname: OpenefsGroupsWithoutLeader
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Metadata groups have no leader: their file systems wait, and no place of a data node can move"
+              what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
+      - {alertname: OpenefsGroupsWithoutLeader, eval_time: 9m, exp_alerts: []}

@@ -16,7 +16,7 @@ class DirectEndpoint final : public MetadataEndpoint {
     service_->Execute(std::move(request), std::move(done));
   }
 
-  std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest& request) override {
+  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
     return service_->TryRead(request);
   }
 

@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "metadata/client/repeatable.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::metadata {
 namespace {
@@ -62,15 +63,15 @@ struct Completion {
   }
 };
 
-class RoutingClient;
+class LeaderClient;
 
 // Answers of endpoints that come after the client has gone stop here.
 class Gate {
  public:
-  explicit Gate(RoutingClient* client) : client_(client) {}
+  explicit Gate(LeaderClient* client) : client_(client) {}
 
   // Null: closed. Otherwise Leave must follow.
-  RoutingClient* Enter() {
+  LeaderClient* Enter() {
     MutexLock lock(mu_);
     if (client_ != nullptr) ++inside_;
     return client_;
@@ -88,14 +89,14 @@ class Gate {
  private:
   Mutex mu_;
   CondVar empty_;
-  RoutingClient* client_ ABSL_GUARDED_BY(mu_);
+  LeaderClient* client_ ABSL_GUARDED_BY(mu_);
   int inside_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
-class RoutingClient final : public GrowingMetadataClient {
+class LeaderClient final : public GrowingMetadataClient {
  public:
-  RoutingClient(std::map<NodeId, std::unique_ptr<MetadataEndpoint>> endpoints,
-                MetadataClientOptions options)
+  LeaderClient(std::map<NodeId, std::unique_ptr<MetadataEndpoint>> endpoints,
+               MetadataClientOptions options)
       : options_(options),
         gate_(std::make_shared<Gate>(this)),
         endpoints_(std::make_move_iterator(endpoints.begin()),
@@ -104,7 +105,7 @@ class RoutingClient final : public GrowingMetadataClient {
     OPENEFS_CHECK(!endpoints.empty());
   }
 
-  ~RoutingClient() override {
+  ~LeaderClient() override {
     std::list<CallPtr> left;
     {
       MutexLock lock(mu_);
@@ -139,7 +140,7 @@ class RoutingClient final : public GrowingMetadataClient {
     Attempt(call);
   }
 
-  std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest& request) override {
+  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
     MetadataEndpoint* endpoint = nullptr;  // once there, an endpoint stays
     {
       MutexLock lock(mu_);
@@ -171,7 +172,7 @@ class RoutingClient final : public GrowingMetadataClient {
     }
     endpoint->Execute(std::make_unique<pb::SegmentRequest>(*call->request),
                       [gate = gate_, call, attempt](Response response) {
-                        RoutingClient* client = gate->Enter();
+                        LeaderClient* client = gate->Enter();
                         if (client == nullptr) return;
                         Completion completion =
                             client->OnAnswer(call, attempt, std::move(response));
@@ -271,7 +272,7 @@ class RoutingClient final : public GrowingMetadataClient {
     inquiry.endpoint->Execute(
         NothingToRenew(inquiry.group),
         [gate = gate_, group = inquiry.group, node = inquiry.node](Response response) {
-          RoutingClient* client = gate->Enter();
+          LeaderClient* client = gate->Enter();
           if (client == nullptr) return;
           client->OnInquiry(group, node, response.status());
           gate->Leave();
@@ -398,7 +399,7 @@ class RoutingClient final : public GrowingMetadataClient {
 
 std::unique_ptr<GrowingMetadataClient> MakeMetadataClient(
     std::map<NodeId, std::unique_ptr<MetadataEndpoint>> endpoints, MetadataClientOptions options) {
-  return std::make_unique<RoutingClient>(std::move(endpoints), options);
+  return WithRouting(std::make_unique<LeaderClient>(std::move(endpoints), options));
 }
 
 }  // namespace openefs::metadata

@@ -24,8 +24,8 @@ using SegmentCallback =
     absl::AnyInvocable<void(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>)>;
 
 // One replica's service. Errors:
-//   FAILED_PRECONDITION  it does not lead that group; nothing was done. The message is the leader's
-//                        node id in decimal, or empty if it does not know.
+//   FAILED_PRECONDITION  it does not lead that group; nothing was done. The message is the id of
+//                        the node to ask, in decimal, or empty if it does not know.
 //   UNAVAILABLE          nothing was done; try again.
 //   UNKNOWN              it may or may not have taken effect: a retry with the same slot finds out.
 //   INVALID_ARGUMENT     the request is malformed; do not retry.
@@ -38,10 +38,9 @@ class MetadataEndpoint {
 
   // The answer of Execute to a request that changes nothing, if it can be had here and now: a
   // service in this process that holds a read lease and has what it takes in memory. Otherwise
-  // null, and nothing was done. Any thread; never blocks.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest&) {
-    return nullptr;
-  }
+  // null, and nothing was done but that the request may note its miss for Execute. Any thread;
+  // never blocks.
+  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
 };
 
 std::unique_ptr<MetadataEndpoint> MakeDirectEndpoint(MetadataService* service);
@@ -59,10 +58,12 @@ class MetadataClient {
   // mutation with a slot is then still open and a later retry of the same slot settles it.
   virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) = 0;
 
+  // The group of a file system, for whoever puts the concerns of several into one segment. It is
+  // known once a segment for the file system or a cluster state with it has passed. Never blocks.
+  virtual GroupId GroupOf(FileSystemId) const { return kFirstNamespaceGroup; }
+
   // As MetadataEndpoint's, of the node that leads.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest&) {
-    return nullptr;
-  }
+  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
 };
 
 // One whose nodes may become more.

@@ -1,5 +1,6 @@
 #include "metadata/ops/acquire_job_lease.h"
 
+#include "metadata/rules.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 
@@ -17,6 +18,11 @@ pb::FsError AcquireJobLeaseOp::Apply(OperationContext& context, const Request& r
   if (request.job().empty() || request.job().size() > kMaxJobBytes || request.holder().empty() ||
       request.holder().size() > kMaxHolderBytes || request.lease_ms() > kMaxLeaseMs) {
     return pb::FS_INVAL;
+  }
+  // An older build would leave placed groups out of fences and meters.
+  if (!request.knows_groups() && context.environment.rules >= kRulesPlacedGroups &&
+      context.txn.Contains(keys::MetadataGroup(kFirstNamespaceGroup + 1))) {
+    return pb::FS_NOTSUPP;
   }
   const uint64_t now_ms = static_cast<uint64_t>(context.environment.wall_time_ns) / 1'000'000;
   pb::JobLeaseRecord lease;

@@ -27,6 +27,9 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
   for (pb::FileSystem& fs : AllFileSystems(txn)) {
     *state->add_file_systems() = std::move(fs);
   }
+  for (pb::MetadataGroup& group : AllMetadataGroups(txn)) {
+    *state->add_metadata_groups() = std::move(group);
+  }
   OPENEFS_CHECK(txn.GetRecord(keys::Secrets(), state->mutable_secrets()));
   return pb::FS_OK;
 }

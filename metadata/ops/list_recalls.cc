@@ -32,7 +32,7 @@ pb::FsError ListRecallsOp::Apply(OperationContext& context, const Request& reque
     const Delegation delegation = LoadDelegation(context.txn, recall->id());
     recall->set_client_id(delegation.record.client_id());
     *recall->mutable_file() = delegation.record.file();
-    *recall->mutable_stateid() = MakeDelegationStateid(context.environment.group, delegation.id);
+    *recall->mutable_stateid() = MakeDelegationStateid(kOnlyShardTag, delegation.id);
   }
   return pb::FS_OK;
 }

@@ -110,7 +110,7 @@ pb::FsError LockOp::Apply(OperationContext& context, const Request& request,
   if (error != pb::FS_OK) return error;
   lock.record.set_seqid(NextSeqid(lock.record.seqid()));
   UpdateState(context.txn, lock);
-  *result->mutable_stateid() = StateidOf(context, lock);
+  *result->mutable_stateid() = StateidOf(lock);
   *context.registers.mutable_current_stateid() = result->stateid();
   return pb::FS_OK;
 }

@@ -209,7 +209,7 @@ pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
   if (error != pb::FS_OK) return error;
   pb::OpenResult* answer = result->mutable_open();
   OfferDelegation(context, request, &target.file, answer);
-  *answer->mutable_stateid() = StateidOf(context, open);
+  *answer->mutable_stateid() = StateidOf(open);
   *answer->mutable_change() = target.change;
   answer->set_created(target.created || target.own_exclusive);
   answer->set_attributes_applied(answer->created());

@@ -15,7 +15,7 @@ pb::FsError OpenConfirmOp::Apply(OperationContext& context, const Request& reque
   open.record.set_unconfirmed(false);
   open.record.set_seqid(NextSeqid(open.record.seqid()));
   UpdateState(context.txn, open);
-  *result->mutable_stateid() = StateidOf(context, open);
+  *result->mutable_stateid() = StateidOf(open);
   return pb::FS_OK;
 }
 

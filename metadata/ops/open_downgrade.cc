@@ -48,7 +48,7 @@ pb::FsError OpenDowngradeOp::Apply(OperationContext& context, const Request& req
   open.record.set_deny_history(deny);
   open.record.set_seqid(NextSeqid(open.record.seqid()));
   UpdateState(context.txn, open);
-  *result->mutable_stateid() = StateidOf(context, open);
+  *result->mutable_stateid() = StateidOf(open);
   *context.registers.mutable_current_stateid() = result->stateid();
   return pb::FS_OK;
 }

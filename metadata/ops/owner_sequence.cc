@@ -110,7 +110,7 @@ pb::FsError UseState(OperationContext& context, const pb::Operation& operation,
   const ParsedStateid parsed = ParseStateid(stateid);
   if (parsed.kind == StateidClass::kMalformed) return ErrorOfMalformed(stateid);
   if (parsed.kind != StateidClass::kOrdinary) return pb::FS_OK;
-  if (parsed.group != context.environment.group) return pb::FS_BAD_STATEID;
+  if (parsed.shard != kOnlyShardTag) return pb::FS_BAD_STATEID;
   pb::StateRecord state;
   if (!context.txn.GetRecord(keys::State(parsed.state), &state)) {
     if (operation.has_close() && UseClosed(context, parsed.state, owner)) return pb::FS_OK;

@@ -61,6 +61,7 @@
 #include "metadata/ops/purge_file_system.h"
 #include "metadata/ops/purge_orphans.h"
 #include "metadata/ops/put_file.h"
+#include "metadata/ops/put_metadata_group.h"
 #include "metadata/ops/put_root.h"
 #include "metadata/ops/queue_repairs.h"
 #include "metadata/ops/raise_rules.h"
@@ -153,6 +154,7 @@ using AllOperations = OperationList<
     PurgeFileSystemOp,
     PurgeOrphansOp,
     PutFileOp,
+    PutMetadataGroupOp,
     PutRootOp,
     QueueRepairsOp,
     RaiseRulesOp,

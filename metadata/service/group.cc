@@ -112,7 +112,8 @@ void Group::OnLeader(uint64_t term) {
   clock_.Start(machine_.time_ns());
   if (machine_.time_ns() == 0) {  // a new group: no entry may come before this one
     pb::Operation newest;
-    newest.mutable_raise_rules()->set_version(kNewestRules);
+    newest.mutable_raise_rules()->set_version(parts_.first_rules ? parts_.first_rules()
+                                                                 : kNewestRules);
     Propose({newest});
   }
   const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
@@ -177,6 +178,7 @@ void Group::Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
   if (TooNew(*request)) return done(OneResult(pb::FS_NOTSUPP));
   LeaveOutNews(request.get());
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
+  segments_.fetch_add(1, std::memory_order_relaxed);
   auto observed = [this, client = ClientOfSession(request->slot().session_id()),
                    kinds = KindsOf(*request), start_ns = parts_.clock->MonotonicNs(),
                    done = std::move(done)](Response response) mutable {
@@ -262,14 +264,16 @@ void Group::Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback do
   });
 }
 
-std::unique_ptr<pb::SegmentResponse> Group::TryRead(const pb::SegmentRequest& request) {
+std::unique_ptr<pb::SegmentResponse> Group::TryRead(pb::SegmentRequest& request) {
   if (!leading_.load(std::memory_order_acquire) || !parts_.node->MayReadAtOnce(parts_.id) ||
       !CheckRequest(request, 0).ok()) {
     return nullptr;
   }
   const int64_t start_ns = parts_.clock->MonotonicNs();
   std::unique_ptr<pb::SegmentResponse> response = ReadFromMemory(request);
+  request.set_not_in_memory(response == nullptr);
   if (response == nullptr) return nullptr;
+  segments_.fetch_add(1, std::memory_order_relaxed);
   ObserveSegment(KindsOf(request), parts_.clock->MonotonicNs() - start_ns);
   NoteClients(ClientOfSession(request.slot().session_id()), *response);
   return response;
@@ -277,7 +281,7 @@ std::unique_ptr<pb::SegmentResponse> Group::TryRead(const pb::SegmentRequest& re
 
 std::unique_ptr<pb::SegmentResponse> Group::ReadFromMemory(const pb::SegmentRequest& request) {
   if (IsAboutFrontEnds(request)) return AnswerAboutFrontEnds(request.operations(0));
-  if (!IsSmallRead(request)) return nullptr;
+  if (request.not_in_memory() || !IsSmallRead(request)) return nullptr;
   try {
     return ReadFrom(unlogged_.MemoryView(), request);
   } catch (const NotInMemory&) {
@@ -449,7 +453,7 @@ void Group::WatchTime(bool leading) {
                        : "it follows the voters' clocks again"}});
 }
 
-void Group::Tend() {
+void Group::Tend(size_t sharing) {
   CompareStates();
   const bool leading = leading_.load(std::memory_order_acquire);
   const size_t lapsed = leading ? leases_.Lapsed(NowMs()).size() : 0;
@@ -461,7 +465,7 @@ void Group::Tend() {
              .lapsed = lapsed,
              .leading = leading});
   WatchTime(leading);
-  machine_.SetCacheBytes(leading ? leader_cache_bytes_ : kFollowerCacheBytes);
+  machine_.SetCacheBytes(leading ? leader_cache_bytes_ / sharing : kFollowerCacheBytes);
   if (!leading) return;
   try {
     // A snapshot would write down all that waits in memory.

@@ -53,6 +53,8 @@ class Group {
     // System group: the latest time that entries of any group of this node have reached. What the
     // system group tells of the time is not earlier (GetClusterState).
     std::function<int64_t()> latest_time_ns;
+    // The rules with which a new group begins. Null: the newest that this program knows.
+    std::function<uint32_t()> first_rules = nullptr;
   };
 
   Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options);
@@ -64,7 +66,9 @@ class Group {
   absl::Status CheckRules() const { return machine_.CheckRules(); }
   int64_t TimeNs() const { return machine_.time_ns(); }
   MetadataStatus::Machine Machine() const {
-    return {.rules = machine_.rules(), .time_ms = machine_.time_ns() / 1'000'000};
+    return {.rules = machine_.rules(),
+            .time_ms = machine_.time_ns() / 1'000'000,
+            .segments = segments_};
   }
 
   // What this replica has applied. Any thread.
@@ -74,12 +78,14 @@ class Group {
   void Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done);
 
   // As MetadataEndpoint::TryRead.
-  std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest& request);
+  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request);
 
   // Background work, every fraction of a second on the service's thread: publishes depths, tells
   // the other replicas what this one's state came to and stops it if that was wrong; on the leader,
   // expires overdue clients and judges data nodes.
-  void Tend();
+  // `sharing`: among so many led groups the memory for rows is divided.
+  void Tend(size_t sharing = 1);
+  bool leads() const { return leading_; }
 
  private:
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
@@ -146,6 +152,7 @@ class Group {
 
   // Any thread.
   std::atomic<bool> leading_{false};
+  std::atomic<uint64_t> segments_{0};
   std::atomic<size_t> reads_in_flight_{0};
   std::atomic<bool> odd_{false};  // this replica's state is wrong: it must not lead
   LeaseTable leases_;

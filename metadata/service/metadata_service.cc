@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
@@ -17,15 +18,18 @@
 #include "common/random.h"
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
+#include "metadata/rules.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/group.h"
+#include "metadata/service/group_table.h"
 #include "metadata/service/live_check.h"
 #include "metadata/service/request_check.h"
 #include "metadata/service/root_key_use.h"
 #include "metadata/service/service_metrics.h"
 #include "metadata/store/rocks_kv.h"
 #include "metadata/store/rocks_store.h"
+#include "replication/node/snapshot_files.h"
 
 namespace openefs::metadata {
 namespace {
@@ -34,6 +38,24 @@ namespace {
 constexpr int64_t kTendMs = 200;
 
 constexpr size_t kMaxJobsQueued = kMaxReadsInFlight;
+
+// A quiet group is tended in one of so many rounds, and the size of a store is taken as seldom.
+constexpr uint64_t kRoundsOfQuiet = 25;
+constexpr uint64_t kRoundsOfSize = 100;
+// A store that cannot be opened is tried again after so long.
+constexpr int64_t kOpenAgainMs = 10'000;
+
+// Files that go meanwhile count as empty.
+uint64_t BytesBelow(const std::string& directory) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator files(directory, error);
+  for (; !error && files != end(files); files.increment(error)) {
+    std::error_code gone;
+    if (const uint64_t size = files->file_size(gone); !gone) bytes += size;
+  }
+  return bytes;
+}
 
 class Service final : public MetadataService {
  public:
@@ -67,7 +89,7 @@ class Service final : public MetadataService {
     if (started_) node_->Stop();
     if (workers_ != nullptr) workers_->Stop();
     // What waits in memory goes to the stores, so that a clean stop leaves nothing to replay.
-    for (auto& [id, group] : groups_) (void)group->Snapshot();
+    for (const auto* entry : groups_.AllHere()) (void)entry->group->Snapshot();
   }
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
@@ -76,18 +98,18 @@ class Service final : public MetadataService {
     }
     const size_t bytes = request->ByteSizeLong();
     if (absl::Status sound = CheckRequest(*request, bytes); !sound.ok()) return done(sound);
-    auto group = groups_.find(request->group());
-    if (group == groups_.end()) {
-      return done(absl::InvalidArgumentError(absl::StrCat("no group ", request->group(), " here")));
-    }
-    group->second->Execute(std::move(request), bytes, std::move(done));
+    Group* const group = groups_.Find(request->group());
+    if (group == nullptr) return done(groups_.Elsewhere(request->group()));
+    group->Execute(std::move(request), bytes, std::move(done));
   }
 
-  std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest& request) override {
+  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
     if (!serving_.load(std::memory_order_acquire)) return nullptr;
-    auto group = groups_.find(request.group());
-    return group == groups_.end() ? nullptr : group->second->TryRead(request);
+    Group* const group = groups_.Find(request.group());
+    return group == nullptr ? nullptr : group->TryRead(request);
   }
+
+  void FollowPlacement(const pb::ClusterState& state) override { groups_.SetPlacement(state); }
 
   MetadataStatus Status() const override {
     MetadataStatus status;
@@ -101,8 +123,12 @@ class Service final : public MetadataService {
     if (!serving_.load(std::memory_order_acquire)) return status;
     status.root_keys = CountProofs(root_keys_->proofs());
     status.node = node_->State();
-    for (GroupId group : options_.groups) status.groups.push_back(node_->Status(group));
-    for (const auto& [id, group] : groups_) status.machines[id] = group->Machine();
+    for (const auto* entry : groups_.AllHere()) {
+      replication::GroupStatus group = node_->Status(entry->id);
+      if (IsPlacedGroup(entry->id) && !group.placed) continue;  // its life is not known yet
+      status.groups.push_back(std::move(group));
+      (status.machines[entry->id] = entry->group->Machine()).store_bytes = entry->store_bytes;
+    }
     return status;
   }
 
@@ -111,11 +137,11 @@ class Service final : public MetadataService {
       return absl::UnavailableError("the metadata service is not running");
     }
     if (request.id() != 0) return check_.Ask(request.id());
-    auto group = groups_.find(request.group());
-    if (group == groups_.end()) {
+    Group* const group = groups_.Find(request.group());
+    if (group == nullptr) {
       return absl::InvalidArgumentError(absl::StrCat("no group ", request.group(), " here"));
     }
-    return check_.Begin([&group] { return group->second->Snapshot(); });
+    return check_.Begin([group] { return group->Snapshot(); });
   }
 
   void ChangeMembers(GroupId group, replication::MemberChange change,
@@ -151,7 +177,7 @@ class Service final : public MetadataService {
     replication::ReplicaNodeOptions node_options;
     node_options.node_id = options_.node_id;
     node_options.cluster_id = options_.cluster_id;
-    node_options.directory = directory_->path() + "/log";
+    node_options.directory = LogDirectory();
     node_options.voters = options_.voters;
     node_options.address = options_.address;
     node_options.az = options_.az;
@@ -160,16 +186,36 @@ class Service final : public MetadataService {
     node_options.root_key = options_.root_key;
     if (key != nullptr) node_options.root_key_proofs = [this] { return root_keys_->proofs(); };
     node_ = replication::MakeReplicaNode(std::move(node_options), transport_, clock_);
-    for (GroupId group : options_.groups) {
-      if (absl::Status opened = OpenGroup(group); !opened.ok()) return opened;
-    }
+    if (absl::Status opened = AddGroups(); !opened.ok()) return opened;
     return root_keys_->Claim();  // before the log, which may be rebuilt
   }
 
-  absl::Status OpenGroup(GroupId id) {
-    const std::string store = absl::StrCat(directory_->path(), "/group-", id);
-    const absl::Status usable = CheckNotCondemned(store);
+  std::string LogDirectory() const { return directory_->path() + "/log"; }
+  std::string StoreOf(GroupId id) const { return absl::StrCat(directory_->path(), "/group-", id); }
+
+  absl::Status AddGroups() {
+    auto groups = replication::FindPlacedGroups(LogDirectory(), options_.node_id);
+    if (!groups.ok()) return groups.status();
+    for (const GroupId id : options_.groups) (*groups)[id] = true;
+    for (const auto& [id, is_needed] : *groups) {
+      const absl::Status done = is_needed ? AddGroup(id) : replication::RemoveTree(StoreOf(id));
+      if (!done.ok()) return done;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddGroup(GroupId id) {
+    const absl::Status usable = CheckNotCondemned(StoreOf(id));
     if (!usable.ok() && !absl::IsFailedPrecondition(usable)) return usable;
+    const auto opened = OpenGroup(id);
+    if (!opened.ok()) return opened.status();
+    node_->AddGroup(id, (*opened)->group->machine());
+    if (!usable.ok()) node_->Rebuild(id, usable);
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<GroupTable::Entry*> OpenGroup(GroupId id) {
+    const std::string store = StoreOf(id);
     absl::StatusOr<std::unique_ptr<KvEngine>> engine = OpenRocksKv(store, options_.root_key);
     if (!engine.ok()) return engine.status();
     auto group = std::make_unique<Group>(Group::Parts{.id = id,
@@ -179,13 +225,19 @@ class Service final : public MetadataService {
                                                       .random = SystemRandom::Get(),
                                                       .store = store,
                                                       .flush_in_background = true,
-                                                      .latest_time_ns = LatestTimeOf(id)},
+                                                      .latest_time_ns = LatestTimeOf(id),
+                                                      .first_rules = FirstRulesOf(id)},
                                          MakeWriteBehindKv(*std::move(engine)), options_);
     if (absl::Status able = group->CheckRules(); !able.ok()) return able;
-    node_->AddGroup(id, group->machine());
-    if (!usable.ok()) node_->Rebuild(id, usable);
-    groups_.emplace(id, std::move(group));
-    return absl::OkStatus();
+    return groups_.Add(id, std::move(group));
+  }
+
+  // A placed group may move to any node, and all nodes know the rules of the system group.
+  std::function<uint32_t()> FirstRulesOf(GroupId group) const {
+    if (!IsPlacedGroup(group)) return nullptr;
+    return [this] {
+      return std::max(groups_.Find(kSystemGroup)->Machine().rules, kRulesPlacedGroups);
+    };
   }
 
   // Asked while it serves: then there are all groups.
@@ -195,7 +247,7 @@ class Service final : public MetadataService {
   }
   int64_t LatestTimeNs() const {
     int64_t latest = 0;
-    for (const auto& [id, group] : groups_) latest = std::max(latest, group->TimeNs());
+    for (const auto* entry : groups_.AllHere()) latest = std::max(latest, entry->group->TimeNs());
     return latest;
   }
 
@@ -230,6 +282,51 @@ class Service final : public MetadataService {
     node_->SetFull(full);
   }
 
+  // Opening a store takes several syncs, so one is opened in a round.
+  void PlaceGroups() {
+    const auto placement = groups_.placement();
+    bool has_opened = false;
+    for (const auto& [id, record] : *placement) {
+      const bool belongs = absl::c_linear_search(record.nodes(), options_.node_id) ||
+                           absl::c_linear_search(record.leaving(), options_.node_id);
+      GroupTable::Entry* entry = groups_.FindEntry(id);
+      if (entry != nullptr) entry->is_here = node_->Status(id).placed;
+      if (belongs == (entry != nullptr && entry->is_here)) continue;
+      if (entry == nullptr && !has_opened) {
+        entry = OpenPlacedGroup(id);
+        has_opened = entry != nullptr;
+      }
+      if (entry == nullptr) continue;
+      node_->Place({id,
+                    entry->group->machine(),
+                    {record.first_voters().begin(), record.first_voters().end()},
+                    belongs});
+    }
+  }
+
+  GroupTable::Entry* OpenPlacedGroup(GroupId id) {
+    if (clock_->MonotonicMs() < open_again_ms_[id]) return nullptr;
+    const auto opened = OpenGroup(id);
+    if (opened.ok()) return *opened;
+    open_again_ms_[id] = clock_->MonotonicMs() + kOpenAgainMs;
+    Log(LogLevel::kError, "metadata.group_not_opened",
+        {{"node", options_.node_id}, {"group", id}, {"error", opened.status().ToString()}});
+    return nullptr;
+  }
+
+  void TendGroups() {
+    const std::vector<GroupTable::Entry*> all = groups_.AllHere();
+    const size_t led = absl::c_count_if(
+        all, [](const auto* entry) { return entry->id != kSystemGroup && entry->group->leads(); });
+    ++round_;
+    for (GroupTable::Entry* entry : all) {
+      const uint64_t turn = round_ + entry->id;
+      const bool rests = IsPlacedGroup(entry->id) && node_->Status(entry->id).quiet;
+      if (!rests || turn % kRoundsOfQuiet == 0) entry->group->Tend(std::max<size_t>(led, 1));
+      if (turn % kRoundsOfSize == 0) entry->store_bytes = BytesBelow(StoreOf(entry->id));
+    }
+  }
+
   void Tend() {
     MutexLock lock(mu_);
     while (!stopping_) {
@@ -237,7 +334,8 @@ class Service final : public MetadataService {
       WatchClock();
       CheckSpace();
       root_keys_->Look(clock_->MonotonicMs());
-      for (auto& [id, group] : groups_) group->Tend();
+      PlaceGroups();
+      TendGroups();
       mu_.Lock();
       if (!stopping_) wake_.WaitForMs(mu_, kTendMs);
     }
@@ -250,7 +348,7 @@ class Service final : public MetadataService {
   std::unique_ptr<StoreDirectory> directory_;
   std::unique_ptr<RootKeyUse> root_keys_;
   std::unique_ptr<WorkerPool> workers_;
-  std::map<GroupId, std::unique_ptr<Group>> groups_;
+  GroupTable groups_;
   std::unique_ptr<replication::ReplicaNode> node_;  // goes first: it uses the groups' machines
 
   DiskReserve reserve_{options_.reserve_bytes};
@@ -261,7 +359,11 @@ class Service final : public MetadataService {
 
   std::atomic<bool> serving_{false};
   LiveCheck check_{clock_};
-  ClockWatch clock_watch_;  // the tender's thread only
+
+  // The tender's thread only.
+  ClockWatch clock_watch_;
+  uint64_t round_ = 0;
+  std::map<GroupId, int64_t> open_again_ms_;
 
   Mutex mu_;
   CondVar wake_;

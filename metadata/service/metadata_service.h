@@ -37,12 +37,12 @@ struct MetadataServiceOptions {
   std::vector<pb::ReplicaMember> configured;
   // As ReplicaNodeOptions::on_fatal.
   std::function<void(absl::Status)> on_fatal;
-  std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};
+  std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones
   int64_t lease_ms = 60'000;
   bool read_leases = false;  // as ReplicaNodeOptions::read_leases
   int read_threads = 2;
   // Memory for what the tables hold: half of it for blocks, which all services of the process share
-  // (the last to start says how much), half for single rows, of each group that this node leads.
+  // (the last to start says how much), half for single rows of the groups that this node leads.
   uint64_t cache_bytes = uint64_t{64} << 20;
   // A data node not heard of for this long is set DOWN in the map (by the system group's leader).
   int64_t data_node_timeout_ms = 3'000;
@@ -63,8 +63,10 @@ struct MetadataStatus {
   replication::NodeState node;
   std::vector<replication::GroupStatus> groups;
   struct Machine {
-    uint32_t rules = 0;   // by which this replica applies the next entry: metadata/rules.h
-    int64_t time_ms = 0;  // that its entries have reached
+    uint32_t rules = 0;     // by which this replica applies the next entry: metadata/rules.h
+    int64_t time_ms = 0;    // that its entries have reached
+    uint64_t segments = 0;  // that it has served since the process began
+    uint64_t store_bytes = 0;
   };
   std::map<GroupId, Machine> machines;
   bool full = false;  // less than the reserve is free
@@ -86,9 +88,11 @@ class MetadataService {
   virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) = 0;
 
   // As MetadataEndpoint::TryRead.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(const pb::SegmentRequest&) {
-    return nullptr;
-  }
+  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
+
+  // Brings this node the placed groups that the state gives it, and takes the others away, in the
+  // background. No state is older than the one before. Any thread.
+  virtual void FollowPlacement(const pb::ClusterState&) {}
 
   virtual MetadataStatus Status() const = 0;
 

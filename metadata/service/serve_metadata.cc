@@ -62,7 +62,10 @@ void FillGroup(const replication::GroupStatus& status, pb::MetadataNodeStatus::G
   group->mutable_voters()->Assign(members.voters.begin(), members.voters.end());
   group->mutable_voters_outgoing()->Assign(members.voters_outgoing.begin(),
                                            members.voters_outgoing.end());
-  group->mutable_learners()->Assign(members.learners.begin(), members.learners.end());
+  for (const NodeId node : members.learners) {
+    replication::IsObserver(members, node) ? group->add_observers(node) : group->add_learners(node);
+  }
+  group->set_life(status.life);
   group->set_configuration_committed(status.configuration_committed);
   group->set_rebuild(status.rebuild);
 }
@@ -118,6 +121,8 @@ void ServeStatus(const MetadataService* service, calls::ReplyCallback reply) {
     const auto machine = status.machines.find(group.group);
     if (machine == status.machines.end()) continue;
     added->set_rules(machine->second.rules);
+    added->set_segments(machine->second.segments);
+    added->set_store_bytes(machine->second.store_bytes);
     added->set_time_ms(machine->second.time_ms);
   }
   calls::Message message;
@@ -145,6 +150,8 @@ replication::MemberChange ChangeOf(const pb::MetadataAdminRequest& request) {
     change.add.set_incarnation(request.add().incarnation());
     change.add.set_address(request.add().address());
     change.add.set_az(request.add().az());
+    change.add.set_observer(request.add().observer());
+    change.add.set_life(request.add().life());
     change.add.set_replaces(request.add().replaces());
   } else {
     change.remove = request.remove().node_id();

@@ -1,4 +1,5 @@
-// What client and session ids mean. Any front-end can tell from them which Raft group to ask.
+// What client and session ids mean. The group in them keeps the ids of two groups apart; nothing is
+// routed by it.
 #pragma once
 
 #include <cstdint>

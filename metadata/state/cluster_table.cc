@@ -54,6 +54,10 @@ std::vector<pb::FileSystem> AllFileSystems(const Transaction& txn) {
   return RecordsUnder<pb::FileSystem>(txn, KeyTag::kFileSystem);
 }
 
+std::vector<pb::MetadataGroup> AllMetadataGroups(const Transaction& txn) {
+  return RecordsUnder<pb::MetadataGroup>(txn, KeyTag::kMetadataGroup);
+}
+
 NamedFileSystem FindFileSystem(const Transaction& txn, const std::string& name) {
   NamedFileSystem named;
   const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kFileSystem);

@@ -27,6 +27,7 @@ std::optional<pb::DataNode> FindNode(const Transaction& txn, uint32_t node_id);
 std::vector<pb::DataNode> AllNodes(const Transaction& txn);
 std::vector<pb::PlacementGroup> AllPlacementGroups(const Transaction& txn);
 std::vector<pb::FileSystem> AllFileSystems(const Transaction& txn);
+std::vector<pb::MetadataGroup> AllMetadataGroups(const Transaction& txn);
 
 // The file system of this name if there is one, and how many there are.
 struct NamedFileSystem {

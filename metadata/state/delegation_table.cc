@@ -72,7 +72,7 @@ Delegation LoadDelegation(const Transaction& txn, uint64_t id) {
 pb::FsError FindDelegation(const OperationContext& context, const pb::Stateid& stateid,
                            Delegation* delegation) {
   if (context.environment.rules < kRulesDelegations) return pb::FS_BAD_STATEID;
-  delegation->id = ParseDelegationStateid(stateid, context.environment.group);
+  delegation->id = ParseDelegationStateid(stateid, kOnlyShardTag);
   const bool found = delegation->id != 0 &&
                      context.txn.GetRecord(keys::Delegation(delegation->id), &delegation->record) &&
                      delegation->record.client_id() == context.client_id;

@@ -115,7 +115,7 @@ void OfferDelegation(OperationContext& context, const pb::Open& request, Inode* 
   inode->record.set_delegations(inode->record.delegations() + 1);
   inode->record.clear_recall_until_ms();
   StoreInode(context.txn, inode);
-  *answer->mutable_delegation() = MakeDelegationStateid(context.environment.group, delegation.id);
+  *answer->mutable_delegation() = MakeDelegationStateid(kOnlyShardTag, delegation.id);
 }
 
 void EndDelegation(OperationContext& context, uint64_t id) {

@@ -162,7 +162,7 @@ pb::FsError FindState(const OperationContext& context, const pb::Stateid& statei
       context.registers.has_current_stateid()) {
     parsed = ParseStateid(context.registers.current_stateid());
   }
-  if (parsed.kind != StateidClass::kOrdinary || parsed.group != context.environment.group) {
+  if (parsed.kind != StateidClass::kOrdinary || parsed.shard != kOnlyShardTag) {
     return pb::FS_BAD_STATEID;
   }
   state->id = parsed.state;
@@ -197,9 +197,9 @@ bool SameFile(const pb::FileRef& a, const pb::FileRef& b) {
   return a.fs_id() == b.fs_id() && a.inode() == b.inode() && a.generation() == b.generation();
 }
 
-pb::Stateid StateidOf(const OperationContext& context, const HeldState& state) {
+pb::Stateid StateidOf(const HeldState& state) {
   pb::Stateid stateid =
-      MakeStateid(state.record.kind(), context.environment.group, state.id, state.record.seqid());
+      MakeStateid(state.record.kind(), kOnlyShardTag, state.id, state.record.seqid());
   if (state.record.counted()) {
     stateid.set_client_tag(static_cast<uint16_t>(state.record.client_id()));
   }

@@ -36,7 +36,7 @@ std::optional<HeldState> FindByOwner(const Transaction& txn, pb::StateRecord::Ki
 bool SameFile(const pb::FileRef& a, const pb::FileRef& b);
 
 // The stateid of a state as it stands, in this context's group.
-pb::Stateid StateidOf(const OperationContext& context, const HeldState& state);
+pb::Stateid StateidOf(const HeldState& state);
 
 // Adds a state with all its indices and sets its id. FS_DQUOT: the client has kMaxStatesPerClient.
 pb::FsError InsertState(OperationContext& context, HeldState* state);

@@ -37,13 +37,13 @@ ParsedStateid Special(StateidClass kind) {
   return parsed;
 }
 
-pb::Stateid Make(uint8_t kind, uint32_t group, uint64_t state, uint32_t seqid) {
-  OPENEFS_CHECK(group <= UINT16_MAX);
+pb::Stateid Make(uint8_t kind, uint32_t shard, uint64_t state, uint32_t seqid) {
+  OPENEFS_CHECK(shard <= UINT16_MAX);
   std::string other;
   other.push_back(static_cast<char>(kVersion));
   other.push_back(static_cast<char>(kind));
-  other.push_back(static_cast<char>(group >> 8));
-  other.push_back(static_cast<char>(group));
+  other.push_back(static_cast<char>(shard >> 8));
+  other.push_back(static_cast<char>(shard));
   other += EncodeU64(state);
   pb::Stateid stateid;
   stateid.set_seqid(seqid);
@@ -69,21 +69,21 @@ ParsedStateid ParseStateid(const pb::Stateid& stateid) {
   ParsedStateid parsed;
   parsed.kind = StateidClass::kOrdinary;
   parsed.state_kind = kind == kOpenByte ? pb::StateRecord::OPEN : pb::StateRecord::LOCK;
-  parsed.group = static_cast<uint32_t>(reader.U8()) << 8;
-  parsed.group |= reader.U8();
+  parsed.shard = static_cast<uint32_t>(reader.U8()) << 8;
+  parsed.shard |= reader.U8();
   parsed.state = reader.U64();
   parsed.seqid = stateid.seqid();
   return parsed;
 }
 
-pb::Stateid MakeStateid(pb::StateRecord::Kind kind, uint32_t group, uint64_t state,
+pb::Stateid MakeStateid(pb::StateRecord::Kind kind, uint32_t shard, uint64_t state,
                         uint32_t seqid) {
-  return Make(kind == pb::StateRecord::OPEN ? kOpenByte : kLockByte, group, state, seqid);
+  return Make(kind == pb::StateRecord::OPEN ? kOpenByte : kLockByte, shard, state, seqid);
 }
 
 // A delegation never changes, so its stateid is always the first one.
-pb::Stateid MakeDelegationStateid(uint32_t group, uint64_t delegation) {
-  return Make(kDelegationByte, group, delegation, 1);
+pb::Stateid MakeDelegationStateid(uint32_t shard, uint64_t delegation) {
+  return Make(kDelegationByte, shard, delegation, 1);
 }
 
 bool IsDelegationStateid(const pb::Stateid& stateid) {
@@ -91,13 +91,13 @@ bool IsDelegationStateid(const pb::Stateid& stateid) {
   return other.size() == kStateidOtherBytes && other[0] == kVersion && other[1] == kDelegationByte;
 }
 
-uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t group) {
+uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t shard) {
   if (!IsDelegationStateid(stateid) || stateid.seqid() > 1) return 0;
   KeyReader reader(stateid.other());
   (void)reader.U8();  // version
   (void)reader.U8();  // kind
   const uint32_t named = static_cast<uint32_t>(reader.U8()) << 8;
-  return (named | reader.U8()) == group ? reader.U64() : 0;
+  return (named | reader.U8()) == shard ? reader.U64() : 0;
 }
 
 pb::Stateid InvalidStateid() {

@@ -23,23 +23,23 @@ enum class StateidClass {
 struct ParsedStateid {
   StateidClass kind = StateidClass::kMalformed;
   pb::StateRecord::Kind state_kind = pb::StateRecord::OPEN;  // the rest: kOrdinary only
-  uint32_t group = 0;
+  uint32_t shard = 0;
   uint64_t state = 0;
   uint32_t seqid = 0;  // 0: whichever is the latest (RFC 8881 8.2.2)
 };
 
 ParsedStateid ParseStateid(const pb::Stateid& stateid);
 
-// `other` is: version 1 (1 byte), kind (1), group (2), state (8), big-endian. A state id is used
-// once within its group, for ever. Checks that the group fits.
-pb::Stateid MakeStateid(pb::StateRecord::Kind kind, uint32_t group, uint64_t state, uint32_t seqid);
+// `other` is: version 1 (1 byte), kind (1), shard (2), state (8), big-endian. A state id is used
+// once within its group, for ever. Checks that the shard fits.
+pb::Stateid MakeStateid(pb::StateRecord::Kind kind, uint32_t shard, uint64_t state, uint32_t seqid);
 
 // Delegations have stateids of the same form, but rows of their own
 // (metadata/state/delegation_table.h): ParseStateid takes them for malformed.
-pb::Stateid MakeDelegationStateid(uint32_t group, uint64_t delegation);
+pb::Stateid MakeDelegationStateid(uint32_t shard, uint64_t delegation);
 bool IsDelegationStateid(const pb::Stateid& stateid);
-// 0: it names none of this group.
-uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t group);
+// 0: it names none of this shard.
+uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t shard);
 
 // The special stateid of kind kInvalid.
 pb::Stateid InvalidStateid();

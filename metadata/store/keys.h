@@ -83,6 +83,7 @@ enum class KeyTag : uint8_t {
   kRecord = 0x66,          // key                          -> RevisedRecord
   kRecordChange = 0x67,    // revision                     -> key
   kRecordRevision = 0x68,  //                              -> 8 bytes big-endian
+  kMetadataGroup = 0x69,   // group                        -> MetadataGroup
 };
 
 // Builds a key piece by piece. Variable-length pieces come last, so none needs an escape.
@@ -372,6 +373,9 @@ inline std::string PlacementGroup(uint32_t id) {
 }
 inline std::string FileSystem(FileSystemId fs) {
   return KeyBuilder(kClusterWide, KeyTag::kFileSystem).U64(fs);
+}
+inline std::string MetadataGroup(GroupId id) {
+  return KeyBuilder(kClusterWide, KeyTag::kMetadataGroup).U32(id);
 }
 inline std::string Secrets() { return KeyBuilder(kClusterWide, KeyTag::kSecrets); }
 inline std::string JobLease(absl::string_view job) {

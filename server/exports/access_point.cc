@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/client/routing.h"
 #include "proto/efs_keys.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/await.h"
@@ -64,7 +65,7 @@ awaitable<absl::StatusOr<pb::EfsAccessPoint>> Read(Services& services,
 // As root, from the file system's root along the first `count` names.
 Request Walk(FileSystemId file_system, const Path& path, size_t count) {
   auto request = std::make_unique<pb::SegmentRequest>();
-  request->set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(file_system, request.get());
   request->mutable_credentials();
   request->add_operations()->mutable_put_root()->set_fs_id(file_system);
   for (size_t i = 0; i < count; ++i) {

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/client/routing.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/services.h"
@@ -20,10 +21,6 @@ namespace openefs::nfs4 {
 namespace {
 
 constexpr size_t kResultHeaderBytes = 8;  // opcode and status
-
-// Every namespace, and the NFS state of its clients, is in the first group as long as a file system
-// has one shard.
-constexpr GroupId kNamespaceGroup = kFirstNamespaceGroup;
 
 // NFSv4.0: whether an operation that is refused with `status` advances the sequence of its owner
 // (RFC 7530 9.1.7).
@@ -214,7 +211,7 @@ boost::asio::awaitable<CompoundRunner::SegmentAnswer> CompoundRunner::Ask() {
 }
 
 void CompoundRunner::FillRequest() {
-  request_->set_group(kNamespaceGroup);
+  metadata::RouteToFileSystem(context_.exported->root.fs_id(), request_.get());
   const bool claims = context_.minor_version == 0 && !run_has_slot_;
   *request_->mutable_credentials() = claims ? context_.claimed : context_.credentials;
   if (context_.minor_version == 0) {

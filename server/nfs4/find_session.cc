@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/client/routing.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/await.h"
@@ -15,9 +16,10 @@ namespace {
 using boost::asio::awaitable;
 
 // What the metadata answers to one operation about a session. Nothing: it does not answer.
-awaitable<std::optional<pb::OperationResult>> Ask(Services& services, pb::Operation operation) {
+awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystemId fs_id,
+                                                  pb::Operation operation) {
   auto request = std::make_unique<pb::SegmentRequest>();
-  request->set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(fs_id, request.get());
   *request->add_operations() = std::move(operation);
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   Response response = co_await rpc::Await<Response>(
@@ -27,18 +29,19 @@ awaitable<std::optional<pb::OperationResult>> Ask(Services& services, pb::Operat
   co_return std::move(*(*response)->mutable_results(0));
 }
 
-awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, std::string_view id) {
+awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileSystemId fs_id,
+                                                       std::string_view id) {
   pb::Operation operation;
   operation.mutable_get_session()->set_session_id(id.data(), id.size());
-  return Ask(services, std::move(operation));
+  return Ask(services, fs_id, std::move(operation));
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
 // False: the metadata does not answer. One whose rules are older does not know the question.
-awaitable<bool> Share(Services& services, std::string_view id) {
+awaitable<bool> Share(Services& services, FileSystemId fs_id, std::string_view id) {
   pb::Operation operation;
   operation.mutable_share_session()->set_session_id(id.data(), id.size());
-  co_return (co_await Ask(services, std::move(operation))).has_value();
+  co_return (co_await Ask(services, fs_id, std::move(operation))).has_value();
 }
 
 }  // namespace
@@ -50,13 +53,14 @@ awaitable<FoundSession> FindSession(const CompoundContext& context, std::string_
     if (known->scope != exported.scope) co_return FoundSession{NFS4ERR_BADSESSION};
     co_return FoundSession{NFS4_OK, std::move(known)};
   }
-  const std::optional<pb::OperationResult> result = co_await AskAbout(services, id);
+  const FileSystemId fs_id = exported.root.fs_id();
+  const std::optional<pb::OperationResult> result = co_await AskAbout(services, fs_id, id);
   if (!result.has_value()) co_return FoundSession{NFS4ERR_DELAY};
   const pb::SessionInfo& info = result->session();
   if (result->error() != pb::FS_OK || !exported.Owns(info.owner_id())) {
     co_return FoundSession{NFS4ERR_BADSESSION};
   }
-  if (!info.shared() && !co_await Share(services, id)) co_return FoundSession{NFS4ERR_DELAY};
+  if (!info.shared() && !co_await Share(services, fs_id, id)) co_return FoundSession{NFS4ERR_DELAY};
   auto session =
       services.sessions().Insert(id, exported, info.client_id(), info.fore_channel(), false);
   session->shared.store(true, std::memory_order_relaxed);
@@ -72,7 +76,8 @@ void NoteSession(Services& services, const std::shared_ptr<Session>& session,
 }
 
 awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session) {
-  const std::optional<pb::OperationResult> result = co_await AskAbout(services, session->id);
+  const std::optional<pb::OperationResult> result =
+      co_await AskAbout(services, session->fs_id, session->id);
   if (!result.has_value()) co_return false;
   if (result->error() == pb::FS_OK) NoteSession(services, session, result->session());
   if (result->error() != pb::FS_BADSESSION) co_return false;
@@ -84,14 +89,16 @@ awaitable<bool> TakeCallbackSlot(Services& services, Session& session) {
   pb::Operation operation;
   operation.mutable_share_session()->set_session_id(session.id);
   operation.mutable_share_session()->set_callbacks(true);
-  const std::optional<pb::OperationResult> result = co_await Ask(services, std::move(operation));
+  const std::optional<pb::OperationResult> result =
+      co_await Ask(services, session.fs_id, std::move(operation));
   if (!result.has_value() || !result->has_callback_slot()) co_return false;
   session.back->SetSlot(result->callback_slot());
   co_return true;
 }
 
 awaitable<nfsstat4> MayBeAhead(Services& services, Session& session) {
-  const std::optional<pb::OperationResult> result = co_await AskAbout(services, session.id);
+  const std::optional<pb::OperationResult> result =
+      co_await AskAbout(services, session.fs_id, session.id);
   if (!result.has_value()) co_return NFS4ERR_DELAY;
   if (result->error() == pb::FS_BADSESSION) co_return NFS4ERR_BADSESSION;
   if (!result->session().shared()) co_return NFS4ERR_SEQ_MISORDERED;

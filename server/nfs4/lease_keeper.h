@@ -9,6 +9,8 @@
 
 namespace openefs::nfs4 {
 
+class Rounds;
+
 class LeaseKeeper {
  public:
   // A session destroyed through another front-end is served here for at most this part of a lease,
@@ -25,8 +27,7 @@ class LeaseKeeper {
   void Stop();
 
  private:
-  struct Impl;
-  const std::shared_ptr<Impl> impl_;
+  const std::unique_ptr<Rounds> rounds_;
 };
 
 }  // namespace openefs::nfs4

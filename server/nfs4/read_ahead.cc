@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -25,7 +26,7 @@ std::unique_ptr<pb::SegmentRequest> RequestFor(const pb::Credentials& credential
                                                const pb::FileRef& file,
                                                const ReadStreams::Range& range) {
   auto request = std::make_unique<pb::SegmentRequest>();
-  request->set_group(kFirstNamespaceGroup);
+  metadata::RouteToFileSystem(file.fs_id(), request.get());
   *request->mutable_credentials() = credentials;
   *request->mutable_registers()->mutable_current() = file;
   for (uint64_t at = range.begin; at < range.end; at += kMaxIoBytes) {

@@ -1,23 +1,17 @@
 #include "server/nfs4/recaller.h"
 
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
-#include <chrono>
 #include <optional>
 #include <utility>
 
+#include <map>
 #include "absl/status/statusor.h"
 #include "common/limits.h"
 #include "common/metrics/metrics.h"
-#include "common/mutex.h"
 #include "metadata/client/metadata_client.h"
 #include "server/nfs4/find_session.h"
+#include "server/nfs4/rounds.h"
 #include "server/nfs4/session_table.h"
 #include "server/rpc/await.h"
 
@@ -46,10 +40,10 @@ void Count(Outcome outcome) {
   kCounters.at(static_cast<size_t>(outcome))->Add();
 }
 
-awaitable<std::optional<pb::RecallsResult>> AskForRecalls(Services& services,
+awaitable<std::optional<pb::RecallsResult>> AskForRecalls(Services& services, GroupId group,
                                                           pb::ListRecalls question) {
   auto request = std::make_unique<pb::SegmentRequest>();
-  request->set_group(kFirstNamespaceGroup);
+  request->set_group(group);
   *request->add_operations()->mutable_list_recalls() = std::move(question);
   Response response = co_await rpc::Await<Response>(
       [&](auto done) { services.metadata().Execute(std::move(request), std::move(done)); });
@@ -71,44 +65,41 @@ awaitable<void> CallClient(Services& services, std::shared_ptr<Session> session)
 
 }  // namespace
 
-struct Recaller::Impl : std::enable_shared_from_this<Recaller::Impl> {
-  Impl(Services* s, boost::asio::io_context& context) : services(s), io(context), timer(context) {}
+struct Recaller::Impl {
+  struct Position {
+    int64_t ask_for_all_ms = 0;
+    pb::ListRecalls seen;  // up to there
+  };
 
-  void Spawn(awaitable<void> task) {
-    {
-      MutexLock lock(mu);
-      ++running;
+  Impl(Services* s, boost::asio::io_context& io)
+      : services(s), rounds(io, kIntervalMs, [this](Rounds&) { RunRound(); }) {}
+
+  void RunRound() {
+    std::set<GroupId> groups;
+    for (const FileSystemId fs_id : services->sessions().FileSystemsOfHolders()) {
+      groups.insert(services->metadata().GroupOf(fs_id));
     }
-    boost::asio::co_spawn(io, std::move(task), [self = shared_from_this()](std::exception_ptr) {
-      MutexLock lock(self->mu);
-      --self->running;
-      self->changed.SignalAll();
-    });
+    for (const GroupId group : groups) rounds.SpawnFor(group, Look(group));
   }
 
-  awaitable<void> Run() {
-    while (!stopping) {
-      timer.expires_after(std::chrono::milliseconds(kIntervalMs));
-      co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
-      if (!stopping && services->sessions().HasHolders()) co_await Look();
-    }
-  }
-
-  awaitable<void> Look() {
+  awaitable<void> Look(GroupId group) {
+    int64_t& ask_for_all_ms = positions[group].ask_for_all_ms;
+    pb::ListRecalls& seen = positions[group].seen;
     const int64_t now_ms = services->clock().MonotonicMs();
     if (now_ms >= ask_for_all_ms) {
       ask_for_all_ms = now_ms + kAskForAllMs;
       seen.Clear();
     }
-    for (int page = 0; page < kMostPages && !stopping; ++page) {
-      const std::optional<pb::RecallsResult> answer = co_await AskForRecalls(*services, seen);
+    for (int page = 0; page < kMostPages; ++page) {
+      const std::optional<pb::RecallsResult> answer =
+          co_await AskForRecalls(*services, group, seen);
       if (!answer.has_value()) co_return;  // the next turn asks again
-      for (const pb::RecallsResult::Recall& recall : answer->recalls()) Take(recall);
+      for (const pb::RecallsResult::Recall& recall : answer->recalls()) Take(recall, seen);
       if (answer->recalls_size() < kMaxListedRecalls) co_return;
     }
   }
 
-  void Take(const pb::RecallsResult::Recall& recall) {
+  void Take(const pb::RecallsResult::Recall& recall, pb::ListRecalls& seen) {
     seen.set_after_ms(recall.until_ms());
     seen.set_after_id(recall.id());
     std::shared_ptr<Session> session = services->sessions().FindHolder(recall.client_id());
@@ -124,39 +115,19 @@ struct Recaller::Impl : std::enable_shared_from_this<Recaller::Impl> {
     const bool begins = session->back->Add(
         {recall.id(), recall.stateid(), std::string(handle.data(), handle.size())},
         services->clock().MonotonicMs());
-    if (begins) Spawn(CallClient(*services, std::move(session)));
+    if (begins) rounds.Spawn(CallClient(*services, std::move(session)));
   }
 
   Services* const services;
-  boost::asio::io_context& io;
-
-  // On the io thread only.
-  boost::asio::steady_timer timer;
-  bool stopping = false;
-  int64_t ask_for_all_ms = 0;
-  pb::ListRecalls seen;  // up to there
-
-  Mutex mu;
-  CondVar changed;
-  int running ABSL_GUARDED_BY(mu) = 0;
+  std::map<GroupId, Position> positions;  // on the io thread only
+  Rounds rounds;                          // last: it uses the rest
 };
 
 Recaller::Recaller(Services* services, rpc::IoPool* io)
-    : impl_(std::make_shared<Impl>(services, io->at(0))) {
-  impl_->Spawn(impl_->Run());
-}
+    : impl_(std::make_unique<Impl>(services, io->at(0))) {}
 
-Recaller::~Recaller() {
-  Stop();
-  MutexLock lock(impl_->mu);
-  while (impl_->running > 0) impl_->changed.Wait(impl_->mu);
-}
+Recaller::~Recaller() = default;
 
-void Recaller::Stop() {
-  boost::asio::post(impl_->timer.get_executor(), [impl = impl_] {
-    impl->stopping = true;
-    impl->timer.cancel();
-  });
-}
+void Recaller::Stop() { impl_->rounds.Stop(); }
 
 }  // namespace openefs::nfs4

@@ -26,7 +26,7 @@ class Recaller {
 
  private:
   struct Impl;
-  const std::shared_ptr<Impl> impl_;
+  const std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace openefs::nfs4

@@ -22,6 +22,7 @@ Session::Session(std::string session_id, const Export& exported, uint64_t client
     : id(std::move(session_id)),
       scope(exported.scope),
       handle_realm(exported.handle_realm),
+      fs_id(exported.root.fs_id()),
       client_id(client),
       max_request_bytes(fore.max_request_bytes()),
       max_response_bytes(fore.max_response_bytes()),
@@ -216,6 +217,7 @@ void SessionTable::SetHolder(const std::shared_ptr<Session>& session, bool holds
   const auto it = holders_.find(session->client_id);
   if (holds) {
     holders_[session->client_id] = session;
+    held_file_systems_.insert(session->fs_id);
   } else if (it != holders_.end() && it->second.lock() == session) {
     holders_.erase(it);
   }
@@ -231,9 +233,9 @@ std::shared_ptr<Session> SessionTable::FindHolder(uint64_t client_id) const {
   return it == holders_.end() ? nullptr : it->second.lock();
 }
 
-bool SessionTable::HasHolders() const {
+absl::flat_hash_set<FileSystemId> SessionTable::FileSystemsOfHolders() const {
   MutexLock lock(mu_);
-  return !holders_.empty();
+  return held_file_systems_;
 }
 
 std::vector<std::shared_ptr<Session>> SessionTable::TakeUsed() {
@@ -254,6 +256,10 @@ void SessionTable::EvictIdle(int64_t idle_ms) {
     return idle && entry.second.use_count() == 1;
   });
   absl::erase_if(holders_, [](const auto& entry) { return entry.second.expired(); });
+  held_file_systems_.clear();
+  for (const auto& [client, holder] : holders_) {
+    if (const auto session = holder.lock()) held_file_systems_.insert(session->fs_id);
+  }
 }
 
 size_t SessionTable::size() const {

@@ -12,6 +12,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/functional/any_invocable.h"
 #include "common/buffer.h"
 #include "common/clock.h"
@@ -101,6 +102,7 @@ struct Session {
   const std::string id;     // NFS4_SESSIONID_SIZE bytes
   const ExportScope scope;  // nobody else may use it
   const HandleRealm handle_realm;
+  const FileSystemId fs_id;
   const uint64_t client_id;
   const uint32_t max_request_bytes;
   const uint32_t max_response_bytes;
@@ -207,7 +209,7 @@ class SessionTable {
   // By which session a client is to be told of its delegations. Null: it holds none, or does not
   // come here.
   std::shared_ptr<Session> FindHolder(uint64_t client_id) const ABSL_LOCKS_EXCLUDED(mu_);
-  bool HasHolders() const ABSL_LOCKS_EXCLUDED(mu_);
+  absl::flat_hash_set<FileSystemId> FileSystemsOfHolders() const ABSL_LOCKS_EXCLUDED(mu_);
 
   // The metadata says that it is gone.
   void Erase(std::string_view id) ABSL_LOCKS_EXCLUDED(mu_);
@@ -231,6 +233,8 @@ class SessionTable {
 
   mutable Mutex mu_;
   absl::flat_hash_map<std::string, std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mu_);
+  // Of the holders, and until the next EvictIdle of some that were.
+  absl::flat_hash_set<FileSystemId> held_file_systems_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<uint64_t, std::weak_ptr<Session>> holders_ ABSL_GUARDED_BY(mu_);  // by client
 };
 

@@ -9,9 +9,9 @@
 namespace openefs::nfs4 {
 namespace {
 
-// "other" is version, kind, group and id (metadata/state/stateid.h). On the wire the end of the
-// client's id has the place of the group, which is the one that all state is in.
-constexpr size_t kGroupAt = 2;
+// "other" is version, kind, shard and id (metadata/state/stateid.h). On the wire the end of the
+// client's id has the place of the shard, of which a file system has one.
+constexpr size_t kShardAt = 2;
 constexpr size_t kIdAt = 4;
 
 // RFC 7530 9.1.4.3: all zeros or all ones mean something by themselves.
@@ -20,12 +20,12 @@ bool IsSpecial(const std::string& other) {
 }
 
 uint32_t ReadTag(const std::string& other) {
-  return uint32_t{static_cast<uint8_t>(other[kGroupAt])} << 8 |
-         static_cast<uint8_t>(other[kGroupAt + 1]);
+  return uint32_t{static_cast<uint8_t>(other[kShardAt])} << 8 |
+         static_cast<uint8_t>(other[kShardAt + 1]);
 }
 void WriteTag(uint32_t tag, std::string* other) {
-  (*other)[kGroupAt] = static_cast<char>(tag >> 8);
-  (*other)[kGroupAt + 1] = static_cast<char>(tag);
+  (*other)[kShardAt] = static_cast<char>(tag >> 8);
+  (*other)[kShardAt + 1] = static_cast<char>(tag);
 }
 
 template <typename Change>
@@ -41,7 +41,7 @@ void FromWire(const Export& exported, pb::Stateid* stateid) {
   if (IsSpecial(stateid->other())) return;
   std::string* const other = stateid->mutable_other();
   stateid->set_client_tag(ReadTag(*other));
-  WriteTag(kFirstNamespaceGroup, other);
+  WriteTag(kOnlyShardTag, other);
   ChangeId(other, [&](uint64_t id) { return exported.StateIdFromWire(id); });
 }
 

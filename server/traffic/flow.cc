@@ -42,7 +42,7 @@ void Flow::LimitUntilGranted() {
   pb::GrantsResult::Grant grant;
   grant.set_bytes_per_second(permitted == 0 || (highest != 0 && highest < permitted) ? highest
                                                                                      : permitted);
-  throttle_.SetGrant(grant, clock_->MonotonicNs());
+  throttle_.SetRates(grant, clock_->MonotonicNs());
 }
 
 void Flow::Update(const FlowSettings& settings) {
@@ -131,11 +131,17 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
   return demand;
 }
 
-void Flow::SetGrant(const pb::GrantsResult::Grant& grant) {
+void Flow::SetWindows(const pb::GrantsResult::Grant& grant) {
+  MutexLock lock(mu_);
+  throttle_.SetWindows(grant);
+  Dispatch(clock_->MonotonicNs());
+}
+
+void Flow::SetRates(const pb::GrantsResult::Grant& grant) {
   MutexLock lock(mu_);
   const int64_t now_ns = clock_->MonotonicNs();
   has_grant_ = true;
-  throttle_.SetGrant(grant, now_ns);
+  throttle_.SetRates(grant, now_ns);
   Dispatch(now_ns);
 }
 

@@ -41,7 +41,8 @@ class Flow : public std::enable_shared_from_this<Flow> {
 
   // Every 100 ms. Nothing: no client is at work.
   std::optional<pb::ShareThroughput::Demand> Tick();
-  void SetGrant(const pb::GrantsResult::Grant& grant);
+  void SetRates(const pb::GrantsResult::Grant& grant);
+  void SetWindows(const pb::GrantsResult::Grant& grant);
 
   // Adds what was counted since the last call, and the most connections since then.
   void TakeReport(pb::RecordIo::Report* report);

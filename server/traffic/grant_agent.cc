@@ -1,10 +1,17 @@
 #include "server/traffic/grant_agent.h"
 
+#include <set>
 #include <utility>
 #include "common/limits.h"
-#include "metadata/client/execute_one.h"
 
 namespace openefs::traffic {
+namespace {
+
+constexpr GroupId kGroupOfWindows = kFirstNamespaceGroup;
+// After so many rounds without its answer, the windows of each file system's own group count.
+constexpr int64_t kMostUnanswered = 20;
+
+}  // namespace
 
 GrantAgent::GrantAgent(uint64_t front_end, FlowTable* flows, metadata::MetadataClient* client,
                        const Clock* clock)
@@ -22,33 +29,48 @@ void GrantAgent::Run() {
   int64_t gathered_ms = clock_->MonotonicMs();
   while (signal_->Sleep(kIntervalMs)) {
     const int64_t before_ms = std::exchange(gathered_ms, clock_->MonotonicMs());
-    for (Question& question : Gather()) Ask(std::move(question), gathered_ms - before_ms);
+    calls_.TakeAnswers(0);
+    for (auto& [group, questions] : Gather()) {
+      if (group == kGroupOfWindows) ++unanswered_;
+      if (calls_.Awaits(group)) continue;
+      for (Question& question : questions) Ask(group, std::move(question), gathered_ms - before_ms);
+    }
+    calls_.TakeAnswers(kIntervalMs / 4);
   }
 }
 
-std::vector<GrantAgent::Question> GrantAgent::Gather() {
-  std::vector<Question> questions;
-  for (std::shared_ptr<Flow>& flow : flows_->All()) {
-    std::optional<pb::ShareThroughput::Demand> demand = flow->Tick();
+std::map<GroupId, std::vector<GrantAgent::Question>> GrantAgent::Gather() {
+  std::map<GroupId, std::vector<Question>> all;
+  for (const std::shared_ptr<Flow>& flow : flows_->All()) {
+    const std::optional<pb::ShareThroughput::Demand> demand = flow->Tick();
     if (!demand.has_value()) continue;
-    if (questions.empty() || questions.back().flows.size() == kMaxDemands) questions.emplace_back();
-    *questions.back().share.add_demands() = *std::move(demand);
-    questions.back().flows.push_back(std::move(flow));
+    for (const GroupId group : std::set{kGroupOfWindows, client_->GroupOf(flow->fs_id())}) {
+      std::vector<Question>& questions = all[group];
+      if (questions.empty() || questions.back().flows.size() == kMaxDemands)
+        questions.emplace_back();
+      *questions.back().share.add_demands() = *demand;
+      questions.back().flows.push_back(flow);
+    }
   }
-  return questions;
+  return all;
 }
 
-void GrantAgent::Ask(Question question, int64_t elapsed_ms) {
+void GrantAgent::Ask(GroupId group, Question question, int64_t elapsed_ms) {
   question.share.set_front_end(front_end_);
   question.share.set_elapsed_ms(static_cast<uint32_t>(elapsed_ms));
   pb::Operation operation;
   *operation.mutable_share_throughput() = std::move(question.share);
-  const auto result =
-      metadata::ExecuteOne(signal_, *client_, kFirstNamespaceGroup, std::move(operation));
-  if (!result.ok() || result->grants().grants_size() != std::ssize(question.flows)) return;
-  for (int i = 0; const std::shared_ptr<Flow>& flow : question.flows) {
-    flow->SetGrant(result->grants().grants(i++));
-  }
+  calls_.Start(group, std::move(operation),
+               [this, group, flows = std::move(question.flows)](const GroupCalls::Result& result) {
+                 if (!result.ok() || result->grants().grants_size() != std::ssize(flows)) return;
+                 if (group == kGroupOfWindows) unanswered_ = 0;
+                 for (int i = 0; const std::shared_ptr<Flow>& flow : flows) {
+                   const pb::GrantsResult::Grant& grant = result->grants().grants(i++);
+                   if (group == kGroupOfWindows || unanswered_ > kMostUnanswered)
+                     flow->SetWindows(grant);
+                   if (group == client_->GroupOf(flow->fs_id())) flow->SetRates(grant);
+                 }
+               });
 }
 
 }  // namespace openefs::traffic

@@ -1,13 +1,17 @@
-// Tells the leader every 100 ms what the flows that are at work want, and gives them what it
-// grants. Without an answer they keep what they have.
+// Tells the leaders every 100 ms what the flows that are at work want, and gives them what they
+// grant. Without an answer they keep what they have. Rates come from the group of the file system,
+// which has its credits. Windows come from the first group, because all groups share the data
+// nodes.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <thread>
 #include <vector>
 #include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
 #include "server/traffic/flow_table.h"
+#include "server/traffic/group_calls.h"
 
 namespace openefs::traffic {
 
@@ -25,15 +29,17 @@ class GrantAgent {
   };
 
   void Run();
-  std::vector<Question> Gather();
-  void Ask(Question question, int64_t elapsed_ms);
+  std::map<GroupId, std::vector<Question>> Gather();
+  void Ask(GroupId group, Question question, int64_t elapsed_ms);
 
   const uint64_t front_end_;
   FlowTable* const flows_;
   metadata::MetadataClient* const client_;
   const Clock* const clock_;
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
-  std::thread thread_;  // last: it uses the rest
+  GroupCalls calls_{client_};
+  int64_t unanswered_ = 0;  // rounds in a row, by the group of windows
+  std::thread thread_;      // last: it uses the rest
 };
 
 }  // namespace openefs::traffic

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <map>
 #include "common/limits.h"
-#include "common/timers.h"
-#include "metadata/client/execute_one.h"
 
 namespace openefs::traffic {
 namespace {
@@ -13,7 +11,7 @@ constexpr int64_t kRoundMs = 1'000;
 constexpr int kRoundsOfReports = 4;
 // Connections without requests are told at least once in every minute.
 constexpr int kRoundsOfIdleReports = 10 * kRoundsOfReports;
-constexpr int64_t kFarewellMs = 500;
+constexpr int64_t kPatienceMs = 500;
 
 }  // namespace
 
@@ -23,31 +21,40 @@ MeterAgent::MeterAgent(uint64_t front_end, FlowTable* flows, metadata::MetadataC
 MeterAgent::~MeterAgent() {
   signal_->Stop();
   thread_.join();
-  GatherReports(false);
-  GatherReads();
-  if (unsent_.empty()) return;
-  const auto patience = std::make_shared<StopSignal>();
-  Timers::Get().RunAfter(kFarewellMs, [patience] { patience->Stop(); });
-  (void)Send(patience);
+  for (const auto& [group, flows] : FlowsByGroup()) {
+    GatherReports(group, flows, false);
+    GatherReads(group, flows);
+  }
+  SendAll();
 }
 
 void MeterAgent::Run() {
   for (uint64_t round = 1; signal_->Sleep(kRoundMs); ++round) {
-    if (!Send(signal_)) continue;
-    if (round % kRoundsOfReports == 0) GatherReports(round % kRoundsOfIdleReports == 0);
-    GatherReads();
-    (void)Send(signal_);  // the next round tries again
+    calls_.TakeAnswers(0);
+    for (const auto& [group, flows] : FlowsByGroup()) {
+      if (!unsent_[group].empty()) continue;
+      if (round % kRoundsOfReports == 0)
+        GatherReports(group, flows, round % kRoundsOfIdleReports == 0);
+      GatherReads(group, flows);
+    }
+    SendAll();
   }
 }
 
-void MeterAgent::GatherReports(bool with_idle) {
+std::map<GroupId, MeterAgent::Flows> MeterAgent::FlowsByGroup() const {
+  std::map<GroupId, Flows> flows;
+  for (const auto& flow : flows_->All()) flows[client_->GroupOf(flow->fs_id())].push_back(flow);
+  return flows;
+}
+
+void MeterAgent::GatherReports(GroupId group, const Flows& flows, bool with_idle) {
   std::map<FileSystemId, pb::RecordIo::Report> reports;
-  for (const std::shared_ptr<Flow>& flow : flows_->All()) flow->TakeReport(&reports[flow->fs_id()]);
+  for (const std::shared_ptr<Flow>& flow : flows) flow->TakeReport(&reports[flow->fs_id()]);
   pb::RecordIo* record = nullptr;
   for (auto& [fs_id, report] : reports) {
     if (!report.has_io() && !with_idle) continue;
     if (record == nullptr || record->reports_size() == kMaxIoReports) {
-      record = unsent_.emplace_back().mutable_record_io();
+      record = unsent_[group].emplace_back().mutable_record_io();
       record->set_reporter(front_end_);
       record->set_sequence(++sequence_);
     }
@@ -55,28 +62,33 @@ void MeterAgent::GatherReports(bool with_idle) {
   }
 }
 
-void MeterAgent::GatherReads() {
-  for (const std::shared_ptr<Flow>& flow : flows_->All()) {
+void MeterAgent::GatherReads(GroupId group, const Flows& flows) {
+  for (const std::shared_ptr<Flow>& flow : flows) {
     std::vector<InodeId> reads = flow->TakeReads();
     std::sort(reads.begin(), reads.end());  // as they lie in the store
     for (size_t i = 0; i < reads.size(); ++i) {
       if (i % kMaxLifecycleFiles == 0)
-        unsent_.emplace_back().mutable_note_access()->set_fs_id(flow->fs_id());
-      unsent_.back().mutable_note_access()->add_inodes(reads[i]);
+        unsent_[group].emplace_back().mutable_note_access()->set_fs_id(flow->fs_id());
+      unsent_[group].back().mutable_note_access()->add_inodes(reads[i]);
     }
   }
 }
 
+void MeterAgent::SendAll() {
+  for (const auto& [group, operations] : unsent_) SendNext(group);
+  calls_.TakeAnswers(kPatienceMs);
+}
+
 // A group whose program or rules are older than meters refuses for good, and has no use for it.
-bool MeterAgent::Send(const std::shared_ptr<StopSignal>& signal) {
-  for (; !unsent_.empty(); unsent_.pop_front()) {
-    const auto result =
-        metadata::ExecuteOne(signal, *client_, kFirstNamespaceGroup, unsent_.front());
+void MeterAgent::SendNext(GroupId group) {
+  if (unsent_[group].empty() || calls_.Awaits(group)) return;
+  calls_.Start(group, unsent_[group].front(), [this, group](const GroupCalls::Result& result) {
     const bool later =
         result.ok() ? result->error() == pb::FS_DELAY : !absl::IsInvalidArgument(result.status());
-    if (later) return false;
-  }
-  return true;
+    if (later) return;  // the next round tries again
+    unsent_[group].pop_front();
+    SendNext(group);
+  });
 }
 
 }  // namespace openefs::traffic

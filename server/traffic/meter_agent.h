@@ -3,11 +3,14 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <thread>
+#include <vector>
 #include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
 #include "server/traffic/flow_table.h"
+#include "server/traffic/group_calls.h"
 
 namespace openefs::traffic {
 
@@ -19,19 +22,23 @@ class MeterAgent {
 
  private:
   void Run();
-  void GatherReports(bool with_idle);
-  void GatherReads();
-  // False: some operations are still unsent.
-  bool Send(const std::shared_ptr<StopSignal>& signal);
+  using Flows = std::vector<std::shared_ptr<Flow>>;
+  std::map<GroupId, Flows> FlowsByGroup() const;
+  void GatherReports(GroupId group, const Flows& flows, bool with_idle);
+  void GatherReads(GroupId group, const Flows& flows);
+  void SendAll();
+  void SendNext(GroupId group);
 
   const uint64_t front_end_;
   FlowTable* const flows_;
   metadata::MetadataClient* const client_;
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
-  // Of the thread. Nothing is gathered while something is unsent: the flows go on adding up.
+  // Of the thread. Nothing is gathered for a group that has something unsent: its flows go on
+  // adding up.
   uint64_t sequence_ = 0;
-  std::deque<pb::Operation> unsent_;
+  std::map<GroupId, std::deque<pb::Operation>> unsent_;
+  GroupCalls calls_{client_};
   std::thread thread_;  // last: it uses the rest
 };
 

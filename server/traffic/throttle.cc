@@ -19,9 +19,12 @@ constexpr double kLongestPauseNs = 500e6;
 
 }  // namespace
 
-void Throttle::SetGrant(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
+void Throttle::SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
   bytes_.SetRate(grant.bytes_per_second(), now_ns);
   io_ns_.SetRate(grant.io_ns_per_second(), now_ns);
+}
+
+void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   usual_.SetDisturbed(grant.disturbed());
   if (window_ == grant.window() && flood_window_ == grant.flood_window()) return;
   window_ = grant.window();

@@ -44,7 +44,8 @@ struct Waiter {
 // the connections let in (server/rpc/connection.h).
 class Throttle {
  public:
-  void SetGrant(const pb::GrantsResult::Grant& grant, int64_t now_ns);
+  void SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns);
+  void SetWindows(const pb::GrantsResult::Grant& grant);
 
   // True: the request runs now, until End. False: it has to Wait.
   bool TryBegin(const Request& request, int64_t now_ns);

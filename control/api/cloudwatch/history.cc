@@ -4,7 +4,8 @@
 #include <cmath>
 #include <utility>
 #include "control/api/efs/resources.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
+#include "metadata/client/routing.h"
 
 namespace openefs::control::cloudwatch {
 namespace {
@@ -87,12 +88,14 @@ absl::Status History::Load(const std::string& file_system) {
 }
 
 absl::Status History::LoadPage(FileSystemId fs_id, uint64_t from_minute) {
-  pb::Operation read;
+  pb::SegmentRequest request;
+  metadata::RouteToFileSystem(fs_id, &request);
+  pb::Operation& read = *request.add_operations();
   read.mutable_read_meter()->set_fs_id(fs_id);
   read.mutable_read_meter()->set_from_minute(from_minute);
   read.mutable_read_meter()->set_to_minute(range_.to);
   const auto result =
-      ExecuteWithin(kApiPatienceMs, call_.services.metadata, kFirstNamespaceGroup, std::move(read));
+      std::move(ExecuteEachWithin(kApiPatienceMs, call_.services.metadata, {request})[0]);
   if (!result.ok()) return result.status();
   const pb::MeterResult& page = result->meter();
   meter_.MergeFrom(page);

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include <algorithm>
 #include "absl/strings/str_cat.h"
 #include "common/config/api_limits.h"
 #include "control/api/efs/actions.h"
@@ -14,8 +15,9 @@
 #include "control/api/file_system_count.h"
 #include "control/api/metadata_error.h"
 #include "control/api/network.h"
+#include "control/groups/group_choice.h"
 #include "control/placement_plan.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -51,6 +53,20 @@ std::optional<ApiError> SetZone(const Call& call, pb::EfsFileSystem* file_system
   if (!code.ok()) return UnsupportedZone(zone, code.status().message());
   file_system->set_zone(zone);
   return std::nullopt;
+}
+
+std::optional<ApiError> SetReplicas(const Call& call, pb::EfsFileSystem* file_system) {
+  const auto& tags = file_system->tags();
+  const auto tag = std::find_if(tags.begin(), tags.end(),
+                                [](const auto& one) { return one.key() == kReplicasTag; });
+  if (tag == tags.end() || tag->value() == "3") return std::nullopt;
+  if (tag->value() != "6")
+    return BadRequest(absl::StrCat("The tag ", kReplicasTag, " must be 3 or 6."));
+  file_system->set_metadata_replicas(6);
+  const auto cluster = GetClusterStateWithin(kApiPatienceMs, call.services.metadata);
+  if (!cluster.ok()) return ErrorOf(cluster.status());
+  if (GroupChoice(*cluster).Take(6).ok()) return std::nullopt;
+  return BadRequest("Six metadata replicas need two metadata nodes in each of three zones.");
 }
 
 ApiError LimitExceeded(std::string message) {
@@ -94,6 +110,7 @@ ApiResult CreateFileSystem(const Call& call) {
   if (auto error = SetThroughput(call.input, file_system.mutable_throughput())) return *error;
   if (auto error = SetZone(call, &file_system)) return *error;
   if (auto error = AddTags(call, file_system.mutable_tags())) return *error;
+  if (auto error = SetReplicas(call, &file_system)) return *error;
   if (auto error = AddEncryption(call, &file_system)) return *error;
 
   call.records.Create(efs_keys::FileSystem(account, file_system.id()), file_system);

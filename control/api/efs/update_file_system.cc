@@ -6,7 +6,7 @@
 #include "control/api/efs/resources.h"
 #include "control/api/efs/throughput.h"
 #include "control/api/metadata_error.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
 #include "metadata/client/cluster_time.h"
 
 namespace openefs::control::efs {

@@ -9,7 +9,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
 #include "control/api/text.h"
-#include "control/timed_calls.h"
+#include "control/system_client.h"
 #include "control/top_activity.h"
 #include "proto/efs_keys.h"
 

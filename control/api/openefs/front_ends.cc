@@ -1,7 +1,7 @@
 #include "control/api/openefs/front_ends.h"
 
 #include <utility>
-#include "control/timed_calls.h"
+#include "control/system_client.h"
 
 namespace openefs::control::api {
 

@@ -97,6 +97,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kNode, true, 4, 4, Parses<pb::DataNode>},
     {KeyTag::kPlacementGroup, true, 4, 4, Parses<pb::PlacementGroup>},
     {KeyTag::kFileSystem, true, 8, 8, Parses<pb::FileSystem>},
+    {KeyTag::kMetadataGroup, true, 4, 4, Parses<pb::MetadataGroup>},
     {KeyTag::kSecrets, true, 0, 0, Parses<pb::ClusterSecrets>},
     {KeyTag::kJobLease, true, 0, kMaxJobBytes, Parses<pb::JobLeaseRecord>},
     {KeyTag::kRecord, true, 1, kMaxRecordKeyBytes, Parses<pb::RevisedRecord>},

@@ -12,8 +12,8 @@ namespace openefs::control {
 struct JobOnGroups {
   explicit JobOnGroups(std::unique_ptr<Job> made) : job(std::move(made)) {}
 
-  absl::StatusOr<RoundEnd> Run() {
-    const auto cluster = groups.State();
+  absl::StatusOr<RoundEnd> Run() { return RunWith(groups.State()); }
+  absl::StatusOr<RoundEnd> RunWith(const metadata::ClusterStatePtr& cluster) {
     JobContext context{groups, blobs, connect, clock, signal, cluster, items};
     return job->RunRound(context);
   }

@@ -32,7 +32,10 @@ struct Sampled : JobOnGroups {
   uint64_t SamplesAfter(int64_t ms) {
     clock.AdvanceMs(ms);
     const uint64_t before = items.Value();
-    REQUIRE(Run().ok());
+    const auto cluster = std::make_shared<pb::ClusterState>();
+    cluster->add_file_systems()->set_fs_id(file_system.fs_id());
+    cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
+    REQUIRE(RunWith(cluster).ok());
     return items.Value() - before;
   }
   uint64_t Permitted() {

@@ -219,7 +219,8 @@ TEST_CASE("with a lease a small read is answered at once, and nothing else is") 
   CHECK(at_once(ReclaimComplete()) == nullptr);
   CHECK(at_once(Renew(1)) == nullptr);
   CHECK(at_once(pb::Operation()) == nullptr);
-  CHECK(h.group->TryRead(pb::SegmentRequest()) == nullptr);
+  pb::SegmentRequest empty;
+  CHECK(h.group->TryRead(empty) == nullptr);
   pb::Operation page;
   page.mutable_read_dir()->set_max_bytes(4096);
   CHECK(at_once(page) != nullptr);
@@ -227,6 +228,20 @@ TEST_CASE("with a lease a small read is answered at once, and nothing else is") 
   CHECK(at_once(page) == nullptr);
   h.node.Follow(2);
   CHECK(at_once(GetSession(session)) == nullptr);
+}
+
+TEST_CASE("a read that has missed the memory does not look there again") {
+  Harness h;
+  h.node.Lead();
+  h.node.lease = true;
+  pb::SegmentRequest request;
+  request.set_group(kFirstNamespaceGroup);
+  request.add_operations()->mutable_read_dir()->set_max_bytes(1 << 20);
+  CHECK(h.group->TryRead(request) == nullptr);
+  *request.mutable_operations(0) = GetSession(h.Connect("c"));
+  CHECK(h.group->TryRead(request) == nullptr);
+  request.clear_not_in_memory();
+  CHECK(h.group->TryRead(request) != nullptr);
 }
 
 TEST_CASE("a read at once renews its client's lease as any does") {

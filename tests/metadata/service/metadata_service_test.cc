@@ -110,8 +110,8 @@ TEST_CASE("malformed requests are refused by the service, and nobody else suffer
   Format(*client);
   CHECK(absl::IsInvalidArgument(Run(*client, pb::SegmentRequest()).status()));
   pb::SegmentRequest elsewhere = Session::Plain({PutRoot()});
-  elsewhere.set_group(99);
-  CHECK(absl::IsInvalidArgument(Run(*client, elsewhere).status()));
+  elsewhere.set_group(99);  // it may be so new that these nodes have not heard of it
+  CHECK(absl::IsUnavailable(Run(*cluster.MakeClient({.patience_ms = 300}), elsewhere).status()));
   CHECK(Run(*client, Session::Plain({PutRoot()})).ok());
 }
 

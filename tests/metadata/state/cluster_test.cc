@@ -75,6 +75,29 @@ struct Cluster : TestGroup {
   uint64_t Epoch() { return Run({GetState()}).cluster_state().map().epoch(); }
 };
 
+TEST_CASE("a group's record changes by its revision, and keeps older builds from the jobs") {
+  Cluster cluster;
+  pb::Operation put;
+  pb::MetadataGroup& group = *put.mutable_put_metadata_group()->mutable_group();
+  group.add_nodes(4);
+  group.set_id(kFirstNamespaceGroup);
+  CHECK(cluster.Run({put}).error() == pb::FS_INVAL);
+  group.set_id(2);
+  CHECK(cluster.Run({put}).error() == pb::FS_OK);
+  group.set_nodes(0, 5);
+  CHECK(cluster.Run({put}).error() == pb::FS_NOT_SAME);
+  group.set_revision(1);
+  CHECK(cluster.Run({put}).error() == pb::FS_OK);
+  const pb::MetadataGroup stored = cluster.Run({GetState()}).cluster_state().metadata_groups(0);
+  CHECK(stored.nodes(0) == 5);
+  CHECK(stored.first_voters(0) == 4);
+
+  pb::Operation acquire = Acquire("holder", 1'000);
+  CHECK(cluster.Run({acquire}).error() == pb::FS_NOTSUPP);
+  acquire.mutable_acquire_job_lease()->set_knows_groups(true);
+  CHECK(cluster.Run({acquire}).error() == pb::FS_OK);
+}
+
 TEST_CASE("a cluster is formatted once") {
   TestGroup group(kSystemGroup);
   CHECK(group.Run({GetState()}).error() == pb::FS_NOENT);

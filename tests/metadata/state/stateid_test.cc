@@ -18,7 +18,7 @@ TEST_CASE("a stateid names what it was made for") {
   const ParsedStateid parsed = ParseStateid(made);
   CHECK(parsed.kind == StateidClass::kOrdinary);
   CHECK(parsed.state_kind == pb::StateRecord::LOCK);
-  CHECK(parsed.group == 513);
+  CHECK(parsed.shard == 513);
   CHECK(parsed.state == 0x0123456789abcdef);
   CHECK(parsed.seqid == 9);
 }

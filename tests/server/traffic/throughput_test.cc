@@ -69,7 +69,7 @@ class World {
         flows_.try_emplace({clients_[id].front_end, clients_[id].access_point});
     pb::GrantsResult::Grant first;
     first.set_bytes_per_second(metering::PermittedRate(throughput_, 0, 0));
-    if (is_new) flow->second.SetGrant(first, now_ms_ * kMs);
+    if (is_new) flow->second.SetRates(first, now_ms_ * kMs);
     return flow->second;
   }
 
@@ -104,7 +104,10 @@ class World {
     if (!leader.has_value()) return;
     const auto answer = leader->Share(
         share, [](FileSystemId) { return metadata::ThroughputTable::Balance(); }, now_ms_);
-    for (const auto& grant : answer.grants()) throttle.SetGrant(grant, now_ms_ * kMs);
+    for (const auto& grant : answer.grants()) {
+      throttle.SetRates(grant, now_ms_ * kMs);
+      throttle.SetWindows(grant);
+    }
   }
 
   void Step() {
@@ -291,7 +294,8 @@ TEST_CASE("waiters keep their leases, pass requests that hang, and go with their
   Throttle throttle;
   pb::GrantsResult::Grant grant;
   grant.set_window(1);
-  throttle.SetGrant(grant, 0);
+  throttle.SetRates(grant, 0);
+  throttle.SetWindows(grant);
   const Request write{1, true, {}};
   REQUIRE(throttle.TryBegin(write, 0));
   REQUIRE_FALSE(throttle.TryBegin(write, 0));

@@ -1,0 +1,39 @@
+#include "control/groups/group_choice.h"
+
+#include <set>
+#include <tuple>
+#include <utility>
+#include "absl/strings/str_cat.h"
+
+namespace openefs::control {
+
+std::map<GroupId, int64_t> CountFileSystems(const pb::ClusterState& state) {
+  std::map<GroupId, int64_t> counts;
+  for (const pb::FileSystem& fs : state.file_systems()) {
+    for (const GroupId group : fs.groups()) ++counts[group];
+  }
+  return counts;
+}
+
+absl::StatusOr<GroupId> GroupChoice::Take(uint32_t replicas) {
+  std::set<std::tuple<bool, int64_t, GroupId>> ranked;
+  for (const pb::MetadataGroup& group : groups_) {
+    const bool is_whole = std::cmp_equal(group.nodes_size(), replicas);
+    if (group.ready() && group.replicas() == replicas && is_whole) {
+      ranked.emplace(group.crowded(), file_systems_[group.id()], group.id());
+    }
+  }
+  if (replicas == kUsualReplicas && (ranked.empty() || file_systems_[kFirstNamespaceGroup] == 0)) {
+    ranked.emplace(false, 0, kFirstNamespaceGroup);
+  }
+  if (ranked.empty()) {
+    return absl::InternalError(
+        absl::StrCat("no group has ", replicas,
+                     " replicas: that takes two metadata nodes in each of three zones"));
+  }
+  const GroupId chosen = std::get<GroupId>(*ranked.begin());
+  ++file_systems_[chosen];
+  return chosen;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,61 @@
+// Which placed groups there shall be, on which metadata nodes, and who shall lead them. Pure:
+// control/jobs/place_groups.cc carries it out.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+#include "common/ids.h"
+#include "proto/metadata.pb.h"
+
+namespace openefs::control {
+
+// So many small file systems share a group.
+inline constexpr int64_t kFileSystemsOfGroup = 100;
+
+struct GroupLayout {
+  struct Node {
+    enum class State {
+      kUp,
+      kTakesNothing,  // it is silent, or its disk is full
+      kLost,          // it has been silent for too long
+      kDrains,
+    };
+    std::string az;
+    State state = State::kUp;
+    uint64_t free_bytes = UINT64_MAX;
+  };
+  struct Group {
+    pb::MetadataGroup record;
+    NodeId leader = 0;  // 0: there is none
+    double weight = 1;  // by load and size; an idle and empty one has 1
+    int64_t file_systems = 0;
+    uint64_t store_bytes = 0;
+    std::set<NodeId> voters = {};  // as its leader has them
+  };
+
+  std::map<NodeId, Node> nodes;     // the members of the system group
+  std::map<GroupId, Group> groups;  // with the first, which weighs on its nodes and never moves
+};
+
+// The records that are to be made or changed now. No zone gets more than a third of a group.
+std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout);
+
+// The new leaders of some groups, by group.
+std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout);
+
+// Whether the group, as its leader sees it, has the voters of its record and nobody else.
+bool IsAsRecorded(const pb::MetadataGroup& record, const pb::MetadataNodeStatus::Group& view);
+
+// Takes the nodes out of `leaving` that the group does without.
+void DismissLeaving(const pb::MetadataNodeStatus::Group& view, pb::MetadataGroup* record);
+
+// The next change that brings it there. An addition names only nodes. Nothing: it has to be waited
+// for, or it is there.
+std::optional<pb::MetadataAdminRequest> NextMemberChange(const GroupLayout& layout,
+                                                         const pb::MetadataGroup& record,
+                                                         const pb::MetadataNodeStatus::Group& view);
+
+}  // namespace openefs::control

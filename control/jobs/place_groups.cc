@@ -1,0 +1,182 @@
+// Placing: makes metadata groups, moves their replicas and leaders between nodes, and replaces the
+// replicas of nodes that are gone (docs/groups.md). The records say what shall be and the leaders
+// say what is, so any process goes on where another one stopped.
+#include <algorithm>
+#include <utility>
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
+#include "common/log.h"
+#include "control/groups/draining.h"
+#include "control/groups/group_survey.h"
+#include "control/jobs/job.h"
+#include "metadata/client/features.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kBusyIntervalMs = 250;
+constexpr int64_t kIdleIntervalMs = 2'000;
+// The metadata takes no more in one operation.
+constexpr int kFencesAtOnce = 256;
+
+// Another process may have changed the record; the next round begins with that.
+absl::Status Put(JobContext& context, const pb::MetadataGroup& record) {
+  pb::Operation put;
+  *put.mutable_put_metadata_group()->mutable_group() = record;
+  const auto result = ExecuteOne(context.signal, context.metadata, kSystemGroup, std::move(put));
+  if (!result.ok() || result->error() == pb::FS_NOT_SAME) return result.status();
+  if (result->error() != pb::FS_OK)
+    return absl::InternalError("refused: " + pb::FsError_Name(result->error()));
+  context.items.Add();
+  Log(LogLevel::kInfo, "control.group_placed",
+      {{"group", record.id()},
+       {"nodes", absl::StrJoin(record.nodes(), ",")},
+       {"leaving", absl::StrJoin(record.leaving(), ",")},
+       {"ready", record.ready()}});
+  return absl::OkStatus();
+}
+
+// Places that moved before the group was on record were fenced without it (docs/moving-places.md).
+absl::Status Fence(JobContext& context, GroupId group) {
+  const auto& all = context.cluster->map().placement_groups();
+  for (int first = 0; first < all.size(); first += kFencesAtOnce) {
+    pb::Operation operation;
+    for (int i = first; i < std::min(first + kFencesAtOnce, all.size()); ++i) {
+      auto* fence = operation.mutable_fence_placement_groups()->add_fences();
+      fence->set_placement_group(all[i].id());
+      fence->set_membership(all[i].membership());
+    }
+    const auto fenced = Execute(context.signal, context.metadata, group, std::move(operation));
+    if (!fenced.ok()) return fenced.status();
+  }
+  return absl::OkStatus();
+}
+
+// The watcher's state may lack what the last round did.
+absl::Status CatchUp(JobContext& context) {
+  pb::Operation get;
+  get.mutable_get_cluster_state()->set_known_epoch(context.cluster->map().epoch());
+  auto got = Execute(context.signal, context.metadata, kSystemGroup, std::move(get));
+  if (got.ok() && got->cluster_state().map().epoch() > context.cluster->map().epoch()) {
+    context.cluster.reset(got->release_cluster_state());
+  }
+  return got.status();
+}
+
+class PlaceGroupsJob final : public Job {
+ public:
+  explicit PlaceGroupsJob(ConnectReplicas connect) : connect_(std::move(connect)) {}
+
+  const char* name() const override { return "place_groups"; }
+  int64_t interval_ms() const override { return kBusyIntervalMs; }
+  int64_t idle_interval_ms() const override { return kIdleIntervalMs; }
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
+
+ private:
+  using View = pb::MetadataNodeStatus::Group;
+
+  absl::StatusOr<RoundEnd> Place(JobContext& context, GroupLayout layout);
+  void Advance(JobContext& context, const GroupLayout& layout, const View& view,
+               pb::MetadataGroup* record);
+  bool Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const;
+  void Ask(NodeId leader, const pb::MetadataAdminRequest& request);
+  void MoveLeaders(const GroupLayout& layout);
+
+  const ConnectReplicas connect_;
+  std::unique_ptr<ReplicaAdmin> nodes_;
+  std::map<GroupId, View> views_;
+  GroupSurvey survey_;
+  bool is_busy_ = false;  // in this round
+  metrics::Gauge& leaderless_ = metrics::GetGauge(
+      "openefs_groups_without_leader", "Namespace groups of which no node says that it leads");
+};
+
+// The state comes first, so that no view is older than the record that it is compared with.
+absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
+  if (absl::Status fresh = CatchUp(context); !fresh.ok()) return fresh;
+  if (nodes_ == nullptr) nodes_ = connect_(context.signal);
+  nodes_->Refresh(context.signal);
+  views_ = nodes_->LeadersViews();
+  if (!views_.contains(kSystemGroup) || !metadata::HasPlacedGroups(views_[kSystemGroup].rules())) {
+    return RoundEnd::kIdle;
+  }
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const auto draining = ReadDrainingNodes(records);
+  if (!draining.ok()) return draining.status();
+  return Place(context,
+               survey_.Take(*nodes_, *context.cluster, *draining, context.clock.MonotonicMs()));
+}
+
+absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout layout) {
+  is_busy_ = false;
+  std::map<GroupId, pb::MetadataGroup> changed;
+  for (const pb::MetadataGroup& stored : context.cluster->metadata_groups()) {
+    pb::MetadataGroup& record = layout.groups.at(stored.id()).record;
+    is_busy_ |= !record.ready();
+    if (views_.contains(record.id())) Advance(context, layout, views_[record.id()], &record);
+    if (record.SerializeAsString() != stored.SerializeAsString()) changed[record.id()] = record;
+  }
+  for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;
+  for (const auto& [id, record] : changed) {
+    if (absl::Status put = Put(context, record); !put.ok()) return put;
+  }
+  MoveLeaders(layout);
+  leaderless_.Set(
+      absl::c_count_if(layout.groups, [](const auto& each) { return each.second.leader == 0; }));
+  return is_busy_ || !changed.empty() ? RoundEnd::kDone : RoundEnd::kIdle;
+}
+
+void PlaceGroupsJob::Advance(JobContext& context, const GroupLayout& layout, const View& view,
+                             pb::MetadataGroup* record) {
+  if (!record->ready()) record->set_ready(Fence(context, record->id()).ok());
+  DismissLeaving(view, record);
+  if (IsAsRecorded(*record, view)) return;
+  is_busy_ = true;
+  std::optional<pb::MetadataAdminRequest> change = NextMemberChange(layout, *record, view);
+  if (!change || (change->has_add() && !Introduce(record->id(), change->mutable_add()))) return;
+  Ask(view.leader(), *change);
+}
+
+// False: the node has no replica of the group yet.
+bool PlaceGroupsJob::Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const {
+  const auto node = nodes_->nodes().find(add->node_id());
+  if (node == nodes_->nodes().end()) return false;
+  const auto& replicas = node->second.groups();
+  const auto replica =
+      absl::c_find_if(replicas, [group](const View& one) { return one.group() == group; });
+  if (replica == replicas.end()) return false;
+  add->set_incarnation(node->second.incarnation());
+  add->set_life(replica->life());
+  return true;
+}
+
+// The next round sees what became of it.
+void PlaceGroupsJob::Ask(NodeId leader, const pb::MetadataAdminRequest& request) {
+  const absl::Status asked = nodes_->AskNode(leader, request);
+  is_busy_ |= asked.ok();
+  if (asked.ok()) return;
+  Log(LogLevel::kInfo, "control.group_waits",
+      {{"group", request.group()}, {"why", asked.ToString()}});
+}
+
+// A leader takes no change while it waits for a successor that lags.
+void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
+  constexpr uint64_t kMostLag = 256;
+  for (const auto& [group, to] : PlanLeaders(layout)) {
+    const View& view = views_.at(group);
+    const auto match = view.match_index().find(to);
+    if (match == view.match_index().end() || match->second + kMostLag < view.last_index()) continue;
+    pb::MetadataAdminRequest request;
+    request.set_group(group);
+    request.mutable_transfer()->set_to(to);
+    Ask(view.leader(), request);
+  }
+}
+
+}  // namespace
+
+std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect) {
+  return std::make_unique<PlaceGroupsJob>(std::move(connect));
+}
+
+}  // namespace openefs::control

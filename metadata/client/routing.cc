@@ -1,0 +1,160 @@
+#include "metadata/client/routing.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+#include "absl/container/flat_hash_map.h"
+#include "common/mutex.h"
+
+namespace openefs::metadata {
+namespace {
+
+using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+
+// Outlives the client while answers are under way.
+class Router : public std::enable_shared_from_this<Router> {
+ public:
+  explicit Router(MetadataClient* client) : client_(client) {}
+
+  std::optional<GroupId> Find(FileSystemId fs_id) const {
+    MutexLock lock(mu_);
+    const auto found = groups_.find(fs_id);
+    return found == groups_.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  // False: the request's file system is not known.
+  bool Route(pb::SegmentRequest& request) const {
+    if (request.fs_id() == 0) return true;
+    const std::optional<GroupId> group = Find(request.fs_id());
+    if (group.has_value()) request.set_group(*group);
+    return group.has_value();
+  }
+
+  SegmentCallback Learning(SegmentCallback done) {
+    return [self = shared_from_this(), done = std::move(done)](Response response) mutable {
+      if (response.ok() && (*response)->results_size() == 1)
+        self->Learn((*response)->results(0).cluster_state());
+      done(std::move(response));
+    };
+  }
+
+  // Sends the request when a state has come that was asked for after this call.
+  void SendLater(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+    {
+      MutexLock lock(mu_);
+      waiting_.emplace_back(std::move(request), std::move(done));
+      if (std::exchange(asks_, true)) return;
+    }
+    AskForWaiting();
+  }
+
+  // The client is not called after this.
+  void Close() {
+    MutexLock lock(mu_);
+    closed_ = true;
+    while (sending_ > 0) sent_.Wait(mu_);
+  }
+
+ private:
+  using Waiting = std::vector<std::pair<std::unique_ptr<pb::SegmentRequest>, SegmentCallback>>;
+
+  // A state without secrets says only that the caller's is the latest.
+  void Learn(const pb::ClusterState& state) {
+    if (!state.has_secrets()) return;
+    absl::flat_hash_map<FileSystemId, GroupId> groups(state.file_systems_size());
+    for (const pb::FileSystem& fs : state.file_systems()) groups[fs.fs_id()] = fs.groups(0);
+    MutexLock lock(mu_);
+    if (state.map().epoch() <= epoch_) return;
+    epoch_ = state.map().epoch();
+    groups_.swap(groups);
+  }
+
+  void AskForWaiting() {
+    Waiting waiting;
+    auto question = std::make_unique<pb::SegmentRequest>();
+    question->set_group(kSystemGroup);
+    {
+      MutexLock lock(mu_);
+      asks_ = !waiting_.empty();
+      if (!asks_) return;
+      waiting.swap(waiting_);
+      question->add_operations()->mutable_get_cluster_state()->set_known_epoch(epoch_);
+    }
+    Send(std::move(question),
+         Learning([this, waiting = std::move(waiting)](const Response& state) mutable {
+           for (auto& [request, done] : waiting) Resume(state, std::move(request), std::move(done));
+           AskForWaiting();
+         }));
+  }
+
+  // Only a state says that a file system does not exist. Clients believe what the first group
+  // answers then.
+  void Resume(const Response& state, std::unique_ptr<pb::SegmentRequest> request,
+              SegmentCallback done) {
+    const bool is_sure =
+        state.ok() && (*state)->results_size() == 1 && (*state)->results(0).has_cluster_state();
+    if (Route(*request) || is_sure) return Send(std::move(request), std::move(done));
+    done(state.ok() ? absl::UnavailableError("the system group has no state") : state.status());
+  }
+
+  void Send(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+    if (!BeginSending()) return done(absl::CancelledError("the metadata client goes away"));
+    client_->Execute(std::move(request), std::move(done));
+    MutexLock lock(mu_);
+    if (--sending_ == 0) sent_.SignalAll();
+  }
+
+  bool BeginSending() {
+    MutexLock lock(mu_);
+    if (!closed_) ++sending_;
+    return !closed_;
+  }
+
+  MetadataClient* const client_;
+
+  mutable Mutex mu_;
+  CondVar sent_;
+  uint64_t epoch_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::flat_hash_map<FileSystemId, GroupId> groups_ ABSL_GUARDED_BY(mu_);
+  Waiting waiting_ ABSL_GUARDED_BY(mu_);
+  bool asks_ ABSL_GUARDED_BY(mu_) = false;
+  bool closed_ ABSL_GUARDED_BY(mu_) = false;
+  int sending_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+class RoutingClient final : public GrowingMetadataClient {
+ public:
+  explicit RoutingClient(std::unique_ptr<GrowingMetadataClient> client)
+      : router_(std::make_shared<Router>(client.get())), client_(std::move(client)) {}
+  ~RoutingClient() override { router_->Close(); }
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+    if (!router_->Route(*request)) return router_->SendLater(std::move(request), std::move(done));
+    if (request->operations_size() == 1 && request->operations(0).has_get_cluster_state()) {
+      done = router_->Learning(std::move(done));
+    }
+    sender_.Execute(std::move(request), std::move(done));
+  }
+  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
+    return router_->Route(request) ? sender_.TryRead(request) : nullptr;
+  }
+  GroupId GroupOf(FileSystemId fs_id) const override {
+    return router_->Find(fs_id).value_or(kFirstNamespaceGroup);
+  }
+  void AddEndpoint(NodeId node, std::unique_ptr<MetadataEndpoint> endpoint) override {
+    sender_.AddEndpoint(node, std::move(endpoint));
+  }
+
+ private:
+  const std::shared_ptr<Router> router_;
+  const std::unique_ptr<GrowingMetadataClient> client_;
+  GrowingMetadataClient& sender_ = *client_;  // callbacks that its end cancels may call again
+};
+
+}  // namespace
+
+std::unique_ptr<GrowingMetadataClient> WithRouting(std::unique_ptr<GrowingMetadataClient> client) {
+  return std::make_unique<RoutingClient>(std::move(client));
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,20 @@
+// How a segment gets to the group of its file system.
+#pragma once
+
+#include <memory>
+#include "metadata/client/metadata_client.h"
+
+namespace openefs::metadata {
+
+// Addresses a segment to whichever group has the file system. The first group answers for one that
+// does not exist.
+inline void RouteToFileSystem(FileSystemId fs_id, pb::SegmentRequest* request) {
+  request->set_fs_id(fs_id);
+  request->set_group(kFirstNamespaceGroup);
+}
+
+// Fills in the groups of such segments. It learns them from every cluster state that passes through
+// it, and asks for a new state when a file system is not known.
+std::unique_ptr<GrowingMetadataClient> WithRouting(std::unique_ptr<GrowingMetadataClient> client);
+
+}  // namespace openefs::metadata
