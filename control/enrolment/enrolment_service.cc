@@ -114,7 +114,10 @@ int64_t EndFrom(const pb::ClusterState& state) {
   return static_cast<int64_t>(state.time_ms()) / 1000 + tls::kRoleCertificateSeconds;
 }
 
-bool IsGone(const pb::ClusterMap& map, const tls::Identity& node) {
+bool IsGone(const pb::ClusterMap& map, const Members& members, const tls::Identity& node) {
+  if (node.role == Role::kMetadata) {
+    return members.nodes.contains(node.node_id) && members.nodes.at(node.node_id).removed();
+  }
   return node.role == Role::kDataNode &&
          std::any_of(map.data_nodes().begin(), map.data_nodes().end(), [&](const auto& known) {
            return known.node_id() == node.node_id && known.status() == pb::NODE_GONE;
@@ -245,7 +248,11 @@ absl::StatusOr<std::string> EnrolmentService::Renew(const tls::Identity& caller,
   if (!authority.ok()) return authority.status();
   const absl::StatusOr<pb::ClusterState> state = GetClusterState(Client(), stop_);
   if (!state.ok()) return state.status();
-  if (IsGone(state->map(), caller)) {
+  MetadataNodes metadata_nodes(options_.metadata_nodes, options_.security);
+  const absl::StatusOr<Members> members =
+      caller.role == Role::kMetadata ? AskMembers(metadata_nodes, stop_) : Members();
+  if (!members.ok()) return members.status();
+  if (IsGone(state->map(), *members, caller)) {
     return absl::PermissionDeniedError(tls::Describe(caller) + " was taken out of the cluster");
   }
   const absl::StatusOr<std::string> certificate =

@@ -285,6 +285,20 @@ TEST_CASE("who renews its certificate knows the metadata nodes that came later")
   CHECK(PresentMembers(cluster.security(), {{7, "127.0.0.1:1"}}, stop).contains(7));
 }
 
+TEST_CASE("a metadata node that was removed gets no new certificate") {
+  Cluster cluster;
+  const TempDir directory;
+  const std::string file = directory / "own.pem";
+  const auto authority = tls::AuthorityOf(*LoadRootKey(cluster.root_key_file()).value()).value();
+  REQUIRE(WriteCertificateFile(directory / "ca.pem", cluster.authority()).ok());
+  const NodeId node = GENERATE(1, 4);
+  const auto own = tls::MakeRoleCredential(authority, {kCluster, "az-a", Role::kMetadata, node},
+                                           (SystemClock::Get()->WallMs() + kHourMs) / 1000);
+  REQUIRE(WriteCertificateFile(file, own.value()).ok());
+  const auto security = calls::LoadSecurity({file, file, directory / "ca.pem"}).value();
+  CHECK(RenewCertificate(file, security, {{1, cluster.address()}}).ok() == (node == 1));
+}
+
 TEST_CASE("members renew their certificates, but who was taken out") {
   Cluster cluster;
   const TempDir directory;
