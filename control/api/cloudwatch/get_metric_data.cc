@@ -85,6 +85,11 @@ class Page {
 
   json::object TakeBody() {
     json::object body = {{"MetricDataResults", std::move(results_)}, {"Messages", json::array()}};
+    if (queries_.has_left_out()) {
+      body["Messages"].as_array().push_back(json::object{
+          {"Code", "MaxMetricsExceeded"},
+          {"Value", "A search matches more than 500 metrics; the others are left out."}});
+    }
     if (HasMore())
       body["NextToken"] =
           absl::StrCat(position_.query, ":", position_.series, ":", position_.after_s);

@@ -147,8 +147,10 @@ Value Queries::Search(const std::string& term, const std::string& statistic, int
   if (absl::Status spent = Spend(kWorkOfRead); !spent.ok()) return spent;
   const absl::StatusOr<SearchTerm> matches = ParseSearchTerm(term, call_.caller.account);
   if (!matches.ok()) return matches.status();
-  const auto found = SearchMetrics(call_, {*matches, term.size(), kMaxSeries}, *this);
+  auto found = SearchMetrics(call_, {*matches, term.size(), kMaxSeries + 1}, *this);
   if (!found.ok()) return found.status();
+  has_left_out_ |= found->size() > kMaxSeries;
+  found->resize(std::min(found->size(), kMaxSeries));
   Operand all = Operand::Array({});
   for (const auto& [metric, file_system, label] : *found) {
     const absl::StatusOr<Periods> periods = history_.Read(metric, file_system, period_s);

@@ -25,6 +25,8 @@ class Queries final : public MathSource {
 
   // Whether further queries should wait for the next page.
   bool HasWorkedEnough() const;
+  // Whether a SEARCH has matched more metrics than it may give.
+  bool has_left_out() const { return has_left_out_; }
 
  private:
   Value Compute(const efs::Input& query);
@@ -37,7 +39,8 @@ class Queries final : public MathSource {
   std::vector<std::string> metric_ids_;  // of those that are no expressions
   std::map<std::string, Operand> values_;
   std::vector<const efs::Input*>
-      computing_;       // expressions that wait for a value, the innermost last
+      computing_;  // expressions that wait for a value, the innermost last
+  bool has_left_out_ = false;
   int64_t points_ = 0;  // that were computed or copied
 };
 

@@ -10,6 +10,8 @@ namespace openefs::control::cloudwatch {
 namespace {
 
 constexpr uint32_t kPage = 100;
+// Trying so much of a term on one metric counts as computing one point.
+constexpr size_t kCharactersOfPoint = 16;
 
 void AddMatches(const Sought& sought, const std::string& file_system,
                 std::vector<FoundMetric>* found) {
@@ -41,8 +43,8 @@ absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call, co
   do {
     page = efs::ListRecords(call, efs_keys::FileSystems(call.caller.account), {page.next, kPage});
     if (!call.records.status().ok()) return call.records.status();
-    const absl::Status spent =
-        source.Spend(page.records.size() * (AllMetrics().size() + sought.work));
+    const absl::Status spent = source.Spend(
+        page.records.size() * (AllMetrics().size() * (1 + sought.length / kCharactersOfPoint)));
     if (!spent.ok()) return spent;
     for (const auto& record : efs::ParseAll<pb::EfsFileSystem>(call, page))
       AddMatches(sought, record.id(), &found);

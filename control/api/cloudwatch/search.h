@@ -18,7 +18,7 @@ struct FoundMetric {
 
 struct Sought {
   SearchTerm matches;
-  size_t work = 0;  // of trying it on one file system, in points
+  size_t length = 0;  // of the text that says so
   size_t most = SIZE_MAX;
 };
 

@@ -1,8 +1,10 @@
 #include "control/api/cloudwatch/search_term.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <utility>
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "control/api/cloudwatch/scanner.h"
@@ -30,14 +32,21 @@ std::string TokensOf(const std::string& name) {
   return tokens + ' ';
 }
 
+using TokensOfNames = absl::flat_hash_map<std::string, std::string>;
+
 struct Word {
   bool Matches(const std::string& name) const {
     if (is_exact) return name == text;
-    return absl::EqualsIgnoreCase(name, text) || absl::StrContains(TokensOf(name), TokensOf(text));
+    if (absl::EqualsIgnoreCase(name, text)) return true;
+    const auto [known, is_new] = tokens_of->try_emplace(name);
+    if (is_new) known->second = TokensOf(name);
+    return absl::StrContains(known->second, tokens);
   }
 
   std::string text;
   bool is_exact = false;
+  std::shared_ptr<TokensOfNames> tokens_of;  // shared by the words of a term
+  std::string tokens = TokensOf(text);
 };
 
 bool IsDimension(const std::string& name) { return name != "Namespace" && name != "MetricName"; }
@@ -115,12 +124,13 @@ class Parser {
   }
 
   Word TakeWord() {
-    if (auto quoted = text_.TakeQuoted()) return {*std::move(quoted), true};
-    return {text_.TakeWord("/-+.:")};
+    if (auto quoted = text_.TakeQuoted()) return {*std::move(quoted), true, tokens_of_};
+    return {text_.TakeWord("/-+.:"), false, tokens_of_};
   }
 
   Scanner text_;
   const std::string& account_;
+  const std::shared_ptr<TokensOfNames> tokens_of_ = std::make_shared<TokensOfNames>();
 };
 
 }  // namespace

@@ -208,6 +208,14 @@ TEST_CASE_METHOD(Watched, "CloudWatch's SELECT, and labels with figures") {
   CHECK(labels.begin()->starts_with("900 fs-"));
 }
 
+TEST_CASE_METHOD(Watched, "CloudWatch says that a search has found too much") {
+  options["MetricDataQueries"].emplace_array().push_back(
+      {{"Id", "e"}, {"Expression", "SUM(SEARCH('EFS', 'Sum'))"}});
+  CHECK(Ask("GetMetricData", options).at("Messages").as_array().empty());
+  for (int i = 0; i < 30; ++i) CreateFileSystem(std::to_string(i));
+  CHECK(Ask("GetMetricData", options).at("Messages").at(0).at("Code") == "MaxMetricsExceeded");
+}
+
 TEST_CASE_METHOD(Watched, "CloudWatch's SEARCH") {
   Write(600);
   CreateFileSystem("two");
