@@ -104,11 +104,13 @@ class Host:
         return json.loads(said.stdout) if said.returncode == 0 else {"serving": False, "whole": False, "error": said.stderr}
 
 
-class JoinTest(unittest.TestCase):
+class Hosts(unittest.TestCase):
+    HOSTS = 5
+
     def setUp(self):
         self.directory = tempfile.mkdtemp(prefix="openefs-join-test-")
         net = next(net for net in random.sample(range(20, 250), 200) if is_free("127.%d.1.11" % net, 7001))
-        self.hosts = [Host(net, number + 1, self.directory) for number in range(5)]
+        self.hosts = [Host(net, number + 1, self.directory) for number in range(self.HOSTS)]
 
     def tearDown(self):
         for host in self.hosts:
@@ -139,6 +141,8 @@ class JoinTest(unittest.TestCase):
         self.assertEqual(code, 0, errors)
         return said
 
+
+class JoinTest(Hosts):
     def test_a_cluster_is_made_host_by_host(self):
         first, second, third, fourth, _ = self.hosts
         token = self.init(first)
