@@ -259,8 +259,8 @@ tests:
       - {series: 'openefs_groups_without_leader{instance="c1"}', values: '2x40'}
       - {series: 'openefs_job_leading{instance="c1", exported_job="place_groups"}', values: '1x19 0x20'}
     alert_rule_test:
-      - alertname: OpenefsGroupsWithoutLeader
-        eval_time: 3m
+      - eval_time: 3m
+        alertname: OpenefsGroupsWithoutLeader
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
