@@ -5,6 +5,7 @@
 #include <grpcpp/support/client_callback.h>
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -58,8 +59,9 @@ class DialedPort final : public StreamPort,
 
   void Read(grpc::ByteBuffer* into) override { StartRead(into); }
   void Write(const grpc::ByteBuffer* batch) override { StartWrite(batch); }
-  void End(const grpc::Status&) override {
-    context_.TryCancel();
+  // A stream that was refused ends by itself. Cancelling it could replace the peer's reason.
+  void End(const grpc::Status& status) override {
+    if (was_taken_ || !status.ok()) context_.TryCancel();
     RemoveHold();
   }
   void Cancel() override { context_.TryCancel(); }
@@ -68,6 +70,7 @@ class DialedPort final : public StreamPort,
   // If it failed, the read ends with the same news.
   void OnReadInitialMetadataDone(bool ok) override {
     const TsanHandOver hand_over(this);
+    was_taken_ = ok;
     if (ok) stream_->OnUp();
   }
   void OnReadDone(bool ok) override {
@@ -86,6 +89,7 @@ class DialedPort final : public StreamPort,
 
   const std::shared_ptr<Stream> stream_;
   grpc::ClientContext context_;
+  std::atomic<bool> was_taken_ = false;  // by the peer
 };
 
 std::shared_ptr<const OriginHandlers> WithoutOrigin(std::shared_ptr<const Handlers> handlers) {
@@ -159,8 +163,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   Mutex mu_;
   State state_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
-  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // perhaps: it refused the last stream
-  bool stream_was_up_ ABSL_GUARDED_BY(mu_) = false;
+  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // it did not know the last stream's path
   // Calls that wait for the first connection, each with its timeout.
   std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
   int64_t up_since_ms_ ABSL_GUARDED_BY(mu_) = 0;
@@ -247,7 +250,6 @@ void ChannelCore::OnUp() {
   // On another thread the end of the stream may have overtaken this news.
   if (state_ == State::kClosed || !stream_->IsUp()) return;
   state_ = State::kUp;
-  stream_was_up_ = true;
   // A call whose frame is refused ends with the stream, or at its deadline.
   for (auto& [frame, timeout_ms] : std::exchange(early_, {})) {
     (void)Transmit(std::move(frame), timeout_ms);
@@ -257,10 +259,10 @@ void ChannelCore::OnUp() {
 }
 
 void ChannelCore::OnClosed(Stream& stream) {
-  stream.Cancel();  // a write that the peer does not take would hold it up
   {
     MutexLock lock(mu_);
     if (state_ != State::kUp) return;  // no call was sent on it
+    stream.Cancel();                   // a write that the peer does not take would hold it up
     const absl::Status lost =
         absl::UnavailableError(absl::StrCat("connection to ", address_, " lost"));
 
@@ -280,9 +282,7 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
       {{"peer", address_},
        {"code", static_cast<int>(status.error_code())},
        {"error", status.error_message()}});
-  // The status does not tell why a stream was refused: OnClosed's cancellation may take its place.
-  const bool was_refused = !std::exchange(stream_was_up_, false);
-  peer_is_older_ = was_refused && !peer_is_older_;
+  peer_is_older_ = status.error_code() == grpc::StatusCode::UNIMPLEMENTED && !peer_is_older_;
   if (peer_is_older_) return Later(0, &ChannelCore::StartStream);
   if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
