@@ -85,8 +85,7 @@ wait_whole() {
 
 # The cases that follow want the six data nodes of the beginning, and little data.
 fresh_cluster() {
-  local guest
-  for guest in client client2 checker; do guest_kill "$guest"; done
+  guest_kill_all
   target_stop
   rm -rf "$LAB_DIR/cluster"
   cluster up --openefs "$OPENEFS" --lease-seconds "$LEASE_SECONDS" >/dev/null || fault_fail "no new cluster"

@@ -8,6 +8,7 @@
 #   guest_boot NAME               boots a client; guest_exec NAME [-t S] SCRIPT runs a script in it
 #   guest_start / guest_wait      the same in two halves, for things that happen meanwhile
 #   guest_kill NAME               kill -9: the client is gone, its server does not hear of it
+#   guest_kill_all                before a server is wiped: the new one refuses the handles of old mounts
 #   guest_stop NAME               unmounts and powers off
 #   lab_close                     ends guests, server and network, removes the directory
 #
@@ -85,9 +86,9 @@ lab_network() {
 }
 
 lab_close() {
-  local status=$? guest
+  local status=$?
   trap - EXIT
-  for guest in "$LAB_DIR"/guests/*/; do [[ -d $guest ]] && guest_kill "$(basename "$guest")"; done
+  guest_kill_all
   if declare -F target_stop >/dev/null; then target_stop; fi
   [[ -n ${LAB_OUTER_NET:-} ]] || ip netns delete "$LAB_NET" 2>/dev/null
   if [[ ${LAB_KEEP:-} ]]; then lab_say "kept $LAB_DIR"; else rm -rf "$LAB_DIR"; fi
@@ -178,6 +179,11 @@ guest_kill() {
   process_signal "$(guest_dir "$1")/pid" KILL
   process_wait_end "$(guest_dir "$1")/pid" 10
   ip -n "$LAB_NET" link delete "$(cat "$(guest_dir "$1")/tap" 2>/dev/null)" 2>/dev/null
+  return 0
+}
+guest_kill_all() {
+  local guest
+  for guest in "$LAB_DIR"/guests/*/; do [[ -d $guest ]] && guest_kill "$(basename "$guest")"; done
   return 0
 }
 guest_stop() {

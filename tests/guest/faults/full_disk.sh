@@ -8,6 +8,7 @@ readonly DISK_MIB=700
 readonly HANG_S=180
 
 small_disk_begin() {
+  guest_kill_all
   target_stop
   rm -rf "$LAB_DIR/dev/data" && mkdir "$LAB_DIR/dev/data"
   mount -t tmpfs -o size=${DISK_MIB}m tmpfs "$LAB_DIR/dev/data" || { echo "no tmpfs can be mounted here"; exit 77; }
