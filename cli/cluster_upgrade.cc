@@ -11,6 +11,7 @@
 #include "cli/roles/report.h"
 #include "control/bootstrap.h"
 #include "control/system_client.h"
+#include "metadata/client/features.h"
 
 namespace openefs::cli {
 namespace {
@@ -31,14 +32,14 @@ absl::StatusOr<uint32_t> CommonRules(const control::ReplicaAdmin& admin,
   return common;
 }
 
-// An older one would tell clients that a file system in a placed group does not exist.
+// An older one would fail the requests for a file system that is in a placed group, or migrates.
 absl::Status CheckFrontEnds(metadata::MetadataClient& client) {
   pb::Operation list;
   list.mutable_list_front_ends();
   const auto listed = control::ExecuteOne(client, kSystemGroup, std::move(list));
   if (!listed.ok()) return listed.status();
   for (const pb::FrontEnd& front_end : listed->front_ends().front_ends()) {
-    if (front_end.knows_groups()) continue;
+    if (metadata::FindsFileSystems(front_end.known_rules(), metadata::kKnownRules)) continue;
     return absl::FailedPreconditionError(absl::StrCat("the front-end on ", front_end.host(), " in ",
                                                       front_end.az(),
                                                       " runs an older build: upgrade it first"));

@@ -59,6 +59,10 @@ class Outcome {
         Number(report.rows), Number(report.file_systems), Number(report.inodes),
         Number(report.entries), Number(report.extents), Number(report.blobs),
         Number(report.clients), Number(report.states));
+    if (report.partial_file_systems != 0) {
+      std::printf("%s: not checked: %llu file systems that migrate, and all clients\n",
+                  what.c_str(), Number(report.partial_file_systems));
+    }
     problems_ |= report.problem_count != 0;
   }
   void Damaged(const std::string& what, const absl::Status& status) {
@@ -158,6 +162,7 @@ metadata::CheckReport ToReport(const pb::StoreCheckStatus& status) {
   report.applied_index = status.applied_index();
   report.rows = status.rows();
   report.file_systems = status.file_systems();
+  report.partial_file_systems = status.partial_file_systems();
   report.inodes = status.inodes();
   report.entries = status.entries();
   report.extents = status.extents();

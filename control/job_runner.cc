@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/log.h"
+#include "metadata/client/features.h"
 
 namespace openefs::control {
 namespace {
@@ -111,7 +112,7 @@ absl::StatusOr<bool> JobRunner::HoldLease(Scheduled& scheduled) {
   pb::Operation acquire;
   acquire.mutable_acquire_job_lease()->set_job(scheduled.job->name());
   acquire.mutable_acquire_job_lease()->set_holder(holder_);
-  acquire.mutable_acquire_job_lease()->set_knows_groups(true);
+  acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
   acquire.mutable_acquire_job_lease()->set_lease_ms(static_cast<uint32_t>(options_.lease_ms));
   const auto acquired = Execute(signal_, *metadata_, kSystemGroup, std::move(acquire));
   if (!acquired.ok()) return acquired.status();

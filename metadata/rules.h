@@ -77,8 +77,10 @@ inline constexpr uint32_t kRulesOldData = 8;
 inline constexpr uint32_t kRulesMetering = 9;
 // Groups that the system group places on metadata nodes, and nodes that only observe it.
 inline constexpr uint32_t kRulesPlacedGroups = 10;
+// File systems migrate between groups, and clients' records name their file system.
+inline constexpr uint32_t kRulesMigration = 11;
 
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesPlacedGroups;
+inline constexpr uint32_t kNewestRules = kRulesMigration;
 
 }  // namespace openefs::metadata

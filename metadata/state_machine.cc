@@ -110,6 +110,9 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   state_hash_ = hash;
   const uint64_t steps = std::exchange(steps_last_, 0);
   if (steps != 0 && callbacks_.on_unlogged) callbacks_.on_unlogged(steps_term_, steps);
+  for (const FileSystemId fs : std::exchange(served_, {})) {
+    if (callbacks_.on_served) callbacks_.on_served(fs);
+  }
   if (hash_known_) comparison_.Note(digests);
   return absl::OkStatus();
 }
@@ -162,6 +165,7 @@ absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
   last_wall_time_ns_.store(environment.wall_time_ns, std::memory_order_release);
   if (environment.raised_rules != 0) rules_.store(environment.raised_rules);
   TellRemovedClients(txn, std::move(environment.removed_clients));
+  for (const FileSystemId fs : environment.served_file_systems) served_.push_back(fs);
   return CheckRules();
 }
 

@@ -29,6 +29,8 @@ class MetadataStateMachine final : public replication::StateMachine {
     std::function<void()> on_follower;
     // Clients that an entry removed, whoever asked for it. Their leases are of no use any more.
     std::function<void(const std::vector<uint64_t>&)> on_clients_removed;
+    // The group serves the file system from now on, after a migration; the store shows that.
+    std::function<void(FileSystemId)> on_served;
     // The state has the steps of the leader of `term` up to `last` (service/unlogged_rows.h).
     // Before anybody hears of the entry that brought them.
     std::function<void(uint64_t term, uint64_t last)> on_unlogged;
@@ -131,7 +133,8 @@ class MetadataStateMachine final : public replication::StateMachine {
   bool hash_known_ = false;  // not so in a store of a version that kept none
   // Steps that this Apply has brought.
   uint64_t steps_term_ = 0;
-  uint64_t steps_last_ = 0;  // 0: none
+  uint64_t steps_last_ = 0;           // 0: none
+  std::vector<FileSystemId> served_;  // by this Apply, for Callbacks::on_served
 };
 
 }  // namespace openefs::metadata

@@ -13,6 +13,7 @@
 #include "common/random.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/client/features.h"
 #include "server/exports/address_keeper.h"
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"
@@ -158,7 +159,7 @@ class FrontEndImpl final : public FrontEnd {
     pb::FrontEnd self;
     self.set_id(id_);
     self.set_az(options_.az);
-    self.set_knows_groups(true);
+    self.set_known_rules(metadata::kKnownRules);
     self.set_host(HostName());
     self.set_holds_addresses(keeper_ != nullptr);
     return std::make_unique<FrontEndAgent>(

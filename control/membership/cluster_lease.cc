@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "control/system_client.h"
+#include "metadata/client/features.h"
 
 namespace openefs::control {
 namespace {
@@ -25,7 +26,7 @@ absl::StatusOr<bool> ClusterLease::Renew(uint32_t lease_ms) {
   pb::Operation acquire;
   acquire.mutable_acquire_job_lease()->set_job(name_);
   acquire.mutable_acquire_job_lease()->set_holder(holder_);
-  acquire.mutable_acquire_job_lease()->set_knows_groups(true);
+  acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
   acquire.mutable_acquire_job_lease()->set_lease_ms(lease_ms);
   const auto acquired = ExecuteOne(*client_, kSystemGroup, std::move(acquire));
   if (!acquired.ok()) return acquired.status();

@@ -21,4 +21,11 @@ absl::StatusOr<pb::OperationResult> ExecuteOne(const std::shared_ptr<StopSignal>
                                                MetadataClient& client, GroupId group,
                                                pb::Operation operation);
 
+// The same for a caller that cannot wait as long as the client does. UNAVAILABLE also if no answer
+// came within `patience_ms`, or `signal` has stopped the wait; the operation may still take effect.
+absl::StatusOr<pb::OperationResult> ExecuteOneWithin(int64_t patience_ms,
+                                                     const std::shared_ptr<StopSignal>& signal,
+                                                     MetadataClient& client, GroupId group,
+                                                     pb::Operation operation);
+
 }  // namespace openefs::metadata

@@ -8,4 +8,14 @@ namespace openefs::metadata {
 
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
 
+// What front-ends and holders of job leases say of their build (`known_rules`). The first builds
+// with placed groups say 1, and earlier ones 0.
+inline constexpr uint32_t kKnownRules = kNewestRules;
+
+// Whether a build that says so finds every file system of a cluster with these rules.
+constexpr bool FindsFileSystems(uint32_t known_rules, uint32_t rules) {
+  if (rules >= kRulesMigration) return known_rules >= kRulesMigration;
+  return !HasPlacedGroups(rules) || known_rules != 0;
+}
+
 }  // namespace openefs::metadata

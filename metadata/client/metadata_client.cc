@@ -37,6 +37,8 @@ struct Call {
   int64_t give_up_ms = 0;
 
   SegmentCallback done;  // null: has run, or is about to
+  GroupId group = 0;
+  bool moved = false;  // `group` does not serve its file system
   uint32_t attempt = 0;
   NodeId target = 0;            // of the attempt under way
   int64_t attempt_ends_ms = 0;  // 0: none under way, it waits for its next one
@@ -62,6 +64,12 @@ struct Completion {
     if (done) std::move(done)(std::move(response));
   }
 };
+
+Response OfDeletedFileSystem() {
+  auto response = std::make_unique<pb::SegmentResponse>();
+  response->add_results()->set_error(pb::FS_STALE);
+  return response;
+}
 
 class LeaderClient;
 
@@ -126,6 +134,7 @@ class LeaderClient final : public GrowingMetadataClient {
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
     auto call = std::make_shared<Call>();
     call->may_repeat = MayRepeat(*request);
+    call->group = request->group();
     call->request = std::move(request);
     call->give_up_ms = NowMs() + options_.patience_ms;
     call->wait_ms = options_.retry_wait_ms;
@@ -155,6 +164,8 @@ class LeaderClient final : public GrowingMetadataClient {
     endpoints_.try_emplace(node, std::move(endpoint));
   }
 
+  void FollowMigrations(GroupFinder find) override { find_group_ = std::move(find); }
+
  private:
   static int64_t NowMs() { return SystemClock::Get()->MonotonicMs(); }
 
@@ -162,23 +173,23 @@ class LeaderClient final : public GrowingMetadataClient {
   void Attempt(const CallPtr& call) ABSL_LOCKS_EXCLUDED(mu_) {
     uint32_t attempt = 0;
     MetadataEndpoint* endpoint = nullptr;  // once there, an endpoint stays
+    auto request = std::make_unique<pb::SegmentRequest>(*call->request);
     {
       MutexLock lock(mu_);
       if (!call->done) return;
       attempt = ++call->attempt;
-      call->target = Leader(call->request->group());
+      request->set_group(call->group);
+      call->target = Leader(call->group);
       endpoint = endpoints_.find(call->target)->second.get();
       call->attempt_ends_ms = NowMs() + options_.attempt_timeout_ms;
     }
-    endpoint->Execute(std::make_unique<pb::SegmentRequest>(*call->request),
-                      [gate = gate_, call, attempt](Response response) {
-                        LeaderClient* client = gate->Enter();
-                        if (client == nullptr) return;
-                        Completion completion =
-                            client->OnAnswer(call, attempt, std::move(response));
-                        gate->Leave();
-                        std::move(completion).Run();
-                      });
+    endpoint->Execute(std::move(request), [gate = gate_, call, attempt](Response response) {
+      LeaderClient* client = gate->Enter();
+      if (client == nullptr) return;
+      Completion completion = client->OnAnswer(call, attempt, std::move(response));
+      gate->Leave();
+      std::move(completion).Run();
+    });
   }
 
   Completion OnAnswer(const CallPtr& call, uint32_t attempt, Response response)
@@ -186,11 +197,50 @@ class LeaderClient final : public GrowingMetadataClient {
     {
       MutexLock lock(mu_);
       if (!call->done) return Completion();
-      if (response.ok()) return Finish(call, std::move(response));
+      const bool moved = response.ok() && find_group_ && HasMoved(*call->request, **response);
+      if (response.ok() && !moved) return Finish(call, std::move(response));
       if (attempt != call->attempt || call->attempt_ends_ms == 0)
         return Completion();  // given up on before
+      if (moved) return AwaitMigration(call);
       if (!Reroute(call, response.status())) return Finish(call, response.status());
       if (call->attempt_ends_ms == 0) return Completion();  // waits
+    }
+    Attempt(call);
+    return Completion();
+  }
+
+  Completion AwaitMigration(const CallPtr& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    call->moved = true;
+    call->last_error = absl::UnavailableError("the file system migrates to another group");
+    Delay(call);
+    return Completion();
+  }
+
+  // A call's wait is over.
+  void Resume(const CallPtr& call) ABSL_LOCKS_EXCLUDED(mu_) {
+    bool moved = false;
+    {
+      MutexLock lock(mu_);
+      moved = call->done && std::exchange(call->moved, false);
+    }
+    if (!moved) return Attempt(call);
+    find_group_(call->request->fs_id(), [gate = gate_, call](const absl::StatusOr<GroupId>& group) {
+      LeaderClient* client = gate->Enter();
+      if (client == nullptr) return;
+      Completion completion = client->OnGroupFound(call, group);
+      gate->Leave();
+      std::move(completion).Run();
+    });
+  }
+
+  // Without an answer it tries the same group again, which may have kept the file system.
+  Completion OnGroupFound(const CallPtr& call, const absl::StatusOr<GroupId>& group)
+      ABSL_LOCKS_EXCLUDED(mu_) {
+    {
+      MutexLock lock(mu_);
+      if (!call->done) return Completion();
+      if (absl::IsNotFound(group.status())) return Finish(call, OfDeletedFileSystem());
+      call->group = group.value_or(call->group);
     }
     Attempt(call);
     return Completion();
@@ -201,7 +251,7 @@ class LeaderClient final : public GrowingMetadataClient {
   bool Reroute(const CallPtr& call, const absl::Status& failure)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     call->last_error = failure;
-    const GroupId group = call->request->group();
+    const GroupId group = call->group;
     switch (failure.code()) {
       case absl::StatusCode::kFailedPrecondition:
         FollowHint(group, call->target, failure.message());
@@ -286,7 +336,7 @@ class LeaderClient final : public GrowingMetadataClient {
     if (!endpoints_.contains(leader)) return;
     bool moved = false;
     for (const CallPtr& call : outstanding_) {
-      if (call->request->group() != group || call->target == leader || !InDoubt(*call)) continue;
+      if (call->group != group || call->target == leader || !InDoubt(*call)) continue;
       call->attempt_ends_ms = NowMs();  // the next scan sends it where the leader is
       moved = true;
     }
@@ -304,7 +354,7 @@ class LeaderClient final : public GrowingMetadataClient {
   std::vector<Inquiry> Doubts() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     std::map<GroupId, Inquiry> inquiries;
     for (const CallPtr& call : outstanding_) {
-      const GroupId group = call->request->group();
+      const GroupId group = call->group;
       if (inquiries.contains(group) || !InDoubt(*call)) continue;
       auto asked = endpoints_.upper_bound(last_asked_[group]);
       if (asked == endpoints_.end()) asked = endpoints_.begin();
@@ -334,7 +384,7 @@ class LeaderClient final : public GrowingMetadataClient {
         }
       }
       for (Completion& completion : over) std::move(completion).Run();
-      for (const CallPtr& call : due) Attempt(call);
+      for (const CallPtr& call : due) Resume(call);
       for (const Inquiry& inquiry : doubts) Inquire(inquiry);
     }
   }
@@ -374,13 +424,14 @@ class LeaderClient final : public GrowingMetadataClient {
 
   static absl::Status OutOfPatience(const Call& call) {
     return absl::UnavailableError(
-        absl::StrCat("no leader of group ", call.request->group(), ": ",
+        absl::StrCat("no leader of group ", call.group, ": ",
                      call.last_error.ok() ? "no answer" : call.last_error.ToString()));
   }
 
   // Constant.
   const MetadataClientOptions options_;
   const std::shared_ptr<Gate> gate_;
+  GroupFinder find_group_;  // from the first segment on
 
   Mutex mu_;
   CondVar wake_;

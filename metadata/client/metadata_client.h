@@ -1,6 +1,7 @@
 // How other roles reach the metadata service.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -71,6 +72,13 @@ class GrowingMetadataClient : public MetadataClient {
  public:
   // A node that has joined since; one that is known already stays as it is. Any thread.
   virtual void AddEndpoint(NodeId node, std::unique_ptr<MetadataEndpoint> endpoint) = 0;
+
+  // Asks the system group where a file system is now. NOT_FOUND: it does not exist.
+  using GroupFound = absl::AnyInvocable<void(absl::StatusOr<GroupId>)>;
+  using GroupFinder = std::function<void(FileSystemId, GroupFound)>;
+  // A segment for a file system that hears FS_MOVED then waits, and goes to the group that
+  // `find` names. Before the first segment.
+  virtual void FollowMigrations(GroupFinder) {}
 };
 
 struct MetadataClientOptions {

@@ -35,6 +35,12 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kRecordIo:  // its sequence number finds the repeat
     case pb::Operation::kNoteAccess:
     case pb::Operation::kApplyLifecycle:
+    case pb::Operation::kBeginMigration:  // FS_EXIST or FS_NOT_SAME
+    case pb::Operation::kAdvanceMigration:
+    case pb::Operation::kSetResidence:
+    case pb::Operation::kSendRows:  // the number of the batch finds the repeat
+    case pb::Operation::kTakeRows:
+    case pb::Operation::kDropRows:
       return true;
     case pb::Operation::kCreateFileSystem:  // a second one of the same name is refused
       return !operation.create_file_system().name().empty();

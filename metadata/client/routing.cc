@@ -10,6 +10,7 @@ namespace openefs::metadata {
 namespace {
 
 using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+using GroupFound = GrowingMetadataClient::GroupFound;
 
 // Outlives the client while answers are under way.
 class Router : public std::enable_shared_from_this<Router> {
@@ -38,14 +39,25 @@ class Router : public std::enable_shared_from_this<Router> {
     };
   }
 
-  // Sends the request when a state has come that was asked for after this call.
-  void SendLater(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+  // Answers by a state that was asked for after this call.
+  void FindAnew(FileSystemId fs_id, GroupFound found) {
     {
       MutexLock lock(mu_);
-      waiting_.emplace_back(std::move(request), std::move(done));
+      waiting_.emplace_back(fs_id, std::move(found));
       if (std::exchange(asks_, true)) return;
     }
     AskForWaiting();
+  }
+
+  // Clients believe what the first group answers about a file system that does not exist.
+  void SendLater(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+    const FileSystemId fs_id = request->fs_id();
+    FindAnew(fs_id, [this, request = std::move(request),
+                     done = std::move(done)](const absl::StatusOr<GroupId>& group) mutable {
+      if (!group.ok() && !absl::IsNotFound(group.status())) return done(group.status());
+      request->set_group(group.value_or(kFirstNamespaceGroup));
+      Send(std::move(request), std::move(done));
+    });
   }
 
   // The client is not called after this.
@@ -56,7 +68,7 @@ class Router : public std::enable_shared_from_this<Router> {
   }
 
  private:
-  using Waiting = std::vector<std::pair<std::unique_ptr<pb::SegmentRequest>, SegmentCallback>>;
+  using Waiting = std::vector<std::pair<FileSystemId, GroupFound>>;
 
   // A state without secrets says only that the caller's is the latest.
   void Learn(const pb::ClusterState& state) {
@@ -82,19 +94,18 @@ class Router : public std::enable_shared_from_this<Router> {
     }
     Send(std::move(question),
          Learning([this, waiting = std::move(waiting)](const Response& state) mutable {
-           for (auto& [request, done] : waiting) Resume(state, std::move(request), std::move(done));
+           for (auto& [fs_id, found] : waiting) found(FindAfter(state, fs_id));
            AskForWaiting();
          }));
   }
 
-  // Only a state says that a file system does not exist. Clients believe what the first group
-  // answers then.
-  void Resume(const Response& state, std::unique_ptr<pb::SegmentRequest> request,
-              SegmentCallback done) {
-    const bool is_sure =
-        state.ok() && (*state)->results_size() == 1 && (*state)->results(0).has_cluster_state();
-    if (Route(*request) || is_sure) return Send(std::move(request), std::move(done));
-    done(state.ok() ? absl::UnavailableError("the system group has no state") : state.status());
+  // Only a state says that a file system does not exist.
+  absl::StatusOr<GroupId> FindAfter(const Response& state, FileSystemId fs_id) const {
+    if (const std::optional<GroupId> group = Find(fs_id)) return *group;
+    if (!state.ok()) return state.status();
+    const bool is_sure = (*state)->results_size() == 1 && (*state)->results(0).has_cluster_state();
+    return is_sure ? absl::NotFoundError("there is no such file system")
+                   : absl::UnavailableError("the system group has no state");
   }
 
   void Send(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
@@ -125,7 +136,11 @@ class Router : public std::enable_shared_from_this<Router> {
 class RoutingClient final : public GrowingMetadataClient {
  public:
   explicit RoutingClient(std::unique_ptr<GrowingMetadataClient> client)
-      : router_(std::make_shared<Router>(client.get())), client_(std::move(client)) {}
+      : router_(std::make_shared<Router>(client.get())), client_(std::move(client)) {
+    client_->FollowMigrations([router = router_](FileSystemId fs_id, GroupFound found) {
+      router->FindAnew(fs_id, std::move(found));
+    });
+  }
   ~RoutingClient() override { router_->Close(); }
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
@@ -136,7 +151,8 @@ class RoutingClient final : public GrowingMetadataClient {
     sender_.Execute(std::move(request), std::move(done));
   }
   std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
-    return router_->Route(request) ? sender_.TryRead(request) : nullptr;
+    auto response = router_->Route(request) ? sender_.TryRead(request) : nullptr;
+    return response != nullptr && HasMoved(request, *response) ? nullptr : std::move(response);
   }
   GroupId GroupOf(FileSystemId fs_id) const override {
     return router_->Find(fs_id).value_or(kFirstNamespaceGroup);

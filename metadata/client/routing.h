@@ -13,8 +13,14 @@ inline void RouteToFileSystem(FileSystemId fs_id, pb::SegmentRequest* request) {
   request->set_group(kFirstNamespaceGroup);
 }
 
+// Whether such a segment has to go to another group, now or in a moment.
+inline bool HasMoved(const pb::SegmentRequest& request, const pb::SegmentResponse& response) {
+  return request.fs_id() != 0 && !response.results().empty() &&
+         response.results(0).error() == pb::FS_MOVED;
+}
+
 // Fills in the groups of such segments. It learns them from every cluster state that passes through
-// it, and asks for a new state when a file system is not known.
+// it, and asks for a new state when a file system is not known or has moved.
 std::unique_ptr<GrowingMetadataClient> WithRouting(std::unique_ptr<GrowingMetadataClient> client);
 
 }  // namespace openefs::metadata

@@ -1,6 +1,6 @@
 #include "metadata/ops/acquire_job_lease.h"
 
-#include "metadata/rules.h"
+#include "metadata/client/features.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 
@@ -19,8 +19,8 @@ pb::FsError AcquireJobLeaseOp::Apply(OperationContext& context, const Request& r
       request.holder().size() > kMaxHolderBytes || request.lease_ms() > kMaxLeaseMs) {
     return pb::FS_INVAL;
   }
-  // An older build would leave placed groups out of fences and meters.
-  if (!request.knows_groups() && context.environment.rules >= kRulesPlacedGroups &&
+  // An older build would leave placed groups out of fences, or miss the blobs of a migration.
+  if (!FindsFileSystems(request.known_rules(), context.environment.rules) &&
       context.txn.Contains(keys::MetadataGroup(kFirstNamespaceGroup + 1))) {
     return pb::FS_NOTSUPP;
   }

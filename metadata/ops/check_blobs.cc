@@ -1,6 +1,7 @@
 #include "metadata/ops/check_blobs.h"
 
 #include "metadata/ops/background.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
 
 namespace openefs::metadata {
@@ -11,7 +12,8 @@ pb::FsError CheckBlobsOp::Apply(OperationContext& context, const Request& reques
   pb::CheckBlobsResult* answer = result->mutable_check_blobs();
   for (const pb::BlobId& id : request.blobs()) {
     answer->add_known(BlobIsKnown(context.txn, FromProto(id)));
-    answer->add_blob_lengths(ReferencedBlobLength(context.txn, FromProto(id)));
+    const bool elsewhere = IsBlobElsewhere(context.txn, FromProto(id));
+    answer->add_blob_lengths(elsewhere ? 0 : ReferencedBlobLength(context.txn, FromProto(id)));
   }
   return pb::FS_OK;
 }

@@ -10,7 +10,7 @@ struct CheckBlobsOp {
   using Request = pb::CheckBlobs;
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
-  static constexpr uint64_t kMaxRows = 2 * 4'096 + kFewRows;  // a batch
+  static constexpr uint64_t kMaxRows = 4 * 4'096 + kFewRows;  // a batch
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

@@ -13,8 +13,9 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
   if (!txn.GetRecord(keys::ClusterMap(), &head)) return pb::FS_NOENT;
   pb::ClusterState* state = result->mutable_cluster_state();
   state->set_time_ms(static_cast<uint64_t>(context.environment.wall_time_ns / 1'000'000));
-  if (head.epoch() == request.known_epoch()) {
+  if (request.brief() || head.epoch() == request.known_epoch()) {
     state->mutable_map()->set_epoch(head.epoch());
+    state->mutable_map()->set_migration_steps(head.migration_steps());
     return pb::FS_OK;
   }
   *state->mutable_map() = std::move(head);

@@ -2,9 +2,9 @@
 
 #include <optional>
 
-#include "common/check.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -16,7 +16,8 @@ pb::FsError GetSessionOp::Apply(OperationContext& context, const Request& reques
     return pb::FS_BADSESSION;
   }
   std::optional<pb::ClientRecord> client = FindClient(context.txn, session.client_id());
-  OPENEFS_CHECK(client.has_value());
+  // A migration drops a client's record before its sessions.
+  if (!client.has_value() || !Serves(context, client->fs_id())) return pb::FS_MOVED;
   pb::SessionInfo* info = result->mutable_session();
   info->set_client_id(session.client_id());
   *info->mutable_fore_channel() = session.fore_channel();

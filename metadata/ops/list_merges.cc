@@ -6,6 +6,7 @@
 
 #include "metadata/ops/background.h"
 #include "metadata/state/inode.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/merges.h"
 
@@ -36,15 +37,15 @@ std::optional<Place> ParsePlace(const std::string& after) {
 class Lister {
  public:
   Lister(const OperationContext& context, uint32_t limit, pb::MergesResult* list)
-      : txn_(context.txn),
+      : context_(context),
+        txn_(context.txn),
         now_ms_(static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs)),
         limit_(limit == 0 ? kMostMerges : std::min(limit, kMostMerges)),
         list_(*list),
         last_row_(txn_.rows() + kMaxRows) {}
 
   void Run(const Place& place) {
-    const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kMergeQueue);
-    auto it = txn_.Scan(place.key, PrefixEnd(queue));
+    auto it = ScanServed(context_, KeyTag::kMergeQueue, place.key);
     for (; it->Valid() && HasRoom(); it->Next()) {
       pb::MergeRecord record;
       if (!ParseRecord(it->Value(), &record)) CorruptRecord(it->Key());
@@ -104,6 +105,7 @@ class Lister {
     return merge;
   }
 
+  const OperationContext& context_;
   const Transaction& txn_;
   const uint64_t now_ms_;
   const uint32_t limit_;

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "metadata/ops/background.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
@@ -28,6 +29,9 @@ pb::FsError ListPlacedBlobsOp::Apply(OperationContext& context, const Request& r
     pb::PlacedBlobsResult::Blob* blob = list->add_blobs();
     *blob->mutable_id() = ToProto(key.Blob());
     if (record.references() > 0) blob->set_length(record.blob_length());
+    if (record.references() > 0 && record.fs_id() != 0) {
+      blob->set_elsewhere(!IsWhole(FindResidence(context.txn, record.fs_id()).state()));
+    }
   }
   list->set_end(!it->Valid());
   return pb::FS_OK;

@@ -5,6 +5,7 @@
 #include "metadata/state/client_table.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/orphans.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
 
@@ -18,10 +19,10 @@ struct Queued {
   InodeId inode;
 };
 
-// False: the queue is empty.
-bool FirstQueued(const Transaction& txn, Queued* first) {
-  const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kPurgeQueue);
-  auto it = txn.Scan(queue, PrefixEnd(queue));
+// False: the queue has nothing of the file systems that the group serves.
+bool FirstQueued(const OperationContext& context, Queued* first) {
+  const auto it = ScanServed(context, KeyTag::kPurgeQueue,
+                             keys::Prefix(keys::kClusterWide, KeyTag::kPurgeQueue));
   if (!it->Valid()) return false;
   KeyReader key(it->Key());
   key.SkipPrefix();
@@ -52,7 +53,7 @@ pb::FsError PurgeOrphansOp::Apply(OperationContext& context, const Request& requ
   }
   size_t budget = std::min<size_t>(request.max_extents(), kMaxExtentsPerEntry);
   Queued queued;
-  while (FirstQueued(context.txn, &queued)) {
+  while (FirstQueued(context, &queued)) {
     if (budget == 0 || !PurgeFile(context, queued, &budget)) {
       result->mutable_purge()->set_more(true);
       return pb::FS_OK;

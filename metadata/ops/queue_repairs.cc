@@ -1,6 +1,7 @@
 #include "metadata/ops/queue_repairs.h"
 
 #include "metadata/ops/background.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
 
 namespace openefs::metadata {
@@ -9,7 +10,10 @@ pb::FsError QueueRepairsOp::Apply(OperationContext& context, const Request& requ
                                   pb::OperationResult*) {
   if (request.repairs_size() > kMaxBatch) return pb::FS_INVAL;
   for (const pb::QueueRepairs::Repair& repair : request.repairs()) {
-    QueueRepair(context.txn, FromProto(repair.id()), repair.missing_mask());
+    const BlobId id = FromProto(repair.id());
+    const bool may_migrate = context.environment.rules >= kRulesMigration;
+    if (may_migrate && !Serves(context, FileSystemOfBlob(context.txn, id))) return pb::FS_MOVED;
+    QueueRepair(context.txn, id, repair.missing_mask());
   }
   return pb::FS_OK;
 }

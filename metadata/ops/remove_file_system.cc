@@ -8,7 +8,9 @@ namespace openefs::metadata {
 pb::FsError RemoveFileSystemOp::Apply(OperationContext& context, const Request& request,
                                       pb::OperationResult*) {
   const std::string key = keys::FileSystem(request.fs_id());
-  if (!context.txn.Contains(key)) return pb::FS_OK;
+  pb::FileSystem fs;
+  if (!context.txn.GetRecord(key, &fs)) return pb::FS_OK;
+  if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
   context.txn.Delete(key);
   BumpEpoch(context.txn);
   return pb::FS_OK;

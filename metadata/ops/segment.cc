@@ -10,12 +10,17 @@
 #include "google/protobuf/arena.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
+#include "metadata/migration/changed_rows.h"
 #include "metadata/ops/fingerprint.h"
+#include "metadata/ops/named_file_system.h"
 #include "metadata/ops/owner_sequence.h"
 #include "metadata/ops/table.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/client_id.h"
+#include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
@@ -24,8 +29,6 @@ namespace openefs::metadata {
 namespace {
 
 using google::protobuf::Arena;
-
-constexpr size_t kSessionIdBytes = 16;  // RFC 8881 2.10.3.1
 
 // What LOOKUPs and GETATTRs beside a mutation answer takes a few hundred bytes; a slot's
 // record is written with every mutation and shall not carry directories.
@@ -301,6 +304,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
                            replay.client_id(),
                            replay.reclaim_until_ms()};
   context.counts_owners = IsReplayKey(request.slot());
+  context.fs_id = request.fs_id();
   const size_t mark = txn.Mark();
   bool may_run_again = true;
   for (int i = 0; i < request.operations_size(); ++i) {
@@ -345,6 +349,16 @@ void CollectLeftBlobs(Transaction& txn, const ApplyEnvironment& environment,
   }
 }
 
+// A client that is older than migrations and holds nothing would stay behind, and with it the
+// result of this request, for which it may ask again.
+void TakeClientAlong(Transaction& txn, const pb::SegmentRequest& request,
+                     const pb::SegmentResponse& response) {
+  const bool has_session = request.has_slot() && !IsReplayKey(request.slot());
+  const uint64_t client =
+      has_session ? ClientOfSession(request.slot().session_id()) : response.client_id();
+  if (client != 0) LabelClient(txn, request.fs_id(), client);
+}
+
 }  // namespace
 
 bool SegmentMutates(const pb::SegmentRequest& request) {
@@ -356,16 +370,24 @@ bool SegmentMutates(const pb::SegmentRequest& request) {
 void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
                   const pb::SegmentRequest& request, pb::SegmentResponse* response) {
   if (IsFull(txn, environment)) return;
+  // Before anything else: the group that serves the file system may have run this very request.
+  if (!ServesSegment(txn, environment, request)) return Fail(pb::FS_MOVED, response);
+  const size_t mark = txn.Mark();
   RunSegment(txn, environment, request, response);
-  if (response->results_size() == 0) return;  // it has not ended
+  const bool has_ended = response->results_size() != 0;
   // Without a slot a commit may come again and succeed; in the system group none ever does.
-  if (request.has_slot() && request.group() != kSystemGroup) {
+  if (has_ended && request.has_slot() && request.group() != kSystemGroup) {
     CollectLeftBlobs(txn, environment, request);
+  }
+  if (const FileSystemId leaving = LeavingFileSystem(txn, environment)) {
+    if (leaving == request.fs_id()) TakeClientAlong(txn, request, *response);
+    NoteChangedRows(txn, leaving, mark);
   }
 }
 
 void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::SegmentRequest& request,
                  pb::SegmentResponse* response) {
+  if (!ServesSegment(txn, environment, request)) return Fail(pb::FS_MOVED, response);
   const bool counts_owners = IsReplayKey(request.slot());
   pb::SessionRecord session;
   if (request.has_slot() && !counts_owners &&

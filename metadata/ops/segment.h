@@ -19,6 +19,9 @@ bool SegmentMutates(const pb::SegmentRequest& request);
 // retry is answered as the request was, although what they led to may be gone since. So is the
 // failure of a read that keeps a mutation from running.
 //
+// A segment for a file system that the group does not serve is answered FS_MOVED, and leaves no
+// trace.
+//
 // Blobs that came with the segment's commits and became part of no file go to the collect queue.
 //
 // Without any result: the segment has not ended, because the entry has done as much as one may

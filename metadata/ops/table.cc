@@ -9,8 +9,10 @@
 // Sorted: one include and one line of the list for each operation.
 #include "metadata/ops/access.h"
 #include "metadata/ops/acquire_job_lease.h"
+#include "metadata/ops/advance_migration.h"
 #include "metadata/ops/advance_moves.h"
 #include "metadata/ops/apply_lifecycle.h"
+#include "metadata/ops/begin_migration.h"
 #include "metadata/ops/begin_moves.h"
 #include "metadata/ops/change_records.h"
 #include "metadata/ops/check_blobs.h"
@@ -27,6 +29,7 @@
 #include "metadata/ops/destroy_client_id.h"
 #include "metadata/ops/destroy_session.h"
 #include "metadata/ops/drain_data_node.h"
+#include "metadata/ops/drop_rows.h"
 #include "metadata/ops/exchange_id.h"
 #include "metadata/ops/expire_client.h"
 #include "metadata/ops/fence_placement_groups.h"
@@ -80,11 +83,14 @@
 #include "metadata/ops/rename.h"
 #include "metadata/ops/restore_file.h"
 #include "metadata/ops/save_file.h"
+#include "metadata/ops/send_rows.h"
 #include "metadata/ops/set_attr.h"
 #include "metadata/ops/set_client_id.h"
 #include "metadata/ops/set_node_status.h"
 #include "metadata/ops/set_rebuild_time.h"
+#include "metadata/ops/set_residence.h"
 #include "metadata/ops/share_session.h"
+#include "metadata/ops/take_rows.h"
 #include "metadata/ops/test_stateid.h"
 #include "metadata/ops/unlock.h"
 #include "metadata/ops/write_commit.h"
@@ -102,8 +108,10 @@ struct OperationList {};
 using AllOperations = OperationList<
     AccessOp,
     AcquireJobLeaseOp,
+    AdvanceMigrationOp,
     AdvanceMovesOp,
     ApplyLifecycleOp,
+    BeginMigrationOp,
     BeginMovesOp,
     ChangeRecordsOp,
     CheckBlobsOp,
@@ -120,6 +128,7 @@ using AllOperations = OperationList<
     DestroyClientIdOp,
     DestroySessionOp,
     DrainDataNodeOp,
+    DropRowsOp,
     ExchangeIdOp,
     ExpireClientOp,
     FencePlacementGroupsOp,
@@ -173,11 +182,14 @@ using AllOperations = OperationList<
     RenameOp,
     RestoreFileOp,
     SaveFileOp,
+    SendRowsOp,
     SetAttrOp,
     SetClientIdOp,
     SetNodeStatusOp,
     SetRebuildTimeOp,
+    SetResidenceOp,
     ShareSessionOp,
+    TakeRowsOp,
     TestStateidOp,
     UnlockOp,
     WriteCommitOp>;

@@ -82,6 +82,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
                [this](const std::vector<uint64_t>& clients) {
                  for (const uint64_t client : clients) leases_.Remove(client);
                },
+           .on_served = [this](FileSystemId fs) { GrantLeases(fs); },
            .on_unlogged = [this](uint64_t term, uint64_t last) { unlogged_.OnApplied(term, last); },
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
            .on_cleared = [this] { return OnCleared(); }},
@@ -124,6 +125,21 @@ void Group::OnLeader(uint64_t term) {
   throughput_.Reset(NowMs());
   unlogged_.Begin(term);
   leading_.store(!odd_.load(std::memory_order_acquire), std::memory_order_release);
+}
+
+// The clients could do nothing here while their file system migrated, so their silence does not
+// count. A client whose record names no file system may be one of them.
+void Group::GrantLeases(FileSystemId fs) {
+  if (!leading_.load(std::memory_order_acquire)) return;
+  const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
+  const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kClient);
+  pb::ClientRecord client;
+  for (auto it = state->Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+    if (!ParseRecord(it->Value(), &client)) CorruptRecord(it->Key());
+    if (client.fs_id() != fs && client.fs_id() != 0) continue;
+    leases_.Grant(client.client_id(), NowMs());
+    if (client.confirmed()) leases_.Renew(client.client_id(), NowMs());
+  }
 }
 
 void Group::OnFollower() {
@@ -534,7 +550,7 @@ void Group::Propose(std::vector<pb::Operation> operations, std::function<void()>
 void Group::NoteClients(uint64_t client, const pb::SegmentResponse& response) {
   const int64_t now_ms = NowMs();
   for (const pb::OperationResult& result : response.results()) {
-    if (result.error() == pb::FS_BADSESSION) return;
+    if (result.error() == pb::FS_BADSESSION || result.error() == pb::FS_MOVED) return;
     if (result.error() != pb::FS_OK) continue;
     if (result.has_exchange_id()) leases_.Grant(result.exchange_id().client_id(), now_ms);
     if (result.has_create_session()) {

@@ -92,6 +92,7 @@ class Group {
 
   void OnLeader(uint64_t term);
   void OnFollower();
+  void GrantLeases(FileSystemId fs);
   void OnDifference(const StateVerdict& verdict);
   absl::Status OnCleared();
 

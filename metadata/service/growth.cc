@@ -18,6 +18,7 @@ bool MayAdd(const pb::Operation& operation) {
     case pb::Operation::kLink:
     case pb::Operation::kWriteCommit:
     case pb::Operation::kApplyLifecycle:  // a row for every file
+    case pb::Operation::kTakeRows:
       return true;
     case pb::Operation::kOpen:
       return operation.open().create_mode() != pb::Open::NO_CREATE;

@@ -17,6 +17,7 @@ void Fill(CheckReport report, pb::StoreCheckStatus* status) {
   status->set_rows(report.rows);
   status->set_applied_index(report.applied_index);
   status->set_file_systems(report.file_systems);
+  status->set_partial_file_systems(report.partial_file_systems);
   status->set_inodes(report.inodes);
   status->set_entries(report.entries);
   status->set_extents(report.extents);

@@ -138,6 +138,10 @@ bool MeetsOpens(const pb::SegmentRequest& request) {
       case pb::Operation::kRecordIo:
       case pb::Operation::kNoteAccess:
       case pb::Operation::kApplyLifecycle:
+      // They touch rows of clients only while no step runs for their file system.
+      case pb::Operation::kSendRows:
+      case pb::Operation::kTakeRows:
+      case pb::Operation::kDropRows:
         return false;
       default:
         return IsMutating(operation);

@@ -1,5 +1,6 @@
-// What client and session ids mean. The group in them keeps the ids of two groups apart; nothing is
-// routed by it.
+// What client and session ids mean. The group in them is the one that made the id. It keeps ids
+// unique in the cluster, so they stay good when their file system migrates; nothing is routed by
+// it.
 #pragma once
 
 #include <cstdint>

@@ -10,6 +10,7 @@
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/state/residence.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
 #include "metadata/store/keys.h"
@@ -108,6 +109,7 @@ pb::FsError InsertClient(OperationContext& context, pb::ClientRecord* client) {
   const uint64_t count = ReadNumber(context.txn, keys::ClientCount());
   context.txn.Put(keys::ClientCount(), EncodeU64(count + 1));
   client->set_client_id(NextClientId(context));
+  if (context.environment.rules >= kRulesMigration) client->set_fs_id(context.fs_id);
   PutClient(context.txn, *client);
   return pb::FS_OK;
 }
@@ -143,6 +145,59 @@ bool HoldsState(const OperationContext& context, uint64_t client_id) {
          CountDelegations(txn, client_id).held() > 0;
 }
 
+FileSystemId FileSystemOfClient(const Transaction& txn, const pb::ClientRecord& client) {
+  if (client.fs_id() != 0) return client.fs_id();
+  const std::string opens = keys::StatesOfOwners(client.client_id(), pb::StateRecord::OPEN);
+  if (const auto it = txn.Scan(opens, PrefixEnd(opens)); it->Valid()) {
+    return KeyReader(it->Key().substr(opens.size())).U64();
+  }
+  const std::string delegations = keys::DelegationsOfClient(client.client_id());
+  const auto it = txn.Scan(delegations, PrefixEnd(delegations));
+  if (!it->Valid()) return 0;
+  return LoadDelegation(txn, DecodeU64(it->Key().substr(delegations.size()))).record.file().fs_id();
+}
+
+void LabelClient(Transaction& txn, FileSystemId fs, uint64_t client_id) {
+  std::optional<pb::ClientRecord> client = FindClient(txn, client_id);
+  if (!client.has_value() || client->fs_id() != 0) return;
+  client->set_fs_id(fs);
+  PutClient(txn, *client);
+}
+
+pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& client) {
+  Transaction& txn = context.txn;
+  const auto rival = [&](const pb::ClientOwnerRecord& owner) {
+    return client.confirmed() ? owner.confirmed() : owner.unconfirmed();
+  };
+  // An old client that held nothing stayed behind when the file system left this group.
+  RemoveClient(context, rival(FindOwner(txn, client.owner_id())));
+  pb::ClientOwnerRecord owner = FindOwner(txn, client.owner_id());
+  if (rival(owner) != 0 || txn.Contains(keys::Client(client.client_id()))) return pb::FS_EXIST;
+  const uint64_t count = ReadNumber(txn, keys::ClientCount());
+  if (count >= kMaxClients) return pb::FS_DQUOT;
+  txn.Put(keys::ClientCount(), EncodeU64(count + 1));
+  if (client.confirmed()) {
+    owner.set_confirmed(client.client_id());
+    AddClientOfAddress(txn, client.replay_address());
+  } else {
+    owner.set_unconfirmed(client.client_id());
+  }
+  PutOwner(txn, client.owner_id(), owner);
+  PutClient(txn, client);
+  return pb::FS_OK;
+}
+
+void ForgetClient(OperationContext& context, const pb::ClientRecord& client) {
+  Transaction& txn = context.txn;
+  UnlinkFromOwner(txn, client);
+  if (client.confirmed()) DropClientOfAddress(txn, client.replay_address());
+  txn.Delete(keys::Client(client.client_id()));
+  context.environment.removed_clients.push_back(client.client_id());
+  const uint64_t count = ReadNumber(txn, keys::ClientCount());
+  OPENEFS_CHECK(count > 0);
+  txn.Put(keys::ClientCount(), EncodeU64(count - 1));
+}
+
 void RemoveClient(OperationContext& context, uint64_t client_id) {
   RangeRemover ranges(&context.txn);
   RemoveClient(context, client_id, &ranges);
@@ -152,17 +207,13 @@ void RemoveClient(OperationContext& context, uint64_t client_id, RangeRemover* r
   Transaction& txn = context.txn;
   std::optional<pb::ClientRecord> client = FindClient(txn, client_id);
   if (!client.has_value()) return;
+  const bool may_migrate = context.environment.rules >= kRulesMigration;
+  if (may_migrate && !Serves(context, FileSystemOfClient(txn, *client))) return;
   const std::string prefix = keys::SessionsOfClient(client_id);
   for (const std::string& key : KeysUnder(txn, prefix)) {
     RemoveSession(txn, key.substr(prefix.size()));
   }
-  UnlinkFromOwner(txn, *client);
-  if (client->confirmed()) DropClientOfAddress(txn, client->replay_address());
-  txn.Delete(keys::Client(client_id));
-  context.environment.removed_clients.push_back(client_id);
-  const uint64_t count = ReadNumber(txn, keys::ClientCount());
-  OPENEFS_CHECK(count > 0);
-  txn.Put(keys::ClientCount(), EncodeU64(count - 1));
+  ForgetClient(context, *client);
   if (RemoveStatesOfClient(context, client_id, ranges)) {
     txn.Delete(keys::ClientUsage(client_id));
   } else {

@@ -42,10 +42,24 @@ bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client)
 // Whether a client holds opens, locks or delegations.
 bool HoldsState(const OperationContext& context, uint64_t client_id);
 
+// The file system of the client's export. Of a client that is older than migrations it is known
+// only by what the client holds; 0: it holds nothing.
+FileSystemId FileSystemOfClient(const Transaction& txn, const pb::ClientRecord& client);
+
+// Notes the file system in the record of such a client. Nothing happens to others.
+void LabelClient(Transaction& txn, FileSystemId fs, uint64_t client_id);
+
+// Adds the record of a client whose file system migrates to this group; the caller adds its other
+// rows. FS_EXIST: its id or its owner is taken. FS_DQUOT: there are kMaxClients.
+pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& client);
+
+// Removes a client's record and its place under its owner; the caller removes its other rows.
+void ForgetClient(OperationContext& context, const pb::ClientRecord& client);
+
 // Removes a client with everything it has: sessions, slots, opens, locks, its place under its
-// owner. Nothing happens if it does not exist. Where it has more opens and locks than one entry may
-// remove, the rest is left to PurgeClients; until then nobody can act by them, and they are in
-// nobody's way (IsGone).
+// owner. Nothing happens if it does not exist, or the group does not serve its file system. Where
+// it has more opens and locks than one entry may remove, the rest is left to PurgeClients; until
+// then nobody can act by them, and they are in nobody's way (IsGone).
 void RemoveClient(OperationContext& context, uint64_t client_id);
 // The same for one of several.
 void RemoveClient(OperationContext& context, uint64_t client_id, RangeRemover* ranges);

@@ -36,6 +36,19 @@ void BumpEpoch(Transaction& txn) {
   txn.PutRecord(keys::ClusterMap(), head);
 }
 
+uint64_t MigrationSteps(const Transaction& txn) {
+  pb::ClusterMap head;
+  return txn.GetRecord(keys::ClusterMap(), &head) ? head.migration_steps() : 0;
+}
+
+uint64_t CountMigrationStep(Transaction& txn) {
+  pb::ClusterMap head;
+  OPENEFS_CHECK(txn.GetRecord(keys::ClusterMap(), &head));
+  head.set_migration_steps(head.migration_steps() + 1);
+  txn.PutRecord(keys::ClusterMap(), head);
+  return head.migration_steps();
+}
+
 std::optional<pb::DataNode> FindNode(const Transaction& txn, uint32_t node_id) {
   pb::DataNode node;
   if (!txn.GetRecord(keys::Node(node_id), &node)) return std::nullopt;

@@ -23,6 +23,10 @@ uint64_t ClusterEpoch(const Transaction& txn);
 // After every change that roles must hear of.
 void BumpEpoch(Transaction& txn);
 
+// ClusterMap.migration_steps; the second adds one and returns the sum.
+uint64_t MigrationSteps(const Transaction& txn);
+uint64_t CountMigrationStep(Transaction& txn);
+
 std::optional<pb::DataNode> FindNode(const Transaction& txn, uint32_t node_id);
 std::vector<pb::DataNode> AllNodes(const Transaction& txn);
 std::vector<pb::PlacementGroup> AllPlacementGroups(const Transaction& txn);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "common/ids.h"
 #include "metadata/store/transaction.h"
 #include "proto/metadata.pb.h"
 
@@ -28,6 +29,8 @@ struct ApplyEnvironment {
   // Clients that operations removed, for the leader's table of leases. Some may have been put back:
   // a failed operation is undone.
   std::vector<uint64_t> removed_clients;
+  // File systems that the group serves from now on, after a migration. Their clients need leases.
+  std::vector<FileSystemId> served_file_systems;
   // Deterministic random bits: a SplitMix64 over the entry's seed, advanced by every use.
   uint64_t random_state = 0;
   uint64_t NextRandom();
@@ -54,6 +57,7 @@ struct OperationContext {
   // For long work, see metadata/state/budget.h.
   uint64_t pause_at = UINT64_MAX;
   bool unfinished = false;
+  FileSystemId fs_id = 0;  // to which the segment was addressed; 0: to the group
 };
 
 }  // namespace openefs::metadata

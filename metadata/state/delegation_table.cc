@@ -25,10 +25,7 @@ void ChangeTotals(Transaction& txn, Change change) {
 }
 
 void CountHeld(Transaction& txn, uint64_t client_id, int change) {
-  ChangeTotals(txn, [change](auto& totals) {
-    OPENEFS_CHECK(change > 0 || totals.held() > 0);
-    totals.set_held(totals.held() + static_cast<uint64_t>(change));
-  });
+  AddToHeldDelegations(txn, change);
   ChangeRecord<pb::ClientDelegationsRecord>(
       txn, keys::ClientDelegations(client_id), [change](auto& client) {
         OPENEFS_CHECK(change > 0 || client.held() > 0);
@@ -61,6 +58,13 @@ void Detach(Transaction& txn, const Delegation& delegation) {
 }
 
 }  // namespace
+
+void AddToHeldDelegations(Transaction& txn, int64_t change) {
+  ChangeTotals(txn, [change](auto& totals) {
+    OPENEFS_CHECK(static_cast<int64_t>(totals.held()) + change >= 0);
+    totals.set_held(totals.held() + static_cast<uint64_t>(change));
+  });
+}
 
 Delegation LoadDelegation(const Transaction& txn, uint64_t id) {
   Delegation delegation;

@@ -28,6 +28,9 @@ Delegation LoadDelegation(const Transaction& txn, uint64_t id);
 
 pb::ClientDelegationsRecord CountDelegations(const Transaction& txn, uint64_t client_id);
 
+// To the group's total, for clients that come or go with their file system.
+void AddToHeldDelegations(Transaction& txn, int64_t change);
+
 // Adds a delegation and sets its id.
 void InsertDelegation(OperationContext& context, Delegation* delegation);
 // It is to be given back until then.

@@ -6,6 +6,7 @@
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/open_files.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -34,6 +35,14 @@ void FreeOrphan(OperationContext& context, Inode* inode) {
   if (KeepsOrphans(context)) ForgetTime(context.txn, *inode);
   context.txn.Delete(keys::Orphan(inode->fs, inode->id));
   DeleteInode(context, inode);
+}
+
+// Of a key of kKeptOrphan.
+bool IsServed(const OperationContext& context, absl::string_view row) {
+  KeyReader key(row);
+  key.SkipPrefix();
+  (void)key.U64();  // the time
+  return Serves(context, key.U64());
 }
 
 // Of how many orphans the keys are read at once.
@@ -81,16 +90,19 @@ bool FreeKeptOrphans(OperationContext& context) {
   const std::string end = keys::KeptOrphan(context.environment.WallMs() + 1, 0, 0);
   // Each look begins behind the last one: it does not pass again over what has gone.
   std::string from = keys::Prefix(keys::kClusterWide, KeyTag::kKeptOrphan);
-  while (true) {  // ends: every turn removes rows
-    const std::vector<std::string> due = FirstKeys(context.txn, from, end, kOrphansRead);
+  while (true) {  // ends: every turn passes rows
+    std::vector<std::string> due = FirstKeys(context.txn, from, end, kOrphansRead);
     if (due.empty()) return true;
+    from = due.back() + '\0';
+    std::erase_if(due, [&](const std::string& row) { return !IsServed(context, row); });
+    // The orphans behind so many wait until that migration has ended, and nothing else does.
+    if (due.empty() && MustPause(context)) return true;
     const auto inode_of = [&context](KeyReader& key) {
       (void)key.U64();  // the time
       const FileSystemId fs = key.U64();
       return MustLoad(context.txn, fs, key.U64());
     };
     if (!FreeAll(context, due, inode_of)) return false;
-    from = due.back() + '\0';
   }
 }
 

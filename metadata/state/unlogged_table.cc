@@ -45,9 +45,8 @@ void StorePosition(Transaction& txn, Position position) {
 }  // namespace
 
 bool IsUnloggedKey(absl::string_view key) {
-  constexpr size_t kTagAt = 8;  // behind the file system
-  if (key.size() <= kTagAt) return false;
-  switch (static_cast<KeyTag>(static_cast<uint8_t>(key[kTagAt]))) {
+  if (key.size() < kKeyPrefixBytes) return false;
+  switch (TagOf(key)) {
     case KeyTag::kSlot:
     case KeyTag::kState:
     case KeyTag::kStateByClient:

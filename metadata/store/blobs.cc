@@ -50,6 +50,36 @@ void DropBlobReference(Transaction& txn, const pb::BlobExtent& extent, uint64_t 
   txn.PutRecord(keys::Blob(id), record);
 }
 
+bool AdoptBlobReference(Transaction& txn, FileSystemId fs, const pb::BlobExtent& extent) {
+  std::string key = keys::Blob(FromProto(extent.id()));
+  pb::BlobRecord record;
+  if (txn.GetRecord(key, &record) && (record.references() == 0 || record.fs_id() != fs)) {
+    return false;
+  }
+  record.set_references(record.references() + 1);
+  record.set_blob_length(extent.blob_length());
+  record.set_fs_id(fs);
+  txn.PutRecord(std::move(key), record);
+  return true;
+}
+
+void ForgetBlobReference(Transaction& txn, const pb::BlobExtent& extent) {
+  const BlobId id = FromProto(extent.id());
+  pb::BlobRecord record;
+  OPENEFS_CHECK(txn.GetRecord(keys::Blob(id), &record) && record.references() > 0);
+  record.set_references(record.references() - 1);
+  if (record.references() > 0) return txn.PutRecord(keys::Blob(id), record);
+  SetMissing(txn, id, 0, 0);
+  txn.Delete(keys::Blob(id));
+}
+
+void LabelBlob(Transaction& txn, FileSystemId fs, BlobId id) {
+  pb::BlobRecord record;
+  if (!txn.GetRecord(keys::Blob(id), &record) || record.fs_id() == fs) return;
+  record.set_fs_id(fs);
+  txn.PutRecord(keys::Blob(id), record);
+}
+
 void CollectIfUnknown(Transaction& txn, const pb::NewBlob& blob, uint64_t now_ms) {
   const BlobId id = FromProto(blob.id());
   if (BlobIsKnown(txn, id)) return;

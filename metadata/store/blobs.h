@@ -20,6 +20,18 @@ void AddBlobReference(Transaction& txn, const pb::BlobExtent& extent);
 // One extent fewer. Without any, the blob goes to the collect queue.
 void DropBlobReference(Transaction& txn, const pb::BlobExtent& extent, uint64_t now_ms);
 
+// Of a file system that migrates to this group. False: the group knows the blob as another file
+// system's, or as garbage.
+[[nodiscard]] bool AdoptBlobReference(Transaction& txn, FileSystemId fs,
+                                      const pb::BlobExtent& extent);
+
+// One extent fewer of a file system that another group serves. Without any, this group no longer
+// knows the blob.
+void ForgetBlobReference(Transaction& txn, const pb::BlobExtent& extent);
+
+// Notes whose files use a blob.
+void LabelBlob(Transaction& txn, FileSystemId fs, BlobId id);
+
 // A blob whose commit is over for good. Unless some extent uses it, or did, it goes to the collect
 // queue.
 void CollectIfUnknown(Transaction& txn, const pb::NewBlob& blob, uint64_t now_ms);

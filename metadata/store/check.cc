@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/state/residence.h"
 #include "metadata/store/check/blob_table.h"
 #include "metadata/store/check/namespace_check.h"
 #include "metadata/store/check/reporter.h"
@@ -26,6 +27,24 @@ std::vector<FileSystemId> CheckForms(const KvSnapshot& snapshot, Reporter* repor
     if (fs != keys::kClusterWide && !known) file_systems.push_back(fs);
   }
   return file_systems;
+}
+
+// `file_systems`: those that have rows, in order.
+void CheckResidences(const KvSnapshot& snapshot, const std::vector<FileSystemId>& file_systems,
+                     Reporter* reporter) {
+  SoundRows rows(snapshot, keys::kClusterWide, KeyTag::kResidence);
+  for (; rows.Valid() && reporter->Row(); rows.Next()) {
+    reporter->has_migrations = true;
+    const FileSystemId fs = rows.Key().U64();
+    pb::Residence residence;
+    if (!ParseRecord(rows.Value(), &residence) || IsWhole(residence.state())) continue;
+    if (HasKey(snapshot, keys::Transfer(fs))) {
+      reporter->partial.insert(fs);
+    } else if (std::binary_search(file_systems.begin(), file_systems.end(), fs)) {
+      reporter->Problem("fs ", absl::Hex(fs), " has migrated to another group and left rows");
+    }
+  }
+  reporter->report.partial_file_systems = reporter->partial.size();
 }
 
 void CheckCluster(const KvSnapshot& snapshot, Reporter* reporter) {
@@ -54,7 +73,7 @@ void CheckMergeQueue(const KvSnapshot& snapshot, Reporter* reporter) {
     KeyReader key = rows.Key();
     const FileSystemId fs = key.U64();
     const InodeId inode = key.U64();
-    if (HasKey(snapshot, keys::Inode(fs, inode))) continue;
+    if (reporter->partial.contains(fs) || HasKey(snapshot, keys::Inode(fs, inode))) continue;
     reporter->FileProblem(fs, inode, "is in the merge queue and not there");
   }
 }
@@ -66,6 +85,7 @@ void CheckKeptOrphans(const KvSnapshot& snapshot, Reporter* reporter) {
     const uint64_t until_ms = key.U64();
     const FileSystemId fs = key.U64();
     const InodeId inode = key.U64();
+    if (reporter->partial.contains(fs)) continue;
     if (FindNumber(snapshot, keys::Orphan(fs, inode)) == until_ms) continue;
     reporter->FileProblem(fs, inode, "is to be freed as an orphan, and is none that says so");
   }
@@ -76,15 +96,19 @@ void CheckKeptOrphans(const KvSnapshot& snapshot, Reporter* reporter) {
 CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options) {
   Reporter reporter(options);
   reporter.report.applied_index = FindNumber(snapshot, keys::AppliedIndex());
-  const std::vector<FileSystemId> file_systems = CheckForms(snapshot, &reporter);
+  std::vector<FileSystemId> file_systems = CheckForms(snapshot, &reporter);
+  CheckResidences(snapshot, file_systems, &reporter);
+  std::erase_if(file_systems, [&](FileSystemId fs) { return reporter.partial.contains(fs); });
   BlobTable blobs;
   blobs.Load(snapshot, &reporter);
   for (const FileSystemId fs : file_systems) CheckNamespace(snapshot, fs, &blobs, &reporter);
   if (!reporter.ended()) blobs.CompareCounts(&reporter);
-  CheckClients(snapshot, &reporter);
-  CheckStates(snapshot, file_systems, &reporter);
-  CheckStateOwners(snapshot, &reporter);
-  CheckDelegations(snapshot, file_systems, &reporter);
+  if (reporter.partial.empty()) {
+    CheckClients(snapshot, &reporter);
+    CheckStates(snapshot, file_systems, &reporter);
+    CheckStateOwners(snapshot, &reporter);
+    CheckDelegations(snapshot, file_systems, &reporter);
+  }
   CheckMergeQueue(snapshot, &reporter);
   CheckKeptOrphans(snapshot, &reporter);
   CheckCluster(snapshot, &reporter);

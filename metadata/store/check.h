@@ -23,6 +23,9 @@ struct CheckReport {
   uint64_t sessions = 0;
   uint64_t states = 0;
   uint64_t lock_ranges = 0;
+  // Of so many a migration has brought or left only some rows. Those are checked for their form
+  // alone, and so are the rows of all clients of the group.
+  uint64_t partial_file_systems = 0;
   // One line each, naming what it is about; the first kMaxProblems of them.
   std::vector<std::string> problems;
   uint64_t problem_count = 0;

@@ -84,7 +84,19 @@ enum class KeyTag : uint8_t {
   kRecordChange = 0x67,    // revision                     -> key
   kRecordRevision = 0x68,  //                              -> 8 bytes big-endian
   kMetadataGroup = 0x69,   // group                        -> MetadataGroup
+  // Cluster-wide: file systems that migrate.
+  kResidence = 0x70,   // file system                      -> Residence
+  kDeparture = 0x71,   //                                  -> the file system that leaves, 8 bytes
+  kTransfer = 0x72,    // file system                      -> TransferRecord
+  kChangedRow = 0x73,  // file system, key                 -> empty: that row has to be sent again
 };
+
+inline constexpr size_t kKeyPrefixBytes = sizeof(FileSystemId) + sizeof(KeyTag);
+
+// Of a key of at least kKeyPrefixBytes.
+inline KeyTag TagOf(absl::string_view key) {
+  return static_cast<KeyTag>(static_cast<uint8_t>(key[sizeof(FileSystemId)]));
+}
 
 // Builds a key piece by piece. Variable-length pieces come last, so none needs an escape.
 class KeyBuilder {
@@ -228,6 +240,10 @@ inline std::string Repair(BlobId id) {
 inline std::string RepairOrder(uint32_t missing_mask, BlobId id) {
   return KeyBuilder(kClusterWide, KeyTag::kRepairOrder).U32(missing_mask).Blob(id);
 }
+// The part of kPurgeQueue or kMergeQueue that is of one file system.
+inline std::string QueueOf(KeyTag queue, FileSystemId fs) {
+  return KeyBuilder(kClusterWide, queue).U64(fs);
+}
 inline std::string Purge(FileSystemId fs, InodeId inode) {
   return KeyBuilder(kClusterWide, KeyTag::kPurgeQueue).U64(fs).U64(inode);
 }
@@ -362,6 +378,19 @@ inline std::string Recall(uint64_t until_ms, uint64_t delegation) {
 }
 inline std::string DelegationTotals() {
   return KeyBuilder(kClusterWide, KeyTag::kDelegationTotals);
+}
+
+// ---- cluster-wide: file systems that migrate
+
+inline std::string Residence(FileSystemId fs) {
+  return KeyBuilder(kClusterWide, KeyTag::kResidence).U64(fs);
+}
+inline std::string Departure() { return KeyBuilder(kClusterWide, KeyTag::kDeparture); }
+inline std::string Transfer(FileSystemId fs) {
+  return KeyBuilder(kClusterWide, KeyTag::kTransfer).U64(fs);
+}
+inline std::string ChangedRow(FileSystemId fs, absl::string_view key) {
+  return KeyBuilder(kClusterWide, KeyTag::kChangedRow).U64(fs).Bytes(key);
 }
 
 // ---- system group

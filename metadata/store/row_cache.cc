@@ -12,12 +12,10 @@ namespace openefs::metadata {
 namespace {
 
 // keys::DeniesOfFile: file system, tag and inode.
-constexpr size_t kTagAt = sizeof(FileSystemId);
-constexpr size_t kDenialsPrefixBytes = kTagAt + 1 + sizeof(InodeId);
+constexpr size_t kDenialsPrefixBytes = kKeyPrefixBytes + sizeof(InodeId);
 
 bool IsOfDenials(absl::string_view key) {
-  return key.size() >= kDenialsPrefixBytes &&
-         static_cast<KeyTag>(static_cast<uint8_t>(key[kTagAt])) == KeyTag::kDenyByFile;
+  return key.size() >= kDenialsPrefixBytes && TagOf(key) == KeyTag::kDenyByFile;
 }
 
 constexpr size_t kMaxFilesWithoutDenials = 1'024;  // of one shard

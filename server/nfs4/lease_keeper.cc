@@ -64,7 +64,8 @@ awaitable<size_t> AskAboutSessions(Services& services, GroupId group, const Sess
     const pb::OperationResult& result = results[static_cast<int>(i)];
     const std::shared_ptr<Session>& session = sessions[begin + i];
     if (result.error() == pb::FS_OK) NoteSession(services, session, result.session());
-    if (result.error() == pb::FS_BADSESSION) services.sessions().Erase(session->id);
+    // The session may have migrated with its file system, so the group that has that now decides.
+    if (result.error() == pb::FS_BADSESSION) (void)co_await HasEnded(services, session);
   }
   co_return answered;
 }

@@ -69,6 +69,7 @@ constexpr PlainStatus kPlain[] = {
     {pb::FS_NOT_SAME, NFS4ERR_NOT_SAME},
     {pb::FS_ENCR_ALG_UNSUPP, NFS4ERR_ENCR_ALG_UNSUPP},
     {pb::FS_DELAY, NFS4ERR_DELAY},
+    {pb::FS_MOVED, NFS4ERR_DELAY},
     {pb::FS_SERVERFAULT, NFS4ERR_SERVERFAULT},
 };
 

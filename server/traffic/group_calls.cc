@@ -7,6 +7,7 @@ namespace openefs::traffic {
 void GroupCalls::Start(GroupId group, pb::Operation operation, Done done) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(group);
+  request->set_fs_id(operation.note_access().fs_id());  // notes follow a file system that migrates
   *request->add_operations() = std::move(operation);
   ++awaited_[group];
   client_->Execute(std::move(request), [answers = answers_, group,

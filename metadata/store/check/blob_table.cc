@@ -19,7 +19,9 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
     pb::BlobRecord record;
     if (!ParseRecord(rows.Value(), &record)) continue;
     const BlobId id = rows.Key().Blob();
-    entries_.push_back({id, record.blob_length(), record.references(), 0});
+    // The extents of such a file system are not counted.
+    const uint32_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
+    entries_.push_back({id, record.blob_length(), record.references(), counted});
     ++reporter->report.blobs;
     const bool queued = record.queued_ms() != 0;
     if (queued != (record.references() == 0)) {

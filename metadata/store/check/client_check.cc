@@ -104,6 +104,7 @@ void ClientCheck::CheckClientRecords() {
   if (reporter_.ended()) return;
   const uint64_t said = FindNumber(snapshot_, keys::ClientCount());
   if (said != count) reporter_.Problem("there are ", count, " clients, the counter says ", said);
+  if (reporter_.has_migrations) return;
   if (count > 0 && FindNumber(snapshot_, keys::ClientCounter()) <= last_counter) {
     reporter_.Problem("a client is not below the counter of client ids");
   }

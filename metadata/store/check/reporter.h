@@ -1,6 +1,8 @@
 // What the parts of a check share: the report, and the pace.
 #pragma once
 
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "common/ids.h"
 #include "metadata/store/check.h"
@@ -32,6 +34,9 @@ class Reporter {
   bool ended() const { return ended_; }
 
   CheckReport report;
+  std::set<FileSystemId> partial;  // see CheckReport::partial_file_systems
+  // Ids of clients and states may come from the counters of other groups.
+  bool has_migrations = false;
 
  private:
   const CheckOptions& options_;

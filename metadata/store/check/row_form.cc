@@ -11,8 +11,6 @@
 namespace openefs::metadata {
 namespace {
 
-constexpr size_t kPrefixBytes = 9;  // file system and tag
-
 struct RowForm {
   KeyTag tag;
   bool cluster_wide;
@@ -103,6 +101,11 @@ constexpr RowForm kForms[] = {
     {KeyTag::kRecord, true, 1, kMaxRecordKeyBytes, Parses<pb::RevisedRecord>},
     {KeyTag::kRecordChange, true, 8, 8, IsRecordKey},
     {KeyTag::kRecordRevision, true, 0, 0, IsNumber},
+    {KeyTag::kResidence, true, 8, 8, Parses<pb::Residence>},
+    {KeyTag::kDeparture, true, 0, 0, IsNumber},
+    {KeyTag::kTransfer, true, 8, 8, Parses<pb::TransferRecord>},
+    {KeyTag::kChangedRow, true, 8 + kKeyPrefixBytes, 8 + kKeyPrefixBytes + 8 + kMaxNameBytes,
+     IsEmpty},
 };
 
 const RowForm* FormOf(bool cluster_wide, KeyTag tag) {
@@ -115,7 +118,7 @@ const RowForm* FormOf(bool cluster_wide, KeyTag tag) {
 }  // namespace
 
 std::string FaultOfRow(absl::string_view key, absl::string_view value) {
-  if (key.size() < kPrefixBytes) return "a key that is too short";
+  if (key.size() < kKeyPrefixBytes) return "a key that is too short";
   KeyReader reader(key);
   const FileSystemId fs = reader.U64();
   const auto tag = static_cast<KeyTag>(reader.U8());

@@ -77,6 +77,7 @@ void StateCheck::CheckRecords() {
     pb::StateRecord record;
     if (ParseRecord(value, &record)) CheckRecord(id, record);
   });
+  if (reporter_.has_migrations) return;
   if (last_id_ != 0 && FindNumber(snapshot_, keys::StateCounter()) <= last_id_) {
     Problem(last_id_, "is not below the counter of state ids");
   }

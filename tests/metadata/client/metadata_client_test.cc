@@ -1,6 +1,7 @@
 // Routing and retrying, over endpoints that answer by script.
 #include "metadata/client/metadata_client.h"
 
+#include <atomic>
 #include <catch2/catch.hpp>
 #include <deque>
 #include <functional>
@@ -137,6 +138,51 @@ TEST_CASE("groups have leaders of their own") {
   other.set_group(7);
   CHECK(h.Run(other).ok());
   CHECK(h.scripts[0]->calls() == 2);
+}
+
+// File system 5 is in group 2 until that has said FS_MOVED three times; then in `next`, or deleted.
+Behaviour Migrating(std::optional<GroupId> next) {
+  return [next, refusals = std::make_shared<std::atomic<int>>(0)](const pb::SegmentRequest& request,
+                                                                  SegmentCallback done) {
+    auto response = std::make_unique<pb::SegmentResponse>();
+    pb::OperationResult* result = response->add_results();
+    const bool has_left = *refusals >= 3;
+    if (request.group() == kSystemGroup) {
+      pb::ClusterState* state = result->mutable_cluster_state();
+      state->mutable_secrets();
+      state->mutable_map()->set_epoch(has_left ? 2 : 1);
+      if (!has_left || next.has_value()) {
+        state->add_file_systems()->set_fs_id(5);
+        state->mutable_file_systems(0)->add_groups(has_left ? *next : 2);
+      }
+    } else if (request.group() == 2) {
+      ++*refusals;
+      result->set_error(pb::FS_MOVED);
+    }
+    done(std::move(response));
+  };
+}
+
+pb::SegmentRequest ForFileSystem() {
+  pb::SegmentRequest request = Mutation(false);
+  request.set_fs_id(5);
+  return request;
+}
+
+TEST_CASE("a segment follows its file system to another group") {
+  Harness h({{Migrating(3)}}, {.retry_wait_ms = 1});
+  CHECK(h.Run(ForFileSystem()).value()->results(0).error() == pb::FS_OK);
+  CHECK(h.client->GroupOf(5) == 3);
+}
+
+TEST_CASE("a file system that has migrated and was deleted is stale") {
+  Harness h({{Migrating(std::nullopt)}}, {.retry_wait_ms = 1});
+  CHECK(h.Run(ForFileSystem()).value()->results(0).error() == pb::FS_STALE);
+}
+
+TEST_CASE("a migration that does not end is a wait, and no answer") {
+  Harness h({{Migrating(2)}}, {.patience_ms = 50, .retry_wait_ms = 1});
+  CHECK(absl::IsUnavailable(h.Run(ForFileSystem()).status()));
 }
 
 TEST_CASE("an election is waited out") {

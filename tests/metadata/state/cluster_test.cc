@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <regex>
 
+#include "metadata/client/features.h"
 #include "metadata/ops/segment.h"
 #include "metadata/rules.h"
 #include "tests/metadata/state/test_group.h"
@@ -94,7 +95,7 @@ TEST_CASE("a group's record changes by its revision, and keeps older builds from
 
   pb::Operation acquire = Acquire("holder", 1'000);
   CHECK(cluster.Run({acquire}).error() == pb::FS_NOTSUPP);
-  acquire.mutable_acquire_job_lease()->set_knows_groups(true);
+  acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
   CHECK(cluster.Run({acquire}).error() == pb::FS_OK);
 }
 

@@ -1,0 +1,56 @@
+#include "metadata/ops/named_file_system.h"
+
+#include "metadata/client/merge_key.h"
+#include "metadata/state/residence.h"
+
+namespace openefs::metadata {
+namespace {
+
+// 0: none.
+FileSystemId NamedBy(const pb::Operation& operation) {
+  switch (operation.kind_case()) {
+    case pb::Operation::kPutFile:
+      return operation.put_file().file().fs_id();
+    case pb::Operation::kPutRoot:
+      return operation.put_root().fs_id();
+    case pb::Operation::kFormatFileSystem:
+      return operation.format_file_system().fs_id();
+    case pb::Operation::kPurgeFileSystem:
+      return operation.purge_file_system().fs_id();
+    case pb::Operation::kCommitMerge:
+      return FileSystemOfMerge(operation.commit_merge().key()).value_or(0);
+    case pb::Operation::kListOldData:
+      return operation.list_old_data().fs_id();
+    case pb::Operation::kReadMeter:
+      return operation.read_meter().fs_id();
+    case pb::Operation::kNoteAccess:
+      return operation.note_access().fs_id();
+    case pb::Operation::kListDueFiles:
+      return operation.list_due_files().fs_id();
+    case pb::Operation::kApplyLifecycle:
+      return operation.apply_lifecycle().fs_id();
+    case pb::Operation::kFindDirectories:
+      return operation.find_directories().fs_id();
+    default:
+      return 0;
+  }
+}
+
+}  // namespace
+
+bool ServesSegment(const Transaction& txn, const ApplyEnvironment& environment,
+                   const pb::SegmentRequest& request) {
+  FileSystemId served = 0;
+  const auto serves = [&](FileSystemId fs) {
+    if (fs == 0 || fs == served) return true;
+    served = fs;
+    return Serves(txn, environment, fs);
+  };
+  if (!serves(request.fs_id()) || !serves(request.registers().current().fs_id())) return false;
+  for (const pb::Operation& operation : request.operations()) {
+    if (!serves(NamedBy(operation))) return false;
+  }
+  return true;
+}
+
+}  // namespace openefs::metadata
