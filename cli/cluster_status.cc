@@ -23,6 +23,7 @@
 #include "common/clock.h"
 #include "common/config/storage_classes.h"
 #include "control/fragment_places.h"
+#include "control/groups/migration.h"
 #include "control/name_clashes.h"
 #include "control/placement_plan.h"
 #include "control/repair_backlog.h"
@@ -316,8 +317,9 @@ absl::Status PrintStatus(const MetadataNodes& metadata, ClusterConnection& clust
   std::printf("file systems\n");
   const auto led = metadata.LeadersViews();
   for (const pb::FileSystem& fs : state->cluster.file_systems()) {
-    std::printf("  %s  in group %u%s\n", fs.name().c_str(), fs.groups(0),
-                led.contains(fs.groups(0)) ? "" : ", WHICH HAS NO LEADER");
+    std::printf("  %s  in group %u%s%s%s\n", fs.name().c_str(), fs.groups(0),
+                led.contains(fs.groups(0)) ? "" : ", WHICH HAS NO LEADER",
+                fs.has_migration() ? "; it " : "", control::DescribeMigration(fs).c_str());
   }
   PrintRootKey(state->root_key);
   PrintNameClashes(state->clashes);

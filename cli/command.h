@@ -32,6 +32,7 @@ void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code);
+void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code);
 void AddClusterTransferCommand(CLI::App& cluster, int* exit_code);
 void AddClusterUpgradeCommand(CLI::App& cluster, int* exit_code);
 void AddClusterCertificatesRenewCommand(CLI::App& certificates, int* exit_code);

@@ -184,6 +184,18 @@ json::array DescribeNameClashes(const std::vector<pb::NameClash>& clashes) {
   return described;
 }
 
+json::array DescribeMigrations(const pb::ClusterState& state) {
+  json::array all;
+  for (const pb::FileSystem& fs : state.file_systems()) {
+    if (!fs.has_migration()) continue;
+    all.push_back({{"file_system", fs.name()},
+                   {"from", fs.migration().from()},
+                   {"to", fs.migration().to()},
+                   {"step", pb::Migration::Step_Name(fs.migration().step())}});
+  }
+  return all;
+}
+
 }  // namespace
 
 json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterState* state,
@@ -206,6 +218,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterSta
   status["file_systems"] = std::move(file_systems);
   json::object& group_of = status["group_of_file_system"].emplace_object();
   for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);
+  status["migrations"] = DescribeMigrations(*state);
   status["name_clashes"] = DescribeNameClashes(clashes);
   return status;
 }

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include "control/fragment_places.h"
+#include "control/groups/ask_all_groups.h"
 #include "control/jobs/check_blobs.h"
 
 namespace openefs::control {
@@ -47,6 +49,42 @@ NodeId HomeNodeOf(const pb::PlacementGroup& group, uint32_t fragment) {
     if (place.role == FragmentPlace::kTakes) taker = place.node;
   }
   return taker;
+}
+
+absl::Status AddPages(JobContext& context, const std::vector<GroupId>& groups,
+                      uint16_t placement_group, BlobId after, PlacedBlobs* placed) {
+  // A stretch ends with the first full page, so groups share the size of one.
+  constexpr size_t kMostParts = 16;
+  for (const GroupId group : groups) {
+    pb::Operation list;
+    list.mutable_list_placed_blobs()->set_placement_group(placement_group);
+    *list.mutable_list_placed_blobs()->mutable_after() = ToProto(after);
+    list.mutable_list_placed_blobs()->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
+    const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
+    if (!listed.ok()) return listed.status();
+    const pb::PlacedBlobsResult& page = listed->placed_blobs();
+    for (const auto& blob : page.blobs()) {
+      if (!blob.elsewhere()) placed->blobs.push_back({FromProto(blob.id()), blob.length(), group});
+    }
+    if (!page.end() && !page.blobs().empty()) {
+      placed->end = std::min(placed->end, FromProto(page.blobs().rbegin()->id()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Adds the group whose files use it for each of `ids` that has one.
+absl::Status FindUsers(JobContext& context, const std::vector<GroupId>& groups,
+                       std::vector<BlobId> ids, std::map<BlobId, GroupId>* users) {
+  for (const GroupId group : groups) {
+    const auto checked = CheckBlobs(context, group, ids);
+    if (!checked.ok()) return checked.status();
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (checked->blob_lengths(static_cast<int>(i)) != 0) (*users)[ids[i]] = group;
+    }
+    std::erase_if(ids, [users](const BlobId& id) { return users->contains(id); });
+  }
+  return absl::OkStatus();
 }
 
 // In one entry of the metadata.
@@ -120,27 +158,20 @@ std::optional<uint16_t> Comparison::NextGroup(const pb::ClusterMap& map) const {
 
 absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_group,
                                        BlobId after) {
-  PlacedBlobs placed{{}, LastBlobOf(placement_group)};
-  // A stretch ends with the first full page, so groups share the size of one.
-  constexpr size_t kMostParts = 16;
-  const std::vector<GroupId> groups = NamespaceGroups(*context.cluster);
-  for (const GroupId group : groups) {
-    pb::Operation list;
-    list.mutable_list_placed_blobs()->set_placement_group(placement_group);
-    *list.mutable_list_placed_blobs()->mutable_after() = ToProto(after);
-    list.mutable_list_placed_blobs()->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
-    const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
-    if (!listed.ok()) return listed.status();
-    const pb::PlacedBlobsResult& page = listed->placed_blobs();
-    for (const auto& blob : page.blobs()) {
-      placed.blobs.push_back({FromProto(blob.id()), blob.length(), group});
-    }
-    if (!page.end() && !page.blobs().empty()) {
-      placed.end = std::min(placed.end, placed.blobs.back().id);
-    }
-  }
-  std::sort(placed.blobs.begin(), placed.blobs.end(),
-            [](const PlacedBlobs::Blob& a, const PlacedBlobs::Blob& b) { return a.id < b.id; });
+  PlacedBlobs placed;
+  const absl::Status listed = AskAllGroups(context, *context.cluster, [&](const auto& groups) {
+    placed = {{}, LastBlobOf(placement_group)};
+    return AddPages(context, groups, placement_group, after, &placed);
+  });
+  if (!listed.ok()) return listed;
+  // Both groups of a migration may have named a blob. Whoever still refers to it counts.
+  using Blob = PlacedBlobs::Blob;
+  std::sort(placed.blobs.begin(), placed.blobs.end(), [](const Blob& a, const Blob& b) {
+    return std::tie(a.id, b.length) < std::tie(b.id, a.length);
+  });
+  const auto same = [](const Blob& a, const Blob& b) { return a.id == b.id; };
+  placed.blobs.erase(std::unique(placed.blobs.begin(), placed.blobs.end(), same),
+                     placed.blobs.end());
   return placed;
 }
 
@@ -234,19 +265,19 @@ Stretch Comparison::Compare(const pb::PlacementGroup* group, const PlacedBlobs& 
   return stretch;
 }
 
-// A blob may have been collected since the metadata was asked for it.
+// A blob may have been collected since the metadata was asked for it, or have migrated.
 absl::Status Comparison::DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking) {
-  std::map<GroupId, std::vector<BlobId>> ids;
-  for (const Stretch::Lacking& blob : *lacking) ids[blob.group].push_back(blob.id);
-  std::set<BlobId> unused;
-  for (const auto& [group, blobs] : ids) {
-    const auto checked = CheckBlobs(context, group, blobs);
-    if (!checked.ok()) return checked.status();
-    for (size_t i = 0; i < blobs.size(); ++i) {
-      if (checked->blob_lengths(static_cast<int>(i)) == 0) unused.insert(blobs[i]);
-    }
-  }
-  std::erase_if(*lacking, [&](const Stretch::Lacking& blob) { return unused.contains(blob.id); });
+  if (lacking->empty()) return absl::OkStatus();
+  std::vector<BlobId> ids;
+  for (const Stretch::Lacking& blob : *lacking) ids.push_back(blob.id);
+  std::map<BlobId, GroupId> users;
+  const absl::Status asked = AskAllGroups(context, *context.cluster, [&](const auto& groups) {
+    users.clear();
+    return FindUsers(context, groups, ids, &users);
+  });
+  if (!asked.ok()) return asked;
+  std::erase_if(*lacking, [&](const Stretch::Lacking& blob) { return !users.contains(blob.id); });
+  for (Stretch::Lacking& blob : *lacking) blob.group = users[blob.id];
   return absl::OkStatus();
 }
 

@@ -43,6 +43,7 @@ absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.name() == id; });
   if (found == all.end()) return true;
+  if (found->has_migration()) return false;  // a later round finds it in one group
   const auto purged = Purge(*found);
   if (!purged.ok() || !*purged) return purged;
   pb::Operation remove;

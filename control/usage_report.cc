@@ -3,6 +3,7 @@
 #include <map>
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
+#include "common/metering/request_cost.h"
 #include "control/api/json_text.h"
 #include "control/jobs/job.h"
 #include "control/system_client.h"
@@ -19,6 +20,22 @@ double MinutesIn(uint32_t month) {
 
 using Months = std::map<std::pair<uint32_t, FileSystemId>, pb::MeterMonth>;
 
+// Each group keeps the part of a month in which it served the file system.
+void AddMonth(const pb::MeterMonth& part, pb::MeterMonth* sum) {
+  sum->set_month(part.month());
+  sum->set_fs_id(part.fs_id());
+  if (!part.file_system().empty()) {
+    sum->set_file_system(part.file_system());
+    sum->set_account(part.account());
+  }
+  metering::AddStatistics(part.io(), sum->mutable_io());
+  sum->set_standard_kib_minutes(sum->standard_kib_minutes() + part.standard_kib_minutes());
+  sum->set_ia_kib_minutes(sum->ia_kib_minutes() + part.ia_kib_minutes());
+  sum->set_archive_kib_minutes(sum->archive_kib_minutes() + part.archive_kib_minutes());
+  sum->set_provisioned_kibps_minutes(sum->provisioned_kibps_minutes() +
+                                     part.provisioned_kibps_minutes());
+}
+
 absl::Status ListMonths(metadata::MetadataClient& client, GroupId group, uint32_t month,
                         Months* months) {
   pb::Operation list;
@@ -28,7 +45,7 @@ absl::Status ListMonths(metadata::MetadataClient& client, GroupId group, uint32_
     if (!page.ok()) return page.status();
     for (const pb::MeterMonth& one : page->months().months()) {
       if (month != 0 && one.month() != month) return absl::OkStatus();
-      (*months)[{one.month(), one.fs_id()}] = one;
+      AddMonth(one, &(*months)[{one.month(), one.fs_id()}]);
       list.mutable_list_months()->set_after_month(one.month());
       list.mutable_list_months()->set_after_fs_id(one.fs_id());
     }

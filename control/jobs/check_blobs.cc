@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "control/groups/ask_all_groups.h"
 
 namespace openefs::control {
 
@@ -24,15 +25,6 @@ absl::Status CheckSome(JobContext& context, GroupId group, absl::Span<const Blob
   }
   answers->MergeFrom(checked->check_blobs());
   return absl::OkStatus();
-}
-
-// The groups of this moment, not of when the round began: a file system may be new.
-absl::StatusOr<std::vector<GroupId>> GroupsNow(JobContext& context) {
-  pb::Operation get;
-  get.mutable_get_cluster_state();
-  const auto state = Execute(context.signal, context.metadata, kSystemGroup, std::move(get));
-  if (!state.ok()) return state.status();
-  return NamespaceGroups(state->cluster_state());
 }
 
 // Those of some blobs for which a group has the answer.
@@ -69,6 +61,20 @@ absl::StatusOr<std::vector<BlobId>> Condemned(JobContext& context, GroupId group
   return garbage;
 }
 
+// Nearly every blob is known, and that shall cost no group an entry.
+absl::Status KeepGarbage(JobContext& context, const std::vector<GroupId>& groups,
+                         std::vector<BlobId>* ids) {
+  for (const Question question : {Unknown, Condemned}) {
+    for (const GroupId group : groups) {
+      if (ids->empty()) return absl::OkStatus();
+      auto left = question(context, group, std::move(*ids));
+      if (!left.ok()) return left.status();
+      *ids = *std::move(left);
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<pb::CheckBlobsResult> CheckBlobs(JobContext& context, GroupId group,
@@ -84,18 +90,13 @@ absl::StatusOr<pb::CheckBlobsResult> CheckBlobs(JobContext& context, GroupId gro
 
 absl::StatusOr<std::set<BlobId>> GarbageAmong(JobContext& context, std::vector<BlobId> ids) {
   if (ids.empty()) return std::set<BlobId>();
-  const auto groups = GroupsNow(context);
-  if (!groups.ok()) return groups.status();
-  if (groups->empty()) return std::set<BlobId>();  // nobody to ask
-  // Nearly every blob is known, and that shall cost no group an entry.
-  for (const Question question : {Unknown, Condemned}) {
-    for (const GroupId group : *groups) {
-      if (ids.empty()) return std::set<BlobId>();
-      auto left = question(context, group, std::move(ids));
-      if (!left.ok()) return left.status();
-      ids = *std::move(left);
-    }
-  }
+  // The groups of this moment, not of when the round began: a file system may be new.
+  const auto state = GetClusterState(context.metadata, context.signal);
+  if (!state.ok()) return state.status();
+  const absl::Status asked = AskAllGroups(context, *state, [&](const std::vector<GroupId>& groups) {
+    return KeepGarbage(context, groups, &ids);
+  });
+  if (!asked.ok()) return asked;
   return std::set<BlobId>(ids.begin(), ids.end());
 }
 

@@ -77,11 +77,15 @@ std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_autho
 class ReplicaAdmin;
 using ConnectReplicas = std::function<std::unique_ptr<ReplicaAdmin>(std::shared_ptr<StopSignal>)>;
 std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect);
+std::unique_ptr<Job> MakeMigrateFileSystemsJob();
 std::unique_ptr<Job> MakeSettleFileSystemsJob();
 std::unique_ptr<Job> MakeReleaseAddressesJob();
 std::unique_ptr<Job> MakeRemoveMasterKeysJob();
 std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
                                          RandomSource* random);
+
+// Replaces `context.cluster` if the system group has a newer state, and returns that group's time.
+absl::StatusOr<uint64_t> TakeNewestState(JobContext& context);
 
 // The groups that hold names of files, and so refer to blobs, in ascending order.
 std::vector<GroupId> NamespaceGroups(const pb::ClusterState& cluster);

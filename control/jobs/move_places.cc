@@ -76,20 +76,6 @@ class MovePlacesJob final : public Job {
       "openefs_data_nodes_needed", "Data nodes that are missing to take places that were lost");
 };
 
-// The newest map, and the system group's time.
-absl::StatusOr<uint64_t> TakeNewestState(JobContext& context) {
-  pb::Operation get;
-  get.mutable_get_cluster_state()->set_known_epoch(context.cluster->map().epoch());
-  auto state = Execute(context.signal, context.metadata, kSystemGroup, std::move(get));
-  if (!state.ok()) return state.status();
-  const uint64_t now_ms = state->cluster_state().time_ms();
-  if (state->cluster_state().map().epoch() != context.cluster->map().epoch()) {
-    context.cluster =
-        std::make_shared<const pb::ClusterState>(std::move(*state->mutable_cluster_state()));
-  }
-  return now_ms;
-}
-
 absl::Status Advance(JobContext& context, const Groups& groups, pb::PlaceMove::Step from_step) {
   if (groups.empty()) return absl::OkStatus();
   pb::Operation operation;

@@ -52,17 +52,6 @@ absl::Status Fence(JobContext& context, GroupId group) {
   return absl::OkStatus();
 }
 
-// The watcher's state may lack what the last round did.
-absl::Status CatchUp(JobContext& context) {
-  pb::Operation get;
-  get.mutable_get_cluster_state()->set_known_epoch(context.cluster->map().epoch());
-  auto got = Execute(context.signal, context.metadata, kSystemGroup, std::move(get));
-  if (got.ok() && got->cluster_state().map().epoch() > context.cluster->map().epoch()) {
-    context.cluster.reset(got->release_cluster_state());
-  }
-  return got.status();
-}
-
 class PlaceGroupsJob final : public Job {
  public:
   explicit PlaceGroupsJob(ConnectReplicas connect) : connect_(std::move(connect)) {}
@@ -93,7 +82,7 @@ class PlaceGroupsJob final : public Job {
 
 // The state comes first, so that no view is older than the record that it is compared with.
 absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
-  if (absl::Status fresh = CatchUp(context); !fresh.ok()) return fresh;
+  if (const auto fresh = TakeNewestState(context); !fresh.ok()) return fresh.status();
   if (nodes_ == nullptr) nodes_ = connect_(context.signal);
   nodes_->Refresh(context.signal);
   views_ = nodes_->LeadersViews();

@@ -1,0 +1,143 @@
+// `openefs cluster migrate`: a file system goes to another metadata group while clients use it.
+#include <CLI/CLI.hpp>
+#include <chrono>
+#include <cstdio>
+#include <memory>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "cli/command.h"
+#include "cli/roles/cluster_connection.h"
+#include "cli/roles/report.h"
+#include "control/groups/group_choice.h"
+#include "control/groups/migration.h"
+
+namespace openefs::cli {
+namespace {
+
+constexpr auto kLookEvery = std::chrono::milliseconds(250);
+
+struct MigrateOptions {
+  ClusterLocation location;
+  std::string file_system;
+  GroupId group = 0;
+  bool fewer_replicas = false;
+  bool no_wait = false;
+  bool cancel = false;
+};
+
+absl::StatusOr<pb::FileSystem> FindIn(const pb::ClusterState& state, const std::string& id) {
+  for (const pb::FileSystem& fs : state.file_systems()) {
+    if (fs.name() == id) return fs;
+  }
+  return absl::NotFoundError(
+      absl::StrCat("there is no file system ", id, ": `openefs cluster status` lists their ids"));
+}
+
+// 0: there is no such group.
+uint32_t ReplicasOf(const pb::ClusterState& state, GroupId id) {
+  for (const pb::MetadataGroup& group : state.metadata_groups()) {
+    if (group.id() == id) return group.replicas();
+  }
+  return id == kFirstNamespaceGroup ? control::kUsualReplicas : 0;
+}
+
+absl::Status CheckGroup(const pb::ClusterState& state, const pb::FileSystem& fs,
+                        const MigrateOptions& options) {
+  const uint32_t replicas = ReplicasOf(state, options.group);
+  if (replicas == 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("group ", options.group,
+                     " takes no file systems: `openefs cluster status` lists the groups"));
+  }
+  if (options.fewer_replicas || replicas >= ReplicasOf(state, fs.groups(0)))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("group ", options.group, " has only ", replicas,
+                   " replicas, so it survives less: say --accept-fewer-replicas if that is meant"));
+}
+
+// Returns the record once that migration has ended.
+absl::StatusOr<pb::FileSystem> Await(metadata::MetadataClient& client, const std::string& id,
+                                     uint64_t number) {
+  std::string told;
+  while (true) {
+    const auto state = control::GetClusterState(client);
+    if (!state.ok()) return state.status();
+    const auto fs = FindIn(*state, id);
+    if (!fs.ok() || fs->migration().number() != number) return fs;
+    const std::string now = control::DescribeMigration(*fs);
+    if (std::exchange(told, now) != now) std::printf("%s %s\n", id.c_str(), now.c_str());
+    std::fflush(stdout);
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+absl::Status Cancel(metadata::MetadataClient& client, const pb::FileSystem& fs) {
+  if (!fs.has_migration()) return absl::FailedPreconditionError(fs.name() + " does not migrate");
+  const auto now = control::GiveUpMigration(client, fs, "it was cancelled");
+  if (!now.ok()) return now.status();
+  if (now->groups(0) != fs.migration().from()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("it is too late: ", fs.name(), " is in group ", now->groups(0)));
+  }
+  std::printf("%s stays in group %u\n", fs.name().c_str(), now->groups(0));
+  return absl::OkStatus();
+}
+
+absl::Status Begin(metadata::MetadataClient& client, const pb::FileSystem& fs,
+                   const MigrateOptions& options) {
+  const auto number = control::BeginMigration(client, fs.fs_id(), options.group);
+  if (!number.ok()) return number.status();
+  if (options.no_wait) {
+    std::printf("%s migrates; `openefs cluster status` shows how far it is\n", fs.name().c_str());
+    return absl::OkStatus();
+  }
+  const auto ended = Await(client, fs.name(), *number);
+  if (!ended.ok()) return ended.status();
+  if (ended->groups(0) != options.group) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        fs.name(), " stays in group ", ended->groups(0), ": ", ended->migration_failure()));
+  }
+  std::printf("%s is in group %u\n", fs.name().c_str(), options.group);
+  return absl::OkStatus();
+}
+
+absl::Status Migrate(const MigrateOptions& options) {
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  if (!cluster.ok()) return cluster.status();
+  const auto state = control::GetClusterState(*cluster->client);
+  if (!state.ok()) return state.status();
+  const auto fs = FindIn(*state, options.file_system);
+  if (!fs.ok()) return fs.status();
+  if (options.cancel) return Cancel(*cluster->client, *fs);
+  if (fs->groups(0) == options.group && !fs->has_migration()) {
+    std::printf("%s is in group %u already\n", fs->name().c_str(), options.group);
+    return absl::OkStatus();
+  }
+  if (absl::Status fits = CheckGroup(*state, *fs, options); !fits.ok()) return fits;
+  return Begin(*cluster->client, *fs, options);
+}
+
+}  // namespace
+
+void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<MigrateOptions>();
+  CLI::App* migrate = cluster.add_subcommand(
+      "migrate", "Moves a file system to another metadata group while clients use it");
+  AddClusterLocationOptions(*migrate, &options->location);
+  migrate->add_option("file-system", options->file_system, "Its id: fs-...")->required();
+  CLI::Option_group* what = migrate->add_option_group("what");
+  what->add_option("--group", options->group, "The group that shall have it");
+  what->add_flag("--cancel", options->cancel, "It shall stay where it is after all");
+  what->require_option(1);
+  migrate->add_flag("--accept-fewer-replicas", options->fewer_replicas,
+                    "Also from a group of six replicas to one of three");
+  migrate->add_flag("--no-wait", options->no_wait, "Do not wait until it is there");
+  migrate->callback([options, exit_code] {
+    const absl::Status status = Migrate(*options);
+    *exit_code = status.ok() ? 0 : ReportError(status);
+  });
+}
+
+}  // namespace openefs::cli
