@@ -68,15 +68,17 @@ catch_discover_tests(sim_test TEST_SPEC "~[seeds]" TEST_PREFIX "sim: " DISCOVERY
 catch_discover_tests(sim_test TEST_SPEC "[seeds]" TEST_PREFIX "sim: " DISCOVERY_MODE PRE_TEST
   PROPERTIES TIMEOUT 900 LABELS sim)
 
-# Places of placement groups on their way between data nodes: production jobs in a simulated cluster.
-file(GLOB moves_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/moves/*.cc)
-add_executable(moves_test ${moves_sources} metadata/state/test_group.cc)
-target_include_directories(moves_test PRIVATE ${PROJECT_SOURCE_DIR})
-target_compile_options(moves_test PRIVATE -Wall -Wextra -Werror)
-target_link_libraries(moves_test PRIVATE openefs_control Catch2::Catch2WithMain)
-openefs_precompile(moves_test <catch2/catch.hpp>)
-catch_discover_tests(moves_test TEST_PREFIX "moves: " DISCOVERY_MODE PRE_TEST
-  PROPERTIES TIMEOUT 900 LABELS sim)
+# Production jobs in a simulated cluster: places on their way between data nodes, and file systems between groups.
+foreach(folder moves migration)
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
+  add_executable(${folder}_test ${sources} metadata/state/test_group.cc)
+  target_include_directories(${folder}_test PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(${folder}_test PRIVATE -Wall -Wextra -Werror)
+  target_link_libraries(${folder}_test PRIVATE openefs_control Catch2::Catch2WithMain)
+  openefs_precompile(${folder}_test <catch2/catch.hpp> <proto/records.pb.h>)
+  catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
+    PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
 
 # The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium.
 function(openefs_cli_test name timeout)

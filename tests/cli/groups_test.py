@@ -69,9 +69,11 @@ class GroupsTest(join_test.Hosts):
         self.await_groups("three nodes have the first two groups", lambda groups: len(groups) == 2)
         self.assertIn("two metadata nodes in each", self.openefs("fs", "create", "--no-mount-targets", "--metadata-replicas", 6, code=1))
         self.grow()
-        load = Load(re.search(r"(\S+):/ ", self.openefs("fs", "create", "--metadata-replicas", 6))[1])
+        created = self.openefs("fs", "create", "--metadata-replicas", 6)
+        load = Load(re.search(r"(\S+):/ ", created)[1])
         wait_for(lambda: load.once().returncode == 0, "a mount target leads to a placed group")
         load.start()
+        self.migrate_there_and_back(re.search(r"fs-\w+", created)[0])
         self.lose_a_node_and_get_it_back()
         self.remove_a_first_node()
         load.stopping = True
@@ -89,6 +91,17 @@ class GroupsTest(join_test.Hosts):
         self.assertEqual(self.status["groups"][0]["observers"], [4, 5, 6])
         self.assertEqual(len({1, self.create(), self.create(), self.create()}), 4)
         self.assertEqual(len(self.status["groups"][self.create("--metadata-replicas", 6)]["voters"]), 6)
+
+    def migrate_there_and_back(self, name):
+        home = self.hosts[0].status()["group_of_file_system"][name]
+        self.assertIn("no file system fs-0", self.openefs("cluster", "migrate", "fs-0", "--group", 1, code=1))
+        self.assertIn("takes no file systems", self.openefs("cluster", "migrate", name, "--group", 99, code=1))
+        self.assertIn("does not migrate", self.openefs("cluster", "migrate", name, "--cancel", code=1))
+        self.assertIn("--accept-fewer-replicas", self.openefs("cluster", "migrate", name, "--group", 1, code=1))
+        for group in (1, home, home):
+            self.openefs("cluster", "migrate", name, "--group", group, "--accept-fewer-replicas")
+            status = self.hosts[0].status()
+            self.assertEqual((status["group_of_file_system"][name], status["migrations"]), (group, []))
 
     def lose_a_node_and_get_it_back(self):
         self.add_metadata_node(7)
