@@ -79,6 +79,8 @@ inline constexpr uint32_t kRulesMetering = 9;
 inline constexpr uint32_t kRulesPlacedGroups = 10;
 // File systems migrate between groups, and clients' records name their file system.
 inline constexpr uint32_t kRulesMigration = 11;
+// File systems are counted, and found by an index of their names.
+inline constexpr uint32_t kRulesFileSystemNames = 11;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesMigration;

@@ -11,7 +11,6 @@
 namespace openefs::metadata {
 namespace {
 
-constexpr size_t kMaxFsNameBytes = 128;
 constexpr int kMaxShards = 1'024;
 
 // Names are ids of the API, and stand in paths and keys.
@@ -43,7 +42,7 @@ pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& 
   if (ClusterEpoch(context.txn) == 0) return pb::FS_NOENT;
   if (!ValidGroups(request)) return pb::FS_INVAL;
   if (!request.name().empty() && !ValidName(request.name())) return pb::FS_BADNAME;
-  NamedFileSystem existing = FindFileSystem(context.txn, request.name());
+  NamedFileSystem existing = FindFileSystem(context, request.name());
   if (existing.found.has_value()) {
     *result->mutable_file_system() = *std::move(existing.found);
     return pb::FS_EXIST;
@@ -57,7 +56,7 @@ pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& 
                                       : request.name());
   *fs->mutable_groups() = request.groups();
   fs->set_created_ms(context.environment.wall_time_ns / 1'000'000);
-  context.txn.PutRecord(keys::FileSystem(fs->fs_id()), *fs);
+  InsertFileSystem(context, *fs);
   BumpEpoch(context.txn);
   return pb::FS_OK;
 }

@@ -7,11 +7,10 @@ namespace openefs::metadata {
 
 pb::FsError RemoveFileSystemOp::Apply(OperationContext& context, const Request& request,
                                       pb::OperationResult*) {
-  const std::string key = keys::FileSystem(request.fs_id());
   pb::FileSystem fs;
-  if (!context.txn.GetRecord(key, &fs)) return pb::FS_OK;
+  if (!context.txn.GetRecord(keys::FileSystem(request.fs_id()), &fs)) return pb::FS_OK;
   if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
-  context.txn.Delete(key);
+  DeleteFileSystem(context, fs);
   BumpEpoch(context.txn);
   return pb::FS_OK;
 }

@@ -12,7 +12,6 @@ struct RemoveFileSystemOp {
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
   static constexpr uint32_t kSinceRules = kRulesRecords;
-  static constexpr uint64_t kMaxRows = kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

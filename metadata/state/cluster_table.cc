@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "common/check.h"
+#include "metadata/rules.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -20,6 +21,36 @@ std::vector<Record> RecordsUnder(const Transaction& txn, KeyTag tag) {
     }
   }
   return records;
+}
+
+// The first use of the index makes it, once, for at most kMaxFileSystems.
+uint64_t CountIndexed(Transaction& txn) {
+  std::string count;
+  if (txn.Get(keys::FileSystemCount(), &count)) return DecodeU64(count);
+  const auto all = RecordsUnder<pb::FileSystem>(txn, KeyTag::kFileSystem);
+  for (const pb::FileSystem& fs : all)
+    txn.Put(keys::FileSystemName(fs.name()), EncodeU64(fs.fs_id()));
+  txn.Put(keys::FileSystemCount(), EncodeU64(all.size()));
+  return all.size();
+}
+
+bool HasIndex(const OperationContext& context) {
+  return context.environment.rules >= kRulesFileSystemNames;
+}
+
+NamedFileSystem FindByScan(const Transaction& txn, const std::string& name) {
+  NamedFileSystem named;
+  const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kFileSystem);
+  for (auto it = txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+    ++named.count;
+    const absl::string_view value = it->Value();
+    // Parsing ten thousand rows takes longer than all the rest of an entry.
+    if (named.found.has_value() || !absl::StrContains(value, name)) continue;
+    pb::FileSystem fs;
+    if (!fs.ParseFromArray(value.data(), static_cast<int>(value.size()))) CorruptRecord(it->Key());
+    if (fs.name() == name) named.found = std::move(fs);
+  }
+  return named;
 }
 
 }  // namespace
@@ -71,19 +102,33 @@ std::vector<pb::MetadataGroup> AllMetadataGroups(const Transaction& txn) {
   return RecordsUnder<pb::MetadataGroup>(txn, KeyTag::kMetadataGroup);
 }
 
-NamedFileSystem FindFileSystem(const Transaction& txn, const std::string& name) {
+NamedFileSystem FindFileSystem(OperationContext& context, const std::string& name) {
+  Transaction& txn = context.txn;
+  if (!HasIndex(context)) return FindByScan(txn, name);
   NamedFileSystem named;
-  const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kFileSystem);
-  for (auto it = txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
-    ++named.count;
-    const absl::string_view value = it->Value();
-    // Parsing ten thousand rows takes longer than all the rest of an entry.
-    if (named.found.has_value() || !absl::StrContains(value, name)) continue;
-    pb::FileSystem fs;
-    if (!fs.ParseFromArray(value.data(), static_cast<int>(value.size()))) CorruptRecord(it->Key());
-    if (fs.name() == name) named.found = std::move(fs);
+  named.count = CountIndexed(txn);
+  if (std::string id; txn.Get(keys::FileSystemName(name), &id)) {
+    OPENEFS_CHECK(txn.GetRecord(keys::FileSystem(DecodeU64(id)), &named.found.emplace()));
   }
   return named;
+}
+
+void InsertFileSystem(OperationContext& context, const pb::FileSystem& fs) {
+  Transaction& txn = context.txn;
+  if (HasIndex(context)) {
+    txn.Put(keys::FileSystemCount(), EncodeU64(CountIndexed(txn) + 1));
+    txn.Put(keys::FileSystemName(fs.name()), EncodeU64(fs.fs_id()));
+  }
+  txn.PutRecord(keys::FileSystem(fs.fs_id()), fs);
+}
+
+void DeleteFileSystem(OperationContext& context, const pb::FileSystem& fs) {
+  Transaction& txn = context.txn;
+  if (HasIndex(context)) {
+    txn.Put(keys::FileSystemCount(), EncodeU64(CountIndexed(txn) - 1));
+    txn.Delete(keys::FileSystemName(fs.name()));
+  }
+  txn.Delete(keys::FileSystem(fs.fs_id()));
 }
 
 }  // namespace openefs::metadata

@@ -6,13 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "metadata/store/transaction.h"
+#include "metadata/state/context.h"
 #include "proto/cluster.pb.h"
 
 namespace openefs::metadata {
 
 inline constexpr size_t kClusterIdBytes = 16;
 inline constexpr size_t kStoreIdBytes = 16;
+inline constexpr size_t kMaxFsNameBytes = 128;
 
 // The map travels whole to every role; this and kMaxFileSystems keep it below a few megabytes.
 inline constexpr size_t kMaxDataNodes = 4'096;
@@ -38,6 +39,11 @@ struct NamedFileSystem {
   std::optional<pb::FileSystem> found;
   size_t count = 0;
 };
-NamedFileSystem FindFileSystem(const Transaction& txn, const std::string& name);
+NamedFileSystem FindFileSystem(OperationContext& context, const std::string& name);
+
+// Both keep the index of names in step. The first of these three after an upgrade makes that index,
+// which touches two rows for every file system.
+void InsertFileSystem(OperationContext& context, const pb::FileSystem& fs);
+void DeleteFileSystem(OperationContext& context, const pb::FileSystem& fs);
 
 }  // namespace openefs::metadata

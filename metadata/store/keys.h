@@ -74,16 +74,18 @@ enum class KeyTag : uint8_t {
   kRecall = 0x56,              // Unix ms when it is over, delegation -> empty
   kDelegationTotals = 0x57,    //                          -> DelegationTotalsRecord
   // System group.
-  kClusterMap = 0x60,      //                              -> ClusterMap (epoch and cluster id)
-  kNode = 0x61,            // node                         -> DataNode
-  kPlacementGroup = 0x62,  // placement group              -> PlacementGroup
-  kFileSystem = 0x63,      // file system                  -> FileSystem
-  kSecrets = 0x64,         //                              -> ClusterSecrets
-  kJobLease = 0x65,        // name                         -> JobLeaseRecord
-  kRecord = 0x66,          // key                          -> RevisedRecord
-  kRecordChange = 0x67,    // revision                     -> key
-  kRecordRevision = 0x68,  //                              -> 8 bytes big-endian
-  kMetadataGroup = 0x69,   // group                        -> MetadataGroup
+  kClusterMap = 0x60,       //                              -> ClusterMap (epoch and cluster id)
+  kNode = 0x61,             // node                         -> DataNode
+  kPlacementGroup = 0x62,   // placement group              -> PlacementGroup
+  kFileSystem = 0x63,       // file system                  -> FileSystem
+  kSecrets = 0x64,          //                              -> ClusterSecrets
+  kJobLease = 0x65,         // name                         -> JobLeaseRecord
+  kRecord = 0x66,           // key                          -> RevisedRecord
+  kRecordChange = 0x67,     // revision                     -> key
+  kRecordRevision = 0x68,   //                              -> 8 bytes big-endian
+  kMetadataGroup = 0x69,    // group                        -> MetadataGroup
+  kFileSystemName = 0x6A,   // name                         -> file system, 8 bytes big-endian
+  kFileSystemCount = 0x6B,  //                              -> 8 bytes big-endian
   // Cluster-wide: file systems that migrate.
   kResidence = 0x70,   // file system                      -> Residence
   kDeparture = 0x71,   //                                  -> the file system that leaves, 8 bytes
@@ -403,6 +405,10 @@ inline std::string PlacementGroup(uint32_t id) {
 inline std::string FileSystem(FileSystemId fs) {
   return KeyBuilder(kClusterWide, KeyTag::kFileSystem).U64(fs);
 }
+inline std::string FileSystemName(absl::string_view name) {
+  return KeyBuilder(kClusterWide, KeyTag::kFileSystemName).Bytes(name);
+}
+inline std::string FileSystemCount() { return KeyBuilder(kClusterWide, KeyTag::kFileSystemCount); }
 inline std::string MetadataGroup(GroupId id) {
   return KeyBuilder(kClusterWide, KeyTag::kMetadataGroup).U32(id);
 }

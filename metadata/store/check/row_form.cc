@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
+#include "metadata/state/cluster_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/store/transaction.h"
@@ -95,6 +96,8 @@ constexpr RowForm kForms[] = {
     {KeyTag::kNode, true, 4, 4, Parses<pb::DataNode>},
     {KeyTag::kPlacementGroup, true, 4, 4, Parses<pb::PlacementGroup>},
     {KeyTag::kFileSystem, true, 8, 8, Parses<pb::FileSystem>},
+    {KeyTag::kFileSystemName, true, 1, kMaxFsNameBytes, IsNumber},
+    {KeyTag::kFileSystemCount, true, 0, 0, IsNumber},
     {KeyTag::kMetadataGroup, true, 4, 4, Parses<pb::MetadataGroup>},
     {KeyTag::kSecrets, true, 0, 0, Parses<pb::ClusterSecrets>},
     {KeyTag::kJobLease, true, 0, kMaxJobBytes, Parses<pb::JobLeaseRecord>},

@@ -2,9 +2,11 @@
 #include <catch2/catch.hpp>
 #include <regex>
 
+#include "common/config/api_limits.h"
 #include "metadata/client/features.h"
 #include "metadata/ops/segment.h"
 #include "metadata/rules.h"
+#include "metadata/store/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {
@@ -75,6 +77,34 @@ struct Cluster : TestGroup {
   Cluster() : TestGroup(kSystemGroup) { REQUIRE(Run({Format(kCluster)}).error() == pb::FS_OK); }
   uint64_t Epoch() { return Run({GetState()}).cluster_state().map().epoch(); }
 };
+
+TEST_CASE("file systems of older rules are found by name, and then a creation reads few rows") {
+  TestGroup group(kSystemGroup);
+  REQUIRE(group.Run({Format(std::string(16, 'c'))}).error() == pb::FS_OK);
+  for (FileSystemId id = 1; id <= kMaxFileSystems; ++id) {
+    pb::FileSystem old;
+    old.set_fs_id(id);
+    old.set_name("old" + std::to_string(id));
+    group.Damage(keys::FileSystem(id), old.SerializeAsString());
+  }
+  const auto named = [](const std::string& name) {
+    pb::Operation create;
+    create.mutable_create_file_system()->set_name(name);
+    create.mutable_create_file_system()->add_groups(1);
+    return create;
+  };
+  CHECK(group.Run({named("old7")}).file_system().fs_id() == 7);
+  CHECK(group.Run({named("new")}).error() == pb::FS_DQUOT);
+  pb::Operation remove;
+  remove.mutable_remove_file_system()->set_fs_id(7);
+  REQUIRE(group.Run({remove}).error() == pb::FS_OK);
+  pb::SegmentRequest again;
+  *again.add_operations() = named("old7");
+  CHECK(group.Measure(again).rows < 20);
+  CHECK(group.Run({named("old7")}).error() == pb::FS_OK);
+  CHECK(group.Run({named("old8")}).file_system().fs_id() == 8);
+  CHECK(group.Run({named("new")}).error() == pb::FS_DQUOT);
+}
 
 TEST_CASE("a group's record changes by its revision, and keeps older builds from the jobs") {
   Cluster cluster;
