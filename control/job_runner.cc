@@ -39,7 +39,7 @@ void JobRunner::Stop() {
   threads_.clear();
 }
 
-JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) {
+JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
   const metrics::Labels labels = {{"job", job->name()}};
   Scheduled scheduled;
   scheduled.rounds =
@@ -50,6 +50,7 @@ JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) {
       "openefs_job_items_total", "Blobs collected, swept or repaired; purge entries", labels);
   scheduled.leading =
       &metrics::GetGauge("openefs_job_leading", "1: this process does the job", labels);
+  scheduled.lease_ms = std::min(options_.lease_ms, job->longest_lease_ms());
   scheduled.job = std::move(job);
   return scheduled;
 }
@@ -59,6 +60,9 @@ void JobRunner::Loop(Scheduled& scheduled) {
     const metadata::ClusterStatePtr cluster = cluster_();
     if (cluster == nullptr) {  // not formatted, or nobody reached yet
       scheduled.due_ms = clock_->MonotonicMs() + kNoClusterMs;
+    } else if (!scheduled.job->HasWork(*cluster)) {
+      scheduled.leading->Set(0);
+      scheduled.due_ms = clock_->MonotonicMs() + scheduled.job->idle_interval_ms();
     } else {
       RunRound(scheduled, cluster);
     }
@@ -70,7 +74,7 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
   const absl::StatusOr<bool> held = HoldLease(scheduled);
   scheduled.leading->Set(held.ok() && *held);
   if (held.ok() && !*held) {
-    scheduled.due_ms = clock_->MonotonicMs() + options_.lease_ms / 2;
+    scheduled.due_ms = clock_->MonotonicMs() + scheduled.lease_ms / 2;
     return;
   }
   JobContext context{*metadata_, *blobs_, connect_, *clock_, signal_, cluster, *scheduled.items};
@@ -108,16 +112,16 @@ int64_t JobRunner::DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEn
 // process never believes in it longer than the metadata service does.
 absl::StatusOr<bool> JobRunner::HoldLease(Scheduled& scheduled) {
   const int64_t now_ms = clock_->MonotonicMs();
-  if (now_ms + options_.lease_ms / 2 < scheduled.lease_until_ms) return true;
+  if (now_ms + scheduled.lease_ms / 2 < scheduled.lease_until_ms) return true;
   pb::Operation acquire;
   acquire.mutable_acquire_job_lease()->set_job(scheduled.job->name());
   acquire.mutable_acquire_job_lease()->set_holder(holder_);
   acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
-  acquire.mutable_acquire_job_lease()->set_lease_ms(static_cast<uint32_t>(options_.lease_ms));
+  acquire.mutable_acquire_job_lease()->set_lease_ms(static_cast<uint32_t>(scheduled.lease_ms));
   const auto acquired = Execute(signal_, *metadata_, kSystemGroup, std::move(acquire));
   if (!acquired.ok()) return acquired.status();
   if (!acquired->job_lease().acquired()) return false;
-  scheduled.lease_until_ms = now_ms + options_.lease_ms;
+  scheduled.lease_until_ms = now_ms + scheduled.lease_ms;
   return true;
 }
 

@@ -42,6 +42,7 @@ class JobRunner {
  private:
   struct Scheduled {
     std::unique_ptr<Job> job;
+    int64_t lease_ms;
     metrics::Counter* rounds;
     metrics::Counter* failures;
     metrics::Counter* items;
@@ -51,7 +52,7 @@ class JobRunner {
     int64_t retry_ms = 0;        // 0: the last round did not fail
   };
 
-  static Scheduled Schedule(std::unique_ptr<Job> job);
+  Scheduled Schedule(std::unique_ptr<Job> job) const;
   void Loop(Scheduled& scheduled);
   void RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster);
   absl::StatusOr<bool> HoldLease(Scheduled& scheduled);

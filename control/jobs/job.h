@@ -54,6 +54,11 @@ class Job {
   virtual int64_t interval_ms() const = 0;                            // between rounds
   virtual int64_t idle_interval_ms() const { return interval_ms(); }  // while there is nothing
 
+  // False: the state shows that there is nothing to do, so nobody needs the lease.
+  virtual bool HasWork(const pb::ClusterState&) const { return true; }
+  // For a job that clients may be waiting for: another process takes over after so long.
+  virtual int64_t longest_lease_ms() const { return INT64_MAX; }
+
   // A bounded round. What failed is logged, and tried again in a later round; an error says that
   // the round got nowhere. The job's thread only.
   virtual absl::StatusOr<RoundEnd> RunRound(JobContext& context) = 0;

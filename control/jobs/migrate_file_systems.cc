@@ -10,57 +10,72 @@
 namespace openefs::control {
 namespace {
 
-// After a failure clients may be waiting, so the next try does not wait longer and longer.
+// Also after a failure: clients may be waiting, so tries do not become rarer.
 constexpr int64_t kIntervalMs = 250;
-constexpr int64_t kIdleIntervalMs = 500;
 // Of one file system. Then the job renews its lease and sees whether the migration was cancelled.
-constexpr int64_t kSliceMs = 1'000;
+constexpr int64_t kSliceMs = 500;
+// Clients wait so long, and half as long again, when the holder dies after a seal.
+constexpr int64_t kLeaseMs = 2'000;
 
 class MigrateFileSystemsJob final : public Job {
  public:
   const char* name() const override { return "migrate_file_systems"; }
   int64_t interval_ms() const override { return kIntervalMs; }
-  int64_t idle_interval_ms() const override { return kIdleIntervalMs; }
+  int64_t longest_lease_ms() const override { return kLeaseMs; }
+  bool HasWork(const pb::ClusterState& cluster) const override {
+    return std::ranges::any_of(cluster.file_systems(), &pb::FileSystem::has_migration);
+  }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
-  const pb::FileSystem* TakeNext(const pb::ClusterState& cluster);
+  const pb::FileSystem* TakeDecided(const pb::ClusterState& cluster);
 
-  FileSystemId last_ = 0;  // that had its turn
-  metrics::Gauge& migrating_ =
-      metrics::GetGauge("openefs_file_systems_migrating", "File systems on their way to a group");
+  FileSystemId last_ = 0;  // of those that are decided: it had its turn
 };
 
-// In turns, so that a group that does not answer holds up no other migration for long.
-const pb::FileSystem* MigrateFileSystemsJob::TakeNext(const pb::ClusterState& cluster) {
-  std::map<FileSystemId, const pb::FileSystem*> migrating;
+// One file system is copied at a time, the oldest first. So one that is sealed never waits for its
+// turn, whichever process goes on with it. Null: there is none.
+const pb::FileSystem* FindCopied(const pb::ClusterState& cluster) {
+  const pb::FileSystem* oldest = nullptr;
   for (const pb::FileSystem& fs : cluster.file_systems()) {
-    if (fs.has_migration()) migrating[fs.fs_id()] = &fs;
+    if (!fs.has_migration() || fs.migration().step() != pb::Migration::COPYING) continue;
+    if (oldest == nullptr || fs.migration().number() < oldest->migration().number()) oldest = &fs;
   }
-  migrating_.Set(std::ssize(migrating));
-  if (migrating.empty()) return nullptr;
-  auto next = migrating.upper_bound(last_);
-  if (next == migrating.end()) next = migrating.begin();
+  return oldest;
+}
+
+// In turns, because the group that has to drop its rows may be away for long.
+const pb::FileSystem* MigrateFileSystemsJob::TakeDecided(const pb::ClusterState& cluster) {
+  std::map<FileSystemId, const pb::FileSystem*> decided;
+  for (const pb::FileSystem& fs : cluster.file_systems()) {
+    if (fs.migration().step() != pb::Migration::COPYING) decided[fs.fs_id()] = &fs;
+  }
+  if (decided.empty()) return nullptr;
+  auto next = decided.upper_bound(last_);
+  if (next == decided.end()) next = decided.begin();
   last_ = next->first;
   return next->second;
 }
 
-absl::StatusOr<RoundEnd> MigrateFileSystemsJob::RunRound(JobContext& context) {
-  const auto& known = context.cluster->file_systems();
-  if (std::any_of(known.begin(), known.end(), [](const auto& fs) { return fs.has_migration(); })) {
-    // The watcher's state may lack what the last round did. An older one does no harm.
-    (void)TakeNewestState(context);
-  }
-  const pb::FileSystem* const fs = TakeNext(*context.cluster);
-  if (fs == nullptr) return RoundEnd::kIdle;
-  Migrator migrator(&context.metadata, &context.clock, context.signal, *fs);
+// False: it got nowhere.
+bool GoOn(JobContext& context, const pb::FileSystem& fs) {
+  Migrator migrator(&context.metadata, &context.clock, context.signal, fs);
   const absl::StatusOr<Migrator::Outcome> outcome = migrator.Run(kSliceMs);
   context.items.Add(migrator.rows_sent());
-  if (outcome.ok()) return RoundEnd::kMore;
-  if (context.signal->Stopped()) return absl::CancelledError("stopping");
+  if (outcome.ok() || context.signal->Stopped()) return outcome.ok();
   Log(LogLevel::kWarning, "control.migration_waits",
-      {{"file_system", fs->name()}, {"why", outcome.status().ToString()}});
-  return RoundEnd::kDone;
+      {{"file_system", fs.name()}, {"why", outcome.status().ToString()}});
+  return false;
+}
+
+absl::StatusOr<RoundEnd> MigrateFileSystemsJob::RunRound(JobContext& context) {
+  // The watcher's state may lack what the last round did. An older one does no harm.
+  (void)TakeNewestState(context);
+  RoundEnd end = RoundEnd::kIdle;
+  for (const pb::FileSystem* fs : {FindCopied(*context.cluster), TakeDecided(*context.cluster)}) {
+    if (fs != nullptr) end = std::max(end, GoOn(context, *fs) ? RoundEnd::kMore : RoundEnd::kDone);
+  }
+  return end;
 }
 
 }  // namespace

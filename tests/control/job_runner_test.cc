@@ -55,6 +55,32 @@ std::unique_ptr<JobRunner> Start(FakeMetadata& metadata, FakeBlobs& blobs,
 
 }  // namespace
 
+TEST_CASE("runner: a job asks for its lease only when it has work, and for as long as it says") {
+  struct Urgent final : Job {
+    const char* name() const override { return "urgent"; }
+    int64_t interval_ms() const override { return 1; }
+    int64_t longest_lease_ms() const override { return 1'000; }
+    bool HasWork(const pb::ClusterState&) const override { return ++looks > 3; }
+    absl::StatusOr<RoundEnd> RunRound(JobContext&) override { return RoundEnd::kIdle; }
+    mutable int looks = 0;
+  };
+  std::vector<std::unique_ptr<Job>> jobs;
+  const auto& urgent = static_cast<Urgent&>(*jobs.emplace_back(std::make_unique<Urgent>()));
+  std::vector<std::pair<int, uint32_t>> asked;
+  Countdown once(1);
+  FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult&) {
+    asked.emplace_back(urgent.looks, op.acquire_job_lease().lease_ms());
+    if (asked.size() == 1) once.Done();
+    return absl::OkStatus();
+  });
+  FakeBlobs blobs;
+  JobRunner runner(std::move(jobs), &metadata, &blobs, nullptr, [] { return Cluster({}); }, "me",
+                   SystemClock::Get(), {});
+  once.Wait();
+  runner.Stop();
+  CHECK(asked.front() == std::pair(4, 1'000u));
+}
+
 TEST_CASE("runner: a job goes on after failed rounds and while there is more") {
   Leases leases;
   FakeMetadata metadata(std::ref(leases));
