@@ -1,9 +1,11 @@
 #include "control/groups/migration.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
+#include "control/jobs/job.h"
 
 namespace openefs::control {
 namespace {
@@ -58,6 +60,29 @@ pb::Operation AdvanceOf(FileSystemId fs_id, uint64_t number, pb::Migration::Step
   return operation;
 }
 
+// A migration cannot even be given up with a group that does not answer or does not know it. No
+// migration has the number 0, so the question changes nothing.
+absl::Status CheckTakesPart(metadata::MetadataClient& client, GroupId group, FileSystemId fs_id) {
+  pb::Operation nothing;
+  nothing.mutable_drop_rows()->set_fs_id(fs_id);
+  const auto answer = metadata::ExecuteOneWithin(kPatienceMs, std::make_shared<StopSignal>(),
+                                                 client, group, std::move(nothing));
+  if (!answer.ok())
+    return absl::UnavailableError(absl::StrCat("group ", group, " does not answer"));
+  return answer->error() == pb::FS_NOTSUPP ? MeaningOf(group, pb::FS_NOTSUPP) : absl::OkStatus();
+}
+
+// What does not exist is left for the system group to refuse.
+absl::Status CheckGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
+                         FileSystemId fs_id, GroupId to) {
+  const auto fs = std::ranges::find(state.file_systems(), fs_id, &pb::FileSystem::fs_id);
+  if (fs == state.file_systems().end() || !std::ranges::binary_search(NamespaceGroups(state), to)) {
+    return absl::OkStatus();
+  }
+  const absl::Status old_group = CheckTakesPart(client, fs->groups(0), fs_id);
+  return old_group.ok() ? CheckTakesPart(client, to, fs_id) : old_group;
+}
+
 absl::StatusOr<uint64_t> NumberOf(const pb::OperationResult& begun, GroupId to) {
   const pb::Migration& migration = begun.file_system().migration();
   switch (begun.error()) {
@@ -71,7 +96,7 @@ absl::StatusOr<uint64_t> NumberOf(const pb::OperationResult& begun, GroupId to) 
     case pb::FS_NOENT:
       return absl::NotFoundError("there is no such file system");
     case pb::FS_NOTSUPP:
-      return absl::UnimplementedError("run `openefs cluster upgrade` first");
+      return absl::FailedPreconditionError("run `openefs cluster upgrade` first");
     default:
       return absl::InvalidArgumentError(
           absl::StrCat("group ", to, " has it already, does not exist or is not ready"));
@@ -85,6 +110,7 @@ absl::StatusOr<uint64_t> BeginMigration(metadata::MetadataClient& client, FileSy
   for (int tries = 0; tries < kMostRaces; ++tries) {
     const auto state = GetClusterState(client);
     if (!state.ok()) return state.status();
+    if (absl::Status fit = CheckGroups(client, *state, fs_id, to); !fit.ok()) return fit;
     pb::Operation begin;
     begin.mutable_begin_migration()->set_fs_id(fs_id);
     begin.mutable_begin_migration()->set_to(to);
@@ -210,9 +236,9 @@ absl::StatusOr<Migrator::Outcome> Migrator::Finish() {
   const bool switched = migration_.step() == pb::Migration::SWITCHED;
   const GroupId winner = switched ? migration_.to() : migration_.from();
   const GroupId loser = switched ? migration_.from() : migration_.to();
-  if (const auto set = SetResidence(winner, Residence::SERVING); !set.ok()) return set.status();
-  if (const auto set = SetResidence(loser, Residence::GONE); !set.ok()) return set.status();
-  for (const GroupId group : {winner, loser}) {
+  for (const auto& [group, state] :
+       {std::pair(winner, Residence::SERVING), std::pair(loser, Residence::GONE)}) {
+    if (const auto set = SetResidence(group, state); !set.ok()) return set.status();
     const absl::StatusOr<Outcome> dropped = Drop(group);
     if (!dropped.ok() || *dropped != Outcome::kEnded) return dropped;
   }

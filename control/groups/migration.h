@@ -14,7 +14,7 @@ namespace openefs::control {
 
 // Has the system group note the migration, which the job migrate_file_systems then carries out.
 // Returns its number, also if that very migration is under way already.
-//   NOT_FOUND, INVALID_ARGUMENT, FAILED_PRECONDITION, UNIMPLEMENTED: one line that says why not.
+// An error says in one line why not: NOT_FOUND, INVALID_ARGUMENT, FAILED_PRECONDITION, UNAVAILABLE.
 absl::StatusOr<uint64_t> BeginMigration(metadata::MetadataClient& client, FileSystemId fs_id,
                                         GroupId to);
 

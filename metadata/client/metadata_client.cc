@@ -201,6 +201,9 @@ class LeaderClient final : public GrowingMetadataClient {
       if (response.ok() && !moved) return Finish(call, std::move(response));
       if (attempt != call->attempt || call->attempt_ends_ms == 0)
         return Completion();  // given up on before
+      if (moved && (*response)->brings_garbage()) {
+        return Finish(call, absl::UnavailableError("the data has to be written anew"));
+      }
       if (moved) return AwaitMigration(call);
       if (!Reroute(call, response.status())) return Finish(call, response.status());
       if (call->attempt_ends_ms == 0) return Completion();  // waits

@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "metadata/ops/background.h"
+#include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
@@ -33,7 +34,11 @@ pb::FsError ListRepairsOp::Apply(OperationContext& context, const Request& reque
   if (!from_start && !absl::StartsWith(after, queue)) return pb::FS_INVAL;
   auto it = context.txn.Scan(from_start ? queue : PrefixEnd(after), PrefixEnd(queue));
   pb::RepairsResult* list = result->mutable_repairs();
+  int skipped = 0;
   for (; it->Valid() && list->repairs_size() < BatchLimit(request.limit()); it->Next()) {
+    // Behind very many of them it is better to repair a blob twice than to list nothing.
+    const BlobId id = KeyReader(it->Key().substr(queue.size() + sizeof(uint32_t))).Blob();
+    if (IsBlobElsewhere(context.txn, id) && ++skipped <= kMaxBatch) continue;
     AddRepair(context.txn, it->Key(), list);
   }
   return pb::FS_OK;

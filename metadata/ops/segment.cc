@@ -17,7 +17,6 @@
 #include "metadata/ops/table.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
-#include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
@@ -349,14 +348,11 @@ void CollectLeftBlobs(Transaction& txn, const ApplyEnvironment& environment,
   }
 }
 
-// A client that is older than migrations and holds nothing would stay behind, and with it the
-// result of this request, for which it may ask again.
-void TakeClientAlong(Transaction& txn, const pb::SegmentRequest& request,
-                     const pb::SegmentResponse& response) {
-  const bool has_session = request.has_slot() && !IsReplayKey(request.slot());
-  const uint64_t client =
-      has_session ? ClientOfSession(request.slot().session_id()) : response.client_id();
-  if (client != 0) LabelClient(txn, request.fs_id(), client);
+// The segment goes on to another group, which would not know that this one collects its blob.
+bool BringsGarbage(const Transaction& txn, const pb::SegmentRequest& request) {
+  return std::ranges::any_of(request.operations(), [&txn](const pb::Operation& operation) {
+    return operation.write_commit().has_blob() && !MayReferTo(txn, operation.write_commit().blob());
+  });
 }
 
 }  // namespace
@@ -371,7 +367,10 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
                   const pb::SegmentRequest& request, pb::SegmentResponse* response) {
   if (IsFull(txn, environment)) return;
   // Before anything else: the group that serves the file system may have run this very request.
-  if (!ServesSegment(txn, environment, request)) return Fail(pb::FS_MOVED, response);
+  if (!ServesSegment(txn, environment, request)) {
+    response->set_brings_garbage(BringsGarbage(txn, request));
+    return Fail(pb::FS_MOVED, response);
+  }
   const size_t mark = txn.Mark();
   RunSegment(txn, environment, request, response);
   const bool has_ended = response->results_size() != 0;
@@ -380,7 +379,6 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
     CollectLeftBlobs(txn, environment, request);
   }
   if (const FileSystemId leaving = LeavingFileSystem(txn, environment)) {
-    if (leaving == request.fs_id()) TakeClientAlong(txn, request, *response);
     NoteChangedRows(txn, leaving, mark);
   }
 }

@@ -48,9 +48,9 @@ class Sender {
     while (transfer_.keys_size() > sent) {
       NoteChangedRow(txn_, fs_, *transfer_.keys().rbegin());
       transfer_.mutable_keys()->RemoveLast();
-      transfer_.set_caught_up(false);
       transfer_.set_last(false);
     }
+    transfer_.set_caught_up(transfer_.last());  // much may have changed since
   }
 
  private:

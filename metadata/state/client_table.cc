@@ -66,6 +66,30 @@ void RemoveSlots(Transaction& txn, const std::string& session_id) {
   }
 }
 
+// 0: the client holds nothing.
+FileSystemId FileSystemOfHoldings(const Transaction& txn, uint64_t client_id) {
+  const std::string opens = keys::StatesOfOwners(client_id, pb::StateRecord::OPEN);
+  if (const auto it = txn.Scan(opens, PrefixEnd(opens)); it->Valid()) {
+    return KeyReader(it->Key().substr(opens.size())).U64();
+  }
+  const std::string delegations = keys::DelegationsOfClient(client_id);
+  const auto it = txn.Scan(delegations, PrefixEnd(delegations));
+  if (!it->Valid()) return 0;
+  return LoadDelegation(txn, DecodeU64(it->Key().substr(delegations.size()))).record.file().fs_id();
+}
+
+// By the slots under `prefix`, whose number is bounded. 0: none of their requests was about a file.
+FileSystemId FileSystemOfResults(const Transaction& txn, const std::string& prefix) {
+  pb::SlotRecord slot;
+  for (auto it = txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+    if (!ParseRecord(it->Value(), &slot)) CorruptRecord(it->Key());
+    for (const pb::SlotRecord::Done& done : slot.done()) {
+      if (done.registers().has_current()) return done.registers().current().fs_id();
+    }
+  }
+  return 0;
+}
+
 }  // namespace
 
 std::optional<pb::ClientRecord> FindClient(const Transaction& txn, uint64_t client_id) {
@@ -147,14 +171,11 @@ bool HoldsState(const OperationContext& context, uint64_t client_id) {
 
 FileSystemId FileSystemOfClient(const Transaction& txn, const pb::ClientRecord& client) {
   if (client.fs_id() != 0) return client.fs_id();
-  const std::string opens = keys::StatesOfOwners(client.client_id(), pb::StateRecord::OPEN);
-  if (const auto it = txn.Scan(opens, PrefixEnd(opens)); it->Valid()) {
-    return KeyReader(it->Key().substr(opens.size())).U64();
-  }
-  const std::string delegations = keys::DelegationsOfClient(client.client_id());
-  const auto it = txn.Scan(delegations, PrefixEnd(delegations));
-  if (!it->Valid()) return 0;
-  return LoadDelegation(txn, DecodeU64(it->Key().substr(delegations.size()))).record.file().fs_id();
+  if (const FileSystemId fs = FileSystemOfHoldings(txn, client.client_id())) return fs;
+  // Session ids begin with their client's id.
+  return FileSystemOfResults(txn, client.replay_address().empty()
+                                      ? keys::SlotsOfSession(EncodeU64(client.client_id()))
+                                      : keys::ReplaysOfAddress(client.replay_address()));
 }
 
 void LabelClient(Transaction& txn, FileSystemId fs, uint64_t client_id) {
@@ -169,7 +190,7 @@ pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& clien
   const auto rival = [&](const pb::ClientOwnerRecord& owner) {
     return client.confirmed() ? owner.confirmed() : owner.unconfirmed();
   };
-  // An old client that held nothing stayed behind when the file system left this group.
+  // An old client that had nothing stayed behind when the file system left this group.
   RemoveClient(context, rival(FindOwner(txn, client.owner_id())));
   pb::ClientOwnerRecord owner = FindOwner(txn, client.owner_id());
   if (rival(owner) != 0 || txn.Contains(keys::Client(client.client_id()))) return pb::FS_EXIST;

@@ -43,7 +43,7 @@ bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client)
 bool HoldsState(const OperationContext& context, uint64_t client_id);
 
 // The file system of the client's export. Of a client that is older than migrations it is known
-// only by what the client holds; 0: it holds nothing.
+// only by what the client holds and by the results that are kept for it; 0: it has neither.
 FileSystemId FileSystemOfClient(const Transaction& txn, const pb::ClientRecord& client);
 
 // Notes the file system in the record of such a client. Nothing happens to others.

@@ -221,13 +221,75 @@ TEST_CASE_METHOD(Migrating, "a client that holds files of two file systems keeps
   CHECK_THAT(Migrate(2), Contains("two file systems"));
 }
 
-TEST_CASE_METHOD(Migrating, "an old client that holds nothing goes along only if it is at work") {
-  const std::string idle = Mount("idle", 0);
-  const std::string busy = Mount("busy", 0);
+TEST_CASE_METHOD(Migrating, "results that are kept for an old NFSv4.0 client go along") {
+  const std::string address(16, 'a');
+  pb::Operation set;
+  set.mutable_set_client_id()->set_owner_id("c");
+  set.mutable_set_client_id()->set_address(address);
+  const pb::ExchangeIdResult made = world.Execute(1, fs, SegmentOf({set})).results(0).exchange_id();
+  pb::Operation confirm;
+  confirm.mutable_confirm_client_id()->set_client_id(made.client_id());
+  confirm.mutable_confirm_client_id()->set_verifier(made.verifier());
+  Do({confirm});
+  pb::SegmentRequest mkdir = SegmentOf({{}, {}});
+  mkdir.mutable_operations(0)->mutable_put_root()->set_fs_id(fs);
+  mkdir.mutable_operations(1)->mutable_create()->set_type(pb::DIRECTORY);
+  mkdir.mutable_operations(1)->mutable_create()->set_name("d");
+  mkdir.mutable_slot()->set_session_id(address);
+  mkdir.mutable_slot()->set_checksum(1);
+  REQUIRE(world.Execute(1, fs, mkdir).results(1).error() == pb::FS_OK);
+  CHECK(Migrate(2) == "");
+  CHECK(world.Execute(2, fs, mkdir).results(1).error() == pb::FS_OK);
+}
+
+TEST_CASE_METHOD(Migrating, "the old group warns of a blob that it collects") {
+  Create("f", Mount("c", fs));
+  pb::Operation write = Write(0, 20'000);
+  *write.mutable_write_commit()->mutable_blob()->mutable_id() =
+      ToProto(BlobId::Make(1, world.now_ms(), 1));
+  write.mutable_write_commit()->mutable_blob()->set_length(20'000);
+  REQUIRE(Do({ops::Lookup("f"), write}).error() == pb::FS_OK);
+  const bool is_overwritten = GENERATE(false, true);
+  for (uint64_t i = 0; is_overwritten && i < 2; ++i)
+    Do({ops::Lookup("f"), Write(i * 10'000, 10'000)});
+  CHECK(Migrate(2) == "");
+  pb::SegmentRequest late = SegmentOf({write});
+  late.set_fs_id(fs);
+  CHECK(world.Execute(1, fs, late).brings_garbage() == is_overwritten);
+}
+
+TEST_CASE_METHOD(Migrating, "what has changed during an outage is copied before the seal") {
+  const std::string session = Mount("c", fs);
+  wire.before = [](pb::SegmentRequest& request) { return !request.operations(0).has_take_rows(); };
+  Begin(2);
+  CHECK_FALSE(RunOn(wire).ok());
+  for (int i = 0; i < 100; ++i) Create("f" + std::to_string(i), session);
   wire.before = [&](pb::SegmentRequest&) {
-    if (world.ServerOf(fs) == 1) Do({ops::Remove("f")}, busy);
+    CHECK((!IsSealed(1) || world.store(1).Under(keys::ChangedRow(fs, "")).empty()));
     return true;
   };
+  CHECK(RunOn(wire).ok());
+  CHECK(world.ServerOf(fs) == 2);
+}
+
+TEST_CASE_METHOD(Migrating, "a copy's missing fragments are repaired by the group that serves") {
+  Work(300);
+  pb::Operation list;
+  list.mutable_list_repairs();
+  const int missing = world.Run(1, list).repairs().repairs_size();
+  REQUIRE(missing > 0);
+  wire.before = [&](pb::SegmentRequest&) {
+    if (world.ServerOf(fs) == 1) CHECK(world.Run(2, list).repairs().repairs().empty());
+    return true;
+  };
+  CHECK(Migrate(2) == "");
+  CHECK(world.Run(2, list).repairs().repairs_size() == missing);
+}
+
+TEST_CASE_METHOD(Migrating, "an old client stays behind only if it has nothing") {
+  const std::string idle = Mount("idle", 0);
+  const std::string busy = Mount("busy", 0);
+  Do({ops::Remove("f")}, busy);
   CHECK(Migrate(2) == "");
   CHECK(world.store(2).Get(keys::Session(busy)));
   CHECK_FALSE(world.store(2).Get(keys::Session(idle)));
@@ -237,7 +299,6 @@ TEST_CASE_METHOD(Migrating, "an old client that holds nothing goes along only if
   expire.mutable_expire_client()->set_client_id(metadata::KeyReader(idle).U64());
   (void)world.Run(2, expire);
   const std::string again = Mount("idle", fs);
-  wire.before = [](auto&) { return true; };
   CHECK(Migrate(1) == "");
   world.CheckRows();
   CHECK(world.store(1).Get(keys::Session(again)));
@@ -286,6 +347,12 @@ TEST_CASE_METHOD(Migrating, "a migration is refused where it makes no sense") {
   for (const GroupId group : {0, 1, 9}) {
     CHECK(absl::IsInvalidArgument(control::BeginMigration(wire, fs, group).status()));
   }
+  wire.after = [](pb::SegmentResponse& response) {
+    if (response.results(0).has_purge()) response.mutable_results(0)->set_error(pb::FS_NOTSUPP);
+    return true;
+  };
+  CHECK(absl::IsFailedPrecondition(control::BeginMigration(wire, fs, 2).status()));
+  wire.after = [](auto&) { return true; };
   const auto number = control::BeginMigration(wire, fs, 2);
   CHECK(control::BeginMigration(wire, fs, 2) == number);
   CHECK(absl::IsFailedPrecondition(control::BeginMigration(wire, fs, 3).status()));

@@ -141,9 +141,9 @@ TEST_CASE("groups have leaders of their own") {
 }
 
 // File system 5 is in group 2 until that has said FS_MOVED three times; then in `next`, or deleted.
-Behaviour Migrating(std::optional<GroupId> next) {
-  return [next, refusals = std::make_shared<std::atomic<int>>(0)](const pb::SegmentRequest& request,
-                                                                  SegmentCallback done) {
+Behaviour Migrating(std::optional<GroupId> next, bool garbage = false) {
+  return [next, garbage, refusals = std::make_shared<std::atomic<int>>(0)](
+             const pb::SegmentRequest& request, SegmentCallback done) {
     auto response = std::make_unique<pb::SegmentResponse>();
     pb::OperationResult* result = response->add_results();
     const bool has_left = *refusals >= 3;
@@ -157,6 +157,7 @@ Behaviour Migrating(std::optional<GroupId> next) {
       }
     } else if (request.group() == 2) {
       ++*refusals;
+      response->set_brings_garbage(garbage);
       result->set_error(pb::FS_MOVED);
     }
     done(std::move(response));
@@ -178,6 +179,11 @@ TEST_CASE("a segment follows its file system to another group") {
 TEST_CASE("a file system that has migrated and was deleted is stale") {
   Harness h({{Migrating(std::nullopt)}}, {.retry_wait_ms = 1});
   CHECK(h.Run(ForFileSystem()).value()->results(0).error() == pb::FS_STALE);
+}
+
+TEST_CASE("a blob that the old group collects is not brought to the new one") {
+  Harness h({{Migrating(3, /*garbage=*/true)}}, {.retry_wait_ms = 1});
+  CHECK(absl::IsUnavailable(h.Run(ForFileSystem()).status()));
 }
 
 TEST_CASE("a migration that does not end is a wait, and no answer") {
