@@ -1,26 +1,32 @@
 # A file system migrates from group to group under two clients, one by NFSv4.0, while leaders and control nodes die: no error, nothing lost, a lock and an unlinked file stay.
 # limit: 2400
 # targets: cluster
-# quick: cluster
 . "$LAB_SOURCE/faults.sh"
 quiet_rounds=20 killing_rounds=6
 is_short && quiet_rounds=3 killing_rounds=1
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
-line_of_file_system() { openefs cluster status 2>/dev/null | grep -m1 '^  fs-.* in group '; }
-group_now() { line_of_file_system | sed 's/.* in group \([0-9]*\).*/\1/'; }
 await() {  # WHAT COMMAND...
-  local deadline=$((SECONDS + RECOVERY_LIMIT_S))
+  local deadline=$((SECONDS + ${RECOVERY_S:-$RECOVERY_LIMIT_S}))
   until "${@:2}"; do
     (( SECONDS < deadline )) || { cluster status; fault_fail "not yet: $1"; }
     sleep 0.2
   done
 }
-is_at_rest() { [[ $(line_of_file_system) =~ group\ [0-9]+$ ]]; }
+# Sets fs and from, the group that has it.
+is_at_rest() { read -r fs _ _ from < <(openefs cluster status 2>/dev/null | grep -m1 '^  fs-.* in group [0-9]*$'); }
 migrate() { openefs cluster migrate "$fs" --group "$@" >"$LAB_DIR/migrate" 2>&1; }
+migrate_under_load() {  # MARK
+  stall_mark nothing
+  await "its group is known" is_at_rest
+  load_progress 5
+  stall_mark "$1"
+  migrate $((from % 3 + 1)) || fault_fail "$(cat "$LAB_DIR/migrate")"
+  load_progress 2
+}
 
 cluster add metadata-{a,b,c}2
-fs=$(line_of_file_system | grep -o 'fs-[0-9a-f]*')
+await "the file system is there" is_at_rest
 for group in 3 2; do await "group $group takes a file system" migrate $group; done
 wait_whole "with six metadata nodes"
 
@@ -34,16 +40,22 @@ holder=$(guest_start client "cd $LOAD_DIR && echo kept >unlinked && exec 3<unlin
 until [[ -e $LOAD_LOG.held ]]; do sleep 0.1; done
 load_progress 10
 
-for ((round = 0; round < quiet_rounds; round++)); do
+for ((round = 0; round < quiet_rounds; round++)); do migrate_under_load migration; done
+# The rows of opens are sent while clients wait.
+if ! is_short; then
+  opener=$(guest_start client "mkdir $LOAD_DIR.many && cd $LOAD_DIR.many && ulimit -n 20000 && for ((i = 0; i < 10000; i++)); do exec {fd}>\$i || exit; done;
+    touch $LOAD_LOG.opened; until [[ -e $LOAD_LOG.close ]]; do sleep 1; done; echo last >&\$fd")
   stall_mark nothing
-  load_progress 5
-  stall_mark migration
-  migrate $(($(group_now) % 3 + 1)) || fault_fail "$(cat "$LAB_DIR/migrate")"
-  load_progress 2
-done
+  RECOVERY_S=900 await "10,000 files are open" test -e "$LOAD_LOG.opened"
+  for round in 1 2 3; do migrate_under_load with-10000-opens; done
+  stall_mark nothing
+  touch "$LOAD_LOG.close"
+  guest_wait client "$opener" 900 || fault_fail "an open was lost"
+fi
 for ((round = 0; round < killing_rounds; round++)); do
   for victim in old-leader new-leader control; do
-    from=$(group_now) to=$((from % 3 + 1))
+    await "its group is known" is_at_rest
+    to=$((from % 3 + 1))
     case $victim in
       old-leader) nodes=$(cluster leader "$from") ;;
       new-leader) nodes=$(cluster leader "$to") ;;
@@ -69,5 +81,5 @@ guest_wait client "$holder" "$RECOVERY_LIMIT_S" || fault_fail "the unlinked file
 load_check checker 2
 check_clean
 openefs fsck >"$LAB_DIR/fsck" || fault_fail "fsck: $(cat "$LAB_DIR/fsck")"
-echo "  checked: everything acknowledged is in group $(group_now), and no other group has rows of it"
+echo "  checked: everything acknowledged is in group $from, and no other group has rows of it"
 fresh_cluster
