@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "control/fragment_places.h"
-#include "control/groups/ask_all_groups.h"
+#include "control/jobs/ask_all_groups.h"
 #include "control/jobs/check_blobs.h"
 
 namespace openefs::control {

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
-#include "control/jobs/job.h"
 
 namespace openefs::control {
 namespace {
@@ -76,9 +75,10 @@ absl::Status CheckTakesPart(metadata::MetadataClient& client, GroupId group, Fil
 absl::Status CheckGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
                          FileSystemId fs_id, GroupId to) {
   const auto fs = std::ranges::find(state.file_systems(), fs_id, &pb::FileSystem::fs_id);
-  if (fs == state.file_systems().end() || !std::ranges::binary_search(NamespaceGroups(state), to)) {
-    return absl::OkStatus();
-  }
+  const bool has_group =
+      to == kFirstNamespaceGroup ||
+      std::ranges::count(state.metadata_groups(), to, &pb::MetadataGroup::id) > 0;
+  if (fs == state.file_systems().end() || !has_group) return absl::OkStatus();
   const absl::Status old_group = CheckTakesPart(client, fs->groups(0), fs_id);
   return old_group.ok() ? CheckTakesPart(client, to, fs_id) : old_group;
 }

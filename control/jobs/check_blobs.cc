@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/types/span.h"
-#include "control/groups/ask_all_groups.h"
+#include "control/jobs/ask_all_groups.h"
 
 namespace openefs::control {
 

@@ -1,4 +1,4 @@
-#include "control/groups/ask_all_groups.h"
+#include "control/jobs/ask_all_groups.h"
 
 #include <utility>
 
