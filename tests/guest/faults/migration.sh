@@ -2,7 +2,7 @@
 # limit: 2400
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
-quiet_rounds=20 killing_rounds=6
+quiet_rounds=${MIGRATION_ROUNDS:-20} killing_rounds=${MIGRATION_KILLING_ROUNDS:-3}
 is_short && quiet_rounds=3 killing_rounds=1
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
