@@ -82,7 +82,16 @@ inline constexpr uint32_t kRulesMigration = 11;
 // File systems are counted, and found by an index of their names.
 inline constexpr uint32_t kRulesFileSystemNames = 11;
 
+// An unlinked file is kept for its whole day, also if a client opens it again meanwhile.
+inline constexpr uint32_t kRulesWholeDay = 12;
+// A file that loses its last name is kept for the clients whose delegations were revoked.
+inline constexpr uint32_t kRulesRevokedOpens = 12;
+// Each term skips the state ids that lost steps may have given out.
+inline constexpr uint32_t kRulesSkippedIds = 12;
+// OPEN and CLOSE of NFSv4.0 are answered from memory too.
+inline constexpr uint32_t kRulesUnloggedMinorZero = 12;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesMigration;
+inline constexpr uint32_t kNewestRules = kRulesWholeDay;
 
 }  // namespace openefs::metadata

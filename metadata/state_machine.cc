@@ -141,8 +141,9 @@ absl::Status MetadataStateMachine::ForgetResults() {
 
 absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
                                             const replication::CommittedEntry& committed) {
-  if (committed.data.empty()) return absl::OkStatus();
-  if (committed.recovered) return TakeRecovered(txn, committed.data);
+  if (committed.data.empty() || committed.recovered) {
+    return TakeEntryOfRaft(txn, rules(), committed.data);
+  }
   google::protobuf::ArenaOptions options;
   options.initial_block = arena_block_.data();
   options.initial_block_size = arena_block_.size();

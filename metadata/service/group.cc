@@ -47,21 +47,11 @@ std::unique_ptr<pb::SegmentResponse> OneResult(pb::FsError error) {
   return response;
 }
 
-std::vector<uint64_t> ClientsIn(const KvSnapshot& snapshot) {
-  std::vector<uint64_t> clients;
-  const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kClient);
-  for (auto it = snapshot.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
-    absl::string_view key = it->Key();
-    key.remove_prefix(prefix.size());
-    clients.push_back(DecodeU64(key));
-  }
-  return clients;
-}
-
 // What keeps steps from running while the request is on its way through the log.
-std::optional<UnloggedRows::Conflict> ConflictOf(const pb::SegmentRequest& request) {
+std::optional<UnloggedRows::Conflict> ConflictOf(const pb::SegmentRequest& request,
+                                                 uint32_t rules) {
   if (!MeetsOpens(request)) return std::nullopt;
-  const bool may_be_step = MayStayUnlogged(request);
+  const bool may_be_step = MayStayUnlogged(request, rules);
   return may_be_step ? UnloggedRows::Conflict::kStep : UnloggedRows::Conflict::kChange;
 }
 
@@ -82,7 +72,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
                [this](const std::vector<uint64_t>& clients) {
                  for (const uint64_t client : clients) leases_.Remove(client);
                },
-           .on_served = [this](FileSystemId fs) { GrantLeases(fs); },
+           .on_served = [this](FileSystemId fs) { OnServed(fs); },
            .on_unlogged = [this](uint64_t term, uint64_t last) { unlogged_.OnApplied(term, last); },
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
            .on_cleared = [this] { return OnCleared(); }},
@@ -118,7 +108,8 @@ void Group::OnLeader(uint64_t term) {
     Propose({newest});
   }
   const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
-  leases_.Reset(ClientsIn(*state), NowMs());
+  leases_.Clear();
+  GrantLeases(*state, std::nullopt);
   ShowDelegations(*state);
   monitor_.Reset(NowMs());
   front_ends_.Reset(NowMs());
@@ -128,15 +119,18 @@ void Group::OnLeader(uint64_t term) {
 }
 
 // The clients could do nothing here while their file system migrated, so their silence does not
-// count. A client whose record names no file system may be one of them.
-void Group::GrantLeases(FileSystemId fs) {
-  if (!leading_.load(std::memory_order_acquire)) return;
-  const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
+// count.
+void Group::OnServed(FileSystemId fs) {
+  if (leading_.load(std::memory_order_acquire)) GrantLeases(*machine_.Snapshot(), fs);
+}
+
+// To the clients of `fs`, or to all. A client whose record names no file system may be of any.
+void Group::GrantLeases(const KvSnapshot& state, std::optional<FileSystemId> fs) {
   const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kClient);
   pb::ClientRecord client;
-  for (auto it = state->Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+  for (auto it = state.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
     if (!ParseRecord(it->Value(), &client)) CorruptRecord(it->Key());
-    if (client.fs_id() != fs && client.fs_id() != 0) continue;
+    if (fs.has_value() && client.fs_id() != *fs && client.fs_id() != 0) continue;
     leases_.Grant(client.client_id(), NowMs());
     if (client.confirmed()) leases_.Renew(client.client_id(), NowMs());
   }
@@ -203,7 +197,7 @@ void Group::Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
     done(std::move(response));
   };
   if (SegmentMutates(*request)) {
-    const bool may_be_step = machine_.rules() >= kRulesUnlogged && MayStayUnlogged(*request);
+    const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
     if (may_be_step) return TryStep(std::move(request), bytes, std::move(observed), 0);
     Mutate(std::move(request), bytes, std::move(observed));
   } else {
@@ -224,7 +218,7 @@ void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
     if (outcome == JoinedRequests::Outcome::kJoined) return CountJoined();
     if (outcome == JoinedRequests::Outcome::kOther) key.clear();
   }
-  const std::optional<UnloggedRows::Conflict> conflict = ConflictOf(*request);
+  const std::optional<UnloggedRows::Conflict> conflict = ConflictOf(*request, machine_.rules());
   if (conflict.has_value()) unlogged_.BeginConflict(*conflict);
   auto answer = [this, conflict, key = std::move(key),
                  done = std::move(done)](Response response) mutable {

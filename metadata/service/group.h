@@ -92,7 +92,8 @@ class Group {
 
   void OnLeader(uint64_t term);
   void OnFollower();
-  void GrantLeases(FileSystemId fs);
+  void OnServed(FileSystemId fs);
+  void GrantLeases(const KvSnapshot& state, std::optional<FileSystemId> fs);
   void OnDifference(const StateVerdict& verdict);
   absl::Status OnCleared();
 

@@ -5,13 +5,10 @@
 
 namespace openefs::metadata {
 
-void LeaseTable::Reset(const std::vector<uint64_t>& clients, int64_t now_ms) {
+void LeaseTable::Clear() {
   MutexLock lock(mu_);
   order_.clear();
   leases_.clear();
-  for (uint64_t client : clients) {
-    leases_[client] = order_.insert(order_.end(), {client, now_ms, false});
-  }
 }
 
 void LeaseTable::Grant(uint64_t client, int64_t now_ms) {

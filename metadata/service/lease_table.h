@@ -25,8 +25,8 @@ class LeaseTable {
   // which is not less.
   LeaseTable(int64_t lease_ms, int64_t idle_ms) : lease_ms_(lease_ms), idle_ms_(idle_ms) {}
 
-  // A term begins: these clients exist, and all have a full lease from now on.
-  void Reset(const std::vector<uint64_t>& clients, int64_t now_ms);
+  // A term begins.
+  void Clear();
 
   // A client was made, or was made before and has said its name again. Until it is renewed it holds
   // nothing: it has no session.

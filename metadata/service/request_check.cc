@@ -110,7 +110,8 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
   return bytes <= kLittleBytes;
 }
 
-bool MayStayUnlogged(const pb::SegmentRequest& request) {
+bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
+  const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;
   const auto fits = [](const pb::Operation& operation) {
     if (operation.has_close()) return true;
     if (!operation.has_open()) return BytesToRead(operation) == 0;
@@ -120,8 +121,7 @@ bool MayStayUnlogged(const pb::SegmentRequest& request) {
     // A delegation that is granted is in the log first.
     return finds && open.share_deny() == 0 && open.delegate_for_ms() == 0;
   };
-  // NFSv4.0 has rows of its own for its owners and results (IsUnloggedKey).
-  return request.has_slot() && !IsReplayKey(request.slot()) &&
+  return request.has_slot() && rules >= since &&
          std::all_of(request.operations().begin(), request.operations().end(), fits);
 }
 

@@ -25,6 +25,8 @@ void CountOneLess(Inode* inode) {
 void Revoke(OperationContext& context, const Delegation& delegation, Inode* inode) {
   RevokeDelegation(context.txn, delegation);
   CountOneLess(inode);
+  if (context.environment.rules < kRulesRevokedOpens) return;
+  inode->record.set_revoked_ms(context.environment.WallMs());
 }
 
 // A file that was changed a moment ago is likely to be changed again, and whoever does that would

@@ -7,6 +7,7 @@
 #include "metadata/rules.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
+#include "metadata/state/orphans.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
@@ -201,9 +202,11 @@ void DropLink(OperationContext& context, Inode* inode) {
   TouchStatus(context.environment, inode);
   if (inode->record.nlink() > 0) return StoreInode(context.txn, inode);
   EndDelegationsOfFile(context, inode);
-  if (!FileHasOpens(context.txn, inode->Ref())) return DeleteInode(context, inode);
+  const bool is_kept = MayBeOpenByDelegation(context, *inode);
+  if (!is_kept && !FileHasOpens(context.txn, inode->Ref())) return DeleteInode(context, inode);
   context.txn.Put(keys::Orphan(inode->fs, inode->id), "");
   StoreInode(context.txn, inode);
+  if (is_kept) KeepOrphan(context, inode->Ref());
 }
 
 FileData DataOf(OperationContext& context, Inode* inode) {

@@ -81,7 +81,13 @@ void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
   context.txn.Put(keys::KeptOrphan(until_ms, inode.fs, inode.id), "");
 }
 
+bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode) {
+  const uint64_t revoked_ms = inode.record.revoked_ms();
+  return revoked_ms != 0 && context.environment.WallMs() < revoked_ms + kKeepOrphansMs;
+}
+
 void ReopenOrphan(OperationContext& context, const Inode& inode) {
+  if (context.environment.rules >= kRulesWholeDay) return;
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
 }
 

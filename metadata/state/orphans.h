@@ -2,8 +2,8 @@
 // (OPEN promises so: OPEN4_RESULT_PRESERVE_UNLINKED, RFC 8881 18.16.3), so such a file is an orphan
 // until its last CLOSE. A client that loses its state without having asked for that (its lease ran
 // out while another wanted its lock, or a second host has the same name) opens its files anew by
-// their handles. So an orphan that somebody had open who lost it is kept for a day, also if others
-// close it.
+// their handles. So an orphan that somebody had open who lost it is kept for a day, whoever opens
+// and closes it meanwhile: nobody can tell whether all who lost it are back.
 #pragma once
 
 #include "metadata/state/context.h"
@@ -19,7 +19,9 @@ inline constexpr uint64_t kKeepOrphansMs = 24ull * 60 * 60 * 1000;
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file);
 // After an open of the file went with its client's state. Keeps an orphan for kKeepOrphansMs.
 void KeepOrphan(OperationContext& context, const pb::FileRef& file);
-// Before an open is added to an orphan: who lost it is back. Does nothing for other files.
+// Whether a client may have the file open by a delegation that was revoked, unknown to the server.
+bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode);
+// Before an open is added to a file. Under rules before kRulesWholeDay it ends an orphan's day.
 void ReopenOrphan(OperationContext& context, const Inode& inode);
 
 // Frees orphans that were kept long enough, but for those that others have open: their last CLOSE

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "metadata/rules.h"
 #include "metadata/store/keys.h"
 #include "proto/raft.pb.h"
 
@@ -42,32 +43,6 @@ void StorePosition(Transaction& txn, Position position) {
   txn.Put(keys::UnloggedPosition(), EncodeU64(position.term) + EncodeU64(position.number));
 }
 
-}  // namespace
-
-bool IsUnloggedKey(absl::string_view key) {
-  if (key.size() < kKeyPrefixBytes) return false;
-  switch (TagOf(key)) {
-    case KeyTag::kSlot:
-    case KeyTag::kState:
-    case KeyTag::kStateByClient:
-    case KeyTag::kStateByOwner:
-    case KeyTag::kStateByFile:
-    case KeyTag::kStateCounter:
-    case KeyTag::kClientUsage:
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool TakeUnlogged(Transaction& txn, uint64_t term, const pb::UnloggedRows& unlogged) {
-  if (unlogged.term() != term || unlogged.first() != NextStep(txn, term)) return false;
-  if (unlogged.last() < unlogged.first()) return true;  // nothing new
-  PutRows(txn, unlogged);
-  StorePosition(txn, {term, unlogged.last()});
-  return true;
-}
-
 absl::Status TakeRecovered(Transaction& txn, absl::string_view data) {
   pb::RaftVolatileEntries recovered;
   if (!ParseRecord(data, &recovered)) {
@@ -84,6 +59,52 @@ absl::Status TakeRecovered(Transaction& txn, absl::string_view data) {
     PutRows(txn, step);
     StorePosition(txn, {recovered.term(), next++});
   }
+  return absl::OkStatus();
+}
+
+// Steps may have been lost with their holders' power, and clients still have the ids that those
+// steps gave out.
+void SkipStateIds(Transaction& txn) {
+  // The few MiB of steps that replicas hold have room for some ten thousand opens.
+  constexpr uint64_t kSkipped = uint64_t{1} << 20;
+  std::string next;
+  if (!txn.Get(keys::StateCounter(), &next)) return;
+  txn.Put(keys::StateCounter(), EncodeU64(DecodeU64(next) + kSkipped));
+}
+
+}  // namespace
+
+bool IsUnloggedKey(absl::string_view key) {
+  if (key.size() < kKeyPrefixBytes) return false;
+  switch (TagOf(key)) {
+    case KeyTag::kSlot:
+    case KeyTag::kState:
+    case KeyTag::kStateByClient:
+    case KeyTag::kStateByOwner:
+    case KeyTag::kStateByFile:
+    case KeyTag::kStateCounter:
+    case KeyTag::kClientUsage:
+    case KeyTag::kReplay:
+    case KeyTag::kStateOwner:
+    case KeyTag::kStateOfOwner:
+    case KeyTag::kClosedState:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool TakeUnlogged(Transaction& txn, uint64_t term, const pb::UnloggedRows& unlogged) {
+  if (unlogged.term() != term || unlogged.first() != NextStep(txn, term)) return false;
+  if (unlogged.last() < unlogged.first()) return true;  // nothing new
+  PutRows(txn, unlogged);
+  StorePosition(txn, {term, unlogged.last()});
+  return true;
+}
+
+absl::Status TakeEntryOfRaft(Transaction& txn, uint32_t rules, absl::string_view recovered) {
+  if (absl::Status taken = TakeRecovered(txn, recovered); !taken.ok()) return taken;
+  if (rules >= kRulesSkippedIds) SkipStateIds(txn);
   return absl::OkStatus();
 }
 

@@ -1,6 +1,6 @@
 // How far a group's state has what leaders answered from memory alone, and how it comes in there:
 // with entries of the leader that answered, or from the memory of a majority when that leader has
-// gone (replication/raft/volatile_log.h). Only rows of opens and slots ever come that way.
+// gone (replication/raft/volatile_log.h). Only rows of opens, owners and slots ever come that way.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,9 @@ bool IsUnloggedKey(absl::string_view key);
 // those steps.
 [[nodiscard]] bool TakeUnlogged(Transaction& txn, uint64_t term, const pb::UnloggedRows& unlogged);
 
+// An entry that Raft has made itself, as the first one of each term is. `recovered` is empty, or
 // pb::RaftVolatileEntries of pb::UnloggedRows: the steps that the state has not got yet. DATA_LOSS:
 // it does not parse.
-absl::Status TakeRecovered(Transaction& txn, absl::string_view data);
+absl::Status TakeEntryOfRaft(Transaction& txn, uint32_t rules, absl::string_view recovered);
 
 }  // namespace openefs::metadata

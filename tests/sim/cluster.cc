@@ -153,6 +153,13 @@ void Cluster::MakeWorkers() {
       workers_.back()->Start();
     }
   }
+  for (size_t i = 0; i < static_cast<size_t>(env_.options.minor_zero_clients); ++i) {
+    const size_t domain = i % env_.checkers.size();  // that of the group's first client
+    minor_zero_workers_.push_back(
+        std::make_unique<MinorZeroWorker>(clients_[domain].get(), owner++, &env_, &domains_[domain],
+                                          &histories_.of_domain[domain], &histories_.moments));
+    minor_zero_workers_.back()->Start();
+  }
 }
 
 // ---- faults
@@ -246,6 +253,7 @@ void Cluster::CheckLogs() const {
 void Cluster::LivenessPhase() {
   Heal();
   for (const auto& worker : workers_) worker->FinishAfter(kLastOperations);
+  for (const auto& worker : minor_zero_workers_) worker->Finish();
   const auto all_done = [this] { return AllDone(); };
   RunUntil("everything is answered and applied", kLivenessLimit, all_done);
   // What was answered beside the log is in it a second later.
@@ -278,7 +286,9 @@ void Cluster::Heal() {
 
 bool Cluster::AllDone() const {
   const auto done = [](const auto& worker) { return worker->done(); };
-  if (!std::all_of(workers_.begin(), workers_.end(), done)) return false;
+  if (!std::ranges::all_of(workers_, done) || !std::ranges::all_of(minor_zero_workers_, done)) {
+    return false;
+  }
   return std::all_of(env_.checkers.begin(), env_.checkers.end(),
                      [this](const auto& item) { return GroupDone(item.first); });
 }

@@ -11,6 +11,7 @@
 #include "tests/sim/environment.h"
 #include "tests/sim/net/front_end.h"
 #include "tests/sim/node/sim_node.h"
+#include "tests/sim/workload/minor_zero_worker.h"
 #include "tests/sim/workload/nfs_client.h"
 #include "tests/sim/workload/worker.h"
 
@@ -86,6 +87,7 @@ class Cluster {
   FrontEnds front_ends_;
   std::vector<std::unique_ptr<NfsClient>> clients_;
   std::vector<std::unique_ptr<Worker>> workers_;
+  std::vector<std::unique_ptr<MinorZeroWorker>> minor_zero_workers_;
   std::vector<Domain> domains_;
   Histories histories_;
   size_t connected_ = 0;

@@ -23,11 +23,13 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(groups),
     OPENEFS_SIM_FIELD(front_ends),
     OPENEFS_SIM_FIELD(clients),
+    OPENEFS_SIM_FIELD(minor_zero_clients),
     OPENEFS_SIM_FIELD(slots),
     OPENEFS_SIM_FIELD(domains),
     OPENEFS_SIM_FIELD(names),
     OPENEFS_SIM_FIELD(think_us),
     OPENEFS_SIM_FIELD(reads),
+    OPENEFS_SIM_FIELD(opens),
     OPENEFS_SIM_FIELD(safety_ms),
     OPENEFS_SIM_FIELD(client_timeout_ms),
     OPENEFS_SIM_FIELD(attempt_timeout_ms),
@@ -56,6 +58,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(crashes),
     OPENEFS_SIM_FIELD(leader_crashes),
     OPENEFS_SIM_FIELD(power_losses),
+    OPENEFS_SIM_FIELD(amnesia),
     OPENEFS_SIM_FIELD(down_ms),
     OPENEFS_SIM_FIELD(crashes_in_start),
     OPENEFS_SIM_FIELD(crashes_in_install),
@@ -172,6 +175,14 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   PickOperators(swarm, options);
   // What one request of the workload takes, and little more.
   if (swarm.OneIn(3)) options.entry_rows = swarm.Pick(100, 400);
+  if (swarm.OneIn(3)) options.opens = swarm.Pick(700, 980);
+  // An owner of NFSv4.0 whose step was lost hears BAD_SEQID, from which the workload does not
+  // recover.
+  if (swarm.OneIn(4)) {
+    options.amnesia = swarm.OneIn(2) ? 1'000 : swarm.Pick(100, 900);
+  } else {
+    options.minor_zero_clients = swarm.Sometimes(1, 2);
+  }
   return options;
 }
 

@@ -23,11 +23,14 @@ struct SimOptions {
   int64_t groups = 1;  // each node has a replica of all of them
   int64_t front_ends = 2;
   int64_t clients = 3;
-  int64_t slots = 2;    // per client: what it does at the same time
-  int64_t domains = 2;  // pairs of directories
-  int64_t names = 3;    // in each directory
+  int64_t minor_zero_clients = 0;  // of NFSv4.0, besides: they only open and close
+  int64_t slots = 2;               // per client: what it does at the same time
+  int64_t domains = 2;             // pairs of directories
+  int64_t names = 3;               // in each directory
   int64_t think_us = 20'000;
   int64_t reads = 300;  // chance that an operation only reads
+  int64_t opens =
+      0;  // chance that it opens or closes, before all else: few entries come between steps
   int64_t safety_ms = 10'000;
   int64_t client_timeout_ms = 1'000;  // then the client sends again, elsewhere
   int64_t attempt_timeout_ms = 500;   // then the front-end asks the next node
@@ -61,7 +64,9 @@ struct SimOptions {
   // Processes and clocks.
   int64_t crashes = 0;
   int64_t leader_crashes = 0;
-  int64_t power_losses = 0;        // all nodes at once
+  int64_t power_losses = 0;  // all nodes at once
+  int64_t amnesia =
+      0;  // chance that a crash loses the steps in a node's memory; opens may be lost then
   int64_t down_ms = 800;           // how long a node is down, on average
   int64_t crashes_in_start = 0;    // chance that power is lost again while a log is opened
   int64_t crashes_in_install = 0;  // chance that power is lost at a step of a snapshot

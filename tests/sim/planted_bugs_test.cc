@@ -24,7 +24,7 @@ std::string Find(const std::function<void(SimOptions&)>& change) {
   for (uint64_t seed = 1; seed <= kMaxSeeds; ++seed) {
     SimOptions options = SimOptions::FromSeed(seed);
     options.safety_ms = 6'000;
-    options.bit_rots = 0;
+    options.bit_rots = options.opens = options.amnesia = options.minor_zero_clients = 0;
     change(options);
     const RunResult result = RunSeed(options);
     if (result.violation.empty()) continue;

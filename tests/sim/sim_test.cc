@@ -38,20 +38,45 @@ TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
         "machines added", "removed replicas taken away", "transfers done",
         "read barriers held by a lease", "reads at once under a lease", "writes torn",
         "processes killed on a machine that goes on", "pauses of a leader", "partitions",
-        "messages overtaken", "messages doubled", "messages lost"}) {
+        "messages overtaken", "messages doubled", "messages lost", "memories lost",
+        "operations of NFSv4.0 answered"}) {
     INFO(event);
     CHECK(counts[event] > 0);
   }
 }
 
+// Without the options that came later, which would make another run of the seed.
+SimOptions AsItFailed(uint64_t seed) {
+  SimOptions options = SimOptions::FromSeed(seed);
+  options.opens = options.amnesia = options.minor_zero_clients = 0;
+  return options;
+}
+
+TEST_CASE("no stateid is given out twice when all replicas lose their memory", "[seeds]") {
+  SetLogLevel(LogLevel::kError);
+  Counts counts;
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    SimOptions options = AsItFailed(seed);
+    options.amnesia = 1'000;
+    options.opens = 950;
+    options.power_losses = 30;
+    options.down_ms = 100;
+    const RunResult result = RunSeed(options);
+    INFO(options.ToString());
+    REQUIRE(result.violation == "");
+    counts.Add(result.counts);
+  }
+  CHECK(counts["opens lost with all their holders' memory"] > 0);
+}
+
 TEST_CASE("a write that was put off gets through while an idle group's time stands ahead") {
   SetLogLevel(LogLevel::kError);
-  CHECK(RunSeed(SimOptions::FromSeed(90'011'938)).violation == "");
+  CHECK(RunSeed(AsItFailed(90'011'938)).violation == "");
 }
 
 TEST_CASE("a leader that is paused when the faults end logs its opens afterwards") {
   SetLogLevel(LogLevel::kError);
-  CHECK(RunSeed(SimOptions::FromSeed(90'016'160)).violation == "");
+  CHECK(RunSeed(AsItFailed(90'016'160)).violation == "");
 }
 
 TEST_CASE("a seed is the same run every time", "[seeds]") {

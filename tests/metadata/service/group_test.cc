@@ -412,6 +412,19 @@ TEST_CASE("clients made without end go as fast as their leases run out") {
   CHECK(h.One(update).error() == pb::FS_NOENT);
 }
 
+TEST_CASE("a client id that nobody confirms ends with its lease, also under the next leader") {
+  Harness h;
+  h.node.Lead();
+  const uint64_t client = h.One(ExchangeId("unconfirmed", 1)).exchange_id().client_id();
+  if (GENERATE(false, true)) {
+    h.node.Follow(2);
+    h.node.Lead();
+  }
+  h.clock.AdvanceMs(1001);
+  h.group->Tend();
+  CHECK(h.One(CreateSession(client, 1)).error() == pb::FS_STALE_CLIENTID);
+}
+
 TEST_CASE("entries carry the time of the voters' clocks, and so do the answers to reads") {
   Harness h;
   h.node.voters_ahead_ms = -7'200'000;  // this host is two hours ahead

@@ -7,6 +7,15 @@ namespace {
 
 using Ids = std::vector<uint64_t>;
 
+// With these confirmed clients, as a new leader does.
+static void BeginTerm(LeaseTable& leases, const std::vector<uint64_t>& clients, int64_t now_ms) {
+  leases.Clear();
+  for (const uint64_t client : clients) {
+    leases.Grant(client, now_ms);
+    leases.Renew(client, now_ms);
+  }
+}
+
 TEST_CASE("a lease runs out when its client is silent for longer than it") {
   LeaseTable leases(1000, 1000);
   leases.Grant(1, 0);
@@ -22,7 +31,7 @@ TEST_CASE("a lease runs out when its client is silent for longer than it") {
 TEST_CASE("a new leader gives everybody one full lease") {
   LeaseTable leases(1000, 1000);
   leases.Grant(7, 0);
-  leases.Reset({1, 2}, 5000);
+  BeginTerm(leases, {1, 2}, 5000);
   CHECK(leases.size() == 2);
   CHECK(leases.Lapsed(6000) == Ids{});
   CHECK(leases.Lapsed(6001) == Ids({1, 2}));
@@ -40,13 +49,13 @@ TEST_CASE("renewals do not make clients, and removed ones are not listed") {
 
 TEST_CASE("the courtesy ends after a day, or when too many have lapsed") {
   LeaseTable leases(1000, 1000);
-  leases.Reset({1}, 0);
+  BeginTerm(leases, {1}, 0);
   leases.Grant(2, 10'000);
   leases.Renew(2, 10'000);
   CHECK(leases.FindOverdue(kMaxCourtesyMs, 10, 10).silent == Ids{});
   CHECK(leases.FindOverdue(kMaxCourtesyMs + 1, 10, 10).silent == Ids{1});
 
-  leases.Reset({}, 0);
+  BeginTerm(leases, {}, 0);
   for (uint64_t id = 1; id <= kMaxLapsedClients + 5; ++id) {
     leases.Grant(id, static_cast<int64_t>(id));
     leases.Renew(id, static_cast<int64_t>(id));
@@ -59,7 +68,7 @@ TEST_CASE("the courtesy ends after a day, or when too many have lapsed") {
 
 TEST_CASE("clients that never did anything are owed no courtesy, and take nobody's place") {
   LeaseTable leases(1000, 1000);
-  leases.Reset({7}, 0);
+  BeginTerm(leases, {7}, 0);
   for (uint64_t id = 100; id < 100 + 2 * kMaxLapsedClients; ++id) leases.Grant(id, 0);
   leases.Renew(100, 1);  // has made its session
   CHECK(leases.FindOverdue(1000, 10, 3).idle == Ids{});
@@ -71,7 +80,7 @@ TEST_CASE("clients that never did anything are owed no courtesy, and take nobody
 
 TEST_CASE("clients that never did anything may go sooner than others lapse") {
   LeaseTable leases(1500, 1000);
-  leases.Reset({7}, 0);
+  BeginTerm(leases, {7}, 0);
   leases.Grant(8, 0);
   leases.Grant(9, 100);
   CHECK(leases.FindOverdue(1000, 10, 10).idle == Ids{});

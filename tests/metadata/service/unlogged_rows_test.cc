@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "metadata/store/check.h"
 #include "metadata/store/keys.h"
 #include "tests/metadata/service/group_harness.h"
 
@@ -83,6 +84,39 @@ TEST_CASE("steps: a file is opened and closed without an entry") {
   // Nothing is left of the open: what nobody below has need not be removed there.
   h.LogAll();
   CHECK(h.CountStates() == 0);
+}
+
+TEST_CASE("steps: a confirmed owner of NFSv4.0 opens and closes without an entry too") {
+  Files h;
+  const std::string address(16, 'a');
+  pb::Operation set, confirm_client, confirm, open = OpenIt();
+  set.mutable_set_client_id()->set_owner_id("old");
+  set.mutable_set_client_id()->set_address(address);
+  const pb::ExchangeIdResult client = h.One(set).exchange_id();
+  confirm_client.mutable_confirm_client_id()->set_client_id(client.client_id());
+  confirm_client.mutable_confirm_client_id()->set_verifier(client.verifier());
+  REQUIRE(h.One(confirm_client).error() == pb::FS_OK);
+  open.mutable_open()->mutable_owner()->set_client_id(client.client_id());
+  uint32_t xid = 0;
+  const auto run = [&](pb::Operation operation, uint32_t seqid) {
+    operation.mutable_sequence()->set_seqid(seqid);
+    pb::SegmentRequest request = operation.has_open() ? OnRoot(address, ++xid, operation)
+                                                      : OnFile(address, ++xid, h.file, operation);
+    request.mutable_slot()->set_checksum(1);
+    return h.Ok(request).results(1);
+  };
+  *confirm.mutable_open_confirm()->mutable_stateid() = run(open, 1).open().stateid();
+  const pb::Stateid confirmed = run(confirm, 2).stateid();
+  const int before = h.node.proposals;
+  run(Close(confirmed), 3);
+  run(Close(confirmed), 3);  // its answer was lost
+  const pb::Stateid second = run(open, 4).open().stateid();
+  CHECK(h.node.proposals == before);
+  h.LogAll();
+  CHECK(h.CountStates() == 1);
+  run(Close(second), 5);
+  h.LogAll();
+  CHECK(CheckStore(*h.group->Snapshot()).problems == std::vector<std::string>());
 }
 
 TEST_CASE("steps: an open that stays is in the log after a second") {

@@ -50,7 +50,7 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE("a client that lost its state finds its unlinked file again, and closes it for good") {
+TEST_CASE("a client that lost its state finds its unlinked file again, and keeps it past the day") {
   Fixture f;
   f.group.AdvanceMs(kKeepOrphansMs - 1);
   CHECK_FALSE(Purge(&f.group));
@@ -133,8 +133,45 @@ TEST_CASE("a lost unlinked file is there for its client though another one close
   const pb::OperationResult opened = again.Last({PutFile(f.file), OpenCurrent(3, "o")});
   REQUIRE(opened.error() == pb::FS_OK);
   REQUIRE(again.Last({PutFile(f.file), Close(opened.open().stateid())}).error() == pb::FS_OK);
+  f.group.AdvanceMs(kKeepOrphansMs);
+  CHECK_FALSE(Purge(&f.group));
   CHECK(Inodes(&f.group) == 0);
   CHECK(Kept(&f.group) == 0);
+}
+
+TEST_CASE("a client that comes back to an unlinked file does not end another one's day") {
+  SharedFixture f;
+  for (const char* name : {"live", "lost"}) {
+    TestClient again(&f.group, name, 2);
+    const pb::OperationResult opened = again.Last({PutFile(f.file), OpenCurrent(3, "o")});
+    REQUIRE(opened.error() == pb::FS_OK);
+    REQUIRE(again.Last({PutFile(f.file), Close(opened.open().stateid())}).error() == pb::FS_OK);
+  }
+  RequireSound(&f.group);
+}
+
+TEST_CASE("a file that may be open by a revoked delegation outlives its name by a day") {
+  constexpr uint32_t kLeaseMs = 60'000;
+  TestGroup group;
+  TestClient holder(&group, "holder"), other(&group, "other");
+  REQUIRE(other.Last({Lookup("f"), Close(other.MustOpen("f"))}).error() == pb::FS_OK);
+  const pb::FileRef file = other.Last({Lookup("f"), GetFile()}).file();
+  pb::Operation ask = Open("f", 1, "o");
+  ask.mutable_open()->set_delegate_for_ms(kLeaseMs);
+  ask.mutable_open()->set_wants_delegation(true);
+  const pb::OpenResult opened = holder.Last({ask}).open();
+  REQUIRE(opened.has_delegation());
+  REQUIRE(holder.Last({PutFile(file), Close(opened.stateid())}).error() == pb::FS_OK);
+  REQUIRE(other.Last({Remove("f")}).error() == pb::FS_DELAY);
+  group.AdvanceMs(kLeaseMs);
+  REQUIRE(other.Last({Remove("f")}).error() == pb::FS_OK);
+  RequireSound(&group);
+  const pb::OperationResult again = holder.Last({PutFile(file), OpenCurrent(1, "o")});
+  REQUIRE(again.error() == pb::FS_OK);
+  REQUIRE(holder.Last({PutFile(file), Close(again.open().stateid())}).error() == pb::FS_OK);
+  group.AdvanceMs(kKeepOrphansMs);
+  CHECK_FALSE(Purge(&group));
+  CHECK(Inodes(&group) == 0);
 }
 
 TEST_CASE("an unlinked file outlives its day while somebody has it open") {

@@ -2,6 +2,7 @@
 // ones.
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <set>
 #include <string>
 #include <thread>
 
@@ -164,6 +165,28 @@ TEST_CASE("delegations: a client is told to give one back, and the other goes on
     CHECK(writer.Open(name).status == NFS4_OK);
   }
   CHECK(holder.StatusFlags() == 0);
+}
+
+// A measurement for docs/performance.md: server_test "[.recall_time]".
+TEST_CASE("delegations: how soon a recall reaches its client", "[.recall_time]") {
+  LocalServer server;
+  FileClient writer(server.port(), "writer");
+  Holder holder(server.port());
+  std::multiset<double> ms;
+  for (int turn = 0; turn < 200; ++turn) {
+    const std::string name = "f" + std::to_string(turn);
+    MakeFile(writer, name);
+    const Opened opened = holder.MustGet(name);
+    SleepMs(turn % 50);  // front-ends look for recalls in a rhythm
+    const auto asked = std::chrono::steady_clock::now();
+    REQUIRE(writer.Open(name).status == NFS4ERR_DELAY);
+    const NfsClient::Callback call = holder.nfs.ReceiveCallback();
+    ms.insert((std::chrono::steady_clock::now() - asked) /
+              std::chrono::duration<double, std::milli>(1));
+    holder.nfs.AnswerCallback(call);
+    REQUIRE(holder.Return(opened) == NFS4_OK);
+  }
+  WARN("median " << *std::next(ms.begin(), 100) << " ms, worst " << *ms.rbegin() << " ms");
 }
 
 TEST_CASE("delegations: none for who cannot be called, or where they are off") {

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <vector>
 
+#include "tests/server/support/efs_zone.h"
+#include "tests/server/support/local_cluster.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -254,6 +256,17 @@ TEST_CASE("CREATE_SESSION: what it refuses") {
   CHECK(f.Status(SessionOf(f.client, {})) == NFS4ERR_SEQ_MISORDERED);
   f.client.client_id += 1;
   CHECK(f.Status(SessionOf(f.client, {})) == NFS4ERR_STALE_CLIENTID);
+}
+
+// RFC 8881 18.35.4.
+TEST_CASE("CREATE_SESSION: a client id that was not confirmed within a lease is stale") {
+  LocalCluster cluster(1, /*lease_ms=*/200);
+  NfsClient client(cluster.port());
+  CompoundReply exchanged = client.Run(client.ExchangeId("slow", 1));
+  REQUIRE(exchanged.Next(OP_EXCHANGE_ID) == NFS4_OK);
+  client.client_id = exchanged.results.U64();
+  client.create_sequence_id = exchanged.results.U32() + 7;  // so that asking does not confirm it
+  Await([&] { return client.Run(client.CreateSession()).status == NFS4ERR_STALE_CLIENTID; });
 }
 
 TEST_CASE("CREATE_SESSION: a retry finds the same session") {

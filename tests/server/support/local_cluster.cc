@@ -64,7 +64,8 @@ class SwitchedClient final : public datastore::DataNodeClient {
 
 }  // namespace
 
-LocalCluster::LocalCluster(size_t front_ends) : front_end_count_(front_ends) {
+LocalCluster::LocalCluster(size_t front_ends, int64_t lease_ms)
+    : lease_ms_(lease_ms), front_end_count_(front_ends) {
   StartMetadata();
   StartDataNodes();
   Format();
@@ -94,6 +95,7 @@ void LocalCluster::StartMetadata() {
   options.directory = directory_.path() + "/metadata";
   options.cluster_id = kClusterId;
   options.voters = {1};
+  options.lease_ms = lease_ms_;
   options.data_node_timeout_ms = kNever;  // nobody sends heartbeats here
   options.reserve_bytes = 0;
   metadata_ =

@@ -21,7 +21,7 @@ namespace openefs::testing {
 
 class LocalCluster {
  public:
-  explicit LocalCluster(size_t front_ends = 1);
+  explicit LocalCluster(size_t front_ends = 1, int64_t lease_ms = 60'000);
   ~LocalCluster();
 
   uint16_t port(size_t index = 0) const { return front_ends_.at(index)->port(); }
@@ -47,6 +47,7 @@ class LocalCluster {
   std::unique_ptr<metadata::MetadataClient> NewMetadataClient();
   std::unique_ptr<datastore::BlobClient> NewBlobClient();
 
+  const int64_t lease_ms_;  // of the metadata service
   TempDir directory_;
   const size_t front_end_count_;
 

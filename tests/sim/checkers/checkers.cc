@@ -22,7 +22,9 @@ Checkers::Checkers(GroupId group, const SimOptions& options, const Scheduler* sc
       membership_(
           options.planted_raft == static_cast<int64_t>(RaftBug::kConfigurationWhenCommitted),
           counts),
-      reference_(group, static_cast<uint64_t>(options.entry_rows)) {}
+      reference_(group, static_cast<uint64_t>(options.entry_rows)) {
+  if (options.amnesia != 0) reference_.exactly_once().AllowLostSteps();
+}
 
 void Checkers::Started(NodeId node, const replication::raft::DurableState& durable, uint64_t hash) {
   CheckState(node, durable.applied_index, hash);
@@ -94,6 +96,7 @@ void Checkers::CheckState(NodeId node, uint64_t index, uint64_t hash) const {
 void Checkers::Acknowledged(const pb::SegmentRequest& request,
                             const pb::SegmentResponse& response) {
   counts_->Add("mutations acknowledged");
+  state_ids_.Acknowledged(request, response);
   reference_.exactly_once().Acknowledged(request, response);
 }
 

@@ -16,6 +16,7 @@
 #include "tests/sim/checkers/group_time.h"
 #include "tests/sim/checkers/membership.h"
 #include "tests/sim/checkers/reference_store.h"
+#include "tests/sim/checkers/state_ids.h"
 #include "tests/sim/checkers/votes.h"
 #include "tests/sim/counts.h"
 #include "tests/sim/kernel/scheduler.h"
@@ -64,6 +65,7 @@ class Checkers {
   MembershipChecker membership_;
   GroupTime time_;
   CommittedLog committed_;
+  StateIds state_ids_;
   ReferenceStore reference_;
 };
 

@@ -1,8 +1,10 @@
 #include "tests/sim/checkers/exactly_once.h"
 
 #include "absl/strings/str_cat.h"
+#include "metadata/rules.h"
 #include "metadata/service/joined_requests.h"
 #include "metadata/service/request_check.h"
+#include "metadata/state/replay_key.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
 #include "proto/records.pb.h"
@@ -18,6 +20,10 @@ std::string LastingResults(pb::SegmentResponse response) {
   return response.SerializeAsString();
 }
 
+bool MayBeStep(const pb::SegmentRequest& request) {
+  return metadata::MayStayUnlogged(request, metadata::kNewestRules);
+}
+
 std::string Describe(const pb::SegmentRequest& request) {
   return absl::StrCat("sequence id ", request.slot().sequence_id(), " of slot ",
                       request.slot().slot(), ": ", request.ShortDebugString());
@@ -25,9 +31,16 @@ std::string Describe(const pb::SegmentRequest& request) {
 
 }  // namespace
 
+// Replay keys of NFSv4.0 are in no order, so a very late copy runs again and is refused by its
+// owner's seqid. What is lost or doubled there shows as BAD_SEQID in the history.
+bool ExactlyOnce::IsJudged(const pb::SegmentRequest& request) const {
+  return request.has_slot() && !metadata::IsReplayKey(request.slot()) &&
+         !(steps_may_be_lost_ && MayBeStep(request));
+}
+
 void ExactlyOnce::Executed(const pb::SegmentRequest& request, const pb::SegmentResponse& response,
                            bool changed) {
-  if (!request.has_slot()) return;
+  if (!IsJudged(request)) return;
   const auto [found, first] =
       requests_.try_emplace(metadata::JoinedRequests::KeyOf(request), Record{});
   Record& record = found->second;
@@ -40,10 +53,11 @@ void ExactlyOnce::Executed(const pb::SegmentRequest& request, const pb::SegmentR
 
 void ExactlyOnce::Acknowledged(const pb::SegmentRequest& request,
                                const pb::SegmentResponse& response) {
+  if (!IsJudged(request)) return;
   const std::string key = metadata::JoinedRequests::KeyOf(request);
   auto found = requests_.find(key);
   if (found == requests_.end()) {
-    if (!metadata::MayStayUnlogged(request)) {
+    if (!MayBeStep(request)) {
       throw Violation("acknowledged, but in no committed entry: " + Describe(request));
     }
     // Whatever comes of a copy, it has had its effect.

@@ -15,6 +15,9 @@ namespace openefs::sim {
 
 class ExactlyOnce {
  public:
+  // Replicas may lose their memory: requests that may be answered beside the log are not judged.
+  void AllowLostSteps() { steps_may_be_lost_ = true; }
+
   // A request of a committed entry was carried out; `changed`: it wrote anything but slot records.
   void Executed(const pb::SegmentRequest& request, const pb::SegmentResponse& response,
                 bool changed);
@@ -40,6 +43,9 @@ class ExactlyOnce {
     std::string request;
   };
 
+  bool IsJudged(const pb::SegmentRequest& request) const;
+
+  bool steps_may_be_lost_ = false;
   std::unordered_map<std::string, Record> requests_;
   std::map<std::pair<std::string, uint32_t>, Step> steps_;
   size_t repeats_ = 0;

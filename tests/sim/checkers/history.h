@@ -40,6 +40,7 @@ struct Op {
   uint64_t value = 0;      // mode or content
   uint64_t inode = 0;      // by handle
   bool exclusive = false;  // kOpen: the name must not be there
+  bool finds = false;      // kOpen: the name must be there
   uint64_t blob_ms = 0;    // kWrite: the content is a blob made at that time; 0: it is not
 };
 

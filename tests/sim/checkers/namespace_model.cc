@@ -116,6 +116,7 @@ void NamespaceModel::DropIfGone(uint64_t inode) {
 bool NamespaceModel::StepOpen(const Op& op, const Outcome& outcome) {
   File* file = Named(op.dir, op.name);
   const bool created = file == nullptr;
+  if (created && op.finds) return outcome.error == pb::FS_NOENT;
   if (created) {
     if (outcome.error != pb::FS_OK || !Make(op, outcome, FileKind::kRegular)) return false;
     file = Named(op.dir, op.name);

@@ -20,7 +20,8 @@ using metadata::KeyTag;
 bool IsEffect(absl::string_view key) {
   metadata::KeyReader reader(key);
   const uint64_t file_system = reader.U64();
-  return file_system != 0 || reader.U8() != static_cast<uint8_t>(KeyTag::kSlot);
+  const auto tag = static_cast<KeyTag>(reader.U8());
+  return file_system != 0 || (tag != KeyTag::kSlot && tag != KeyTag::kReplay);
 }
 
 }  // namespace
@@ -31,9 +32,10 @@ ReferenceStore::ReferenceStore(GroupId group, uint64_t entry_rows)
 // As MetadataStateMachine says, one entry at a time.
 void ReferenceStore::Apply(uint64_t index, const CommittedLog::Entry& committed) {
   metadata::Transaction txn(engine_->Snapshot());
-  if (committed.recovered) {
-    if (!metadata::TakeRecovered(txn, committed.data).ok()) throw Violation("lost in memory");
-  } else if (!committed.data.empty()) {
+  if (committed.recovered || committed.data.empty()) {
+    const absl::Status taken = metadata::TakeEntryOfRaft(txn, rules_, committed.data);
+    if (!taken.ok()) throw Violation(taken.ToString());
+  } else {
     pb::MetadataEntry entry;
     if (!entry.ParseFromString(committed.data)) throw Violation("an entry that does not parse");
     const bool follows =

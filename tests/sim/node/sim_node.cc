@@ -74,6 +74,9 @@ void SimNode::Crash() {
   in_next_write_ = nullptr;
   process_->LosePower();
   End();
+  if (env_->options.amnesia == 0 || !env_->random.Chance(env_->options.amnesia)) return;
+  env_->counts.Add("memories lost");
+  memories_.clear();
 }
 
 void SimNode::Retire() {

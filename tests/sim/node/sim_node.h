@@ -87,7 +87,8 @@ class SimNode {
 
   // Grows with every start and crash: what was asked for by an earlier one is forgotten.
   uint64_t incarnation_ = 0;
-  std::map<GroupId, replication::raft::VolatileLog> memories_;  // a killed process leaves them
+  std::map<GroupId, replication::raft::VolatileLog>
+      memories_;  // they outlast a crash, but for `amnesia`
   int64_t paused_until_ns_ = 0;
   std::vector<std::weak_ptr<Process::Task>> put_off_;  // by pauses
   bool refused_ = false;

@@ -41,6 +41,7 @@ void AddOpen(const Op& op, pb::SegmentRequest& request) {
   open->set_share_access(kReadWrite);
   open->mutable_owner()->set_owner(OwnerOf(op));
   open->set_name(NameOf(op.name));
+  if (op.finds) return;
   open->set_create_mode(op.exclusive ? pb::Open::GUARDED : pb::Open::UNCHECKED);
   open->mutable_attributes()->set_mode(kModeOfNew);
 }

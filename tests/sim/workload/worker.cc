@@ -34,8 +34,22 @@ void Worker::Ask(const Op& op, size_t domain, uint64_t asked) {
   env_->counts.Add("operations asked");
   client_->Ask(std::move(request), [this, op, domain, asked](const auto& response) {
     if (OutcomeOf(op, response).error == pb::FS_DELAY) return AskLater(op, domain, asked);
+    if (IsLost(op, response)) return Forget();
     Record(op, domain, asked, response);
   });
+}
+
+bool Worker::IsLost(const Op& op, const pb::SegmentResponse& response) const {
+  const pb::FsError error = OutcomeOf(op, response).error;
+  return env_->options.amnesia != 0 && op.inode != 0 && !held_.locked &&
+         (error == pb::FS_BAD_STATEID || error == pb::FS_STALE);
+}
+
+// The model keeps the open. That does no harm, since nobody asks about it any more.
+void Worker::Forget() {
+  env_->counts.Add("opens lost with all their holders' memory");
+  held_ = {};
+  Think();
 }
 
 // Others hold delegations of the file, or a blob was too old: the front-end then makes another one
@@ -71,6 +85,15 @@ Op Worker::Choose() {
   op.to_name = static_cast<uint32_t>(random.Below(names));
   op.owner = owner_;
   op.exclusive = random.Chance(500);
+  const bool opens = env_->options.opens != 0 && random.Chance(env_->options.opens);
+  op.exclusive = op.exclusive && !opens;
+  // A late copy of an OPEN whose step was lost runs again, and must not make the file anew.
+  op.finds = env_->options.amnesia != 0 && !op.exclusive;
+  if (opens) {
+    op.inode = held_.file.inode();
+    op.kind = op.inode == 0 ? OpKind::kOpen : OpKind::kClose;
+    return op;
+  }
   op.value = histories_->next_value++;
   if (held_.file.inode() != 0 && random.Chance(500)) return ChooseOnOpen(op);
   op.kind = random.Chance(env_->options.reads) ? ChooseRead() : ChooseMutation();

@@ -41,6 +41,8 @@ class Worker {
   void Next();
   void Ask(const Op& op, size_t domain, uint64_t asked);
   void AskLater(Op op, size_t domain, uint64_t asked);
+  bool IsLost(const Op& op, const pb::SegmentResponse& response) const;
+  void Forget();
   Op Choose();
   Op ChooseOnOpen(Op op);
   OpKind ChooseRead();
