@@ -41,4 +41,14 @@ int64_t LatencyBuckets::PercentileNs(double share) const {
   return 0;
 }
 
+// The latencies of a bucket are taken to be spread evenly over it.
+double LatencyBuckets::ShareAbove(int64_t ns) const {
+  const double place = std::log2(static_cast<double>(ns) / kFirstNs) * kPerOctave;
+  double above = 0;
+  for (size_t i = 0; i < counts_.size(); ++i) {
+    above += counts_[i] * std::clamp(static_cast<double>(i) - place, 0.0, 1.0);
+  }
+  return above / std::max(static_cast<double>(total()), 1.0);
+}
+
 }  // namespace openefs::metering

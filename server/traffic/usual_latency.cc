@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <utility>
+#include <vector>
 
 namespace openefs::traffic {
 namespace {
@@ -17,6 +18,10 @@ constexpr int64_t kUnnoticedNs = 100'000;
 // Even the least that a flood keeps may spoil the 99th percentile, which then becomes the usual
 // one. So the 90th is guarded too: this many requests beyond its limit count as one that is late.
 constexpr uint32_t kSlowPerLate = 24;
+// A block with more late requests than this has met a burst, which must not excuse a flood.
+constexpr double kMostUsuallyLate = 0.05;
+// Late requests come in small heaps by chance.
+constexpr double kMostExcused = 4;
 constexpr uint32_t kTicksOfMinute = 600;
 constexpr uint32_t kMostProbes = 50;
 constexpr uint32_t kUnknownPerLate = 5;
@@ -24,6 +29,24 @@ constexpr uint32_t kUnknownPerLate = 5;
 constexpr uint32_t kJudged = 8;
 // The beginning of a flood, of which the news has not come yet, can spoil two judgements.
 constexpr uint32_t kJudgementsToIgnore = 3;
+
+using Blocks = std::deque<metering::LatencyBuckets>;
+
+int64_t LimitOf(const Blocks& blocks, double percentile) {
+  std::vector<int64_t> all;
+  for (const auto& block : blocks) all.push_back(block.PercentileNs(percentile));
+  std::sort(all.begin(), all.end());
+  return all[(all.size() - 1) / 2] * 6 / 5 + kUnnoticedNs;
+}
+
+double ShareOfLate(const Blocks& blocks, int64_t late_ns, int64_t slow_ns) {
+  double sum = 0;
+  for (const auto& block : blocks) {
+    const double share = block.ShareAbove(late_ns) + block.ShareAbove(slow_ns) / kSlowPerLate;
+    sum += std::min(share, kMostUsuallyLate);
+  }
+  return sum / static_cast<double>(blocks.size());
+}
 
 }  // namespace
 
@@ -37,10 +60,21 @@ void UsualLatency::Observe(uint32_t kind, int64_t latency_ns, bool may_be_late) 
   known.newest.Observe(latency_ns);
   if (!may_be_late) return;
   ++of_tick_.requests;
-  if (known.late.ns == 0) {
+  excused_ = std::min(excused_ + known.usually_late, kMostExcused);
+  if (known.late_ns == 0) {
     ++unknown_;
-  } else if (latency_ns > known.late.ns ||
-             (latency_ns > known.slow.ns && ++slow_ % kSlowPerLate == 0)) {
+  } else if (latency_ns > known.late_ns ||
+             (latency_ns > known.slow_ns && ++slow_ % kSlowPerLate == 0)) {
+    CountLate();
+  }
+}
+
+// Where latencies scatter, about one request in a hundred is late without any flood. That alone
+// would hold every flood at its least window.
+void UsualLatency::CountLate() {
+  if (excused_ >= 1) {
+    --excused_;
+  } else {
     ++of_tick_.late;
   }
 }
@@ -68,17 +102,11 @@ void UsualLatency::Kind::Learn() {
   block.Add(waiting.counts());
   waiting = std::exchange(newest, {});
   if (block.total() < kLeastBlockSamples) return;
-  late.Learn(block.PercentileNs(0.99));
-  slow.Learn(block.PercentileNs(0.9));
-  block = {};
-}
-
-void UsualLatency::Limit::Learn(int64_t percentile_ns) {
-  if (percentiles_ns.size() == kBlocks) percentiles_ns.erase(percentiles_ns.begin());
-  percentiles_ns.push_back(percentile_ns);
-  std::vector<int64_t> sorted = percentiles_ns;
-  std::sort(sorted.begin(), sorted.end());
-  ns = sorted[(sorted.size() - 1) / 2] * 4 / 3 + kUnnoticedNs;
+  if (blocks.size() == kBlocks) blocks.pop_front();
+  blocks.push_back(std::exchange(block, {}));
+  late_ns = LimitOf(blocks, 0.99);
+  slow_ns = LimitOf(blocks, 0.9);
+  usually_late = ShareOfLate(blocks, late_ns, slow_ns);
 }
 
 void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
-#include <vector>
 
 #include "common/metering/latency_buckets.h"
 #include "common/metering/request_cost.h"
@@ -14,9 +14,9 @@ namespace openefs::traffic {
 // Requests of one kind take about the same time.
 uint32_t KindOf(const metering::RequestIo& io);
 
-// A request is late if it takes a third longer than the usual 99th percentile of its kind. The
-// promise is a half, and the window swings around what it aims at. One
-// thread at a time.
+// A request is late if it takes a fifth longer than the usual 99th percentile of its kind. The
+// promise is a half, but the window swings around what it aims at, and a client also waits in
+// sockets. Only so many count as are late beyond the usual share. One thread at a time.
 class UsualLatency {
  public:
   void SetDisturbed(bool disturbed) { disturbed_ = disturbed; }
@@ -26,13 +26,6 @@ class UsualLatency {
   void Tick(pb::ShareThroughput::Demand* demand);
 
  private:
-  struct Limit {
-    void Learn(int64_t percentile_ns);
-
-    std::vector<int64_t> percentiles_ns;  // of the last blocks, the oldest first
-    int64_t ns = 0;                       // 0: too few requests are known
-  };
-
   // The news of a flood comes some ticks after the flood, so latencies wait before they count as
   // usual.
   struct Kind {
@@ -41,8 +34,10 @@ class UsualLatency {
     metering::LatencyBuckets newest;
     metering::LatencyBuckets waiting;
     metering::LatencyBuckets block;
-    Limit late;  // by the 99th percentile
-    Limit slow;  // by the 90th
+    std::deque<metering::LatencyBuckets> blocks;  // the last ones, the oldest first
+    int64_t late_ns = 0;                          // by the 99th percentile; 0: too few are known
+    int64_t slow_ns = 0;                          // by the 90th
+    double usually_late = 0;                      // share of its requests
   };
 
   struct Counts {
@@ -50,6 +45,7 @@ class UsualLatency {
     uint32_t late = 0;
   };
 
+  void CountLate();
   uint32_t Probe();
   void JudgeCause();
 
@@ -58,6 +54,7 @@ class UsualLatency {
   uint32_t ticks_ = 0;
   Counts of_tick_;
   uint32_t slow_ = 0;
+  double excused_ = 0;    // so many of the next late requests are the usual ones
   uint32_t unknown_ = 0;  // requests of this tick whose usual latency is not known
   uint32_t probes_ = 0;   // ticks of this minute in which those counted
   Counts unjudged_;

@@ -1,8 +1,11 @@
 // Front-ends' throttles and the leader's table together, in virtual time.
 #include "common/metering/throughput.h"
 #include <catch2/catch.hpp>
+#include <cmath>
 #include <deque>
 #include <map>
+#include <optional>
+#include "common/random.h"
 #include "metadata/service/throughput_table.h"
 #include "server/traffic/throttle.h"
 
@@ -19,6 +22,7 @@ struct Client {
   Cost cost = {kMiB, 0};
   int64_t think_ms = 0;
   int64_t blocks_ms = 0;  // each of its requests holds up the whole queue for so long
+  bool scatters = false;  // its requests take long now and then, whatever the queue holds
 
   double mibps = 0;  // of the last measurement
   int64_t longest_ms = 0;
@@ -82,10 +86,17 @@ class World {
     ThrottleOf(id).Wait({request, nullptr, go});
   }
 
+  // Pareto's distribution: the 99th percentile is 9 ms, as on a host that others share.
+  int64_t ScatterNs() {
+    const double chance = static_cast<double>(random_.Next64() % 100'000 + 1) / 100'000;
+    return std::llround((1 / std::sqrt(chance) - 1) * kMs);
+  }
+
   void End(const Running& ended) {
     Client& client = clients_[ended.client];
+    const int64_t began_ns = ended.began_ms * kMs - (client.scatters ? ScatterNs() : 0);
     ThrottleOf(ended.client)
-        .End({ended.client, true, client.cost}, client.cost, ended.began_ms * kMs, now_ms_ * kMs);
+        .End({ended.client, true, client.cost}, client.cost, began_ns, now_ms_ * kMs);
     client.mibps += client.cost.bytes / kMiB;
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
     client.delayed += now_ms_ - ended.came_ms > 1;
@@ -127,6 +138,7 @@ class World {
 
   int64_t now_ms_ = 1'000;
   int64_t blocked_ms_ = 0;
+  SeededRandom random_{1};
   pb::Throughput throughput_;
   std::deque<Client> clients_;
   std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
@@ -234,12 +246,25 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   world.Measure(30);
   int delayed = 0;
   for (const Client* client : quiet) delayed += client->delayed;
-  // Without pauses all are delayed. Who came second has never seen its 99th percentile undisturbed.
-  CHECK(delayed < 6'000 / (flood_is_first ? 8 : 16));
+  CHECK(delayed < 6'000 / 25);  // without pauses all are
   CHECK(flood->mibps > 200.0 / 64);
   for (Client* client : quiet) client->think_ms = 1'000'000;
   world.Measure(1);
   CHECK(flood->mibps > 160);
+}
+
+TEST_CASE("no flood is held back for requests that are late as often without it") {
+  const bool flood_is_first = GENERATE(false, true);
+  CAPTURE(flood_is_first);
+  World world(0);
+  const Client* flood = flood_is_first ? &world.Add({.depth = 8}) : nullptr;
+  for (uint64_t i = 0; i < 20; ++i) {
+    world.Add({.front_end = 1 + i % 3, .think_ms = 90 + static_cast<int64_t>(i), .scatters = true});
+  }
+  world.Measure(20);
+  if (!flood_is_first) flood = &world.Add({.depth = 8});
+  world.Measure(60);
+  CHECK(flood->mibps > 0.7 * 8'000);
 }
 
 TEST_CASE("a request now and then does not make a flood pause") {
@@ -284,7 +309,7 @@ TEST_CASE("neither a burst nor a flood changes what is usual") {
   late_in(5, 1'000, 50);
   late_in(50, 20, 10);
   usual.SetDisturbed(true);
-  CHECK(late_in(1, 20, 13) == 0);
+  CHECK(late_in(1, 20, 11) == 0);
   CHECK(late_in(200, 20, 17) == 20);
   usual.SetDisturbed(false);
   CHECK(late_in(200, 20, 17) == 0);
