@@ -13,13 +13,33 @@
 namespace openefs::metrics {
 namespace {
 
-using Metric = std::variant<std::unique_ptr<Counter>, std::unique_ptr<Gauge>,
-                            std::unique_ptr<LatencyHistogram>>;
+using Metric = std::variant<std::shared_ptr<Counter>, std::shared_ptr<Gauge>,
+                            std::shared_ptr<LatencyHistogram>>;
+
+constexpr uint64_t kForEver = UINT64_MAX;
+
+struct Entry {
+  Metric metric;
+  uint64_t asked = 0;  // the last turn in which somebody did, or kForEver
+};
 
 struct Family {
+  // False: all are in use.
+  bool MakeRoom() {
+    if (series.size() < kMaxSeriesPerName) return true;
+    const auto age = [](const auto& each) {
+      const auto holders = [](const auto& metric) { return metric.use_count(); };
+      return std::visit(holders, each.second.metric) == 1 ? each.second.asked : kForEver;
+    };
+    const auto oldest = std::ranges::min_element(series, {}, age);
+    if (age(*oldest) == kForEver) return false;
+    series.erase(oldest);
+    return true;
+  }
+
   std::string help;
   size_t type = 0;  // index in Metric
-  std::map<Labels, Metric> series;
+  std::map<Labels, Entry> series;
 };
 
 class Registry {
@@ -31,30 +51,27 @@ class Registry {
   }
 
   template <typename T>
-  T& Find(const std::string& name, const std::string& help, const Labels& labels) {
-    const size_t type = Metric(std::unique_ptr<T>()).index();
+  std::shared_ptr<T> Find(const std::string& name, const std::string& help, const Labels& labels,
+                          bool for_ever) {
+    const size_t type = Metric(std::shared_ptr<T>()).index();
     MutexLock lock(mu_);
-    const auto [family, is_new] = families_.try_emplace(name, Family{help, type, {}});
-    OPENEFS_CHECK(family->second.type == type);
-    auto& series = family->second.series;
-    auto found = series.find(labels);
-    if (found == series.end()) {
-      const bool full = series.size() >= kMaxSeriesPerName;
-      found = series.try_emplace(full ? Labels{{"overflow", "true"}} : labels).first;
-    }
-    auto* slot = std::get_if<std::unique_ptr<T>>(&found->second);
-    if (slot == nullptr || *slot == nullptr) {
-      slot = &found->second.template emplace<std::unique_ptr<T>>(std::make_unique<T>());
-    }
-    return **slot;
+    Family& family = families_.try_emplace(name, Family{help, type, {}}).first->second;
+    OPENEFS_CHECK(family.type == type);
+    const bool fits = family.series.contains(labels) || family.MakeRoom();
+    const auto [found, is_new] =
+        family.series.try_emplace(fits ? labels : Labels{{"overflow", "true"}});
+    Entry& entry = found->second;
+    if (is_new) entry.metric = std::make_shared<T>();
+    entry.asked = for_ever ? kForEver : std::max(entry.asked, ++turn_);
+    return std::get<std::shared_ptr<T>>(entry.metric);
   }
 
   void Visit(const std::function<void(const FamilyView&)>& visit) {
     MutexLock lock(mu_);
     for (const auto& [name, family] : families_) {
       visit({name, family.help, [&family = family](const auto& visit_series) {
-               for (const auto& [labels, metric] : family.series) {
-                 visit_series(ToSeries(labels, metric));
+               for (const auto& [labels, entry] : family.series) {
+                 visit_series(ToSeries(labels, entry.metric));
                }
              }});
     }
@@ -70,6 +87,7 @@ class Registry {
   }
 
   Mutex mu_;
+  uint64_t turn_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<std::string, Family> families_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -84,17 +102,26 @@ void LatencyHistogram::ObserveNs(int64_t ns) {
 }
 
 Counter& GetCounter(const std::string& name, const std::string& help, const Labels& labels) {
-  return Registry::Get().Find<Counter>(name, help, labels);
+  return *Registry::Get().Find<Counter>(name, help, labels, /*for_ever=*/true);
 }
 
 Gauge& GetGauge(const std::string& name, const std::string& help, const Labels& labels) {
-  return Registry::Get().Find<Gauge>(name, help, labels);
+  return *Registry::Get().Find<Gauge>(name, help, labels, /*for_ever=*/true);
 }
 
 LatencyHistogram& GetLatency(const std::string& name, const std::string& help,
                              const Labels& labels) {
-  return Registry::Get().Find<LatencyHistogram>(name, help, labels);
+  return *Registry::Get().Find<LatencyHistogram>(name, help, labels, /*for_ever=*/true);
 }
+
+template <typename T>
+std::shared_ptr<T> Hold(const std::string& name, const std::string& help, const Labels& labels) {
+  return Registry::Get().Find<T>(name, help, labels, /*for_ever=*/false);
+}
+template std::shared_ptr<Counter> Hold(const std::string&, const std::string&, const Labels&);
+template std::shared_ptr<Gauge> Hold(const std::string&, const std::string&, const Labels&);
+template std::shared_ptr<LatencyHistogram> Hold(const std::string&, const std::string&,
+                                                const Labels&);
 
 void VisitMetrics(const std::function<void(const FamilyView&)>& visit) {
   Registry::Get().Visit(visit);

@@ -1,12 +1,13 @@
 // Metrics a role keeps about itself, served as Prometheus text on /metrics (metrics_server.h).
 // Updating one costs an atomic add on a cache line that few threads share; looking one up by name
-// takes a lock, so keep the reference. Metrics live until the process ends.
+// takes a lock, so keep the reference. Metrics live until the process ends, but for those of Hold.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 namespace openefs::metrics {
@@ -59,5 +60,11 @@ Counter& GetCounter(const std::string& name, const std::string& help, const Labe
 Gauge& GetGauge(const std::string& name, const std::string& help, const Labels& labels = {});
 LatencyHistogram& GetLatency(const std::string& name, const std::string& help,
                              const Labels& labels = {});
+
+// The same for things that come and go. When a name has kMaxSeriesPerName, a new series takes the
+// place of the one that was asked for longest ago among those that nobody holds.
+template <typename Metric>
+std::shared_ptr<Metric> Hold(const std::string& name, const std::string& help,
+                             const Labels& labels);
 
 }  // namespace openefs::metrics

@@ -7,9 +7,9 @@
 #include <string>
 #include "common/log.h"
 #include "control/bootstrap.h"
+#include "control/follow_records.h"
 #include "control/jobs/job.h"
 #include "control/jobs/rewrite_run.h"
-#include "metadata/client/each_record.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -25,11 +25,17 @@ constexpr int64_t kBusyIntervalMs = 1'000;
 // File systems in a round, each with one list and one entry.
 constexpr size_t kStepsInRound = 64;
 
-// A file system that has a policy, or has had one, and with which this pass is not through.
-struct Open {
-  GroupId group = 0;
+// Of a file system that has a policy, or has had one.
+struct Policy {
+  FileSystemId fs = 0;
   pb::LifecyclePolicy policy;
   std::string zone;
+  int64_t due_ms = 0;  // monotonic: its next pass
+};
+
+// A file system with which its pass is not through.
+struct Open : Policy {
+  GroupId group = 0;
   std::string after;  // in its index
 };
 
@@ -37,41 +43,61 @@ class LifecycleJob final : public Job {
  public:
   const char* name() const override { return "lifecycle"; }
   int64_t interval_ms() const override { return kBusyIntervalMs; }
-  int64_t idle_interval_ms() const override { return pass_ms_; }
+  int64_t idle_interval_ms() const override { return kIntervalMs; }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
-  absl::Status ReadPolicies(JobContext& context);
+  absl::Status Follow(JobContext& context);
+  void Note(const metadata::Record& record);
+  void OpenDue(const JobContext& context);
   absl::StatusOr<RoundEnd> Step(JobContext& context, FileSystemId fs, Open* open);
   void MakePools(JobContext& context, const Open& open);
 
+  std::map<std::string, Policy> policies_;  // by the key of the record
+  uint64_t revision_ = UINT64_MAX;
   std::map<FileSystemId, Open> open_;
   FileSystemId last_ = 0;  // that had its step
   int64_t read_ms_ = 0;
-  int64_t pass_ms_ = kIntervalMs;
   std::set<Pool> tried_;  // since then
 };
 
 // Also in the middle of a long pass, so that other file systems and changed policies need not wait.
-absl::Status LifecycleJob::ReadPolicies(JobContext& context) {
+absl::Status LifecycleJob::Follow(JobContext& context) {
   read_ms_ = context.clock.MonotonicMs();
   tried_.clear();
-  std::map<FileSystemId, GroupId> groups;
-  for (const pb::FileSystem& each : context.cluster->file_systems())
-    groups[each.fs_id()] = each.groups(0);
   metadata::RecordStore records(&context.metadata, context.signal);
-  return metadata::ForEachRecord(records, efs_keys::AllFileSystems(), [&](const auto& record) {
-    pb::EfsFileSystem fs;
-    if (!fs.ParseFromString(record.value)) return absl::DataLossError(record.key);
-    if (fs.lifecycle().version() == 0 || fs.state() == pb::EFS_DELETING ||
-        !groups.contains(fs.fs_id())) {
-      open_.erase(fs.fs_id());
-    } else {
-      Open& open = open_[fs.fs_id()];
-      open = {groups[fs.fs_id()], fs.lifecycle(), fs.zone(), open.after};
-    }
-    return absl::OkStatus();
-  });
+  const absl::Status followed = FollowRecords(
+      records, efs_keys::AllFileSystems(), &revision_, [this] { policies_.clear(); },
+      [this](const metadata::Record& record) { Note(record); });
+  if (followed.ok()) OpenDue(context);
+  return followed;
+}
+
+void LifecycleJob::Note(const metadata::Record& record) {
+  pb::EfsFileSystem fs;
+  if (!fs.ParseFromString(record.value) || fs.lifecycle().version() == 0 ||
+      fs.state() == pb::EFS_DELETING) {
+    if (const auto gone = policies_.extract(record.key)) open_.erase(gone.mapped().fs);
+    return;
+  }
+  Policy& known = policies_[record.key];
+  const bool same = known.policy.version() == fs.lifecycle().version();
+  known = {fs.fs_id(), fs.lifecycle(), fs.zone(), same ? known.due_ms : 0};
+}
+
+// A file system waits until the cluster state has it.
+void LifecycleJob::OpenDue(const JobContext& context) {
+  if (policies_.empty()) return;
+  std::map<FileSystemId, GroupId> groups;
+  for (const pb::FileSystem& each : context.cluster->file_systems()) {
+    groups[each.fs_id()] = each.groups(0);
+  }
+  for (auto& [key, policy] : policies_) {
+    if (policy.due_ms > read_ms_ || !groups.contains(policy.fs)) continue;
+    policy.due_ms = read_ms_ + std::ssize(policies_) * kIntervalOfEachMs;
+    Open& open = open_[policy.fs];
+    open = {policy, groups[policy.fs], open.after};
+  }
 }
 
 // Without its pool a class takes no data: the files stay where they are.
@@ -89,12 +115,22 @@ void LifecycleJob::MakePools(JobContext& context, const Open& open) {
   }
 }
 
+// A pool that does not exist, and that the policy has no `days` for, does not count: no file can be
+// waiting for it.
+bool IsClosed(const pb::ClusterMap& map, const Pool& pool, uint32_t days) {
+  const auto is_of_pool = [&](const pb::PlacementGroup& group) { return Pool::Of(group) == pool; };
+  return !TakesRewrites(map, pool) &&
+         (days != 0 || std::ranges::any_of(map.placement_groups(), is_of_pool));
+}
+
 // kIdle: the pass is through with the file system. kDone: it waits for the files that move.
 absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs, Open* open) {
   const pb::ClusterMap& map = context.cluster->map();
   pb::ClosedClasses closed;
-  closed.set_ia(!TakesRewrites(map, {StorageClass::kInfrequentAccess, open->zone}));
-  closed.set_archive(!TakesRewrites(map, {StorageClass::kArchive, open->zone}));
+  closed.set_ia(
+      IsClosed(map, {StorageClass::kInfrequentAccess, open->zone}, open->policy.ia_after_days()));
+  closed.set_archive(
+      IsClosed(map, {StorageClass::kArchive, open->zone}, open->policy.archive_after_days()));
   pb::Operation list;
   *list.mutable_list_due_files()->mutable_closed() = closed;
   list.mutable_list_due_files()->set_fs_id(fs);
@@ -119,11 +155,10 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
 }
 
 absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
-  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= pass_ms_) {
-    const absl::Status read = ReadPolicies(context);
-    if (absl::IsFailedPrecondition(read)) return RoundEnd::kIdle;  // rules without records
-    if (!read.ok()) return read;
-    pass_ms_ = std::max(kIntervalMs, std::ssize(open_) * kIntervalOfEachMs);
+  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= kIntervalMs) {
+    const absl::Status followed = Follow(context);
+    if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // rules without records
+    if (!followed.ok()) return followed;
   }
   bool more = open_.size() > kStepsInRound;
   for (size_t steps = std::min(open_.size(), kStepsInRound); steps > 0; --steps) {

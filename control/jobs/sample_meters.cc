@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include "common/limits.h"
+#include "common/log.h"
 #include "control/follow_records.h"
 #include "control/jobs/job.h"
 #include "control/meter_gauges.h"
@@ -22,6 +23,8 @@ constexpr int64_t kIntervalMs = 2'000;
 // EFS samples every 15 minutes. The minute to spare is for a round that fails.
 constexpr int64_t kSampleEveryMs = 14 * 60'000;
 constexpr int64_t kSamplePatienceMs = 5'000;
+// A group that has not answered is left alone for so long, so that most rounds do not wait for it.
+constexpr int64_t kAskAgainMs = 30'000;
 // The gauges are read in passes, so many in each interval, however many file systems there are.
 constexpr size_t kReadsPerInterval = 256;
 constexpr int64_t kBetweenPassesMs = 6'000;
@@ -61,6 +64,7 @@ class SampleMetersJob final : public Job {
   metrics::GaugeTable gauges_{"file_system", MeterColumns()};
   std::vector<std::pair<GroupId, std::string>> unread_;  // ids that are left of this pass
   GroupId sampled_ = 0;                                  // last
+  std::map<GroupId, int64_t> resting_until_ms_;
   int64_t read_due_ms_ = 0;
 };
 
@@ -125,7 +129,9 @@ std::vector<Followed*> SampleMetersJob::FindDue(const JobContext& context) {
     if (one.due_ms <= now_ms) waiting.emplace(one.file_system.fs_id(), &one);
   }
   std::map<GroupId, std::vector<Followed*>> due;
+  std::erase_if(resting_until_ms_, [now_ms](const auto& each) { return each.second <= now_ms; });
   for (const pb::FileSystem& fs : context.cluster->file_systems()) {
+    if (resting_until_ms_.contains(fs.groups(0))) continue;
     for (auto [one, end] = waiting.equal_range(fs.fs_id()); one != end; ++one) {
       if (due[fs.groups(0)].size() < kMaxIoReports) due[fs.groups(0)].push_back(one->second);
     }
@@ -155,7 +161,12 @@ absl::StatusOr<RoundEnd> SampleMetersJob::Sample(JobContext& context) {
   const auto recorded =
       ExecuteWithin(kSamplePatienceMs, context.metadata, sampled_, SampleOf(due), context.signal);
   if (absl::IsUnimplemented(recorded.status())) return RoundEnd::kIdle;  // the rules are too old
-  if (!recorded.ok()) return recorded.status();
+  if (!recorded.ok()) {  // no error of the round: the runner's pause would end all groups' gauges
+    Log(LogLevel::kWarning, "control.meters_not_sampled",
+        {{"group", sampled_}, {"error", recorded.status().ToString()}});
+    resting_until_ms_[sampled_] = now_ms + kAskAgainMs;
+    return RoundEnd::kDone;
+  }
   for (Followed* one : due) one->due_ms = now_ms + kSampleEveryMs;
   context.items.Add(due.size());
   return std::ranges::any_of(followed_,

@@ -24,6 +24,14 @@ bool AddDue(const Transaction& txn, const pb::ListDueFiles& request, IdleQueue q
   return true;
 }
 
+// A whole window of files may be waiting for a class that has closed. They must not keep others
+// from the open one.
+bool IsBusy(const Transaction& txn, const pb::ListDueFiles& request) {
+  const bool has_closed = request.closed().ia() || request.closed().archive();
+  return UsageOf(txn, request.fs_id()).moving_files() + kMaxLifecycleFiles >
+         (has_closed ? 2 : 1) * kMaxMovingFiles;
+}
+
 }  // namespace
 
 pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& request,
@@ -32,8 +40,7 @@ pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& requ
   pb::DueFilesResult* list = result->mutable_due_files();
   list->set_policy_version(lifecycle.policy().version());
   list->set_unindexed(UnindexedInodes(context.txn, request.fs_id(), lifecycle) > 0);
-  list->set_busy(UsageOf(context.txn, request.fs_id()).moving_files() + kMaxLifecycleFiles >
-                 kMaxMovingFiles);
+  list->set_busy(IsBusy(context.txn, request));
   if (list->busy()) {
     list->set_after(request.after());
     return pb::FS_OK;

@@ -14,8 +14,9 @@
 namespace openefs::metadata {
 
 inline constexpr uint64_t kMsPerMinute = 60'000;
-// No more files of one file system begin to move to a colder class. A changed policy leaves so
-// many on their old way, and every pass over the merge queue stays short.
+// No more files of one file system begin to move to a colder class, or twice as many while a class
+// is closed. A changed policy leaves so many on their old way, and every pass over the merge queue
+// stays short.
 inline constexpr int64_t kMaxMovingFiles = 4'096;
 
 // Parts of the index. On disk: never renumber.

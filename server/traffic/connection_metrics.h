@@ -1,6 +1,7 @@
 // What /metrics says of one connection's requests, under EFS's names (docs/metering.md).
 #pragma once
 
+#include <memory>
 #include <string>
 #include "common/metrics/metrics.h"
 #include "server/traffic/activity.h"
@@ -12,7 +13,7 @@ namespace openefs::traffic {
 class ConnectionMetrics {
  public:
   ConnectionMetrics(const FlowSettings& settings, const std::string& address);
-  ~ConnectionMetrics() { connections_.Add(-1); }
+  ~ConnectionMetrics() { connections_->Add(-1); }
   ConnectionMetrics(const ConnectionMetrics&) = delete;
   ConnectionMetrics& operator=(const ConnectionMetrics&) = delete;
 
@@ -21,18 +22,18 @@ class ConnectionMetrics {
  private:
   ConnectionMetrics(const metrics::Labels& flow, const metrics::Labels& client);
 
-  metrics::Counter& metered_;
-  metrics::Counter& total_;
-  metrics::Counter& read_;
-  metrics::Counter& written_;
-  metrics::Counter& metadata_;
-  metrics::Counter& requests_;
-  metrics::Counter& client_requests_;
-  metrics::Counter& client_metered_;
-  metrics::LatencyHistogram& client_seconds_;
-  metrics::LatencyHistogram& seconds_;
-  metrics::LatencyHistogram& wait_seconds_;
-  metrics::Gauge& connections_;
+  const std::shared_ptr<metrics::Counter> metered_;
+  const std::shared_ptr<metrics::Counter> total_;
+  const std::shared_ptr<metrics::Counter> read_;
+  const std::shared_ptr<metrics::Counter> written_;
+  const std::shared_ptr<metrics::Counter> metadata_;
+  const std::shared_ptr<metrics::Counter> requests_;
+  const std::shared_ptr<metrics::Counter> client_requests_;
+  const std::shared_ptr<metrics::Counter> client_metered_;
+  const std::shared_ptr<metrics::LatencyHistogram> client_seconds_;
+  const std::shared_ptr<metrics::LatencyHistogram> seconds_;
+  const std::shared_ptr<metrics::LatencyHistogram> wait_seconds_;
+  const std::shared_ptr<metrics::Gauge> connections_;
 };
 
 }  // namespace openefs::traffic

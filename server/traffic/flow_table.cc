@@ -23,14 +23,15 @@ std::vector<std::shared_ptr<Flow>> FlowTable::All() {
 
 void FlowTable::Tell(pb::FrontEnd* front_end) {
   constexpr size_t kMostTold = 16;                // an eighth of kMaxFrontEndBytes
-  std::multimap<uint64_t, pb::Activity> busiest;  // by requests
+  std::multimap<uint64_t, pb::Activity> busiest;  // by metered bytes, as `openefs top` ranks them
   for (const std::shared_ptr<Flow>& flow : All()) {
     pb::Activity activity = flow->LastActivity();
-    if (const uint64_t requests = activity.requests())
-      busiest.emplace(requests, std::move(activity));
+    uint64_t bytes = 0;
+    for (const auto& client : activity.clients()) bytes += client.metered_bytes();
+    if (activity.requests() > 0) busiest.emplace(bytes, std::move(activity));
     if (busiest.size() > kMostTold) busiest.erase(busiest.begin());
   }
-  for (auto& [requests, activity] : busiest) *front_end->add_activity() = std::move(activity);
+  for (auto& [bytes, activity] : busiest) *front_end->add_activity() = std::move(activity);
 }
 
 }  // namespace openefs::traffic

@@ -47,6 +47,17 @@ TEST_CASE("label values without end share one series") {
         &GetCounter(name, "h", {{"overflow", "true"}}));
 }
 
+TEST_CASE("series that nobody holds any more make room for new ones, the oldest first") {
+  const auto hold = [](size_t client) {
+    return Hold<Counter>("openefs_test_held_total", "h", {{"client", std::to_string(client)}});
+  };
+  const std::shared_ptr<Counter> first = hold(0);
+  for (size_t i = 1; i < 2 * kMaxSeriesPerName; ++i) hold(i)->Add();
+  CHECK(hold(0) == first);
+  CHECK(hold(2 * kMaxSeriesPerName - 1)->Value() == 1);
+  CHECK(hold(1)->Value() == 0);
+}
+
 TEST_CASE("a duration lands in the bucket of its power of two") {
   const auto [ns, bucket] = GENERATE(table<int64_t, int>({
       {-5, 0},

@@ -1,5 +1,6 @@
 // The jobs lifecycle and merge_extents over the real state machine, with a clock that the test
 // moves.
+#include "metadata/store/lifecycle.h"
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include "common/blob_ids.h"
@@ -63,7 +64,7 @@ struct World {
     }
   }
 
-  void SetPolicy(uint32_t ia_days, uint32_t archive_days, bool back) {
+  void SetPolicy(uint32_t ia_days, uint32_t archive_days, bool back, int most_rounds = INT32_MAX) {
     policy.set_version(policy.version() + 1);
     policy.set_ia_after_days(ia_days);
     policy.set_archive_after_days(archive_days);
@@ -75,7 +76,7 @@ struct World {
                 .Change(metadata::RecordChange().Put(efs_keys::FileSystem("0", "fs"),
                                                      fs.SerializeAsString()))
                 .ok());
-    Settle();
+    Settle(most_rounds);
   }
 
   void Pass(int64_t hours) {
@@ -85,10 +86,10 @@ struct World {
   }
 
   // With new jobs, as after a crash.
-  void Settle() {
+  void Settle(int most_rounds = INT32_MAX) {
     const auto lifecycle = MakeLifecycleJob();
     const auto merge = MakeMergeExtentsJob([](FileSystemId) { return metadata::DataHome(); });
-    for (bool more = true; more;) {
+    for (bool more = true; more && most_rounds-- > 0;) {
       auto cluster = std::make_shared<pb::ClusterState>(*on.groups.State());
       cluster->add_file_systems()->set_fs_id(kFs);
       cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
@@ -311,6 +312,52 @@ TEST_CASE("life cycle: a class without data nodes does not keep files from the o
   world.Pass(1'000);
   CHECK(world.Usage().ia_files() == 1);
   CHECK(world.Usage().moving_files() == 0);
+}
+
+TEST_CASE("life cycle: nor do thousands of files that wait for such a class") {
+  World world;
+  for (int i = 0; i < 4'200; ++i) world.Make("a");
+  world.change_node_for_moves = [](pb::DataNode& node) { node.set_full(true); };
+  world.SetPolicy(0, 1, false);
+  world.names.AdvanceMs(25 * kHourMs);
+  world.blobs.now_ms += 25 * kHourMs;
+  world.Settle(/*most_rounds=*/20);
+  const int64_t stuck = world.Usage().moving_files();
+  REQUIRE(stuck > 4'000);
+  world.change_node_for_moves = [](auto&) {};
+  world.change_map = [](pb::ClusterMap& map) {
+    for (pb::PlacementGroup& group : *map.mutable_placement_groups()) {
+      if (Pool::Of(group).storage_class == kArchive) group.set_node_ids(0, 99);  // nobody
+    }
+  };
+  world.SetPolicy(1, 0, false, /*most_rounds=*/20);
+  CHECK(world.Usage().ia_files() == 4'200 - stuck);
+}
+
+TEST_CASE("life cycle: a changed policy does not wait for the next pass over many others") {
+  World world;
+  pb::EfsFileSystem fs;
+  fs.mutable_lifecycle()->set_version(1);
+  const auto store = [&](int number) {
+    const std::string key = efs_keys::FileSystem("0", std::to_string(number));
+    REQUIRE(
+        world.on.records.Change(metadata::RecordChange().Put(key, fs.SerializeAsString())).ok());
+  };
+  for (int i = 1; i <= 200; ++i) store(i);
+  fs.set_fs_id(kFs);
+  auto cluster = std::make_shared<pb::ClusterState>(*world.on.groups.State());
+  cluster->add_file_systems()->set_fs_id(kFs);
+  cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
+  world.on.job = MakeLifecycleJob();
+  for (uint64_t version = 1; version <= 2; ++version) {
+    fs.mutable_lifecycle()->set_version(version);
+    store(0);
+    while (world.on.RunWith(cluster).value() != RoundEnd::kIdle) {
+    }
+    const metadata::Transaction state(world.names.Snapshot());
+    CHECK(metadata::LifecycleOf(state, kFs).policy().version() == version);
+    CHECK(world.on.job->idle_interval_ms() == 10'000);
+  }
 }
 
 TEST_CASE("life cycle: moving files wait for a node that is down or full, and may be used") {

@@ -77,6 +77,30 @@ TEST_CASE_METHOD(Sampled, "meters are read in bounded rounds, and a deleted one 
   CHECK(CountGauges("openefs_efs_storage_bytes") == 299);
 }
 
+TEST_CASE_METHOD(Sampled,
+                 "a group that does not answer fails no round, and is left alone a while") {
+  struct SystemAlone final : metadata::MetadataClient {
+    void Execute(std::unique_ptr<pb::SegmentRequest> request,
+                 metadata::SegmentCallback done) override {
+      if (request->group() == kSystemGroup)
+        return groups->Execute(std::move(request), std::move(done));
+      samples += request->operations(0).has_record_io();
+      done(absl::UnavailableError("no leader"));
+    }
+    Groups* groups = nullptr;
+    int samples = 0;
+  } metadata;
+  metadata.groups = &groups;
+  Store();
+  const auto cluster = std::make_shared<pb::ClusterState>();
+  cluster->add_file_systems()->set_fs_id(file_system.fs_id());
+  cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
+  JobContext context{metadata, blobs, connect, clock, signal, cluster, items};
+  for (int round = 0; round < 20; ++round, clock.AdvanceMs(2'000))
+    CHECK(job->RunRound(context).ok());
+  CHECK(metadata.samples == 2);
+}
+
 TEST_CASE("gauges end with their time, and old ones do not come back") {
   metrics::GaugeTable table("key", {{"level", "help"}});
   table.ShowForMs(60'000);
