@@ -146,17 +146,20 @@ boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> ce
   co_return entered.ok() || !arrival->refused.empty();
 }
 
-// A front-end that is cut off from the system group may still reach files. An address rests for
-// longer before it is given to another mount target (control/jobs/release_addresses.cc). Those that
-// the front-end is configured with are nobody else's.
 bool ExportTable::IsReady() const {
   constexpr int64_t kLongMs = 10'000;
   return !records_.IsSilentFor(kLongMs);
 }
+
+// A front-end that is cut off from the system group may still reach files. An address rests for
+// longer before it is given to another mount target (control/jobs/release_addresses.cc). Those that
+// the front-end is configured with are nobody else's, but their master key may have been disabled.
 bool ExportTable::MayBeOutdated(const std::string& address) const {
   if (IsReady()) return false;
   const bool is_mount_target = records_.Find(efs_keys::Address(address)).revision != 0;
-  return is_mount_target || IsForMountTargets(address);
+  if (is_mount_target || IsForMountTargets(address)) return true;
+  const std::optional<Destination> to = DestinationOf(address);
+  return to && !to->file_system.data_keys().empty() && to->file_system.kms().empty();
 }
 
 std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {

@@ -1,5 +1,6 @@
 // File systems whose data is encrypted: what front-ends do when keys go and come.
 #include <catch2/catch.hpp>
+#include <future>
 #include <string>
 
 #include "common/random.h"
@@ -55,6 +56,32 @@ TEST_CASE("an encrypted file system waits while its key is disabled, and is lost
   Await([&] { return Root(client) == NFS4_OK; });
   zone.Change(metadata::RecordChange().Remove(efs_keys::KmsKey("master")));
   Await([&] { return Root(client) == NFS4ERR_IO; });
+}
+
+TEST_CASE("a front-end that cannot hear of a disabled key serves at its own address no more") {
+  using Fate = LocalMetadata::Fate;
+  EncryptedZone zone;
+  zone.Edit<pb::EfsFileSystem>(efs_keys::FileSystem(kAccount, "fs-2"), [&](auto& fs) {
+    const auto key = metadata::MasterKey::Open(*kRoot, zone.master);  // either may be the oldest
+    fs.set_master_key("master");
+    fs.add_data_keys(key->Encrypt(kDataKey, metadata::DataKeyContext("fs-2", 0)));
+  });
+  NfsClient client(zone.port());
+  client.Mount();
+  zone.PutMaster(pb::KmsKey::DISABLED);
+  Await([&] { return Root(client) == NFS4ERR_DELAY; });
+  zone.PutMaster(pb::KmsKey::ENABLED);
+  Await([&] { return Root(client) == NFS4_OK; });
+  zone.metadata->SetFate(
+      [](const auto& request) {
+        return request.group() == kSystemGroup ? Fate::kRefuse : Fate::kServe;
+      },
+      /*of_all=*/true);
+  std::this_thread::sleep_for(std::chrono::milliseconds(10'500));
+  auto root = std::async(std::launch::async, [&] { return Root(client); });
+  CHECK(root.wait_for(std::chrono::milliseconds(300)) == std::future_status::timeout);
+  zone.metadata->SetFate(nullptr);
+  CHECK(root.get() == NFS4_OK);
 }
 
 TEST_CASE("data is written and read with the file system's key") {
