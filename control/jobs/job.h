@@ -79,6 +79,7 @@ std::unique_ptr<Job> MakeSampleMetersJob();
 // `role_authority`: the certificate (PEM) by which the roles know each other; empty: they call in
 // clear.
 std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_authority);
+std::unique_ptr<Job> MakeRewrapDataKeysJob(RootKeyPtr root_key);
 class ReplicaAdmin;
 using ConnectReplicas = std::function<std::unique_ptr<ReplicaAdmin>(std::shared_ptr<StopSignal>)>;
 std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect);

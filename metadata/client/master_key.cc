@@ -45,12 +45,17 @@ std::string MasterKey::Encrypt(std::string_view secret, std::string_view context
 
 absl::StatusOr<std::string> MasterKey::Decrypt(std::string_view encrypted,
                                                std::string_view context) const {
-  Index index = 0;
-  if (encrypted.size() > sizeof(index)) std::memcpy(&index, encrypted.data(), sizeof(index));
-  if (encrypted.size() <= sizeof(index) || index >= materials_.size()) {
+  const size_t index = MaterialOf(encrypted);
+  if (encrypted.size() <= sizeof(Index) || index >= materials_.size()) {
     return absl::DataLossError("a secret that this key does not open");
   }
-  return materials_[index].Open(encrypted.substr(sizeof(index)), context);
+  return materials_[index].Open(encrypted.substr(sizeof(Index)), context);
+}
+
+size_t MasterKey::MaterialOf(std::string_view encrypted) {
+  Index index = 0;
+  if (encrypted.size() > sizeof(index)) std::memcpy(&index, encrypted.data(), sizeof(index));
+  return index;
 }
 
 bool SealAnew(const SealingKey& root, pb::KmsKey* record) {

@@ -27,6 +27,9 @@ class MasterKey {
   // DATA_LOSS: this key has not encrypted it, or not in this context.
   absl::StatusOr<std::string> Decrypt(std::string_view encrypted, std::string_view context) const;
 
+  // Which material has encrypted a secret, counted from 0.
+  static size_t MaterialOf(std::string_view encrypted);
+
  private:
   std::vector<SealingKey> materials_;
 };

@@ -36,6 +36,11 @@ absl::StatusOr<std::string> OwnKms::OpenDataKey(const pb::EfsFileSystem& file_sy
   const absl::StatusOr<MasterKey> opened = MasterKey::Open(*root_, *record);
   // Other hosts have the right one.
   if (!opened.ok()) return absl::UnavailableError("root_key_file holds another cluster's key");
+  // The news of a rotation may come after that of the data key which was encrypted anew.
+  if (MasterKey::MaterialOf(file_system.data_keys(version)) >=
+      static_cast<size_t>(record->materials_size())) {
+    return absl::UnavailableError(absl::StrCat("its key ", id, " was rotated a moment ago"));
+  }
   absl::StatusOr<std::string> key =
       opened->Decrypt(file_system.data_keys(version),
                       DataKeyContext(file_system.id(), static_cast<size_t>(version)));

@@ -13,8 +13,8 @@ constexpr int kMaxMaterials = 11;  // ten rotations, as in KMS
 
 }  // namespace
 
-// From now on new material encrypts. The old one stays for what it has encrypted, so that nothing
-// needs to be encrypted anew.
+// From now on new material encrypts. The old one stays for the ciphertexts that users have. The job
+// rewrap_data_keys encrypts the keys of file systems anew.
 ApiResult RotateKeyOnDemand(const Call& call) {
   FoundKey found = FindKeyToChange(call, call.input.Text("KeyId"));
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
