@@ -13,13 +13,10 @@ namespace {
 
 using Result = absl::StatusOr<pb::OperationResult>;
 
-Result LastResult(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
-  if (!response.ok()) return response.status();
-  if ((*response)->results().empty()) return absl::InternalError("no result came back");
-  pb::OperationResult& last = *(*response)->mutable_results()->rbegin();
-  switch (last.error()) {
+Result MeaningOf(pb::OperationResult result) {
+  switch (result.error()) {
     case pb::FS_OK:
-      return std::move(last);
+      return result;
     case pb::FS_NOENT:
     case pb::FS_NOTDIR:
     case pb::FS_STALE:
@@ -27,8 +24,14 @@ Result LastResult(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response)
     case pb::FS_NOTSUPP:
       return absl::UnimplementedError("The cluster needs `openefs cluster upgrade` for this.");
     default:
-      return absl::FailedPreconditionError("refused: " + pb::FsError_Name(last.error()));
+      return absl::FailedPreconditionError("refused: " + pb::FsError_Name(result.error()));
   }
+}
+
+Result LastResult(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
+  if (!response.ok()) return response.status();
+  if ((*response)->results().empty()) return absl::InternalError("no result came back");
+  return MeaningOf(std::move(*(*response)->mutable_results()->rbegin()));
 }
 
 }  // namespace
@@ -103,11 +106,9 @@ std::vector<Result> ExecuteEachWithin(int64_t patience_ms, metadata::MetadataCli
 
 Result ExecuteWithin(int64_t patience_ms, metadata::MetadataClient& client, GroupId group,
                      pb::Operation operation, std::shared_ptr<StopSignal> signal) {
-  std::vector<pb::SegmentRequest> one(1);
-  one.front().set_group(group);
-  *one.front().add_operations() = std::move(operation);
-  return std::move(
-      ExecuteEachWithin(patience_ms, client, std::move(one), std::move(signal)).front());
+  Result result =
+      metadata::ExecuteOneWithin(patience_ms, signal, client, group, std::move(operation));
+  return result.ok() ? MeaningOf(*std::move(result)) : result;
 }
 
 absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
