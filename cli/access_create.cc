@@ -4,18 +4,18 @@
 #include <memory>
 
 #include "cli/command.h"
-#include "cli/roles/access_keys.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/find_root_key.h"
 #include "cli/roles/report.h"
 #include "common/files.h"
+#include "control/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {
 
 struct CreateOptions {
   ClusterLocation location;
-  NewAccessKey key;
+  control::NewAccessKey key;
   std::string policy_file;
   bool once = false;
 };
@@ -31,8 +31,9 @@ int RunCreate(CreateOptions options) {
   metadata::RecordStore records(cluster->client.get());
   const auto root_key = FindRootKey(options.location, records);
   if (!root_key.ok()) return ReportError(root_key.status());
-  const auto key = options.once ? FindOrMakeAccessKey(records, root_key->get(), options.key)
-                                : MakeAccessKey(records, root_key->get(), options.key);
+  const auto key = options.once
+                       ? control::FindOrMakeAccessKey(records, root_key->get(), options.key)
+                       : control::MakeAccessKey(records, root_key->get(), options.key);
   if (!key.ok()) return ReportError(key.status());
   std::printf("export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s\n", key->id().c_str(),
               key->secret().c_str());

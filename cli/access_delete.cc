@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "cli/command.h"
-#include "cli/roles/access_keys.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "control/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {
@@ -19,7 +19,7 @@ int RunDelete(const DeleteOptions& options) {
   const auto cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return ReportError(cluster.status());
   metadata::RecordStore records(cluster->client.get());
-  const absl::Status removed = RemoveAccessKey(records, options.id);
+  const absl::Status removed = control::RemoveAccessKey(records, options.id);
   return removed.ok() ? 0 : ReportError(removed);
 }
 

@@ -3,10 +3,10 @@
 #include <memory>
 
 #include "cli/command.h"
-#include "cli/roles/access_keys.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "cli/roles/table.h"
+#include "control/access_key_admin.h"
 
 namespace openefs::cli {
 namespace {
@@ -15,7 +15,7 @@ int RunList(const ClusterLocation& location) {
   const auto cluster = ConnectToCluster(location);
   if (!cluster.ok()) return ReportError(cluster.status());
   metadata::RecordStore records(cluster->client.get());
-  const auto keys = ListAccessKeys(records);
+  const auto keys = control::ListAccessKeys(records);
   if (!keys.ok()) return ReportError(keys.status());
   Table table({"ACCESS KEY", "USER", "ACCOUNT", "MAY DO"});
   for (const pb::EfsAccessKey& key : *keys) {

@@ -178,7 +178,8 @@ absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostR
   const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
   if (!authority.ok()) return authority.status();
   const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
-      *cluster->client, *authority, {address}, options.token_hours * kHourMs, options.hosts - 1);
+      *cluster->client, *authority, {address},
+      {.lasts_ms = options.token_hours * kHourMs, .hosts = options.hosts - 1});
   if (!token.ok()) return token.status();
   return token->ToString();
 }

@@ -80,7 +80,8 @@ absl::StatusOr<std::string> HostId(const std::string& config_dir) {
 
 class Join {
  public:
-  explicit Join(const JoinOptions& options) : options_(options) {}
+  explicit Join(JoinOptions options)
+      : names_roles_(!options.host.roles.empty()), options_(std::move(options)) {}
 
   absl::Status Run() {
     if (absl::Status prepared = Prepare(); !prepared.ok()) return prepared;
@@ -105,6 +106,7 @@ class Join {
     absl::StatusOr<control::JoinToken> token = control::JoinToken::Parse(options_.token);
     if (!token.ok()) return token.status();
     token_ = *std::move(token);
+    if (!names_roles_) options_.host.roles = token_.roles;
     absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options_.host.config_dir);
     if (!roles.ok()) return roles.status();
     roles_ = *std::move(roles);
@@ -213,7 +215,9 @@ class Join {
   // case.
   absl::Status TakeMetadata() {
     if (FindHostRole(roles_, Role::kMetadata) != nullptr) return absl::OkStatus();
-    bool ours = !options_.host.roles.empty();
+    if (!Wants(options_.host, Role::kMetadata)) return absl::OkStatus();
+    bool ours =
+        names_roles_ || options_.host.roles.size() == 1;  // or the token is for nothing else
     if (!ours) {
       const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
       if (!config.ok()) return absl::OkStatus();
@@ -282,7 +286,8 @@ class Join {
     }
   }
 
-  const JoinOptions& options_;
+  const bool names_roles_;  // the command does; otherwise `options_` gets those of the token
+  JoinOptions options_;
   control::JoinToken token_;
   std::string address_;
   std::vector<HostRole> roles_;

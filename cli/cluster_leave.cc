@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/command.h"
+#include "cli/host/drop_in.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/start_roles.h"
@@ -31,7 +33,44 @@ namespace {
 struct LeaveOptions {
   HostOptions host;
   bool force = false;
+  bool removed = false;
 };
+
+// The root key stays, and all data: whoever is sure removes them.
+absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& roles) {
+  std::vector<std::string> left;
+  for (const HostRole& role : roles) {
+    if (absl::Status removed = RemoveDropIn(host, role); !removed.ok()) return removed;
+    std::error_code error;
+    std::filesystem::remove(ConfigPath(host.config_dir, role.name), error);
+    if (error) return absl::PermissionDeniedError(role.name + ".yaml: " + error.message());
+    if (!role.config.certificate.empty()) std::filesystem::remove(role.config.certificate, error);
+    if (!role.config.data_dir.empty()) left.push_back(role.config.data_dir);
+  }
+  std::printf("this host is out of the cluster; nobody needs any more what is in\n");
+  for (const std::string& directory : left) std::printf("  %s\n", directory.c_str());
+  return absl::OkStatus();
+}
+
+// Data nodes may not change the cluster, nor ask what it still keeps on them.
+absl::Status LeaveWithDisksAlone(const LeaveOptions& options, const std::vector<HostRole>& roles) {
+  std::vector<std::string> units;
+  std::vector<NodeId> nodes;
+  for (const HostRole& role : roles) {
+    units.push_back(role.Unit());
+    nodes.push_back(role.config.node_id);
+  }
+  if (!options.removed) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a host with data nodes alone may not change the cluster: on another host run `openefs "
+        "cluster drain --node N` and `openefs cluster remove --node N` for ",
+        absl::StrJoin(nodes, ", "), ", and then here `openefs cluster leave --removed`"));
+  }
+  if (UnitsAreMeant(options.host)) {
+    if (absl::Status stopped = DisableUnits(units); !stopped.ok()) return stopped;
+  }
+  return RemoveFiles(options.host, roles);
+}
 
 class Leave {
  public:
@@ -56,7 +95,7 @@ class Leave {
     for (const Role role : {Role::kControl, Role::kMetadata}) {
       if (absl::Status stopped = Stop(role); !stopped.ok()) return stopped;
     }
-    return RemoveFiles();
+    return RemoveFiles(options_.host, roles_);
   }
 
  private:
@@ -173,21 +212,6 @@ class Leave {
     return control::LeaveMetadataPlace(records, own->config.rpc_listen);
   }
 
-  // The root key stays, and all data: whoever is sure removes them.
-  absl::Status RemoveFiles() const {
-    std::vector<std::string> left;
-    for (const HostRole& role : roles_) {
-      std::error_code error;
-      std::filesystem::remove(ConfigPath(options_.host.config_dir, role.name), error);
-      if (error) return absl::PermissionDeniedError(role.name + ".yaml: " + error.message());
-      if (!role.config.certificate.empty()) std::filesystem::remove(role.config.certificate, error);
-      if (!role.config.data_dir.empty()) left.push_back(role.config.data_dir);
-    }
-    std::printf("this host is out of the cluster; nobody needs any more what is in\n");
-    for (const std::string& directory : left) std::printf("  %s\n", directory.c_str());
-    return absl::OkStatus();
-  }
-
   const LeaveOptions& options_;
   const std::vector<HostRole> roles_;
   const ClusterConnection cluster_;
@@ -199,7 +223,7 @@ absl::Status LeaveCluster(const LeaveOptions& options) {
   absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
   const absl::StatusOr<std::string> config = AdminConfig(options.host.config_dir);
-  if (!config.ok()) return config.status();
+  if (!config.ok()) return roles->empty() ? config.status() : LeaveWithDisksAlone(options, *roles);
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
   if (!cluster.ok()) return cluster.status();
   return Leave(options, *std::move(roles), *std::move(cluster), *config).Run();
@@ -220,6 +244,8 @@ void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code) {
                                            "others first, its clients go on there");
   leave->add_flag("--force", options->force,
                   "Also if nobody can take its data, which others must have then");
+  leave->add_flag("--removed", options->removed,
+                  "For a host with data nodes alone: another host has taken them out already");
   leave->add_option("--config-dir", options->host.config_dir, "Where the configuration is kept")
       ->capture_default_str();
   leave->callback([options, exit_code] { *exit_code = RunClusterLeave(*options); });

@@ -16,6 +16,7 @@
 #include "cli/host/units.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/role_security.h"
 #include "common/clock.h"
 #include "common/host_port.h"
 #include "common/log.h"
@@ -109,6 +110,11 @@ absl::Status Restart(const RestartOptions& options) {
   if (!all.ok()) return all.status();
   const std::vector<RoleToRestart> roles = FindRoles(*all);
   if (roles.empty()) return absl::OkStatus();
+  for (const auto& [role, runs] : roles) {  // one that would not start again is not stopped
+    const absl::Status fit =
+        CheckEncrypts(role.config, ConfigPath(options.host.config_dir, role.name));
+    if (!fit.ok()) return fit;
+  }
   const absl::StatusOr<std::string> config = AdminConfig(options.host.config_dir);
   if (!config.ok()) {
     return absl::FailedPreconditionError(

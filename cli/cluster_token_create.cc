@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/command.h"
+#include "cli/host/host_options.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/find_root_key.h"
 #include "cli/roles/report.h"
@@ -21,6 +22,7 @@ struct TokenOptions {
   ClusterLocation location;
   int64_t lasts_s = 24 * 3600;
   uint32_t hosts = 1;
+  std::vector<std::string> roles;
 };
 
 absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
@@ -41,8 +43,9 @@ absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   if (!config.ok()) return config.status();
   const absl::StatusOr<std::string> authority = ReadSmallFile(config->cluster_ca);
   if (!authority.ok()) return authority.status();
-  return control::CreateJoinToken(*cluster->client, *authority, members, options.lasts_s * 1'000,
-                                  options.hosts);
+  return control::CreateJoinToken(
+      *cluster->client, *authority, members,
+      {.lasts_ms = options.lasts_s * 1'000, .hosts = options.hosts, .roles = options.roles});
 }
 
 int RunTokenCreate(const TokenOptions& options) {
@@ -59,7 +62,7 @@ void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code) {
   CLI::App* create = token.add_subcommand(
       "create",
       "Prints a token with which another host can join. Keep it secret: whoever has it can "
-      "get the cluster's root key");
+      "get the cluster's root key, unless it is for --roles datanode");
   AddClusterLocationOptions(*create, &options->location);
   const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
   create->add_option("--for", options->lasts_s, "How long it is good for: 90s, 15m, 2h, 30d (24h)")
@@ -67,6 +70,7 @@ void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code) {
   create->add_option("--hosts", options->hosts, "How many hosts may use it; 0: any number")
       ->check(CLI::Range(0u, control::kMaxTokenHosts))
       ->capture_default_str();
+  AddRolesOption(*create, "The roles that it admits (all if left out)", &options->roles);
   create->callback([options, exit_code] { *exit_code = RunTokenCreate(*options); });
 }
 

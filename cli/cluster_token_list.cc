@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
@@ -24,10 +25,10 @@ int RunTokenList(const ClusterLocation& location) {
   if (!cluster.ok()) return ReportError(cluster.status());
   const auto tokens = control::ListJoinTokens(*cluster->client);
   if (!tokens.ok()) return ReportError(tokens.status());
-  Table table({"TOKEN", "LEFT", "HOSTS LEFT"});
+  Table table({"TOKEN", "ROLES", "LEFT", "HOSTS LEFT"});
   for (const control::TokenInfo& token : *tokens) {
-    table.Add({token.id, Left(token.left_ms),
-               token.hosts_left ? absl::StrCat(*token.hosts_left) : "any"});
+    table.Add({token.id, token.roles.empty() ? "all" : absl::StrJoin(token.roles, ","),
+               Left(token.left_ms), token.hosts_left ? absl::StrCat(*token.hosts_left) : "any"});
   }
   table.Print();
   return 0;

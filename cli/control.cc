@@ -62,9 +62,10 @@ class ControlProcess final : public RunningRole {
     control::Network network =
         control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
     if (config.kms) network.kms = config.kms->endpoint;
-    api_ = std::make_unique<ApiRole>(client_.get(), MetadataAddresses(config), security_,
-                                     std::move(network), config.api_limits, root_key_, kms_,
-                                     ListenAt(config.api_listen));
+    api_ = std::make_unique<ApiRole>(
+        client_.get(), MetadataAddresses(config), security_, std::move(network), config.api_limits,
+        root_key_, kms_, ListenAt(config.api_listen),
+        metadata::CertificateSource{config.tls_certificate, config.tls_key});
     return api_->Start();
   }
 

@@ -1,4 +1,4 @@
-// `openefs fs ca`: the certificate that clients need to trust front-ends.
+// `openefs fs ca`: the certificate that clients need to trust front-ends and API servers.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>
@@ -29,8 +29,9 @@ int RunFsCa(const ClusterLocation& location) {
 
 void AddFsCaCommand(CLI::App& fs, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* ca = fs.add_subcommand(
-      "ca", "Prints the certificate by which clients know the cluster's front-ends (PEM)");
+  CLI::App* ca = fs.add_subcommand("ca",
+                                   "Prints the certificate by which clients know the cluster's "
+                                   "front-ends and API servers (PEM)");
   AddClusterLocationOptions(*ca, location.get());
   ca->callback([location, exit_code] { *exit_code = RunFsCa(*location); });
 }

@@ -7,8 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
-#include "cli/roles/find_kms.h"
-#include "cli/roles/find_root_key.h"
 #include "cli/roles/fs_settings.h"
 #include "cli/roles/mount_targets.h"
 #include "common/random.h"
@@ -71,12 +69,7 @@ absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
         "(docs/operations.md), or add --no-mount-targets");
   }
   if (!options.no_encryption) {
-    auto root_key = FindRootKey(options.location, calls.records());
-    if (!root_key.ok()) return root_key.status();
-    calls.SetRootKey(*std::move(root_key));
-    auto kms = FindKms(options.location);
-    if (!kms.ok()) return kms.status();
-    calls.SetOutsideKms(*std::move(kms));
+    if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
   const auto created = calls.Call("CreateFileSystem", Request(options));
   if (!created.ok()) return created.status();

@@ -40,6 +40,7 @@ absl::StatusOr<std::string> DescribeKeyChange(EfsCalls& calls, const std::string
 absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
+  calls.FindKeys(options.location).IgnoreError();  // then nothing is said of its key's state
   const boost::json::object which = {{"FileSystemId", *id}};
   auto found = calls.List("DescribeFileSystems", "FileSystems", which);
   if (!found.ok()) return found.status();
@@ -64,6 +65,8 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
       TextOf(file_system, "Name").c_str(), TextOf(file_system, "LifeCycleState").c_str(),
       TextOf(file_system.at("SizeInBytes"), "Value").c_str(),
       key.empty() ? "none, it is not encrypted" : key.c_str(), TextOf(file_system, "Tags").c_str());
+  const std::string problem = TextOf(file_system, "KeyProblem");
+  if (!problem.empty()) std::printf("PROBLEM %s\n", problem.c_str());
   if (!key_change->empty()) std::printf("data key %s\n", key_change->c_str());
   PrintMeter(file_system, *meter);
   PrintMountLines(*targets, calls.network().nfs_port);

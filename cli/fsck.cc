@@ -11,12 +11,13 @@
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
-#include "cli/roles/data_check.h"
+#include "cli/roles/remote_blobs.h"
 #include "cli/roles/report.h"
 #include "common/calls/channel.h"
 #include "common/config/role_config.h"
 #include "common/crypto/root_key.h"
 #include "common/limits.h"
+#include "control/data_check.h"
 #include "control/fragment_places.h"
 #include "control/record_check.h"
 #include "metadata/client/record_store.h"
@@ -239,9 +240,10 @@ const char* StateOf(const pb::ClusterMap& map, NodeId id) {
 
 int CheckBlobData(const FsckOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
-  const absl::StatusOr<DataCheck> check = cluster.ok()
-                                              ? CheckData(*cluster->client, cluster->security)
-                                              : absl::StatusOr<DataCheck>(cluster.status());
+  const absl::StatusOr<control::DataCheck> check =
+      cluster.ok() ? control::CheckData(*cluster->client, *MakeRemoteBlobClient(cluster->security),
+                                        RemoteDataNodes(cluster->security))
+                   : absl::StatusOr<control::DataCheck>(cluster.status());
   if (!check.ok()) {
     (void)ReportError(check.status());
     return kNotChecked;

@@ -24,10 +24,10 @@ endif()
 set(OPENEFS_COMMON_DEPS
   Threads::Threads absl::status absl::statusor absl::strings absl::any_invocable absl::flat_hash_map
   absl::flat_hash_set absl::btree absl::synchronization absl::span absl::inlined_vector
-  spdlog::spdlog gRPC::grpc++ prometheus-cpp::pull yaml-cpp OpenSSL::Crypto PkgConfig::ISAL
+  spdlog::spdlog gRPC::grpc++ prometheus-cpp::pull yaml-cpp OpenSSL::SSL PkgConfig::ISAL
   Boost::headers)
 set(OPENEFS_REPLICATION_DEPS PkgConfig::ISAL)
 set(OPENEFS_METADATA_DEPS RocksDB::rocksdb-shared)
 set(OPENEFS_DATASTORE_DEPS RocksDB::rocksdb-shared PkgConfig::ISAL)
-set(OPENEFS_SERVER_DEPS Boost::headers PkgConfig::TIRPC OpenSSL::SSL)
+set(OPENEFS_SERVER_DEPS Boost::headers PkgConfig::TIRPC)
 set(OPENEFS_CONTROL_DEPS Boost::headers CURL::libcurl)

@@ -132,7 +132,8 @@ class FrontEndImpl final : public FrontEnd {
                                                     server_.get(), &services_->metadata(), clock_);
     }
     const auto tls = std::make_shared<TlsSwitch>(
-        tls::CertificateSource{options_.tls_certificate, options_.tls_key, {}, options_.root_key},
+        metadata::CertificateSource{
+            options_.tls_certificate, options_.tls_key, {}, options_.root_key},
         options_.dns_suffix, server_.get(), &services_->metadata());
     return std::make_unique<ExportTable>(
         services_.get(), options_.root_key, options_.outside_kms, configured, server_->port(),

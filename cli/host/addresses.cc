@@ -8,10 +8,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <climits>
 #include <functional>
 #include <memory>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -100,6 +103,21 @@ absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
   ::freeaddrinfo(found);
   if (!own.empty()) return own;
   return absl::UnavailableError(absl::StrCat(peer, ": this host has no way there"));
+}
+
+std::vector<std::string> NamesOfServer(const std::string& address) {
+  std::vector<std::string> names = {"localhost"};
+  char own[HOST_NAME_MAX + 1] = {};
+  const auto fits_dns = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '.'; };
+  if (::gethostname(own, HOST_NAME_MAX) == 0 && absl::ascii_isalpha(own[0]) &&
+      std::ranges::all_of(std::string_view(own), fits_dns)) {
+    names.emplace_back(own);
+  }
+  if (address != "0.0.0.0") names.push_back(address);
+  ForEachAddress([&](const ifaddrs& entry, const std::string& found) {
+    if (address == "0.0.0.0" && entry.ifa_addr->sa_family == AF_INET) names.push_back(found);
+  });
+  return names;
 }
 
 std::string FindInterface(const std::string& address) {

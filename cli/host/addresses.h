@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/config/role_config.h"
@@ -27,6 +28,10 @@ bool IsNumeric(const std::string& host);
 // The address of this host from which packets go to `peer` (host:port); with "": the only address
 // that others can reach. FAILED_PRECONDITION: there are several, which the line names, or none.
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer);
+
+// By which clients may call a server that listens on `address`, which may be "0.0.0.0": addresses,
+// "localhost" and the host's name.
+std::vector<std::string> NamesOfServer(const std::string& address);
 
 // The network interface that has the address; "": none has, or only the loopback interface.
 std::string FindInterface(const std::string& address);

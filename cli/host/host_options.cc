@@ -6,6 +6,12 @@
 
 namespace openefs::cli {
 
+void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std::string>* roles) {
+  command.add_option("--roles", *roles, help)
+      ->delimiter(',')
+      ->check(CLI::IsMember({"metadata", "datanode", "frontend", "control"}));
+}
+
 void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option("--az", options->az, "Zone of this host, such as az-a")->required();
   command.add_option("--disk", options->disks,
@@ -20,12 +26,10 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
       "--address", options->address,
       "Address under which other hosts and clients reach this one (found out if left "
       "out)");
-  command
-      .add_option("--roles", options->roles,
-                  "What this host does: metadata, datanode, frontend, control (all if left out, "
-                  "metadata where its zone has none)")
-      ->delimiter(',')
-      ->check(CLI::IsMember({"metadata", "datanode", "frontend", "control"}));
+  AddRolesOption(command,
+                 "What this host does (if left out all that the token admits, metadata where its "
+                 "zone has none)",
+                 &options->roles);
   command.add_option("--nfs-port", options->nfs_port, "Where clients mount")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();

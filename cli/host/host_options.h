@@ -26,4 +26,7 @@ struct HostOptions {
 
 void AddHostOptions(CLI::App& command, HostOptions* options);
 
+// --roles, which takes names of roles.
+void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std::string>* roles);
+
 }  // namespace openefs::cli

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/host/addresses.h"
+#include "cli/host/drop_in.h"
 #include "cli/host/root_key_file.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
@@ -22,11 +23,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kDataNodePrefix[] = "datanode-";
-
-bool Wants(const HostOptions& options, Role role) {
-  const auto& roles = options.roles;
-  return roles.empty() || std::find(roles.begin(), roles.end(), RoleName(role)) != roles.end();
-}
 
 // Of a role that has files of its own, only an empty directory is taken.
 absl::Status CheckIsFree(const std::string& directory) {
@@ -97,20 +93,12 @@ absl::Status MakeDirectory(const std::string& directory) {
   return absl::PermissionDeniedError(directory + ": cannot be given to the user openefs");
 }
 
-// What systemd needs to know of a disk that is mounted elsewhere: it may be written to, and as long
-// as it is not mounted it must not look like an empty one.
-absl::Status WriteDropIn(const HostRole& role) {
-  const std::string directory = absl::StrCat("/etc/systemd/system/", role.Unit(), ".service.d");
-  std::error_code error;
-  fs::create_directories(directory, error);
-  if (error) return absl::PermissionDeniedError(absl::StrCat(directory, ": ", error.message()));
-  return WriteFileDurably(
-      directory + "/disk.conf",
-      absl::StrCat("[Unit]\nRequiresMountsFor=\"", role.config.data_dir,
-                   "\"\n[Service]\nReadWritePaths=\"", role.config.data_dir, "\"\n"));
-}
-
 }  // namespace
+
+bool Wants(const HostOptions& options, Role role) {
+  const auto& roles = options.roles;
+  return roles.empty() || std::find(roles.begin(), roles.end(), RoleName(role)) != roles.end();
+}
 
 std::string HostRole::Unit() const {
   if (config.role != Role::kDataNode) return "openefs-" + name;
@@ -204,17 +192,12 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
 
 absl::Status WriteHostRole(const HostOptions& options, HostRole* role) {
   const std::string path = ConfigPath(options.config_dir, role->name);
-  const bool usual = HostOptions().data_dir == options.data_dir;
-  const bool own_disk = !absl::StartsWith(role->config.data_dir, options.data_dir + "/");
-  if (role->config.role == Role::kDataNode && own_disk) {
-    if (absl::Status made = MakeDirectory(role->config.data_dir); !made.ok()) return made;
-    if (usual && fs::exists("/etc/systemd/system")) {
-      if (absl::Status written = WriteDropIn(*role); !written.ok()) return written;
-    }
+  const fs::path members = fs::path(role->config.members_file).parent_path();
+  for (const std::string& directory : {role->config.data_dir, members.string()}) {
+    if (directory.empty() || directory.starts_with(HostOptions().data_dir + "/")) continue;
+    if (absl::Status made = MakeDirectory(directory); !made.ok()) return made;
   }
-  if (!usual) {
-    if (absl::Status made = MakeDirectory(options.data_dir + "/members"); !made.ok()) return made;
-  }
+  if (absl::Status told = WriteDropIn(options, *role); !told.ok()) return told;
   const absl::Status written = WriteFileDurably(
       path, absl::StrCat("# openefs ", RoleName(role->config.role),
                          "; every key is in /usr/share/doc/openefs/operations.md\n",

@@ -43,4 +43,7 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
 // Makes the data directory, where it is not systemd that does, and then the file.
 absl::Status WriteHostRole(const HostOptions& options, HostRole* role);
 
+// Whether the options let the host have this role.
+bool Wants(const HostOptions& options, Role role);
+
 }  // namespace openefs::cli

@@ -24,6 +24,19 @@ absl::StatusOr<std::string> PathIn(const std::string& config_dir) {
   return (fs::absolute(config_dir) / "root-key").string();
 }
 
+bool Opens(const SealingKey& opener, const SealingKey& sealer) {
+  return opener.Open(sealer.Seal("", "same key"), "same key").ok();
+}
+
+// Also for a file that is there already: the command that wrote it may have been killed before
+// this.
+absl::StatusOr<std::string> HandOver(const std::string& path) {
+  if (absl::Status given = GiveToRoles(path); !given.ok()) return given;
+  if (absl::Status synced = SyncDirectory(fs::path(path).parent_path()); !synced.ok())
+    return synced;
+  return path;
+}
+
 }  // namespace
 
 absl::Status GiveToRoles(const std::string& path) {
@@ -40,26 +53,22 @@ absl::StatusOr<std::string> MakeRootKeyForRoles(const std::string& config_dir) {
   if (!path.ok()) return path;
   const absl::Status made = MakeRootKey(*path);
   if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
-  if (absl::Status given = GiveToRoles(*path); !given.ok()) return given;
-  return path;
+  return HandOver(*path);
 }
 
 absl::StatusOr<std::string> InstallRootKey(const std::string& config_dir, const std::string& key) {
   const absl::StatusOr<std::string> path = PathIn(config_dir);
   if (!path.ok()) return path;
-  const absl::StatusOr<std::string> there = ReadSmallFile(*path);
-  if (there.ok()) {
-    if (absl::StripAsciiWhitespace(*there) == absl::StripAsciiWhitespace(key)) return path;
-    return absl::FailedPreconditionError(
-        absl::StrCat(*path, " is another cluster's: move it away, if nothing needs it any more"));
-  }
-  const mode_t usual = ::umask(0077);  // from its first moment nobody else may read it
   const absl::Status written =
-      WriteFileDurably(*path, absl::StrCat(absl::StripAsciiWhitespace(key), "\n"));
-  ::umask(usual);
-  if (!written.ok()) return written;
-  if (absl::Status given = GiveToRoles(*path); !given.ok()) return given;
-  return path;
+      WriteNewSecret(*path, absl::StrCat(absl::StripAsciiWhitespace(key), "\n"));
+  if (!written.ok() && !absl::IsAlreadyExists(written)) return written;
+  const absl::StatusOr<SealingKey> there = ReadRootKey(*path);
+  if (!there.ok()) return there.status();
+  const absl::StatusOr<SealingKey> given = ParseRootKey(key);
+  if (!given.ok()) return given.status();
+  if (Opens(*there, *given) && Opens(*given, *there)) return HandOver(*path);
+  return absl::FailedPreconditionError(absl::StrCat(
+      *path, " is another cluster's, or out of date: move it away, if nothing needs it any more"));
 }
 
 }  // namespace openefs::cli

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/host/probe.h"
+#include "cli/host/root_key_file.h"
 #include "cli/host/units.h"
 #include "cli/roles/cluster_connection.h"
 #include "common/clock.h"
@@ -72,7 +73,12 @@ bool UnitsAreMeant(const HostOptions& options) {
 absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles) {
   if (UnitsAreMeant(options)) {
     std::vector<std::string> units;
-    for (const HostRole& role : roles) units.push_back(role.Unit());
+    for (const HostRole& role : roles) {
+      // The command that wrote the file may have been killed before it came to this.
+      const absl::Status given = GiveToRoles(ConfigPath(options.config_dir, role.name));
+      if (!given.ok()) return given;
+      units.push_back(role.Unit());
+    }
     return EnableUnits(units);
   }
   std::fprintf(stderr, "No systemd starts the roles of this host. They must run all the time:\n");

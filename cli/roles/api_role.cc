@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/host/addresses.h"
 #include "cli/roles/mount_line.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -51,7 +52,8 @@ std::string ApiLine(const std::string& address_and_port, const std::string& regi
 ApiRole::ApiRole(metadata::MetadataClient* client,
                  const std::map<NodeId, std::string>& metadata_nodes, calls::SecurityPtr security,
                  control::Network network, const ApiLimits& limits, RootKeyPtr root_key,
-                 metadata::KeyServicePtr outside_kms, control::HttpServerOptions http)
+                 metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
+                 metadata::CertificateSource files)
     : network_(std::move(network)),
       limits_(limits),
       root_key_(std::move(root_key)),
@@ -60,6 +62,8 @@ ApiRole::ApiRole(metadata::MetadataClient* client,
       monitor_(client, control::MetadataNodes(metadata_nodes, std::move(security)), stop_),
       services_{records_, network_,  limits_,         *SystemClock::Get(), *SystemRandom::Get(),
                 *client,  &monitor_, root_key_.get(), outside_kms_.get()},
+      certificate_{files.certificate_file, files.key_file, NamesOfServer(http.addresses.front()),
+                   root_key_, tls::ClientCertificates::kNone},
       server_(std::move(http), services_, AllActions(),
               [this](const control::HttpRequest& request,
                      const std::multimap<std::string, std::string>& form,
@@ -86,10 +90,24 @@ bool ApiRole::Publish() {
   return control::PublishNetwork(network_records_, network_).ok();
 }
 
+// False: the certificate cannot be had yet.
+bool ApiRole::OfferTls() {
+  auto made = metadata::MakeServerContext(certificate_, network_records_);
+  if (made.ok()) {
+    tls_ = *std::move(made);
+    server_.SetTls(tls_.get());
+  } else if (!std::exchange(told_of_tls_, true)) {
+    Log(LogLevel::kWarning, "api.tls_unavailable", {{"status", made.status().ToString()}});
+  }
+  return made.ok();
+}
+
 absl::Status ApiRole::Start() {
   if (absl::Status started = server_.Start(); !started.ok()) return started;
   publisher_ = std::thread([this] {
     while (!Publish() && stop_->Sleep(kAgainMs)) {
+    }
+    while (!stop_->Stopped() && !OfferTls() && stop_->Sleep(kAgainMs)) {
     }
   });
   return absl::OkStatus();

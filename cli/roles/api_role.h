@@ -15,6 +15,7 @@
 #include "common/stop_signal.h"
 #include "control/api/api_server.h"
 #include "control/cluster_monitor.h"
+#include "metadata/client/certificate_source.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::cli {
@@ -29,11 +30,12 @@ std::string ApiLine(const std::string& address_and_port, const std::string& regi
 class ApiRole {
  public:
   // `client` outlives it. `metadata_nodes` (host:port) are asked how the cluster is;
-  // `security` null: in clear. `outside_kms`: where `network` names one.
+  // `security` null: in clear. `outside_kms`: where `network` names one. `files` may name a
+  // certificate and its key; otherwise the cluster's authority certifies this host.
   ApiRole(metadata::MetadataClient* client, const std::map<NodeId, std::string>& metadata_nodes,
           calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
-          RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
-          control::HttpServerOptions http);
+          RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
+          metadata::CertificateSource files = {});
 
   ~ApiRole();
 
@@ -44,6 +46,7 @@ class ApiRole {
 
  private:
   bool Publish();
+  bool OfferTls();
 
   const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
   const control::Network network_;
@@ -53,6 +56,9 @@ class ApiRole {
   metadata::RecordStore records_;
   control::ClusterMonitor monitor_;
   const control::ApiServices services_;
+  const metadata::CertificateSource certificate_;
+  std::unique_ptr<tls::ServerContext> tls_;  // the publisher's; null: clear text only
+  bool told_of_tls_ = false;                 // that it does not work
   control::ApiServer server_;
   metadata::RecordStore network_records_;
   std::thread publisher_;  // last: it uses the rest

@@ -8,6 +8,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/roles/find_kms.h"
+#include "cli/roles/find_root_key.h"
 #include "common/clock.h"
 #include "common/random.h"
 #include "control/api/network.h"
@@ -64,6 +66,16 @@ absl::StatusOr<std::unique_ptr<EfsCalls>> EfsCalls::Connect(const ClusterLocatio
   absl::StatusOr<control::Network> network = control::ReadNetwork(records);
   if (!network.ok()) return network.status();
   return std::unique_ptr<EfsCalls>(new EfsCalls(*std::move(cluster), *std::move(network)));
+}
+
+absl::Status EfsCalls::FindKeys(const ClusterLocation& location) {
+  absl::StatusOr<RootKeyPtr> root_key = FindRootKey(location, records_);
+  if (!root_key.ok()) return root_key.status();
+  absl::StatusOr<metadata::KeyServicePtr> kms = FindKms(location);
+  if (!kms.ok()) return kms.status();
+  root_key_ = *std::move(root_key);
+  outside_kms_ = *std::move(kms);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json::object& members) {

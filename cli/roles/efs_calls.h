@@ -7,7 +7,6 @@
 #include <boost/json/value.hpp>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "absl/status/statusor.h"
 #include "cli/roles/cluster_connection.h"
@@ -41,11 +40,9 @@ class EfsCalls {
                                                      const std::string& list,
                                                      const boost::json::object& members);
 
-  // Without it nothing is encrypted that is made by these calls.
-  void SetRootKey(RootKeyPtr root_key) { root_key_ = std::move(root_key); }
-
-  // As ApiServices has it.
-  void SetOutsideKms(metadata::KeyServicePtr kms) { outside_kms_ = std::move(kms); }
+  // Finds the root key and the outside KMS, as an API server has them. Without them these calls
+  // encrypt nothing and open no key. Errors as FindRootKey's and FindKms's.
+  absl::Status FindKeys(const ClusterLocation& location);
 
   const control::Network& network() const { return network_; }
   metadata::RecordStore& records() { return records_; }

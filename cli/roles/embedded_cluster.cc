@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/roles/access_keys.h"
 #include "cli/roles/api_role.h"
 #include "cli/roles/data_node_agent.h"
 #include "cli/roles/front_end_patience.h"
@@ -20,6 +19,7 @@
 #include "common/metrics/metrics_server.h"
 #include "common/random.h"
 #include "common/store_directory.h"
+#include "control/access_key_admin.h"
 #include "control/api/network.h"
 #include "control/bootstrap.h"
 #include "control/control_role.h"
@@ -275,9 +275,9 @@ absl::Status EmbeddedClusterImpl::StartApi() {
   if (auto claimed = metadata::ClaimForRootKey(records, *root_key_); !claimed.ok()) return claimed;
   if (auto published = control::PublishNetwork(records, network); !published.ok()) return published;
   const auto key = options_.access_key_id.empty()
-                       ? FindOrMakeAccessKey(records, root_key_.get(), {.user = "admin"})
-                       : PutAccessKey(records, root_key_.get(), options_.access_key_id,
-                                      options_.secret_access_key);
+                       ? control::FindOrMakeAccessKey(records, root_key_.get(), {.user = "admin"})
+                       : control::PutAccessKey(records, root_key_.get(), options_.access_key_id,
+                                               options_.secret_access_key);
   if (!key.ok()) return key.status();
   console_url_ = absl::StrCat("http://", options_.api_listen, "/console/");
   api_line_ = ApiLine(options_.api_listen, network.region, *key);

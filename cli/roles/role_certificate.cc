@@ -13,8 +13,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string Beside(const std::string& config_path, const std::string& name) {
-  return (fs::absolute(config_path).parent_path() / "certificates" / name).string();
+// A data node has a directory of its own, so that its unit need not show it the others' keys.
+std::string Beside(const std::string& config_path, Role role, const std::string& name) {
+  const fs::path config = fs::absolute(config_path);
+  const fs::path all = config.parent_path() / "certificates";
+  return ((role == Role::kDataNode ? all / config.stem() : all) / name).string();
 }
 
 tls::Identity IdentityOf(const RoleConfig& config) {
@@ -23,19 +26,12 @@ tls::Identity IdentityOf(const RoleConfig& config) {
 
 }  // namespace
 
-std::string CertificateBeside(const std::string& config_path) {
-  return Beside(config_path, fs::path(config_path).stem().string() + ".pem");
-}
-
-std::string AuthorityBeside(const std::string& config_path) {
-  return Beside(config_path, "ca.pem");
-}
-
 absl::Status InstallCertificate(const std::string& credential, const std::string& authority,
                                 const std::string& config_path, RoleConfig* config) {
   if (config->certificate.empty()) {
-    config->certificate = CertificateBeside(config_path);
-    config->cluster_ca = AuthorityBeside(config_path);
+    config->certificate =
+        Beside(config_path, config->role, fs::path(config_path).stem().string() + ".pem");
+    config->cluster_ca = Beside(config_path, config->role, "ca.pem");
   }
   const absl::Status written = control::WriteCertificateFile(config->cluster_ca, authority);
   if (!written.ok()) return written;
@@ -48,7 +44,8 @@ absl::Status MakeFirstCertificates(const std::string& root_key_file, const std::
   if (!root_key.ok()) return root_key.status();
   // The others know this cluster by the authority that it began with.
   const absl::StatusOr<std::string> known =
-      ReadSmallFile(config->cluster_ca.empty() ? AuthorityBeside(config_path) : config->cluster_ca);
+      ReadSmallFile(config->cluster_ca.empty() ? Beside(config_path, Role::kMetadata, "ca.pem")
+                                               : config->cluster_ca);
   const absl::StatusOr<tls::Credential> authority =
       known.ok() ? tls::AuthorityOf(*root_key, *known) : tls::AuthorityOf(*root_key);
   if (!authority.ok()) return authority.status();

@@ -8,12 +8,8 @@
 
 namespace openefs::cli {
 
-// certificates/NAME.pem beside NAME.yaml, and certificates/ca.pem.
-std::string CertificateBeside(const std::string& config_path);
-std::string AuthorityBeside(const std::string& config_path);
-
-// Names the two files in `config`, unless it names some, and writes them. `credential` is a key
-// with its certificate. Errors are one line.
+// Names two files below certificates/ beside the configuration, unless `config` names some, and
+// writes them. `credential` is a key with its certificate. Errors are one line.
 absl::Status InstallCertificate(const std::string& credential, const std::string& authority,
                                 const std::string& config_path, RoleConfig* config);
 

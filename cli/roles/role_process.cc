@@ -1,5 +1,7 @@
 #include "cli/roles/role_process.h"
 
+#include <sys/prctl.h>
+
 #include <CLI/CLI.hpp>
 #include <utility>
 
@@ -31,8 +33,14 @@ std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                        AddressesOf(config));
 }
 
+// A core dump would put the root key on a disk.
+void ForbidCoreDumps(const RoleConfig& config) {
+  if (!config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
+}
+
 absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
   SetLogLevel(config.log_level);
+  ForbidCoreDumps(config);
   std::unique_ptr<metrics::MetricsServer> metrics;
   if (!config.metrics_listen.empty()) {
     absl::StatusOr<std::unique_ptr<metrics::MetricsServer>> server =
@@ -53,7 +61,8 @@ absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
 int LoadAndRun(Role role, const std::string& file, const StartRole& start) {
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(role, file);
   if (!config.ok()) return ReportError(config.status());
-  const absl::Status status = RunRole(*config, start);
+  absl::Status status = CheckEncrypts(*config, file);
+  if (status.ok()) status = RunRole(*config, start);
   return status.ok() ? 0 : ReportError(status);
 }
 

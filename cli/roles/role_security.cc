@@ -38,6 +38,15 @@ absl::StatusOr<calls::SecurityPtr> Load(const RoleConfig& config) {
 
 }  // namespace
 
+absl::Status CheckEncrypts(const RoleConfig& config, const std::string& file) {
+  const bool lacks_key = config.role != Role::kDataNode && config.root_key_file.empty();
+  if (config.allow_plaintext || (!lacks_key && !config.certificate.empty()))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      file, ": has no ", lacks_key ? "root_key_file" : "certificate",
+      ": add it (docs/operations.md), or `allow_plaintext: true` to do without encryption"));
+}
+
 absl::StatusOr<calls::SecurityPtr> LoadRoleSecurity(const RoleConfig& config) {
   if (config.certificate.empty()) {
     Log(LogLevel::kWarning, "cli.calls_in_clear",

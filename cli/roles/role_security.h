@@ -1,11 +1,17 @@
 // The certificates that a configuration names, for calls to other roles.
 #pragma once
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 
 namespace openefs::cli {
+
+// A line that was forgotten in `file` must not leave disks or calls in clear. FAILED_PRECONDITION
+// names it.
+absl::Status CheckEncrypts(const RoleConfig& config, const std::string& file);
 
 // For a process of the role that the configuration is for. Makes the certificate first if there is
 // none and the role has the root key. Null, and one warning: it names no

@@ -137,6 +137,7 @@ std::string PrintRoleConfig(const RoleConfig& config) {
   const bool stores = config.role == Role::kMetadata || config.role == Role::kDataNode;
   PrintCertificateKeys(config, text);
   PrintRootKey(config, text);
+  if (config.allow_plaintext) Line(text, "allow_plaintext", "true");
   PrintKms(config, text);
   if (stores) PrintStoreKeys(config, text);
   if (config.role == Role::kFrontend) PrintFrontendKeys(config, text);

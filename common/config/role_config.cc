@@ -202,8 +202,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 37>& Keys() {
-  static const auto* keys = new std::array<Key, 37>{{
+const std::array<Key, 38>& Keys() {
+  static const auto* keys = new std::array<Key, 38>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseText)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -214,6 +214,7 @@ const std::array<Key, 37>& Keys() {
       {"certificate_key", kOptional, Into(&RoleConfig::certificate_key, &ParsePath)},
       {"cluster_ca", kOptional, Into(&RoleConfig::cluster_ca, &ParsePath)},
       {"root_key_file", kOptional, Into(&RoleConfig::root_key_file, &ParsePath)},
+      {"allow_plaintext", kOptional, Into(&RoleConfig::allow_plaintext, &ParseBool)},
       {"kms", kOptional, Into(&RoleConfig::kms, &ParseKms)},
       {"node_id", kStores, IntegerInto(&RoleConfig::node_id, 1, UINT32_MAX)},
       {"data_dir", kStores, Into(&RoleConfig::data_dir, &ParsePath)},

@@ -53,7 +53,8 @@ struct RoleConfig {
   std::string certificate_key;  // PEM
   std::string cluster_ca;       // PEM: whose certificates the others must have
   // metadata, frontend, control: the same on all of them.
-  std::string root_key_file;  // common/crypto/root_key.h; absolute; empty: nothing is encrypted
+  std::string root_key_file;     // common/crypto/root_key.h; absolute; empty: nothing is encrypted
+  bool allow_plaintext = false;  // the role starts without a certificate or the root key
   // frontend, control: the same on all of them.
   std::optional<KmsSettings> kms;  // that file systems get their keys from; none: the cluster's own
   // metadata, datanode: required.
@@ -68,7 +69,8 @@ struct RoleConfig {
   uint64_t read_cache_bytes = kUsualReadCacheBytes;  // memory for file data; 0: none
   std::string tcp_congestion_control = "cubic";      // "system": what the system uses
   bool read_delegations = true;                      // for clients that read again and again
-  std::string tls_certificate;  // PEM files; empty: the cluster's authority makes a certificate,
+  std::string tls_certificate;  // PEM files, also of the API; empty: the cluster's authority makes
+                                // a certificate,
   std::string tls_key;
   std::vector<std::string> proxy_protocol_from;  // ranges of addresses that balancers have
   std::string dns_suffix;  // for "*.efs.REGION.SUFFIX", beside the one of "amazonaws.com"

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 #include <vector>
@@ -24,6 +26,12 @@ constexpr size_t kMaxFileBytes = 4 << 10;
 
 absl::Status Wrong(const std::string& path, const std::string& why) {
   return absl::FailedPreconditionError(absl::StrCat("root key ", path, ": ", why));
+}
+
+// Renames a file, unless the name is taken. NFS cannot rename so, and a FAT stick has no links.
+bool Name(const std::string& from, const std::string& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return true;
+  return errno == EINVAL && ::link(from.c_str(), to.c_str()) == 0 && ::unlink(from.c_str()) == 0;
 }
 
 }  // namespace
@@ -72,18 +80,22 @@ absl::Status MakeRootKey(const std::string& path) {
       path, absl::BytesToHexString(SystemRandom::Get()->Bytes(SealingKey::kBytes)) + "\n");
 }
 
+// The file gets its name when it is whole, so a process that is killed leaves no empty key.
 absl::Status WriteNewSecret(const std::string& path, const std::string& text) {
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0 && errno == EEXIST) return absl::AlreadyExistsError(path + " is there already");
+  std::string fresh = path + ".XXXXXX";
+  if (::access(path.c_str(), F_OK) == 0)
+    return absl::AlreadyExistsError(path + " is there already");
+  const int fd = ::mkostemp(fresh.data(), O_CLOEXEC);
   if (fd < 0) return Wrong(path, std::strerror(errno));
   const bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                       ::fsync(fd) == 0;
+                       ::fsync(fd) == 0 && Name(fresh, path);
   const int error = errno;
   ::close(fd);
   const size_t slash = path.rfind('/');
   if (written) return SyncDirectory(slash == std::string::npos ? "." : path.substr(0, slash + 1));
-  ::unlink(path.c_str());
-  return Wrong(path, std::strerror(error));
+  ::unlink(fresh.c_str());
+  return error == EEXIST ? absl::AlreadyExistsError(path + " is there already")
+                         : Wrong(path, std::strerror(error));
 }
 
 }  // namespace openefs

@@ -190,6 +190,12 @@ KeyPtr KeyFrom(const std::string& bytes) {
   return KeyOf(secret.get());
 }
 
+void AppendAlternativeName(std::string* out, const std::string& name) {
+  const bool is_address =
+      name.find(':') != name.npos || name.find_first_not_of("0123456789.") == name.npos;
+  absl::StrAppend(out, is_address ? "IP:" : "DNS:", name);
+}
+
 }  // namespace
 
 absl::StatusOr<Credential> MakeAuthority(const std::string& name) {
@@ -230,16 +236,17 @@ absl::StatusOr<std::string> FingerprintOf(const std::string& certificate) {
 }
 
 absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
-                                                  const std::vector<std::string>& dns_names) {
+                                                  const std::vector<std::string>& names) {
   const absl::StatusOr<Issuer> issuer = ReadIssuer(authority);
   if (!issuer.ok()) return issuer.status();
-  if (dns_names.empty()) return absl::InvalidArgumentError("no name to certify");
+  if (names.empty()) return absl::InvalidArgumentError("no name to certify");
   const KeyPtr key = MakeKey();
   if (key == nullptr) return Failure("no key can be made");
-  const absl::StatusOr<CertificatePtr> made = Sign(
-      {.common_name = "openefs front-end",
-       .extensions = ForEndOfConnection("serverAuth", "DNS:" + absl::StrJoin(dns_names, ",DNS:"))},
-      key.get(), issuer->certificate.get(), issuer->key.get());
+  const absl::StatusOr<CertificatePtr> made =
+      Sign({.common_name = "openefs server",
+            .extensions =
+                ForEndOfConnection("serverAuth", absl::StrJoin(names, ",", AppendAlternativeName))},
+           key.get(), issuer->certificate.get(), issuer->key.get());
   if (!made.ok()) return made.status();
   return ToPem(made->get(), key.get());
 }

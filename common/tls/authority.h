@@ -35,11 +35,12 @@ absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::st
 // public key (RFC 7469 2.4), 32 bytes. INVALID_ARGUMENT: this is no certificate.
 absl::StatusOr<std::string> FingerprintOf(const std::string& certificate);
 
-// A certificate with a new key for a server with these DNS names, of which the first may be
+// A certificate with a new key for a server with these DNS names or IP addresses, of which the
+// first may be
 // "*.efs.us-east-1.example.com". INVALID_ARGUMENT if `authority` is no authority or there is no
 // name.
 absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
-                                                  const std::vector<std::string>& dns_names);
+                                                  const std::vector<std::string>& names);
 
 // What a new key asks an authority to sign: PKCS #10, as PEM.
 struct KeyRequest {

@@ -26,6 +26,9 @@ class ApiServer {
   absl::Status Start();
   uint16_t port() const;  // after Start
 
+  // As HttpServer's. Not after Stop.
+  void SetTls(tls::ServerContext* context) { http_->SetTls(context); }
+
   // Requests under way have half a second to end. Within a second everything has ended, whether the
   // metadata service answers or not.
   void Stop();

@@ -91,6 +91,15 @@ std::optional<SignatureError> CheckTarget(Protocol protocol, const Authorization
                         "'X-Amz-Target' must be one of the 'SignedHeaders'."};
 }
 
+ApiError NeedsTls(const std::string& action) {
+  return {400,
+          "AccessDeniedException",
+          absl::StrCat(action,
+                       " has plaintext, so from another host it needs https:// at the same "
+                       "port. `openefs fs ca` prints the certificate for AWS_CA_BUNDLE."),
+          {}};
+}
+
 bool IsAllowed(const Permission& permission) {
   const std::string& action = permission.asked.action;
   return permission.decision.allowed ||
@@ -228,6 +237,7 @@ ApiResult Dispatcher::RunKms(Call& call) {
   const kms::Action* action = kms::FindAction(*call.request.Header(kTargetHeader));
   if (action == nullptr) return UnknownOperation(call.request);
   call.action = action->name;
+  if (action->has_plaintext && call.request.exposed) return NeedsTls(call.action);
   ApiRequest request{services_, call.caller, {}, {}, {}};
   auto body = ParseBody(call.request.body);
   if (auto* error = std::get_if<ApiError>(&body)) {

@@ -14,7 +14,8 @@ struct HttpRequest {
   // In the order of their arrival; names in lower case, values without spaces around them.
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
-  std::string client;  // IP address
+  std::string client;    // IP address
+  bool exposed = false;  // it came from another host without TLS
 
   // Null: there is none. The first one of several.
   const std::string* Header(const std::string& lower_case_name) const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/buffer.hpp>
@@ -14,7 +15,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
@@ -33,6 +33,7 @@
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
 #include "control/api/http_answer.h"
+#include "control/api/http_socket.h"
 #include "control/api/request_id.h"
 
 namespace openefs::control {
@@ -154,9 +155,10 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   awaitable<void> Linger();
 
   Engine* const engine_;
-  tcp::socket socket_;
+  HttpSocket socket_;
   const std::string client_;
   boost::beast::flat_buffer buffer_{kMaxBufferBytes};  // read, but not understood yet
+  bool is_new_ = true;                                 // no byte was read
   bool keep_alive_ = false;                            // after the request at hand
   bool head_only_ = false;                             // it is a HEAD
   bool closed_ = false;
@@ -177,6 +179,7 @@ class Engine {
   absl::Status Start();
   void Stop(int64_t grace_ms);
   uint16_t port() const { return port_; }
+  void set_tls(tls::ServerContext* context) { tls_ = context; }
 
   // ---- for connections, on the io thread
 
@@ -187,6 +190,7 @@ class Engine {
   void Run(std::shared_ptr<Connection> connection, HttpRequest request);
   std::string HeadOf(const HttpResponse& response, bool keep_alive);
   bool stopping() const { return stopping_; }
+  tls::ServerContext* tls() const { return tls_; }
 
  private:
   absl::Status ListenOn(const std::string& address);
@@ -214,6 +218,8 @@ class Engine {
   metrics::Counter& cut_off_ = metrics::GetCounter(
       "openefs_api_cut_off_total", "Connections closed because they were too slow or too many");
 
+  std::atomic<tls::ServerContext*> tls_{nullptr};
+
   // io thread only.
   std::array<Line, kStates> lines_;  // in each the one first that has been in it longest
   size_t connections_ = 0;
@@ -237,7 +243,7 @@ class Engine {
 // ---- Connection
 
 void Connection::Spawn(awaitable<void> step) {
-  asio::co_spawn(socket_.get_executor(), std::move(step),
+  asio::co_spawn(socket_.executor(), std::move(step),
                  [self = shared_from_this()](const std::exception_ptr& failure) {
                    if (failure) self->Close();  // out of memory, most likely
                  });
@@ -247,10 +253,14 @@ awaitable<void> Connection::Next() {
   if (buffer_.size() == 0) {
     buffer_.shrink_to_fit();
     engine_->Enter(*this, State::kIdle);
-    const auto [error] = co_await socket_.async_wait(tcp::socket::wait_read, kUseTuple);
+    const error_code error = co_await socket_.AwaitBytes();
     if (error) co_return Close();
   }
   engine_->Enter(*this, State::kReceiving);
+  if (std::exchange(is_new_, false)) {
+    const error_code error = co_await socket_.Secure(engine_->tls());
+    if (error) co_return Close();
+  }
   co_await Receive();
 }
 
@@ -282,6 +292,7 @@ awaitable<void> Connection::Receive() {
   head_only_ = message.method() == http::verb::head;
   HttpRequest request = ToRequest(message, client_);
   request.body = std::move(message.body());
+  request.exposed = socket_.IsExposed();
   engine_->Run(shared_from_this(), std::move(request));
 }
 
@@ -289,13 +300,14 @@ awaitable<void> Connection::Receive() {
 awaitable<void> Connection::Invite(const Parser& parser) {
   static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
   if (!absl::EqualsIgnoreCase(Text(parser.get()[http::field::expect]), "100-continue")) co_return;
-  co_await asio::async_write(socket_, asio::buffer(kContinue), kUseTuple);  // reading finds errors
+  std::vector<asio::const_buffer> pieces{asio::buffer(kContinue)};
+  co_await socket_.Write(std::move(pieces));  // reading finds errors
 }
 
 awaitable<error_code> Connection::ReadMore() {
   const size_t room = std::min(kReadBytes, buffer_.max_size() - buffer_.size());
   if (room == 0) co_return error_code(http::error::buffer_overflow);
-  const auto [error, bytes] = co_await socket_.async_read_some(buffer_.prepare(room), kUseTuple);
+  const auto [error, bytes] = co_await socket_.Read(buffer_.prepare(room));
   buffer_.commit(bytes);
   co_return error;
 }
@@ -306,8 +318,8 @@ awaitable<void> Connection::Send(HttpResponse response) {
   const std::string head = engine_->HeadOf(response, keep_alive);
   if (head_only_ || !MayHaveBody(response.status)) response.body.clear();
   engine_->Hold(*this, buffer_.capacity() + response.body.size());
-  const std::array<asio::const_buffer, 2> pieces{asio::buffer(head), asio::buffer(response.body)};
-  const auto [error, bytes] = co_await asio::async_write(socket_, pieces, kUseTuple);
+  std::vector<asio::const_buffer> pieces{asio::buffer(head), asio::buffer(response.body)};
+  const error_code error = co_await socket_.Write(std::move(pieces));
   engine_->Hold(*this, buffer_.capacity());
   if (error) co_return Close();
   if (keep_alive) co_return Spawn(Next());
@@ -316,11 +328,10 @@ awaitable<void> Connection::Send(HttpResponse response) {
 
 awaitable<void> Connection::Linger() {
   engine_->Enter(*this, State::kClosing);
-  error_code gone;
-  socket_.shutdown(tcp::socket::shutdown_send, gone);
+  error_code gone = socket_.EndSending();
   std::array<char, 4096> unread;
   while (!gone && !engine_->stopping()) {
-    const auto [error, bytes] = co_await socket_.async_read_some(asio::buffer(unread), kUseTuple);
+    const auto [error, bytes] = co_await socket_.Read(asio::buffer(unread));
     gone = error;
   }
   Close();
@@ -328,8 +339,7 @@ awaitable<void> Connection::Linger() {
 
 void Connection::Close() {
   if (std::exchange(closed_, true)) return;
-  error_code ignored;  // there is nothing else that could be done with it
-  socket_.close(ignored);
+  socket_.Close();
   engine_->Forget(*this);
 }
 
@@ -494,6 +504,7 @@ void Engine::Adopt(tcp::socket socket) {
   error_code gone;
   const tcp::endpoint peer = socket.remote_endpoint(gone);
   if (!gone) socket.set_option(tcp::no_delay(true), gone);
+  if (!gone) socket.non_blocking(true, gone);
   if (gone) return;
   const auto connection =
       std::make_shared<Connection>(this, std::move(socket), peer.address().to_string());
@@ -565,6 +576,8 @@ HttpServer::~HttpServer() = default;
 absl::Status HttpServer::Start() { return impl_->Start(); }
 
 uint16_t HttpServer::port() const { return impl_->port(); }
+
+void HttpServer::SetTls(tls::ServerContext* context) { impl_->set_tls(context); }
 
 void HttpServer::Stop(int64_t grace_ms) { impl_->Stop(grace_ms); }
 

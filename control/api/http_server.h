@@ -14,6 +14,10 @@
 #include "common/random.h"
 #include "control/api/http.h"
 
+namespace openefs::tls {
+class ServerContext;
+}  // namespace openefs::tls
+
 namespace openefs::control {
 
 // More gets 413. A file system's policy has at most 20,000 characters and a request 50 tags, so
@@ -65,6 +69,10 @@ class HttpServer {
   // Listens and serves. One clear error for an address that cannot be used. Once.
   absl::Status Start();
   uint16_t port() const;  // after Start
+
+  // From now on a connection may begin with TLS; before, such a one is refused. `context` outlives
+  // the server. Any thread.
+  void SetTls(tls::ServerContext* context);
 
   // Accepts no more and closes what is idle at once, everything else when it is answered or
   // `grace_ms` have passed. Handlers may still be running then.

@@ -21,7 +21,11 @@ absl::Status Failed(const std::string& what) {
 
 absl::Status MakeDirectory(const std::string& path) {
   std::error_code error;
-  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  if (parent.filename() == "certificates") {  // the other roles renew theirs in it
+    if (absl::Status made = MakeDirectory(parent); !made.ok()) return made;
+  }
+  std::filesystem::create_directories(parent, error);
   if (error) return absl::InternalError(absl::StrCat("cannot make ", path, ": ", error.message()));
   if (::mkdir(path.c_str(), 0750) != 0) {
     return errno == EEXIST ? absl::OkStatus() : Failed("cannot make " + path);

@@ -35,10 +35,10 @@ struct Enrolled {
 };
 
 // Blocking; asks one member after the other. Each success takes new ids. INVALID_ARGUMENT: the
-// request is wrong. ALREADY_EXISTS: an id that was asked for was given before. PERMISSION_DENIED:
-// the token is not valid. RESOURCE_EXHAUSTED: too many wrong ones came from this host.
-// FAILED_PRECONDITION: the cluster is not set up. UNAVAILABLE: nobody answers who has the token's
-// authority; the reasons are in the log.
+// request is wrong, or names a role that the token does not admit. ALREADY_EXISTS: an id that was
+// asked for was given before. PERMISSION_DENIED: the token is not valid. RESOURCE_EXHAUSTED: too
+// many wrong ones came from this host. FAILED_PRECONDITION: the cluster is not set up. UNAVAILABLE:
+// nobody answers who has the token's authority; the reasons are in the log.
 absl::StatusOr<Enrolled> Enrol(const JoinToken& token, const HostRequest& request);
 
 }  // namespace openefs::control

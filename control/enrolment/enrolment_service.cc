@@ -194,7 +194,7 @@ absl::StatusOr<tls::Credential> EnrolmentService::Authority() {
 absl::Status EnrolmentService::CheckToken(const std::string& address,
                                           const pb::EnrolRequest& request, int64_t now_ms) {
   metadata::RecordStore records(&Client(), stop_);
-  absl::Status good = CheckJoinToken(records, request.token_id(), request.secret(), now_ms);
+  absl::Status good = CheckJoinToken(records, request, now_ms);
   const std::string host = calls::HostOfPeer(address);
   const std::string user =
       absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes)));

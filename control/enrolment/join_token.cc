@@ -13,12 +13,16 @@ constexpr size_t kFingerprintBytes = 32;
 }  // namespace
 
 std::string JoinToken::ToString() const {
+  pb::JoinTokenText limit;
+  limit.mutable_roles()->Add(roles.begin(), roles.end());
   pb::JoinTokenText text;
   for (const std::string& member : members) text.add_members(member);
   text.set_authority(authority);
   text.set_id(id);
   text.set_secret(secret);
-  return std::string(kPrefix) + absl::WebSafeBase64Escape(text.SerializeAsString());
+  // The secret stays last, so that no beginning of a token is a token.
+  return std::string(kPrefix) +
+         absl::WebSafeBase64Escape(limit.SerializeAsString() + text.SerializeAsString());
 }
 
 absl::StatusOr<JoinToken> JoinToken::Parse(absl::string_view text) {
@@ -36,7 +40,8 @@ absl::StatusOr<JoinToken> JoinToken::Parse(absl::string_view text) {
   return JoinToken{{parsed.members().begin(), parsed.members().end()},
                    parsed.authority(),
                    parsed.id(),
-                   parsed.secret()};
+                   parsed.secret(),
+                   {parsed.roles().begin(), parsed.roles().end()}};
 }
 
 }  // namespace openefs::control

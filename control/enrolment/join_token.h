@@ -17,6 +17,8 @@ struct JoinToken {
   std::string authority;             // its fingerprint: by it the host knows whom it talks to
   std::string id;                    // for `openefs cluster token list|revoke`
   std::string secret;                // kSecretBytes; the cluster keeps its hash alone
+  // Names of the roles that it admits; empty: all. The cluster goes by its own record.
+  std::vector<std::string> roles = {};
 
   // One word: kPrefix and base64url.
   std::string ToString() const;

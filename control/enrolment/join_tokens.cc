@@ -7,11 +7,12 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/random.h"
 #include "common/tls/authority.h"
 #include "control/system_client.h"
 #include "metadata/client/each_record.h"
-#include "proto/enrolment.pb.h"
 #include "proto/enrolment_keys.h"
 
 namespace openefs::control {
@@ -46,6 +47,37 @@ std::optional<uint32_t> HostsLeft(const pb::JoinTokenRecord& token) {
   return token.most_hosts() - static_cast<uint32_t>(token.hosts_size());
 }
 
+pb::JoinTokenRecord RecordOf(const std::string& secret, const TokenLimits& limits, int64_t now_ms) {
+  pb::JoinTokenRecord token;
+  token.mutable_roles()->Add(limits.roles.begin(), limits.roles.end());
+  *(limits.roles.empty() ? token.mutable_secret_hash() : token.mutable_limited_secret_hash()) =
+      HashOf(secret);
+  token.set_most_hosts(std::min(limits.hosts, kMaxTokenHosts));
+  token.set_made_ms(now_ms);
+  token.set_end_ms(now_ms + limits.lasts_ms);
+  return token;
+}
+
+bool HasSecret(const pb::JoinTokenRecord& token, const std::string& secret) {
+  const std::string& kept =
+      token.roles().empty() ? token.secret_hash() : token.limited_secret_hash();
+  const std::string hash = HashOf(secret);
+  return kept.size() == hash.size() && CRYPTO_memcmp(kept.data(), hash.data(), hash.size()) == 0;
+}
+
+absl::Status CheckRoles(const pb::JoinTokenRecord& token, const pb::EnrolRequest& request) {
+  const auto is_admitted = [&](const pb::EnrolRequest::Role& asked) {
+    return std::count(token.roles().begin(), token.roles().end(), asked.role()) > 0;
+  };
+  if (token.roles().empty() ||
+      std::all_of(request.roles().begin(), request.roles().end(), is_admitted)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("the token is only for --roles ", absl::StrJoin(token.roles(), ","),
+                   ": ask for these, or make another with `openefs cluster token create`"));
+}
+
 // Up to a page of them: they end again and again.
 absl::Status RemoveEnded(metadata::RecordStore& records, int64_t now_ms) {
   const auto page = records.List(enrolment_keys::JoinTokens(), "", kPage);
@@ -65,9 +97,9 @@ absl::Status RemoveEnded(metadata::RecordStore& records, int64_t now_ms) {
 
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
                                           const std::string& authority,
-                                          std::vector<std::string> members, int64_t lasts_ms,
-                                          uint32_t hosts) {
-  if (members.empty() || lasts_ms <= 0 || lasts_ms > kMaxTokenMs) {
+                                          std::vector<std::string> members,
+                                          const TokenLimits& limits) {
+  if (members.empty() || limits.lasts_ms <= 0 || limits.lasts_ms > kMaxTokenMs) {
     return absl::InvalidArgumentError("a token lasts up to 30 days, and names a metadata node");
   }
   const absl::StatusOr<std::string> fingerprint = tls::FingerprintOf(authority);
@@ -78,12 +110,8 @@ absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
   if (absl::Status removed = RemoveEnded(records, *now_ms); !removed.ok()) return removed;
   JoinToken token{std::move(members), *fingerprint,
                   absl::BytesToHexString(SystemRandom::Get()->Bytes(kIdBytes)),
-                  SystemRandom::Get()->Bytes(JoinToken::kSecretBytes)};
-  pb::JoinTokenRecord record;
-  record.set_secret_hash(HashOf(token.secret));
-  record.set_most_hosts(std::min(hosts, kMaxTokenHosts));
-  record.set_made_ms(*now_ms);
-  record.set_end_ms(*now_ms + lasts_ms);
+                  SystemRandom::Get()->Bytes(JoinToken::kSecretBytes), limits.roles};
+  const pb::JoinTokenRecord record = RecordOf(token.secret, limits, *now_ms);
   const std::string key = enrolment_keys::JoinToken(token.id);
   const absl::StatusOr<bool> made =
       records.Change(metadata::RecordChange().If(key, 0).Put(key, record.SerializeAsString()));
@@ -102,8 +130,11 @@ absl::StatusOr<std::vector<TokenInfo>> ListJoinTokens(metadata::MetadataClient& 
       metadata::ForEachRecord(records, prefix, [&](const metadata::Record& record) {
         pb::JoinTokenRecord token;
         if (token.ParseFromString(record.value)) {
-          tokens.push_back({record.key.substr(prefix.size()), token.made_ms(),
-                            token.end_ms() - *now_ms, HostsLeft(token)});
+          tokens.push_back({record.key.substr(prefix.size()),
+                            token.made_ms(),
+                            token.end_ms() - *now_ms,
+                            HostsLeft(token),
+                            {token.roles().begin(), token.roles().end()}});
         }
         return absl::OkStatus();
       });
@@ -119,17 +150,15 @@ absl::Status RevokeJoinToken(metadata::MetadataClient& client, const std::string
   return records.Change(metadata::RecordChange().Remove(record->key)).status();
 }
 
-absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& id,
-                            const std::string& secret, int64_t now_ms) {
-  const absl::StatusOr<metadata::Record> record = records.Read(enrolment_keys::JoinToken(id));
+absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolRequest& request,
+                            int64_t now_ms) {
+  const absl::StatusOr<metadata::Record> record =
+      records.Read(enrolment_keys::JoinToken(request.token_id()));
   if (!record.ok()) return record.status();
   pb::JoinTokenRecord token;
-  const std::string hash = HashOf(secret);
   const bool good = record->revision != 0 && token.ParseFromString(record->value) &&
-                    token.secret_hash().size() == hash.size() &&
-                    CRYPTO_memcmp(token.secret_hash().data(), hash.data(), hash.size()) == 0 &&
-                    now_ms < token.end_ms();
-  return good ? absl::OkStatus() : NotValid();
+                    HasSecret(token, request.secret()) && now_ms < token.end_ms();
+  return good ? CheckRoles(token, request) : NotValid();
 }
 
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,

@@ -12,6 +12,7 @@
 #include "control/enrolment/join_token.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/record_store.h"
+#include "proto/enrolment.pb.h"
 
 namespace openefs::control {
 
@@ -19,20 +20,26 @@ inline constexpr int64_t kMaxTokenMs = int64_t{30} * 24 * 3600 * 1000;
 // Their addresses are kept in one record.
 inline constexpr uint32_t kMaxTokenHosts = 1'000;
 
-// For so many `hosts` (up to kMaxTokenHosts; 0: any number), for `lasts_ms` (up to kMaxTokenMs) of
-// the cluster's time. Whoever has it can get the root key. `authority` is the certificate (PEM) by
-// which the roles know each other, `members` are host:port of metadata nodes. Also removes tokens
-// that have ended.
+struct TokenLimits {
+  int64_t lasts_ms = 0;  // of the cluster's time, up to kMaxTokenMs
+  uint32_t hosts = 0;    // up to kMaxTokenHosts; 0: any number
+  // Names of roles; empty: all. Every role but the data node gets the root key.
+  std::vector<std::string> roles = {};
+};
+
+// `authority` is the certificate (PEM) by which the roles know each other, `members` are host:port
+// of metadata nodes. Also removes tokens that have ended.
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
                                           const std::string& authority,
-                                          std::vector<std::string> members, int64_t lasts_ms,
-                                          uint32_t hosts = 0);
+                                          std::vector<std::string> members,
+                                          const TokenLimits& limits);
 
 struct TokenInfo {
   std::string id;
   int64_t made_ms = 0;                 // cluster's time
   int64_t left_ms = 0;                 // 0 or less: it has ended
   std::optional<uint32_t> hosts_left;  // unset: any number
+  std::vector<std::string> roles;      // empty: all
 };
 absl::StatusOr<std::vector<TokenInfo>> ListJoinTokens(metadata::MetadataClient& client);
 
@@ -40,9 +47,10 @@ absl::StatusOr<std::vector<TokenInfo>> ListJoinTokens(metadata::MetadataClient& 
 absl::Status RevokeJoinToken(metadata::MetadataClient& client, const std::string& id);
 
 // PERMISSION_DENIED: there is no such token, the secret is another, or it has ended at `now_ms`
-// (cluster's time). Who asks is not told which.
-absl::Status CheckJoinToken(metadata::RecordStore& records, const std::string& id,
-                            const std::string& secret, int64_t now_ms);
+// (cluster's time). Who asks is not told which. INVALID_ARGUMENT: the token is good, but does not
+// admit one of the request's roles.
+absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolRequest& request,
+                            int64_t now_ms);
 
 // Counts the host with this name as a user of a token that was checked. A host counts once: a
 // join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token

@@ -13,6 +13,10 @@ metrics_listen: 10.0.1.41:9104
 api_listen: 10.0.1.41:2999
 subnets: {az-a: 10.0.1.128/25, az-b: 10.0.2.128/25, az-c: 10.0.3.128/25}
 
+# What it proves itself with to the other roles. It makes both files itself from the root key.
+certificate: /etc/openefs/certificates/control.pem
+cluster_ca: /etc/openefs/certificates/ca.pem
+
 # Every metadata node, the same list everywhere; one that is right is enough to start.
 metadata_nodes:
   - {id: 1, az: az-a, address: "10.0.1.11:7001"}

@@ -20,6 +20,10 @@ class: [standard, ia, archive]
 segment_bytes: 67108864
 reserve_bytes: 268435456
 
+# What it proves itself with to the other roles. `openefs cluster certificates renew datanode` makes both files.
+certificate: /etc/openefs/certificates/datanode-disk1/datanode-disk1.pem
+cluster_ca: /etc/openefs/certificates/datanode-disk1/ca.pem
+
 # Every metadata node, the same list everywhere; one that is right is enough to start.
 metadata_nodes:
   - {id: 1, az: az-a, address: "10.0.1.11:7001"}

@@ -17,6 +17,10 @@ root_key_file: /etc/openefs/root-key
 metrics_listen: 10.0.1.31:9103
 lease_seconds: 60
 
+# What it proves itself with to the other roles. It makes both files itself from the root key.
+certificate: /etc/openefs/certificates/frontend.pem
+cluster_ca: /etc/openefs/certificates/ca.pem
+
 # Every metadata node, the same list everywhere; one that is right is enough to start.
 metadata_nodes:
   - {id: 1, az: az-a, address: "10.0.1.11:7001"}

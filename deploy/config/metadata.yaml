@@ -20,6 +20,10 @@ metrics_listen: 10.0.1.11:9101
 lease_seconds: 60
 log_level: info
 
+# What it proves itself with to the other roles. It makes both files itself from the root key.
+certificate: /etc/openefs/certificates/metadata.pem
+cluster_ca: /etc/openefs/certificates/ca.pem
+
 # Every metadata node, the same list everywhere.
 metadata_nodes:
   - {id: 1, az: az-a, address: "10.0.1.11:7001"}

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "metadata/client/certificate_source.h"
 #include "metadata/client/record_store.h"
 #include "server/rpc/server.h"
-#include "server/tls/certificate_source.h"
 
 namespace openefs::nfs4 {
 
@@ -17,7 +17,7 @@ class TlsSwitch {
   // `files` may name a certificate and its key. If it does not, the cluster's authority certifies a
   // new key for the names by which efs-utils calls file systems, with the region that API servers
   // have said, and `dns_suffix`. The others outlive it.
-  TlsSwitch(tls::CertificateSource files, std::string dns_suffix, rpc::TcpServer* server,
+  TlsSwitch(metadata::CertificateSource files, std::string dns_suffix, rpc::TcpServer* server,
             metadata::MetadataClient* client)
       : source_(std::move(files)),
         dns_suffix_(std::move(dns_suffix)),
@@ -31,7 +31,7 @@ class TlsSwitch {
  private:
   void NameAfter(const std::string& region);
 
-  tls::CertificateSource source_;
+  metadata::CertificateSource source_;
   const std::string dns_suffix_;
   rpc::TcpServer* const server_;
   metadata::RecordStore records_;

@@ -18,8 +18,8 @@
 
 #include "common/log.h"
 #include "common/metrics/metrics.h"
+#include "common/tls/stream.h"
 #include "server/rpc/proxy_header.h"
-#include "server/tls/stream.h"
 
 namespace openefs::rpc {
 namespace {

@@ -160,9 +160,10 @@ class JoinTest(Hosts):
             wrote = subprocess.run([OPENEFS, "bench", "small-write", "--server", "%s:%d" % (host.address, NFS_PORT), "--seconds",
                                     "0.5", "--warmup-seconds", "0", "--sessions", "2"], capture_output=True, text=True)
             self.assertEqual(wrote.returncode, 0, wrote.stderr)
-        token = self.token(first, "create", "--hosts", "2")
+        token = self.token(first, "create", "--hosts", "2", "--roles", "metadata,datanode,frontend,control")
         self.check_more_hosts(fourth, token)
         self.check_refusals(token)
+        self.check_a_host_of_disks(self.hosts[4], self.token(first, "create", "--roles", "datanode"))
         self.check_the_first_host_finds_the_others(first)
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
@@ -200,6 +201,10 @@ class JoinTest(Hosts):
     def check_more_hosts(self, host, token):
         """The zone has its replica already; a disk that is shown gets a data node."""
         os.makedirs(host.path("disk"))
+        os.makedirs(host.path("etc"))
+        with open(self.hosts[0].path("etc/root-key")) as key, open(host.path("etc/root-key"), "w") as restored:
+            restored.write("# as restore-keys writes it\n" + key.read())
+        os.chmod(host.path("etc/root-key"), 0o600)
         self.join(host, token, ZONES[0], "--disk", host.path("disk"))
         self.assertEqual(sorted(self.read_configurations(host)), ["control.yaml", "datanode-disk1.yaml", "frontend.yaml"])
         self.assertTrue(os.path.exists(host.path("disk/openefs/STORE")))
@@ -218,6 +223,23 @@ class JoinTest(Hosts):
         os.makedirs(new.path("data/datanode-disk1/something"))
         self.assert_refused(new.set_up("join", token, *new.options(ZONES[1])), "not empty")
         self.assertFalse(os.path.exists(new.path("etc")))
+
+    def check_a_host_of_disks(self, host, token):
+        """Its token is of no use for another role, and it never sees the root key."""
+        shutil.rmtree(host.path("data"))
+        self.assert_refused(host.set_up("join", token, *host.options(ZONES[1]), "--roles", "frontend"), "only for --roles datanode")
+        self.join(host, token, ZONES[1])
+        self.assertEqual(sorted(self.read_configurations(host)), ["datanode-disk1.yaml"])
+        self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
+        leave = [OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")]
+        self.assertIn("cluster drain --node", subprocess.run(leave, capture_output=True, text=True).stderr)
+        node = re.search(r"node_id: (\d+)", self.read_configurations(host)["datanode-disk1.yaml"])[1]
+        for command in "drain", "remove":
+            subprocess.run([OPENEFS, "cluster", command, "--node", node, "--config", self.hosts[0].path("etc/control.yaml")],
+                           check=True, capture_output=True, timeout=LIMIT_SECONDS)
+        subprocess.run([*leave, "--removed"], check=True, capture_output=True)
+        host.stop()
+        self.assertEqual(self.read_configurations(host), {})
 
     def check_the_first_host_finds_the_others(self, first):
         """Its configuration names nobody but itself, and its own replica does not run."""

@@ -85,6 +85,18 @@ class KmsTest(unittest.TestCase):
         self.assertEqual(self.state(key), "Disabled")
         self.kms.delete_alias(AliasName="alias/ours")
 
+    def test_https_at_the_same_port(self):
+        authority = os.path.join(self.dev.directory, "ca.pem")
+        with open(authority, "w") as file:
+            file.write(self.dev.run("fs", "ca").stdout)
+        for host in "127.0.0.1", "localhost":
+            url = self.dev.environment["AWS_ENDPOINT_URL"].replace("http://127.0.0.1", "https://" + host)
+            kms = self.dev.client("kms", endpoint_url=url, verify=authority)
+            key, secret = self.create(), os.urandom(4096)
+            for _ in range(3):
+                blob = kms.encrypt(KeyId=key, Plaintext=secret)["CiphertextBlob"]
+                self.assertEqual(kms.decrypt(CiphertextBlob=blob)["Plaintext"], secret)
+
     def test_lists_in_pages(self):
         keys = {self.create() for _ in range(3)}
         for i, key in enumerate(keys):
@@ -136,6 +148,9 @@ class KmsTest(unittest.TestCase):
             created = self.dev.run("fs", "create", name, "--no-mount-targets", *options)
             self.assertEqual(created.returncode, 0, created.stderr)
             self.assertIn(key, self.dev.run("fs", "describe", name).stdout)
+        self.assertNotIn("PROBLEM", self.dev.run("fs", "describe", "b").stdout)
+        self.kms.disable_key(KeyId=made["KeyId"])
+        self.assertRegex(self.dev.run("fs", "describe", "b").stdout, "PROBLEM its key .* is disabled")
         refused = self.dev.run("fs", "create", "d", "--kms-key", "alias/nobody")
         self.assertEqual(refused.returncode, 1)
         self.assertIn("alias/nobody", refused.stderr)
@@ -159,7 +174,8 @@ class ServersTest(unittest.TestCase):
         with open(os.path.join(self.data, "metadata-addresses")) as file:
             nodes = [dict(zip(("id", "az", "address"), line.split())) for line in file]
         config = {"cluster_id": cluster, "az": "az-a", "metadata_nodes": [{**node, "id": int(node["id"])} for node in nodes],
-                  "api_listen": f"127.0.0.1:{dev.free_port()}", **({"root_key_file": root_key} if root_key else {})}
+                  "api_listen": f"127.0.0.1:{dev.free_port()}", "allow_plaintext": True,
+                  **({"root_key_file": root_key} if root_key else {})}
         path = os.path.join(self.dev.directory, name + ".yaml")
         with open(path, "w") as file:
             json.dump(config, file)

@@ -59,6 +59,7 @@ class Cluster:
             "node_id: %d" % node,
             "data_dir: " + self.data_dir(role, node),
             "rpc_listen: 127.0.0.1:%d" % port,
+            "allow_plaintext: true",
             "metadata_nodes:",
         ]
         for member in members:

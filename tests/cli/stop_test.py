@@ -22,9 +22,21 @@ az: az-a
 node_id: 1
 data_dir: {directory}/data
 rpc_listen: 127.0.0.1:{port}
+allow_plaintext: true
 metadata_nodes:
   - {{id: 1, az: az-a, address: "127.0.0.1:{nobody}"}}
 """
+
+
+class PlaintextTest(unittest.TestCase):
+    def test_no_role_starts_without_encryption_unless_it_is_told(self):
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write(CONFIG.format(directory="/nonexistent", port=1, nobody=1).replace("allow_plaintext: true\n", ""))
+            file.flush()
+            for role, lacks in ("metadata", "root_key_file"), ("control", "root_key_file"), ("datanode", "certificate"):
+                ended = subprocess.run([OPENEFS, role, "--config", file.name], capture_output=True, text=True, timeout=LIMIT_SECONDS)
+                self.assertEqual(ended.returncode, 1)
+                self.assertRegex(ended.stderr, r"\A[^\n]*has no %s[^\n]*\n\Z" % lacks)
 
 
 class StopTest(unittest.TestCase):

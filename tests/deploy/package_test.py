@@ -96,6 +96,7 @@ class PackageTest(unittest.TestCase):
         everybody = [first, *others]
         for host in everybody:
             lab.run(*self.bench(host, "small-write", 0.5))
+        self.check_data_node_sees_no_secrets(first)
         self.check_repeating(others[0], join)
         self.check_upgrade(everybody)
         self.check_leaving(others[-1], first)
@@ -108,13 +109,26 @@ class PackageTest(unittest.TestCase):
 
     def join_at_once(self, join, count):
         hosts = [self.lab.add(self.package) for _ in range(count)]
-        joining = [subprocess.Popen(host.command(*join, host.zone), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        elsewhere = {hosts[-1]: ["--data-dir", "/srv/openefs"]}
+        joining = [subprocess.Popen(host.command(*join, host.zone, *elsewhere.get(host, [])),
+                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
                    for host in hosts]
         for host, process in zip(hosts, joining):
             said, errors = process.communicate(timeout=lab.PATIENCE_S)
             self.assertEqual(process.returncode, 0, errors + host.log())
             self.assertIn(host.address, said)
         return hosts
+
+    def check_data_node_sees_no_secrets(self, host):
+        """Neither in its own view of the files nor through that of another role."""
+        own, other = host.run("systemctl", "show", "-P", "MainPID", "openefs-datanode@disk1", "openefs-control").stdout.split()
+        group, others_group = (re.search(r"Gid:\s+(\d+)", host.run("cat", "/proc/%s/status" % pid).stdout)[1] for pid in (own, other))
+        self.assertNotEqual(group, others_group)
+        as_it = ["nsenter", "--mount", "--target", own, "setpriv", "--reuid=openefs", "--regid=" + group, "--groups=openefs"]
+        self.assertEqual(sorted(host.run(*as_it, "find", "/etc/openefs", "-type", "f", "-printf", "%f\\n").stdout.split()),
+                         ["ca.pem", "datanode-disk1.pem", "datanode-disk1.yaml"])
+        host.run(*as_it, "test", "-w", "/etc/openefs/certificates/datanode-disk1")
+        self.assertEqual(host.run(*as_it, "cat", "/proc/%s/root/etc/openefs/root-key" % other, check=False).stdout, "")
 
     def check_repeating(self, host, join):
         """What is there stays; nothing is made twice."""

@@ -15,6 +15,7 @@ struct Action {
   const char* name;     // "CreateKey"
   const char* members;  // of the request, as control/api/model.h has them
   efs::Meaning meaning;
+  bool has_plaintext = false;  // in its request or its answer
 };
 
 // `target`: "TrentService.CreateKey". Null: there is no such action.

@@ -181,6 +181,15 @@ TEST_CASE("requests have a size", "[http]") {
             .status == 431);
 }
 
+TEST_CASE("a client may connect well before its first request", "[http]") {
+  HttpLimits limits;
+  limits.idle_ms = 10'000;
+  TestServer test(limits);
+  RawClient client = test.Connect();
+  CHECK_FALSE(client.ClosedWithin(600));
+  CHECK(Ask(client, Get("/")).status == 200);
+}
+
 TEST_CASE("who sends slowly is cut off, others are not held up", "[http]") {
   HttpLimits limits;
   limits.receive_ms = 500;

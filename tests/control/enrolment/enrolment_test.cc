@@ -19,6 +19,7 @@
 #include "control/enrolment/renewal.h"
 #include "control/system_client.h"
 #include "metadata/client/cluster_authority.h"
+#include "proto/enrolment_keys.h"
 #include "tests/common/temp_dir.h"
 #include "tests/control/api/system_group.h"
 
@@ -72,8 +73,10 @@ class Cluster {
     server_->Stop();
   }
 
-  JoinToken NewToken(int64_t lasts_ms = kHourMs, uint32_t hosts = 0) {
-    const auto token = CreateJoinToken(group, authority_.certificate, {address_}, lasts_ms, hosts);
+  JoinToken NewToken(int64_t lasts_ms = kHourMs, uint32_t hosts = 0,
+                     std::vector<std::string> roles = {}) {
+    const auto token = CreateJoinToken(group, authority_.certificate, {address_},
+                                       {lasts_ms, hosts, std::move(roles)});
     INFO(token.status().ToString());
     REQUIRE(token.ok());
     return *token;
@@ -159,6 +162,25 @@ TEST_CASE("a token for one host serves that host for a while, and no other") {
   CHECK(CodeOf(Enrol(taken, kDisk)) == absl::StatusCode::kPermissionDenied);
   cluster.group.AdvanceMs(kHourMs / 4);
   CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kPermissionDenied);
+}
+
+TEST_CASE("a token for data nodes gives neither another role nor the root key") {
+  Cluster cluster;
+  JoinToken token = cluster.NewToken(kHourMs, 1, {"datanode"});
+  token.roles.clear();  // its holder can write what it likes
+  for (const Role role : {Role::kMetadata, Role::kFrontend, Role::kControl}) {
+    const auto refused = Enrol(token, {"az-b", {{Role::kDataNode}, {role}}, "another host"});
+    CHECK(CodeOf(refused) == absl::StatusCode::kInvalidArgument);
+    CHECK_THAT(refused.status().ToString(), Catch::Contains("only for --roles datanode"));
+  }
+  CHECK(Enrol(token, kDisk).value().root_key.empty());  // what was refused has not used it up
+  CHECK(ListJoinTokens(cluster.group).value().at(0).roles == std::vector<std::string>{"datanode"});
+
+  // A metadata node of a build that knows no roles finds no secret that fits.
+  metadata::RecordStore records(&cluster.group);
+  pb::JoinTokenRecord record;
+  REQUIRE(record.ParseFromString(records.Read(enrolment_keys::JoinToken(token.id))->value));
+  CHECK(record.secret_hash().empty());
 }
 
 TEST_CASE("a host with a token becomes what it asks for") {
@@ -262,13 +284,15 @@ TEST_CASE("a host gives its secret to nobody but the token's cluster") {
 }
 
 TEST_CASE("what is no token is told at once") {
-  const JoinToken token{{"10.0.1.11:7001"}, std::string(32, 'a'), "0a0b0c0d", std::string(16, 's')};
+  const JoinToken token{
+      {"10.0.1.11:7001"}, std::string(32, 'a'), "0a0b0c0d", std::string(16, 's'), {"datanode"}};
   const std::string text = token.ToString();
   const JoinToken parsed = JoinToken::Parse(" " + text + "\n").value();
   CHECK(parsed.members == token.members);
   CHECK(parsed.authority == token.authority);
   CHECK(parsed.id == token.id);
   CHECK(parsed.secret == token.secret);
+  CHECK(parsed.roles == token.roles);
   for (size_t size = 0; size < text.size(); ++size) {
     CHECK_FALSE(JoinToken::Parse(text.substr(0, size)).ok());
   }

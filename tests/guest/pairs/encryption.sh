@@ -11,9 +11,10 @@ fail() { echo "  FAILED: $*"; exit 1; }
 in_guest() { guest_exec client -t 300 "$@"; }
 export_line=$(openefs access create keys) || fail "no access key"
 eval "$export_line"
-kms() {  # EXPRESSION of `kms`, a client
+openefs fs ca >"$LAB_DIR/ca.pem" || fail "no authority"
+kms() {  # EXPRESSION of `kms`, a client; [SCHEME]
   cluster exec python3 -c "import boto3
-kms = boto3.client('kms', endpoint_url='http://10.77.1.41:2999', region_name='us-east-1')
+kms = boto3.client('kms', endpoint_url='${2:-https}://10.77.1.41:2999', region_name='us-east-1', verify='$LAB_DIR/ca.pem')
 print($1)"
 }
 
@@ -40,6 +41,8 @@ yes '$text' | head -c 3M >large && cp large \$EXPORT/in-the-first-file-system &&
 cmp large <(yes '$text' | head -c 3M)" || fail "writing and reading"
 # The cluster's first file system, in which the other cases work.
 in_guest "yes '$text' | head -c 3M >\$EXPORT/large-secret && sync" || fail "writing to the first file system"
+kms "kms.decrypt(CiphertextBlob=kms.encrypt(KeyId='$key', Plaintext='$text')['CiphertextBlob'])" | grep -q "$text" || fail "KMS"
+kms "kms.generate_data_key(KeyId='$key', KeySpec='AES_256')" http 2>&1 | grep -q 'needs https' || fail "a data key came in clear"
 # The new replica gets all of it from the others.
 cluster kill metadata-b 2>/dev/null
 cluster replace metadata-b >"$capture/replaced" 2>&1 || fail "replacing a replica: $(tail -n 3 "$capture/replaced")"
@@ -47,10 +50,10 @@ until cluster whole; do sleep 0.2; done
 kill -INT "${capturing[@]}"
 wait "${capturing[@]}"
 
-secrets='nobody.else'
+secrets='nobody.else|bm9ib2R5IGVsc2Ug'  # the second as KMS carries it, in base64
 if found=$(grep -rlaE "$secrets" "$LAB_DIR/cluster/"{data,log}); then fail "in clear: $found"; fi
 echo "  checked: neither names nor small nor large files are to be found on any node's disk or in its log"
-clients='port 2049 or port 2999'
+clients='port 2049'
 for zone in a b c; do
   grep -q '^0 packets dropped by kernel' "$capture/$zone.log" || fail "the capture has gaps: $(tail -n 1 "$capture/$zone.log")"
   tcpdump -r "$capture/$zone" -w "$capture/$zone.roles" "not ($clients)" 2>/dev/null || fail "no capture"

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "common/tls/authority.h"
+#include "common/tls/server_context.h"
 #include "server/rpc/server.h"
-#include "server/tls/server_context.h"
 #include "tests/common/captured_log.h"
 #include "tests/server/support/proxy_header.h"
 #include "tests/server/support/rpc_client.h"

@@ -11,9 +11,9 @@
 
 #include "common/mutex.h"
 #include "common/tls/openssl.h"
+#include "common/tls/server_context.h"
 #include "server/rpc/server.h"
 #include "server/tls/client_certificate.h"
-#include "server/tls/server_context.h"
 #include "tests/server/support/efs_certificate.h"
 #include "tests/server/support/rpc_client.h"
 #include "tests/server/support/tls_context.h"

@@ -1,4 +1,4 @@
-#include "server/tls/certificate_source.h"
+#include "metadata/client/certificate_source.h"
 
 #include <catch2/catch.hpp>
 
@@ -8,6 +8,8 @@
 #include "tests/server/support/local_metadata.h"
 
 namespace openefs::tls {
+
+using metadata::MakeServerContext;
 
 TEST_CASE("certificates come from given files, or else from the cluster") {
   openefs::testing::LocalMetadata metadata;

@@ -1,4 +1,4 @@
-#include "server/tls/stream.h"
+#include "common/tls/stream.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

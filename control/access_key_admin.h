@@ -11,7 +11,7 @@
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
-namespace openefs::cli {
+namespace openefs::control {
 
 struct NewAccessKey {
   std::string user;
@@ -43,4 +43,4 @@ absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordSto
 // NOT_FOUND. Requests that it signs are refused a second later.
 absl::Status RemoveAccessKey(metadata::RecordStore& records, const std::string& id);
 
-}  // namespace openefs::cli
+}  // namespace openefs::control

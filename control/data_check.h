@@ -7,12 +7,12 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/calls/security.h"
 #include "common/ids.h"
+#include "control/jobs/job.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 
-namespace openefs::cli {
+namespace openefs::control {
 
 struct DataCheck {
   uint64_t blobs = 0;        // that files use
@@ -26,11 +26,12 @@ struct DataCheck {
   pb::ClusterMap map;                  // as of the end
 };
 
-// What is found missing is queued for repair; nothing else is changed. `security` null: calls to
-// data nodes are in clear. An error: no majority of the metadata answers.
-absl::StatusOr<DataCheck> CheckData(metadata::MetadataClient& client, calls::SecurityPtr security);
+// What is found missing is queued for repair; nothing else is changed. An error: no majority of the
+// metadata answers.
+absl::StatusOr<DataCheck> CheckData(metadata::MetadataClient& client, datastore::BlobClient& blobs,
+                                    ConnectDataNode connect);
 
 // The last line: what a person wants to know.
 std::string Verdict(const DataCheck& check);
 
-}  // namespace openefs::cli
+}  // namespace openefs::control

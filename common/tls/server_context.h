@@ -11,15 +11,20 @@ struct ssl_ctx_st;
 
 namespace openefs::tls {
 
+enum class ClientCertificates {
+  kAskedFor,  // who shows one proves that it has the key; nothing else about it is checked
+  kNone,      // a browser would ask its user to choose one
+};
+
 // Any thread.
 class ServerContext {
  public:
-  // TLS 1.2 and 1.3. Clients may show a certificate and then prove that they have its key; nothing
-  // else about it is checked. INVALID_ARGUMENT if certificate and key are not readable or do not
-  // belong together.
+  // TLS 1.2 and 1.3. INVALID_ARGUMENT if certificate and key are not readable or do not belong
+  // together.
   //
   // The process must block SIGPIPE or ignore it: OpenSSL writes to sockets that are gone.
-  static absl::StatusOr<std::unique_ptr<ServerContext>> Make(const Credential& credential);
+  static absl::StatusOr<std::unique_ptr<ServerContext>> Make(
+      const Credential& credential, ClientCertificates clients = ClientCertificates::kAskedFor);
   ~ServerContext();
 
   ssl_ctx_st* openssl() { return context_; }

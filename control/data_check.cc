@@ -1,4 +1,4 @@
-#include "cli/roles/data_check.h"
+#include "control/data_check.h"
 
 #include <algorithm>
 #include <bit>
@@ -8,14 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/roles/remote_blobs.h"
 #include "common/clock.h"
 #include "control/comparison.h"
 #include "control/fragment_places.h"
 #include "control/system_client.h"
 #include "datastore/codes/code_table.h"
 
-namespace openefs::cli {
+namespace openefs::control {
 namespace {
 
 std::string WithCommas(uint64_t number) {
@@ -30,7 +29,7 @@ std::string Blobs(uint64_t count) {
   return absl::StrCat(WithCommas(count), count == 1 ? " blob" : " blobs");
 }
 
-uint64_t CountFragments(const control::FragmentsByNode& by_node) {
+uint64_t CountFragments(const FragmentsByNode& by_node) {
   uint64_t count = 0;
   for (const auto& [node, fragments] : by_node) count += fragments.size();
   return count;
@@ -38,13 +37,14 @@ uint64_t CountFragments(const control::FragmentsByNode& by_node) {
 
 class DataChecker {
  public:
-  DataChecker(metadata::MetadataClient& client, calls::SecurityPtr security)
-      : client_(client), security_(std::move(security)) {}
+  DataChecker(metadata::MetadataClient& client, datastore::BlobClient* blobs,
+              ConnectDataNode connect)
+      : client_(client), blobs_(blobs), connect_(std::move(connect)) {}
 
   absl::StatusOr<DataCheck> Run() {
     while (true) {
       // Nodes and places may change while it goes on.
-      absl::StatusOr<pb::ClusterState> state = control::GetClusterState(client_);
+      absl::StatusOr<pb::ClusterState> state = GetClusterState(client_);
       if (!state.ok()) return state.status();
       check_.map = state->map();
       context_.cluster = std::make_shared<const pb::ClusterState>(*std::move(state));
@@ -57,31 +57,30 @@ class DataChecker {
   }
 
  private:
-  absl::Status Count(const control::Stretch& stretch) {
+  absl::Status Count(const Stretch& stretch) {
     check_.blobs += stretch.blobs;
     check_.fragments += stretch.fragments;
     for (const auto& [node, blobs] : stretch.unheard) check_.unheard[node] += blobs;
-    for (const control::Stretch::Lacking& blob : stretch.lacking) CountLacking(stretch, blob);
-    const auto garbage = control::FindGarbage(context_, stretch.unknown);
+    for (const Stretch::Lacking& blob : stretch.lacking) CountLacking(stretch, blob);
+    const auto garbage = FindGarbage(context_, stretch.unknown);
     if (!garbage.ok()) return garbage.status();
     const uint64_t dead = CountFragments(*garbage);
     check_.garbage += dead + CountFragments(stretch.strays);
     check_.uncommitted += CountFragments(stretch.unknown) - dead;
-    return control::QueueRepairs(context_, stretch.lacking);
+    return QueueRepairs(context_, stretch.lacking);
   }
 
-  void CountLacking(const control::Stretch& stretch, const control::Stretch::Lacking& blob) {
+  void CountLacking(const Stretch& stretch, const Stretch::Lacking& blob) {
     ++check_.lacking;
-    const pb::PlacementGroup* group =
-        control::FindPlacementGroup(check_.map, blob.id.placement_group());
+    const pb::PlacementGroup* group = FindPlacementGroup(check_.map, blob.id.placement_group());
     const datastore::CodeSpec* code =
         group == nullptr ? nullptr : datastore::FindCode(group->code());
     if (code == nullptr) return;
     uint32_t there = 0;
-    for (const control::FragmentPlace& place : control::PlacesOf(*group)) {
+    for (const FragmentPlace& place : PlacesOf(*group)) {
       const bool missing = (blob.missing_mask >> place.fragment & 1) != 0;
-      if (place.role == control::FragmentPlace::kHolds && missing) ++check_.missing[place.node];
-      if (place.role == control::FragmentPlace::kHolds && !missing &&
+      if (place.role == FragmentPlace::kHolds && missing) ++check_.missing[place.node];
+      if (place.role == FragmentPlace::kHolds && !missing &&
           !stretch.unheard.contains(place.node)) {
         there |= uint32_t{1} << place.fragment;
       }
@@ -90,21 +89,21 @@ class DataChecker {
   }
 
   metadata::MetadataClient& client_;
-  const calls::SecurityPtr security_;
-  const std::unique_ptr<datastore::BlobClient> blobs_ = MakeRemoteBlobClient(security_);
-  const control::ConnectDataNode connect_ = RemoteDataNodes(security_);
+  datastore::BlobClient* const blobs_;
+  const ConnectDataNode connect_;
   metrics::Counter items_;
-  control::JobContext context_{
+  JobContext context_{
       client_, *blobs_, connect_, *SystemClock::Get(), std::make_shared<StopSignal>(),
       nullptr, items_};
-  control::Comparison comparison_;
+  Comparison comparison_;
   DataCheck check_;
 };
 
 }  // namespace
 
-absl::StatusOr<DataCheck> CheckData(metadata::MetadataClient& client, calls::SecurityPtr security) {
-  return DataChecker(client, std::move(security)).Run();
+absl::StatusOr<DataCheck> CheckData(metadata::MetadataClient& client, datastore::BlobClient& blobs,
+                                    ConnectDataNode connect) {
+  return DataChecker(client, &blobs, std::move(connect)).Run();
 }
 
 std::string Verdict(const DataCheck& check) {
@@ -131,4 +130,4 @@ std::string Verdict(const DataCheck& check) {
   return text;
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs::control

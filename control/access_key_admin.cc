@@ -1,4 +1,4 @@
-#include "cli/roles/access_keys.h"
+#include "control/access_key_admin.h"
 
 #include <algorithm>
 #include <string_view>
@@ -13,7 +13,7 @@
 #include "metadata/client/access_secret.h"
 #include "metadata/client/each_record.h"
 
-namespace openefs::cli {
+namespace openefs::control {
 namespace {
 
 constexpr std::string_view kIdLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -65,7 +65,7 @@ pb::EfsAccessKey NewKey(const NewAccessKey& wanted, const std::string& id) {
 absl::StatusOr<pb::EfsAccessKey> Keep(metadata::RecordStore& records, const SealingKey* root,
                                       pb::EfsAccessKey key, const std::string& secret) {
   metadata::PutSecret(root, secret, &key);
-  const absl::Status kept = control::Decide(records, [&](control::Draft& draft) {
+  const absl::Status kept = Decide(records, [&](Draft& draft) {
     draft.Put(efs_keys::AccessKey(key.id()), key);
     return true;
   });
@@ -124,7 +124,7 @@ absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordSto
 
 absl::Status RemoveAccessKey(metadata::RecordStore& records, const std::string& id) {
   bool found = false;
-  const absl::Status removed = control::Decide(records, [&](control::Draft& draft) {
+  const absl::Status removed = Decide(records, [&](Draft& draft) {
     found = draft.Find<pb::EfsAccessKey>(efs_keys::AccessKey(id)).has_value() || draft.again();
     draft.Remove(efs_keys::AccessKey(id));
     return true;
@@ -133,4 +133,4 @@ absl::Status RemoveAccessKey(metadata::RecordStore& records, const std::string& 
   return absl::NotFoundError(absl::StrCat("there is no access key ", id));
 }
 
-}  // namespace openefs::cli
+}  // namespace openefs::control

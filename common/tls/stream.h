@@ -12,14 +12,14 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "server/tls/server_context.h"
+#include "common/tls/server_context.h"
 
 struct ssl_st;
 
 namespace openefs::tls {
 
-// The first byte of a client that begins with TLS. None that begins with a call of an RPC program
-// sends it: it would announce a record of 352 MiB.
+// The first byte of a client that begins with TLS. No request of HTTP begins with it, and no call
+// of an RPC program: it would announce a record of 352 MiB.
 inline constexpr char kFirstByte = 0x16;
 
 // On the thread of the socket's executor only.

@@ -1,4 +1,4 @@
-#include "server/tls/server_context.h"
+#include "common/tls/server_context.h"
 
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -33,7 +33,6 @@ void SetRules(SSL_CTX* context) {
   // Who is resumed shows no certificate, and his old one may have ended since.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, TakeAnyCertificate);
   SSL_CTX_set_max_cert_list(context, kMaxCertificateBytes);
   // Idle connections give their buffers back; others read a record with one system call.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -56,11 +55,15 @@ bool UseCertificates(SSL_CTX* context, const std::string& pem) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ServerContext>> ServerContext::Make(const Credential& credential) {
+absl::StatusOr<std::unique_ptr<ServerContext>> ServerContext::Make(const Credential& credential,
+                                                                   ClientCertificates clients) {
   std::unique_ptr<ServerContext> made(new ServerContext(SSL_CTX_new(TLS_server_method())));
   SSL_CTX* const context = made->openssl();
   if (context == nullptr) return absl::InternalError("no TLS: " + TakeError());
   SetRules(context);
+  if (clients == ClientCertificates::kAskedFor) {
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, TakeAnyCertificate);
+  }
   if (!UseCertificates(context, credential.certificate)) {
     return absl::InvalidArgumentError("the TLS certificate cannot be used: " + TakeError());
   }

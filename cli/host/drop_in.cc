@@ -1,0 +1,65 @@
+#include "cli/host/drop_in.h"
+
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "common/files.h"
+
+namespace openefs::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr char kUnits[] = "/etc/systemd/system";
+
+bool HasUnits(const HostOptions& options) {
+  return options.config_dir == HostOptions().config_dir && fs::exists(kUnits);
+}
+
+// The name is that of builds which only told of disks, so that their file is replaced.
+fs::path PathOf(const HostRole& role) {
+  return fs::path(kUnits) / (role.Unit() + ".service.d") / "disk.conf";
+}
+
+// A directory that systemd does not make may be written to. As long as its disk is not mounted it
+// must not look like an empty one.
+std::string Writable(const std::string& directory) {
+  if (directory.empty() || directory.starts_with(HostOptions().data_dir + "/")) return "";
+  return absl::StrCat("[Unit]\nRequiresMountsFor=\"", directory, "\"\n[Service]\nReadWritePaths=\"",
+                      directory, "\"\n");
+}
+
+// A data node needs neither the root key nor the others' private keys. All roles run as one user,
+// so it has another group too: then the kernel keeps it out of their memory and their /proc.
+std::string WithoutSecrets(const HostOptions& options, const HostRole& role) {
+  if (role.config.role != Role::kDataNode) return "";
+  return absl::StrCat(
+      "[Service]\nGroup=openefs-disks\nSupplementaryGroups=openefs\nTemporaryFileSystem=",
+      options.config_dir, ":ro\nBindReadOnlyPaths=", ConfigPath(options.config_dir, role.name),
+      "\nBindPaths=", fs::path(role.config.certificate).parent_path().string(), "\n");
+}
+
+}  // namespace
+
+absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
+  if (!HasUnits(options)) return absl::OkStatus();
+  const std::string text = absl::StrCat(Writable(role.config.data_dir),
+                                        Writable(fs::path(role.config.members_file).parent_path()),
+                                        WithoutSecrets(options, role));
+  if (text.empty()) return RemoveDropIn(options, role);
+  const fs::path directory = PathOf(role).parent_path();
+  std::error_code error;
+  fs::create_directories(directory, error);
+  if (error) return absl::PermissionDeniedError(directory.string() + ": " + error.message());
+  return WriteFileDurably(PathOf(role), text);
+}
+
+absl::Status RemoveDropIn(const HostOptions& options, const HostRole& role) {
+  std::error_code error;
+  if (HasUnits(options)) fs::remove(PathOf(role), error);
+  if (error) return absl::PermissionDeniedError(PathOf(role).string() + ": " + error.message());
+  return absl::OkStatus();
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,15 @@
+// What the unit of a role needs to know of this host, beyond what the package says.
+#pragma once
+
+#include "absl/status/status.h"
+#include "cli/host/host_options.h"
+#include "cli/host/host_roles.h"
+
+namespace openefs::cli {
+
+// Both do nothing where the package's units are not meant: with another --config-dir, or on a host
+// without systemd. Errors are one line.
+absl::Status WriteDropIn(const HostOptions& options, const HostRole& role);
+absl::Status RemoveDropIn(const HostOptions& options, const HostRole& role);
+
+}  // namespace openefs::cli

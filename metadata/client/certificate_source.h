@@ -1,0 +1,32 @@
+// Where a front-end or an API server gets the certificate that it shows.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/crypto/root_key.h"
+#include "common/tls/server_context.h"
+
+namespace openefs::metadata {
+
+class RecordStore;
+
+struct CertificateSource {
+  // PEM files: the certificate, followed by those that clients need to trust it, and its key. Read
+  // at the start only. Both empty: the cluster's authority certifies a new key.
+  std::string certificate_file;
+  std::string key_file;
+  // What it certifies: "*.efs.us-east-1.example.com", at least one.
+  std::vector<std::string> names = {};
+  RootKeyPtr root_key = nullptr;  // of the cluster; null: it has none
+  tls::ClientCertificates clients = tls::ClientCertificates::kAskedFor;
+};
+
+// Blocking. Errors name the file, or are those of ClusterAuthority; without TLS a server can
+// serve clear text all the same.
+absl::StatusOr<std::unique_ptr<tls::ServerContext>> MakeServerContext(
+    const CertificateSource& source, RecordStore& records);
+
+}  // namespace openefs::metadata
