@@ -15,9 +15,9 @@ constexpr uint64_t kLeastBlockSamples = 100;
 constexpr size_t kBlocks = 15;
 // A client does not notice so little beside the time on the network.
 constexpr int64_t kUnnoticedNs = 100'000;
-// Even the least that a flood keeps may spoil the 99th percentile, which then becomes the usual
-// one. So the 90th is guarded too: this many requests beyond its limit count as one that is late.
-constexpr uint32_t kSlowPerLate = 24;
+// The 99th percentile is learnt from few requests, and even the least that a flood keeps may spoil
+// it. So the 90th is guarded too: this many requests beyond its limit count as one that is late.
+constexpr uint32_t kSlowPerLate = 8;
 // A block with more late requests than this has met a burst, which must not excuse a flood.
 constexpr double kMostUsuallyLate = 0.05;
 // Late requests come in small heaps by chance.
