@@ -91,7 +91,16 @@ inline constexpr uint32_t kRulesSkippedIds = 12;
 // OPEN and CLOSE of NFSv4.0 are answered from memory too.
 inline constexpr uint32_t kRulesUnloggedMinorZero = 12;
 
+// An owner of NFSv4.0 may skip the seqids of steps that were lost.
+inline constexpr uint32_t kRulesSkippedSeqids = 13;
+// Two hosts with one name are noticed by NFSv4.0 too.
+inline constexpr uint32_t kRulesMinorZeroClashes = 13;
+// A file system costs nothing from the first entry of its purge on.
+inline constexpr uint32_t kRulesFreePurge = 13;
+// What was written to a file in a closed class does not begin to move there.
+inline constexpr uint32_t kRulesClosedMixedFiles = 13;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesWholeDay;
+inline constexpr uint32_t kNewestRules = kRulesSkippedSeqids;
 
 }  // namespace openefs::metadata

@@ -19,7 +19,7 @@ void Move(Transaction& txn, pb::ClientRecord* client) {
 }  // namespace
 
 pb::FsError ConfirmClientIdOp::Apply(OperationContext& context, const Request& request,
-                                     pb::OperationResult*) {
+                                     pb::OperationResult* result) {
   std::optional<pb::ClientRecord> client = FindMinorZeroClient(context.txn, request.client_id());
   if (!client.has_value() || request.verifier() == 0) return pb::FS_STALE_CLIENTID;
   const bool is_next = request.verifier() == client->to_confirm();
@@ -31,7 +31,8 @@ pb::FsError ConfirmClientIdOp::Apply(OperationContext& context, const Request& r
   if (client->confirmed()) {
     Move(context.txn, &*client);
   } else {
-    ConfirmIncarnation(context, &*client);
+    const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
+    if (clash.has_value()) *result->mutable_name_clash() = *clash;
     AddClientOfAddress(context.txn, client->replay_address());
   }
   client->set_confirmed_by(request.verifier());

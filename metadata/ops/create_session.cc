@@ -20,36 +20,6 @@ bool Clipped(const pb::ChannelAttributes& channel) {
          channel.max_response_bytes() <= kMaxChannelBytes;
 }
 
-// With one of these verifiers Linux gives its state away before it makes itself known again: all
-// ones, or no second and one nanosecond too many, in either byte order in old kernels.
-bool IsToPurge(uint64_t verifier) {
-  constexpr uint64_t kTooManyNs = 1'000'000'001;
-  return verifier == ~uint64_t{0} || verifier == kTooManyNs ||
-         verifier == __builtin_bswap32(uint32_t{kTooManyNs});
-}
-
-// A host gets a new verifier whenever it starts, so one that comes back after another belongs to a
-// second host with the same name. Each of them ends the other's sessions for ever.
-void LookForClash(const pb::ClientRecord& before, pb::ClientRecord* client,
-                  pb::CreateSessionResult* answer) {
-  client->set_replaced_verifier(before.verifier());
-  const bool came_back =
-      before.has_replaced_verifier() && client->verifier() == before.replaced_verifier();
-  if (!came_back || IsToPurge(before.verifier()) || IsToPurge(client->verifier())) return;
-  answer->mutable_name_clash()->set_owner(client->owner_id());
-  answer->mutable_name_clash()->set_address(client->address());
-  answer->mutable_name_clash()->set_other_address(before.address());
-}
-
-// The new incarnation takes over from the one before, whose state ends here (18.36.4 phase 3).
-void Confirm(OperationContext& context, pb::ClientRecord* client, pb::CreateSessionResult* answer) {
-  const uint64_t before = FindOwner(context.txn, client->owner_id()).confirmed();
-  if (context.environment.rules >= kRulesNameClashes && before != 0) {
-    LookForClash(*FindClient(context.txn, before), client, answer);
-  }
-  ConfirmIncarnation(context, client);
-}
-
 // A client that never says RECLAIM_COMPLETE waits this long after it has made a session: nothing is
 // lost here that could be reclaimed. Linux does not say it when it recovers from revoked state.
 constexpr uint64_t kReclaimMs = 10'000;
@@ -99,7 +69,9 @@ pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& req
   pb::CreateSessionResult answer;
   if (!client->confirmed()) {
     if (client->uid() != context.credentials.uid()) return pb::FS_CLID_INUSE;
-    Confirm(context, &*client, &answer);
+    // The state of the incarnation before ends here (18.36.4 phase 3).
+    const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
+    if (clash.has_value()) *answer.mutable_name_clash() = *clash;
   }
   MakeSession(context, request, &*client, &answer);
   *client->mutable_last_create_session() = answer;

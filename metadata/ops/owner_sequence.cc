@@ -5,9 +5,11 @@
 
 #include "common/check.h"
 #include "metadata/ops/fingerprint.h"
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/owner_table.h"
 #include "metadata/state/state_table.h"
+#include "metadata/state/unlogged_table.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -175,7 +177,7 @@ class Turn {
       if (!known_.has_value()) return Welcome();
     }
     if (!known_.has_value()) return pb::FS_BAD_STATEID;
-    if (!IsNext(seqid, known_->seqid())) return pb::FS_BAD_SEQID;
+    if (!IsNext(seqid, known_->seqid()) && !SkipsLostSteps(seqid)) return pb::FS_BAD_SEQID;
     const bool locker_is_next = !known_locker_.has_value() ||
                                 IsNext(operation_.sequence().lock_seqid(), known_locker_->seqid());
     return locker_is_next ? pb::FS_OK : pb::FS_BAD_SEQID;
@@ -189,6 +191,9 @@ class Turn {
     pb::StateOwnerRecord record = RecordOf(operation_.sequence().seqid(), result);
     const bool confirms = operation_.has_open_confirm() && result.error() == pb::FS_OK;
     record.set_confirmed(confirms || (known_.has_value() && known_->confirmed()));
+    if (context_.environment.rules >= kRulesSkippedSeqids) {
+      record.set_first_state(known_.has_value() ? known_->first_state() : NextStateId(txn));
+    }
     if (operation_.has_close() && result.error() == pb::FS_OK) KeepClosed(&record);
     PutStateOwner(txn, owner_, record);
     // A lock-owner has a record as long as it has lock states.
@@ -200,6 +205,16 @@ class Turn {
   }
 
  private:
+  // OPENs and CLOSEs that were answered from memory may be lost, and the client has counted them.
+  // BAD_SEQID would cut it off from the owner's logged opens and locks for good. No late copy of a
+  // request is ahead, so nothing runs twice by this.
+  bool SkipsLostSteps(uint32_t seqid) const {
+    const uint32_t ahead = seqid - known_->seqid();
+    return context_.environment.rules >= kRulesSkippedSeqids &&
+           owner_.kind == pb::StateRecord::OPEN && ahead > 1 && ahead <= kMostLostSteps &&
+           MayHaveLostSteps(context_.txn, known_->first_state());
+  }
+
   // RFC 7530 16.18.5: an OPEN before the first one was confirmed. That one was a late copy, and
   // what it opened is closed.
   pb::FsError BeginAnew() {

@@ -139,6 +139,9 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
     result->mutable_purge()->set_more(false);
     return pb::FS_OK;
   }
+  if (context.environment.rules >= kRulesFreePurge) {
+    EndMeter(context.txn, root.fs, context.environment.WallMs());
+  }
   const bool done = RemoveNames(context, root) && CloseOrphans(context, root.fs) &&
                     FreeKeptOrphansOf(context, root.fs) &&
                     !HasExtentsToFree(context.txn, root.fs) && EndMetering(context, root.fs);

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "common/check.h"
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
@@ -25,6 +26,7 @@ pb::FsError AddUnconfirmed(OperationContext& context, const pb::SetClientId& req
   client.set_verifier(request.verifier());
   client.set_uid(context.credentials.uid());
   client.set_replay_address(request.address());
+  if (context.environment.rules >= kRulesMinorZeroClashes) client.set_address(request.host());
   client.set_to_confirm(NewVerifier(context));
   pb::FsError error = InsertIncarnation(context, &client);
   if (error == pb::FS_OK) Answer(client, result);
@@ -36,7 +38,7 @@ pb::FsError AddUnconfirmed(OperationContext& context, const pb::SetClientId& req
 pb::FsError SetClientIdOp::Apply(OperationContext& context, const Request& request,
                                  pb::OperationResult* result) {
   if (request.owner_id().empty() || request.owner_id().size() > kMaxClientOwnerBytes ||
-      request.address().size() != kReplayAddressBytes) {
+      request.address().size() != kReplayAddressBytes || request.host().size() > kMaxAddressBytes) {
     return pb::FS_INVAL;
   }
   const pb::ClientOwnerRecord owner = FindOwner(context.txn, request.owner_id());

@@ -523,12 +523,17 @@ void Group::Expire(absl::Span<const uint64_t> clients) {
   for (size_t i = 0; i < clients.size(); ++i) {
     operations[i].mutable_expire_client()->set_client_id(clients[i]);
   }
-  Propose(std::move(operations), [this, ids = std::vector(clients.begin(), clients.end())] {
-    for (const uint64_t client : ids) leases_.Remove(client);
+  Propose(std::move(operations), [this, ids = std::vector(clients.begin(), clients.end())](
+                                     const pb::SegmentResponse& response) {
+    // A segment ends early where its entry is full.
+    for (size_t i = 0; const pb::OperationResult& result : response.results()) {
+      if (result.error() == pb::FS_OK) leases_.Remove(ids[i++]);
+    }
   });
 }
 
-void Group::Propose(std::vector<pb::Operation> operations, std::function<void()> applied) {
+void Group::Propose(std::vector<pb::Operation> operations,
+                    std::function<void(const pb::SegmentResponse&)> applied) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(parts_.id);
   for (pb::Operation& operation : operations) *request->add_operations() = std::move(operation);
@@ -537,7 +542,7 @@ void Group::Propose(std::vector<pb::Operation> operations, std::function<void()>
   proposals_.Push(std::move(request), bytes,
                   [this, applied = std::move(applied)](Response response) {
                     unlogged_.EndConflict(UnloggedRows::Conflict::kChange);
-                    if (response.ok() && applied) applied();
+                    if (response.ok() && applied) applied(**response);
                   });
 }
 

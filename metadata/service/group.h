@@ -131,7 +131,8 @@ class Group {
   void ExpireOverdue();
   void Expire(absl::Span<const uint64_t> clients);
   // The leader's own, in one segment. `applied` is not told of what did not get through.
-  void Propose(std::vector<pb::Operation> operations, std::function<void()> applied = nullptr);
+  void Propose(std::vector<pb::Operation> operations,
+               std::function<void(const pb::SegmentResponse&)> applied = nullptr);
 
   // What the outcome says about clients: whoever got through is alive. `client` is the session's.
   void NoteClients(uint64_t client, const pb::SegmentResponse& response);

@@ -90,6 +90,29 @@ FileSystemId FileSystemOfResults(const Transaction& txn, const std::string& pref
   return 0;
 }
 
+// With one of these verifiers Linux gives its state away before it makes itself known again: all
+// ones, or no second and one nanosecond too many, in either byte order in old kernels.
+bool IsToPurge(uint64_t verifier) {
+  constexpr uint64_t kTooManyNs = 1'000'000'001;
+  return verifier == ~uint64_t{0} || verifier == kTooManyNs ||
+         verifier == __builtin_bswap32(uint32_t{kTooManyNs});
+}
+
+// A host gets a new verifier whenever it starts, so one that comes back after another belongs to a
+// second host with the same name. Each of them ends the other's state for ever.
+std::optional<pb::NameClash> LookForClash(const pb::ClientRecord& before,
+                                          pb::ClientRecord* client) {
+  client->set_replaced_verifier(before.verifier());
+  const bool came_back =
+      before.has_replaced_verifier() && client->verifier() == before.replaced_verifier();
+  if (!came_back || IsToPurge(before.verifier()) || IsToPurge(client->verifier())) return {};
+  pb::NameClash clash;
+  clash.set_owner(client->owner_id());
+  clash.set_address(client->address());
+  clash.set_other_address(before.address());
+  return clash;
+}
+
 }  // namespace
 
 std::optional<pb::ClientRecord> FindClient(const Transaction& txn, uint64_t client_id) {
@@ -148,13 +171,21 @@ pb::FsError InsertIncarnation(OperationContext& context, pb::ClientRecord* clien
   return pb::FS_OK;
 }
 
-void ConfirmIncarnation(OperationContext& context, pb::ClientRecord* client) {
+std::optional<pb::NameClash> ConfirmIncarnation(OperationContext& context,
+                                                pb::ClientRecord* client) {
   pb::ClientOwnerRecord owner = FindOwner(context.txn, client->owner_id());
+  const uint32_t since =
+      client->replay_address().empty() ? kRulesNameClashes : kRulesMinorZeroClashes;
+  std::optional<pb::NameClash> clash;
+  if (context.environment.rules >= since && owner.confirmed() != 0) {
+    clash = LookForClash(*FindClient(context.txn, owner.confirmed()), client);
+  }
   RemoveClient(context, owner.confirmed());
   owner.set_confirmed(client->client_id());
   owner.set_unconfirmed(0);
   PutOwner(context.txn, client->owner_id(), owner);
   client->set_confirmed(true);
+  return clash;
 }
 
 bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client) {

@@ -32,8 +32,9 @@ pb::FsError InsertClient(OperationContext& context, pb::ClientRecord* client);
 pb::FsError InsertIncarnation(OperationContext& context, pb::ClientRecord* client);
 
 // The incarnation takes over from the one before, whose state ends here. The caller writes its
-// record.
-void ConfirmIncarnation(OperationContext& context, pb::ClientRecord* client);
+// record. Returns the clash if the one before was another host with the same name.
+std::optional<pb::NameClash> ConfirmIncarnation(OperationContext& context,
+                                                pb::ClientRecord* client);
 
 // Another principal may have an owner's name once there is nothing to lose (RFC 8881 18.35.4 case
 // 3, RFC 7530 9.1.2).

@@ -41,6 +41,8 @@ class Meter {
   void BillStorage();
   // Removes up to `most` minutes before `end`. True: there are no more.
   bool Expire(uint64_t end, size_t most);
+  void End();
+  bool has_ended() const { return record_.ended(); }
   void Store() { txn_.PutRecord(keys::Meter(fs_), record_); }
 
  private:
@@ -185,6 +187,11 @@ void Meter::BillStorage() {
   }
 }
 
+void Meter::End() {
+  if (!has_ended()) BillStorage();
+  record_.set_ended(true);
+}
+
 }  // namespace
 
 uint64_t CreditsOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms) {
@@ -196,9 +203,17 @@ void AddToMeter(Transaction& txn, const pb::RecordIo& from, const pb::RecordIo::
   const pb::UsageRecord usage = UsageOf(txn, report.fs_id());
   if (usage.inodes() == 0) return;
   Meter meter(txn, report.fs_id(), LoadMeter(txn, report.fs_id(), now_ms), now_ms);
+  if (meter.has_ended()) return;
   const std::optional<uint32_t> connections = meter.Hear(from, report.connections());
   if (!connections.has_value()) return;
   meter.Add(report, usage, *connections);
+  meter.Store();
+}
+
+void EndMeter(Transaction& txn, FileSystemId fs, uint64_t now_ms) {
+  Meter meter(txn, fs, LoadMeter(txn, fs, now_ms), now_ms);
+  if (meter.has_ended()) return;
+  meter.End();
   meter.Store();
 }
 
@@ -208,7 +223,7 @@ bool RemoveMeter(Transaction& txn, FileSystemId fs, uint64_t now_ms) {
     meter.Store();
     return false;
   }
-  meter.BillStorage();
+  meter.End();
   txn.Delete(keys::Meter(fs));
   return true;
 }

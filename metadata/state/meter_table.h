@@ -16,9 +16,13 @@ inline constexpr uint64_t kRowsOfReport = 128;
 
 uint64_t CreditsOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms);
 
-// Nothing happens if the file system is gone, or if the meter has this report already.
+// Nothing happens if the file system is gone, if the meter has ended, or if it has this report
+// already.
 void AddToMeter(Transaction& txn, const pb::RecordIo& from, const pb::RecordIo::Report& report,
                 uint64_t now_ms);
+
+// Bills the time since the last report, and nothing after it.
+void EndMeter(Transaction& txn, FileSystemId fs, uint64_t now_ms);
 
 // Removes up to 1,000 minutes, and the meter with the last of them: true. The months stay.
 bool RemoveMeter(Transaction& txn, FileSystemId fs, uint64_t now_ms);

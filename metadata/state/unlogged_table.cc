@@ -65,14 +65,20 @@ absl::Status TakeRecovered(Transaction& txn, absl::string_view data) {
 // Steps may have been lost with their holders' power, and clients still have the ids that those
 // steps gave out.
 void SkipStateIds(Transaction& txn) {
-  // The few MiB of steps that replicas hold have room for some ten thousand opens.
-  constexpr uint64_t kSkipped = uint64_t{1} << 20;
-  std::string next;
-  if (!txn.Get(keys::StateCounter(), &next)) return;
-  txn.Put(keys::StateCounter(), EncodeU64(DecodeU64(next) + kSkipped));
+  const uint64_t next = NextStateId(txn);
+  if (next != 0) txn.Put(keys::StateCounter(), EncodeU64(next + kMostLostSteps));
 }
 
 }  // namespace
+
+uint64_t NextStateId(const Transaction& txn) {
+  std::string next;
+  return txn.Get(keys::StateCounter(), &next) ? DecodeU64(next) : 0;
+}
+
+bool MayHaveLostSteps(const Transaction& txn, uint64_t since_state_id) {
+  return NextStateId(txn) - since_state_id >= kMostLostSteps;
+}
 
 bool IsUnloggedKey(absl::string_view key) {
   if (key.size() < kKeyPrefixBytes) return false;

@@ -12,6 +12,15 @@
 
 namespace openefs::metadata {
 
+// The few MiB of steps that replicas hold have room for some ten thousand opens. Each term skips so
+// many state ids.
+inline constexpr uint32_t kMostLostSteps = 1 << 20;
+
+// 0: the group has given out none.
+uint64_t NextStateId(const Transaction& txn);
+// False only if no term has begun since that was the next state id.
+bool MayHaveLostSteps(const Transaction& txn, uint64_t since_state_id);
+
 // Whether the row `key` is one that may change without an entry of its own.
 bool IsUnloggedKey(absl::string_view key);
 

@@ -54,6 +54,11 @@ bool UseBringsBack(const Transaction& txn, FileSystemId fs, const pb::InodeRecor
   return !HasColdData(record) || LifecycleOf(txn, fs).policy().back_after_access();
 }
 
+bool IsClosed(StorageClass storage_class, const pb::ClosedClasses& closed) {
+  return (storage_class == StorageClass::kArchive && closed.archive()) ||
+         (storage_class == StorageClass::kInfrequentAccess && closed.ia());
+}
+
 }  // namespace
 
 pb::UsageRecord UsageOfInode(const pb::InodeRecord& record) {
@@ -126,15 +131,15 @@ void NoteDataChanged(const FileData& data) {
   data.record.set_moving(false);
 }
 
-bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy) {
+bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy,
+               const pb::ClosedClasses& closed) {
   const std::optional<IdleQueue> queue = QueueOf(data.record);
   const uint64_t since = data.record.idle_since_minute();
   if (!queue || since >= DueBefore(policy, *queue, data.now_ms)) return false;
-  if (since < MinuteBefore(policy.archive_after_days(), data.now_ms)) {
-    SetClass(data, StorageClass::kArchive);
-  } else {
-    SetClass(data, *queue == kMixedFiles ? ClassOf(data.record) : StorageClass::kInfrequentAccess);
-  }
+  StorageClass to = *queue == kMixedFiles ? ClassOf(data.record) : StorageClass::kInfrequentAccess;
+  if (since < MinuteBefore(policy.archive_after_days(), data.now_ms)) to = StorageClass::kArchive;
+  if (IsClosed(to, closed)) return false;
+  SetClass(data, to);
   return true;
 }
 

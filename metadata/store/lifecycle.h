@@ -55,7 +55,8 @@ bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& 
 bool NoteDataRead(const FileData& data);
 // After a write or a truncation.
 void NoteDataChanged(const FileData& data);
-// False: the file is not due, and nothing was changed.
-bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy);
+// False: the file is not due, or its class is closed, and nothing was changed.
+bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy,
+               const pb::ClosedClasses& closed);
 
 }  // namespace openefs::metadata

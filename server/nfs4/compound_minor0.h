@@ -9,6 +9,7 @@
 #include "server/nfs4/compound.h"
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/compound_decoder.h"
+#include "server/nfs4/replay_turns.h"
 
 namespace openefs::nfs4 {
 
@@ -23,7 +24,8 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
                         const RequestName& name);
 
 // `compound` has at least one operation. `context` has a replay key and the claimed credentials.
+// `turns` are those of the connection; null: it has no other requests.
 boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext context,
-                                                    DecodedCompound compound);
+                                                    DecodedCompound compound, ReplayTurns* turns);
 
 }  // namespace openefs::nfs4

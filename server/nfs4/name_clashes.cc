@@ -29,7 +29,8 @@ void Say(const pb::NameClash& clash) {
 
 }  // namespace
 
-void NameClashes::Note(pb::NameClash clash) {
+void NameClashes::Note(pb::NameClash clash, size_t scope_bytes) {
+  clash.mutable_owner()->erase(0, scope_bytes);
   Count();
   const int64_t now_ms = clock_->MonotonicMs();
   MutexLock lock(mu_);

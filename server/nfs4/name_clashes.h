@@ -25,8 +25,8 @@ class NameClashes {
 
   explicit NameClashes(const Clock* clock) : clock_(clock) {}
 
-  // `clash.owner` as the client gave it.
-  void Note(pb::NameClash clash);
+  // `clash.owner` begins with `scope_bytes` of its export, and goes on as the client gave it.
+  void Note(pb::NameClash clash, size_t scope_bytes = 0);
   // Adds the latest to `front_end`.
   void Tell(pb::FrontEnd* front_end) const;
 

@@ -176,13 +176,8 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   // What one request of the workload takes, and little more.
   if (swarm.OneIn(3)) options.entry_rows = swarm.Pick(100, 400);
   if (swarm.OneIn(3)) options.opens = swarm.Pick(700, 980);
-  // An owner of NFSv4.0 whose step was lost hears BAD_SEQID, from which the workload does not
-  // recover.
-  if (swarm.OneIn(4)) {
-    options.amnesia = swarm.OneIn(2) ? 1'000 : swarm.Pick(100, 900);
-  } else {
-    options.minor_zero_clients = swarm.Sometimes(1, 2);
-  }
+  if (swarm.OneIn(4)) options.amnesia = swarm.OneIn(2) ? 1'000 : swarm.Pick(100, 900);
+  options.minor_zero_clients = swarm.Sometimes(1, 2);
   return options;
 }
 

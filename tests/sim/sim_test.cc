@@ -52,13 +52,14 @@ SimOptions AsItFailed(uint64_t seed) {
   return options;
 }
 
-TEST_CASE("no stateid is given out twice when all replicas lose their memory", "[seeds]") {
+TEST_CASE("clients go on, and no stateid is given out twice, when all memory is lost", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   Counts counts;
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SimOptions options = AsItFailed(seed);
     options.amnesia = 1'000;
     options.opens = 950;
+    options.minor_zero_clients = 2;
     options.power_losses = 30;
     options.down_ms = 100;
     const RunResult result = RunSeed(options);
@@ -67,6 +68,7 @@ TEST_CASE("no stateid is given out twice when all replicas lose their memory", "
     counts.Add(result.counts);
   }
   CHECK(counts["opens lost with all their holders' memory"] > 0);
+  CHECK(counts["opens of NFSv4.0 lost with all their holders' memory"] > 0);
 }
 
 TEST_CASE("a write that was put off gets through while an idle group's time stands ahead") {

@@ -119,7 +119,8 @@ class CreateSession final : public SynchronousOperation {
     sessions.Succeed(session);
     const bool is_called = wants_calls_ && context.services->read_delegations();
     if (is_called) session->back->Bind(context.client);
-    if (made.has_name_clash()) NoteClash(context, made.name_clash());
+    if (made.has_name_clash())
+      context.services->name_clashes().Note(made.name_clash(), exported.scope.size());
     reply.FixedOpaque(made.session_id());
     reply.U32(made.sequence_id());
     reply.U32(is_called ? uint32_t{CREATE_SESSION4_FLAG_CONN_BACK_CHAN} : 0);
@@ -129,11 +130,6 @@ class CreateSession final : public SynchronousOperation {
   }
 
  private:
-  static void NoteClash(CompoundContext& context, pb::NameClash clash) {
-    clash.mutable_owner()->erase(0, context.exported->scope.size());  // OwnerOf put it there
-    context.services->name_clashes().Note(std::move(clash));
-  }
-
   uint64_t wire_client_id_ = 0;
   uint32_t sequence_id_ = 0;
   uint32_t flags_ = 0;

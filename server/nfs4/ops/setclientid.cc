@@ -40,6 +40,7 @@ class SetClientId final : public SynchronousOperation {
     arguments.set_owner_id(context.exported->OwnerOfMinorZero(owner_id_));
     arguments.set_verifier(verifier_);
     arguments.set_address(context.slot->session_id());
+    arguments.set_host(context.exported->client);
   }
 
   void FinishError(CompoundContext&, nfsstat4 status, const pb::OperationResult&,

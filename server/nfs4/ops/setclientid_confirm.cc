@@ -2,6 +2,7 @@
 #include "server/nfs4/export.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/synchronous_operation.h"
+#include "server/nfs4/services.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -24,6 +25,15 @@ class SetClientIdConfirm final : public SynchronousOperation {
     pb::ConfirmClientId& arguments = *planned->mutable_confirm_client_id();
     arguments.set_client_id(context.exported->ClientIdFromWire(wire_client_id_));
     arguments.set_verifier(verifier_);
+  }
+
+ protected:
+  nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
+                  xdr::Writer&) override {
+    if (result.has_name_clash()) {
+      context.services->name_clashes().Note(result.name_clash(), context.exported->scope.size());
+    }
+    return NFS4_OK;
   }
 
  private:

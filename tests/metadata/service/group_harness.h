@@ -20,11 +20,12 @@ using Answer = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 class Harness {
  public:
   explicit Harness(GroupId id = kFirstNamespaceGroup,
-                   std::function<int64_t()> latest_time_ns = nullptr)
+                   std::function<int64_t()> latest_time_ns = nullptr, uint64_t entry_rows = 0)
       : id_(id) {
     MetadataServiceOptions options;
     options.node_id = 1;
     options.lease_ms = 1000;
+    options.entry_rows = entry_rows;
     options.data_node_timeout_ms = 3000;
     group = std::make_unique<Group>(Group::Parts{.id = id,
                                                  .node = &node,

@@ -412,6 +412,17 @@ TEST_CASE("clients made without end go as fast as their leases run out") {
   CHECK(h.One(update).error() == pb::FS_NOENT);
 }
 
+TEST_CASE("clients for whose end an entry had no room are expired in a later round") {
+  Harness h(kFirstNamespaceGroup, nullptr, /*entry_rows=*/100);
+  h.node.Lead();
+  std::vector<uint64_t> ids;
+  for (int i = 0; i < 64; ++i)
+    ids.push_back(h.One(ExchangeId(std::to_string(i), 1)).exchange_id().client_id());
+  h.clock.AdvanceMs(1501);
+  for (size_t round = 0; round < ids.size(); ++round) h.group->Tend();
+  for (const uint64_t id : ids) CHECK(h.One(CreateSession(id, 1)).error() == pb::FS_STALE_CLIENTID);
+}
+
 TEST_CASE("a client id that nobody confirms ends with its lease, also under the next leader") {
   Harness h;
   h.node.Lead();

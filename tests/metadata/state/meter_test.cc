@@ -100,6 +100,19 @@ TEST_CASE("meter: minutes go after 15 days, months outlive the file system") {
   CHECK(months[0].io().metered().sum() + months[1].io().metered().sum() == 20 * 144);
 }
 
+TEST_CASE("meter: a file system costs nothing while it is purged") {
+  TestGroup group;
+  for (uint64_t i = 1; i <= 1'500; ++i, group.AdvanceMs(kMinuteMs)) group.Run({Report(1, i, 1)});
+  pb::Operation purge, list;
+  purge.mutable_purge_file_system()->set_fs_id(kFs);
+  REQUIRE(group.Run({purge}).purge().more());
+  group.AdvanceMs(100 * kMinuteMs);
+  group.Run({Report(2, 1, 1)});  // late
+  REQUIRE_FALSE(group.Run({purge}).purge().more());
+  list.mutable_list_months();
+  CHECK(group.Run({list}).months().months(0).standard_kib_minutes() == 6 * 1'500);
+}
+
 TEST_CASE("meter: an empty file, a sparse one, a directory, a link and a FIFO cost 6 KiB each") {
   TestGroup group;
   TestClient client(&group, "client");

@@ -10,6 +10,7 @@
 #include "metadata/rules.h"
 #include "metadata/service/growth.h"
 #include "metadata/state/limits.h"
+#include "metadata/state/unlogged_table.h"
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
@@ -123,6 +124,24 @@ TEST_CASE("a request is known again by its replay key, until another one has its
     CHECK(error(request) == pb::FS_EXIST);
     CHECK(Left(group) == 0);
   }
+}
+
+TEST_CASE("an owner whose steps may have been lost skips their seqids, and no other owner does") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::Operation confirm;
+  *confirm.mutable_open_confirm()->mutable_stateid() =
+      client.Run(client.OpenBy("o", 1, "f")).open().stateid();
+  const pb::Operation close = Close(client.OnFile("f", OldClient::InTurn(confirm, 2)).stateid());
+  CHECK(client.OnFile("f", OldClient::InTurn(close, 5)).error() == pb::FS_BAD_SEQID);
+
+  Transaction new_term(group.Snapshot());
+  REQUIRE(TakeEntryOfRaft(new_term, kNewestRules, "").ok());
+  group.Damage(keys::StateCounter(), EncodeU64(NextStateId(new_term)));
+  CHECK(client.OnFile("f", OldClient::InTurn(close, 1)).error() == pb::FS_BAD_SEQID);
+  CHECK(client.OnFile("f", OldClient::InTurn(close, 5)).error() == pb::FS_OK);
+  CHECK(client.Run(client.OpenBy("o", 4, "f")).error() == pb::FS_BAD_SEQID);  // a late copy
+  CheckSound(group);
 }
 
 TEST_CASE("no trace remains of a client's owners") {

@@ -1,9 +1,12 @@
 // NFSv4.0 over TCP against the real state machine: owners that count, requests that come again,
 // also through another front-end, and clients.
 #include <catch2/catch.hpp>
+#include <chrono>
 #include <string>
+#include <thread>
 
 #include "common/check.h"
+#include "common/limits.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -412,6 +415,44 @@ TEST_CASE("4.0: where nobody knows whether a request took effect, the connection
   REQUIRE(client.nfs().rpc().PeerCloses());
   server.metadata->SetFate(nullptr);
   CHECK(client.Repeat(server.port(1), record).status == NFS4_OK);
+}
+
+TEST_CASE("4.0: a request keeps its slot until it is answered, however many pass it") {
+  LocalServer server(2);
+  OldClient client(server.port(0));
+  client.Mount();
+  server.metadata->SetFate([](const pb::SegmentRequest& request) {
+    return request.operations().rbegin()->create().name() == "slow" ? Fate::kHold : Fate::kServe;
+  });
+  const auto make = [&](const std::string& name) {
+    return client.RecordOf(Request().PutRootFh().MakeDirectory(name));
+  };
+  REQUIRE(client.nfs().rpc().SendRecord(make("slow")));
+  while (server.metadata->held() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  for (uint32_t i = 1; i < kReplaySlots; ++i) REQUIRE(client.Renew() == NFS4_OK);
+  REQUIRE(client.nfs().rpc().SendRecord(make("quick")));
+  CHECK(client.nfs().Run(Request().PutRootFh().Lookup("quick")).status == NFS4ERR_NOENT);
+  server.metadata->Release();
+  for (int i = 0; i < 2; ++i) CHECK(client.nfs().Receive().status == NFS4_OK);
+}
+
+TEST_CASE("4.0: two hosts with one name are noticed") {
+  LocalServer server;
+  OldClient client(server.port());
+  client.Mount("twin", 1);
+  client.Mount("twin", 2);
+  client.Mount("twin", 1);
+  pb::Operation list;
+  list.mutable_list_front_ends();
+  pb::FrontEnd told;
+  for (int i = 0; i < 10'000 && told.name_clashes().empty(); ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    const pb::OperationResult listed = server.metadata->RunOne(0, list);
+    for (const pb::FrontEnd& front_end : listed.front_ends().front_ends()) told = front_end;
+  }
+  REQUIRE(told.name_clashes_size() == 1);
+  CHECK(told.name_clashes(0).owner() == "twin");
+  CHECK(told.name_clashes(0).other_address() == "127.0.0.1");
 }
 
 TEST_CASE("4.0: what the metadata cannot tell now is asked again") {

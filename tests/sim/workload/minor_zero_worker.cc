@@ -60,6 +60,7 @@ void MinorZeroWorker::Ask(const Op& op, uint64_t asked) {
     if (outcome.error == pb::FS_DELAY) {  // others hold delegations
       return env_->scheduler.After(kAskAgain, [this, op, asked] { Ask(op, asked); });
     }
+    if (op.inode != 0 && IsLost(outcome.error)) return Forget(op.kind == OpKind::kClose);
     history_->push_back({op, outcome, asked, (*moments_)++});
     env_->counts.Add("operations of NFSv4.0 answered");
     UpdateHeld(op, response, &held_);
@@ -74,10 +75,23 @@ void MinorZeroWorker::ConfirmOpen() {
   *request.add_operations()->mutable_open_confirm()->mutable_stateid() = held_.open;
   Send(std::move(request), [this](const pb::SegmentResponse& response) {
     const pb::OperationResult& result = *response.results().rbegin();
+    if (IsLost(result.error())) return Forget(/*was_counted=*/true);
     if (result.error() != pb::FS_OK) throw Violation("not confirmed: " + result.ShortDebugString());
     held_.open = result.stateid();
     Think();
   });
+}
+
+bool MinorZeroWorker::IsLost(pb::FsError error) const {
+  return env_->options.amnesia != 0 && (error == pb::FS_BAD_STATEID || error == pb::FS_STALE);
+}
+
+// RFC 7530 9.1.7: the request that hears so does not count.
+void MinorZeroWorker::Forget(bool was_counted) {
+  env_->counts.Add("opens of NFSv4.0 lost with all their holders' memory");
+  if (was_counted) --seqid_;
+  held_ = {};
+  Think();
 }
 
 void MinorZeroWorker::Send(pb::SegmentRequest request, NfsClient::Answered done) {

@@ -1,5 +1,6 @@
 // A client of NFSv4.0 with one open-owner. It opens the files that others make and remove, looks at
-// them and closes them. A step that is lost or doubled puts its owner's seqid out of order.
+// them and closes them. A step that is doubled, or lost while a holder has its memory, shows as an
+// error.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,8 @@ class MinorZeroWorker {
   Op Choose();
   void Ask(const Op& op, uint64_t asked);
   void ConfirmOpen();
+  bool IsLost(pb::FsError error) const;
+  void Forget(bool was_counted);
   // Gives the request its replay key and, if its last operation is an owner's, the next seqid.
   void Send(pb::SegmentRequest request, NfsClient::Answered done);
   std::string Address() const;
