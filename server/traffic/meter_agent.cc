@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 #include "common/limits.h"
 
 namespace openefs::traffic {
@@ -33,8 +34,9 @@ void MeterAgent::Run() {
     calls_.TakeAnswers(0);
     for (const auto& [group, flows] : FlowsByGroup()) {
       if (!unsent_[group].empty()) continue;
-      if (round % kRoundsOfReports == 0)
-        GatherReports(group, flows, round % kRoundsOfIdleReports == 0);
+      const uint64_t last = std::exchange(gathered_round_[group], round);
+      const auto is_due = [&](uint64_t every) { return round / every > last / every; };
+      if (is_due(kRoundsOfReports)) GatherReports(group, flows, is_due(kRoundsOfIdleReports));
       GatherReads(group, flows);
     }
     SendAll();

@@ -38,6 +38,7 @@ class MeterAgent {
   // adding up.
   uint64_t sequence_ = 0;
   std::map<GroupId, std::deque<pb::Operation>> unsent_;
+  std::map<GroupId, uint64_t> gathered_round_;
   GroupCalls calls_{client_};
   std::thread thread_;  // last: it uses the rest
 };

@@ -101,7 +101,7 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   bytes_.Take(actual.bytes - request.cost.bytes);
   io_ns_.Take(actual.io_ns - request.cost.io_ns);
   --lane.running;
-  lane.stalled = lane.stalled && now_ns - began_ns >= kStalledNs;
+  lane.stalled = false;
   lane.moved_ns = now_ns;
   lane.spare.Observe(now_ns - began_ns);
   lane.ran_ns += static_cast<double>(now_ns - began_ns);

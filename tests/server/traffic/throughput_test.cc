@@ -336,6 +336,9 @@ TEST_CASE("waiters keep their leases, pass requests that hang, and go with their
   CHECK(throttle.TakeDue(100 * kMs).empty());
   throttle.Tick(1'000 * kMs, &demand);
   CHECK(throttle.TakeDue(1'000 * kMs).size() == 1);
+  // The window holds again as soon as anything moves, however long that took.
+  throttle.End(write, {}, 0, 3'000 * kMs);
+  CHECK_FALSE(throttle.TryBegin(write, 3'000 * kMs));
 }
 
 }  // namespace

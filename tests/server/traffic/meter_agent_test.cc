@@ -1,0 +1,46 @@
+#include "server/traffic/meter_agent.h"
+
+#include <catch2/catch.hpp>
+#include <future>
+
+#include "common/clock.h"
+
+namespace openefs::traffic {
+namespace {
+
+// Puts the first note of reads off for four rounds, while the flow goes on reading.
+class SlowGroup final : public metadata::MetadataClient {
+ public:
+  explicit SlowGroup(Flow* flow) : flow_(flow) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    auto response = std::make_unique<pb::SegmentResponse>();
+    response->add_results()->set_error(++calls_ <= 4 ? pb::FS_DELAY : pb::FS_OK);
+    if (calls_ <= 4) flow_->NoteRead(calls_);
+    if (calls_ == 6) next.set_value(request->operations(0));
+    done(std::move(response));
+  }
+
+  std::promise<pb::Operation> next;  // after that note
+
+ private:
+  Flow* const flow_;
+  uint64_t calls_ = 0;
+};
+
+TEST_CASE("a report that missed its round behind notes of reads is the next to go") {
+  FlowTable flows(SystemClock::Get());
+  const std::shared_ptr<Flow> flow = flows.Join({.fs_id = 1});
+  const Request request{1, true, {}};
+
+  flow->BeginAnyway(request);
+  flow->End(request, "client", {}, 0);
+  flow->NoteRead(100);
+  SlowGroup group(flow.get());
+  MeterAgent agent(1, &flows, &group);
+  CHECK(group.next.get_future().get().has_record_io());
+}
+
+}  // namespace
+}  // namespace openefs::traffic
