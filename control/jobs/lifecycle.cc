@@ -35,7 +35,6 @@ struct Policy {
 
 // A file system with which its pass is not through.
 struct Open : Policy {
-  GroupId group = 0;
   std::string after;  // in its index
 };
 
@@ -52,6 +51,7 @@ class LifecycleJob final : public Job {
   void OpenDue(const JobContext& context);
   absl::StatusOr<RoundEnd> Step(JobContext& context, FileSystemId fs, Open* open);
   void MakePools(JobContext& context, const Open& open);
+  void PutOff(const JobContext& context, FileSystemId fs, const absl::Status& why);
 
   std::map<std::string, Policy> policies_;  // by the key of the record
   uint64_t revision_ = UINT64_MAX;
@@ -75,8 +75,10 @@ absl::Status LifecycleJob::Follow(JobContext& context) {
 
 void LifecycleJob::Note(const metadata::Record& record) {
   pb::EfsFileSystem fs;
-  if (!fs.ParseFromString(record.value) || fs.lifecycle().version() == 0 ||
-      fs.state() == pb::EFS_DELETING) {
+  if (!fs.ParseFromString(record.value)) {
+    return Log(LogLevel::kError, "control.lifecycle.damaged_record", {{"key", record.key}});
+  }
+  if (fs.lifecycle().version() == 0 || fs.state() == pb::EFS_DELETING) {
     if (const auto gone = policies_.extract(record.key)) open_.erase(gone.mapped().fs);
     return;
   }
@@ -88,15 +90,13 @@ void LifecycleJob::Note(const metadata::Record& record) {
 // A file system waits until the cluster state has it.
 void LifecycleJob::OpenDue(const JobContext& context) {
   if (policies_.empty()) return;
-  std::map<FileSystemId, GroupId> groups;
-  for (const pb::FileSystem& each : context.cluster->file_systems()) {
-    groups[each.fs_id()] = each.groups(0);
-  }
+  std::set<FileSystemId> known;
+  for (const pb::FileSystem& each : context.cluster->file_systems()) known.insert(each.fs_id());
   for (auto& [key, policy] : policies_) {
-    if (policy.due_ms > read_ms_ || !groups.contains(policy.fs)) continue;
+    if (policy.due_ms > read_ms_ || !known.contains(policy.fs)) continue;
     policy.due_ms = read_ms_ + std::ssize(policies_) * kIntervalOfEachMs;
     Open& open = open_[policy.fs];
-    open = {policy, groups[policy.fs], open.after};
+    open = {policy, open.after};
   }
 }
 
@@ -126,6 +126,7 @@ bool IsClosed(const pb::ClusterMap& map, const Pool& pool, uint32_t days) {
 // kIdle: the pass is through with the file system. kDone: it waits for the files that move.
 absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs, Open* open) {
   const pb::ClusterMap& map = context.cluster->map();
+  const GroupId group = context.metadata.GroupOf(fs);
   pb::ClosedClasses closed;
   closed.set_ia(
       IsClosed(map, {StorageClass::kInfrequentAccess, open->zone}, open->policy.ia_after_days()));
@@ -135,7 +136,7 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
   *list.mutable_list_due_files()->mutable_closed() = closed;
   list.mutable_list_due_files()->set_fs_id(fs);
   list.mutable_list_due_files()->set_after(open->after);
-  const auto listed = Execute(context.signal, context.metadata, open->group, std::move(list));
+  const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (!listed.ok()) return listed.status();
   MakePools(context, *open);
   const pb::DueFilesResult& due = listed->due_files();
@@ -148,10 +149,22 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
   apply.mutable_apply_lifecycle()->set_fs_id(fs);
   *apply.mutable_apply_lifecycle()->mutable_policy() = open->policy;
   *apply.mutable_apply_lifecycle()->mutable_inodes() = due.inodes();
-  const auto applied = Execute(context.signal, context.metadata, open->group, std::move(apply));
+  const auto applied = Execute(context.signal, context.metadata, group, std::move(apply));
   if (!applied.ok()) return applied.status();
   context.items.Add(static_cast<uint64_t>(due.inodes_size()));
   return is_behind || !due.after().empty() ? RoundEnd::kMore : RoundEnd::kIdle;
+}
+
+// It is no error of the round, after which the runner's pause would hold up the other groups too.
+// What is put off is due again at the next look at the records.
+void LifecycleJob::PutOff(const JobContext& context, FileSystemId fs, const absl::Status& why) {
+  const GroupId group = context.metadata.GroupOf(fs);
+  Log(LogLevel::kWarning, "control.lifecycle.put_off",
+      {{"group", group}, {"error", why.ToString()}});
+  for (auto& [key, policy] : policies_) {
+    const bool is_away = absl::IsUnavailable(why) && context.metadata.GroupOf(policy.fs) == group;
+    if ((policy.fs == fs || is_away) && open_.erase(policy.fs) > 0) policy.due_ms = 0;
+  }
 }
 
 absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
@@ -161,18 +174,18 @@ absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
     if (!followed.ok()) return followed;
   }
   bool more = open_.size() > kStepsInRound;
-  for (size_t steps = std::min(open_.size(), kStepsInRound); steps > 0; --steps) {
+  for (size_t steps = std::min(open_.size(), kStepsInRound); steps > 0 && !open_.empty(); --steps) {
     auto next = open_.upper_bound(last_);
     if (next == open_.end()) next = open_.begin();
     last_ = next->first;
-    const GroupId group = next->second.group;
     const absl::StatusOr<RoundEnd> end = Step(context, last_, &next->second);
-    if (end.value_or(RoundEnd::kIdle) == RoundEnd::kIdle) open_.erase(next);
-    if (absl::IsUnavailable(end.status())) {
-      std::erase_if(open_, [group](const auto& each) { return each.second.group == group; });
+    if (absl::IsCancelled(end.status())) return end;
+    if (!end.ok()) {
+      PutOff(context, last_, end.status());
+    } else if (*end == RoundEnd::kIdle) {
+      open_.erase(next);
     }
-    if (!end.ok()) return end;
-    more |= *end == RoundEnd::kMore;
+    more |= end.ok() && *end == RoundEnd::kMore;
   }
   if (open_.empty()) return RoundEnd::kIdle;
   return more ? RoundEnd::kMore : RoundEnd::kDone;

@@ -99,6 +99,8 @@ class Classes(unittest.TestCase):
             holders = [node for node, size in self.bytes_by_node().items() if size > FILE_BYTES / 8]
             self.assertEqual(len(holders), nodes)
             self.assertTrue(all("az-b" in node for node in holders), holders)
+        made = self.efs.create_file_system(CreationToken="warned", AvailabilityZoneName="az-b")
+        self.assertIn("lost", made["Tags"][0]["Value"])
 
 
 if __name__ == "__main__":

@@ -28,6 +28,7 @@ class Groups final : public metadata::MetadataClient {
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
     if (--calls_left == 0) return done(absl::UnavailableError("no leader"));
+    if (away && request->group() != kSystemGroup) return done(absl::UnavailableError("no leader"));
     if (no_room && request->operations(0).has_create_file_system()) {
       auto refused = std::make_unique<pb::SegmentResponse>();
       refused->add_results()->set_error(pb::FS_DQUOT);
@@ -46,6 +47,7 @@ class Groups final : public metadata::MetadataClient {
   TestGroup system{kSystemGroup};
   TestGroup namespaces{kFirstNamespaceGroup};
   int calls_left = -1;   // until one fails, once
+  bool away = false;     // the group with namespaces
   bool no_room = false;  // for another file system
 };
 

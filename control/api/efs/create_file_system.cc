@@ -93,6 +93,17 @@ std::optional<ApiError> CheckNew(const Call& call, const std::string& token_key)
   return std::nullopt;
 }
 
+// EFS's answer has no member for a warning, and clients drop members that they do not know. So it
+// is a tag of the answer alone, with the prefix that tools such as Terraform leave to the service.
+pb::EfsFileSystem WithWarning(pb::EfsFileSystem file_system) {
+  if (file_system.zone().empty()) return file_system;
+  pb::EfsTag* warning = file_system.add_tags();
+  warning->set_key("aws:elasticfilesystem:one-zone");
+  warning->set_value(absl::StrCat("Its data cannot be reached while ", file_system.zone(),
+                                  " is down. It is lost if the disks of that zone are lost."));
+  return file_system;
+}
+
 }  // namespace
 
 ApiResult CreateFileSystem(const Call& call) {
@@ -116,7 +127,7 @@ ApiResult CreateFileSystem(const Call& call) {
   call.records.Create(efs_keys::FileSystem(account, file_system.id()), file_system);
   call.records.PutText(token_key, file_system.id());
   ChangeFileSystemCount(call.records, account, 1);
-  return Reply(201, Describe(call, file_system));
+  return Reply(201, Describe(call, WithWarning(file_system)));
 }
 
 }  // namespace openefs::control::efs

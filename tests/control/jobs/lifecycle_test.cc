@@ -334,6 +334,25 @@ TEST_CASE("life cycle: nor do thousands of files that wait for such a class") {
   CHECK(world.Usage().ia_files() == 4'200 - stuck);
 }
 
+TEST_CASE("life cycle: what was written to a file in a closed class does not begin to move") {
+  World world;
+  const pb::FileRef file = world.Make(std::string(8192, 'a'));
+  world.SetPolicy(1, 7, false);
+  world.Pass(200);
+  REQUIRE(world.Usage().archive_bytes() > 0);
+  world.Write(file, 8192, "more");
+  world.change_map = [](pb::ClusterMap& map) {
+    for (pb::PlacementGroup& group : *map.mutable_placement_groups()) {
+      if (Pool::Of(group).storage_class == kArchive) group.set_node_ids(0, 99);  // nobody
+    }
+  };
+  world.Pass(30);
+  CHECK(world.Usage().moving_files() == 0);
+  world.change_map = [](auto&) {};
+  world.Pass(1);
+  CHECK(world.Usage().archive_bytes() == 3 * 4096);
+}
+
 TEST_CASE("life cycle: a changed policy does not wait for the next pass over many others") {
   World world;
   pb::EfsFileSystem fs;
@@ -352,6 +371,10 @@ TEST_CASE("life cycle: a changed policy does not wait for the next pass over man
   for (uint64_t version = 1; version <= 2; ++version) {
     fs.mutable_lifecycle()->set_version(version);
     store(0);
+    // A group that is away fails no round, and its file system does not wait for the next pass.
+    world.on.groups.away = version == 2;
+    REQUIRE(world.on.RunWith(cluster).ok());
+    world.on.groups.away = false;
     while (world.on.RunWith(cluster).value() != RoundEnd::kIdle) {
     }
     const metadata::Transaction state(world.names.Snapshot());
