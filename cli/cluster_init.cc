@@ -2,6 +2,7 @@
 // can, and prints the line that makes another host part of it.
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
@@ -41,11 +42,27 @@ struct InitOptions {
   uint32_t hosts = control::kFewestHosts;
   int64_t lease_seconds = 60;
   int64_t token_hours = 24;
+  bool keep_root_key = false;
 };
 
+// A host that has left a cluster still has its root key. Whoever joined the new cluster would get
+// that, and could read the disks of the old one and sign its certificates.
+absl::Status CheckMayBegin(const InitOptions& options) {
+  if (!Wants(options.host, Role::kMetadata)) {
+    return absl::InvalidArgumentError("a cluster begins with a metadata node: name it in --roles");
+  }
+  const std::string key = RootKeyPath(options.host.config_dir);
+  std::error_code ignored;  // writing the key tells what is wrong
+  if (options.keep_root_key || !std::filesystem::exists(key, ignored)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(key,
+                   " is there already and may be another cluster's: move it away, or say "
+                   "--keep-root-key if it is meant for this one"));
+}
+
 // Done again, it goes on with what is there; but only here, where the cluster began.
-absl::Status CheckBeganHere(const std::vector<HostRole>& roles) {
-  if (roles.empty()) return absl::OkStatus();
+absl::Status CheckBeganHere(const InitOptions& options, const std::vector<HostRole>& roles) {
+  if (roles.empty()) return CheckMayBegin(options);
   const HostRole* metadata = FindHostRole(roles, Role::kMetadata);
   if (metadata != nullptr && metadata->config.metadata_nodes.size() == 1) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -122,7 +139,7 @@ absl::Status WriteRoles(const InitOptions& options, const FirstHost& first,
 absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
-  if (absl::Status here = CheckBeganHere(*roles); !here.ok()) return here;
+  if (absl::Status here = CheckBeganHere(options, *roles); !here.ok()) return here;
   FirstHost first;
   const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
   if (!subnets.ok()) return subnets.status();
@@ -140,7 +157,7 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
     first.cluster_id = SystemRandom::Get()->Bytes(kClusterIdBytes);
     first.metadata = {1, options.host.az, HostPort(address, kMetadataPort)};
   }
-  if (!IsNumeric(address)) return absl::InvalidArgumentError("--address must be numeric");
+  if (absl::Status fit = CheckHostAddress(address); !fit.ok()) return fit;
   if (absl::Status added = AddMetadataRole(options.host, address, &*roles); !added.ok()) {
     return added;
   }
@@ -153,6 +170,18 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   first.root_key_file = *key;
   if (absl::Status written = WriteRoles(options, first, &*roles); !written.ok()) return written;
   return roles;
+}
+
+// Later the control nodes publish it, whose configurations may say more than this command.
+absl::Status PublishFirstNetwork(const InitOptions& options, const RoleConfig& config,
+                                 metadata::RecordStore& records) {
+  const absl::Status known = control::ReadNetwork(records).status();
+  if (!absl::IsNotFound(known)) return known;
+  const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
+  std::vector<control::ZoneSubnet> ranges;
+  for (const SubnetConfig& subnet : *subnets) ranges.push_back({subnet.az, subnet.cidr});
+  return control::PublishNetwork(records, control::MakeNetwork(config.cluster_id, options.region,
+                                                               ranges, options.host.nfs_port));
 }
 
 // What the cluster must know before anybody joins.
@@ -168,13 +197,7 @@ absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostR
   const auto place = control::TakeMetadataPlace(records, config.az, address, {});
   if (!place.ok()) return place.status();
   if (absl::Status told = control::AwaitHosts(records, options.hosts); !told.ok()) return told;
-  const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
-  std::vector<control::ZoneSubnet> ranges;
-  for (const SubnetConfig& subnet : *subnets) ranges.push_back({subnet.az, subnet.cidr});
-  const absl::Status published = control::PublishNetwork(
-      records,
-      control::MakeNetwork(config.cluster_id, options.region, ranges, options.host.nfs_port));
-  if (!published.ok()) return published;
+  if (absl::Status told = PublishFirstNetwork(options, config, records); !told.ok()) return told;
   const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
   if (!authority.ok()) return authority.status();
   const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
@@ -215,6 +238,7 @@ absl::Status Init(const InitOptions& options) {
 
 int RunClusterInit(const InitOptions& options) {
   SetLogLevel(LogLevel::kError);
+  LetRolesReachNewFiles();
   const absl::Status status = Init(options);
   return status.ok() ? 0 : ReportError(status);
 }
@@ -245,6 +269,8 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   init->add_option("--token-hours", options->token_hours, "How long others may join")
       ->check(CLI::Range(int64_t{1}, control::kMaxTokenMs / kHourMs))
       ->capture_default_str();
+  init->add_flag("--keep-root-key", options->keep_root_key,
+                 "Takes the file root-key that is in the directory of the configuration already");
   init->callback([options, exit_code] { *exit_code = RunClusterInit(*options); });
 }
 

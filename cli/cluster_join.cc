@@ -28,7 +28,9 @@
 #include "cli/roles/role_process.h"
 #include "cli/roles/role_security.h"
 #include "common/clock.h"
+#include "common/files.h"
 #include "common/log.h"
+#include "common/tls/authority.h"
 #include "control/api/network.h"
 #include "control/enrolment/enrol.h"
 #include "control/membership/first_file_system.h"
@@ -71,6 +73,30 @@ absl::Status CheckSameCluster(const std::vector<HostRole>& roles, const std::str
   return absl::OkStatus();
 }
 
+// A host that has all its roles asks the cluster for nothing, and so never hears its id.
+absl::Status CheckSameAuthority(const std::vector<HostRole>& roles,
+                                const control::JoinToken& token) {
+  if (roles.empty()) return absl::OkStatus();
+  const RoleConfig& config = roles.front().config;
+  const auto own = tls::FingerprintOf(ReadSmallFile(config.cluster_ca).value_or(""));
+  if (!own.ok() || *own == token.authority) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "this host is part of cluster ", absl::BytesToHexString(config.cluster_id),
+      ", the token is of another authority: take it out first (openefs cluster leave)"));
+}
+
+absl::StatusOr<control::Network> AskForNetwork(const RoleConfig& config) {
+  const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
+  if (!security.ok()) return security.status();
+  const auto client = ConnectToMetadata(config, *security, {.patience_ms = kAskMs});
+  metadata::RecordStore records(client.get());
+  return control::ReadNetwork(records);
+}
+
+bool ServesClients(const RoleConfig& config) {
+  return config.role == Role::kControl || config.role == Role::kFrontend;
+}
+
 // It is on disk before the cluster hears of it, so that a join that is repeated counts once.
 absl::StatusOr<std::string> HostId(const std::string& config_dir) {
   std::error_code ignored;  // writing the file tells what is wrong
@@ -94,6 +120,7 @@ class Join {
                    options_.host.config_dir.c_str());
       return absl::OkStatus();
     }
+    if (absl::Status known = CheckKms(); !known.ok()) return known;
     if (absl::Status started = StartRoles(options_.host, roles_); !started.ok()) return started;
     for (const HostRole& role : roles_) {
       if (absl::Status serves = AwaitRole(options_.host, role); !serves.ok()) return serves;
@@ -110,12 +137,13 @@ class Join {
     absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options_.host.config_dir);
     if (!roles.ok()) return roles.status();
     roles_ = *std::move(roles);
+    if (absl::Status same = CheckSameAuthority(roles_, token_); !same.ok()) return same;
     const absl::StatusOr<std::string> address =
         options_.host.address.empty() ? FindOwnAddress(token_.members.front())
                                       : absl::StatusOr<std::string>(options_.host.address);
     if (!address.ok()) return address.status();
     address_ = *address;
-    if (!IsNumeric(address_)) return absl::InvalidArgumentError("--address must be numeric");
+    if (absl::Status fit = CheckHostAddress(address_); !fit.ok()) return fit;
     return AddMissingRoles(options_.host, address_, &roles_);
   }
 
@@ -175,12 +203,8 @@ class Join {
   // The ranges of mount targets are the same on all hosts; the first one has told the cluster.
   absl::Status AddNetwork(HostRole* role) {
     RoleConfig& config = role->config;
-    if (config.role != Role::kControl && config.role != Role::kFrontend) return absl::OkStatus();
-    const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
-    if (!security.ok()) return security.status();
-    const auto client = ConnectToMetadata(config, *security, {.patience_ms = kAskMs});
-    metadata::RecordStore records(client.get());
-    const absl::StatusOr<control::Network> network = control::ReadNetwork(records);
+    if (!ServesClients(config)) return absl::OkStatus();
+    const absl::StatusOr<control::Network> network = AskForNetwork(config);
     if (!network.ok() && !absl::IsNotFound(network.status())) return network.status();
     if (!network.ok()) return absl::OkStatus();
     config.region = network->region;
@@ -189,6 +213,24 @@ class Join {
     }
     if (config.role == Role::kFrontend && !config.subnets.empty()) {
       config.mount_target_interface = FindInterface(address_);
+    }
+    return absl::OkStatus();
+  }
+
+  // Without its line a control node would give new file systems keys of the cluster's own KMS, and
+  // a front-end could serve none with a key of the other. Its credentials are the operator's to
+  // give.
+  absl::Status CheckKms() const {
+    for (const HostRole& role : roles_) {
+      if (!ServesClients(role.config) || role.config.kms) continue;
+      const absl::StatusOr<control::Network> network = AskForNetwork(role.config);
+      if (!network.ok())
+        return absl::IsNotFound(network.status()) ? absl::OkStatus() : network.status();
+      if (network->kms.empty()) return absl::OkStatus();
+      return absl::FailedPreconditionError(
+          absl::StrCat("this cluster has its keys at ", network->kms,
+                       ": copy the line `kms:` of another host into ",
+                       ConfigPath(options_.host.config_dir, role.name), ", and run this again"));
     }
     return absl::OkStatus();
   }
@@ -216,11 +258,10 @@ class Join {
   absl::Status TakeMetadata() {
     if (FindHostRole(roles_, Role::kMetadata) != nullptr) return absl::OkStatus();
     if (!Wants(options_.host, Role::kMetadata)) return absl::OkStatus();
-    bool ours =
-        names_roles_ || options_.host.roles.size() == 1;  // or the token is for nothing else
+    const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
+    // A token without front-end and control node is meant for a host of the metadata.
+    bool ours = names_roles_ || !config.ok();
     if (!ours) {
-      const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
-      if (!config.ok()) return absl::OkStatus();
       const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
       if (!cluster.ok()) return cluster.status();
       const auto members = FindMembers(*config);
@@ -295,6 +336,7 @@ class Join {
 
 int RunClusterJoin(const JoinOptions& options) {
   SetLogLevel(LogLevel::kError);
+  LetRolesReachNewFiles();
   const absl::Status status = Join(options).Run();
   return status.ok() ? 0 : ReportError(status);
 }

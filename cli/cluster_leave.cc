@@ -47,7 +47,9 @@ absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& r
     if (!role.config.certificate.empty()) std::filesystem::remove(role.config.certificate, error);
     if (!role.config.data_dir.empty()) left.push_back(role.config.data_dir);
   }
-  std::printf("this host is out of the cluster; nobody needs any more what is in\n");
+  std::printf(
+      "this host is out of the cluster; once `openefs cluster status` shows its data nodes as "
+      "GONE, nobody needs what is in\n");
   for (const std::string& directory : left) std::printf("  %s\n", directory.c_str());
   return absl::OkStatus();
 }

@@ -1,5 +1,7 @@
 #include "common/host_port.h"
 
+#include <arpa/inet.h>
+
 namespace openefs {
 
 std::string HostIn(const std::string& host_port) {
@@ -11,6 +13,12 @@ std::string HostIn(const std::string& host_port) {
 std::string PortIn(const std::string& host_port) {
   const size_t colon = host_port.rfind(':');
   return colon == std::string::npos ? "" : host_port.substr(colon + 1);
+}
+
+bool IsNumericAddress(const std::string& host) {
+  in6_addr parsed;  // room for both families
+  return ::inet_pton(AF_INET, host.c_str(), &parsed) == 1 ||
+         ::inet_pton(AF_INET6, host.c_str(), &parsed) == 1;
 }
 
 }  // namespace openefs

@@ -10,4 +10,7 @@ std::string HostIn(const std::string& host_port);
 // Empty: there is none.
 std::string PortIn(const std::string& host_port);
 
+// Whether it is an address of IPv4 or IPv6, without brackets, and no name.
+bool IsNumericAddress(const std::string& host);
+
 }  // namespace openefs

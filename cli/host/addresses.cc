@@ -85,9 +85,10 @@ std::string MetricsAddress(Role role, const std::string& host, int nth) {
   return HostPort(host, kFirstMetricsPort + static_cast<int>(role) + kStride * nth);
 }
 
-bool IsNumeric(const std::string& host) {
-  in_addr address;
-  return ::inet_pton(AF_INET, host.c_str(), &address) == 1 || IsIpv6(host);
+absl::Status CheckHostAddress(const std::string& address) {
+  if (IsNumericAddress(address) && !IsIpv6(address)) return absl::OkStatus();
+  return absl::InvalidArgumentError(address +
+                                    " will not do: give --address a numeric address of IPv4");
 }
 
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {

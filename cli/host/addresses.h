@@ -22,8 +22,8 @@ std::string HostPort(const std::string& host, int port);
 // Where /metrics of a role is served. `nth`: of the host's data nodes, from 0.
 std::string MetricsAddress(Role role, const std::string& host, int nth = 0);
 
-// Whether it is an address and no name.
-bool IsNumeric(const std::string& host);
+// INVALID_ARGUMENT: it is a name, or of IPv6, on which Debian's library cannot serve metrics.
+absl::Status CheckHostAddress(const std::string& address);
 
 // The address of this host from which packets go to `peer` (host:port); with "": the only address
 // that others can reach. FAILED_PRECONDITION: there are several, which the line names, or none.

@@ -21,7 +21,7 @@ absl::StatusOr<std::string> PathIn(const std::string& config_dir) {
   std::error_code error;
   fs::create_directories(config_dir, error);
   if (error) return absl::PermissionDeniedError(absl::StrCat(config_dir, ": ", error.message()));
-  return (fs::absolute(config_dir) / "root-key").string();
+  return RootKeyPath(config_dir);
 }
 
 bool Opens(const SealingKey& opener, const SealingKey& sealer) {
@@ -38,6 +38,12 @@ absl::StatusOr<std::string> HandOver(const std::string& path) {
 }
 
 }  // namespace
+
+std::string RootKeyPath(const std::string& config_dir) {
+  return (fs::absolute(config_dir) / "root-key").string();
+}
+
+void LetRolesReachNewFiles() { ::umask(022); }
 
 absl::Status GiveToRoles(const std::string& path) {
   const group* const roles = ::getgrnam("openefs");

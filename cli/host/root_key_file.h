@@ -9,6 +9,12 @@
 
 namespace openefs::cli {
 
+std::string RootKeyPath(const std::string& config_dir);
+
+// Sets the process's umask. With a stricter one the roles could not pass the directories that root
+// makes on the way to theirs. Secrets get modes of their own.
+void LetRolesReachNewFiles();
+
 // Lets the roles read a file that root has written, and nobody else.
 absl::Status GiveToRoles(const std::string& path);
 

@@ -8,6 +8,7 @@
 #include "cli/host/addresses.h"
 #include "cli/roles/mount_line.h"
 #include "common/clock.h"
+#include "common/host_port.h"
 #include "common/log.h"
 #include "common/random.h"
 #include "control/api/network.h"
@@ -30,10 +31,9 @@ std::vector<control::ApiAction> AllActions() {
 }  // namespace
 
 control::HttpServerOptions ListenAt(const std::string& address_and_port) {
-  const size_t colon = address_and_port.rfind(':');
   control::HttpServerOptions http;
-  http.addresses = {address_and_port.substr(0, colon)};
-  http.port = static_cast<uint16_t>(std::stoi(address_and_port.substr(colon + 1)));
+  http.addresses = {HostIn(address_and_port)};
+  http.port = static_cast<uint16_t>(std::stoi(PortIn(address_and_port)));
   return http;
 }
 

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/host_port.h"
 #include "common/random.h"
 #include "common/tls/openssl.h"
 #include "common/tls/pem.h"
@@ -191,9 +192,7 @@ KeyPtr KeyFrom(const std::string& bytes) {
 }
 
 void AppendAlternativeName(std::string* out, const std::string& name) {
-  const bool is_address =
-      name.find(':') != name.npos || name.find_first_not_of("0123456789.") == name.npos;
-  absl::StrAppend(out, is_address ? "IP:" : "DNS:", name);
+  absl::StrAppend(out, IsNumericAddress(name) ? "IP:" : "DNS:", name);
 }
 
 }  // namespace

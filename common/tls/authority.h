@@ -36,9 +36,8 @@ absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::st
 absl::StatusOr<std::string> FingerprintOf(const std::string& certificate);
 
 // A certificate with a new key for a server with these DNS names or IP addresses, of which the
-// first may be
-// "*.efs.us-east-1.example.com". INVALID_ARGUMENT if `authority` is no authority or there is no
-// name.
+// first may be "*.efs.us-east-1.example.com". INVALID_ARGUMENT if `authority` is no authority or
+// there is no name.
 absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
                                                   const std::vector<std::string>& names);
 

@@ -28,7 +28,9 @@ absl::Status MakeDirectory(const std::string& path) {
   std::filesystem::create_directories(parent, error);
   if (error) return absl::InternalError(absl::StrCat("cannot make ", path, ": ", error.message()));
   if (::mkdir(path.c_str(), 0750) != 0) {
-    return errno == EEXIST ? absl::OkStatus() : Failed("cannot make " + path);
+    if (errno != EEXIST) return Failed("cannot make " + path);
+    // Whoever made an empty one may have been killed before it gave that away.
+    if (!std::filesystem::is_empty(path, error)) return absl::OkStatus();
   }
   const passwd* const roles = ::getpwnam("openefs");
   if (roles == nullptr || ::geteuid() != 0) return absl::OkStatus();

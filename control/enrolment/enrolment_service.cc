@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/calls/peer_rights.h"
 #include "common/clock.h"
+#include "common/crc64.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/log.h"
@@ -27,7 +28,6 @@ namespace {
 constexpr size_t kMaxHostIdBytes = 16;
 // Hosts that wait for their turn. Each takes some milliseconds, or seconds when nodes are down.
 constexpr size_t kMaxTasks = 64;
-constexpr int kMaxRoles = 64;  // of one host: a data node for each of its disks
 
 bool NeedsRootKey(const pb::EnrolRequest& request) {
   return std::any_of(
@@ -36,8 +36,8 @@ bool NeedsRootKey(const pb::EnrolRequest& request) {
 }
 
 absl::StatusOr<std::vector<RoleRequest>> ReadRoles(const pb::EnrolRequest& request) {
-  if (request.roles().empty() || request.roles_size() > kMaxRoles) {
-    return absl::InvalidArgumentError(absl::StrCat("a host has 1 to ", kMaxRoles, " roles"));
+  if (request.roles().empty() || request.roles_size() > kMaxHostRoles) {
+    return absl::InvalidArgumentError(absl::StrCat("a host has 1 to ", kMaxHostRoles, " roles"));
   }
   std::vector<RoleRequest> wanted;
   for (const pb::EnrolRequest::Role& asked : request.roles()) {
@@ -197,8 +197,10 @@ absl::Status EnrolmentService::CheckToken(const std::string& address,
   absl::Status good = CheckJoinToken(records, request, now_ms);
   const std::string host = calls::HostOfPeer(address);
   const std::string user =
-      absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes)));
-  if (good.ok()) good = UseJoinToken(records, request.token_id(), user, now_ms);
+      absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes)),
+                   " ", absl::Hex(Crc64(request.az())));
+  const auto certificates = static_cast<uint32_t>(std::min(request.roles_size(), kMaxHostRoles));
+  if (good.ok()) good = UseJoinToken(records, request.token_id(), user, certificates, now_ms);
   if (!absl::IsPermissionDenied(good)) return good;
   wrong_tokens_.Count(host);
   Log(LogLevel::kWarning, "control.wrong_token", {{"peer", address}});

@@ -21,6 +21,8 @@ namespace {
 constexpr size_t kIdBytes = 4;
 // So long its last host can repeat a join. Others may have the same address, behind NAT.
 constexpr int64_t kRepeatMs = 10 * 60 * 1'000;
+// A host may ask again, but not for the identities of any number of nodes.
+constexpr uint32_t kCertificatesOfHost = 2 * kMaxHostRoles;
 constexpr uint32_t kPage = 64;  // as many as one change may remove
 
 std::string HashOf(const std::string& secret) {
@@ -162,16 +164,19 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolReque
 }
 
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host, int64_t now_ms) {
+                          const std::string& host, uint32_t certificates, int64_t now_ms) {
   while (true) {  // again where another host was faster
     const absl::StatusOr<metadata::Record> record = records.Read(enrolment_keys::JoinToken(id));
     if (!record.ok()) return record.status();
     pb::JoinTokenRecord token;
     if (record->revision == 0 || !token.ParseFromString(record->value)) return NotValid();
     const bool is_known = std::count(token.hosts().begin(), token.hosts().end(), host) > 0;
-    if (is_known || token.most_hosts() == 0) return absl::OkStatus();
-    if (HostsLeft(token) == 0u) return NotValid();
-    token.add_hosts(host);
+    if (token.most_hosts() == 0) return absl::OkStatus();
+    if (!is_known) token.add_hosts(host);
+    token.set_certificates(token.certificates() + certificates);
+    const auto hosts = static_cast<uint32_t>(token.hosts_size());
+    if (hosts > token.most_hosts() || token.certificates() > hosts * kCertificatesOfHost)
+      return NotValid();
     if (HostsLeft(token) == 0u) token.set_end_ms(std::min(token.end_ms(), now_ms + kRepeatMs));
     const absl::StatusOr<bool> changed =
         records.Change(metadata::RecordChange().Replace(*record, token.SerializeAsString()));

@@ -19,6 +19,7 @@ namespace openefs::control {
 inline constexpr int64_t kMaxTokenMs = int64_t{30} * 24 * 3600 * 1000;
 // Their addresses are kept in one record.
 inline constexpr uint32_t kMaxTokenHosts = 1'000;
+inline constexpr int kMaxHostRoles = 64;  // a data node for each of its disks
 
 struct TokenLimits {
   int64_t lasts_ms = 0;  // of the cluster's time, up to kMaxTokenMs
@@ -54,8 +55,8 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolReque
 
 // Counts the host with this name as a user of a token that was checked. A host counts once: a
 // join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token
-// up.
+// up, or its hosts have had twice as many certificates as they can have roles.
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host, int64_t now_ms);
+                          const std::string& host, uint32_t certificates, int64_t now_ms);
 
 }  // namespace openefs::control

@@ -19,6 +19,28 @@ from dev import wait
 
 CLUSTER_ID = "5f0c2e7a9b1d4c3e8f60718293a4b5c6"
 LIMIT_SECONDS = 60
+DATA, HEADERS, SETTINGS = 0, 1, 4  # frames of HTTP/2 (RFC 9113 6)
+END_STREAM, END_HEADERS = 1, 4
+
+
+def client_context(version=ssl.TLSVersion.TLSv1_3):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    context.minimum_version = context.maximum_version = version
+    context.set_alpn_protocols(["h2"])
+    return context
+
+
+def empty_call(path):
+    """All that a client of gRPC sends on a new connection for one call with an empty message."""
+    def frame(kind, flags, stream, payload):
+        return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+    headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": "openefs", "te": "trailers",
+               "content-type": "application/grpc"}
+    block = "".join("\0" + chr(len(name)) + name + chr(len(value)) + value for name, value in headers.items())
+    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, b"") + frame(HEADERS, END_HEADERS, 1, block.encode()) +
+            frame(DATA, END_STREAM, 1, bytes(5)))
 
 
 class Host:
@@ -66,11 +88,7 @@ class Host:
 
     def shown(self, role, version=ssl.TLSVersion.TLSv1_3):
         """The certificate that a role shows to somebody without one."""
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-        context.minimum_version = context.maximum_version = version
-        context.set_alpn_protocols(["h2"])
+        context = client_context(version)
         with socket.create_connection(("127.0.0.1", self.ports[role]), timeout=LIMIT_SECONDS) as connection:
             with context.wrap_socket(connection) as tls:
                 return tls.getpeercert(binary_form=True)
@@ -148,6 +166,61 @@ class CertificatesTest(unittest.TestCase):
             self.assertEqual(made.returncode, 0, made.stderr)
             wait(lambda: self.host.shown(role) != before)
         self.assertIn("in service", self.host.run("cluster", "status", "--config", self.metadata).stdout)
+
+
+class OwnAuthorityTest(unittest.TestCase):
+    """Certificates from files, and a caller that is not openefs."""
+
+    CALLS = {"metadata": "Administration/Check", "datanode": "DataNodes/Status"}
+
+    def setUp(self):
+        self.host = Host()
+        self.addCleanup(self.host.close)
+        for authority in "ca", "foreign-ca":
+            self.openssl("req", "-x509", *self.new_key(authority), "-out", authority + ".pem")
+        for role in self.CALLS:
+            self.host.start(role, self.host.config(role, root_key="root-key" if role == "metadata" else None,
+                                                   certificate=self.issue(role + "/1"), cluster_ca=self.host.path("ca.pem")))
+
+    def openssl(self, *words, **options):
+        return subprocess.run(["openssl", *words], cwd=self.host.directory, check=True, capture_output=True, **options).stdout
+
+    def new_key(self, name):
+        return ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-keyout", name + ".key", "-subj", "/CN=" + name]
+
+    def issue(self, who, authority="ca", days=1):
+        """The path of a file with key and certificate."""
+        name = "%s-%s-%d" % (who.replace("/", ""), authority, days)
+        request = self.openssl("req", *self.new_key(name), "-addext", "extendedKeyUsage=serverAuth,clientAuth",
+                               "-addext", "subjectAltName=URI:spiffe://%s/az-a/%s" % (CLUSTER_ID, who))
+        certificate = self.openssl("x509", "-req", "-CA", authority + ".pem", "-CAkey", authority + ".key", "-days", str(days),
+                                   "-copy_extensions", "copy", input=request)
+        with open(self.host.path(name + ".key"), "ab") as file:
+            file.write(certificate)
+        return self.host.path(name + ".key")
+
+    def answer(self, role, certificate):
+        """The headers with which the role ends an empty request, as they are on the wire."""
+        context = client_context()
+        if certificate:
+            context.load_cert_chain(certificate)
+        with socket.create_connection(("127.0.0.1", self.host.ports[role]), timeout=LIMIT_SECONDS) as connection:
+            with context.wrap_socket(connection) as tls, tls.makefile("rb") as frames:
+                tls.sendall(empty_call("/openefs.pb." + self.CALLS[role]))
+                while True:
+                    head = frames.read(9)
+                    payload = frames.read(int.from_bytes(head[:3], "big"))
+                    if head[3] == HEADERS and head[4] & END_STREAM:
+                        return payload.decode("latin-1")
+
+    def test_every_port_refuses_who_has_no_good_certificate(self):
+        callers = {"is missing": None, "ended on": self.issue("control", days=-1),
+                   "another authority": self.issue("control", "foreign-ca"), "may not": self.issue("frontend")}
+        for role in self.CALLS:
+            for why, certificate in callers.items():
+                self.assertIn(why, self.answer(role, certificate), role)
+            self.assertNotIn("refused", self.answer(role, self.issue("control")), role)
+            self.assertIn("common.calls.refused", self.host.log(role))
 
 
 if __name__ == "__main__":

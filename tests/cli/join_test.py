@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -69,16 +70,16 @@ class Host:
 
     def set_up(self, *words):
         """Runs a command and, as it asks for them, the roles. Returns how it ended and what it said."""
-        process = subprocess.Popen([OPENEFS, "cluster", *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         errors = []
-        for line in process.stderr:
-            asked = re.fullmatch(r"  openefs (\w+) --config (\S+)\n", line)
-            if asked:
-                self.start(*asked.groups())
-            else:
-                errors.append(line.rstrip("\n"))
-        said = process.stdout.read()
-        return process.wait(timeout=LIMIT_SECONDS), said, [line for line in errors if line]
+        with subprocess.Popen([OPENEFS, "cluster", *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            for line in process.stderr:
+                asked = re.fullmatch(r"  openefs (\w+) --config (\S+)\n", line)
+                if asked:
+                    self.start(*asked.groups())
+                else:
+                    errors.append(line.rstrip("\n"))
+            said = process.stdout.read()
+        return process.returncode, said, [line for line in errors if line]
 
     def start(self, role, config):
         running = self.roles.get(config)
@@ -181,6 +182,46 @@ class JoinTest(Hosts):
         self.assertEqual(left.returncode, 0, left.stderr)  # it would not find systemctl
         self.assertEqual(self.read_configurations(second), {})
 
+    def test_a_host_keeps_its_clusters_apart(self):
+        first, second = self.hosts[:2]
+        self.assert_refused(first.set_up("init", *first.options(ZONES[0]), "--roles", "datanode,frontend"), "metadata")
+        self.assertFalse(os.path.exists(first.path("etc")))
+        token = self.init(first, "--roles", "metadata,control")
+        os.makedirs(second.path("etc"))
+        shutil.copy(first.path("etc/root-key"), second.path("etc"))  # as after `leave`
+        self.assert_refused(second.set_up("init", *second.options(ZONES[0])), "--keep-root-key")
+        os.remove(second.path("etc/root-key"))
+        self.init(second, "--roles", "metadata,control")
+        self.assert_refused(second.set_up("join", token, *second.options(ZONES[0]), "--roles", "control"), "part of cluster")
+
+    def test_a_host_gets_what_its_token_names_and_what_the_cluster_needs(self):
+        first, second, third = self.hosts[:3]
+        self.init(first, "--roles", "metadata,control")
+        self.join(second, self.token(first, "create", "--roles", "metadata,datanode"), ZONES[1])
+        self.assertEqual(sorted(self.read_configurations(second)), ["datanode-disk1.yaml", "metadata.yaml"])
+
+        with open(first.path("etc/control.yaml"), "a") as config:
+            config.write('kms: {endpoint: "http://127.0.0.1:1", region: us-east-1, key: alias/files}\n')
+        first.restart()
+        wait_for(lambda: self.offers_https(first.address), "the API has published its KMS, which it does before this")
+        self.assert_refused(third.set_up("join", self.token(first, "create", "--roles", "control"), *third.options(ZONES[2])),
+                            "`kms:`", third.path("etc/control.yaml"))
+
+    def test_a_host_needs_ipv4_but_its_api_does_not(self):
+        host = self.hosts[0]
+        self.assert_refused(host.set_up("init", "--az", ZONES[0], "--address", "::1", "--config-dir", host.path("etc")), "IPv4")
+        try:
+            with socket.create_server(("::1", 0), family=socket.AF_INET6) as free:
+                port = free.getsockname()[1]
+        except OSError:
+            self.skipTest("no IPv6 on the loopback interface")
+        self.init(host, "--roles", "metadata,control")
+        text = self.read_configurations(host)["control.yaml"]
+        with open(host.path("etc/control.yaml"), "w") as config:
+            config.write(text.replace(host.address + ":2999", "[::1]:%d" % port))
+        host.restart()
+        wait_for(lambda: self.offers_https("::1", port), "the API serves")
+
     def join_in_two_steps(self, host, token):
         """What was written is used by the next try, whatever became of the first one."""
         code, _, errors = host.set_up("join", token, *host.options(ZONES[1]), "--no-start")
@@ -269,6 +310,12 @@ class JoinTest(Hosts):
     def read_log(self, config):
         with open(config + ".log") as log:
             return log.read()
+
+    def offers_https(self, address, port=2999):
+        try:
+            return bool(ssl.get_server_certificate((address, port), timeout=10))
+        except OSError:
+            return False
 
     def answers(self, host):
         try:

@@ -35,6 +35,7 @@ mkdir -p "$root/run/old"
 cd "$root"
 pivot_root . run/old
 umount -l /run/old
+mount --make-rshared /  # as on a host; credentials of units need it
 hostname "$name"
 echo "$name" >/etc/hostname
 export container=openefs-test

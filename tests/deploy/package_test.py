@@ -47,7 +47,7 @@ def newer(package):
         file.seek(0)
         # The text is there as data and within instructions, so that only its end is in one piece everywhere.
         file.write(program.replace(b"fs " + version.encode(), b"fs " + changed.encode()))
-    lab.run("dpkg-deb", "-b", "--root-owner-group", "-Zgzip", directory, os.path.dirname(package))
+    lab.run("dpkg-deb", "-b", "--root-owner-group", "-Znone", directory, os.path.dirname(package))
     return glob.glob(os.path.dirname(package) + "/openefs_%s_*.deb" % changed)[0], changed
 
 
@@ -98,6 +98,7 @@ class PackageTest(unittest.TestCase):
             lab.run(*self.bench(host, "small-write", 0.5))
         self.check_data_node_sees_no_secrets(first)
         self.check_repeating(others[0], join)
+        self.take_root_key_as_credential(first)
         self.check_upgrade(everybody)
         self.check_leaving(others[-1], first)
 
@@ -110,7 +111,7 @@ class PackageTest(unittest.TestCase):
     def join_at_once(self, join, count):
         hosts = [self.lab.add(self.package) for _ in range(count)]
         elsewhere = {hosts[-1]: ["--data-dir", "/srv/openefs"]}
-        joining = [subprocess.Popen(host.command(*join, host.zone, *elsewhere.get(host, [])),
+        joining = [subprocess.Popen(host.command("sh", "-c", 'umask 077; exec "$@"', "sh", *join, host.zone, *elsewhere.get(host, [])),
                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
                    for host in hosts]
         for host, process in zip(hosts, joining):
@@ -129,6 +130,15 @@ class PackageTest(unittest.TestCase):
                          ["ca.pem", "datanode-disk1.pem", "datanode-disk1.yaml"])
         host.run(*as_it, "test", "-w", "/etc/openefs/certificates/datanode-disk1")
         self.assertEqual(host.run(*as_it, "cat", "/proc/%s/root/etc/openefs/root-key" % other, check=False).stdout, "")
+
+    def take_root_key_as_credential(self, host):
+        """As docs/operations.md says. The upgrade restarts the role, under a client."""
+        host.run("sh", "-ec", """
+            install -D -m 600 /etc/openefs/root-key /etc/credstore/openefs-root-key
+            mkdir -p /etc/systemd/system/openefs-frontend.service.d
+            printf '[Service]\\nLoadCredential=root-key:/etc/credstore/openefs-root-key\\n' >/etc/systemd/system/openefs-frontend.service.d/key.conf
+            sed -i 's|^root_key_file:.*|root_key_file: /run/credentials/openefs-frontend.service/root-key|' /etc/openefs/frontend.yaml
+            systemctl daemon-reload""")
 
     def check_repeating(self, host, join):
         """What is there stays; nothing is made twice."""
