@@ -12,7 +12,7 @@ packages=(
 )
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
-  user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4
+  user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4 openssl
   chromium chromium-driver python3-selenium
 )
 
@@ -81,7 +81,8 @@ case $command in
   test)
     install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}"
     build release
-    ctest --test-dir build/release -j "$(nproc)" --output-on-failure
+    # One more than there are processors, because many tests wait for leases and elections.
+    ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure
     ;;
   guest)
     install_missing "${packages[@]}" "${test_packages[@]}"

@@ -13,14 +13,14 @@
 namespace openefs::cli {
 namespace {
 
-struct CreateOptions {
+struct NewKeyOptions {
   ClusterLocation location;
   control::NewAccessKey key;
   std::string policy_file;
   bool once = false;
 };
 
-int RunCreate(CreateOptions options) {
+int RunCreate(NewKeyOptions options) {
   if (!options.policy_file.empty()) {
     auto policy = ReadSmallFile(options.policy_file);
     if (!policy.ok()) return ReportError(policy.status());
@@ -43,7 +43,7 @@ int RunCreate(CreateOptions options) {
 }  // namespace
 
 void AddAccessCreateCommand(CLI::App& access, int* exit_code) {
-  auto options = std::make_shared<CreateOptions>();
+  auto options = std::make_shared<NewKeyOptions>();
   CLI::App* create =
       access.add_subcommand("create", "Makes an access key and prints it for a shell");
   create->add_option("user", options->key.user, "Who it is for")->required();

@@ -10,12 +10,12 @@
 namespace openefs::cli {
 namespace {
 
-struct DeleteOptions {
+struct DeleteKeyOptions {
   ClusterLocation location;
   std::string id;
 };
 
-int RunDelete(const DeleteOptions& options) {
+int RunDelete(const DeleteKeyOptions& options) {
   const auto cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return ReportError(cluster.status());
   metadata::RecordStore records(cluster->client.get());
@@ -26,7 +26,7 @@ int RunDelete(const DeleteOptions& options) {
 }  // namespace
 
 void AddAccessDeleteCommand(CLI::App& access, int* exit_code) {
-  auto options = std::make_shared<DeleteOptions>();
+  auto options = std::make_shared<DeleteKeyOptions>();
   CLI::App* remove = access.add_subcommand("delete", "Takes an access key back");
   remove->add_option("id", options->id, "AKIA...")->required();
   AddClusterLocationOptions(*remove, &options->location);

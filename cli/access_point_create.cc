@@ -16,7 +16,7 @@ namespace {
 
 namespace json = boost::json;
 
-struct CreateOptions : EfsOptions {
+struct NewAccessPointOptions : EfsOptions {
   std::string file_system;
   std::string name;
   std::string path = "/";
@@ -25,7 +25,7 @@ struct CreateOptions : EfsOptions {
   std::string permissions = "0755";
 };
 
-json::object Request(const std::string& id, const CreateOptions& options) {
+json::object Request(const std::string& id, const NewAccessPointOptions& options) {
   json::object root = {{"Path", options.path}};
   if (!options.owner.empty()) {
     root["CreationInfo"] = {{"OwnerUid", options.owner[0]},
@@ -44,7 +44,7 @@ json::object Request(const std::string& id, const CreateOptions& options) {
   return request;
 }
 
-absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
+absl::Status Create(EfsCalls& calls, const NewAccessPointOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   const auto made = calls.Call("CreateAccessPoint", Request(*id, options));
@@ -60,7 +60,7 @@ absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
 }  // namespace
 
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code) {
-  auto options = std::make_shared<CreateOptions>();
+  auto options = std::make_shared<NewAccessPointOptions>();
   CLI::App* create = access_point.add_subcommand(
       "create", "Makes a way into a file system with a directory and an identity of its own");
   create->add_option("file-system", options->file_system, "Its id or its name")->required();

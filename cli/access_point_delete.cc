@@ -8,14 +8,14 @@
 namespace openefs::cli {
 namespace {
 
-struct DeleteOptions : EfsOptions {
+struct DeleteAccessPointOptions : EfsOptions {
   std::string id;
 };
 
 }  // namespace
 
 void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code) {
-  auto options = std::make_shared<DeleteOptions>();
+  auto options = std::make_shared<DeleteAccessPointOptions>();
   CLI::App* remove = access_point.add_subcommand(
       "delete", "Takes an access point away; whoever has it mounted goes on");
   remove->add_option("id", options->id, "fsap-...")->required();

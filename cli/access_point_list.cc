@@ -9,7 +9,7 @@
 namespace openefs::cli {
 namespace {
 
-struct ListOptions : EfsOptions {
+struct ListAccessPointsOptions : EfsOptions {
   std::string file_system;
 };
 
@@ -18,7 +18,7 @@ std::string UserOf(const boost::json::value& access_point) {
   return user == nullptr ? "the client's" : TextOf(*user, "Uid") + ":" + TextOf(*user, "Gid");
 }
 
-absl::Status List(EfsCalls& calls, const ListOptions& options) {
+absl::Status List(EfsCalls& calls, const ListAccessPointsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   const auto all = calls.List("DescribeAccessPoints", "AccessPoints", {{"FileSystemId", *id}});
@@ -39,7 +39,7 @@ absl::Status List(EfsCalls& calls, const ListOptions& options) {
 }  // namespace
 
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code) {
-  auto options = std::make_shared<ListOptions>();
+  auto options = std::make_shared<ListAccessPointsOptions>();
   CLI::App* list = access_point.add_subcommand("list", "Lists the access points of a file system");
   list->add_option("file-system", options->file_system, "Its id or its name")->required();
   AddEfsOptions(*list, options.get());

@@ -11,12 +11,12 @@
 namespace openefs::cli {
 namespace {
 
-struct UpdateOptions : EfsOptions {
+struct UpdateAccessPointOptions : EfsOptions {
   std::string id;
   RateOptions rates;
 };
 
-absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
+absl::Status Update(EfsCalls& calls, const UpdateAccessPointOptions& options) {
   boost::json::object members = RateMembers(options.rates);
   members["AccessPointId"] = options.id;
   const auto rates = calls.Call("UpdateAccessPointLimits", members);
@@ -27,7 +27,7 @@ absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
 }  // namespace
 
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code) {
-  auto options = std::make_shared<UpdateOptions>();
+  auto options = std::make_shared<UpdateAccessPointOptions>();
   CLI::App* update = access_point.add_subcommand("update", "Sets the rates of an access point");
   update->add_option("id", options->id, "fsap-...")->required();
   CLI::Option_group* what = update->add_option_group("what", "At least one of them");

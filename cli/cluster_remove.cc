@@ -11,21 +11,21 @@
 namespace openefs::cli {
 namespace {
 
-struct RemoveOptions {
+struct RemoveNodeOptions {
   ClusterLocation location;
   NodeId node = 0;
   bool lost = false;
   bool accept_data_loss = false;
 };
 
-absl::Status Remove(const RemoveOptions& options) {
+absl::Status Remove(const RemoveNodeOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   return control::RemoveDataNode(*cluster->client, options.node,
                                  {options.lost, options.accept_data_loss});
 }
 
-int RunRemove(const RemoveOptions& options) {
+int RunRemove(const RemoveNodeOptions& options) {
   const absl::Status status = Remove(options);
   if (!status.ok()) return ReportError(status);
   std::printf("data node %u is out of the cluster for good%s\n", options.node,
@@ -36,7 +36,7 @@ int RunRemove(const RemoveOptions& options) {
 }  // namespace
 
 void AddClusterRemoveCommand(CLI::App& cluster, int* exit_code) {
-  auto options = std::make_shared<RemoveOptions>();
+  auto options = std::make_shared<RemoveNodeOptions>();
   CLI::App* remove =
       cluster.add_subcommand("remove", "Takes an empty or a lost data node out, for good");
   AddClusterLocationOptions(*remove, &options->location);

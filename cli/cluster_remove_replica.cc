@@ -13,12 +13,12 @@
 namespace openefs::cli {
 namespace {
 
-struct RemoveOptions {
+struct RemoveReplicaOptions {
   ClusterLocation location;
   NodeId node = 0;
 };
 
-int RunRemoveReplica(const RemoveOptions& options) {
+int RunRemoveReplica(const RemoveReplicaOptions& options) {
   absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return ReportError(admin.status());
   const auto address = admin->addresses().find(options.node);
@@ -37,7 +37,7 @@ int RunRemoveReplica(const RemoveOptions& options) {
 }  // namespace
 
 void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code) {
-  auto options = std::make_shared<RemoveOptions>();
+  auto options = std::make_shared<RemoveReplicaOptions>();
   CLI::App* remove = cluster.add_subcommand("remove-replica",
                                             "Takes a metadata node out of every group, for good");
   AddClusterLocationOptions(*remove, &options->location);

@@ -16,7 +16,7 @@
 namespace openefs::cli {
 namespace {
 
-struct ReplaceOptions {
+struct ReplaceDiskOptions {
   ClusterLocation location;
   NodeId node = 0;
 };
@@ -45,7 +45,7 @@ absl::StatusOr<uint32_t> PlacesToFill(const pb::ClusterMap& map, NodeId node,
   return now->store_id() == old_store ? had : control::PlacesUnderWay(map);
 }
 
-absl::Status Replace(const ReplaceOptions& options) {
+absl::Status Replace(const ReplaceDiskOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   const absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*cluster->client);
@@ -69,7 +69,7 @@ absl::Status Replace(const ReplaceOptions& options) {
                        });
 }
 
-int RunReplace(const ReplaceOptions& options) {
+int RunReplace(const ReplaceDiskOptions& options) {
   const absl::Status status = Replace(options);
   if (!status.ok()) return ReportError(status);
   std::printf("data node %u has everything on its new disk\n", options.node);
@@ -79,7 +79,7 @@ int RunReplace(const ReplaceOptions& options) {
 }  // namespace
 
 void AddClusterReplaceDiskCommand(CLI::App& cluster, int* exit_code) {
-  auto options = std::make_shared<ReplaceOptions>();
+  auto options = std::make_shared<ReplaceDiskOptions>();
   CLI::App* replace = cluster.add_subcommand(
       "replace-disk",
       "Guides through the change of a data node's disk, and waits until it is full");

@@ -11,14 +11,14 @@
 namespace openefs::cli {
 namespace {
 
-struct ReplaceOptions {
+struct ReplaceReplicaOptions {
   ClusterLocation location;
   NodeId node = 0;
   NodeId with = 0;
   std::string address;
 };
 
-int RunReplaceReplica(const ReplaceOptions& options) {
+int RunReplaceReplica(const ReplaceReplicaOptions& options) {
   if (options.node == options.with) {
     return ReportError(absl::InvalidArgumentError(
         "a replica that lost its data never comes back under its old id: --with needs a new one"));
@@ -34,7 +34,7 @@ int RunReplaceReplica(const ReplaceOptions& options) {
 }  // namespace
 
 void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code) {
-  auto options = std::make_shared<ReplaceOptions>();
+  auto options = std::make_shared<ReplaceReplicaOptions>();
   CLI::App* replace = cluster.add_subcommand(
       "replace-replica", "Puts a new metadata node in the place of one that is lost or retired");
   AddClusterLocationOptions(*replace, &options->location);

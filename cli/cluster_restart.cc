@@ -29,7 +29,7 @@ namespace {
 
 constexpr char kLease[] = "restart_host";
 constexpr int64_t kTurnMs = 30 * 60'000;  // for several hosts that are upgraded at once
-constexpr int64_t kLookAgainMs = 500;
+constexpr int64_t kAskAgainMs = 500;
 
 struct RestartOptions {
   HostOptions host;
@@ -87,7 +87,7 @@ absl::Status AwaitWhole(const HostOptions& options, const std::string& config) {
       return absl::FailedPreconditionError(
           absl::StrCat(missing, ": nothing more is restarted until it is back"));
     }
-    pause.Sleep(kLookAgainMs);
+    pause.Sleep(kAskAgainMs);
   }
 }
 

@@ -18,7 +18,7 @@ namespace {
 
 namespace json = boost::json;
 
-struct CreateOptions : EfsOptions {
+struct NewFsOptions : EfsOptions {
   std::string name;
   bool no_mount_targets = false;
   bool no_encryption = false;
@@ -28,7 +28,7 @@ struct CreateOptions : EfsOptions {
   FsSettings settings;
 };
 
-json::object Request(const CreateOptions& options) {
+json::object Request(const NewFsOptions& options) {
   json::object request = ModeMembers(options.settings);
   request["CreationToken"] = absl::BytesToHexString(SystemRandom::Get()->Bytes(16));
   if (!options.zone.empty()) request["AvailabilityZoneName"] = options.zone;
@@ -62,7 +62,7 @@ void WarnOfOneZone(const std::string& zone) {
                zone.c_str());
 }
 
-absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
+absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_mount_targets && calls.network().subnets.empty()) {
     return absl::FailedPreconditionError(
         "the cluster has no addresses for mount targets: set `subnets` of its control nodes "
@@ -98,7 +98,7 @@ absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
 }  // namespace
 
 void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
-  auto options = std::make_shared<CreateOptions>();
+  auto options = std::make_shared<NewFsOptions>();
   CLI::App* create =
       fs.add_subcommand("create", "Makes a file system and prints how each zone mounts it");
   create->add_option("name", options->name, "For people; ids are given by the cluster");

@@ -9,7 +9,7 @@
 namespace openefs::cli {
 namespace {
 
-struct DeleteOptions : EfsOptions {
+struct DeleteFsOptions : EfsOptions {
   std::string file_system;
   bool mounted = false;
 };
@@ -26,7 +26,7 @@ absl::Status DeleteMountTargets(EfsCalls& calls, const std::string& id) {
   return absl::OkStatus();
 }
 
-absl::Status Delete(EfsCalls& calls, const DeleteOptions& options) {
+absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   if (options.mounted) {
@@ -41,7 +41,7 @@ absl::Status Delete(EfsCalls& calls, const DeleteOptions& options) {
 }  // namespace
 
 void AddFsDeleteCommand(CLI::App& fs, int* exit_code) {
-  auto options = std::make_shared<DeleteOptions>();
+  auto options = std::make_shared<DeleteFsOptions>();
   CLI::App* remove = fs.add_subcommand("delete", "Deletes a file system with all its files");
   remove->add_option("file-system", options->file_system, "Its id or its name")->required();
   remove->add_flag("--mounted", options->mounted,

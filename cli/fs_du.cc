@@ -43,7 +43,7 @@ absl::StatusOr<Tree> FindTree(EfsCalls& calls, const DuOptions& options) {
   return Tree{*id, options.path};
 }
 
-void Print(const Tree& tree, const pb::UsageRecord& usage, bool as_json) {
+void PrintTree(const Tree& tree, const pb::UsageRecord& usage, bool as_json) {
   const boost::json::array classes = control::api::DescribeStorageClasses(usage);
   if (!as_json) return PrintStorageClasses(classes);
   PrintJson({{"FileSystemId", tree.file_system},
@@ -62,7 +62,7 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
   if (!usage.ok()) {
     return {usage.status().code(), absl::StrCat(tree->path, ": ", usage.status().message())};
   }
-  Print(*tree, *usage, options.json);
+  PrintTree(*tree, *usage, options.json);
   return absl::OkStatus();
 }
 

@@ -17,7 +17,7 @@
 namespace openefs::cli {
 namespace {
 
-struct UpdateOptions : EfsOptions {
+struct UpdateFsOptions : EfsOptions {
   std::string file_system;
   std::optional<std::string> name;
   std::string owner = efs_keys::kUsualAccount;
@@ -25,7 +25,7 @@ struct UpdateOptions : EfsOptions {
   bool new_data_key = false;
 };
 
-absl::Status ChangeKey(EfsCalls& calls, const UpdateOptions& options, const std::string& id) {
+absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
   const auto root_key = FindRootKey(options.location, calls.records());
   if (!root_key.ok()) return root_key.status();
   if (*root_key == nullptr) return absl::FailedPreconditionError("this cluster encrypts nothing");
@@ -42,7 +42,8 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateOptions& options, const std:
 // Archive needs the mode elastic, so that mode comes before the life cycle and goes after it. The
 // rates come first, because a mode may bind for 24 hours and must not stay behind when they are
 // refused. The limits come last, because a mode turns them on.
-absl::Status ChangeSettings(EfsCalls& calls, const UpdateOptions& options, const std::string& id) {
+absl::Status ChangeSettings(EfsCalls& calls, const UpdateFsOptions& options,
+                            const std::string& id) {
   FsSettings rates;
   rates.rates = options.settings.rates;
   if (absl::Status done = ApplyLimits(calls, id, rates, options.owner); !done.ok()) return done;
@@ -54,7 +55,7 @@ absl::Status ChangeSettings(EfsCalls& calls, const UpdateOptions& options, const
   return ApplyLimits(calls, id, options.settings, options.owner);
 }
 
-absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
+absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   absl::Status changed = ChangeSettings(calls, options, *id);
@@ -68,7 +69,7 @@ absl::Status Update(EfsCalls& calls, const UpdateOptions& options) {
 }  // namespace
 
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
-  auto options = std::make_shared<UpdateOptions>();
+  auto options = std::make_shared<UpdateFsOptions>();
   CLI::App* update =
       fs.add_subcommand("update", "Changes a file system's name, throughput, life cycle or key");
   update->add_option("file-system", options->file_system, "Its id or its name")->required();

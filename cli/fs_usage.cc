@@ -65,7 +65,7 @@ void PrintTable(const json::array& lines) {
   std::puts("Storage is in GiB-months, and provisioned throughput in MiB/s-months.");
 }
 
-void Print(const json::array& lines, const UsageOptions& options) {
+void PrintMonths(const json::array& lines, const UsageOptions& options) {
   if (options.json) return PrintJson(lines);
   if (options.csv) return PrintCsv(lines);
   PrintTable(lines);
@@ -82,7 +82,7 @@ absl::Status Report(EfsCalls& calls, const UsageOptions& options) {
     if (id->empty() || *id == one.file_system()) lines.push_back(control::DescribeMonth(one));
   };
   const absl::Status listed = control::ForEachMonth(calls.metadata(), *month, add);
-  if (listed.ok()) Print(lines, options);
+  if (listed.ok()) PrintMonths(lines, options);
   return listed;
 }
 

@@ -11,7 +11,7 @@
 namespace openefs::cli {
 namespace {
 
-struct CreateOptions : EfsOptions {
+struct NewMountTargetOptions : EfsOptions {
   std::string file_system;
   std::string zone;
   std::string address;
@@ -28,7 +28,7 @@ std::string IdOf(const std::string& id_or_arn) {
   return id_or_arn.substr(id_or_arn.rfind('/') + 1);
 }
 
-absl::Status MakeOne(EfsCalls& calls, const CreateOptions& options, const std::string& id) {
+absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, const std::string& id) {
   const auto subnet = SubnetOf(calls.network(), options.zone);
   if (!subnet.ok()) return subnet.status();
   boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}};
@@ -37,7 +37,7 @@ absl::Status MakeOne(EfsCalls& calls, const CreateOptions& options, const std::s
   return calls.Call("CreateMountTarget", request).status();
 }
 
-absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
+absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   absl::StatusOr<boost::json::array> targets;
@@ -60,7 +60,7 @@ absl::Status Create(EfsCalls& calls, const CreateOptions& options) {
 }  // namespace
 
 void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
-  auto options = std::make_shared<CreateOptions>();
+  auto options = std::make_shared<NewMountTargetOptions>();
   CLI::App* create = mount_target.add_subcommand(
       "create", "Gives a file system an address in a zone, or in every one that has none");
   create->add_option("file-system", options->file_system, "Its id or its name")->required();

@@ -8,14 +8,14 @@
 namespace openefs::cli {
 namespace {
 
-struct DeleteOptions : EfsOptions {
+struct DeleteMountTargetOptions : EfsOptions {
   std::string id;
 };
 
 }  // namespace
 
 void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code) {
-  auto options = std::make_shared<DeleteOptions>();
+  auto options = std::make_shared<DeleteMountTargetOptions>();
   CLI::App* remove = mount_target.add_subcommand(
       "delete", "Takes an address away; whoever has mounted it there is cut off");
   remove->add_option("id", options->id, "fsmt-...")->required();

@@ -9,11 +9,11 @@
 namespace openefs::cli {
 namespace {
 
-struct ListOptions : EfsOptions {
+struct ListMountTargetsOptions : EfsOptions {
   std::string file_system;
 };
 
-absl::Status List(EfsCalls& calls, const ListOptions& options) {
+absl::Status List(EfsCalls& calls, const ListMountTargetsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   const auto all = calls.List("DescribeMountTargets", "MountTargets",
@@ -36,7 +36,7 @@ absl::Status List(EfsCalls& calls, const ListOptions& options) {
 }  // namespace
 
 void AddMountTargetListCommand(CLI::App& mount_target, int* exit_code) {
-  auto options = std::make_shared<ListOptions>();
+  auto options = std::make_shared<ListMountTargetsOptions>();
   CLI::App* list = mount_target.add_subcommand("list", "Lists the addresses of a file system");
   list->add_option("file-system", options->file_system, "Its id or its name")->required();
   AddEfsOptions(*list, options.get());

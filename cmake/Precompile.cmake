@@ -1,6 +1,6 @@
 # Headers of the standard library and of other projects that most files include are parsed once for each
 # target: that halves the processor time of a build. Headers of our own stay out, for they change, except
-# generated messages that nearly every file of a target includes anyway.
+# those that most files of a target include anyway.
 option(OPENEFS_PRECOMPILE "Precompile what most files include; OFF shows includes that are missing" ON)
 
 set(OPENEFS_COMMON_HEADERS
@@ -17,11 +17,13 @@ set(OPENEFS_COMMON_HEADERS
   <google/protobuf/unknown_field_set.h>)
 
 # What the files of a folder, and its tests, include besides.
-set(OPENEFS_HEADERS_replication <proto/raft.pb.h>)
-set(OPENEFS_HEADERS_metadata <proto/records.pb.h>)
-set(OPENEFS_HEADERS_server <proto/metadata.pb.h>
+set(OPENEFS_HEADERS_replication <proto/raft.pb.h> <replication/raft/raft.h>)
+set(OPENEFS_HEADERS_metadata <proto/records.pb.h> <metadata/state/context.h> <metadata/store/keys.h>)
+set(OPENEFS_HEADERS_datastore <proto/datastore.pb.h> <common/buffer.h> <common/metrics/metrics.h>)
+set(OPENEFS_HEADERS_server <proto/metadata.pb.h> <datastore/client/blob_client.h> <server/xdr/xdr.h> <server/rpc/program.h>
   <boost/asio/any_io_executor.hpp> <boost/asio/awaitable.hpp> <boost/asio/use_awaitable.hpp>)
-set(OPENEFS_HEADERS_control <proto/metadata.pb.h> <proto/efs.pb.h> <boost/json/value.hpp>)
+set(OPENEFS_HEADERS_control <proto/metadata.pb.h> <proto/efs.pb.h> <boost/json/value.hpp>
+  <metadata/client/key_service.h> <metadata/client/record_store.h>)
 
 # openefs_precompile(target [HEADER...]): those and, for this target, some more.
 function(openefs_precompile target)

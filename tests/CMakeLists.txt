@@ -6,6 +6,9 @@ if(OPENEFS_SANITIZE MATCHES "thread")
   set(sanitizer_env "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp:halt_on_error=1:external_symbolizer_path=${OPENEFS_SYMBOLIZER}")
 endif()
 
+set(test_headers_metadata <metadata/state_machine.h>)
+set(test_headers_control <tests/metadata/state/test_group.h>)
+
 function(openefs_test folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "_fuzz\\.cc$")
@@ -17,7 +20,7 @@ function(openefs_test folder)
   target_compile_options(${folder}_test PRIVATE -Wall -Wextra -Werror)
   target_compile_definitions(${folder}_test PRIVATE OPENEFS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_link_libraries(${folder}_test PRIVATE ${ARGN} Catch2::Catch2WithMain)
-  openefs_precompile(${folder}_test <catch2/catch.hpp> ${OPENEFS_HEADERS_${folder}})
+  openefs_precompile(${folder}_test <catch2/catch.hpp> ${OPENEFS_HEADERS_${folder}} ${test_headers_${folder}})
   catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
     PROPERTIES TIMEOUT 300 LABELS unit ENVIRONMENT "${sanitizer_env}")
 endfunction()
@@ -39,7 +42,7 @@ openefs_test(repo openefs_common)
 
 # Optimizing the assertions of these tests takes minutes and saves seconds. What they test is optimized.
 if(NOT OPENEFS_SANITIZE)
-  foreach(folder common control metadata server)
+  foreach(folder bench common control datastore metadata replication server)
     target_compile_options(${folder}_test PRIVATE -O0)
   endforeach()
 endif()
@@ -80,11 +83,12 @@ foreach(folder moves migration)
     PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 
-# The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium.
+# The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium. The cost makes
+# the long ones begin first, so that the short tests run while they wait.
 function(openefs_cli_test name timeout)
   add_test(NAME "cli: ${name}"
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/${name}.py $<TARGET_FILE:openefs>)
-  set_tests_properties("cli: ${name}" PROPERTIES TIMEOUT ${timeout} LABELS unit SKIP_RETURN_CODE 77)
+  set_tests_properties("cli: ${name}" PROPERTIES TIMEOUT ${timeout} COST ${timeout} LABELS unit SKIP_RETURN_CODE 77)
 endfunction()
 if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(aws_test 600)
