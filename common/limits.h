@@ -20,7 +20,7 @@ inline constexpr uint32_t kMaxSlots = 64;                      // per session: L
 inline constexpr uint32_t kMaxOperations = 64;                 // in one COMPOUND
 
 // NFSv4.0 clients count their requests up. A front-end takes 128 from a connection before it has
-// answered any, so few have to wait for their slot (server/nfs4/replay_turns.h).
+// answered any, so few of those that come again after the connection broke share a slot.
 inline constexpr uint32_t kReplaySlots = 256;  // per address of clients
 
 // A blob that no entry refers to this long after its creation is garbage; a commit that comes

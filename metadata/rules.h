@@ -97,8 +97,8 @@ inline constexpr uint32_t kRulesSkippedSeqids = 13;
 inline constexpr uint32_t kRulesMinorZeroClashes = 13;
 // A file system costs nothing from the first entry of its purge on.
 inline constexpr uint32_t kRulesFreePurge = 13;
-// What was written to a file in a closed class does not begin to move there.
-inline constexpr uint32_t kRulesClosedMixedFiles = 13;
+// A slot of NFSv4.0 keeps the results of several requests (metadata/ops/slot_row.h).
+inline constexpr uint32_t kRulesReplayRows = 13;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesSkippedSeqids;

@@ -22,6 +22,8 @@ constexpr int64_t kIntervalMs = 10'000;
 constexpr int64_t kIntervalOfEachMs = 90;
 // While files wait until fewer are moving.
 constexpr int64_t kBusyIntervalMs = 1'000;
+// A group that is away holds up the others for so long at each look at the records.
+constexpr int64_t kListPatienceMs = 3'000;
 // File systems in a round, each with one list and one entry.
 constexpr size_t kStepsInRound = 64;
 
@@ -51,7 +53,7 @@ class LifecycleJob final : public Job {
   void OpenDue(const JobContext& context);
   absl::StatusOr<RoundEnd> Step(JobContext& context, FileSystemId fs, Open* open);
   void MakePools(JobContext& context, const Open& open);
-  void PutOff(const JobContext& context, FileSystemId fs, const absl::Status& why);
+  void PutOff(const JobContext& context, GroupId group);
 
   std::map<std::string, Policy> policies_;  // by the key of the record
   uint64_t revision_ = UINT64_MAX;
@@ -136,13 +138,15 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
   *list.mutable_list_due_files()->mutable_closed() = closed;
   list.mutable_list_due_files()->set_fs_id(fs);
   list.mutable_list_due_files()->set_after(open->after);
-  const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
+  const auto listed =
+      ExecuteWithin(kListPatienceMs, context.metadata, group, std::move(list), context.signal);
   if (!listed.ok()) return listed.status();
   MakePools(context, *open);
   const pb::DueFilesResult& due = listed->due_files();
   const bool is_behind = due.policy_version() < open->policy.version() || due.unindexed();
   open->after = due.after();
-  if (!is_behind && due.inodes().empty()) return due.busy() ? RoundEnd::kDone : RoundEnd::kIdle;
+  const RoundEnd end = is_behind || !due.after().empty() ? RoundEnd::kMore : RoundEnd::kIdle;
+  if (!is_behind && due.inodes().empty()) return due.busy() ? RoundEnd::kDone : end;
 
   pb::Operation apply;
   *apply.mutable_apply_lifecycle()->mutable_closed() = closed;
@@ -152,18 +156,16 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
   const auto applied = Execute(context.signal, context.metadata, group, std::move(apply));
   if (!applied.ok()) return applied.status();
   context.items.Add(static_cast<uint64_t>(due.inodes_size()));
-  return is_behind || !due.after().empty() ? RoundEnd::kMore : RoundEnd::kIdle;
+  return end;
 }
 
-// It is no error of the round, after which the runner's pause would hold up the other groups too.
-// What is put off is due again at the next look at the records.
-void LifecycleJob::PutOff(const JobContext& context, FileSystemId fs, const absl::Status& why) {
-  const GroupId group = context.metadata.GroupOf(fs);
-  Log(LogLevel::kWarning, "control.lifecycle.put_off",
-      {{"group", group}, {"error", why.ToString()}});
+// The file systems of a group that is away are due again at the next look at the records. That is
+// no error of the round, after which the runner's pause would hold up the other groups too.
+void LifecycleJob::PutOff(const JobContext& context, GroupId group) {
+  Log(LogLevel::kWarning, "control.lifecycle.group_away", {{"group", group}});
   for (auto& [key, policy] : policies_) {
-    const bool is_away = absl::IsUnavailable(why) && context.metadata.GroupOf(policy.fs) == group;
-    if ((policy.fs == fs || is_away) && open_.erase(policy.fs) > 0) policy.due_ms = 0;
+    if (context.metadata.GroupOf(policy.fs) == group && open_.erase(policy.fs) > 0)
+      policy.due_ms = 0;
   }
 }
 
@@ -179,13 +181,13 @@ absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
     if (next == open_.end()) next = open_.begin();
     last_ = next->first;
     const absl::StatusOr<RoundEnd> end = Step(context, last_, &next->second);
-    if (absl::IsCancelled(end.status())) return end;
-    if (!end.ok()) {
-      PutOff(context, last_, end.status());
-    } else if (*end == RoundEnd::kIdle) {
-      open_.erase(next);
+    if (absl::IsUnavailable(end.status())) {
+      PutOff(context, context.metadata.GroupOf(last_));
+      continue;
     }
-    more |= end.ok() && *end == RoundEnd::kMore;
+    if (end.value_or(RoundEnd::kIdle) == RoundEnd::kIdle) open_.erase(next);
+    if (!end.ok()) return end;
+    more |= *end == RoundEnd::kMore;
   }
   if (open_.empty()) return RoundEnd::kIdle;
   return more ? RoundEnd::kMore : RoundEnd::kDone;

@@ -1,6 +1,5 @@
 #include "metadata/ops/apply_lifecycle.h"
 
-#include "metadata/rules.h"
 #include "metadata/state/inode.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
@@ -46,12 +45,10 @@ pb::FsError ApplyLifecycleOp::Apply(OperationContext& context, const Request& re
   IndexSome(context, fs, &lifecycle);
   context.txn.PutRecord(keys::Lifecycle(fs), lifecycle);
   const pb::LifecyclePolicy policy = WithoutClosed(lifecycle.policy(), request.closed());
-  pb::ClosedClasses closed;
-  if (context.environment.rules >= kRulesClosedMixedFiles) closed = request.closed();
   for (const InodeId id : request.inodes()) {
     Inode inode;
     if (!FindInode(context.txn, fs, id, &inode)) continue;
-    if (MoveIfDue(DataOf(context, &inode), policy, closed)) StoreInode(context.txn, &inode);
+    if (MoveIfDue(DataOf(context, &inode), policy)) StoreInode(context.txn, &inode);
   }
   return pb::FS_OK;
 }

@@ -9,9 +9,9 @@ namespace openefs::metadata {
 namespace {
 
 // What was asked from the old address is not asked again from the new one.
-void Move(Transaction& txn, pb::ClientRecord* client) {
-  AddClientOfAddress(txn, client->next_replay_address());
-  DropClientOfAddress(txn, client->replay_address());
+void Move(OperationContext& context, pb::ClientRecord* client) {
+  AddClientOfAddress(context.txn, client->next_replay_address());
+  DropClientOfAddress(context.txn, client->replay_address(), context.environment.rules);
   client->set_replay_address(client->next_replay_address());
   client->clear_next_replay_address();
 }
@@ -29,7 +29,7 @@ pb::FsError ConfirmClientIdOp::Apply(OperationContext& context, const Request& r
   context.client_id = client->client_id();
   if (!is_next) return pb::FS_OK;
   if (client->confirmed()) {
-    Move(context.txn, &*client);
+    Move(context, &*client);
   } else {
     const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
     if (clash.has_value()) *result->mutable_name_clash() = *clash;

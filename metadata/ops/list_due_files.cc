@@ -24,6 +24,22 @@ bool AddDue(const Transaction& txn, const pb::ListDueFiles& request, IdleQueue q
   return true;
 }
 
+// What was written to a file follows it into its class, whatever the policy says. Where that class
+// is closed, such files would fill the window and never leave it.
+void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& request,
+                    const pb::LifecyclePolicy& policy, pb::DueFilesResult* list) {
+  const pb::ClosedClasses& closed = request.closed();
+  if (!closed.ia() && !closed.archive()) return;
+  const auto waits = [&](InodeId id) {
+    const std::optional<StorageClass> due = DueClass(
+        MustLoad(context.txn, request.fs_id(), id).record, policy, context.environment.WallMs());
+    return (due == StorageClass::kInfrequentAccess && closed.ia()) ||
+           (due == StorageClass::kArchive && closed.archive());
+  };
+  auto& inodes = *list->mutable_inodes();
+  inodes.erase(std::remove_if(inodes.begin(), inodes.end(), waits), inodes.end());
+}
+
 // A whole window of files may be waiting for a class that has closed. They must not keep others
 // from the open one.
 bool IsBusy(const Transaction& txn, const pb::ListDueFiles& request) {
@@ -50,6 +66,7 @@ pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& requ
     const uint64_t before = DueBefore(policy, queue, context.environment.WallMs());
     if (!AddDue(context.txn, request, queue, before, list)) break;
   }
+  LeaveOutClosed(context, request, policy, list);
   return pb::FS_OK;
 }
 

@@ -14,6 +14,7 @@
 #include "metadata/ops/fingerprint.h"
 #include "metadata/ops/named_file_system.h"
 #include "metadata/ops/owner_sequence.h"
+#include "metadata/ops/slot_row.h"
 #include "metadata/ops/table.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
@@ -91,10 +92,12 @@ std::optional<uint32_t> SequenceIdOf(const std::string& stored) {
 class SlotReplay {
  public:
   // FS_OK: the others may be used.
-  static pb::FsError Open(Transaction& txn, const pb::SegmentRequest& request, SlotReplay* replay) {
+  static pb::FsError Open(Transaction& txn, const pb::SegmentRequest& request, uint32_t rules,
+                          SlotReplay* replay) {
     const pb::SlotRef& slot = request.slot();
     replay->slot_ = &slot;
     replay->credentials_ = &request.credentials();
+    replay->row_.emplace(txn, request, rules);
     if (IsReplayKey(slot)) return replay->LoadUnordered(txn);
     if (slot.session_id().size() != kSessionIdBytes) return pb::FS_BADSESSION;
     auto& session = *Arena::CreateMessage<pb::SessionRecord>(&replay->arena_);
@@ -102,7 +105,7 @@ class SlotReplay {
     if (slot.slot() >= kMaxSlots) return pb::FS_INVAL;
     replay->client_id_ = session.client_id();
     replay->reclaim_until_ms_ = session.reclaim_until_ms();
-    return replay->Load(txn, keys::Slot(slot.session_id(), slot.slot()));
+    return replay->Load(txn, replay->row_->key());
   }
 
   uint64_t client_id() const { return client_id_; }
@@ -168,7 +171,7 @@ class SlotReplay {
   void Save(Transaction& txn) {
     if (!changed_ || !KeepsResults(txn, *slot_)) return;
     StoreReads();
-    txn.PutRecord(SlotRecordKey(*slot_), record_);
+    row_->Put(txn, record_);
   }
 
  private:
@@ -202,7 +205,7 @@ class SlotReplay {
 
   // NFSv4.0: any request may follow any other.
   pb::FsError LoadUnordered(const Transaction& txn) {
-    const bool found = txn.GetRecord(SlotRecordKey(*slot_), &record_);
+    const bool found = txn.GetRecord(row_->key(), &record_);
     if (found && record_.sequence_id() == slot_->sequence_id() &&
         record_.checksum() == slot_->checksum()) {
       return pb::FS_OK;
@@ -250,6 +253,7 @@ class SlotReplay {
   uint64_t client_id_ = 0;
   uint64_t reclaim_until_ms_ = 0;
   const pb::SlotRef* slot_ = nullptr;
+  std::optional<SlotRow> row_;
   const pb::Credentials* credentials_ = nullptr;
   pb::SlotRecord& record_ = *Arena::CreateMessage<pb::SlotRecord>(&arena_);
   bool changed_ = false;
@@ -291,7 +295,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
   const bool others_before = txn.rows() + environment.entry_rows > environment.full_at;
   SlotReplay replay;
   if (request.has_slot()) {
-    pb::FsError error = SlotReplay::Open(txn, request, &replay);
+    pb::FsError error = SlotReplay::Open(txn, request, environment.rules, &replay);
     if (error != pb::FS_OK) return Fail(error, response);
     response->set_overtaken(Overtaken(replay.record(), request));
   }
@@ -393,7 +397,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
     return Fail(pb::FS_BADSESSION, response);
   pb::SlotRecord slot;
   if (request.has_slot() && request.tell_overtaken() &&
-      txn.GetRecord(SlotRecordKey(request.slot()), &slot)) {
+      txn.GetRecord(SlotRow(txn, request, environment.rules).key(), &slot)) {
     response->set_overtaken(Overtaken(slot, request));
   }
   *response->mutable_registers() = request.registers();

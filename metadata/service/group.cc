@@ -244,7 +244,7 @@ void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
 void Group::ProposeWithoutGrowth(std::unique_ptr<pb::SegmentRequest> request,
                                  SegmentCallback done) {
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) mutable {
-    RefuseGrowth(machine_.Snapshot(), request.get());
+    RefuseGrowth(machine_.Snapshot(), machine_.rules(), request.get());
     const size_t bytes = request->ByteSizeLong();
     proposals_.Push(std::move(request), bytes, std::move(done));
   });

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "metadata/ops/segment.h"
+#include "metadata/ops/slot_row.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
@@ -28,10 +29,10 @@ bool MayAdd(const pb::Operation& operation) {
 }
 
 // The slot has a result of this operation, or of one behind it.
-bool HasRun(const Transaction& txn, const pb::SegmentRequest& request, int index) {
+bool HasRun(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules, int index) {
   const pb::SlotRef& slot = request.slot();
   pb::SlotRecord record;
-  if (!txn.GetRecord(SlotRecordKey(slot), &record)) return false;
+  if (!txn.GetRecord(SlotRow(txn, request, rules).key(), &record)) return false;
   const uint32_t position = request.first_operation_index() + static_cast<uint32_t>(index);
   return record.sequence_id() == slot.sequence_id() && record.checksum() == slot.checksum() &&
          std::any_of(record.done().begin(), record.done().end(),
@@ -74,11 +75,11 @@ bool MayGrow(const pb::SegmentRequest& request) {
   return std::any_of(request.operations().begin(), request.operations().end(), MayAdd);
 }
 
-void RefuseGrowth(std::unique_ptr<KvSnapshot> state, pb::SegmentRequest* request) {
+void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
   Transaction txn(std::move(state));
   for (int i = 0; i < request->operations_size(); ++i) {
     if (!MayAdd(request->operations(i))) continue;
-    if (request->has_slot() && HasRun(txn, *request, i)) continue;
+    if (request->has_slot() && HasRun(txn, *request, rules, i)) continue;
     if (OpensExisting(txn, *request, i)) continue;
     Refuse(request->mutable_operations(i));
     request->mutable_operations()->DeleteSubrange(i + 1, request->operations_size() - i - 1);

@@ -14,6 +14,6 @@ bool MayGrow(const pb::SegmentRequest& request);
 // behind it. The refusal goes through the log like any result: a copy of the request that comes
 // late must not do what its client was told had failed. An operation that has run before stays, so
 // that a retry hears of its success; and so does an OPEN that may create, if the file is there.
-void RefuseGrowth(std::unique_ptr<KvSnapshot> state, pb::SegmentRequest* request);
+void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request);
 
 }  // namespace openefs::metadata

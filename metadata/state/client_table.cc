@@ -242,7 +242,8 @@ pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& clien
 void ForgetClient(OperationContext& context, const pb::ClientRecord& client) {
   Transaction& txn = context.txn;
   UnlinkFromOwner(txn, client);
-  if (client.confirmed()) DropClientOfAddress(txn, client.replay_address());
+  if (client.confirmed())
+    DropClientOfAddress(txn, client.replay_address(), context.environment.rules);
   txn.Delete(keys::Client(client.client_id()));
   context.environment.removed_clients.push_back(client.client_id());
   const uint64_t count = ReadNumber(txn, keys::ClientCount());

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "metadata/rules.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -14,18 +15,13 @@ uint64_t ClientsOf(const Transaction& txn, const std::string& address) {
   return txn.Get(keys::ReplayAddress(address), &count) ? DecodeU64(count) : 0;
 }
 
-void RemoveReplays(Transaction& txn, const std::string& address) {
+void RemoveReplays(Transaction& txn, const std::string& address, size_t most) {
   const std::string prefix = keys::ReplaysOfAddress(address);
-  std::vector<std::string> found = FirstKeys(txn, prefix, PrefixEnd(prefix), kReplaySlots);
+  std::vector<std::string> found = FirstKeys(txn, prefix, PrefixEnd(prefix), most);
   for (std::string& key : found) txn.Delete(std::move(key));
 }
 
 }  // namespace
-
-std::string SlotRecordKey(const pb::SlotRef& slot) {
-  return IsReplayKey(slot) ? keys::Replay(slot.session_id(), slot.slot())
-                           : keys::Slot(slot.session_id(), slot.slot());
-}
 
 bool KeepsResults(const Transaction& txn, const pb::SlotRef& slot) {
   return txn.Contains(IsReplayKey(slot) ? keys::ReplayAddress(slot.session_id())
@@ -37,13 +33,13 @@ void AddClientOfAddress(Transaction& txn, const std::string& address) {
   txn.Put(keys::ReplayAddress(address), EncodeU64(ClientsOf(txn, address) + 1));
 }
 
-void DropClientOfAddress(Transaction& txn, const std::string& address) {
+void DropClientOfAddress(Transaction& txn, const std::string& address, uint32_t rules) {
   if (address.empty()) return;
   const uint64_t clients = ClientsOf(txn, address);
   OPENEFS_CHECK(clients > 0);
   if (clients > 1) return txn.Put(keys::ReplayAddress(address), EncodeU64(clients - 1));
   txn.Delete(keys::ReplayAddress(address));
-  RemoveReplays(txn, address);
+  RemoveReplays(txn, address, kReplaySlots * (rules >= kRulesReplayRows ? kRowsOfReplaySlot : 1));
 }
 
 }  // namespace openefs::metadata

@@ -1,7 +1,7 @@
 // How requests of NFSv4.0, which has no sessions, are known again when they come a second time. The
 // client's address stands for the session, `xid mod kReplaySlots` for the slot, and the RPC
 // transaction id (xid) with a checksum of the request for the sequence id. Slots are in no order:
-// each keeps the results of the last request that changed something.
+// each keeps the results of the last requests that changed something (metadata/ops/slot_row.h).
 #pragma once
 
 #include <cstdint>
@@ -13,12 +13,10 @@
 namespace openefs::metadata {
 
 inline constexpr size_t kReplayAddressBytes = 16;  // any that tell addresses and exports apart
+inline constexpr uint32_t kRowsOfReplaySlot = 3;
 
 // Whether a segment is of NFSv4.0.
 inline bool IsReplayKey(const pb::SlotRef& slot) { return slot.checksum() != 0; }
-
-// Where the SlotRecord of a slot stands, of either minor version.
-std::string SlotRecordKey(const pb::SlotRef& slot);
 
 // Whether results of the slot's requests are kept: as long as its session exists, or a confirmed
 // client that came from the address.
@@ -26,6 +24,6 @@ bool KeepsResults(const Transaction& txn, const pb::SlotRef& slot);
 
 // A client from that address was confirmed, or is gone. With the last one the results go.
 void AddClientOfAddress(Transaction& txn, const std::string& address);
-void DropClientOfAddress(Transaction& txn, const std::string& address);
+void DropClientOfAddress(Transaction& txn, const std::string& address, uint32_t rules);
 
 }  // namespace openefs::metadata

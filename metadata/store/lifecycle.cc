@@ -54,11 +54,6 @@ bool UseBringsBack(const Transaction& txn, FileSystemId fs, const pb::InodeRecor
   return !HasColdData(record) || LifecycleOf(txn, fs).policy().back_after_access();
 }
 
-bool IsClosed(StorageClass storage_class, const pb::ClosedClasses& closed) {
-  return (storage_class == StorageClass::kArchive && closed.archive()) ||
-         (storage_class == StorageClass::kInfrequentAccess && closed.ia());
-}
-
 }  // namespace
 
 pb::UsageRecord UsageOfInode(const pb::InodeRecord& record) {
@@ -131,16 +126,19 @@ void NoteDataChanged(const FileData& data) {
   data.record.set_moving(false);
 }
 
-bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy,
-               const pb::ClosedClasses& closed) {
-  const std::optional<IdleQueue> queue = QueueOf(data.record);
-  const uint64_t since = data.record.idle_since_minute();
-  if (!queue || since >= DueBefore(policy, *queue, data.now_ms)) return false;
-  StorageClass to = *queue == kMixedFiles ? ClassOf(data.record) : StorageClass::kInfrequentAccess;
-  if (since < MinuteBefore(policy.archive_after_days(), data.now_ms)) to = StorageClass::kArchive;
-  if (IsClosed(to, closed)) return false;
-  SetClass(data, to);
-  return true;
+std::optional<StorageClass> DueClass(const pb::InodeRecord& record,
+                                     const pb::LifecyclePolicy& policy, uint64_t now_ms) {
+  const std::optional<IdleQueue> queue = QueueOf(record);
+  const uint64_t since = record.idle_since_minute();
+  if (!queue || since >= DueBefore(policy, *queue, now_ms)) return std::nullopt;
+  if (since < MinuteBefore(policy.archive_after_days(), now_ms)) return StorageClass::kArchive;
+  return *queue == kMixedFiles ? ClassOf(record) : StorageClass::kInfrequentAccess;
+}
+
+bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy) {
+  const std::optional<StorageClass> due = DueClass(data.record, policy, data.now_ms);
+  if (due.has_value()) SetClass(data, *due);
+  return due.has_value();
 }
 
 }  // namespace openefs::metadata

@@ -44,6 +44,10 @@ uint64_t UnindexedInodes(const Transaction& txn, FileSystemId fs,
 // Files of `queue` that are idle since before this minute are due. 0: none is.
 uint64_t DueBefore(const pb::LifecyclePolicy& policy, IdleQueue queue, uint64_t now_ms);
 
+// Where the file has to go now. Nothing: it is not due.
+std::optional<StorageClass> DueClass(const pb::InodeRecord& record,
+                                     const pb::LifecyclePolicy& policy, uint64_t now_ms);
+
 // Whether NoteDataRead would change the file. For a file in use that is so once in an hour, and
 // once in a day where there is no policy.
 bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& record,
@@ -55,8 +59,7 @@ bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& 
 bool NoteDataRead(const FileData& data);
 // After a write or a truncation.
 void NoteDataChanged(const FileData& data);
-// False: the file is not due, or its class is closed, and nothing was changed.
-bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy,
-               const pb::ClosedClasses& closed);
+// False: the file is not due, and nothing was changed.
+bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy);
 
 }  // namespace openefs::metadata

@@ -227,7 +227,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   if (compound->minor_version == 0) {
     context.claimed = std::move(call.credentials);
     context.slot = ReplayKeyOf(context, *compound, {call.xid, std::move(call.peer)});
-    co_return co_await RunMinorZero(std::move(context), std::move(*compound), call.replay_turns);
+    co_return co_await RunMinorZero(std::move(context), std::move(*compound));
   }
   if (first.opcode == OP_SEQUENCE && first.status == NFS4_OK) {
     context.credentials = context.exported->CredentialsFor(std::move(call.credentials));

@@ -21,7 +21,6 @@ class Connection;  // server/traffic/ticket.h
 
 namespace openefs::nfs4 {
 
-class ReplayTurns;
 class Services;
 
 struct CompoundCall {
@@ -37,7 +36,6 @@ struct CompoundCall {
   traffic::Connection* traffic = nullptr;  // null: it is neither throttled nor counted
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
-  ReplayTurns* replay_turns = nullptr;  // of the connection
 };
 
 struct CompoundAnswer {

@@ -1,9 +1,7 @@
 #include "server/nfs4/compound_minor0.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "common/crc64.h"
 #include "common/limits.h"
 #include "server/nfs4/compound_reply.h"
@@ -15,28 +13,6 @@ namespace openefs::nfs4 {
 namespace {
 
 constexpr size_t kMaxReplyBytes = rpc::kMaxRecordBytes - rpc::kReplyHeaderBytes;
-
-bool Mutates(const DecodedCompound& compound) {
-  return std::ranges::any_of(compound.operations, [](const DecodedOperation& each) {
-    return each.operation != nullptr && each.operation->info().mutating;
-  });
-}
-
-boost::asio::awaitable<CompoundAnswer> RunOperations(CompoundContext& context,
-                                                     DecodedCompound& compound) {
-  context.minor_version = 0;
-  context.credentials = context.exported->CredentialsFor(context.claimed);
-  CompoundReply reply(compound.tag);
-  // RFC 7530 13.1.3.4: more operations than the server takes, so none is done.
-  const bool too_many = compound.declared_operations > kMaxOperations;
-  if (too_many) compound.operations.front().status = NFS4ERR_RESOURCE;
-  CompoundRunner runner(context, compound.operations, {kMaxReplyBytes, NFS4ERR_RESOURCE},
-                        reply.writer());
-  co_await runner.Run(0);
-  // To a new request it would happen a second time; the same one finds out.
-  if (runner.sequence_status() != NFS4_OK) co_return CompoundAnswer{.reply = {}, .undecided = true};
-  co_return CompoundAnswer{reply.Finish(runner.status(), runner.results())};
-}
 
 }  // namespace
 
@@ -51,15 +27,19 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
 }
 
 boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext context,
-                                                    DecodedCompound compound, ReplayTurns* turns) {
-  if (turns == nullptr || !Mutates(compound)) co_return co_await RunOperations(context, compound);
-  const uint32_t slot = context.slot->slot();
-  const bool may_run = co_await turns->AwaitTurn(slot);
-  const absl::Cleanup end_turn = [turns, slot] { turns->EndTurn(slot); };
-  CompoundAnswer answer{.reply = {}, .undecided = true};
-  if (may_run) answer = co_await RunOperations(context, compound);
-  if (answer.undecided) turns->Close();
-  co_return answer;
+                                                    DecodedCompound compound) {
+  context.minor_version = 0;
+  context.credentials = context.exported->CredentialsFor(context.claimed);
+  CompoundReply reply(compound.tag);
+  // RFC 7530 13.1.3.4: more operations than the server takes, so none is done.
+  const bool too_many = compound.declared_operations > kMaxOperations;
+  if (too_many) compound.operations.front().status = NFS4ERR_RESOURCE;
+  CompoundRunner runner(context, compound.operations, {kMaxReplyBytes, NFS4ERR_RESOURCE},
+                        reply.writer());
+  co_await runner.Run(0);
+  // To a new request it would happen a second time; the same one finds out.
+  if (runner.sequence_status() != NFS4_OK) co_return CompoundAnswer{.reply = {}, .undecided = true};
+  co_return CompoundAnswer{reply.Finish(runner.status(), runner.results())};
 }
 
 }  // namespace openefs::nfs4

@@ -9,7 +9,6 @@
 #include "server/nfs4/compound.h"
 #include "server/nfs4/compound_context.h"
 #include "server/nfs4/compound_decoder.h"
-#include "server/nfs4/replay_turns.h"
 
 namespace openefs::nfs4 {
 
@@ -24,8 +23,7 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
                         const RequestName& name);
 
 // `compound` has at least one operation. `context` has a replay key and the claimed credentials.
-// `turns` are those of the connection; null: it has no other requests.
 boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext context,
-                                                    DecodedCompound compound, ReplayTurns* turns);
+                                                    DecodedCompound compound);
 
 }  // namespace openefs::nfs4

@@ -10,7 +10,6 @@
 #include <optional>
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
-#include "server/nfs4/replay_turns.h"
 #include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
@@ -35,11 +34,8 @@ class Mount final : public rpc::ConnectionState {
   // Null while the client has never had the right to mount.
   traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
 
-  ReplayTurns* replay_turns() { return &replay_turns_; }
-
   void End() override {
     ConnectionState::End();
-    replay_turns_.Close();
     if (traffic_.has_value()) traffic_->End();
   }
 
@@ -88,7 +84,6 @@ class Mount final : public rpc::ConnectionState {
   ClientList* const clients_;
   traffic::FlowTable* const flows_;
   std::optional<traffic::Connection> traffic_;
-  ReplayTurns replay_turns_;
   Arrival arrival_;
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
@@ -151,8 +146,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         std::move(exported),       call.connection_id,
                         call.record_bytes,         call.xid,
                         mount->arrival()->peer,    std::move(call.client),
-                        mount->traffic(),          [mount] { return mount->exported(); },
-                        mount->replay_turns()};
+                        mount->traffic(),          [mount] { return mount->exported(); }};
   const int64_t began_ns = services_->clock().MonotonicNs();
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};

@@ -94,7 +94,7 @@ size_t Left(TestGroup& group) {
   return left;
 }
 
-TEST_CASE("a request is known again by its replay key, until another one has its slot") {
+TEST_CASE("a request is known again by its replay key, until two others have had its slot") {
   TestGroup group;
   OldClient client(&group, "c");
   pb::Operation make;
@@ -109,6 +109,8 @@ TEST_CASE("a request is known again by its replay key, until another one has its
   pb::SegmentRequest other = request;  // from another client behind the same address
   other.mutable_slot()->set_checksum(request.slot().checksum() + 2);
   CHECK(error(other) == pb::FS_EXIST);
+  CHECK(error(request) == pb::FS_OK);
+  CHECK(error(client.Request(7 + kReplaySlots, {make})) == pb::FS_EXIST);
   CHECK(error(request) == pb::FS_EXIST);
   CheckSound(group);
 
@@ -117,13 +119,29 @@ TEST_CASE("a request is known again by its replay key, until another one has its
     pb::Operation expire;
     expire.mutable_expire_client()->set_client_id(client.id);
     REQUIRE(group.Run({expire}).error() == pb::FS_OK);
-    CHECK(Left(group) == 2);
+    CHECK(Left(group) == 3);
     expire.mutable_expire_client()->set_client_id(second.id);
     REQUIRE(group.Run({expire}).error() == pb::FS_OK);
     CHECK(Left(group) == 0);
     CHECK(error(request) == pb::FS_EXIST);
     CHECK(Left(group) == 0);
   }
+}
+
+TEST_CASE("requests of owners never touch the results of others in their slot") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::Operation make;
+  make.mutable_create()->set_type(pb::DIRECTORY);
+  make.mutable_create()->set_name("d");
+  const pb::SegmentRequest slow = client.Request(7, {make});
+  REQUIRE(group.Apply(slow).results(1).error() == pb::FS_OK);
+  for (uint32_t i = 1; i <= 3; ++i) {
+    const auto opened =
+        group.Apply(client.Request(7 + i * kReplaySlots, {client.OpenBy("o", i, "f")}));
+    REQUIRE(opened.results(1).error() == pb::FS_OK);
+  }
+  CHECK(group.Apply(slow).results(1).error() == pb::FS_OK);
 }
 
 TEST_CASE("an owner whose steps may have been lost skips their seqids, and no other owner does") {
@@ -286,7 +304,7 @@ TEST_CASE("an OPEN for which the disks have no room is counted") {
   OldClient client(&group, "c");
   pb::SegmentRequest request = client.Request(1, {client.OpenBy("o", 1, "f")});
   const pb::SegmentRequest as_sent = request;
-  RefuseGrowth(group.Snapshot(), &request);
+  RefuseGrowth(group.Snapshot(), kNewestRules, &request);
   CHECK(group.Apply(request).results().rbegin()->error() == pb::FS_NOSPC);
   CHECK(group.Apply(as_sent).results().rbegin()->error() == pb::FS_NOSPC);  // a late copy
   CHECK(client.Run(client.OpenBy("o", 1, "f")).error() == pb::FS_NOSPC);    // by its owner's count

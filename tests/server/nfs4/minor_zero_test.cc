@@ -6,7 +6,6 @@
 #include <thread>
 
 #include "common/check.h"
-#include "common/limits.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -415,25 +414,6 @@ TEST_CASE("4.0: where nobody knows whether a request took effect, the connection
   REQUIRE(client.nfs().rpc().PeerCloses());
   server.metadata->SetFate(nullptr);
   CHECK(client.Repeat(server.port(1), record).status == NFS4_OK);
-}
-
-TEST_CASE("4.0: a request keeps its slot until it is answered, however many pass it") {
-  LocalServer server(2);
-  OldClient client(server.port(0));
-  client.Mount();
-  server.metadata->SetFate([](const pb::SegmentRequest& request) {
-    return request.operations().rbegin()->create().name() == "slow" ? Fate::kHold : Fate::kServe;
-  });
-  const auto make = [&](const std::string& name) {
-    return client.RecordOf(Request().PutRootFh().MakeDirectory(name));
-  };
-  REQUIRE(client.nfs().rpc().SendRecord(make("slow")));
-  while (server.metadata->held() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  for (uint32_t i = 1; i < kReplaySlots; ++i) REQUIRE(client.Renew() == NFS4_OK);
-  REQUIRE(client.nfs().rpc().SendRecord(make("quick")));
-  CHECK(client.nfs().Run(Request().PutRootFh().Lookup("quick")).status == NFS4ERR_NOENT);
-  server.metadata->Release();
-  for (int i = 0; i < 2; ++i) CHECK(client.nfs().Receive().status == NFS4_OK);
 }
 
 TEST_CASE("4.0: two hosts with one name are noticed") {
