@@ -34,7 +34,8 @@ absl::Status MakeDirectory(const std::string& path) {
   }
   const passwd* const roles = ::getpwnam("openefs");
   if (roles == nullptr || ::geteuid() != 0) return absl::OkStatus();
-  if (::chown(path.c_str(), roles->pw_uid, roles->pw_gid) == 0) return absl::OkStatus();
+  // A role may have put a link there.
+  if (::lchown(path.c_str(), roles->pw_uid, roles->pw_gid) == 0) return absl::OkStatus();
   return Failed("cannot give " + path + " to the user openefs");
 }
 

@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/calls/peer_rights.h"
 #include "common/clock.h"
-#include "common/crc64.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/log.h"
@@ -195,12 +194,15 @@ absl::Status EnrolmentService::CheckToken(const std::string& address,
                                           const pb::EnrolRequest& request, int64_t now_ms) {
   metadata::RecordStore records(&Client(), stop_);
   absl::Status good = CheckJoinToken(records, request, now_ms);
+  // A zone that is mistyped must not count as a host.
+  if (good.ok())
+    good =
+        tls::ToUri({options_.security->self().cluster_id, request.az(), Role::kControl}).status();
   const std::string host = calls::HostOfPeer(address);
-  const std::string user =
-      absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes)),
-                   " ", absl::Hex(Crc64(request.az())));
-  const auto certificates = static_cast<uint32_t>(std::min(request.roles_size(), kMaxHostRoles));
-  if (good.ok()) good = UseJoinToken(records, request.token_id(), user, certificates, now_ms);
+  const TokenUse use{
+      absl::StrCat(host, " ", absl::BytesToHexString(request.host_id().substr(0, kMaxHostIdBytes))),
+      request.az(), static_cast<uint32_t>(std::min(request.roles_size(), kMaxHostRoles))};
+  if (good.ok()) good = UseJoinToken(records, request.token_id(), use, now_ms);
   if (!absl::IsPermissionDenied(good)) return good;
   wrong_tokens_.Count(host);
   Log(LogLevel::kWarning, "control.wrong_token", {{"peer", address}});

@@ -19,6 +19,7 @@ namespace openefs::control {
 namespace {
 
 constexpr size_t kIdBytes = 4;
+constexpr size_t kZoneHashBytes = 4;
 // So long its last host can repeat a join. Others may have the same address, behind NAT.
 constexpr int64_t kRepeatMs = 10 * 60 * 1'000;
 // A host may ask again, but not for the identities of any number of nodes.
@@ -78,6 +79,23 @@ absl::Status CheckRoles(const pb::JoinTokenRecord& token, const pb::EnrolRequest
   return absl::InvalidArgumentError(
       absl::StrCat("the token is only for --roles ", absl::StrJoin(token.roles(), ","),
                    ": ask for these, or make another with `openefs cluster token create`"));
+}
+
+// A zone stands there by its hash, because a record has room for a thousand short names only.
+absl::Status AddHost(const TokenUse& use, pb::JoinTokenRecord* token) {
+  const std::string prefix = use.host + " ";
+  const std::string entry =
+      absl::StrCat(prefix, absl::BytesToHexString(HashOf(use.az).substr(0, kZoneHashBytes)));
+  for (const std::string& known : token->hosts()) {
+    if (known == entry || known == use.host)
+      return absl::OkStatus();  // earlier builds name no zone
+    if (!known.starts_with(prefix)) continue;
+    return absl::InvalidArgumentError(
+        "this host has used the token for another zone: make a new one with `openefs cluster token "
+        "create`");
+  }
+  token->add_hosts(entry);
+  return absl::OkStatus();
 }
 
 // Up to a page of them: they end again and again.
@@ -164,16 +182,15 @@ absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolReque
 }
 
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host, uint32_t certificates, int64_t now_ms) {
+                          const TokenUse& use, int64_t now_ms) {
   while (true) {  // again where another host was faster
     const absl::StatusOr<metadata::Record> record = records.Read(enrolment_keys::JoinToken(id));
     if (!record.ok()) return record.status();
     pb::JoinTokenRecord token;
     if (record->revision == 0 || !token.ParseFromString(record->value)) return NotValid();
-    const bool is_known = std::count(token.hosts().begin(), token.hosts().end(), host) > 0;
     if (token.most_hosts() == 0) return absl::OkStatus();
-    if (!is_known) token.add_hosts(host);
-    token.set_certificates(token.certificates() + certificates);
+    if (absl::Status added = AddHost(use, &token); !added.ok()) return added;
+    token.set_certificates(token.certificates() + use.certificates);
     const auto hosts = static_cast<uint32_t>(token.hosts_size());
     if (hosts > token.most_hosts() || token.certificates() > hosts * kCertificatesOfHost)
       return NotValid();

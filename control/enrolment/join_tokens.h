@@ -53,10 +53,17 @@ absl::Status RevokeJoinToken(metadata::MetadataClient& client, const std::string
 absl::Status CheckJoinToken(metadata::RecordStore& records, const pb::EnrolRequest& request,
                             int64_t now_ms);
 
-// Counts the host with this name as a user of a token that was checked. A host counts once: a
-// join asks several times, and may be repeated. PERMISSION_DENIED: other hosts have used the token
-// up, or its hosts have had twice as many certificates as they can have roles.
+struct TokenUse {
+  std::string host;  // the same whenever it asks
+  std::string az = {};
+  uint32_t certificates = 1;
+};
+
+// Counts a host as a user of a token that was checked. A host counts once: a join asks several
+// times, and may be repeated. PERMISSION_DENIED: other hosts have used the token up, or its hosts
+// have had twice as many certificates as they can have roles. INVALID_ARGUMENT: the host has named
+// another zone before.
 absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
-                          const std::string& host, uint32_t certificates, int64_t now_ms);
+                          const TokenUse& use, int64_t now_ms);
 
 }  // namespace openefs::control

@@ -158,7 +158,7 @@ TEST_CASE("a token for one host serves that host for a while, and no other") {
   const HostRequest behind_same_nat{kDisk.az, kDisk.roles, "other id"};
   CHECK(CodeOf(Enrol(token, behind_same_nat)) == absl::StatusCode::kPermissionDenied);
   const JoinToken taken = cluster.NewToken(kHourMs, 1);
-  REQUIRE(UseJoinToken(records, taken.id, "another host", 1, SystemClock::Get()->WallMs()).ok());
+  REQUIRE(UseJoinToken(records, taken.id, {"another host"}, SystemClock::Get()->WallMs()).ok());
   CHECK(CodeOf(Enrol(taken, kDisk)) == absl::StatusCode::kPermissionDenied);
   cluster.group.AdvanceMs(kHourMs / 4);
   CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kPermissionDenied);
@@ -169,8 +169,9 @@ TEST_CASE("one host does not pose as many, nor as one of another zone") {
   const JoinToken token = cluster.NewToken(kHourMs, 1, {"datanode"});
   HostRequest disks = kDisk;
   disks.roles.resize(kMaxHostRoles, kDisk.roles.front());
+  CHECK(CodeOf(Enrol(token, {"az b", kDisk.roles})) == absl::StatusCode::kInvalidArgument);
   REQUIRE(Enrol(token, disks).ok());
-  CHECK(CodeOf(Enrol(token, {"az-c", kDisk.roles})) == absl::StatusCode::kPermissionDenied);
+  CHECK(CodeOf(Enrol(token, {"az-c", kDisk.roles})) == absl::StatusCode::kInvalidArgument);
   CHECK(Enrol(token, disks).ok());
   CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kPermissionDenied);
 }
