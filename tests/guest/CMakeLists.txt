@@ -2,10 +2,11 @@
 # the cluster of processes and its faults: cmake -DOPENEFS_GUEST_SET=full, or tests/guest/run by hand.
 set(OPENEFS_GUEST_SET quick CACHE STRING "Cases of real Linux clients that ctest runs: quick or full")
 
+# What follows the target are properties of the test.
 function(openefs_guest_test target)
   add_test(NAME "guest: ${target}"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --openefs $<TARGET_FILE:openefs> --target ${target} --set ${OPENEFS_GUEST_SET})
-  set_tests_properties("guest: ${target}" PROPERTIES LABELS guest SKIP_RETURN_CODE 77 TIMEOUT 7200 RUN_SERIAL TRUE)
+  set_tests_properties("guest: ${target}" PROPERTIES LABELS guest SKIP_RETURN_CODE 77 TIMEOUT 7200 ${ARGN})
 endfunction()
 
 # Whether the tests' own certificates are signed as amazon-efs-utils signs them.
@@ -13,6 +14,7 @@ add_test(NAME "guest: efs_certificate" COMMAND python3 -m doctest ${CMAKE_CURREN
 set_tests_properties("guest: efs_certificate" PROPERTIES LABELS unit TIMEOUT 60)
 
 if(TARGET openefs AND NOT OPENEFS_SANITIZE)
-  openefs_guest_test(dev)
-  openefs_guest_test(cluster)
+  # One client and one server take turns, and leave a processor to other tests.
+  openefs_guest_test(dev COST 2000)
+  openefs_guest_test(cluster RUN_SERIAL TRUE)
 endif()
