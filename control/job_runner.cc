@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/log.h"
+#include "control/jobs/job_failures.h"
 #include "metadata/client/features.h"
 
 namespace openefs::control {
@@ -44,8 +45,7 @@ JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
   Scheduled scheduled;
   scheduled.rounds =
       &metrics::GetCounter("openefs_job_rounds_total", "Rounds of background jobs", labels);
-  scheduled.failures = &metrics::GetCounter("openefs_job_failures_total",
-                                            "Rounds of background jobs that got nowhere", labels);
+  scheduled.failures = &FailuresOf(*job);
   scheduled.items = &metrics::GetCounter(
       "openefs_job_items_total", "Blobs collected, swept or repaired; purge entries", labels);
   scheduled.leading =

@@ -9,6 +9,7 @@
 #include "control/bootstrap.h"
 #include "control/follow_records.h"
 #include "control/jobs/job.h"
+#include "control/jobs/job_failures.h"
 #include "control/jobs/rewrite_run.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -54,6 +55,7 @@ class LifecycleJob final : public Job {
   absl::StatusOr<RoundEnd> Step(JobContext& context, FileSystemId fs, Open* open);
   void MakePools(JobContext& context, const Open& open);
   void PutOff(const JobContext& context, GroupId group);
+  void TellFailure(FileSystemId fs, const absl::Status& why) const;
 
   std::map<std::string, Policy> policies_;  // by the key of the record
   uint64_t revision_ = UINT64_MAX;
@@ -169,6 +171,12 @@ void LifecycleJob::PutOff(const JobContext& context, GroupId group) {
   }
 }
 
+// For the same reason the failure of one file system only counts as that of a round, for the alert.
+void LifecycleJob::TellFailure(FileSystemId fs, const absl::Status& why) const {
+  Log(LogLevel::kWarning, "control.lifecycle.failed", {{"fs", fs}, {"error", why.ToString()}});
+  FailuresOf(*this).Add();
+}
+
 absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
   if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= kIntervalMs) {
     const absl::Status followed = Follow(context);
@@ -186,8 +194,8 @@ absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
       continue;
     }
     if (end.value_or(RoundEnd::kIdle) == RoundEnd::kIdle) open_.erase(next);
-    if (!end.ok()) return end;
-    more |= *end == RoundEnd::kMore;
+    if (!end.ok()) TellFailure(last_, end.status());
+    more |= end.ok() && *end == RoundEnd::kMore;
   }
   if (open_.empty()) return RoundEnd::kIdle;
   return more ? RoundEnd::kMore : RoundEnd::kDone;

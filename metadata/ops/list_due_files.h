@@ -13,7 +13,7 @@ struct ListDueFilesOp {
   static constexpr bool kMutating = false;
   static constexpr bool kInSystemGroup = false;
   static constexpr uint32_t kSinceRules = kRulesMetering;
-  static constexpr uint64_t kMaxRows = kMaxLifecycleFiles + kFewRows;
+  static constexpr uint64_t kMaxRows = 2 * kMaxLifecycleFiles + kFewRows;
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

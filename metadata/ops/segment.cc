@@ -16,6 +16,7 @@
 #include "metadata/ops/owner_sequence.h"
 #include "metadata/ops/slot_row.h"
 #include "metadata/ops/table.h"
+#include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/limits.h"
@@ -74,6 +75,14 @@ bool Overtaken(const pb::SlotRecord& record, const pb::SegmentRequest& request) 
   return std::any_of(record.done().begin(), record.done().end(), [behind](const auto& done) {
     return done.operation_index() >= behind && done.result().error() != pb::FS_NOT_SAME;
   });
+}
+
+bool OvertakenInAnyRow(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules) {
+  if (!request.tell_overtaken() || !IsReplayKey(request.slot()) || rules < kRulesReplayRows)
+    return false;
+  return std::ranges::any_of(
+      RecordsOfReplaySlot(txn, request.slot()),
+      [&](const pb::SlotRecord& record) { return Overtaken(record, request); });
 }
 
 // Where a stored slot's record begins with it; it need not, and then the record has to be parsed.
@@ -297,7 +306,8 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
   if (request.has_slot()) {
     pb::FsError error = SlotReplay::Open(txn, request, environment.rules, &replay);
     if (error != pb::FS_OK) return Fail(error, response);
-    response->set_overtaken(Overtaken(replay.record(), request));
+    response->set_overtaken(Overtaken(replay.record(), request) ||
+                            OvertakenInAnyRow(txn, request, environment.rules));
   }
   *response->mutable_registers() = request.registers();
   OperationContext context{txn,
@@ -400,6 +410,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
       txn.GetRecord(SlotRow(txn, request, environment.rules).key(), &slot)) {
     response->set_overtaken(Overtaken(slot, request));
   }
+  if (OvertakenInAnyRow(txn, request, environment.rules)) response->set_overtaken(true);
   *response->mutable_registers() = request.registers();
   OperationContext context{txn, environment, request.credentials(), *response->mutable_registers(),
                            session.client_id()};

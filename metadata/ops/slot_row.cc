@@ -20,14 +20,6 @@ std::string KeyOf(const pb::SlotRef& slot, Row row) {
   return keys::Replay(slot.session_id(), row * kReplaySlots + slot.slot());
 }
 
-bool IsCounted(const pb::SegmentRequest& request) {
-  const auto is_uncounted = [](const pb::Operation& operation) {
-    return IsMutating(operation) && !operation.has_sequence();
-  };
-  return std::ranges::any_of(request.operations(), &pb::Operation::has_sequence) &&
-         std::ranges::none_of(request.operations(), is_uncounted);
-}
-
 bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotRef& slot) {
   pb::SlotRecord record;
   return txn.GetRecord(key, &record) && record.sequence_id() == slot.sequence_id() &&
@@ -35,6 +27,22 @@ bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotR
 }
 
 }  // namespace
+
+bool IsCounted(const pb::SegmentRequest& request) {
+  const auto is_uncounted = [](const pb::Operation& operation) {
+    return IsMutating(operation) && !operation.has_sequence();
+  };
+  return std::ranges::count_if(request.operations(), &pb::Operation::has_sequence) == 1 &&
+         std::ranges::none_of(request.operations(), is_uncounted);
+}
+
+std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& slot) {
+  std::vector<pb::SlotRecord> records;
+  for (const Row row : {kLatest, kDisplaced, kCounted}) {
+    if (!txn.GetRecord(KeyOf(slot, row), &records.emplace_back())) records.pop_back();
+  }
+  return records;
+}
 
 SlotRow::SlotRow(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules) {
   const pb::SlotRef& slot = request.slot();

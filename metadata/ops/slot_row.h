@@ -10,12 +10,20 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "metadata/store/transaction.h"
 #include "proto/metadata.pb.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {
+
+// Whether all that the segment changes is one operation of an owner, whose own record can repeat
+// it.
+bool IsCounted(const pb::SegmentRequest& request);
+
+// The segments of one request may have their results in several of them.
+std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& slot);
 
 class SlotRow {
  public:

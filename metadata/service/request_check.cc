@@ -6,6 +6,7 @@
 #include "common/front_ends.h"
 #include "common/limits.h"
 #include "metadata/ops/operation.h"
+#include "metadata/ops/slot_row.h"
 #include "metadata/rules.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/replay_key.h"
@@ -111,6 +112,7 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
 }
 
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
+  if (IsReplayKey(request.slot()) && !IsCounted(request)) return false;
   const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;
   const auto fits = [](const pb::Operation& operation) {
     if (operation.has_close()) return true;

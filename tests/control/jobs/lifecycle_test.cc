@@ -307,10 +307,10 @@ TEST_CASE("life cycle: a class without data nodes does not keep files from the o
   world.change_map = [](pb::ClusterMap& map) {
     for (pb::DataNode& node : *map.mutable_data_nodes()) node.set_storage_classes(0b011);
   };
-  world.Make("a");
+  for (int i = 0; i <= kMaxLifecycleFiles; ++i) world.Make("a");  // more than one list
   world.SetPolicy(1, 7, false);
   world.Pass(1'000);
-  CHECK(world.Usage().ia_files() == 1);
+  CHECK(world.Usage().ia_files() == kMaxLifecycleFiles + 1);
   CHECK(world.Usage().moving_files() == 0);
 }
 

@@ -144,6 +144,20 @@ TEST_CASE("requests of owners never touch the results of others in their slot") 
   CHECK(group.Apply(slow).results(1).error() == pb::FS_OK);
 }
 
+TEST_CASE("a retry hears that an OPEN in a later segment of its request has run") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::SegmentRequest second = client.Request(7, {client.OpenBy("o", 1, "f")});
+  second.set_first_operation_index(2);
+  pb::SegmentRequest first = second;
+  first.mutable_operations()->RemoveLast();
+  first.set_first_operation_index(0);
+  first.set_tell_overtaken(true);
+  CHECK_FALSE(group.Read(first).overtaken());
+  REQUIRE(group.Apply(second).results(1).error() == pb::FS_OK);
+  CHECK(group.Read(first).overtaken());
+}
+
 TEST_CASE("an owner whose steps may have been lost skips their seqids, and no other owner does") {
   TestGroup group;
   OldClient client(&group, "c");
