@@ -69,6 +69,10 @@ pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& req
   pb::CreateSessionResult answer;
   if (!client->confirmed()) {
     if (client->uid() != context.credentials.uid()) return pb::FS_CLID_INUSE;
+    // Entries count the rows that they read, and earlier builds read this one twice.
+    if (context.environment.rules < kRulesMinorZeroClashes) {
+      (void)FindOwner(context.txn, client->owner_id());
+    }
     // The state of the incarnation before ends here (18.36.4 phase 3).
     const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
     if (clash.has_value()) *answer.mutable_name_clash() = *clash;
