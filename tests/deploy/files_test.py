@@ -40,7 +40,7 @@ def metrics_in_sources():
     """The names that the program registers; those of data nodes are put together from a prefix."""
     names = set()
     for folder in ("common", "metadata", "replication", "datastore", "server", "control", "cli"):
-        for path in glob.glob(os.path.join(ROOT, folder, "**", "*.cc"), recursive=True):
+        for path in (found for kind in ("*.cc", "*.h") for found in glob.glob(os.path.join(ROOT, folder, "**", kind), recursive=True)):
             text = read(path)
             names |= set(re.findall(r'"(openefs_[a-z_]+)"', text))
             if path.endswith("node_metrics.cc"):
