@@ -7,6 +7,7 @@
 #include <limits>
 #include <map>
 #include <set>
+#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -39,14 +40,15 @@ class MemoryStore : public std::enable_shared_from_this<MemoryStore> {
     std::optional<std::string> value;
   };
   using Versions = std::vector<Version>;  // oldest first
+  using Keys = std::map<std::string, Versions, std::less<>>;
 
   static const std::optional<std::string>* Visible(const Versions& versions, uint64_t sequence);
-  // Forgets the versions of `key` that no snapshot can see any more.
-  void Prune(const std::string& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Forgets the versions of a key that no snapshot can see any more. False: none is left.
+  bool Prune(Keys::iterator it) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void PruneDeleted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   mutable Mutex mu_;
-  std::map<std::string, Versions, std::less<>> keys_ ABSL_GUARDED_BY(mu_);
+  Keys keys_ ABSL_GUARDED_BY(mu_);
   std::multiset<uint64_t> snapshots_ ABSL_GUARDED_BY(mu_);
   std::vector<std::string> deleted_ ABSL_GUARDED_BY(mu_);  // keys whose last version is a deletion
   uint64_t sequence_ ABSL_GUARDED_BY(mu_) = 0;
@@ -98,9 +100,9 @@ void MemoryStore::Write(const KvWrites& writes) {
   PruneDeleted();
   ++sequence_;
   for (const auto& [key, value] : writes) {
-    keys_[key].push_back({sequence_, value});
-    if (!value.has_value()) deleted_.push_back(key);
-    Prune(key);
+    const auto it = keys_.try_emplace(key).first;
+    it->second.push_back({sequence_, value});
+    if (Prune(it) && !value.has_value()) deleted_.push_back(key);
   }
 }
 
@@ -125,7 +127,7 @@ const std::optional<std::string>* MemoryStore::Visible(const Versions& versions,
 
 bool MemoryStore::Get(absl::string_view key, uint64_t sequence, std::string* value) const {
   MutexLock lock(mu_);
-  auto it = keys_.find(std::string(key));
+  auto it = keys_.find(std::string_view(key.data(), key.size()));
   if (it == keys_.end()) return false;
   const auto* visible = Visible(it->second, sequence);
   if (visible == nullptr) return false;
@@ -148,23 +150,23 @@ bool MemoryStore::Seek(absl::string_view from, bool beyond, absl::string_view en
   return false;
 }
 
-void MemoryStore::Prune(const std::string& key) {
-  auto it = keys_.find(key);
-  if (it == keys_.end()) return;
+bool MemoryStore::Prune(Keys::iterator it) {
   Versions& versions = it->second;
   const uint64_t oldest = snapshots_.empty() ? sequence_ : *snapshots_.begin();
   size_t keep = 0;
   while (keep + 1 < versions.size() && versions[keep + 1].sequence <= oldest) ++keep;
   versions.erase(versions.begin(), versions.begin() + static_cast<ptrdiff_t>(keep));
   const Version& first = versions.front();
-  if (versions.size() == 1 && !first.value.has_value() && first.sequence <= oldest) keys_.erase(it);
+  if (versions.size() > 1 || first.value.has_value() || first.sequence > oldest) return true;
+  keys_.erase(it);
+  return false;
 }
 
 void MemoryStore::PruneDeleted() {
   std::vector<std::string> again;
   for (std::string& key : deleted_) {
-    Prune(key);
-    if (keys_.contains(key)) again.push_back(std::move(key));
+    const auto it = keys_.find(key);
+    if (it != keys_.end() && Prune(it)) again.push_back(std::move(key));
   }
   if (snapshots_.empty()) again.clear();
   deleted_ = std::move(again);

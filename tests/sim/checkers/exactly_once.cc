@@ -62,8 +62,7 @@ void ExactlyOnce::Acknowledged(const pb::SegmentRequest& request,
     }
     // Whatever comes of a copy, it has had its effect.
     found = requests_.emplace(key, Record{1, LastingResults(response)}).first;
-    steps_[{request.slot().session_id(), request.slot().slot()}] = {request.slot(),
-                                                                    Describe(request)};
+    steps_[{request.slot().session_id(), request.slot().slot()}] = request;
   }
   if (found->second.results != LastingResults(response)) {
     throw Violation("acknowledged with another answer than it had: " + Describe(request) + " got " +
@@ -76,8 +75,8 @@ void ExactlyOnce::CheckKept(const metadata::Transaction& txn) const {
     if (!txn.Contains(metadata::keys::Session(slot.first))) continue;  // it went with its client
     pb::SlotRecord record;
     (void)txn.GetRecord(metadata::keys::Slot(slot.first, slot.second), &record);
-    if (static_cast<int32_t>(record.sequence_id() - step.slot.sequence_id()) >= 0) continue;
-    throw Violation("acknowledged beside the log, and lost: " + step.request);
+    if (static_cast<int32_t>(record.sequence_id() - step.slot().sequence_id()) >= 0) continue;
+    throw Violation("acknowledged beside the log, and lost: " + Describe(step));
   }
 }
 

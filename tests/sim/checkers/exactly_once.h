@@ -37,17 +37,12 @@ class ExactlyOnce {
     std::string results;  // of the mutations
   };
 
-  // The last request of a slot that was answered beside the log.
-  struct Step {
-    pb::SlotRef slot;
-    std::string request;
-  };
-
   bool IsJudged(const pb::SegmentRequest& request) const;
 
   bool steps_may_be_lost_ = false;
   std::unordered_map<std::string, Record> requests_;
-  std::map<std::pair<std::string, uint32_t>, Step> steps_;
+  // The last request of each slot that was answered beside the log.
+  std::map<std::pair<std::string, uint32_t>, pb::SegmentRequest> steps_;
   size_t repeats_ = 0;
 };
 

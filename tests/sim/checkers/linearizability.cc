@@ -105,7 +105,7 @@ class Checker {
 
   // 64 bits of hash: two states that share one would hide a path, one time in 10^10 runs.
   static uint64_t KeyOf(const Configuration& configuration) {
-    return HashBytes(configuration.state.Key(), configuration.taken);
+    return Mix(Mix(configuration.state.Hash()) ^ configuration.taken);
   }
 
   bool Fail(const Operation& operation, const char* why) {

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 
+#include "tests/sim/kernel/random.h"
+
 namespace openefs::sim {
 namespace {
-
-void AppendNumber(std::string& out, uint64_t value) {
-  out.append(reinterpret_cast<const char*>(&value), sizeof value);
-}
 
 // The error of an operation on the data of what is no regular file (RFC 8881 15.1).
 pb::FsError DataError(FileKind kind) {
@@ -59,20 +57,21 @@ bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
   return false;
 }
 
-std::string NamespaceModel::Key() const {
-  std::string key;
-  for (const uint64_t inode : names_) AppendNumber(key, inode);
-  for (const File& file : files_) {
-    AppendNumber(key, file.inode);
-    AppendNumber(key, static_cast<uint64_t>(file.kind));
-    AppendNumber(key, file.nlink);
-    AppendNumber(key, file.mode);
-    AppendNumber(key, file.content);
-    AppendNumber(key, file.locked_by);
-    AppendNumber(key, file.openers.size());
-    for (const uint32_t owner : file.openers) AppendNumber(key, owner);
+// A sum, so that the processor works on several parts at once. Each part names what it belongs to.
+uint64_t NamespaceModel::Hash() const {
+  uint64_t sum = 0;
+  for (size_t place = 0; place < names_.size(); ++place) {
+    if (names_[place] != 0) sum += Mix(Mix(names_[place]) + place);
   }
-  return key;
+  for (const File& file : files_) {
+    uint64_t hash = Mix(~file.inode);
+    hash = Mix(hash ^ (uint64_t{file.nlink} << 32 | file.mode));
+    hash = Mix(hash ^ (static_cast<uint64_t>(file.kind) << 32 | file.locked_by));
+    hash = Mix(hash ^ file.content);
+    for (const uint32_t owner : file.openers) hash = Mix(hash ^ owner);
+    sum += hash;
+  }
+  return sum;
 }
 
 NamespaceModel::File* NamespaceModel::Find(uint64_t inode) {

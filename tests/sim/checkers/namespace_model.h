@@ -4,9 +4,9 @@
 
 #include <array>
 #include <cstdint>
-#include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "tests/sim/checkers/history.h"
 
 namespace openefs::sim {
@@ -20,7 +20,7 @@ class NamespaceModel {
   bool Step(const Op& op, const Outcome& outcome);
 
   // Equal for equal states.
-  std::string Key() const;
+  uint64_t Hash() const;
 
  private:
   struct File {
@@ -29,8 +29,8 @@ class NamespaceModel {
     uint32_t nlink = 0;
     uint32_t mode = 0;
     uint64_t content = 0;
-    std::vector<uint32_t> openers;  // sorted
-    uint32_t locked_by = 0;         // an owner; 0: nobody
+    absl::InlinedVector<uint32_t, 4> openers;  // sorted
+    uint32_t locked_by = 0;                    // an owner; 0: nobody
   };
 
   uint64_t& At(uint32_t dir, uint32_t name) { return names_[dir * kMaxNames + name]; }

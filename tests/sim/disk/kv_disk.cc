@@ -83,11 +83,15 @@ void KvDisk::Apply(const metadata::KvWrites& writes, KvImage& image) {
 
 void KvDisk::ApplyLive(const metadata::KvWrites& writes) {
   for (const auto& [key, value] : writes) {
-    const auto found = live_.find(key);
-    if (found != live_.end()) hash_ -= HashOfPair(key, found->second);
-    if (value.has_value()) hash_ += HashOfPair(key, *value);
+    const auto [row, is_new] = live_.try_emplace(key);
+    if (!is_new) hash_ -= HashOfPair(key, row->second);
+    if (value.has_value()) {
+      hash_ += HashOfPair(key, *value);
+      row->second = *value;
+    } else {
+      live_.erase(row);
+    }
   }
-  Apply(writes, live_);
 }
 
 void KvDisk::Flush() {

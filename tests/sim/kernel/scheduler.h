@@ -32,7 +32,7 @@ class Scheduler {
   void RunUntil(int64_t time_ns);
 
   // Drops what is left, before that goes which it refers to.
-  void Clear() { heap_.clear(); }
+  void Clear();
 
   // What happened so far as one number: the times of all tasks, and what was noted. Two runs of a
   // seed must agree in it.
@@ -44,7 +44,7 @@ class Scheduler {
   struct Entry {
     int64_t time_ns;
     uint64_t order;
-    Task task;
+    size_t task;  // in tasks_: a heap moves its entries often, and moving a task is a call
     // For a heap with the earliest on top.
     bool operator<(const Entry& other) const {
       return time_ns != other.time_ns ? time_ns > other.time_ns : order > other.order;
@@ -56,6 +56,8 @@ class Scheduler {
   uint64_t hash_ = 0;
   uint64_t events_ = 0;
   std::vector<Entry> heap_;
+  std::vector<Task> tasks_;
+  std::vector<size_t> unused_;  // places of tasks_
 };
 
 }  // namespace openefs::sim
