@@ -23,6 +23,16 @@ class FairQueue {
     ++size_;
   }
 
+  // Whether a queue whose owner bounds it by `limit`, in any unit, may grow to `wanted`. A client
+  // of which little waits may exceed the limit by a quarter, so that a flood shuts out only itself.
+  bool HasRoom(const Requester& requester, uint64_t wanted, uint64_t limit) const {
+    if (wanted <= limit) return true;
+    if (wanted - limit > limit / 4) return false;
+    const Clients* clients = file_systems_.Find(requester.file_system);
+    const std::list<Item>* own = clients == nullptr ? nullptr : clients->Find(requester.client);
+    return own == nullptr || own->size() < kLittle;
+  }
+
   // An item that has had its turn and is not done with: it comes before all others.
   void PutBack(Item item) {
     put_back_.push_front(std::move(item));
@@ -48,12 +58,19 @@ class FairQueue {
   }
 
  private:
+  static constexpr size_t kLittle = 4;
+
   // Members that are not empty, in the order of their turns.
   template <typename Member>
   class Ring {
    public:
     bool empty() const { return turns_.empty(); }
     Member& front() { return turns_.front().second; }
+
+    const Member* Find(uint64_t id) const {
+      const auto found = members_.find(id);
+      return found == members_.end() ? nullptr : found->second;
+    }
 
     Member& Join(uint64_t id) {
       Member*& member = members_[id];

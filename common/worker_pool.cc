@@ -12,7 +12,7 @@ WorkerPool::WorkerPool(int threads, size_t max_queued) : max_queued_(max_queued)
 bool WorkerPool::Submit(Job& job, const Requester& requester) {
   {
     MutexLock lock(mu_);
-    if (stopping_ || queue_.size() >= max_queued_) return false;
+    if (stopping_ || !queue_.HasRoom(requester, queue_.size() + 1, max_queued_)) return false;
     queue_.Push(requester, std::move(job));
   }
   wake_.Signal();

@@ -76,7 +76,8 @@ void SegmentWriter::Submit(Work work, Done done) {
     MutexLock lock(mu_);
     if (health_->failing()) {
       refused = DiskFailed();
-    } else if (queued_bytes_ > 0 && queued_bytes_ + bytes > kMaxQueuedBytes) {
+    } else if (queued_bytes_ > 0 &&
+               !queue_.HasRoom(requester, queued_bytes_ + bytes, kMaxQueuedBytes)) {
       refused = absl::UnavailableError("data node busy: too many bytes wait to be written");
     } else {
       queued_bytes_ += bytes;

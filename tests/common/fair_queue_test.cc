@@ -18,6 +18,19 @@ TEST_CASE("file systems take turns in a fair queue, and so do their clients") {
   CHECK(queue.front() == 'x');
 }
 
+TEST_CASE("a full fair queue has some room left for clients that do not flood it") {
+  FairQueue<int> queue;
+  const auto fill = [&queue](const Requester& requester) {
+    int taken = 0;
+    for (; queue.HasRoom(requester, queue.size() + 1, 40); ++taken) queue.Push(requester, 0);
+    return taken;
+  };
+  CHECK(fill({1, 1}) == 40);
+  CHECK(fill({}) == 4);  // background work
+  CHECK(fill({1, 2}) == 4);
+  CHECK(fill({2, 2}) == 2);
+}
+
 }  // namespace
 
 }  // namespace openefs

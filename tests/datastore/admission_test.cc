@@ -9,7 +9,7 @@
 
 namespace openefs::datastore {
 
-TEST_CASE("writes beyond the limit wait their turn, and beyond twice it are refused") {
+TEST_CASE("writes beyond the limit wait their turn, and beyond their own limit are refused") {
   metrics::Gauge waiting;
   Admission admission(100, 100, &waiting);
   std::vector<int> order;
@@ -17,7 +17,7 @@ TEST_CASE("writes beyond the limit wait their turn, and beyond twice it are refu
   CHECK(admission.Enter(60, go(0)) == Admission::Verdict::kGo);
   CHECK(admission.Enter(60, go(1)) == Admission::Verdict::kWait);
   CHECK(admission.Enter(10, go(2)) == Admission::Verdict::kWait);  // no overtaking
-  CHECK(admission.Enter(31, go(3)) == Admission::Verdict::kRefused);
+  CHECK(admission.Enter(56, go(3)) == Admission::Verdict::kRefused);
   CHECK(order.empty());
   CHECK(waiting.Value() == 2);
   admission.Leave(60);
@@ -27,6 +27,15 @@ TEST_CASE("writes beyond the limit wait their turn, and beyond twice it are refu
   admission.Leave(60);
   admission.Leave(10);
   CHECK(admission.Enter(200, go(5)) == Admission::Verdict::kGo);  // alone it may be larger
+}
+
+TEST_CASE("a client that has filled the queue is refused, and another one waits") {
+  metrics::Gauge waiting;
+  Admission admission(1, 100, &waiting);
+  const auto enter = [&](uint64_t client) { return admission.Enter(1, [] {}, {1, client}); };
+  while (enter(1) != Admission::Verdict::kRefused) {
+  }
+  CHECK(enter(2) == Admission::Verdict::kWait);
 }
 
 TEST_CASE("who is let in and done at once does not let in the next one from within") {

@@ -158,7 +158,7 @@ TEST_CASE("a full queue pushes back, and has room again when entries are applied
 
   Harness bytes;
   bytes.Push(1, kMaxBytesQueued);
-  bytes.Push(2, 1);
+  bytes.Push(2, kMaxBytesQueued / 4 + 1);  // beyond what is left for those who do not flood
   CHECK(absl::IsUnavailable(bytes.answers.at(2).status()));
   bytes.log[0].Apply();
 }
