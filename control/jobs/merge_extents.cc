@@ -34,6 +34,39 @@ std::vector<pb::Operation> EndsOf(const pb::MergesResult& listed) {
   return ends;
 }
 
+// One way through a group's queue, which is ordered by file system. While it stays in one of them,
+// every other round is a detour to the first files of the next in turn, so that none waits for
+// another's terabytes.
+class Pass {
+ public:
+  // Where the next list begins.
+  const std::string& after() const { return is_detour_ ? detour_after_ : after_; }
+
+  // Moves on behind that list. False: the pass is through.
+  bool Advance(const pb::MergesResult& listed) {
+    const bool is_end = listed.merges().empty();
+    const std::string last = is_end ? "" : listed.merges().rbegin()->key();
+    if (std::exchange(is_detour_, false)) {
+      detour_after_ = is_end ? "" : metadata::BehindMergesOf(FileSystemOf(last));
+      return true;
+    }
+    is_detour_ = !is_end && FileSystemOf(last) == FileSystemOf(after_);
+    after_ = last;
+    return !is_end;
+  }
+
+  bool got_on = false;  // something was merged, or need not be
+
+ private:
+  static FileSystemId FileSystemOf(const std::string& key) {
+    return metadata::FileSystemOfMerge(key).value_or(0);
+  }
+
+  std::string after_;
+  std::string detour_after_;
+  bool is_detour_ = false;
+};
+
 class MergeExtentsJob final : public Job {
  public:
   explicit MergeExtentsJob(HomeOf home_of) : home_of_(std::move(home_of)) {}
@@ -45,11 +78,6 @@ class MergeExtentsJob final : public Job {
   absl::StatusOr<RoundEnd> MergeGroup(JobContext& context, GroupId group);
   std::vector<Rewrite> RewritesOf(pb::MergesResult listed) const;
 
-  // Of each group's queue.
-  struct Pass {
-    std::string after;    // where the next round goes on
-    bool got_on = false;  // something was merged, or need not be
-  };
   const HomeOf home_of_;
   std::map<GroupId, Pass> passes_;
   GroupTurns turns_;
@@ -66,14 +94,13 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupI
   Pass& pass = passes_[group];
   pb::Operation list;
   list.mutable_list_merges()->set_limit(kMaxMerges);
-  list.mutable_list_merges()->set_after(pass.after);
+  list.mutable_list_merges()->set_after(pass.after());
   auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (!listed.ok()) return listed.status();
-  if (listed->merges().merges().empty()) {
+  if (!pass.Advance(listed->merges())) {
     // The queue's end. Files may have more runs than the one that each pass takes.
     return std::exchange(pass, {}).got_on ? RoundEnd::kMore : RoundEnd::kIdle;
   }
-  pass.after = listed->merges().merges().rbegin()->key();
   std::vector<pb::Operation> ends = EndsOf(listed->merges());
   const auto& merges = listed->merges().merges();
   pass.got_on |= std::any_of(merges.begin(), merges.end(), [](const auto& merge) {

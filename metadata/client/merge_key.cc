@@ -10,4 +10,6 @@ absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key) {
   return DecodeU64({key.data() + at, sizeof(FileSystemId)});
 }
 
+std::string BehindMergesOf(FileSystemId fs) { return keys::Merge(fs, UINT64_MAX); }
+
 }  // namespace openefs::metadata

@@ -1,6 +1,7 @@
 // What pb::MergesResult.Merge.key says, which else only the metadata reads.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -10,5 +11,8 @@ namespace openefs::metadata {
 
 // The file system of the file that waits there to be merged. DATA_LOSS: it is no such key.
 absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key);
+
+// As pb::ListMerges.after: the list begins with the next file system.
+std::string BehindMergesOf(FileSystemId fs);
 
 }  // namespace openefs::metadata

@@ -64,6 +64,7 @@ class Lister {
   }
 
   bool IsQuiet(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
+    if (file.moving()) return true;  // a chmod or a rename does not put off a move
     const auto changed_ms = static_cast<uint64_t>(file.ctime().seconds()) * 1'000;
     return now_ms_ >= merge.due_ms() && now_ms_ >= changed_ms + kQuietMs;
   }

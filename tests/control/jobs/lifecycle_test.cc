@@ -273,7 +273,10 @@ TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do
   REQUIRE(world.names.Run({nfs::PutFile(looked_at), chmod}).error() == pb::FS_OK);
   world.Pass(4);
   CHECK(world.Usage().ia_files() == 0);
-  world.Pass(1);
+  world.names.AdvanceMs(kHourMs);
+  world.blobs.now_ms += kHourMs;
+  REQUIRE(world.names.Run({nfs::PutFile(looked_at), chmod}).error() == pb::FS_OK);
+  world.Pass(0);
   CHECK(world.Usage().ia_files() == 1);
   world.SetPolicy(0, 0, false);
   world.Pass(1'000);

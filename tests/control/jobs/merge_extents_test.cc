@@ -1,4 +1,6 @@
 #include <catch2/catch.hpp>
+#include <functional>
+#include <set>
 
 #include "metadata/store/keys.h"
 #include "tests/control/fakes.h"
@@ -17,6 +19,7 @@ class Blobs final : public datastore::BlobClient {
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
   void Write(BufferList bytes, datastore::BlobTarget,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
+    if (on_write) on_write();
     std::string& blob = written.emplace_back();
     for (const Buffer& buffer : bytes) blob.append(buffer.view());
     done(datastore::WrittenBlob{kFresh, static_cast<uint32_t>(blob.size()), 4});
@@ -39,6 +42,7 @@ class Blobs final : public datastore::BlobClient {
 
   const std::string old = "0123456789";
   std::vector<std::string> written;
+  std::function<void()> on_write;
   int reads = 0;
   int deletes = 0;
 };
@@ -122,6 +126,37 @@ TEST_CASE("merge: the pieces' bytes are written anew, and the metadata hears of 
   CHECK(commit.blob().missing_mask() == 4);
   CHECK(*fixture.Run() == RoundEnd::kMore);  // the file may have more
   CHECK(*fixture.Run() == RoundEnd::kIdle);
+}
+
+TEST_CASE("merge: a file system with a long queue does not keep the next one waiting") {
+  std::set<std::string> queue = {metadata::keys::Merge(8, 1)};
+  for (InodeId inode = 1; inode <= 100; ++inode) queue.insert(metadata::keys::Merge(7, inode));
+  const auto one_by_one = [&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
+    queue.erase(op.commit_merge().key());
+    const auto next = queue.upper_bound(op.list_merges().after());
+    if (op.has_list_merges() && next != queue.end()) {
+      pb::MergesResult::Merge* merge = result.mutable_merges()->add_merges();
+      merge->set_key(*next);
+      merge->set_offset(UINT64_MAX);
+    }
+    return absl::OkStatus();
+  };
+  JobFixture job{MakeMergeExtentsJob(nullptr), Cluster({}), one_by_one};
+  for (int round = 0; round < 6; ++round)
+    REQUIRE(*job.job->RunRound(job.context) == RoundEnd::kMore);
+  CHECK_FALSE(queue.contains(metadata::keys::Merge(8, 1)));
+  while (*job.job->RunRound(job.context) == RoundEnd::kMore) {
+  }
+  CHECK(queue.empty());
+}
+
+TEST_CASE("merge: a round leaves the disks to clients for as long as it took") {
+  Fixture fixture;
+  fixture.queue.merge = Pieces();
+  fixture.blobs.on_write = [&] { fixture.job.clock.AdvanceMs(200); };
+  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  CHECK(*fixture.Run() == RoundEnd::kMore);
+  CHECK(SystemClock::Get()->MonotonicMs() - began_ms >= 200);  // no machine makes a rest shorter
 }
 
 TEST_CASE(
