@@ -47,14 +47,6 @@ std::unique_ptr<pb::SegmentResponse> OneResult(pb::FsError error) {
   return response;
 }
 
-// What keeps steps from running while the request is on its way through the log.
-std::optional<UnloggedRows::Conflict> ConflictOf(const pb::SegmentRequest& request,
-                                                 uint32_t rules) {
-  if (!MeetsOpens(request)) return std::nullopt;
-  const bool may_be_step = MayStayUnlogged(request, rules);
-  return may_be_step ? UnloggedRows::Conflict::kStep : UnloggedRows::Conflict::kChange;
-}
-
 }  // namespace
 
 Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options)
@@ -218,11 +210,11 @@ void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
     if (outcome == JoinedRequests::Outcome::kJoined) return CountJoined();
     if (outcome == JoinedRequests::Outcome::kOther) key.clear();
   }
-  const std::optional<UnloggedRows::Conflict> conflict = ConflictOf(*request, machine_.rules());
-  if (conflict.has_value()) unlogged_.BeginConflict(*conflict);
-  auto answer = [this, conflict, key = std::move(key),
+  Conflict conflict = ConflictOf(*request, machine_.rules());
+  unlogged_.BeginConflict(conflict);
+  auto answer = [this, conflict = std::move(conflict), key = std::move(key),
                  done = std::move(done)](Response response) mutable {
-    if (conflict.has_value()) unlogged_.EndConflict(*conflict);
+    unlogged_.EndConflict(conflict);
     if (!response.ok()) response = Meaning(response.status());
     if (key.empty()) return done(std::move(response));
     std::vector<SegmentCallback> copies = joined_.Take(key);
@@ -538,10 +530,10 @@ void Group::Propose(std::vector<pb::Operation> operations,
   request->set_group(parts_.id);
   for (pb::Operation& operation : operations) *request->add_operations() = std::move(operation);
   const size_t bytes = request->ByteSizeLong();
-  unlogged_.BeginConflict(UnloggedRows::Conflict::kChange);
+  unlogged_.BeginConflict({{kWholeGroup}});
   proposals_.Push(std::move(request), bytes,
                   [this, applied = std::move(applied)](Response response) {
-                    unlogged_.EndConflict(UnloggedRows::Conflict::kChange);
+                    unlogged_.EndConflict({{kWholeGroup}});
                     if (response.ok() && applied) applied(**response);
                   });
 }

@@ -6,12 +6,13 @@
 #include "common/metrics/metrics.h"
 #include "metadata/ops/segment.h"
 #include "metadata/service/group.h"
+#include "metadata/state/unlogged_table.h"
 
 namespace openefs::metadata {
 namespace {
 
 // Entries that come one after the other may be in the way for ever: then the log takes it.
-constexpr int kMostTries = 4;
+constexpr int kMostTries = 6;
 
 using Outcome = UnloggedRows::Outcome;
 
@@ -39,19 +40,23 @@ void Group::TryStep(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, S
     return Mutate(std::move(request), bytes, std::move(done));
   }
   if (outcome == Outcome::kWait) {
-    return unlogged_.AfterLoggedSteps(
-        [this, request = std::move(request), bytes, done = std::move(done), tries]() mutable {
-          TryStep(std::move(request), bytes, std::move(done), tries + 1);
-        });
+    const Scope client = ClientScopeOf(*request);
+    return unlogged_.AfterLoggedSteps(client, [this, request = std::move(request), bytes,
+                                               done = std::move(done), tries]() mutable {
+      TryStep(std::move(request), bytes, std::move(done), tries + 1);
+    });
   }
   Submit(std::move(done),
          [this, request = std::move(request), bytes, tries](SegmentCallback done) mutable {
-           LoadRowsOf(*request);
+           // Mostly the applier was only writing, and loading would make it flush for nothing.
+           if (tries % 2 == 1) LoadRowsOf(*request);
            TryStep(std::move(request), bytes, std::move(done), tries + 1);
          });
 }
 
 UnloggedRows::Outcome Group::RunStep(const pb::SegmentRequest& request, SegmentCallback* done) {
+  const std::optional<Scopes> scopes = ScopesOfStep(request);
+  if (!scopes.has_value()) return Outcome::kLog;
   struct Answer {
     SegmentCallback done;
     std::unique_ptr<pb::SegmentResponse> response = std::make_unique<pb::SegmentResponse>();
@@ -60,11 +65,12 @@ UnloggedRows::Outcome Group::RunStep(const pb::SegmentRequest& request, SegmentC
   answer->done = std::move(*done);
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
-  const auto apply = [&](Transaction& txn) {
+  const auto apply = [&](Transaction& txn, StepEnvironment& step) {
+    environment.step = &step;
     ApplySegment(txn, environment, request, answer->response.get());
     return answer->response->results_size() > 0;  // it has ended
   };
-  const Outcome outcome = unlogged_.Run(apply, [this, answer](absl::Status held) {
+  const Outcome outcome = unlogged_.Run(*scopes, apply, [this, answer](absl::Status held) {
     if (planted_bug_ == PlantedBug::kStepsHeldByOne) held = absl::OkStatus();
     answer->done(held.ok() ? Response(std::move(answer->response)) : Response(Meaning(held)));
   });
@@ -82,6 +88,7 @@ void Group::LoadRowsOf(const pb::SegmentRequest& request) {
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
   pb::SegmentResponse response;
+  (void)NextStateId(txn);
   try {
     ApplySegment(txn, environment, request, &response);
   } catch (const NeedsLog&) {

@@ -15,9 +15,9 @@ void ProposalQueue::Push(std::unique_ptr<pb::SegmentRequest> request, size_t byt
   const char* limit = nullptr;
   {
     MutexLock lock(mu_);
-    if (segments_ >= kMaxSegmentsQueued) {
+    if (!queue_.HasRoom(requester, segments_ + 1, kMaxSegmentsQueued)) {
       limit = "mutations";
-    } else if (bytes_ + bytes > kMaxBytesQueued) {
+    } else if (!queue_.HasRoom(requester, bytes_ + bytes, kMaxBytesQueued)) {
       limit = "mutation_bytes";
     } else {
       ++segments_;
@@ -87,6 +87,8 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   if (minds_lapsed) {
     for (uint64_t client : lapsed_()) entry.add_lapsed_clients(client);
   }
+  Conflict lapsed = ConflictOfLapsed(entry);
+  if (unlogged_ != nullptr) unlogged_->BeginConflict(lapsed);
   const uint64_t steps = unlogged_ != nullptr ? unlogged_->AddTo(&entry) : 0;
   ObserveEntry(batch.size());
   std::string data = entry.SerializeAsString();
@@ -94,9 +96,10 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   while (!entry.segments().empty()) (void)entry.mutable_segments()->UnsafeArenaReleaseLast();
   propose_(std::move(data),
            std::make_shared<SegmentProposal>(
-               [this, steps, batch = std::move(batch)](
+               [this, steps, lapsed = std::move(lapsed), batch = std::move(batch)](
                    absl::Status status, std::vector<pb::SegmentResponse> responses) mutable {
                  if (steps != 0) unlogged_->OnOutcome(steps);
+                 if (unlogged_ != nullptr) unlogged_->EndConflict(lapsed);
                  Finish(std::move(batch), status, std::move(responses));
                }));
 }

@@ -127,31 +127,6 @@ bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
          std::all_of(request.operations().begin(), request.operations().end(), fits);
 }
 
-bool MeetsOpens(const pb::SegmentRequest& request) {
-  const auto meets = [](const pb::Operation& operation) {
-    switch (operation.kind_case()) {
-      case pb::Operation::kWriteCommit:
-      case pb::Operation::kSetAttr:
-      case pb::Operation::kCreate:
-      case pb::Operation::kLink:
-      case pb::Operation::kCommitMerge:
-      case pb::Operation::kRaiseRules:
-      case pb::Operation::kDelegReturn:
-      case pb::Operation::kRecordIo:
-      case pb::Operation::kNoteAccess:
-      case pb::Operation::kApplyLifecycle:
-      // They touch rows of clients only while no step runs for their file system.
-      case pb::Operation::kSendRows:
-      case pb::Operation::kTakeRows:
-      case pb::Operation::kDropRows:
-        return false;
-      default:
-        return IsMutating(operation);
-    }
-  };
-  return std::any_of(request.operations().begin(), request.operations().end(), meets);
-}
-
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
   const int count = request.operations_size();
   if (bytes > kMaxSegmentBytes) {

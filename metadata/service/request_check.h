@@ -31,9 +31,6 @@ bool IsSmallRead(const pb::SegmentRequest& request);
 // Whether the segment may turn out to change nothing but opens and slots: the leader then tries it
 // without the log (unlogged_rows.h).
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules);
-// Whether it may read or change, when it is applied, what such segments change or rely on: opens,
-// clients, and files that may go.
-bool MeetsOpens(const pb::SegmentRequest& request);
 
 // Background work, and what is about clients and sessions, has file system 0.
 Requester RequesterOf(const pb::SegmentRequest& request);

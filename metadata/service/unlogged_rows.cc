@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/limits.h"
+#include "metadata/service/proposal_queue.h"
 #include "metadata/state/unlogged_table.h"
+#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {
@@ -14,6 +17,26 @@ constexpr int64_t kMaxWaitMs = 1'000;
 constexpr size_t kMaxHeldBytes = size_t{1} << 20;
 // Beyond it the log has to catch up first.
 constexpr size_t kMostHeldBytes = 4 * kMaxHeldBytes;
+
+// An OPEN takes two: its own and its delegation's.
+constexpr uint64_t kIdsOfSegment = 2 * kMaxOperations;
+constexpr uint64_t kIdsUnderWay = kIdsOfSegment * kMaxSegmentsPerEntry * kMaxEntriesInFlight;
+// More than the steps take that replicas hold, so no more than two reservations are ever lost.
+constexpr uint64_t kIdsReserved = 1 << 17;
+static_assert(2 * (kIdsUnderWay + kIdsReserved) < kMostLostSteps);
+
+// Entries that are under way take state ids from the counter, unseen by a step. So a step puts the
+// counter beyond all that they can take, and beyond ids that are left to steps from then on. False:
+// there is no counter yet, and an entry may be about to begin it anywhere.
+bool ReserveIds(Transaction& txn, StepEnvironment* ids) {
+  if (ids->next_id + kIdsOfSegment <= ids->end_id) return true;
+  const uint64_t counter = NextStateId(txn);
+  if (counter == 0) return false;
+  ids->next_id = counter + kIdsUnderWay;
+  ids->end_id = ids->next_id + kIdsReserved;
+  txn.Put(keys::StateCounter(), EncodeU64(ids->end_id));
+  return true;
+}
 
 }  // namespace
 
@@ -91,36 +114,61 @@ void UnloggedRows::Begin(uint64_t term) {
   term_ = term;
   last_ = proposed_ = applied_ = 0;
   held_bytes_ = 0;
+  environment_ = {};
 }
 
-void UnloggedRows::BeginConflict(Conflict kind) {
+void UnloggedRows::BeginConflict(const Conflict& conflict) {
+  if (conflict.scopes.empty()) return;
   MutexLock lock(mu_);
-  ++(kind == Conflict::kStep ? steps_under_way_ : changes_under_way_);
+  for (const Scope& scope : conflict.scopes) {
+    UnderWay& under_way = under_way_[scope];
+    ++(conflict.is_step ? under_way.steps : under_way.changes);
+  }
 }
 
-void UnloggedRows::EndConflict(Conflict kind) {
+void UnloggedRows::EndConflict(const Conflict& conflict) {
+  if (conflict.scopes.empty()) return;
   std::vector<absl::AnyInvocable<void()>> go_on;
   {
     MutexLock lock(mu_);
-    --(kind == Conflict::kStep ? steps_under_way_ : changes_under_way_);
-    if (steps_under_way_ == 0) go_on.swap(waiting_);
+    for (const Scope& scope : conflict.scopes) {
+      UnderWay& under_way = under_way_.at(scope);
+      --(conflict.is_step ? under_way.steps : under_way.changes);
+      if (under_way.steps != 0) continue;
+      for (auto& done : std::exchange(under_way.waiting, {})) go_on.push_back(std::move(done));
+      if (under_way.changes == 0) under_way_.erase(scope);
+    }
   }
   for (auto& done : go_on) done();
 }
 
-void UnloggedRows::AfterLoggedSteps(absl::AnyInvocable<void()> done) {
+void UnloggedRows::AfterLoggedSteps(Scope client, absl::AnyInvocable<void()> done) {
   {
     MutexLock lock(mu_);
-    if (steps_under_way_ > 0) return waiting_.push_back(std::move(done));
+    const auto found = under_way_.find(client);
+    if (found != under_way_.end() && found->second.steps > 0) {
+      return found->second.waiting.push_back(std::move(done));
+    }
   }
   done();
 }
 
-UnloggedRows::Outcome UnloggedRows::Run(absl::FunctionRef<bool(Transaction&)> apply,
+std::optional<UnloggedRows::Outcome> UnloggedRows::Hindrance(const Scopes& scopes) const {
+  if (term_ == 0 || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
+  std::optional<Outcome> hindrance;
+  for (const Scope& scope : scopes) {
+    const auto found = under_way_.find(scope);
+    if (found == under_way_.end()) continue;
+    if (found->second.changes != 0) return Outcome::kLog;
+    hindrance = Outcome::kWait;
+  }
+  return hindrance;
+}
+
+UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Step apply,
                                         absl::AnyInvocable<void(absl::Status)> held) {
   MutexLock lock(mu_);
-  if (term_ == 0 || changes_under_way_ != 0 || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
-  if (steps_under_way_ != 0) return Outcome::kWait;
+  if (const std::optional<Outcome> hindrance = Hindrance(scopes)) return *hindrance;
   pb::UnloggedRows step;
   try {
     if (!Apply(apply, &step)) return Outcome::kLog;
@@ -137,17 +185,20 @@ UnloggedRows::Outcome UnloggedRows::Run(absl::FunctionRef<bool(Transaction&)> ap
   return Outcome::kTaken;
 }
 
-bool UnloggedRows::Apply(absl::FunctionRef<bool(Transaction&)> apply, pb::UnloggedRows* step) {
+bool UnloggedRows::Apply(Step apply, pb::UnloggedRows* step) {
   std::unique_ptr<KvSnapshot> view = machine_->MemoryView();
   const KvSnapshot& state = *view;
   Transaction txn(std::make_unique<StepView>(this, std::move(view)));
-  if (!apply(txn)) return false;
+  StepEnvironment environment = environment_;
+  if (!ReserveIds(txn, &environment) || !apply(txn, environment) || environment.needs_log)
+    return false;
   Changes changes = txn.TakeChanges();
   const bool fit = std::all_of(changes.begin(), changes.end(),
                                [](const ChangedRow& row) { return IsUnloggedKey(row.first); });
   if (!fit) return false;
   FindUnknown(state, &changes);
   Take(std::move(changes), step);
+  environment_ = environment;
   return true;
 }
 

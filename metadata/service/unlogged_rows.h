@@ -11,8 +11,8 @@
 //   - An entry carries the rows of all steps before it, ahead of its segments. If some are missing,
 //     because an earlier entry was dropped, no replica runs the segments, and they are proposed
 //     again.
-//   - No step runs while an entry is under way, or waits, that may touch opens, slots or the files
-//     behind them.
+//   - No step runs while a segment is under way, or waits, with which it does not commute
+//     (conflict.h).
 // A new leader finds the steps of the one before in the first entry of its term.
 #pragma once
 
@@ -30,6 +30,8 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "metadata/service/conflict.h"
+#include "metadata/state/context.h"
 #include "metadata/state_machine.h"
 #include "metadata/store/transaction.h"
 #include "proto/metadata.pb.h"
@@ -52,16 +54,12 @@ class UnloggedRows {
   void Begin(uint64_t term);
   void End() { Begin(0); }
 
-  // A segment on its way through the log that may touch what steps touch: until it ends, no step
-  // runs. Any thread.
-  enum class Conflict {
-    kChange,
-    kStep,  // it would have been a step itself, and in a moment the next ones can be again
-  };
-  void BeginConflict(Conflict kind);
-  void EndConflict(Conflict kind);
-  // Calls `done`, perhaps at once, when none of the second kind is on its way.
-  void AfterLoggedSteps(absl::AnyInvocable<void()> done);
+  // Around the way of a segment, or of an entry, through the log. Any thread.
+  void BeginConflict(const Conflict& conflict);
+  void EndConflict(const Conflict& conflict);
+  // Calls `done`, perhaps at once, when the client has nothing in the log that could have been a
+  // step.
+  void AfterLoggedSteps(Scope client, absl::AnyInvocable<void()> done);
 
   enum class Outcome {
     kTaken,        // `held` runs once, with OK when a majority holds the step
@@ -71,8 +69,8 @@ class UnloggedRows {
   };
   // Runs `apply` as a step, unless that returns false. Unless it is taken, nothing has happened.
   // `held` may also hear what ReplicaNode::AppendVolatile says.
-  Outcome Run(absl::FunctionRef<bool(Transaction&)> apply,
-              absl::AnyInvocable<void(absl::Status)> held);
+  using Step = absl::FunctionRef<bool(Transaction&, StepEnvironment&)>;
+  Outcome Run(const Scopes& scopes, Step apply, absl::AnyInvocable<void(absl::Status)> held);
 
   // The state as readers are to see it. From memory, as MetadataStateMachine::MemoryView; or whole.
   std::unique_ptr<KvSnapshot> MemoryView();
@@ -99,11 +97,18 @@ class UnloggedRows {
     uint64_t step = 0;                 // that changed it last
     bool unknown_below = false;        // neither the state nor an entry under way has it
   };
+  // On their way through the log.
+  struct UnderWay {
+    int changes = 0;
+    int steps = 0;
+    std::vector<absl::AnyInvocable<void()>> waiting;  // for those steps
+  };
   using Rows = absl::flat_hash_map<std::string, Row>;
 
+  // Nothing: a step may run.
+  std::optional<Outcome> Hindrance(const Scopes& scopes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Whether all that `apply` changed may stay unlogged; then it is in rows_, and in `step`.
-  bool Apply(absl::FunctionRef<bool(Transaction&)> apply, pb::UnloggedRows* step)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool Apply(Step apply, pb::UnloggedRows* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FindUnknown(const KvSnapshot& state, Changes* changes) const;
   void Take(Changes changes, pb::UnloggedRows* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Keep(uint64_t step, ChangedRow change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(rows_mu_);
@@ -125,11 +130,10 @@ class UnloggedRows {
   uint64_t last_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t proposed_ ABSL_GUARDED_BY(mu_) = 0;  // entries under way have the steps up to there
   uint64_t applied_ ABSL_GUARDED_BY(mu_) = 0;
-  size_t held_bytes_ ABSL_GUARDED_BY(mu_) = 0;       // in the memory of others, since applied_
-  int64_t waits_since_ms_ ABSL_GUARDED_BY(mu_) = 0;  // the first step that is not applied
-  int changes_under_way_ ABSL_GUARDED_BY(mu_) = 0;
-  int steps_under_way_ ABSL_GUARDED_BY(mu_) = 0;                          // through the log
-  std::vector<absl::AnyInvocable<void()>> waiting_ ABSL_GUARDED_BY(mu_);  // for those
+  size_t held_bytes_ ABSL_GUARDED_BY(mu_) = 0;        // in the memory of others, since applied_
+  int64_t waits_since_ms_ ABSL_GUARDED_BY(mu_) = 0;   // the first step that is not applied
+  StepEnvironment environment_ ABSL_GUARDED_BY(mu_);  // of the next step
+  absl::flat_hash_map<Scope, UnderWay> under_way_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::metadata

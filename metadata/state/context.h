@@ -16,6 +16,14 @@ namespace openefs::metadata {
 // to 256 segments; a file that is made and written takes some thirty rows in each.
 inline constexpr uint64_t kEntryRows = 32'768;
 
+// What a leader gives to a segment that it runs beside the log (metadata/service/unlogged_rows.h).
+struct StepEnvironment {
+  // State ids that no entry gives out.
+  uint64_t next_id = 0;
+  uint64_t end_id = 0;
+  bool needs_log = false;  // set by an operation that an entry under way might contradict
+};
+
 // What one entry (or one read) gives to all operations it carries.
 struct ApplyEnvironment {
   int64_t wall_time_ns = 0;  // never goes back within a group
@@ -36,6 +44,7 @@ struct ApplyEnvironment {
   uint64_t NextRandom();
   uint64_t entry_rows = kEntryRows;  // the same on all replicas
   uint64_t full_at = 0;              // rows of the transaction that this comes to; 0: not known yet
+  StepEnvironment* step = nullptr;   // null in entries and reads
 };
 
 // What one segment gives to its operations.

@@ -87,6 +87,9 @@ bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode) 
 }
 
 void ReopenOrphan(OperationContext& context, const Inode& inode) {
+  // The last CLOSE, which frees the file, may be on its way through the log.
+  StepEnvironment* step = context.environment.step;
+  if (step != nullptr && inode.record.nlink() == 0) step->needs_log = true;
   if (context.environment.rules >= kRulesWholeDay) return;
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
 }

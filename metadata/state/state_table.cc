@@ -146,6 +146,7 @@ pb::FsError CompareSeqid(const OperationContext& context, uint32_t given, uint32
 // State ids begin at a random number, so that those of a cluster formatted anew do not meet old
 // ones.
 uint64_t NextStateId(OperationContext& context) {
+  if (context.environment.step != nullptr) return context.environment.step->next_id++;
   std::string stored;
   uint64_t id = context.txn.Get(keys::StateCounter(), &stored)
                     ? DecodeU64(stored)

@@ -6,6 +6,7 @@
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
 #include "tests/metadata/service/group_harness.h"
+#include "tests/metadata/state/data_operations.h"
 
 namespace openefs::metadata::testing {
 namespace {
@@ -44,6 +45,7 @@ struct Files : Harness {
     file = made.registers().current();
     Ok(Closing(2, made.results(1).open().stateid()));
     LogAll();
+    Ok(WithSlot(session, 3, PutRoot()));  // which renews the lease
   }
 
   pb::SegmentResponse Ok(pb::SegmentRequest request) {
@@ -156,6 +158,104 @@ TEST_CASE("steps: none runs beside an entry that it might meet") {
   h.node.Commit();
   CHECK(removed.get().ok());
   CHECK((*opened.get())->results(1).error() == pb::FS_NOENT);
+}
+
+TEST_CASE(
+    "steps: they run beside other clients' creations and locks, with state ids of their own") {
+  Files h;
+  const std::string other = h.Connect("other");
+  const pb::Stateid open = h.Ok(OnRoot(other, 1, OpenIt())).results(1).open().stateid();
+  h.node.commit_at_once = false;
+  auto made = h.Start(OnRoot(other, 2, Open("new", 3, "owner", pb::Open::GUARDED)));
+  auto locked = h.Start(OnFile(other, 3, h.file, LockNew(open, "locker", false, 0, 1)));
+  const size_t held = h.node.volatiles.size();
+  auto opened = h.Start(OnRoot(h.session, 3, OpenIt()));
+  CHECK(h.node.volatiles.size() == held + 1);
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK((*made.get())->results(1).error() == pb::FS_OK);
+  CHECK((*locked.get())->results(1).error() == pb::FS_OK);
+  h.LogAll();
+  CHECK(h.CountStates() == 4);
+  CHECK(CheckStore(*h.group->Snapshot()).problems == std::vector<std::string>());
+}
+
+TEST_CASE("steps: the first of a term leaves room for the state ids of entries under way") {
+  Files h;
+  const std::string other = h.Connect("other");
+  h.node.Follow(2);
+  h.node.Lead();
+  h.node.commit_at_once = false;
+  auto made = h.Start(OnRoot(other, 1, Open("new", 3, "owner", pb::Open::GUARDED)));
+  const size_t held = h.node.volatiles.size();
+  auto opened = h.Start(OnRoot(h.session, 3, OpenIt()));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK(h.node.volatiles.size() == held + 1);
+  h.LogAll();
+  CHECK(h.CountStates() == 2);
+}
+
+TEST_CASE("steps: another client's removal, denial or last CLOSE sends them through the log") {
+  Files h;
+  const std::string other = h.Connect("other");
+  pb::SegmentRequest meets = OnRoot(other, 3, Remove("file"));
+  pb::FsError expected = pb::FS_STALE;
+  SECTION("removal") {}
+  SECTION("denial") {
+    meets = OnRoot(other, 3, Open("file", 1, "owner", pb::Open::NO_CREATE, 1));
+    expected = pb::FS_SHARE_DENIED;
+  }
+  SECTION("the last CLOSE of an unlinked file") {
+    const pb::Stateid open = h.Ok(OnRoot(other, 1, OpenIt())).results(1).open().stateid();
+    h.Ok(OnRoot(other, 2, Remove("file")));
+    meets = OnFile(other, 3, h.file, Close(open));
+  }
+  h.node.commit_at_once = false;
+  auto met = h.Start(meets);
+  auto opened = h.Start(OnFile(h.session, 3, h.file, OpenCurrent(1, "owner")));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK((*opened.get())->results().rbegin()->error() == expected);
+}
+
+TEST_CASE("steps: a client has none while an entry may end its state") {
+  Files h;
+  const pb::Stateid own = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  h.Ok(OnFile(h.session, 4, h.file, LockNew(own, "locker", false, 0, 1)));
+  h.clock.AdvanceMs(10 * 60'000);
+  const std::string other = h.Connect("other");
+  const pb::SegmentResponse opened = h.Ok(OnRoot(other, 1, Open("file", 3, "owner")));
+  h.node.commit_at_once = false;
+  const pb::Stateid& open = opened.results(1).open().stateid();
+  auto taken = h.Start(OnFile(other, 2, h.file, LockNew(open, "locker", true, 0, 1)));
+  auto back = h.Start(OnRoot(h.session, 5, Open("file", 1, "second owner")));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK((*taken.get())->results(1).error() == pb::FS_OK);
+  CHECK((*back.get())->results(0).error() == pb::FS_BADSESSION);
+  h.LogAll();
+  CHECK(CheckStore(*h.group->Snapshot()).problems == std::vector<std::string>());
+}
+
+TEST_CASE("steps: one that is late does not move its slot back behind an entry") {
+  Files h;
+  pb::Operation link;
+  link.mutable_link()->set_new_name("second");
+  pb::SegmentRequest linking = OnRoot(h.session, 4, link);
+  *linking.mutable_registers()->mutable_saved() = h.file;
+  h.node.commit_at_once = false;
+  auto linked = h.Start(linking);
+  const size_t held = h.node.volatiles.size();
+  auto beside = h.Start(OpenOfSlot(h.session, 1));
+  CHECK(h.node.volatiles.size() == held + 1);
+  auto late = h.Start(OnRoot(h.session, 3, OpenIt()));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  REQUIRE((*linked.get())->results(1).error() == pb::FS_OK);
+  CHECK((*late.get())->results(0).error() == pb::FS_SEQ_MISORDERED);
+  h.LogAll();
+  h.Ok(linking);  // a retry, which would hear EXIST if it ran again
 }
 
 // Otherwise a late copy of the request opens the file after its client was told that it ended.
