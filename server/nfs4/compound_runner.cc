@@ -88,7 +88,7 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
     context_.exported = std::move(exported);
   }
   co_await RunAll(first);
-  if (waits && runs_first && !co_await ticket.Wait(nullptr)) ticket.BeginAnyway();
+  if (waits && runs_first) co_await ticket.WaitAfterwards();
   context_.io.changes = expected.changes;
   context_.io.message_bytes = std::max<uint64_t>(context_.io.message_bytes, reply_.size());
   ticket.Settle(context_.io, context_.registers.current().inode());

@@ -1,5 +1,8 @@
 #include "server/traffic/ticket.h"
 
+#include <algorithm>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <utility>
 #include "server/rpc/await.h"
 
@@ -39,9 +42,19 @@ bool Ticket::TryBegin(const metering::RequestIo& expected) {
   return began_;
 }
 
-void Ticket::BeginAnyway() {
-  connection_.flow_->BeginAnyway(request_);
-  began_ = true;
+boost::asio::awaitable<void> Ticket::WaitAfterwards() {
+  // A request that took longer has waited for something that was away.
+  constexpr int64_t kLongestTurnNs = 100'000'000;
+  const int64_t ran_ns = std::min(clock_.MonotonicNs() - outcome_.came_ns, kLongestTurnNs);
+  if (!co_await Wait(nullptr)) {
+    connection_.flow_->BeginAnyway(request_);
+    began_ = true;
+    co_return;
+  }
+  boost::asio::steady_timer turn(co_await boost::asio::this_coro::executor,
+                                 std::chrono::nanoseconds(ran_ns));
+  co_await turn.async_wait(boost::asio::use_awaitable);
+  outcome_.waited_ns += ran_ns;
 }
 
 boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {

@@ -46,8 +46,10 @@ class Ticket {
   // False: the connection has ended. `still_waits`: as Waiter's.
   boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
 
-  // The request has run without its turn: it is charged all the same.
-  void BeginAnyway();
+  // For a request that has run without its turn. Its reply waits for the turn and keeps it as long
+  // as the request ran, so that a client has on average no more under way than its window. It is
+  // charged also if the connection ends.
+  boost::asio::awaitable<void> WaitAfterwards();
 
   // What the request has done, and on which file.
   void Settle(const metering::RequestIo& io, InodeId inode) {
