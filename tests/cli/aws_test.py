@@ -70,6 +70,11 @@ class AwsTest(unittest.TestCase):
             "cloudwatch", "get-metric-statistics", *metric, "--dimensions", json.dumps(dimensions), "--period", "60",
             "--statistics", "Minimum", "--start-time", str(now - 600), "--end-time", str(now + 600))["Datapoints"])
         self.assertEqual(points[0]["Minimum"], int(2.1 * 2**40))
+        query = {"Id": "credits", "MetricStat": {"Period": 60, "Stat": "Minimum", "Metric": {
+            "Namespace": "AWS/EFS", "MetricName": "BurstCreditBalance", "Dimensions": dimensions}}}
+        result, = self.aws("cloudwatch", "get-metric-data", "--metric-data-queries", json.dumps([query]),
+                           "--start-time", str(now - 600), "--end-time", str(now + 600))["MetricDataResults"]
+        self.assertEqual(result["Values"][0], points[0]["Minimum"])
 
     def test_keys(self):
         # As in docs/kms.md.

@@ -91,6 +91,18 @@ class Classes(unittest.TestCase):
         checked = self.dev.run("fsck")
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
 
+    def test_cold_classes_are_read_without_a_zone(self):
+        self.start(4, "--throughput-mode", "elastic", "--ia-after", "30", "--archive-after", "90")
+        for day, classes, zone in (31, (ALL_BYTES, 0), "az-a"), (130, (0, ALL_BYTES), "az-c"):
+            self.go_to_day(day)
+            self.await_classes(*classes)
+            segments = [path for path in pathlib.Path(self.dev.directory).rglob("*.seg") if zone in str(path)]
+            self.assertGreaterEqual(len(segments), 4)
+            for path in segments:
+                with open(path, "r+b") as segment:
+                    segment.write(bytes(len(path.read_bytes().rstrip(b"\0"))))
+            self.read_all()
+
     def test_one_zone_keeps_data_on_its_own_nodes(self):
         for nodes, factor in (2, 2.0), (6, 1.5):
             self.start(nodes, "--zone", "az-b")
@@ -99,6 +111,12 @@ class Classes(unittest.TestCase):
             holders = [node for node, size in self.bytes_by_node().items() if size > FILE_BYTES / 8]
             self.assertEqual(len(holders), nodes)
             self.assertTrue(all("az-b" in node for node in holders), holders)
+        with self.mount() as client:
+            self.assertEqual(client.write(b"small", b"tiny"), nfs.OK)
+            self.assertEqual(client.read(b"small", 4), b"tiny")
+            self.logged = sum(self.bytes_by_node().values())
+            self.assertEqual(client.write(b"small", FILES[b"0"][:8192]), nfs.OK)
+        self.assertGreater(sum(self.bytes_by_node().values()) - self.logged, 1.5 * 8192)  # not in the metadata
         made = self.efs.create_file_system(CreationToken="warned", AvailabilityZoneName="az-b")
         self.assertIn("lost", made["Tags"][0]["Value"])
 

@@ -8,6 +8,7 @@ import concurrent.futures
 import csv
 import json
 import os
+import re
 import time
 import unittest
 import urllib.request
@@ -173,6 +174,28 @@ class MeteringTest(Cluster):
     def test_prometheus(self):
         gauge = f'openefs_efs_storage_bytes{{file_system="{self.fs}",storage_class="Standard"}} {STORED_BYTES}\n'
         dev.wait(lambda: gauge in self.scrape())
+        made = self.ask("fs create scraped --throughput-mode provisioned --provisioned-mibps 30")
+
+        def value(name):
+            series = rf'^openefs_efs_{name}{{.*"{made["FileSystemId"]}".*}} (\S+)$'
+            return sum(map(float, re.findall(series, self.scrape(), re.MULTILINE)))
+        with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+            self.assertEqual(client.write(b"file", bytes(FILE_BYTES)), nfs.OK)
+            self.assertEqual(client.read(b"file", FILE_BYTES), bytes(FILE_BYTES))
+            self.assertEqual(client.look(), nfs.OK)
+            metered = FILE_BYTES + FILE_BYTES // 3 + 4096
+            expected = {"data_write_io_bytes_total": FILE_BYTES, "data_read_io_bytes_total": FILE_BYTES,
+                        "metadata_io_bytes_total": 4096, "total_io_bytes_total": 2 * FILE_BYTES + 4096,
+                        "metered_io_bytes_total": metered, "client_metered_io_bytes_total": metered,
+                        "client_requests_total": 3, "request_seconds_count": 3, "client_connections": 1,
+                        "permitted_throughput_bytes": 30 << 20}
+            dev.wait(lambda: value("permitted_throughput_bytes"))
+            self.assertEqual({name: value(name) for name in expected}, expected)
+
+    def test_percent_of_the_io_limit(self):
+        # Each request makes a file and writes it: two of the 25,000 changes a second of provisioned throughput.
+        used = sum(point["Maximum"] for point in self.statistics("PercentIOLimit", Period=60))
+        self.assertAlmostEqual(used, 100 * FILES * 2 / 25_000 / 60)
 
 
 class MonthsLaterTest(Cluster):

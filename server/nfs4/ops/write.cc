@@ -77,7 +77,9 @@ pb::FsError ErrorOf(const absl::Status& status) {
 
 awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
   const nfsstat4 status = Check();
-  if (status != NFS4_OK || data_.size() <= kInlineBytes) co_return status;
+  // The metadata is in all zones, so it takes no data of a One Zone file system.
+  const size_t most_inline = context.exported->zone.empty() ? kInlineBytes : 0;
+  if (status != NFS4_OK || data_.size() <= most_inline) co_return status;
   if (context.blobs.size() < context.earlier_blobs.size()) {
     blob_ = context.earlier_blobs[context.blobs.size()];
   } else {
