@@ -19,7 +19,7 @@ file(GLOB units ${deploy}/systemd/*.service ${deploy}/systemd/*.target)
 install(FILES ${units} DESTINATION lib/systemd/system)
 install(FILES ${deploy}/systemd/openefs.sysusers DESTINATION usr/lib/sysusers.d RENAME openefs.conf)
 install(FILES ${deploy}/package/copyright ${made}/changelog.gz ${PROJECT_SOURCE_DIR}/docs/operations.md
-  ${PROJECT_SOURCE_DIR}/docs/status.md DESTINATION usr/share/doc/openefs)
+  ${PROJECT_SOURCE_DIR}/docs/status.md ${PROJECT_SOURCE_DIR}/docs/gaps.md DESTINATION usr/share/doc/openefs)
 install(DIRECTORY ${deploy}/config/ DESTINATION usr/share/doc/openefs/examples)
 install(DIRECTORY DESTINATION etc/openefs)
 
