@@ -8,6 +8,7 @@
 #include "control/fragment_places.h"
 #include "control/jobs/ask_all_groups.h"
 #include "control/jobs/check_blobs.h"
+#include "control/system_client.h"
 
 namespace openefs::control {
 namespace {
@@ -51,20 +52,29 @@ NodeId HomeNodeOf(const pb::PlacementGroup& group, uint32_t fragment) {
   return taker;
 }
 
+// All groups are asked at once: a pass has hundreds of stretches, however little is stored.
 absl::Status AddPages(JobContext& context, const std::vector<GroupId>& groups,
                       uint16_t placement_group, BlobId after, PlacedBlobs* placed) {
   // A stretch ends with the first full page, so groups share the size of one.
   constexpr size_t kMostParts = 16;
+  constexpr int64_t kPatienceMs = 120'000;
+  std::vector<pb::SegmentRequest> requests;
   for (const GroupId group : groups) {
-    pb::Operation list;
-    list.mutable_list_placed_blobs()->set_placement_group(placement_group);
-    *list.mutable_list_placed_blobs()->mutable_after() = ToProto(after);
-    list.mutable_list_placed_blobs()->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
-    const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
-    if (!listed.ok()) return listed.status();
-    const pb::PlacedBlobsResult& page = listed->placed_blobs();
+    requests.emplace_back().set_group(group);
+    pb::ListPlacedBlobs* list = requests.back().add_operations()->mutable_list_placed_blobs();
+    list->set_placement_group(placement_group);
+    *list->mutable_after() = ToProto(after);
+    list->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
+  }
+  const auto pages =
+      ExecuteEachWithin(kPatienceMs, context.metadata, std::move(requests), context.signal);
+  if (context.signal->Stopped()) return absl::CancelledError("stopping");
+  for (size_t i = 0; i < groups.size(); ++i) {
+    if (!pages[i].ok()) return pages[i].status();
+    const pb::PlacedBlobsResult& page = pages[i]->placed_blobs();
     for (const auto& blob : page.blobs()) {
-      if (!blob.elsewhere()) placed->blobs.push_back({FromProto(blob.id()), blob.length(), group});
+      if (!blob.elsewhere())
+        placed->blobs.push_back({FromProto(blob.id()), blob.length(), groups[i]});
     }
     if (!page.end() && !page.blobs().empty()) {
       placed->end = std::min(placed->end, FromProto(page.blobs().rbegin()->id()));
