@@ -54,12 +54,20 @@ class GroupsTest(join_test.Hosts):
         for group in self.status["groups"]:
             self.assertEqual(sorted(ZONES[(node - 1) % 3] for node in group["voters"]), sorted(ZONES * (len(group["voters"]) // 3)))
 
+    def file_systems(self):
+        """Their groups, and the migrations. On a busy machine `status` may give up before the system group answers."""
+        def look():
+            self.status = self.hosts[0].status()
+            return self.status["serving"]
+        wait_for(look, "the system group answers")
+        return self.status["group_of_file_system"], self.status["migrations"]
+
     def add_metadata_node(self, node):
         self.join(self.hosts[node - 1], self.token(self.hosts[0], "create"), ZONES[(node - 1) % 3], "--roles", "metadata")
 
     def create(self, *options):
         name = re.search(r"fs-\w+", self.openefs("fs", "create", "--no-mount-targets", *options))[0]
-        return self.hosts[0].status()["group_of_file_system"][name]
+        return self.file_systems()[0][name]
 
     def test_groups_follow_the_nodes(self):
         subnets = [f"--subnet={zone}={host.address.rsplit('.', 1)[0]}.128/25" for zone, host in zip(ZONES, self.hosts)]
@@ -93,15 +101,15 @@ class GroupsTest(join_test.Hosts):
         self.assertEqual(len(self.status["groups"][self.create("--metadata-replicas", 6)]["voters"]), 6)
 
     def migrate_there_and_back(self, name):
-        home = self.hosts[0].status()["group_of_file_system"][name]
+        home = self.file_systems()[0][name]
         self.assertIn("no file system fs-0", self.openefs("cluster", "migrate", "fs-0", "--group", 1, code=1))
         self.assertIn("takes no file systems", self.openefs("cluster", "migrate", name, "--group", 99, code=1))
         self.assertIn("does not migrate", self.openefs("cluster", "migrate", name, "--cancel", code=1))
         self.assertIn("--accept-fewer-replicas", self.openefs("cluster", "migrate", name, "--group", 1, code=1))
         for group in (1, home, home):
             self.openefs("cluster", "migrate", name, "--group", group, "--accept-fewer-replicas")
-            status = self.hosts[0].status()
-            self.assertEqual((status["group_of_file_system"][name], status["migrations"]), (group, []))
+            groups, migrations = self.file_systems()
+            self.assertEqual((groups[name], migrations), (group, []))
 
     def lose_a_node_and_get_it_back(self):
         self.add_metadata_node(7)
