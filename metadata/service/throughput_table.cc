@@ -87,7 +87,9 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
 // Where most clients flood, that is the load which the file system is there for.
 double ThroughputTable::LeastOfFloods(const FileSystem& file_system) const {
   const RateDivision& bytes = file_system.bytes;
-  const double parts = std::max(1.0, static_cast<double>(bytes.clients()) * at_work_);
+  // Quiet clients suffer the same whether the flood is in their file system or in another.
+  const double parts = std::max(
+      {1.0, static_cast<double>(bytes.clients()) * at_work_, bytes.floods() + quiet_clients_});
   const double share = std::min(bytes.floods() / parts, 1.0);
   const double requests = 2 * parts <= kSharedWindow ? 2 : std::sqrt(share);
   return std::max(requests * share, kLeastFloodWindow);
@@ -112,6 +114,11 @@ void ThroughputTable::Sweep(int64_t now_ms) {
   };
   at_work_ =
       static_cast<uint32_t>(std::count_if(file_systems_.begin(), file_systems_.end(), is_at_work));
+  quiet_clients_ = 0;
+  for (const auto& each : file_systems_) {
+    const RateDivision& bytes = each.second.bytes;
+    if (is_at_work(each)) quiet_clients_ += static_cast<double>(bytes.clients()) - bytes.floods();
+  }
   double least = FloodWindow::kOpen;
   for (const auto& each : file_systems_) {
     if (!is_at_work(each) || each.second.bytes.floods() == 0) continue;

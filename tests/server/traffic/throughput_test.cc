@@ -253,6 +253,27 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   CHECK(flood->mibps > 160);
 }
 
+TEST_CASE("a flood gives way to the quiet clients of another file system as to its own") {
+  pb::ShareThroughput request;
+  pb::ShareThroughput::Demand* flood = request.add_demands();
+  flood->set_fs_id(1);
+  flood->set_clients(1);
+  flood->set_floods(1);
+  pb::ShareThroughput::Demand* quiet = request.add_demands();
+  quiet->set_fs_id(2);
+  quiet->set_clients(20);
+  quiet->set_quiet_requests(20);
+  quiet->set_late_requests(10);
+  request.set_elapsed_ms(100);
+  metadata::ThroughputTable leader;
+  pb::GrantsResult result;
+  for (int64_t now_ms = 0; now_ms < 5'000; now_ms += 100) {
+    result = leader.Share(
+        request, [](FileSystemId) { return metadata::ThroughputTable::Balance(); }, now_ms);
+  }
+  CHECK(result.grants(0).flood_window() == 1.0 / 64);
+}
+
 TEST_CASE("no flood is held back for requests that are late as often without it") {
   const bool flood_is_first = GENERATE(false, true);
   CAPTURE(flood_is_first);
