@@ -26,22 +26,13 @@ inline void TsanAcquire([[maybe_unused]] const void* address) {
 // received.
 inline constexpr char kTsanNetwork = 0;
 
-// A callback on `address`, which comes after those before it, and after whatever was sent.
+// Around what a library calls: it comes after whatever was sent, and before what is received next.
 class TsanHandOver {
  public:
-  explicit TsanHandOver(const void* address) : address_(address) {
-    TsanAcquire(address_);
-    TsanAcquire(&kTsanNetwork);
-  }
-  ~TsanHandOver() {
-    TsanRelease(&kTsanNetwork);
-    TsanRelease(address_);
-  }
+  TsanHandOver() { TsanAcquire(&kTsanNetwork); }
+  ~TsanHandOver() { TsanRelease(&kTsanNetwork); }
   TsanHandOver(const TsanHandOver&) = delete;
   TsanHandOver& operator=(const TsanHandOver&) = delete;
-
- private:
-  const void* const address_;
 };
 
 }  // namespace openefs

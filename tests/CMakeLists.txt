@@ -40,6 +40,12 @@ target_sources(control_test PRIVATE metadata/state/test_group.cc)
 openefs_test(bench openefs_bench)
 openefs_test(repo openefs_common)
 
+# Hosts with eight processors or more have several polling threads.
+add_test(NAME "common: calls with four polling threads"
+  COMMAND common_test --filenames-as-tags "[#calls_test],[#back_test],[#unary_test],[#asked_call_test]")
+set_tests_properties("common: calls with four polling threads" PROPERTIES TIMEOUT 300 LABELS unit
+  ENVIRONMENT "OPENEFS_POLLING_THREADS=4;${sanitizer_env}")
+
 # Optimizing the assertions of these tests takes minutes and saves seconds. What they test is optimized.
 if(NOT OPENEFS_SANITIZE)
   foreach(folder bench common control datastore metadata replication server)

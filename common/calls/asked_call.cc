@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/calls/grpc_bytes.h"
-#include "common/tsan.h"
 
 namespace openefs::calls {
 namespace {
@@ -11,24 +10,21 @@ namespace {
 // gRPC takes 8 KiB of trailers, and may need three bytes for one of the text.
 constexpr size_t kMaxErrorBytes = 2'048;
 
-}  // namespace
+// Of a request of a peer that has not proven who it is: what a host with many roles needs to enrol.
+// Parsing takes many times the memory.
+constexpr size_t kMaxStrangersBytes = size_t{256} << 10;
 
-void AskedCall::Begin() {
-  self_ = shared_from_this();
-  TsanRelease(this);
-  StartRead(&request_);
-}
+}  // namespace
 
 void AskedCall::Cancel() {
   MutexLock lock(mu_);
-  if (context_ != nullptr) context_->TryCancel();
+  if (!has_ended_) port_->Cancel();
 }
 
-void AskedCall::OnReadDone(bool ok) {
-  const TsanHandOver hand_over(this);
-  if (!ok) return Finish(grpc::Status::OK);
-  if (rights().is_nobody() && request_.Length() > kMaxStrangersBatchBytes) {
-    return Finish({grpc::StatusCode::INVALID_ARGUMENT, "request too large"});
+void AskedCall::OnRead(bool ok) {
+  if (!ok) return port_->End(grpc::Status::OK);
+  if (rights().is_nobody() && request_.Length() > kMaxStrangersBytes) {
+    return port_->End({grpc::StatusCode::INVALID_ARGUMENT, "request too large"});
   }
   owes_ = true;
   Message request;
@@ -39,27 +35,19 @@ void AskedCall::OnReadDone(bool ok) {
 
 void AskedCall::AnswerCall(uint64_t, size_t, absl::StatusOr<Message> result) {
   owes_ = false;
-  TsanRelease(this);
   if (!result.ok()) {
-    return Finish({static_cast<grpc::StatusCode>(result.status().code()),
-                   std::string(result.status().message().substr(0, kMaxErrorBytes))});
+    return port_->End({static_cast<grpc::StatusCode>(result.status().code()),
+                       std::string(result.status().message().substr(0, kMaxErrorBytes))});
   }
-  reply_ = ToGrpc({Buffer::FromString(std::move(result->header))});
-  StartWrite(&reply_);
+  port_->Write(ToGrpc({Buffer::FromString(std::move(result->header))}));
 }
 
-void AskedCall::OnWriteDone(bool ok) {
-  const TsanHandOver hand_over(this);
-  if (!ok) return Finish(grpc::Status::OK);
-  StartRead(&request_);
-}
+void AskedCall::OnWritten(bool ok) { ok ? port_->Read(&request_) : port_->End(grpc::Status::OK); }
 
-void AskedCall::OnDone() {
-  TsanAcquire(this);
-  const std::shared_ptr<AskedCall> self = std::move(self_);
+void AskedCall::OnEnded(const grpc::Status&) {
   {
     MutexLock lock(mu_);
-    context_ = nullptr;
+    has_ended_ = true;
   }
   done_(*this);
 }

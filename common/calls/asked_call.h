@@ -2,14 +2,11 @@
 // reflection. Includes gRPC: for .cc files of common/calls.
 #pragma once
 
-#include <grpcpp/generic/async_generic_service.h>
-#include <grpcpp/support/byte_buffer.h>
-
+#include <atomic>
 #include <functional>
 #include <memory>
-#include <string>
 
-#include <atomic>
+#include "common/calls/port.h"
 #include "common/calls/serving.h"
 #include "common/calls/stream.h"
 
@@ -17,39 +14,39 @@ namespace openefs::calls {
 
 // Answers the messages of one call, one after the other, until the client has no more: a unary call
 // has one.
-class AskedCall final : public grpc::ServerGenericBidiReactor,
+class AskedCall final : public PortUser,
                         public Answers,
                         public std::enable_shared_from_this<AskedCall> {
  public:
   // `handler` outlives the call, which ends with `done`. There is no way back to the client:
   // `origin` is a stream that is closed.
-  AskedCall(const OriginHandler& handler, grpc::CallbackServerContext* context,
-            std::shared_ptr<Stream> origin, std::function<void(AskedCall&)> done)
-      : handler_(handler), origin_(std::move(origin)), done_(std::move(done)), context_(context) {}
+  AskedCall(const OriginHandler& handler, Port* port, std::shared_ptr<Stream> origin,
+            std::function<void(AskedCall&)> done)
+      : handler_(handler), origin_(std::move(origin)), done_(std::move(done)), port_(port) {}
 
-  // From here until `done` the call keeps itself alive.
-  void Begin();
+  // The port has this call as its user by now.
+  void Begin() { port_->Read(&request_); }
   // Any thread. The call ends once its handler owes no answer.
   void Cancel();
   bool Owes() const { return owes_; }
   const PeerRights& rights() const { return origin_->rights(); }
 
  private:
-  void OnReadDone(bool ok) override;
-  void OnWriteDone(bool ok) override;
-  void OnDone() override;
+  void OnRead(bool ok) override;
+  void OnWritten(bool ok) override;
+  void OnCancelled() override {}  // the next read or write fails
+  void OnEnded(const grpc::Status& status) override;
   void AnswerCall(uint64_t call_id, size_t request_bytes, absl::StatusOr<Message> result) override;
 
   const OriginHandler& handler_;
   const std::shared_ptr<Stream> origin_;
   const std::function<void(AskedCall&)> done_;
-  std::shared_ptr<AskedCall> self_;  // gRPC's reference, until OnDone
+  Port* const port_;
   grpc::ByteBuffer request_;
-  grpc::ByteBuffer reply_;
   std::atomic<bool> owes_{false};
 
   Mutex mu_;
-  grpc::CallbackServerContext* context_ ABSL_GUARDED_BY(mu_);  // null after OnDone
+  bool has_ended_ ABSL_GUARDED_BY(mu_) = false;  // the port is gone
 };
 
 }  // namespace openefs::calls

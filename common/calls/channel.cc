@@ -1,16 +1,14 @@
 #include "common/calls/channel.h"
 
-#include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
-#include <grpcpp/support/client_callback.h>
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
+#include "common/calls/dialed_port.h"
 #include "common/calls/frame.h"
 #include "common/calls/grpc_options.h"
 #include "common/calls/methods.h"
@@ -23,7 +21,6 @@
 #include "common/mutex.h"
 #include "common/random.h"
 #include "common/timers.h"
-#include "common/tsan.h"
 
 namespace openefs::calls {
 namespace {
@@ -34,63 +31,15 @@ constexpr int64_t kFirstConnectMs = 1'000;
 constexpr int64_t kFirstPauseMs = 50;
 constexpr int64_t kLastPauseMs = 1'000;
 constexpr int64_t kLastedMs = 5'000;
+// So long the peer's refusal of a stream is the reason that calls are given. A peer that is still
+// there has said it again by then.
+constexpr int64_t kRefusalHoldsMs = 3 * kLastPauseMs;
 
 // Half as long to as long: peers that lost each other at once do not come back at once.
 int64_t Jittered(int64_t pause_ms) {
   const auto spread = static_cast<uint64_t>(pause_ms / 2) + 1;
   return pause_ms / 2 + static_cast<int64_t>(SystemRandom::Get()->Next64() % spread);
 }
-
-// The end that connects. Lives from connecting, which takes as long as it takes, until gRPC is done
-// with it.
-class DialedPort final : public StreamPort,
-                         public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
- public:
-  explicit DialedPort(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
-
-  void Start(grpc::GenericStub& stub, const char* path) {
-    context_.set_wait_for_ready(true);
-    stub.PrepareBidiStreamingCall(&context_, path, {}, this);
-    AddHold();  // writes come from other threads until End
-    stream_->Begin(this);
-    TsanRelease(this);
-    StartCall();
-  }
-
-  void Read(grpc::ByteBuffer* into) override { StartRead(into); }
-  void Write(const grpc::ByteBuffer* batch) override { StartWrite(batch); }
-  // A stream that was refused ends by itself. Cancelling it could replace the peer's reason.
-  void End(const grpc::Status& status) override {
-    if (was_taken_ || !status.ok()) context_.TryCancel();
-    RemoveHold();
-  }
-  void Cancel() override { context_.TryCancel(); }
-
- private:
-  // If it failed, the read ends with the same news.
-  void OnReadInitialMetadataDone(bool ok) override {
-    const TsanHandOver hand_over(this);
-    was_taken_ = ok;
-    if (ok) stream_->OnUp();
-  }
-  void OnReadDone(bool ok) override {
-    const TsanHandOver hand_over(this);
-    stream_->OnRead(ok);
-  }
-  void OnWriteDone(bool ok) override {
-    const TsanHandOver hand_over(this);
-    stream_->OnWritten(ok);
-  }
-  void OnDone(const grpc::Status& status) override {
-    TsanAcquire(this);
-    stream_->OnEnded(status);
-    delete this;
-  }
-
-  const std::shared_ptr<Stream> stream_;
-  grpc::ClientContext context_;
-  std::atomic<bool> was_taken_ = false;  // by the peer
-};
 
 std::shared_ptr<const OriginHandlers> WithoutOrigin(std::shared_ptr<const Handlers> handlers) {
   auto all = std::make_shared<OriginHandlers>();
@@ -119,12 +68,13 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   ChannelCore(std::string address, std::shared_ptr<const Handlers> handlers,
               const ExpectedPeer& peer)
       : address_(std::move(address)),
+        peer_(peer),
         path_(PathOf(peer.stream_of)),
         handlers_(WithoutOrigin(std::move(handlers))),
         rights_(RightsOf(address_, peer)),
-        stub_(MakeGrpcChannel(address_, peer)),
         calls_(std::make_shared<PendingCalls>(address_)),
         unary_(std::make_shared<UnaryCalls>(calls_)),
+        stub_(MakeGrpcChannel(address_, peer)),
         state_(IsStreamPath(path_) ? State::kConnecting : State::kUp) {}
 
   void Start() {
@@ -145,6 +95,8 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
  private:
   enum class State { kConnecting, kUp, kDown, kClosed };  // kConnecting: for the first time
 
+  absl::Status WhyDown() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteRefusal(const std::string& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Admit() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Transmit(Frame request, int64_t timeout_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void StartStream();
@@ -153,19 +105,22 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
 
   // Constant.
   const std::string address_;
+  const ExpectedPeer peer_;
   const char* const path_;
   const std::shared_ptr<const OriginHandlers> handlers_;
   const PeerRights rights_;
-  grpc::GenericStub stub_;
   const std::shared_ptr<PendingCalls> calls_;  // its lock is taken under mu_
   const std::shared_ptr<UnaryCalls> unary_;
 
   Mutex mu_;
+  grpc::GenericStub stub_ ABSL_GUARDED_BY(mu_);
   State state_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
   bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // it did not know the last stream's path
   // Calls that wait for the first connection, each with its timeout.
   std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
+  std::string refusal_ ABSL_GUARDED_BY(mu_);  // what the peer has said of this end's certificate
+  int64_t refused_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t up_since_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = kFirstPauseMs;
 };
@@ -182,7 +137,7 @@ void ChannelCore::StartStream() {
   if (state_ == State::kClosed) return;
   stream_ = std::make_shared<Stream>(weak_from_this(), handlers_, calls_, Stream::Excess::kRefused,
                                      rights_);
-  (new DialedPort(stream_))->Start(stub_, peer_is_older_ ? kFormerStreamPath : path_);
+  Dial(stub_, peer_is_older_ ? kFormerStreamPath : path_, stream_);
 }
 
 void ChannelCore::GiveUpFirstConnect() {
@@ -191,17 +146,29 @@ void ChannelCore::GiveUpFirstConnect() {
     if (state_ != State::kConnecting) return;
     state_ = State::kDown;
     early_.clear();
-    calls_->FailAll(NotSent(absl::UnavailableError(absl::StrCat("no connection to ", address_))));
+    calls_->FailAll(NotSent(WhyDown()));
   }
   calls_->RunReady();
 }
 
+absl::Status ChannelCore::WhyDown() const {
+  if (SystemClock::Get()->MonotonicMs() < refused_until_ms_) {
+    return absl::PermissionDeniedError(refusal_);
+  }
+  return absl::UnavailableError(absl::StrCat("no connection to ", address_));
+}
+
+// A connection shows the certificate of its handshake for as long as it lives, so a renewed one
+// needs a new connection.
+void ChannelCore::NoteRefusal(const std::string& why) {
+  refusal_ = why;
+  refused_until_ms_ = SystemClock::Get()->MonotonicMs() + kRefusalHoldsMs;
+  stub_ = grpc::GenericStub(MakeGrpcChannel(address_, peer_));
+}
+
 absl::Status ChannelCore::Admit() const {
   if (state_ == State::kClosed) return absl::CancelledError("channel closed");
-  if (state_ == State::kDown) {
-    return absl::UnavailableError(absl::StrCat("no connection to ", address_));
-  }
-  return absl::OkStatus();
+  return state_ == State::kDown ? WhyDown() : absl::OkStatus();
 }
 
 // A peer that knows only the former stream takes rare calls as frames in it.
@@ -211,7 +178,7 @@ absl::Status ChannelCore::Transmit(Frame request, int64_t timeout_ms) {
   } else if (IsUnary(static_cast<Method>(request.method)) && !peer_is_older_) {
     unary_->Start(stub_, std::move(request), timeout_ms);
   } else if (stream_ == nullptr) {
-    return absl::UnavailableError(absl::StrCat("no connection to ", address_));
+    return WhyDown();
   } else {
     return stream_->Enqueue(std::move(request));
   }
@@ -250,6 +217,7 @@ void ChannelCore::OnUp() {
   // On another thread the end of the stream may have overtaken this news.
   if (state_ == State::kClosed || !stream_->IsUp()) return;
   state_ = State::kUp;
+  refused_until_ms_ = 0;
   // A call whose frame is refused ends with the stream, or at its deadline.
   for (auto& [frame, timeout_ms] : std::exchange(early_, {})) {
     (void)Transmit(std::move(frame), timeout_ms);
@@ -282,6 +250,8 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
       {{"peer", address_},
        {"code", static_cast<int>(status.error_code())},
        {"error", status.error_message()}});
+  if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED)
+    NoteRefusal(status.error_message());
   peer_is_older_ = status.error_code() == grpc::StatusCode::UNIMPLEMENTED && !peer_is_older_;
   if (peer_is_older_) return Later(0, &ChannelCore::StartStream);
   if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);

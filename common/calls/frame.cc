@@ -269,9 +269,9 @@ size_t FrameBytes(const Frame& frame) {
   return kFrameOverheadBytes + frame.message.header.size() + TotalBytes(frame.message.payload);
 }
 
-absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch, size_t max_bytes) {
+absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch) {
   Reader reader(batch);
-  if (reader.left() > max_bytes) return Malformed("too long");
+  if (reader.left() > kMaxBatchBytes) return Malformed("too long");
   std::vector<Frame> frames;
   while (reader.left() > 0) {
     if (frames.size() == kMaxBatchFrames) return Malformed("too many frames");

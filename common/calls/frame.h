@@ -33,9 +33,6 @@ inline constexpr size_t kBatchBytes = size_t{2} << 20;
 inline constexpr size_t kMaxBatchFrames = 4096;
 // What a receiver accepts as one batch.
 inline constexpr size_t kMaxBatchBytes = kBatchBytes + kMaxFrameBytes;
-// The same from a peer that has not proven who it is: what a host with many roles needs to enrol.
-// So nobody can make this process take much more memory than that for what it parses.
-inline constexpr size_t kMaxStrangersBatchBytes = size_t{256} << 10;
 // The text of a failed call that goes over the wire.
 inline constexpr size_t kMaxStatusTextBytes = 4096;
 
@@ -43,9 +40,8 @@ inline constexpr size_t kMaxStatusTextBytes = 4096;
 size_t FrameBytes(const Frame& frame);
 
 // The frames of one batch, in order; payloads are slices of `batch`. INVALID_ARGUMENT for anything
-// that a well-behaved peer does not send, as more than `max_bytes`.
-absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch,
-                                               size_t max_bytes = kMaxBatchBytes);
+// that a well-behaved peer does not send.
+absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch);
 
 // Frames that wait for the stream. One thread at a time.
 class FrameQueue {

@@ -2,23 +2,13 @@
 
 #include <grpc/grpc.h>
 #include <grpc/support/log.h>
-#include <grpcpp/client_context.h>
 #include <grpcpp/create_channel.h>
-#include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
-#include <grpcpp/support/slice.h>
 #include <openssl/crypto.h>
-#include <sys/prctl.h>
-#include <unistd.h>
 
-#include <algorithm>
-#include <chrono>
-#include <deque>
-#include <functional>
 #include <mutex>
 #include <string_view>
-#include <thread>
 
 #include "absl/synchronization/mutex.h"
 #include "common/calls/frame.h"
@@ -51,8 +41,8 @@ constexpr int kLookAheadBytes = 4 << 20;
 // otherwise, makes 64 of it.
 constexpr int kHttp2FrameBytes = 1 << 20;
 
-// At the end of main OpenSSL would throw away what it needs, while gRPC's threads still encrypt for
-// connections that are open: the process crashed there now and then. This has to come before
+// At the end of main OpenSSL would throw away what it needs, while polling threads still encrypt
+// for connections that are open: the process crashed there now and then. This has to come before
 // anything else that is asked of OpenSSL, so before main.
 [[maybe_unused]] const int openssl_outlives_main =
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
@@ -64,65 +54,12 @@ void LogFromGrpc(gpr_log_func_args* args) {
       {{"at", args->file}, {"line", args->line}, {"text", args->message}});
 }
 
-// Of the threads that gRPC runs callbacks on (half as many as processors, 2 to 16) so many stay in
-// use: one for four processors. At every event they pass the network's poll on to another one; with
-// two of them on two processors a call cost 10 switches of threads at both ends together, with one
-// 2.4, and half the processor time (bench/calls_bench). What runs on them never blocks.
-unsigned CallbackThreadsToPark() {
-  const unsigned processors = std::thread::hardware_concurrency();
-  const unsigned made = std::clamp(processors / 2, 2u, 16u);
-  return made - std::max(processors / 4, 1u);
-}
-
-// Whether this is one of those threads, as this version of gRPC makes and calls them. In another
-// one callbacks may run on threads that have other duties: those are left alone.
-bool OnCallbackThread() {
-  char name[16] = {};
-  return ::prctl(PR_GET_NAME, name) == 0 && std::string_view(name) == "nexting_thread";
-}
-
-// Takes the thread it runs on out of use, for as long as the process lives.
-void Park(const grpc::Status&) {
-  while (OnCallbackThread()) ::pause();
-}
-
-// A call that ends before it began: its callback is what it is for.
-struct NoCall {
-  NoCall(grpc::GenericStub* stub, std::function<void(grpc::Status)> done) {
-    context.set_deadline(std::chrono::system_clock::time_point());
-    stub->UnaryCall(&context, "/openefs.Roles/None", {}, &request, &response, std::move(done));
-  }
-  grpc::ClientContext context;
-  const grpc::Slice nothing;
-  grpc::ByteBuffer request{&nothing, 1};
-  grpc::ByteBuffer response;
-};
-
-// gRPC's callback threads are shared, counted, and joined by whoever releases the last use of
-// them. That must never be a callback on one of these threads, as the end of a channel often is, so
-// one use is never released: a channel without a peer, and calls on it that ended before they
-// began.
-void KeepCallbackThreads() {
-  struct Held {
-    std::shared_ptr<grpc::Channel> channel =
-        grpc::CreateChannel("ipv4:127.0.0.1:1", grpc::InsecureChannelCredentials());
-    grpc::GenericStub stub{channel};
-    std::deque<NoCall> calls;
-  };
-  static auto* held = new Held;
-  held->calls.emplace_back(&held->stub, [](const grpc::Status&) {});
-  for (unsigned i = 0; i < CallbackThreadsToPark(); ++i) {
-    held->calls.emplace_back(&held->stub, &Park);
-  }
-}
-
 void Prepare() {
   static std::once_flag once;
   std::call_once(once, [] {
     gpr_set_log_function(&LogFromGrpc);
     // Debian's Abseil is built to look for deadlocks at every lock that gRPC takes.
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-    KeepCallbackThreads();
   });
 }
 

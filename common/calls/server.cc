@@ -13,19 +13,19 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "common/calls/accepted_port.h"
 #include "common/calls/asked_call.h"
 #include "common/calls/call_metrics.h"
 #include "common/calls/channel.h"
-#include "common/calls/grpc_options.h"
 #include "common/calls/listener.h"
 #include "common/calls/methods.h"
+#include "common/calls/poller.h"
 #include "common/calls/reflection.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/timers.h"
-#include "common/tsan.h"
 
 namespace openefs::calls {
 namespace {
@@ -34,9 +34,10 @@ namespace {
 constexpr size_t kMaxStreams = 4096;
 
 // Peers that have not proven who they are can ask for enrolment and nothing else: a few at a time,
-// for as long as that may take. One host alone cannot keep the others from it.
-constexpr int64_t kMaxNobodies = 64;
-constexpr int64_t kMaxNobodiesOfHost = 8;
+// for as long as that may take. One host alone cannot keep the others from it. They are few,
+// because gRPC holds up to kMaxBatchBytes of a request before its size can be looked at.
+constexpr int64_t kMaxNobodies = 12;
+constexpr int64_t kMaxNobodiesOfHost = 3;
 constexpr int64_t kNobodyMs = 30'000;
 
 // Stop looks so often whether unary calls are answered.
@@ -46,7 +47,7 @@ constexpr int64_t kLookMs = 20;
 constexpr int64_t kFlushMs = 1'000;
 
 // The address alone could belong to somebody else by now. The certificate's key is proven.
-std::string ConnectionOf(const grpc::CallbackServerContext& context) {
+std::string ConnectionOf(const grpc::ServerContext& context) {
   std::string name = context.peer();
   for (const grpc::string_ref& pem :
        context.auth_context()->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME)) {
@@ -55,57 +56,9 @@ std::string ConnectionOf(const grpc::CallbackServerContext& context) {
   return name;
 }
 
-// Ends a call before it began.
-class Refusal final : public grpc::ServerGenericBidiReactor {
- public:
-  explicit Refusal(grpc::Status status) { Finish(std::move(status)); }
-  void OnDone() override { delete this; }
-};
-
-// The end that was connected to.
-class AcceptedPort final : public StreamPort, public grpc::ServerGenericBidiReactor {
- public:
-  AcceptedPort(std::shared_ptr<Stream> stream, grpc::CallbackServerContext* context)
-      : stream_(std::move(stream)), context_(context) {}
-
-  void Begin() {
-    TsanRelease(this);
-    StartSendInitialMetadata();  // tells the client that it may call
-    stream_->Begin(this);
-    stream_->OnUp();
-  }
-
-  void Read(grpc::ByteBuffer* into) override { StartRead(into); }
-  void Write(const grpc::ByteBuffer* batch) override { StartWrite(batch); }
-  void End(const grpc::Status& status) override { Finish(status); }
-  void Cancel() override { context_->TryCancel(); }
-
- private:
-  void OnReadDone(bool ok) override {
-    const TsanHandOver hand_over(this);
-    stream_->OnRead(ok);
-  }
-  void OnWriteDone(bool ok) override {
-    const TsanHandOver hand_over(this);
-    stream_->OnWritten(ok);
-  }
-  void OnCancel() override {
-    const TsanHandOver hand_over(this);
-    stream_->Close(grpc::Status::CANCELLED);
-  }
-  void OnDone() override {
-    TsanAcquire(this);
-    stream_->OnEnded(grpc::Status::OK);
-    delete this;
-  }
-
-  const std::shared_ptr<Stream> stream_;
-  grpc::CallbackServerContext* const context_;
-};
-
-// What gRPC's threads and streams know of a server.
+// What ports and streams know of a server.
 class Accepted final : public StreamOwner,
-                       public grpc::CallbackGenericService,
+                       public PortKeeper,
                        public std::enable_shared_from_this<Accepted> {
  public:
   explicit Accepted(SecurityPtr security) : security_(std::move(security)) {}
@@ -114,38 +67,39 @@ class Accepted final : public StreamOwner,
   OriginHandlers& handlers() { return *handlers_; }
   void Declare();
 
-  grpc::ServerGenericBidiReactor* CreateReactor(
-      grpc::GenericCallbackServerContext* context) override;
+  grpc::AsyncGenericService* service() { return &service_; }
+  // Once gRPC's server runs: takes its calls from `queue`.
+  void Start(grpc::ServerCompletionQueue* queue);
   size_t streams() const {
     MutexLock lock(mu_);
     return streams_.size();
   }
   // Waits for the replies that handlers owe, and a moment for peers to take them.
   void Stop();
+  // Once gRPC's server is shut down: waits until no port needs it any more.
+  void AwaitPorts();
+
+  void OnCall(AcceptedPort& port) override;
+  void OnPortGone() override;
 
   void OnClosed(Stream& stream) override;
   void OnIdle(Stream& stream) override { ForgetIfDone(stream); }
   void OnEnded(Stream& stream, const grpc::Status&) override { ForgetIfDone(stream); }
 
  private:
-  grpc::ServerGenericBidiReactor* BeginStream(grpc::CallbackServerContext* context);
-  grpc::ServerGenericBidiReactor* BeginAsked(const OriginHandler& handler,
-                                             grpc::GenericCallbackServerContext* context);
-  PeerRights RightsOf(const grpc::CallbackServerContext& context) const {
+  void AwaitCall();
+  // They return the reason of a refusal, or OK.
+  grpc::Status Begin(AcceptedPort& port);
+  grpc::Status BeginStream(AcceptedPort& port);
+  grpc::Status BeginAsked(const OriginHandler& handler, AcceptedPort& port);
+  PeerRights RightsOf(const grpc::ServerContext& context) const {
     return security_ == nullptr ? PeerRights() : security_->RightsOf(context);
   }
-  PeerRights RightsOfAsked(const grpc::CallbackServerContext& context) const;
-  std::shared_ptr<Stream> NewStream(grpc::CallbackServerContext* context, PeerRights rights) {
+  PeerRights RightsOfAsked(const grpc::ServerContext& context) const;
+  std::shared_ptr<Stream> NewStream(const grpc::ServerContext& context, PeerRights rights) {
     return std::make_shared<Stream>(weak_from_this(), handlers_,
-                                    std::make_shared<PendingCalls>(context->peer()),
+                                    std::make_shared<PendingCalls>(context.peer()),
                                     Stream::Excess::kWaits, std::move(rights));
-  }
-  template <typename Call>
-  static void LimitTimeOfNobody(const std::shared_ptr<Call>& call) {
-    if (!call->rights().is_nobody()) return;
-    Timers::Get().RunAfter(kNobodyMs, [weak = std::weak_ptr(call)] {
-      if (const auto still_there = weak.lock()) still_there->Cancel();
-    });
   }
   void ForgetIfDone(Stream& stream);
   absl::flat_hash_set<std::shared_ptr<Stream>> Streams() const {
@@ -162,9 +116,12 @@ class Accepted final : public StreamOwner,
   const SecurityPtr security_;  // null: in clear
   const std::shared_ptr<OriginHandlers> handlers_ = std::make_shared<OriginHandlers>();
   std::map<std::string, OriginHandler> asked_;  // by path; constant once the server starts
+  grpc::AsyncGenericService service_;
+  grpc::ServerCompletionQueue* queue_ = nullptr;  // constant after Start
 
   mutable Mutex mu_;
-  CondVar changed_;  // while stopping: a stream went, or owes no reply any more
+  CondVar changed_;  // while stopping: a stream or port went, or a stream owes no reply any more
+  size_t ports_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
   // All that gRPC still knows, or that have a reply to come.
   absl::flat_hash_set<std::shared_ptr<Stream>> streams_ ABSL_GUARDED_BY(mu_);
@@ -172,6 +129,17 @@ class Accepted final : public StreamOwner,
   std::map<const Stream*, std::string> proven_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<AskedCall*> asked_calls_ ABSL_GUARDED_BY(mu_);
 };
+
+grpc::Status RefuseNobody(const PeerRights& rights, const std::string& path) {
+  return {grpc::StatusCode::PERMISSION_DENIED, std::string(rights.RefuseNobody(path).message())};
+}
+
+void LimitTimeOfNobody(const std::shared_ptr<AskedCall>& call) {
+  if (!call->rights().is_nobody()) return;
+  Timers::Get().RunAfter(kNobodyMs, [weak = std::weak_ptr(call)] {
+    if (const auto still_there = weak.lock()) still_there->Cancel();
+  });
+}
 
 OriginHandler Counted(Method method, const OriginHandler* handler) {
   return [method, handler](Message request, ReplyCallback reply, Origin& origin) {
@@ -194,13 +162,40 @@ void Accepted::Declare() {
   asked_[kHealthPath] = AnswerHealth(services);
 }
 
-grpc::ServerGenericBidiReactor* Accepted::CreateReactor(
-    grpc::GenericCallbackServerContext* context) {
-  TsanAcquire(this);
-  if (IsStreamPath(context->method())) return BeginStream(context);
-  const auto asked = asked_.find(context->method());
-  if (asked != asked_.end()) return BeginAsked(asked->second, context);
-  return new Refusal({grpc::StatusCode::UNIMPLEMENTED, "unknown method"});
+void Accepted::Start(grpc::ServerCompletionQueue* queue) {
+  queue_ = queue;
+  AwaitCall();
+}
+
+void Accepted::AwaitCall() {
+  {
+    MutexLock lock(mu_);
+    ++ports_;
+  }
+  AcceptedPort::Await(service_, queue_, this);
+}
+
+void Accepted::OnCall(AcceptedPort& port) {
+  AwaitCall();
+  if (const grpc::Status refusal = Begin(port); !refusal.ok()) port.End(refusal);
+}
+
+void Accepted::OnPortGone() {
+  MutexLock lock(mu_);
+  if (--ports_ == 0) changed_.SignalAll();
+}
+
+void Accepted::AwaitPorts() {
+  MutexLock lock(mu_);
+  while (ports_ != 0) changed_.Wait(mu_);
+}
+
+grpc::Status Accepted::Begin(AcceptedPort& port) {
+  const std::string& path = port.context().method();
+  if (IsStreamPath(path)) return BeginStream(port);
+  const auto asked = asked_.find(path);
+  if (asked != asked_.end()) return BeginAsked(asked->second, port);
+  return {grpc::StatusCode::UNIMPLEMENTED, "unknown method"};
 }
 
 grpc::Status Accepted::Admit(const PeerRights& rights) const {
@@ -209,14 +204,14 @@ grpc::Status Accepted::Admit(const PeerRights& rights) const {
     return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
   }
   if (rights.is_nobody() && !HasRoomForNobody(HostOfPeer(rights.address()))) {
-    return {grpc::StatusCode::UNAVAILABLE, "too many hosts without a certificate call at once"};
+    return {grpc::StatusCode::ABORTED, "too many hosts without a certificate call at once"};
   }
   return grpc::Status::OK;
 }
 
 // A connection shows the certificate of its handshake for as long as it lives, also when that one
 // has been renewed and has ended. So a unary call has the rights of the stream beside it.
-PeerRights Accepted::RightsOfAsked(const grpc::CallbackServerContext& context) const {
+PeerRights Accepted::RightsOfAsked(const grpc::ServerContext& context) const {
   if (security_ == nullptr) return {};
   const std::string connection = ConnectionOf(context);
   {
@@ -228,42 +223,44 @@ PeerRights Accepted::RightsOfAsked(const grpc::CallbackServerContext& context) c
   return RightsOf(context);
 }
 
-grpc::ServerGenericBidiReactor* Accepted::BeginStream(grpc::CallbackServerContext* context) {
-  const std::shared_ptr<Stream> stream = NewStream(context, RightsOf(*context));
+grpc::Status Accepted::BeginStream(AcceptedPort& port) {
+  const grpc::GenericServerContext& context = port.context();
+  const std::shared_ptr<Stream> stream = NewStream(context, RightsOf(context));
+  if (stream->rights().is_nobody()) return RefuseNobody(stream->rights(), context.method());
   {
     MutexLock lock(mu_);
-    if (grpc::Status room = Admit(stream->rights()); !room.ok()) return new Refusal(room);
+    if (grpc::Status room = Admit(stream->rights()); !room.ok()) return room;
     streams_.insert(stream);
-    if (stream->rights().identity() != nullptr) proven_[stream.get()] = ConnectionOf(*context);
+    if (stream->rights().identity() != nullptr) proven_[stream.get()] = ConnectionOf(context);
   }
-  LimitTimeOfNobody(stream);
-  auto* port = new AcceptedPort(stream, context);
-  port->Begin();
-  return port;
+  port.Serve(stream);
+  port.SayTaken();
+  stream->Begin(&port);
+  stream->OnUp();
+  return grpc::Status::OK;
 }
 
-grpc::ServerGenericBidiReactor* Accepted::BeginAsked(const OriginHandler& handler,
-                                                     grpc::GenericCallbackServerContext* context) {
-  const std::shared_ptr<Stream> origin = NewStream(context, RightsOfAsked(*context));
+grpc::Status Accepted::BeginAsked(const OriginHandler& handler, AcceptedPort& port) {
+  const grpc::GenericServerContext& context = port.context();
+  const std::shared_ptr<Stream> origin = NewStream(context, RightsOfAsked(context));
   origin->Close(grpc::Status::OK);
-  if (origin->rights().is_nobody() && context->method() != PathOf(Method::kEnrol)) {
-    const absl::Status refused = origin->rights().RefuseNobody(context->method());
-    return new Refusal({grpc::StatusCode::PERMISSION_DENIED, std::string(refused.message())});
+  if (origin->rights().is_nobody() && context.method() != PathOf(Method::kEnrol)) {
+    return RefuseNobody(origin->rights(), context.method());
   }
-  const auto call = std::make_shared<AskedCall>(handler, context, origin,
-                                                [self = shared_from_this()](AskedCall& done) {
-                                                  MutexLock lock(self->mu_);
-                                                  self->asked_calls_.erase(&done);
-                                                  self->changed_.SignalAll();
-                                                });
+  const auto call = std::make_shared<AskedCall>(handler, &port, origin, [this](AskedCall& done) {
+    MutexLock lock(mu_);
+    asked_calls_.erase(&done);
+    changed_.SignalAll();
+  });
   {
     MutexLock lock(mu_);
-    if (grpc::Status room = Admit(call->rights()); !room.ok()) return new Refusal(room);
+    if (grpc::Status room = Admit(call->rights()); !room.ok()) return room;
     asked_calls_.insert(call.get());
   }
   LimitTimeOfNobody(call);
+  port.Serve(call);
   call->Begin();
-  return call.get();
+  return grpc::Status::OK;
 }
 
 void Accepted::OnClosed(Stream& stream) {
@@ -283,13 +280,11 @@ void Accepted::ForgetIfDone(Stream& stream) {
 bool Accepted::HasRoomForNobody(const std::string& host) const {
   int64_t all = 0;
   int64_t of_host = 0;
-  const auto count = [&](const auto& call) {
-    if (!call->rights().is_nobody()) return;
+  for (const AskedCall* call : asked_calls_) {
+    if (!call->rights().is_nobody()) continue;
     ++all;
     if (HostOfPeer(call->rights().address()) == host) ++of_host;
-  };
-  std::ranges::for_each(streams_, count);
-  std::ranges::for_each(asked_calls_, count);
+  }
   return all < kMaxNobodies && of_host < kMaxNobodiesOfHost;
 }
 
@@ -346,12 +341,14 @@ class GrpcServer final : public Server {
     accepted_->Stop();
     listener_ = nullptr;
     server_->Shutdown();
+    accepted_->AwaitPorts();
     server_ = nullptr;
   }
 
  private:
   const SecurityPtr security_;  // null: in clear
   const std::shared_ptr<Accepted> accepted_;
+  std::shared_ptr<Poller> poller_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<Listener> listener_;
@@ -363,15 +360,15 @@ absl::Status GrpcServer::Start(const std::string& address) {
   absl::StatusOr<std::unique_ptr<Listener>> listener = Listener::Open(address);
   if (!listener.ok()) return listener.status();
   accepted_->Declare();
-  grpc::ServerBuilder builder;
-  ConfigureServer(builder);
+  poller_ = Poller::ForNewServer();
+  grpc::ServerBuilder& builder = poller_->builder();
   acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
       grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
       security_ == nullptr ? grpc::InsecureServerCredentials() : security_->ForServer());
-  builder.RegisterCallbackGenericService(accepted_.get());
-  TsanRelease(accepted_.get());
+  builder.RegisterAsyncGenericService(accepted_->service());
   server_ = builder.BuildAndStart();
   if (server_ == nullptr) return absl::UnavailableError("gRPC cannot serve; its reason is logged");
+  accepted_->Start(poller_->queue());
   listener_ = *std::move(listener);
   port_ = listener_->port();
   listener_->Start([this](int connection) {

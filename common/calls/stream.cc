@@ -7,7 +7,6 @@
 #include "common/calls/call_metrics.h"
 #include "common/calls/grpc_bytes.h"
 #include "common/log.h"
-#include "common/tsan.h"
 
 namespace openefs::calls {
 namespace {
@@ -70,7 +69,7 @@ std::shared_ptr<Caller> Stream::Back() {
   return std::make_shared<BackCaller>(weak_from_this(), calls_);
 }
 
-void Stream::Begin(StreamPort* port) {
+void Stream::Begin(Port* port) {
   {
     MutexLock lock(mu_);
     port_ = port;
@@ -81,6 +80,7 @@ void Stream::Begin(StreamPort* port) {
 void Stream::OnUp() {
   {
     MutexLock lock(mu_);
+    if (closed_) return;
     up_ = true;
   }
   if (const auto owner = owner_.lock()) owner->OnUp();
@@ -142,7 +142,7 @@ void Stream::StepSoon() {
 // keeps the end away by itself; what is pushed meanwhile goes out together in the next.
 void Stream::Step() {
   BufferList batch;
-  StreamPort* port;
+  Port* port;
   bool drained;
   {
     MutexLock lock(mu_);
@@ -165,10 +165,7 @@ void Stream::Step() {
     }
   }
   if (drained) return Close({grpc::StatusCode::UNAVAILABLE, "server stops"});
-  if (batch.empty()) return;
-  write_ = ToGrpc(batch);
-  TsanRelease(&kTsanNetwork);
-  port->Write(&write_);
+  if (!batch.empty()) port->Write(ToGrpc(batch));
 }
 
 void Stream::Close(grpc::Status status) {
@@ -188,7 +185,6 @@ void Stream::OnWritten(bool ok) {
   {
     MutexLock lock(mu_);
     writing_ = false;
-    write_.Clear();
   }
   ok ? Step() : Close(grpc::Status::OK);
 }
@@ -202,8 +198,7 @@ void Stream::OnRead(bool ok) {
     bytes.Swap(&read_);
   }
   if (!ok) return Close(grpc::Status::OK);
-  const size_t max_bytes = rights_.is_nobody() ? kMaxStrangersBatchBytes : kMaxBatchBytes;
-  absl::StatusOr<std::vector<Frame>> frames = DecodeBatch(FromGrpc(bytes), max_bytes);
+  absl::StatusOr<std::vector<Frame>> frames = DecodeBatch(FromGrpc(bytes));
   if (frames.ok()) {
     Deliver(*std::move(frames));
   } else {

@@ -2,9 +2,6 @@
 // what the other asks. Includes gRPC: for .cc files of common/calls.
 #pragma once
 
-#include <grpcpp/support/byte_buffer.h>
-#include <grpcpp/support/status.h>
-
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -13,29 +10,17 @@
 #include "common/calls/frame.h"
 #include "common/calls/peer_rights.h"
 #include "common/calls/pending_calls.h"
+#include "common/calls/port.h"
 #include "common/calls/serving.h"
 #include "common/mutex.h"
 #include "common/turn.h"
 
 namespace openefs::calls {
 
-// What gRPC has for the end that connected, or for the one that was connected to. One read and one
-// write at a time; gRPC tells the Stream when they are done.
-class StreamPort {
- public:
-  virtual ~StreamPort() = default;
-  virtual void Read(grpc::ByteBuffer* into) = 0;          // then Stream::OnRead
-  virtual void Write(const grpc::ByteBuffer* batch) = 0;  // then Stream::OnWritten
-  // Nothing is written any more. Stream::OnEnded comes when nothing is under way, and last of all.
-  virtual void End(const grpc::Status& status) = 0;
-  // Ends what is under way soon.
-  virtual void Cancel() = 0;
-};
-
 class Stream;
 
 // Whoever keeps a stream: the channel that connects it again, or the server that has it. Called
-// without any lock of the stream, on gRPC's threads or within calls of the stream.
+// without any lock of the stream, on polling threads or within calls of the stream.
 class StreamOwner {
  public:
   virtual ~StreamOwner() = default;
@@ -49,6 +34,7 @@ class StreamOwner {
 
 class Stream final : public Origin,
                      public Answers,
+                     public PortUser,
                      public Deferred,
                      public std::enable_shared_from_this<Stream> {
  public:
@@ -63,7 +49,7 @@ class Stream final : public Origin,
          std::shared_ptr<PendingCalls> calls, Excess excess, PeerRights rights);
 
   // Begins to read; `port` is valid until OnEnded. What is sent waits for OnUp.
-  void Begin(StreamPort* port);
+  void Begin(Port* port);
 
   // UNAVAILABLE: it is closed. RESOURCE_EXHAUSTED: too many bytes or one-way messages wait. What is
   // taken is written with the next Step.
@@ -90,12 +76,15 @@ class Stream final : public Origin,
   const PeerRights& rights() const override { return rights_; }
   std::shared_ptr<Caller> Back() override;
 
-  // For the port, from gRPC.
+  // The peer has taken the stream, so that it may be written to.
   void OnUp();
-  void OnRead(bool ok);
-  void OnWritten(bool ok);
   void Close(grpc::Status status);
-  void OnEnded(const grpc::Status& status);
+
+  // PortUser.
+  void OnRead(bool ok) override;
+  void OnWritten(bool ok) override;
+  void OnCancelled() override { Close(grpc::Status::CANCELLED); }
+  void OnEnded(const grpc::Status& status) override;
 
  private:
   void Deliver(std::vector<Frame> frames);
@@ -115,7 +104,7 @@ class Stream final : public Origin,
   const PeerRights rights_;
 
   Mutex mu_;
-  StreamPort* port_ ABSL_GUARDED_BY(mu_) = nullptr;  // null before Begin and after OnEnded
+  Port* port_ ABSL_GUARDED_BY(mu_) = nullptr;  // null before Begin and after OnEnded
   FrameQueue unsent_ ABSL_GUARDED_BY(mu_);
   size_t owed_calls_ ABSL_GUARDED_BY(mu_) = 0;  // requests of the peer whose reply is to come
   size_t owed_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these requests
@@ -129,8 +118,7 @@ class Stream final : public Origin,
   bool gone_ ABSL_GUARDED_BY(mu_) = false;    // OnEnded came
   grpc::Status status_ ABSL_GUARDED_BY(mu_);
 
-  grpc::ByteBuffer read_;   // gRPC's between Read and OnRead
-  grpc::ByteBuffer write_;  // gRPC's between Write and OnWritten
+  grpc::ByteBuffer read_;  // gRPC's between Read and OnRead
 };
 
 // As Caller::Send; `stream` may be null: there is no connection.

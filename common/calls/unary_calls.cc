@@ -4,9 +4,10 @@
 #include <utility>
 #include "common/calls/grpc_bytes.h"
 #include "common/calls/methods.h"
+#include "common/calls/polled_call.h"
+#include "common/calls/poller.h"
 #include "common/calls/serving.h"
 #include "common/check.h"
-#include "common/tsan.h"
 
 namespace openefs::calls {
 namespace {
@@ -20,34 +21,40 @@ absl::Status ErrorOf(const grpc::Status& status) {
 
 }  // namespace
 
-struct UnaryCalls::Call {
-  uint64_t id = 0;
+struct UnaryCalls::Call final : PolledCall {
+  Call(std::shared_ptr<UnaryCalls> calls, uint64_t call_id) : all(std::move(calls)), id(call_id) {}
+
+  void Start(grpc::GenericStub& stub, const char* path, const grpc::ByteBuffer& request) {
+    reader = stub.PrepareUnaryCall(&context, path, request, Poller::OfProcess().queue());
+    reader->StartCall();
+    reader->Finish(&reply, &status, LastTag());
+  }
+  void OnDone() override { all->OnEnded(*this); }
+
+  const std::shared_ptr<UnaryCalls> all;
+  const uint64_t id;
   grpc::ClientContext context;
-  grpc::ByteBuffer request;
+  std::unique_ptr<grpc::GenericClientAsyncResponseReader> reader;  // lies in the context's memory
   grpc::ByteBuffer reply;
+  grpc::Status status;
 };
 
 void UnaryCalls::Start(grpc::GenericStub& stub, Frame request, int64_t timeout_ms) {
   OPENEFS_CHECK(request.message.payload.empty());
-  const auto call = std::make_shared<Call>();
-  call->id = request.call_id;
+  auto* const call = new Call(shared_from_this(), request.call_id);
   call->context.set_deadline(gpr_time_from_millis(timeout_ms, GPR_TIMESPAN));
-  call->request = ToGrpc({Buffer::FromString(std::move(request.message.header))});
   MutexLock lock(mu_);
-  under_way_.insert(call.get());
-  TsanRelease(&kTsanNetwork);
-  stub.UnaryCall(&call->context, PathOf(static_cast<Method>(request.method)), {}, &call->request,
-                 &call->reply, [self = shared_from_this(), call](const grpc::Status& status) {
-                   self->OnEnded(*call, status);
-                 });
+  under_way_.insert(call);
+  call->Start(stub, PathOf(static_cast<Method>(request.method)),
+              ToGrpc({Buffer::FromString(std::move(request.message.header))}));
 }
 
-void UnaryCalls::OnEnded(Call& call, const grpc::Status& status) {
+void UnaryCalls::OnEnded(Call& call) {
   {
     MutexLock lock(mu_);
     under_way_.erase(&call);
   }
-  if (!status.ok()) return pending_->OnReplies({ReplyFrame(call.id, ErrorOf(status))});
+  if (!call.status.ok()) return pending_->OnReplies({ReplyFrame(call.id, ErrorOf(call.status))});
   Message reply;
   for (const Buffer& piece : FromGrpc(call.reply)) reply.header += piece.view();
   pending_->OnReplies({ReplyFrame(call.id, std::move(reply))});

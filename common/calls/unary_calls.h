@@ -23,7 +23,7 @@ class UnaryCalls : public std::enable_shared_from_this<UnaryCalls> {
  private:
   struct Call;
 
-  void OnEnded(Call& call, const grpc::Status& status);
+  void OnEnded(Call& call);
 
   const std::shared_ptr<PendingCalls> pending_;
 

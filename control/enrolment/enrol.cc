@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "common/calls/channel.h"
 #include "common/calls/security.h"
+#include "common/random.h"
 #include "common/stop_signal.h"
 #include "common/tls/authority.h"
 #include "proto/enrolment.pb.h"
@@ -16,6 +17,11 @@ namespace {
 // The cluster may elect a leader meanwhile. Less than how long a host without a certificate is
 // listened to (common/calls/server.cc).
 constexpr int64_t kAnswerMs = 20'000;
+
+// A node enrols few hosts at a time, and tells the others ABORTED. They ask again for a minute or
+// so.
+constexpr int kMostTries = 120;
+constexpr uint64_t kLongestPauseMs = 1'000;
 
 struct Asked {
   pb::EnrolRequest request;
@@ -57,6 +63,17 @@ absl::StatusOr<pb::EnrolReply> Ask(const std::string& member, const calls::Secur
   return absl::InternalError("the answer does not parse");
 }
 
+absl::StatusOr<pb::EnrolReply> AskInTurn(const std::string& member,
+                                         const calls::SecurityPtr& security,
+                                         const std::string& request) {
+  for (int tries = 1;; ++tries) {
+    absl::StatusOr<pb::EnrolReply> reply = Ask(member, security, request);
+    if (!absl::IsAborted(reply.status())) return reply;
+    if (tries == kMostTries) return absl::UnavailableError(reply.status().message());
+    (void)StopSignal().Sleep(static_cast<int64_t>(SystemRandom::Get()->Next64() % kLongestPauseMs));
+  }
+}
+
 absl::StatusOr<Enrolled> Finish(const HostRequest& host, Asked asked, const pb::EnrolReply& reply) {
   if (reply.roles_size() != asked.request.roles_size()) {
     return absl::InternalError("the answer is for another request");
@@ -86,7 +103,7 @@ absl::StatusOr<Enrolled> Enrol(const JoinToken& token, const HostRequest& reques
   std::vector<std::string> reasons;
   for (const std::string& member : token.members) {
     const absl::StatusOr<pb::EnrolReply> reply =
-        Ask(member, security, asked->request.SerializeAsString());
+        AskInTurn(member, security, asked->request.SerializeAsString());
     if (reply.ok()) return Finish(request, *std::move(asked), *reply);
     const bool elsewhere = absl::IsUnavailable(reply.status()) ||
                            absl::IsDeadlineExceeded(reply.status()) ||

@@ -140,7 +140,7 @@ void EnrolmentService::Add(calls::ReplyCallback reply,
   WorkerPool::Job job = [this, reply = std::move(reply),
                          answer = std::move(answer)](bool run) mutable {
     if (stop_->Stopped()) return reply(absl::UnavailableError("this metadata node stops"));
-    if (!run) return reply(absl::ResourceExhaustedError("too many hosts join at once; try again"));
+    if (!run) return reply(absl::AbortedError("too many hosts join at once; try again"));
     absl::StatusOr<std::string> bytes = answer();
     if (!bytes.ok()) return reply(bytes.status());
     reply(calls::Message{*std::move(bytes), {}});

@@ -121,8 +121,9 @@ TEST_CASE("every cell of the table of who may call what") {
   const std::unique_ptr<Server> server = Serve(server_files.Load());
   std::map<Method, std::string> found;
   const auto ask = [&](const SecurityPtr& security) {
-    const auto channel = MakeChannel(AddressOf(*server), nullptr, {security, Role::kMetadata, 2});
     for (const Method method : kMethods) {
+      const auto channel =
+          MakeChannel(AddressOf(*server), nullptr, {security, Role::kMetadata, 2, method});
       const absl::Status answer = CallOnce(*channel, method);
       if (!answer.ok()) CHECK(answer.code() == absl::StatusCode::kPermissionDenied);
       found[method] += answer.ok() ? 'y' : '-';
@@ -151,7 +152,7 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
     INFO(answer.ToString());
     CHECK(answer.code() == absl::StatusCode::kPermissionDenied);
     CHECK(answer.message().find(why) != std::string::npos);
-    CHECK(Refused("certificate") == before + 1);
+    CHECK(Refused("certificate") > before);
     // Only some lines a second get there, and earlier refusals may have had them.
     while (!log.Has("common.calls.refused peer=")) {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -180,6 +181,24 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
     return LoadSecurity(both).value();
   };
   refuse(stranger(NewAuthority(), caller), "certificate is of another authority");
+}
+
+TEST_CASE("a channel that was refused gets through once its certificate is renewed") {
+  const Credential authority = NewAuthority();
+  const Member server_files(authority, kServer);
+  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const Identity caller{kTestCluster, "az-a", Role::kMetadata, 1};
+  Member late(authority, caller);
+  late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 2);
+  const SecurityPtr security = late.Load();
+  std::this_thread::sleep_for(std::chrono::milliseconds(3'100));
+  const auto channel = MakeChannel(AddressOf(*server), nullptr, {security, Role::kMetadata, 2});
+  CHECK_FALSE(CallOnce(*channel, Method::kMetadataExecute).ok());
+  late.Write(authority, caller, tls::InAnHour());
+  // ctest ends it if it never comes.
+  while (!CallOnce(*channel, Method::kMetadataExecute).ok()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
 }
 
 TEST_CASE("a channel speaks to nobody but the node that it was made for") {

@@ -100,18 +100,23 @@ TEST_CASE("strangers are heard as far as a host needs that enrols") {
 
 TEST_CASE("one host without certificates leaves room for others") {
   Enrolling server;
-  std::vector<std::shared_ptr<Channel>> streams;
-  for (int i = 0; i < 3; ++i) {
-    streams.push_back(server.Connect(Method::kMetadataExecute));
-    while (!streams.back()->IsUp()) std::this_thread::yield();
-  }
   const auto channel = server.Connect();
-  for (int i = 0; i < 5; ++i) {
+  for (int i = 0; i < 3; ++i) {
     channel->Call(Method::kEnrol, {std::string(kHeldBytes, 'x'), {}}, 60'000, [](const auto&) {});
   }
-  server.AwaitHeld(5);
+  server.AwaitHeld(3);
   CHECK_THAT(Enrol(*channel, 10).ToString(), Catch::Contains("too many hosts"));
-  CHECK_FALSE(Enrol(*server.Connect(Method::kMetadataExecute), 10).ok());
+  CHECK_FALSE(Enrol(*server.Connect(), 10).ok());
+}
+
+// Refusals of its frames would pile up if it did not read them.
+TEST_CASE("a stranger gets no stream") {
+  const Enrolling server;
+  const auto channel = server.Connect(Method::kMetadataExecute);
+  const absl::Status refused = Enrol(*channel, 10);
+  CHECK(absl::IsPermissionDenied(refused));
+  CHECK(WasNotSent(refused));
+  CHECK_FALSE(channel->IsUp());
 }
 
 // A MiB of it could be a GiB when it is read.

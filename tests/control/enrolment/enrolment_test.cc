@@ -247,7 +247,7 @@ TEST_CASE("hosts join a cluster whose NFS clients trust an authority from before
 TEST_CASE("hosts that join at the same time are different nodes") {
   Cluster cluster;
   const JoinToken token = cluster.NewToken();
-  std::vector<NodeId> ids(4);
+  std::vector<NodeId> ids(8);
   std::vector<std::thread> hosts;
   for (NodeId& id : ids) {
     hosts.emplace_back([&] {
@@ -257,7 +257,7 @@ TEST_CASE("hosts that join at the same time are different nodes") {
   }
   for (std::thread& host : hosts) host.join();
   std::sort(ids.begin(), ids.end());
-  CHECK(ids == std::vector<NodeId>{1, 2, 3, 4});
+  CHECK(ids == std::vector<NodeId>{1, 2, 3, 4, 5, 6, 7, 8});
 }
 
 TEST_CASE("tokens end, are revoked, and are not guessed") {
