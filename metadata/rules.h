@@ -100,7 +100,18 @@ inline constexpr uint32_t kRulesFreePurge = 13;
 // A slot of NFSv4.0 keeps the results of several requests (metadata/ops/slot_row.h).
 inline constexpr uint32_t kRulesReplayRows = 13;
 
+// A migration sends opens and lock states before its seal, and without their indices.
+inline constexpr uint32_t kRulesEarlyStates = 14;
+// A recall begins anew under a new leader, and a file rests for a lease after its recall is over.
+inline constexpr uint32_t kRulesWholeRecalls = 14;
+// A lapsed client makes room in a file that has as many lock ranges as it may.
+inline constexpr uint32_t kRulesRoomForLocks = 14;
+// The record of an NFSv4.0 owner says whether its first OPEN has failed.
+inline constexpr uint32_t kRulesFailedOwners = 14;
+// The rows of steps never put the counter of state ids back.
+inline constexpr uint32_t kRulesRisingCounter = 14;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesSkippedSeqids;
+inline constexpr uint32_t kNewestRules = kRulesEarlyStates;
 
 }  // namespace openefs::metadata

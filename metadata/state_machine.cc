@@ -38,6 +38,7 @@ void ApplyEntry(Transaction& txn, ApplyEnvironment& environment, const pb::Metad
                                              entry.lapsed_clients().end());
   environment.lapsed_clients = &lapsed;
   environment.random_state = entry.random_seed();
+  environment.leading_since_ms = entry.leading_since_ms();
   for (int i = 0; i < entry.segments_size(); ++i) {
     pb::SegmentResponse* response =
         proposal != nullptr ? &proposal->responses[static_cast<size_t>(i)]
@@ -174,7 +175,7 @@ absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
 bool MetadataStateMachine::TakeSteps(Transaction& txn, uint64_t term,
                                      const pb::MetadataEntry& entry) {
   if (!entry.has_unlogged()) return true;
-  if (!TakeUnlogged(txn, term, entry.unlogged())) return false;
+  if (!TakeUnlogged(txn, rules(), term, entry.unlogged())) return false;
   steps_term_ = term;
   steps_last_ = entry.unlogged().last();
   return true;

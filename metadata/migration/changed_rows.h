@@ -1,5 +1,6 @@
 // While a file system leaves a group it is still served. The group notes which of its rows change,
-// so that they are sent again.
+// so that they are sent again. The group at which it arrives notes the opens and lock states that
+// it takes: they come before their clients, so no walk would find them if they had to go again.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +11,14 @@
 
 namespace openefs::metadata {
 
-// The file system of a row that is sent while clients work; 0 for other rows and malformed keys.
-// Rows of clients are not among them: OPEN and CLOSE change those beside the log, so they are sent
-// once, after the seal.
+// The file system of a row of files; 0 for rows of clients, other rows and malformed keys.
 FileSystemId FileSystemOfRow(const Transaction& txn, absl::string_view key);
 
 void NoteChangedRow(Transaction& txn, FileSystemId fs, absl::string_view key);
 
-// Notes the rows of `fs` that have changed since `mark`. It touches at most twice as many rows.
-void NoteChangedRows(Transaction& txn, FileSystemId fs, size_t mark);
+// Notes the rows of files, opens and lock states of `fs` that have changed since `mark`. It touches
+// at most twice as many rows. A step cannot write a note, so OPEN and CLOSE go through the log
+// then.
+void NoteChangedRows(Transaction& txn, uint32_t rules, FileSystemId fs, size_t mark);
 
 }  // namespace openefs::metadata

@@ -2,10 +2,13 @@
 
 #include <string>
 
+#include "absl/strings/match.h"
 #include "metadata/migration/changed_rows.h"
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/state_table.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/check/row_form.h"
 #include "metadata/store/keys.h"
@@ -101,6 +104,24 @@ pb::FsError TakeDelegationCounts(Transaction& txn, const MovedRow& row) {
   return pb::FS_OK;
 }
 
+bool IsEarlyState(const OperationContext& context, absl::string_view key) {
+  return context.environment.rules >= kRulesEarlyStates && key.size() == keys::State(0).size() &&
+         absl::StartsWith(key, keys::Prefix(keys::kClusterWide, KeyTag::kState));
+}
+
+// It may have come before, and changed or ended since.
+pb::FsError TakeState(OperationContext& context, FileSystemId fs, const MovedRow& row) {
+  DropMovedState(context, fs, row.key());
+  if (row.removed()) return pb::FS_OK;
+  HeldState state{.id = IdsOf(row.key()).U64(), .record = {}};
+  if (!ParseRecord(row.value(), &state.record)) return pb::FS_INVAL;
+  if (state.record.file().fs_id() != fs) return pb::FS_INVAL;
+  if (!IsFreeStateId(context.txn, row.key())) return pb::FS_EXIST;
+  AdoptState(context.txn, state);
+  NoteChangedRow(context.txn, fs, row.key());
+  return pb::FS_OK;
+}
+
 pb::FsError Derive(OperationContext& context, FileSystemId fs, const MovedRow& row) {
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
@@ -129,6 +150,7 @@ pb::FsError TakeMovedRow(OperationContext& context, FileSystemId fs, const Moved
   if (TagOf(key) == KeyTag::kRepairQueue && KeyReader(key).U64() == keys::kClusterWide) {
     return TakeRepair(context.txn, fs, row);
   }
+  if (IsEarlyState(context, key)) return TakeState(context, fs, row);
   const bool is_of_files = FileSystemOfRow(context.txn, key) == fs;
   if (!is_of_files && (row.removed() || !IsRowOfClients(fs, key))) return pb::FS_INVAL;
   if (row.removed()) {
@@ -138,6 +160,14 @@ pb::FsError TakeMovedRow(OperationContext& context, FileSystemId fs, const Moved
   if (const pb::FsError error = Derive(context, fs, row); error != pb::FS_OK) return error;
   context.txn.Put(key, row.value());
   return pb::FS_OK;
+}
+
+void DropMovedState(OperationContext& context, FileSystemId fs, const std::string& key) {
+  if (!IsEarlyState(context, key)) return;
+  HeldState state{.id = IdsOf(key).U64(), .record = {}};
+  if (context.txn.GetRecord(key, &state.record) && state.record.file().fs_id() == fs) {
+    ForgetState(context.txn, state);
+  }
 }
 
 void DropMovedRow(OperationContext& context, const std::string& key) {

@@ -1,7 +1,7 @@
 // Rows of a file system that the group does not serve come and go here. What the group derives from
 // them is kept in step: references of blobs, the orders of repairs and of kept orphans, owners and
-// counts of clients. No blob is ever queued to be collected on that account, because another
-// group's files use it.
+// counts of clients, indices of states. No blob is ever queued to be collected on that account,
+// because another group's files use it.
 #pragma once
 
 #include "common/ids.h"
@@ -19,5 +19,8 @@ namespace openefs::metadata {
 
 // Removes a row that a walk has found. Nothing happens if it is not there any more.
 void DropMovedRow(OperationContext& context, const std::string& key);
+
+// Removes the row with its indices, if it is an open or a lock state of `fs`.
+void DropMovedState(OperationContext& context, FileSystemId fs, const std::string& key);
 
 }  // namespace openefs::metadata

@@ -16,14 +16,15 @@ constexpr uint32_t kNextClient = 0;
 constexpr uint32_t kFirstOfClient = 1;
 constexpr uint32_t kIndicesByFile = 100;
 
+// Parts of the walk over states.
+constexpr uint32_t kAllStatesFound = 1;
+
 // No row has this tag, and every other one is lower.
 constexpr auto kBehindAllTags = static_cast<KeyTag>(0xFF);
 
-template <typename Record>
-Record Parsed(absl::string_view key, absl::string_view value) {
-  Record record;
-  if (!ParseRecord(value, &record)) CorruptRecord(key);
-  return record;
+bool IsIndexOfStates(KeyTag tag) {
+  return tag == KeyTag::kStateByClient || tag == KeyTag::kStateByOwner ||
+         tag == KeyTag::kStateOfOwner || tag == KeyTag::kStateByFile;
 }
 
 uint64_t LastNumberOf(absl::string_view key) {
@@ -70,21 +71,22 @@ void RowGatherer::AddIfThere(const std::string& key) {
 void RowGatherer::AddState(uint64_t id) {
   AddAlone(keys::State(id));
   const MovedRow& row = *batch_.rows().rbegin();
-  const auto state = Parsed<pb::StateRecord>(row.key(), row.value());
+  const auto state = ParseStored<pb::StateRecord>(row.key(), row.value());
   if (state.kind() == pb::StateRecord::LOCK) Put(keys::LockStateByOpen(state.open_state(), id), "");
 }
 
 void RowGatherer::AddDelegation(uint64_t id) {
   AddAlone(keys::Delegation(id));
   const MovedRow& row = *batch_.rows().rbegin();
-  const uint64_t until_ms = Parsed<pb::DelegationRecord>(row.key(), row.value()).recall_until_ms();
+  const uint64_t until_ms =
+      ParseStored<pb::DelegationRecord>(row.key(), row.value()).recall_until_ms();
   if (until_ms != 0) AddIfThere(keys::Recall(until_ms, id));
 }
 
 void RowGatherer::AddDependents(absl::string_view key, absl::string_view value) {
   switch (TagOf(key)) {
     case KeyTag::kExtent:
-      if (const auto extent = Parsed<pb::ExtentRecord>(key, value); extent.has_blob()) {
+      if (const auto extent = ParseStored<pb::ExtentRecord>(key, value); extent.has_blob()) {
         AddIfThere(keys::Repair(FromProto(extent.blob().id())));
       }
       return;
@@ -93,7 +95,7 @@ void RowGatherer::AddDependents(absl::string_view key, absl::string_view value) 
     case KeyTag::kDelegationByClient:
       return AddDelegation(LastNumberOf(key));
     case KeyTag::kStateOwner:
-      if (const uint64_t closed = Parsed<pb::StateOwnerRecord>(key, value).closed_state()) {
+      if (const uint64_t closed = ParseStored<pb::StateOwnerRecord>(key, value).closed_state()) {
         AddIfThere(keys::ClosedState(closed));
       }
       return;
@@ -107,7 +109,7 @@ bool RowGatherer::WalkRanges(absl::Span<const Range> ranges, uint32_t first_part
   for (size_t i = position->part() - first_part; i < ranges.size(); ++i) {
     const std::string begin =
         position->after().empty() ? ranges[i].begin : position->after() + '\0';
-    for (auto it = txn_.Scan(begin, ranges[i].end); it->Valid(); it->Next()) {
+    for (auto it = txn_.Scan(begin, std::max(begin, ranges[i].end)); it->Valid(); it->Next()) {
       if (IsFull()) return false;
       Put(it->Key(), it->Value());
       AddDependents(it->Key(), it->Value());
@@ -133,13 +135,28 @@ bool RowGatherer::WalkFiles(pb::WalkPosition* position) {
   return WalkRanges(ranges, 0, position);
 }
 
+// No index has the lock states of a file system, so the walk looks at all states of the group.
+bool RowGatherer::WalkStates(pb::WalkPosition* position) {
+  if (position->part() == kAllStatesFound) return true;
+  const Range states = Under(keys::Prefix(keys::kClusterWide, KeyTag::kState));
+  const std::string begin = std::max(states.begin, position->after() + '\0');
+  for (auto it = txn_.Scan(begin, states.end); it->Valid(); it->Next()) {
+    if (IsFull()) return false;
+    const auto state = ParseStored<pb::StateRecord>(it->Key(), it->Value());
+    if (state.file().fs_id() == fs_) Put(it->Key(), it->Value());
+    position->set_after(it->Key().data(), it->Key().size());
+  }
+  position->set_part(kAllStatesFound);
+  return true;
+}
+
 // False: the batch is full.
 bool RowGatherer::BeginNextClient(pb::WalkPosition* position) {
   const std::string end = PrefixEnd(keys::Prefix(keys::kClusterWide, KeyTag::kClient));
   for (auto it = txn_.Scan(keys::Client(position->client_id()) + '\0', end); it->Valid();
        it->Next()) {
     if (IsFull()) return false;
-    auto client = Parsed<pb::ClientRecord>(it->Key(), it->Value());
+    auto client = ParseStored<pb::ClientRecord>(it->Key(), it->Value());
     position->set_client_id(client.client_id());
     if (FileSystemOfClient(txn_, client) != fs_) continue;
     client.set_fs_id(fs_);
@@ -152,7 +169,12 @@ bool RowGatherer::BeginNextClient(pb::WalkPosition* position) {
   return true;
 }
 
-bool RowGatherer::WalkClients(pb::WalkPosition* position) {
+bool RowGatherer::WalkClients(States states, pb::WalkPosition* position) {
+  // A range that is left out keeps its place, because the position counts the ranges.
+  const auto range = [states](std::string prefix) {
+    const bool is_left_out = states == States::kLeftOut && IsIndexOfStates(TagOf(prefix));
+    return is_left_out ? Range{prefix, prefix} : Under(std::move(prefix));
+  };
   // Session ids begin with their client's id, so its sessions and slots are ranges too.
   constexpr KeyTag kByClient[] = {
       KeyTag::kSession,          KeyTag::kSessionByClient, KeyTag::kSlot,
@@ -166,15 +188,15 @@ bool RowGatherer::WalkClients(pb::WalkPosition* position) {
     }
     std::vector<Range> ranges;
     for (const KeyTag tag : kByClient) {
-      ranges.push_back(Under(KeyBuilder(keys::kClusterWide, tag).U64(position->client_id())));
+      ranges.push_back(range(KeyBuilder(keys::kClusterWide, tag).U64(position->client_id())));
     }
     const std::string& address = position->replay_address();
     if (!address.empty()) ranges.push_back(Under(keys::ReplaysOfAddress(address)));
     if (!WalkRanges(ranges, kFirstOfClient, position)) return false;
     position->set_part(kNextClient);
   }
-  const std::array<Range, 2> indices = {Under(keys::Prefix(fs_, KeyTag::kStateByFile)),
-                                        Under(keys::Prefix(fs_, KeyTag::kDelegationByFile))};
+  const std::array<Range, 2> indices = {range(keys::Prefix(fs_, KeyTag::kStateByFile)),
+                                        range(keys::Prefix(fs_, KeyTag::kDelegationByFile))};
   return WalkRanges(indices, kIndicesByFile, position);
 }
 

@@ -1,5 +1,5 @@
 // Finds all rows of a file system in its group, a batch at a time. A migration sends them, and
-// afterwards drops them, by the same two walks.
+// afterwards drops them, by the same walks.
 #pragma once
 
 #include <algorithm>
@@ -39,11 +39,14 @@ class RowGatherer {
   // The same, followed by the rows that no walk meets but through this one.
   void Add(absl::string_view key);
 
-  // Both go on from `position` until the batch is full, and return true at the end of the walk.
-  // Names, inodes, extents, locks, meters, and the file system's parts of the queues.
+  // The walks go on from `position` until the batch is full, and return true at the end of the
+  // walk. Names, inodes, extents, locks, meters, and the file system's parts of the queues.
   [[nodiscard]] bool WalkFiles(pb::WalkPosition* position);
+  // The records of its opens and lock states, without their indices.
+  [[nodiscard]] bool WalkStates(pb::WalkPosition* position);
   // The file system's clients, each with its record first and then all that it has.
-  [[nodiscard]] bool WalkClients(pb::WalkPosition* position);
+  enum class States { kWithIndices, kLeftOut };
+  [[nodiscard]] bool WalkClients(States states, pb::WalkPosition* position);
 
  private:
   struct Range {

@@ -8,13 +8,17 @@ namespace openefs::metadata {
 namespace {
 
 // True: none is left.
-bool DropNotes(OperationContext& context, FileSystemId fs, pb::TransferRecord* transfer) {
+bool DropNotes(OperationContext& context, FileSystemId fs, bool is_gone,
+               pb::TransferRecord* transfer) {
   Transaction& txn = context.txn;
   const int most = BatchRows(context.environment);
   const std::string prefix = keys::ChangedRow(fs, "");
   const std::vector<std::string> notes =
       FirstKeys(txn, prefix + transfer->changed_after(), PrefixEnd(prefix), most);
-  for (const std::string& note : notes) txn.Delete(note);
+  for (const std::string& note : notes) {
+    if (is_gone) DropMovedState(context, fs, note.substr(prefix.size()));
+    txn.Delete(note);
+  }
   if (!notes.empty()) transfer->set_changed_after(notes.back().substr(prefix.size()));
   return std::ssize(notes) < most;
 }
@@ -24,7 +28,8 @@ bool DropFileSystem(OperationContext& context, FileSystemId fs, pb::TransferReco
   pb::RowBatch batch;
   RowGatherer rows(context, fs, &batch);
   const bool done =
-      rows.WalkClients(transfer->mutable_clients()) && rows.WalkFiles(transfer->mutable_files());
+      rows.WalkClients(RowGatherer::States::kWithIndices, transfer->mutable_clients()) &&
+      rows.WalkFiles(transfer->mutable_files());
   for (const MovedRow& row : batch.rows()) DropMovedRow(context, row.key());
   return done;
 }
@@ -42,9 +47,9 @@ pb::FsError DropRowsOp::Apply(OperationContext& context, const Request& request,
     return pb::FS_STALE;
   }
   pb::TransferRecord transfer;
-  const bool done =
-      !txn.GetRecord(keys::Transfer(fs), &transfer) ||
-      (DropNotes(context, fs, &transfer) && (!is_gone || DropFileSystem(context, fs, &transfer)));
+  const bool done = !txn.GetRecord(keys::Transfer(fs), &transfer) ||
+                    (DropNotes(context, fs, is_gone, &transfer) &&
+                     (!is_gone || DropFileSystem(context, fs, &transfer)));
   if (done) {
     txn.Delete(keys::Transfer(fs));
   } else {

@@ -57,6 +57,19 @@ pb::FsError FindKnownHolder(const OperationContext& context, const pb::Lock& req
   return pb::FS_OK;
 }
 
+// In a file that has as many ranges as it may, those of a lapsed client are in everybody's way.
+void MakeRoom(OperationContext& context, std::vector<HeldRange>* ranges, RangeRemover* remover) {
+  constexpr size_t kMostNewRanges = 2;  // a lock within one of the other type
+  if (context.environment.rules < kRulesRoomForLocks) return;
+  if (ranges->size() + kMostNewRanges <= kMaxLockRangesPerFile) return;
+  for (const HeldRange& held : *ranges) {
+    const uint64_t client = held.client_id;
+    if (!YieldIfLapsed(context, client, remover)) continue;
+    std::erase_if(*ranges, [client](const HeldRange& one) { return one.client_id == client; });
+    return;
+  }
+}
+
 // Looks for a lock in the way. Those of lapsed clients yield.
 pb::FsError CheckConflict(OperationContext& context, const pb::Lock& request, ByteRange range,
                           const std::string& owner, std::vector<HeldRange>* ranges,
@@ -79,7 +92,7 @@ pb::FsError CheckConflict(OperationContext& context, const pb::Lock& request, By
     }
     gone.insert(held->client_id);
   }
-  if (gone.empty()) return pb::FS_OK;
+  if (gone.empty()) MakeRoom(context, ranges, &remover);
   std::erase_if(*ranges, [&gone](const HeldRange& held) { return gone.contains(held.client_id); });
   return pb::FS_OK;
 }

@@ -194,6 +194,9 @@ class Turn {
     if (context_.environment.rules >= kRulesSkippedSeqids) {
       record.set_first_state(known_.has_value() ? known_->first_state() : NextStateId(txn));
     }
+    record.set_has_no_open(context_.environment.rules >= kRulesFailedOwners &&
+                           !record.confirmed() && operation_.has_open() &&
+                           result.error() != pb::FS_OK);
     if (operation_.has_close() && result.error() == pb::FS_OK) KeepClosed(&record);
     PutStateOwner(txn, owner_, record);
     // A lock-owner has a record as long as it has lock states.
@@ -218,12 +221,13 @@ class Turn {
   // RFC 7530 16.18.5: an OPEN before the first one was confirmed. That one was a late copy, and
   // what it opened is closed.
   pb::FsError BeginAnew() {
+    context_.owner_is_new = true;
+    if (known_->has_no_open()) return pb::FS_OK;  // a step could not look for them
     for (const uint64_t id : StatesOf(context_.txn, owner_, 1)) {
       HeldState open{id, {}};
       OPENEFS_CHECK(context_.txn.GetRecord(keys::State(id), &open.record));
       OPENEFS_CHECK(RemoveOpen(context_, open, OpenEnd::kClosed));  // nobody can lock by it
     }
-    context_.owner_is_new = true;
     return pb::FS_OK;
   }
 

@@ -393,7 +393,7 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
     CollectLeftBlobs(txn, environment, request);
   }
   if (const FileSystemId leaving = LeavingFileSystem(txn, environment)) {
-    NoteChangedRows(txn, leaving, mark);
+    NoteChangedRows(txn, environment.rules, leaving, mark);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include "metadata/migration/changed_rows.h"
 #include "metadata/migration/row_walk.h"
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/residence.h"
 #include "metadata/store/blobs.h"
@@ -19,6 +20,7 @@ class Sender {
          pb::RowBatch* batch)
       : txn_(context.txn),
         fs_(fs),
+        has_early_states_(context.environment.rules >= kRulesEarlyStates),
         transfer_(*transfer),
         batch_(*batch),
         rows_(context, fs, batch) {}
@@ -28,12 +30,14 @@ class Sender {
     const bool has_scanned = transfer_.scan_batches() != 0;
     // The scan gets on, however fast rows change.
     const bool drained = AddChanged(has_scanned ? 1 : 2);
-    if (!has_scanned && rows_.WalkFiles(transfer_.mutable_files())) {
-      transfer_.set_scan_batches(transfer_.batch());
-    }
-    transfer_.set_caught_up(drained && transfer_.scan_batches() != 0);
+    const bool found_all = (has_scanned || rows_.WalkFiles(transfer_.mutable_files())) &&
+                           (!has_early_states_ || rows_.WalkStates(transfer_.mutable_states()));
+    if (found_all && !has_scanned) transfer_.set_scan_batches(transfer_.batch());
+    transfer_.set_caught_up(drained && found_all);
+    using States = RowGatherer::States;
+    const States states = has_early_states_ ? States::kLeftOut : States::kWithIndices;
     transfer_.set_last(is_sealed && transfer_.caught_up() &&
-                       rows_.WalkClients(transfer_.mutable_clients()));
+                       rows_.WalkClients(states, transfer_.mutable_clients()));
     transfer_.clear_keys();
     for (const MovedRow& row : batch_.rows()) transfer_.add_keys(row.key());
   }
@@ -73,6 +77,7 @@ class Sender {
 
   Transaction& txn_;
   const FileSystemId fs_;
+  const bool has_early_states_;
   pb::TransferRecord& transfer_;
   pb::RowBatch& batch_;
   RowGatherer rows_;
@@ -87,8 +92,27 @@ bool GoesAlong(const Transaction& txn, FileSystemId fs, const std::string& key) 
   return client.has_value() && client->fs_id() == fs;
 }
 
+// A state may be of a client that was removed. Then it goes before the seal.
+bool LabelHolder(Transaction& txn, FileSystemId fs, const MovedRow& row) {
+  if (row.removed()) return true;
+  const uint64_t id = ParseStored<pb::StateRecord>(row.key(), row.value()).client_id();
+  const std::optional<pb::ClientRecord> client = FindClient(txn, id);
+  if (!client.has_value() || client->fs_id() == fs) return true;
+  if (FileSystemOfClient(txn, *client) != fs) return false;
+  LabelClient(txn, fs, id);
+  return true;
+}
+
+bool HasOpensElsewhere(const Transaction& txn, FileSystemId fs, uint64_t client) {
+  const std::string all = keys::StatesOfOwners(client, pb::StateRecord::OPEN);
+  const std::string here = all + EncodeU64(fs);
+  return txn.Scan(all, here)->Valid() || txn.Scan(PrefixEnd(here), PrefixEnd(all))->Valid();
+}
+
 // From now on the row's blob or client says whose it is. False: the row ties two file systems.
-bool Label(Transaction& txn, FileSystemId fs, const MovedRow& row) {
+bool Label(OperationContext& context, FileSystemId fs, const MovedRow& row) {
+  Transaction& txn = context.txn;
+  const bool has_early_states = context.environment.rules >= kRulesEarlyStates;
   const absl::string_view ids = absl::string_view(row.key()).substr(kKeyPrefixBytes);
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
@@ -98,9 +122,10 @@ bool Label(Transaction& txn, FileSystemId fs, const MovedRow& row) {
       return true;
     case KeyTag::kClient:
       LabelClient(txn, fs, DecodeU64(ids));
-      return true;
+      return !has_early_states || !HasOpensElsewhere(txn, fs, DecodeU64(ids));
     case KeyTag::kState:
-      return GoesAlong<pb::StateRecord>(txn, fs, row.key());
+      return has_early_states ? LabelHolder(txn, fs, row)
+                              : GoesAlong<pb::StateRecord>(txn, fs, row.key());
     case KeyTag::kStateByFile:
       return GoesAlong<pb::StateRecord>(txn, fs,
                                         keys::State(DecodeU64(ids.substr(sizeof(InodeId)))));
@@ -147,7 +172,7 @@ pb::FsError SendRowsOp::Apply(OperationContext& context, const Request& request,
     return pb::FS_STALE;
   }
   for (const MovedRow& row : batch.rows()) {
-    if (!Label(txn, fs, row)) return pb::FS_XDEV;
+    if (!Label(context, fs, row)) return pb::FS_XDEV;
   }
   txn.PutRecord(keys::Transfer(fs), transfer);
   Describe(context.environment, transfer, &batch);

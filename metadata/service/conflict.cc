@@ -29,7 +29,7 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
     case pb::Operation::kApplyLifecycle:
-    // They touch rows of clients only while no step runs for their file system.
+    // No step changes the rows of clients that they touch (metadata/migration/changed_rows.h).
     case pb::Operation::kSendRows:
     case pb::Operation::kTakeRows:
     case pb::Operation::kDropRows:

@@ -93,6 +93,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
 
 void Group::OnLeader(uint64_t term) {
   clock_.Start(machine_.time_ns());
+  proposals_.BeginTerm();
   if (machine_.time_ns() == 0) {  // a new group: no entry may come before this one
     pb::Operation newest;
     newest.mutable_raise_rules()->set_version(parts_.first_rules ? parts_.first_rules()

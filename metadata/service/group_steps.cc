@@ -23,9 +23,9 @@ metrics::Counter* TriesThatEnded(const char* outcome) {
 }
 
 void Count(Outcome outcome) {
-  static const std::array<metrics::Counter*, 4> kCounters = {
-      TriesThatEnded("taken"), TriesThatEnded("wait"), TriesThatEnded("not_in_memory"),
-      TriesThatEnded("log")};
+  static const std::array<metrics::Counter*, 5> kCounters = {
+      TriesThatEnded("taken"), TriesThatEnded("wait"), TriesThatEnded("overtaken"),
+      TriesThatEnded("not_in_memory"), TriesThatEnded("log")};
   kCounters.at(static_cast<size_t>(outcome))->Add();
 }
 
@@ -47,9 +47,8 @@ void Group::TryStep(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, S
     });
   }
   Submit(std::move(done),
-         [this, request = std::move(request), bytes, tries](SegmentCallback done) mutable {
-           // Mostly the applier was only writing, and loading would make it flush for nothing.
-           if (tries % 2 == 1) LoadRowsOf(*request);
+         [this, request = std::move(request), bytes, tries, outcome](SegmentCallback done) mutable {
+           if (outcome == Outcome::kOnDisk) LoadRowsOf(*request);
            TryStep(std::move(request), bytes, std::move(done), tries + 1);
          });
 }

@@ -79,6 +79,7 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   pb::MetadataEntry entry;
   entry.set_wall_time_ns(static_cast<uint64_t>(clock_->WallNs()));
   entry.set_random_seed(random_->Next64());
+  entry.set_leading_since_ms(leading_since_ms_);
   bool minds_lapsed = false;  // the others need not carry the list
   for (const Waiting& waiting : batch) {
     minds_lapsed |= MindsLapsed(*waiting.request);

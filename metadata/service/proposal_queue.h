@@ -3,6 +3,7 @@
 // systems and clients take turns in them.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -57,6 +58,9 @@ class ProposalQueue {
         random_(random),
         unlogged_(unlogged) {}
 
+  // This node begins to lead. Its entries say since when.
+  void BeginTerm() { leading_since_ms_ = static_cast<uint64_t>(clock_->WallMs()); }
+
   // `done` runs exactly once, on any thread, possibly inside the call. Any thread.
   void Push(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, Done done);
 
@@ -89,6 +93,8 @@ class ProposalQueue {
   const Clock* const clock_;
   RandomSource* const random_;
   UnloggedRows* const unlogged_;
+
+  std::atomic<uint64_t> leading_since_ms_ = 0;
 
   mutable Mutex mu_;
   FairQueue<Waiting> queue_ ABSL_GUARDED_BY(mu_);

@@ -69,6 +69,13 @@ bool StandsForNoOpen(const pb::Stateid& stateid) {
   return kind == StateidClass::kAnonymous || kind == StateidClass::kBypass;
 }
 
+// A delegation that is granted is in the log first.
+bool OnlyFinds(const pb::Open& open) {
+  const bool finds = open.create_mode() == pb::Open::NO_CREATE ||
+                     (open.create_mode() == pb::Open::UNCHECKED && !open.attributes().has_size());
+  return finds && open.share_deny() == 0 && open.delegate_for_ms() == 0;
+}
+
 bool LooksAtLapsed(const pb::Operation& operation) {
   switch (operation.kind_case()) {
     case pb::Operation::kOpen:
@@ -114,17 +121,13 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
   if (IsReplayKey(request.slot()) && !IsCounted(request)) return false;
   const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;
-  const auto fits = [](const pb::Operation& operation) {
-    if (operation.has_close()) return true;
-    if (!operation.has_open()) return BytesToRead(operation) == 0;
-    const pb::Open& open = operation.open();
-    const bool finds = open.create_mode() == pb::Open::NO_CREATE ||
-                       (open.create_mode() == pb::Open::UNCHECKED && !open.attributes().has_size());
-    // A delegation that is granted is in the log first.
-    return finds && open.share_deny() == 0 && open.delegate_for_ms() == 0;
-  };
-  return request.has_slot() && rules >= since &&
-         std::all_of(request.operations().begin(), request.operations().end(), fits);
+  if (!request.has_slot() || rules < since) return false;
+  uint64_t bytes = 0;
+  for (const pb::Operation& operation : request.operations()) {
+    if (operation.has_open() && !OnlyFinds(operation.open())) return false;
+    if (!operation.has_open() && !operation.has_close()) bytes += BytesToRead(operation);
+  }
+  return bytes <= kLittleBytes;
 }
 
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {

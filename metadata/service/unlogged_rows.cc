@@ -172,8 +172,8 @@ UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Step apply,
   pb::UnloggedRows step;
   try {
     if (!Apply(apply, &step)) return Outcome::kLog;
-  } catch (const NotInMemory&) {
-    return Outcome::kNotInMemory;
+  } catch (const NotInMemory& miss) {
+    return miss.needs_disk ? Outcome::kOnDisk : Outcome::kOvertaken;
   } catch (const NeedsLog&) {
     return Outcome::kLog;
   }

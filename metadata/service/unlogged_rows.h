@@ -62,14 +62,15 @@ class UnloggedRows {
   void AfterLoggedSteps(Scope client, absl::AnyInvocable<void()> done);
 
   enum class Outcome {
-    kTaken,        // `held` runs once, with OK when a majority holds the step
-    kWait,         // it can be taken behind those that AfterLoggedSteps waits for
-    kNotInMemory,  // it needs what only the disk has, or what is being written
-    kLog,          // it must go through the log
+    kTaken,      // `held` runs once, with OK when a majority holds the step
+    kWait,       // it can be taken behind those that AfterLoggedSteps waits for
+    kOvertaken,  // the applier has written meanwhile
+    kOnDisk,     // it needs what only the disk has
+    kLog,        // it must go through the log
   };
+  using Step = absl::FunctionRef<bool(Transaction&, StepEnvironment&)>;
   // Runs `apply` as a step, unless that returns false. Unless it is taken, nothing has happened.
   // `held` may also hear what ReplicaNode::AppendVolatile says.
-  using Step = absl::FunctionRef<bool(Transaction&, StepEnvironment&)>;
   Outcome Run(const Scopes& scopes, Step apply, absl::AnyInvocable<void(absl::Status)> held);
 
   // The state as readers are to see it. From memory, as MetadataStateMachine::MemoryView; or whole.

@@ -34,6 +34,8 @@ struct ApplyEnvironment {
   uint32_t rules = UINT32_MAX;
   uint32_t raised_rules = 0;  // by this entry, for the next ones; 0: not
   const absl::flat_hash_set<uint64_t>* lapsed_clients = nullptr;  // may be null
+  // By the group's time. Before, the group may have had no leader; 0: not known.
+  uint64_t leading_since_ms = 0;
   // Clients that operations removed, for the leader's table of leases. Some may have been put back:
   // a failed operation is undone.
   std::vector<uint64_t> removed_clients;

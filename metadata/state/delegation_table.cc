@@ -125,6 +125,9 @@ void InsertDelegation(OperationContext& context, Delegation* delegation) {
 }
 
 void NoteRecall(Transaction& txn, uint64_t until_ms, Delegation delegation) {
+  if (const uint64_t before_ms = delegation.record.recall_until_ms()) {
+    txn.Delete(keys::Recall(before_ms, delegation.id));
+  }
   delegation.record.set_recall_until_ms(until_ms);
   txn.PutRecord(keys::Delegation(delegation.id), delegation.record);
   txn.Put(keys::Recall(until_ms, delegation.id), "");

@@ -33,8 +33,12 @@ void Revoke(OperationContext& context, const Delegation& delegation, Inode* inod
 // wait. A client that asks for itself knows better.
 bool IsQuiet(const OperationContext& context, const pb::Open& request, const Inode& inode) {
   const uint64_t now_ms = context.environment.WallMs();
-  // Recalled lately: the time stays when the last one was given back.
-  if (now_ms < inode.record.recall_until_ms()) return false;
+  // Recalled lately: the time stays when the last one was given back. Whoever waits needs time to
+  // come again after it, or a holder could take a new delegation just before, for ever.
+  const bool rests = context.environment.rules >= kRulesWholeRecalls;
+  const uint64_t rest_ms = rests ? request.delegate_for_ms() : 0;
+  const uint64_t until_ms = inode.record.recall_until_ms();
+  if (until_ms != 0 && now_ms < until_ms + rest_ms) return false;
   const uint64_t changed_ms = static_cast<uint64_t>(inode.record.ctime().seconds()) * kMsPerSecond;
   return request.wants_delegation() || now_ms >= changed_ms + request.delegate_for_ms();
 }
@@ -55,9 +59,19 @@ bool MayDelegate(const OperationContext& context, const pb::Open& request, const
          HasRoom(context, inode) && IsOnlyRead(context, inode.Ref());
 }
 
+// While the group had no leader, no front-end heard of the recall, and nothing could be given back.
+bool WasRecallInterrupted(const OperationContext& context, const Inode& inode) {
+  if (context.environment.rules < kRulesWholeRecalls) return false;
+  return std::ranges::any_of(DelegationsOfFile(context.txn, inode.Ref()),
+                             [&](const Delegation& one) {
+                               return one.record.recall_until_ms() <
+                                      context.environment.leading_since_ms + one.record.lease_ms();
+                             });
+}
+
 pb::FsError Yield(OperationContext& context, Inode* inode, bool spares_own) {
   const pb::InodeRecord& record = inode->record;
-  if (record.recall_until_ms() == 0) {
+  if (record.recall_until_ms() == 0 || WasRecallInterrupted(context, *inode)) {
     context.recalled_files.push_back(inode->Ref());
     return pb::FS_DELAY;
   }

@@ -118,14 +118,18 @@ std::vector<uint64_t> StatesOf(const Transaction& txn, const OwnerName& name, si
   return states;
 }
 
+std::string LinkOfOwner(const pb::StateRecord& state, uint64_t id) {
+  return StatesPrefix(OwnerOf(state)) + EncodeU64(id);
+}
+
 void LinkToOwner(Transaction& txn, const pb::StateRecord& state, uint64_t id) {
-  if (state.counted()) txn.PutUnused(StatesPrefix(OwnerOf(state)) + EncodeU64(id), "");
+  if (state.counted()) txn.PutUnused(LinkOfOwner(state, id), "");
 }
 
 void UnlinkFromOwner(Transaction& txn, const pb::StateRecord& state, uint64_t id) {
   if (!state.counted()) return;
   const OwnerName name = OwnerOf(state);
-  txn.Delete(StatesPrefix(name) + EncodeU64(id));
+  txn.Delete(LinkOfOwner(state, id));
   const bool is_lock_owner = name.kind == pb::StateRecord::LOCK;
   if (is_lock_owner && StatesOf(txn, name, 1).empty()) RemoveStateOwner(txn, name);
 }

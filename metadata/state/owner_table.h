@@ -36,6 +36,8 @@ std::vector<uint64_t> StatesOf(const Transaction& txn, const OwnerName& name, si
 // Keeps the index of an owner's states. With the last lock state its lock-owner goes.
 void LinkToOwner(Transaction& txn, const pb::StateRecord& state, uint64_t id);
 void UnlinkFromOwner(Transaction& txn, const pb::StateRecord& state, uint64_t id);
+// The key of the row that they write and remove.
+std::string LinkOfOwner(const pb::StateRecord& state, uint64_t id);
 
 // Removes the owners of a client that has no states any more. False: some are left, because that
 // was too much for one entry.

@@ -19,14 +19,29 @@ namespace {
 
 constexpr uint64_t kCounterStartMask = (uint64_t{1} << 62) - 1;
 
+std::string OwnersKeyOf(const pb::StateRecord& record) {
+  return keys::StateByOwner(record.client_id(), record.kind(), record.file().fs_id(),
+                            record.file().inode(), record.owner());
+}
+
+// The rows without a value that lead to a state, but for that of its denials.
+std::vector<std::string> LinksTo(const HeldState& state) {
+  const pb::StateRecord& record = state.record;
+  std::vector<std::string> links = {
+      keys::StateByClient(record.client_id(), state.id),
+      record.kind() == pb::StateRecord::OPEN
+          ? keys::StateByFile(record.file().fs_id(), record.file().inode(), state.id)
+          : keys::LockStateByOpen(record.open_state(), state.id)};
+  if (record.counted()) links.push_back(LinkOfOwner(record, state.id));
+  return links;
+}
+
 // Of a new state, whose id nothing had before.
 void PutIndices(Transaction& txn, const HeldState& state) {
   const pb::StateRecord& record = state.record;
   const pb::FileRef& file = record.file();
   txn.PutUnused(keys::StateByClient(record.client_id(), state.id), "");
-  txn.Put(keys::StateByOwner(record.client_id(), record.kind(), file.fs_id(), file.inode(),
-                             record.owner()),
-          EncodeU64(state.id));
+  txn.Put(OwnersKeyOf(record), EncodeU64(state.id));
   LinkToOwner(txn, record, state.id);
   if (record.kind() == pb::StateRecord::OPEN) {
     txn.PutUnused(keys::StateByFile(file.fs_id(), file.inode(), state.id), "");
@@ -43,8 +58,7 @@ void DeleteRecordAndIndices(Transaction& txn, const HeldState& state) {
   const pb::FileRef& file = record.file();
   txn.Delete(keys::State(state.id));
   txn.Delete(keys::StateByClient(record.client_id(), state.id));
-  txn.Delete(keys::StateByOwner(record.client_id(), record.kind(), file.fs_id(), file.inode(),
-                                record.owner()));
+  txn.Delete(OwnersKeyOf(record));
   UnlinkFromOwner(txn, record, state.id);
   if (record.kind() == pb::StateRecord::LOCK) {
     txn.Delete(keys::LockStateByOpen(record.open_state(), state.id));
@@ -236,6 +250,22 @@ void UpdateState(Transaction& txn, const HeldState& state) {
   } else if (txn.Contains(deny_key)) {
     txn.Delete(std::move(deny_key));
   }
+}
+
+void AdoptState(Transaction& txn, const HeldState& state) {
+  txn.PutRecord(keys::State(state.id), state.record);
+  txn.Put(OwnersKeyOf(state.record), EncodeU64(state.id));
+  for (std::string& link : LinksTo(state)) txn.Put(std::move(link), "");
+}
+
+// The owner's next state of the same file may have come already.
+void ForgetState(Transaction& txn, const HeldState& state) {
+  txn.Delete(keys::State(state.id));
+  std::string owners_key = OwnersKeyOf(state.record);
+  if (std::string id; txn.Get(owners_key, &id) && id == EncodeU64(state.id)) {
+    txn.Delete(std::move(owners_key));
+  }
+  for (std::string& link : LinksTo(state)) txn.Delete(std::move(link));
 }
 
 bool RemoveOpen(OperationContext& context, const HeldState& open, OpenEnd end) {

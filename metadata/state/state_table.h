@@ -44,6 +44,11 @@ pb::FsError InsertState(OperationContext& context, HeldState* state);
 // Writes a state back whose seqid, shares or lock count changed.
 void UpdateState(Transaction& txn, const HeldState& state);
 
+// For a migration, which brings counts, owners, denials and ranges as rows of their own: the record
+// comes or goes with the indices that lead to it. States may come and go in any order.
+void AdoptState(Transaction& txn, const HeldState& state);
+void ForgetState(Transaction& txn, const HeldState& state);
+
 enum class OpenEnd {
   kClosed,
   kLost,  // with its client's state: the client may want the file back

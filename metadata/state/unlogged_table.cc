@@ -28,9 +28,16 @@ uint64_t NextStep(const Transaction& txn, uint64_t term) {
   return position.term == term ? position.number + 1 : 1;
 }
 
-void PutRows(Transaction& txn, const pb::UnloggedRows& unlogged) {
+// A change of members skips ids as a term does. A step may have reserved its own before that was
+// applied, and they lie among the skipped ones.
+bool PutsCounterBack(const Transaction& txn, const pb::UnloggedRows::Row& row) {
+  return row.key() == keys::StateCounter() && row.value() < EncodeU64(NextStateId(txn));
+}
+
+void PutRows(Transaction& txn, uint32_t rules, const pb::UnloggedRows& unlogged) {
   for (const pb::UnloggedRows::Row& row : unlogged.rows()) {
     if (!IsUnloggedKey(row.key())) continue;  // no leader sends them
+    if (rules >= kRulesRisingCounter && PutsCounterBack(txn, row)) continue;
     if (row.removed()) {
       txn.Delete(row.key());
     } else {
@@ -43,7 +50,7 @@ void StorePosition(Transaction& txn, Position position) {
   txn.Put(keys::UnloggedPosition(), EncodeU64(position.term) + EncodeU64(position.number));
 }
 
-absl::Status TakeRecovered(Transaction& txn, absl::string_view data) {
+absl::Status TakeRecovered(Transaction& txn, uint32_t rules, absl::string_view data) {
   pb::RaftVolatileEntries recovered;
   if (!ParseRecord(data, &recovered)) {
     return absl::DataLossError("what was recovered from memory does not parse");
@@ -56,7 +63,7 @@ absl::Status TakeRecovered(Transaction& txn, absl::string_view data) {
     if (!ParseRecord(entry.data(), &step)) {
       return absl::DataLossError("a step recovered from memory does not parse");
     }
-    PutRows(txn, step);
+    PutRows(txn, rules, step);
     StorePosition(txn, {recovered.term(), next++});
   }
   return absl::OkStatus();
@@ -100,16 +107,17 @@ bool IsUnloggedKey(absl::string_view key) {
   }
 }
 
-bool TakeUnlogged(Transaction& txn, uint64_t term, const pb::UnloggedRows& unlogged) {
+bool TakeUnlogged(Transaction& txn, uint32_t rules, uint64_t term,
+                  const pb::UnloggedRows& unlogged) {
   if (unlogged.term() != term || unlogged.first() != NextStep(txn, term)) return false;
   if (unlogged.last() < unlogged.first()) return true;  // nothing new
-  PutRows(txn, unlogged);
+  PutRows(txn, rules, unlogged);
   StorePosition(txn, {term, unlogged.last()});
   return true;
 }
 
 absl::Status TakeEntryOfRaft(Transaction& txn, uint32_t rules, absl::string_view recovered) {
-  if (absl::Status taken = TakeRecovered(txn, recovered); !taken.ok()) return taken;
+  if (absl::Status taken = TakeRecovered(txn, rules, recovered); !taken.ok()) return taken;
   if (rules >= kRulesSkippedIds) SkipStateIds(txn);
   return absl::OkStatus();
 }

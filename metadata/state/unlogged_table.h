@@ -27,7 +27,8 @@ bool IsUnloggedKey(absl::string_view key);
 // What a leader sent ahead of an entry's segments; `term` is the entry's. False: steps before it
 // are missing, or it is of another term. Then the entry's segments must not run, as they came after
 // those steps.
-[[nodiscard]] bool TakeUnlogged(Transaction& txn, uint64_t term, const pb::UnloggedRows& unlogged);
+[[nodiscard]] bool TakeUnlogged(Transaction& txn, uint32_t rules, uint64_t term,
+                                const pb::UnloggedRows& unlogged);
 
 // An entry that Raft has made itself, as the first one of each term is. `recovered` is empty, or
 // pb::RaftVolatileEntries of pb::UnloggedRows: the steps that the state has not got yet. DATA_LOSS:

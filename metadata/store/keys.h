@@ -90,7 +90,7 @@ enum class KeyTag : uint8_t {
   kResidence = 0x70,   // file system                      -> Residence
   kDeparture = 0x71,   //                                  -> the file system that leaves, 8 bytes
   kTransfer = 0x72,    // file system                      -> TransferRecord
-  kChangedRow = 0x73,  // file system, key                 -> empty: that row has to be sent again
+  kChangedRow = 0x73,  // file system, key                 -> empty: see migration/changed_rows.h
 };
 
 inline constexpr size_t kKeyPrefixBytes = sizeof(FileSystemId) + sizeof(KeyTag);

@@ -41,7 +41,10 @@ class KvSnapshot {
 };
 
 // What a view from MemoryView throws out of Get and Scan when it cannot go on.
-struct NotInMemory {};
+struct NotInMemory {
+  // False: the view has met a write, so that a new view may well find the rows.
+  bool needs_disk = false;
+};
 
 // A row as it shall be. An unset value deletes the key.
 using Change = std::pair<std::string, std::optional<std::string>>;

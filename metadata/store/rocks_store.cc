@@ -134,7 +134,7 @@ class RocksIterator final : public KvIterator {
   }
   bool Valid() const override {
     if (it_->Valid()) return true;
-    if (Missed(it_->status())) throw NotInMemory();
+    if (Missed(it_->status())) throw NotInMemory{.needs_disk = true};
     CheckRead(it_->status());
     return false;
   }
@@ -184,7 +184,7 @@ class RocksMemoryView final : public KvSnapshot {
 
   bool Get(absl::string_view key, std::string* value) const override {
     const rocksdb::Status status = db_->Get(options_, ToSlice(key), value);
-    if (Missed(status)) throw NotInMemory();
+    if (Missed(status)) throw NotInMemory{.needs_disk = true};
     CheckUnchanged();
     if (status.IsNotFound()) return false;
     CheckRead(status);

@@ -108,6 +108,14 @@ template <typename Record>
   return record->ParseFromArray(value.data(), static_cast<int>(value.size()));
 }
 
+// The same where a value that does not parse stops the process.
+template <typename Record>
+Record ParseStored(absl::string_view key, absl::string_view value) {
+  Record record;
+  if (!ParseRecord(value, &record)) CorruptRecord(key);
+  return record;
+}
+
 template <typename Record>
 bool Transaction::GetRecord(absl::string_view key, Record* record) const {
   if (!Get(key, &scratch_)) return false;

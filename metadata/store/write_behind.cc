@@ -182,14 +182,15 @@ class WriteBehindKv final : public KvEngine {
   Changes CopyWaiting(absl::string_view begin, absl::string_view end, uint64_t version) {
     if (!TryLock()) throw NotInMemory();
     Changes copied;
-    bool fits = version_.load(std::memory_order_relaxed) == version;
-    if (fits) {
+    const bool changed = version_.load(std::memory_order_relaxed) != version;
+    bool fits = false;
+    if (!changed) {
       const auto range = InRange(rows_.Ordered(), begin, end);
       fits = range.size() <= kMaxRowsCopied;
       for (size_t i = 0; fits && i < range.size(); ++i) copied.emplace_back(*range[i]);
     }
     mu_.Unlock();
-    if (!fits) throw NotInMemory();
+    if (!fits) throw NotInMemory{.needs_disk = !changed};
     return copied;
   }
 

@@ -7,6 +7,7 @@
 #include "control/groups/migration.h"
 #include "control/usage_report.h"
 #include "metadata/migration/row_walk.h"
+#include "metadata/rules.h"
 #include "metadata/service/request_check.h"
 #include "metadata/state/limits.h"
 #include "metadata/store/keys.h"
@@ -145,6 +146,40 @@ TEST_CASE_METHOD(Migrating, "a large file system migrates in bounded entries and
   world.CheckRows();
   CHECK(world.store(2).Under(keys::QueueOf(KeyTag::kPurgeQueue, fs)).size() == 1);
   for (const GroupId group : {1, 2}) CHECK(world.store(group).most_rows() < metadata::kEntryRows);
+}
+
+TEST_CASE_METHOD(Migrating, "clients do not wait for the rows of their open files") {
+  const std::string session = Mount("c", fs);
+  for (int i = 0; i < 3'000; ++i) Create("f" + std::to_string(i), session);
+  int rows_after_seal = 0;
+  wire.before = [&](pb::SegmentRequest& request) {
+    if (IsSealed(1)) rows_after_seal += request.operations(0).take_rows().batch().rows_size();
+    return true;
+  };
+  CHECK(Migrate(2) == "");
+  world.CheckRows();
+  CHECK(rows_after_seal < 10);
+}
+
+TEST_CASE("the rules may rise at any call of a migration") {
+  bool met = true;
+  for (int first = 0; met; ++first) {
+    CAPTURE(first);
+    Migrating one;
+    one.world.batch_entry_rows = 256;
+    one.world.rules = {{1, metadata::kRulesEarlyStates - 1}, {2, metadata::kRulesEarlyStates - 1}};
+    one.Work(200);
+    int calls = 0;
+    one.wire.before = [&](pb::SegmentRequest&) {
+      one.Work(2);
+      if (calls == first) one.world.rules.erase(2);
+      if (calls++ == first + first % 3) one.world.rules.erase(1);
+      return true;
+    };
+    CHECK(one.Migrate(2) == "");
+    one.world.CheckRows();
+    met = calls > first;
+  }
 }
 
 TEST_CASE_METHOD(Migrating, "a batch whose rows have grown is sent again in parts") {

@@ -19,6 +19,7 @@ pb::SegmentResponse Store::Execute(const Inputs& inputs, pb::SegmentRequest requ
     environment.random_state = inputs.seed;
     environment.lapsed_clients = &inputs.lapsed;
     environment.entry_rows = inputs.entry_rows;
+    environment.rules = inputs.rules;
     metadata::KvWrites writes;
     {
       metadata::Transaction txn(engine_->Snapshot());

@@ -22,6 +22,7 @@ struct Inputs {
   uint64_t seed = 0;
   absl::flat_hash_set<uint64_t> lapsed = {};
   uint64_t entry_rows = metadata::kEntryRows;
+  uint32_t rules = UINT32_MAX;
 };
 
 class Store {

@@ -125,6 +125,7 @@ pb::SegmentResponse World::Execute(GroupId group, FileSystemId fs,
                                    const pb::SegmentRequest& request) {
   Inputs inputs{group, now_ms() + static_cast<uint64_t>(ahead_ms[group]), random_(), lapsed};
   if (IsOfMigration(request)) inputs.entry_rows = batch_entry_rows;
+  if (rules.contains(group)) inputs.rules = rules.at(group);
   if (fs != 0) return ExecuteBoth(inputs, fs, request);
   if (IsForTwins(request.operations(0))) {
     for (const FileSystemId each : file_systems_) {

@@ -60,6 +60,7 @@ class World {
   absl::flat_hash_set<uint64_t> lapsed;              // as the next entries say
   uint64_t batch_entry_rows = metadata::kEntryRows;  // for the migration's own operations
   std::map<GroupId, int64_t> ahead_ms;               // of a group's time
+  std::map<GroupId, uint32_t> rules;                 // of groups that have older ones
 
  private:
   bool Serves(GroupId group, FileSystemId fs);

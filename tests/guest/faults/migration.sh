@@ -41,7 +41,7 @@ until [[ -e $LOAD_LOG.held ]]; do sleep 0.1; done
 load_progress 10
 
 for ((round = 0; round < quiet_rounds; round++)); do migrate_under_load migration; done
-# The rows of opens are sent while clients wait.
+# Clients do not wait for the rows of opens.
 if ! is_short; then
   opener=$(guest_start client "mkdir $LOAD_DIR.many && cd $LOAD_DIR.many && ulimit -n 20000 && for ((i = 0; i < 10000; i++)); do exec {fd}>\$i || exit; done;
     touch $LOAD_LOG.opened; until [[ -e $LOAD_LOG.close ]]; do sleep 1; done; echo last >&\$fd")

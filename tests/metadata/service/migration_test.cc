@@ -62,13 +62,25 @@ const pb::Operation kOpenAlone = Open("f", 3, "o", pb::Open::UNCHECKED, 3);
 TEST_CASE_METHOD(TwoGroups, "an open that no entry has yet goes along with its file system") {
   const std::string session = from.Connect("c");
   REQUIRE(Ask(from, session, Open("f", 3, "maker", pb::Open::UNCHECKED)).error() == pb::FS_OK);
-  Begin();
   const int entries = from.node.proposals;
   const pb::Stateid stateid = Ask(from, session, Open("f", 1, "reader")).open().stateid();
   REQUIRE(from.node.proposals == entries);
+  Begin();
   Switch();
   CHECK(Ask(from, session, Close(stateid)).error() == pb::FS_MOVED);
   CHECK(Ask(to, session, Close(stateid)).error() == pb::FS_OK);
+}
+
+TEST_CASE_METHOD(TwoGroups, "the new group hears of opens and closes after the first copy") {
+  const std::string session = from.Connect("c");
+  REQUIRE(Ask(from, session, Open("f", 3, "maker", pb::Open::UNCHECKED)).error() == pb::FS_OK);
+  const pb::Stateid closed = Ask(from, session, Open("f", 1, "early")).open().stateid();
+  Begin();
+  REQUIRE(Ask(from, session, Close(closed)).error() == pb::FS_OK);
+  const pb::Stateid opened = Ask(from, session, Open("f", 1, "late")).open().stateid();
+  Switch();
+  CHECK(Ask(to, session, Close(closed)).error() == pb::FS_BAD_STATEID);
+  CHECK(Ask(to, session, Close(opened)).error() == pb::FS_OK);
 }
 
 TEST_CASE_METHOD(TwoGroups,

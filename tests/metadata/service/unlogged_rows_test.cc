@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "metadata/rules.h"
+#include "metadata/state/unlogged_table.h"
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
 #include "tests/metadata/service/group_harness.h"
@@ -88,7 +90,48 @@ TEST_CASE("steps: a file is opened and closed without an entry") {
   CHECK(h.CountStates() == 0);
 }
 
-TEST_CASE("steps: a confirmed owner of NFSv4.0 opens and closes without an entry too") {
+TEST_CASE("steps: a small READ between OPEN and CLOSE needs no entry") {
+  Files h;
+  pb::Stateid current;
+  current.set_seqid(1);
+  current.set_other(std::string(12, '\0'));
+  const uint32_t count = GENERATE(4'096, 1 << 20);
+  pb::SegmentRequest request = OnRoot(h.session, 3, OpenIt());
+  pb::ReadPlan* read = request.add_operations()->mutable_read_plan();
+  *read->mutable_stateid() = current;
+  read->set_count(count);
+  *request.add_operations() = Close(current);
+  const int before = h.node.proposals;
+  h.Ok(request);
+  CHECK((h.node.proposals == before) == (count == 4'096));
+}
+
+TEST_CASE("a recall begins anew under a new leader, and only once") {
+  constexpr uint32_t kLeaseMs = 500;
+  Files h;
+  pb::Operation ask = OpenIt();
+  ask.mutable_open()->set_delegate_for_ms(kLeaseMs);
+  ask.mutable_open()->set_wants_delegation(true);
+  REQUIRE(h.Ok(OnRoot(h.session, 3, ask)).results(1).open().has_delegation());
+  const std::string writer = h.Connect("writer");
+  uint32_t sequence = 0;
+  const auto write = [&] {
+    return h.Run(OnRoot(writer, ++sequence, Open("file", 2, "o"))).value()->results(1).error();
+  };
+  REQUIRE(write() == pb::FS_DELAY);
+  h.node.Follow(2);
+  h.clock.AdvanceMs(10 * kLeaseMs);
+  h.node.Lead();
+  CHECK(write() == pb::FS_DELAY);
+  pb::Operation list;
+  list.mutable_list_recalls();
+  CHECK(h.One(list).recalls().recalls_size() == 1);
+  CHECK(CheckStore(*h.group->Snapshot()).problems == std::vector<std::string>());
+  h.clock.AdvanceMs(kLeaseMs);
+  CHECK(write() == pb::FS_OK);
+}
+
+TEST_CASE("steps: an owner of NFSv4.0 opens and closes without an entry too") {
   Files h;
   const std::string address(16, 'a');
   pb::Operation set, confirm_client, confirm, open = OpenIt();
@@ -105,18 +148,24 @@ TEST_CASE("steps: a confirmed owner of NFSv4.0 opens and closes without an entry
     pb::SegmentRequest request = operation.has_open() ? OnRoot(address, ++xid, operation)
                                                       : OnFile(address, ++xid, h.file, operation);
     request.mutable_slot()->set_checksum(1);
-    return h.Ok(request).results(1);
+    return h.Run(request).value()->results(1);
   };
+  pb::Operation miss = open;
+  miss.mutable_open()->set_name("missing");
+  REQUIRE(run(miss, 7).error() == pb::FS_NOENT);
+  const int unconfirmed = h.node.proposals;
+  REQUIRE(run(miss, 8).error() == pb::FS_NOENT);
+  CHECK(h.node.proposals == unconfirmed);
   *confirm.mutable_open_confirm()->mutable_stateid() = run(open, 1).open().stateid();
   const pb::Stateid confirmed = run(confirm, 2).stateid();
   const int before = h.node.proposals;
-  run(Close(confirmed), 3);
-  run(Close(confirmed), 3);  // its answer was lost
+  CHECK(run(Close(confirmed), 3).error() == pb::FS_OK);
+  CHECK(run(Close(confirmed), 3).error() == pb::FS_OK);  // its answer was lost
   const pb::Stateid second = run(open, 4).open().stateid();
   CHECK(h.node.proposals == before);
   h.LogAll();
   CHECK(h.CountStates() == 1);
-  run(Close(second), 5);
+  CHECK(run(Close(second), 5).error() == pb::FS_OK);
   h.LogAll();
   CHECK(CheckStore(*h.group->Snapshot()).problems == std::vector<std::string>());
 }
@@ -194,6 +243,21 @@ TEST_CASE("steps: the first of a term leaves room for the state ids of entries u
   CHECK(h.node.volatiles.size() == held + 1);
   h.LogAll();
   CHECK(h.CountStates() == 2);
+}
+
+TEST_CASE("steps: ids that one has reserved before a change of members put no counter back") {
+  Files h;
+  Transaction txn(h.group->Snapshot());
+  pb::UnloggedRows step;
+  step.set_term(99);
+  step.set_first(1);
+  step.set_last(1);
+  step.add_rows()->set_key(keys::StateCounter());
+  step.mutable_rows(0)->set_value(EncodeU64(NextStateId(txn) + 1'000));
+  REQUIRE(TakeEntryOfRaft(txn, kNewestRules, "").ok());
+  const uint64_t skipped_to = NextStateId(txn);
+  REQUIRE(TakeUnlogged(txn, kNewestRules, 99, step));
+  CHECK(NextStateId(txn) == skipped_to);
 }
 
 TEST_CASE("steps: another client's removal, denial or last CLOSE sends them through the log") {

@@ -325,13 +325,15 @@ TEST_CASE("a holder whose lease ran out is in nobody's way") {
   CHECK(f.Info(f.holder).revoked_delegations() == 1);
 }
 
-TEST_CASE("after a recall nobody gets a delegation for a lease") {
+TEST_CASE("a holder cannot take a new delegation before whoever waits has come again") {
   Fixture f;
   const pb::Stateid stateid = f.MustGet(f.holder);
   REQUIRE(f.other.Last({Lookup("f"), SetMode(0600)}).error() == pb::FS_DELAY);
   REQUIRE(f.holder.Last({PutFile(f.file), Return(stateid)}).error() == pb::FS_OK);
   CHECK_FALSE(f.Opened(f.holder, Ask("f")).has_delegation());
-  f.group.AdvanceMs(kLeaseMs);
+  f.group.AdvanceMs(2 * kLeaseMs - 1);
+  CHECK_FALSE(f.Opened(f.holder, Ask("f")).has_delegation());
+  f.group.AdvanceMs(1);
   CHECK(f.Opened(f.holder, Ask("f")).has_delegation());
 }
 

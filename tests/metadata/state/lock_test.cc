@@ -147,6 +147,22 @@ TEST_CASE("the limits of ranges") {
   CHECK(client.Last({Lookup("f"), LockMore(lock, true, 1, 1)}).error() == pb::FS_OK);  // it grows
 }
 
+TEST_CASE("a lapsed client makes room in a file that has as many ranges as it may") {
+  TestGroup group;
+  TestClient silent(&group, "silent");
+  TestClient live(&group, "live");
+  const pb::Stateid first = silent.MustOpen("f");
+  pb::Stateid lock = silent.Last({Lookup("f"), LockNew(first, "p", true, 0, 1)}).stateid();
+  lock.set_seqid(0);
+  for (uint64_t i = 1; i < kMaxLockRangesPerFile; ++i) {
+    REQUIRE(silent.Last({Lookup("f"), LockMore(lock, true, 2 * i, 1)}).error() == pb::FS_OK);
+  }
+  const pb::Operation free_range = LockNew(live.MustOpen("f"), "p", true, 1, 1);
+  CHECK(live.Last({Lookup("f"), free_range}).error() == pb::FS_DQUOT);
+  group.lapsed = {silent.id()};
+  CHECK(live.Last({Lookup("f"), free_range}).error() == pb::FS_OK);
+}
+
 TEST_CASE("locks at random agree with a map of bytes, through the store") {
   constexpr uint64_t kBytes = 16;
   constexpr int kOwners = 3;

@@ -38,8 +38,8 @@ void ReferenceStore::Apply(uint64_t index, const CommittedLog::Entry& committed)
   } else {
     pb::MetadataEntry entry;
     if (!entry.ParseFromString(committed.data)) throw Violation("an entry that does not parse");
-    const bool follows =
-        !entry.has_unlogged() || metadata::TakeUnlogged(txn, committed.term, entry.unlogged());
+    const bool follows = !entry.has_unlogged() ||
+                         metadata::TakeUnlogged(txn, rules_, committed.term, entry.unlogged());
     // Time goes on with an entry whose segments must not run, too.
     wall_time_ns_ = std::max(wall_time_ns_, static_cast<int64_t>(entry.wall_time_ns()));
     if (follows) ApplySegments(txn, index, entry);
@@ -66,6 +66,7 @@ void ReferenceStore::ApplySegments(metadata::Transaction& txn, uint64_t index,
   environment.entry_rows = entry_rows_;
   environment.lapsed_clients = &lapsed;
   environment.random_state = entry.random_seed();
+  environment.leading_since_ms = entry.leading_since_ms();
   for (const pb::SegmentRequest& request : entry.segments()) {
     const size_t mark = txn.Mark();
     pb::SegmentResponse response;
