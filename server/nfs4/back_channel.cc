@@ -128,7 +128,10 @@ std::optional<BackChannel::Outcome> BackChannel::Judge(const RecallAnswer& answe
     case NFS4ERR_BADSLOT:
       lost_ = true;
       return Outcome::kUnanswered;
+    case NFS4ERR_DELAY:
+      return Outcome::kRefused;
     default:
+      up_ = false;  // no recall gets past CB_SEQUENCE
       return Outcome::kRefused;
   }
 }

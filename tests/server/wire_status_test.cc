@@ -79,6 +79,8 @@ TEST_CASE("wire status: every answer is one RFC 8881 15.2 lists for the operatio
       if (opcode == OP_GETFH && session_gone) continue;
       // Asked for by 18.35.4.
       if (opcode == OP_EXCHANGE_ID && status == NFS4ERR_PERM) continue;
+      // Named in docs/conformance.md.
+      if ((opcode == OP_LOCK || opcode == OP_LOCKU) && status == NFS4ERR_DQUOT) continue;
       CHECK(listed.contains(StatusNames().at(status)));
     }
   }
@@ -128,6 +130,8 @@ TEST_CASE("wire status: what depends on the operation") {
   CHECK(ToWireStatus(pb::FS_ISDIR, OP_RENAME) == NFS4ERR_EXIST);
   CHECK(ToWireStatus(pb::FS_ISDIR, OP_SETATTR) == NFS4ERR_INVAL);
   CHECK(ToWireStatus(pb::FS_RESOURCE, OP_OPEN) == NFS4ERR_DQUOT);
+  CHECK(ToWireStatus(pb::FS_DQUOT, OP_LOCK) == NFS4ERR_DQUOT);
+  CHECK(ToWireStatus(pb::FS_DQUOT, OP_LOCKU) == NFS4ERR_DQUOT);
   CHECK(ToWireStatus(pb::FS_RESOURCE, OP_CREATE_SESSION) == NFS4ERR_NOSPC);
   CHECK(ToWireStatus(pb::FS_BADSESSION, OP_SEQUENCE) == NFS4ERR_BADSESSION);
   CHECK(ToWireStatus(pb::FS_BADSESSION, OP_WRITE) == NFS4ERR_DEADSESSION);

@@ -6,6 +6,7 @@
 #include <string>
 #include <thread>
 
+#include "absl/strings/escaping.h"
 #include "tests/server/support/file_client.h"
 #include "tests/server/support/local_server.h"
 
@@ -303,6 +304,21 @@ TEST_CASE("delegations: a client whose connection broke is told that it cannot b
     SleepMs(10);
   }
   CHECK(flags == SEQ4_STATUS_CB_PATH_DOWN_SESSION);
+}
+
+TEST_CASE("delegations: a client that refuses CB_SEQUENCE hears that it cannot be called") {
+  LocalServer server(1);
+  FileClient writer(server.port(), "writer");
+  MakeFile(writer, "f");
+  MakeFile(writer, "g");
+  Holder holder(server.port());
+  holder.MustGet("f");
+  REQUIRE(writer.Truncate("f", 0) == NFS4ERR_DELAY);
+  // BADSESSION, an empty tag, one result: CB_SEQUENCE with BADSESSION.
+  const std::string refusal = absl::HexStringToBytes("0000274400000000000000010000000b00002744");
+  holder.nfs.AnswerCallback(holder.nfs.ReceiveCallback(), refusal);
+  while ((holder.StatusFlags() & SEQ4_STATUS_CB_PATH_DOWN_SESSION) == 0) SleepMs(10);
+  CHECK(holder.Open("g").delegation.empty());
 }
 
 TEST_CASE("delegations: nonsense in answer to a call harms nobody else") {
