@@ -14,7 +14,8 @@
 namespace openefs {
 
 // The versions of the key that a file system's data is encrypted with, 32 bytes each. The last one
-// encrypts; each blob names its own (BlobId::data_key). Null: the data is in clear.
+// encrypts; each blob names its own (BlobId::data_key). An empty version is not known here yet.
+// Null: the data is in clear.
 using DataKey = std::shared_ptr<const std::vector<std::string>>;
 
 // Any thread. Two texts of which both can be seen must never have the same key and `context`.

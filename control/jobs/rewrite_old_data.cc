@@ -86,7 +86,8 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   if (change.done_ms() != 0 || file_system == nullptr) return RoundEnd::kIdle;
   const absl::StatusOr<metadata::DataHome> home = home_of_(file_system->fs_id());
   // The data waits for its key (server.data_waits_for_key), or the new version is not known here.
-  const bool known = home.ok() && home->key != nullptr && home->key->size() > change.data_key();
+  const bool known = home.ok() && home->key != nullptr && home->key->size() > change.data_key() &&
+                     !home->key->back().empty();
   if (!known) return RoundEnd::kDone;
   const GroupId group = file_system->groups(0);
   if (silent->contains(group)) return RoundEnd::kIdle;

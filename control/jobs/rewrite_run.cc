@@ -7,6 +7,7 @@
 #include <utility>
 #include "common/log.h"
 #include "control/fragment_places.h"
+#include "datastore/codes/code_table.h"
 
 namespace openefs::control {
 namespace {
@@ -52,6 +53,19 @@ std::string Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts) {
 
 Pool PoolOf(const Rewrite& rewrite) {
   return {static_cast<StorageClass>(rewrite.run.storage_class()), rewrite.home.zone};
+}
+
+// A read of a blob whose nodes are away would keep the job from other files until it gives up.
+bool IsReadable(const pb::ClusterMap& map, const pb::ReadPlanResult& plan) {
+  return std::ranges::all_of(PartsOf(plan), [&map](const auto& part) {
+    const auto& groups = map.placement_groups();
+    const auto group =
+        std::ranges::find(groups, part.first.placement_group(), &pb::PlacementGroup::id);
+    const datastore::CodeSpec* code =
+        group == groups.end() ? nullptr : datastore::FindCode(group->code());
+    const auto is_up = [&map](NodeId id) { return IsUp(map, id); };
+    return code == nullptr || std::ranges::count_if(group->node_ids(), is_up) >= code->k;
+  });
 }
 
 // Calls that run beside each other. What follows from each answer happens on the job's thread.
@@ -201,7 +215,7 @@ class Rewriting {
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
   const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
   const auto& groups = map.placement_groups();
-  return pool.storage_class == StorageClass::kStandard ||
+  return pool == Pool() ||
          std::any_of(groups.begin(), groups.end(), [&](const pb::PlacementGroup& group) {
            return Pool::Of(group) == pool &&
                   std::all_of(group.node_ids().begin(), group.node_ids().end(), takes);
@@ -215,7 +229,8 @@ absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
   for (Rewrite& rewrite : rewrites) {
     const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
     if (is_new) pool->second = TakesRewrites(context.cluster->map(), pool->first);
-    if (pool->second) rewriting.Add(std::move(rewrite));
+    if (!pool->second || !IsReadable(context.cluster->map(), rewrite.run.plan())) continue;
+    rewriting.Add(std::move(rewrite));
   }
   return rewriting.Run();
 }

@@ -14,8 +14,9 @@ struct Rewrite {
   metadata::DataHome home;
 };
 
-// A colder pool does while it has a group whose nodes are all up and have room: data that is safe
-// where it is must not trade that for a blob that lacks fragments from the start.
+// The Regional Standard pool always does. Another one does while it has a group whose nodes are all
+// up and have room: data that is safe where it is must not trade that for a blob that lacks
+// fragments from the start.
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
 
 // Runs as LIST_MERGES or, with `old_data`, LIST_OLD_DATA gave them, in that order; all are under

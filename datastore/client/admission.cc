@@ -11,7 +11,8 @@ Admission::Verdict Admission::Enter(uint64_t bytes, absl::AnyInvocable<void()> g
     inside_bytes_ += bytes;
     return Verdict::kGo;
   }
-  if (!waiting_.HasRoom(requester, waiting_bytes_ + bytes, max_waiting_bytes_))
+  if (max_waiting_bytes_ == 0 ||
+      !waiting_.HasRoom(requester, waiting_bytes_ + bytes, max_waiting_bytes_))
     return Verdict::kRefused;
   waiting_bytes_ += bytes;
   waiting_.Push(requester, {bytes, std::move(go)});

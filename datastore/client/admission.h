@@ -17,6 +17,7 @@ class Admission {
  public:
   enum class Verdict { kGo, kWait, kRefused };
 
+  // `waiting` may be null if nobody may wait.
   Admission(uint64_t max_bytes, uint64_t max_waiting_bytes, metrics::Gauge* waiting)
       : max_bytes_(max_bytes), max_waiting_bytes_(max_waiting_bytes), waiting_metric_(waiting) {}
 

@@ -59,6 +59,25 @@ BufferList ApplyKey(const std::string& key, const BlobId& id, uint32_t offset,
   return applied;
 }
 
+// For an operation on `bytes` of `group`, which lacks the nodes for it. False: too many wait
+// already. All file systems need the Regional Standard pool, so its waiters are in nobody's way.
+template <typename Done>
+bool MayWaitForNodes(const std::shared_ptr<ClientContext>& context, const PlacementGroup& group,
+                     uint64_t bytes, Done* done) {
+  if (group.pool == Pool()) return true;
+  bytes = std::max(bytes, kMinStrandedBytes);
+  if (context->stranded.Enter(bytes, nullptr) != Admission::Verdict::kGo) return false;
+  *done = [context, bytes, done = std::move(*done)](auto result) mutable {
+    context->stranded.Leave(bytes);
+    done(std::move(result));
+  };
+  return true;
+}
+
+absl::Status TooManyWait(const PlacementGroup& group) {
+  return absl::UnavailableError("too many wait for the data nodes of " + group.pool.Name());
+}
+
 class StripedBlobClient final : public BlobClient {
  public:
   StripedBlobClient(Placement::Connect connect, BlobClientOptions options, const Clock* clock)
@@ -152,6 +171,12 @@ void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int6
     return done(absl::ResourceExhaustedError("all placement groups are full"));
   }
   const DataKey& key = target.key;
+  if (key != nullptr && key->back().empty()) {
+    return done(absl::UnavailableError("the newest data key is not known here yet"));
+  }
+  if (!group->Takes() && !MayWaitForNodes(context_, *group, TotalBytes(bytes), &done)) {
+    return done(TooManyWait(*group));
+  }
   const size_t version = key == nullptr ? 0 : key->size() - 1;
   const BlobId id = BlobId::Make(group->id, TimeMs(), SystemRandom::Get()->Next64(),
                                  static_cast<uint8_t>(version));
@@ -177,13 +202,16 @@ void StripedBlobClient::Read(BlobRange range,
     return done(absl::InvalidArgumentError("range outside of the blob"));
   }
   if (length == 0) return done(BufferList());
-  if (key != nullptr && id.data_key() >= key->size()) {
+  if (key != nullptr && (id.data_key() >= key->size() || (*key)[id.data_key()].empty())) {
     return done(absl::UnavailableError("encrypted by a newer data key than is known here yet"));
   }
   const std::shared_ptr<const Placement> placement = context_->placement();
   const PlacementGroup* group =
       placement == nullptr ? nullptr : placement->Find(id.placement_group());
   if (group == nullptr) return done(NoGroup(id));
+  if (!group->IsReadable() && !MayWaitForNodes(context_, *group, length, &done)) {
+    return done(TooManyWait(*group));
+  }
   auto counted = [done = std::move(done), range,
                   started_ns = NowNs()](absl::StatusOr<BufferList> bytes) mutable {
     CountRead(started_ns, bytes.ok(), range.length);

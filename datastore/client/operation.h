@@ -37,6 +37,12 @@ inline constexpr uint64_t kMaxReadBytes = 256u << 20;
 inline constexpr uint64_t kMaxWaitingReadBytes = uint64_t{1} << 30;
 inline constexpr uint64_t kMinReadBytes = 16u << 10;
 
+// Reads and writes that wait for the nodes of One Zone or of a colder class. Their callers hold
+// memory meanwhile that other file systems need, so more than these are refused at once. Each
+// counts as at least kMinStrandedBytes, which a front-end holds for any request.
+inline constexpr uint64_t kMaxStrandedBytes = 16u << 20;
+inline constexpr uint64_t kMinStrandedBytes = 64u << 10;
+
 // So many operations under way are a crowd: a quarter of the slots of one NFS session.
 inline constexpr size_t kCrowd = 16;
 
@@ -85,6 +91,7 @@ class ClientContext : public std::enable_shared_from_this<ClientContext> {
   const BlobClientOptions options;
   Admission writes{kMaxWriteBytes, kMaxWaitingWriteBytes, &ClientMetrics::Get().writes_waiting};
   Admission reads{kMaxReadBytes, kMaxWaitingReadBytes, &ClientMetrics::Get().reads_waiting};
+  Admission stranded{kMaxStrandedBytes, 0, nullptr};
 
  private:
   void ForgetFull(const std::shared_ptr<const Placement>& mapped);

@@ -2,6 +2,7 @@
 // fragment, the node that holds it.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -63,6 +64,8 @@ struct PlacementGroup {
   // if it is up, and `other` is whoever is left.
   const GroupMember& Holder(size_t place, bool other = false) const;
 
+  // Whether enough nodes are up to read any blob.
+  bool IsReadable() const { return std::popcount(up_mask) >= spec->k; }
   // Whether a blob can be stored now.
   bool Takes() const { return Acknowledges(UpTargets() & ~full_mask); }
   // Whether it could not be stored either if all nodes were up, with these having no room.

@@ -25,7 +25,7 @@ absl::StatusOr<DataKey> OpenDataKey(KeyService* own, KeyService* outside,
   std::vector<std::string> versions;
   for (int version = 0; version < file_system.data_keys_size(); ++version) {
     absl::StatusOr<std::string> key = (*kms)->OpenDataKey(file_system, version);
-    if (absl::IsUnavailable(key.status()) && version > 0) break;
+    if (absl::IsUnavailable(key.status()) && version > 0) key = "";
     if (!key.ok()) return key.status();
     versions.push_back(*std::move(key));
   }

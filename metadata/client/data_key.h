@@ -10,7 +10,7 @@ namespace openefs::metadata {
 
 // Null: the file system is not encrypted. `own` is the cluster's KMS, `outside` another one or
 // null. Errors as those of KeyService::OpenDataKey. Versions of the key that cannot be had for the
-// moment are left out, if there are others before them: what they encrypt waits.
+// moment are empty, but for the first: what they encrypt, or are to encrypt, waits.
 absl::StatusOr<DataKey> OpenDataKey(KeyService* own, KeyService* outside,
                                     const pb::EfsFileSystem& file_system);
 

@@ -153,13 +153,14 @@ bool ExportTable::IsReady() const {
 
 // A front-end that is cut off from the system group may still reach files. An address rests for
 // longer before it is given to another mount target (control/jobs/release_addresses.cc). Those that
-// the front-end is configured with are nobody else's, but their master key may have been disabled.
+// the front-end is configured with are nobody else's, but their keys may have been disabled or
+// changed.
 bool ExportTable::MayBeOutdated(const std::string& address) const {
   if (IsReady()) return false;
   const bool is_mount_target = records_.Find(efs_keys::Address(address)).revision != 0;
   if (is_mount_target || IsForMountTargets(address)) return true;
   const std::optional<Destination> to = DestinationOf(address);
-  return to && !to->file_system.data_keys().empty() && to->file_system.kms().empty();
+  return to && !to->file_system.data_keys().empty();
 }
 
 std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {

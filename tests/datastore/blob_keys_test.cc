@@ -71,6 +71,14 @@ TEST_CASE("a blob names the version of the data key that encrypts it") {
   CHECK(JoinPieces(read(anew, after).value()) == bytes);
   // A front-end that has not heard of the change yet waits, and gives no client a wrong byte.
   CHECK(absl::IsUnavailable(read(anew, before).status()));
+  // One that has heard of it and cannot open it writes nothing by the key that is being retired.
+  const auto unopened = std::make_shared<const std::vector<std::string>>(
+      std::vector<std::string>{before->front(), ""});
+  CHECK(JoinPieces(read(old, unopened).value()) == bytes);
+  CHECK(absl::IsUnavailable(read(anew, unopened).status()));
+  Awaited<absl::StatusOr<WrittenBlob>> written;
+  cluster.client().Write({Buffer::Copy(bytes)}, {unopened}, written.Callback());
+  CHECK(absl::IsUnavailable(written.Get().status()));
 }
 
 }  // namespace openefs::datastore

@@ -185,9 +185,10 @@ void TestCluster::SetFull(std::vector<int> nodes, bool full) {
   Publish();
 }
 
-void TestCluster::AddGroup(uint32_t id, const std::vector<int>& nodes) {
+void TestCluster::AddGroup(uint32_t id, const std::vector<int>& nodes, const std::string& zone) {
   pb::PlacementGroup* group = map_.add_placement_groups();
   group->set_id(id);
+  group->set_zone(zone);
   group->set_code(map_.placement_groups(0).code());
   for (const int node : nodes) group->add_node_ids(static_cast<uint32_t>(node + 1));
   Publish();

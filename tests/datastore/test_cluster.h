@@ -111,7 +111,7 @@ class TestCluster {
 
   void SetFull(std::vector<int> nodes, bool full);
   // Another placement group, with its fragments on these nodes.
-  void AddGroup(uint32_t id, const std::vector<int>& nodes);
+  void AddGroup(uint32_t id, const std::vector<int>& nodes, const std::string& zone = "");
 
   // Fragment `index` belongs on `node` from now on.
   void SetMember(int index, int node);

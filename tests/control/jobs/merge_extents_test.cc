@@ -150,6 +150,24 @@ TEST_CASE("merge: a file system with a long queue does not keep the next one wai
   CHECK(queue.empty());
 }
 
+TEST_CASE("merge: no run is begun that would wait for nodes that are down") {
+  Fixture fixture;
+  fixture.queue.merge = Pieces();
+  const bool is_source = GENERATE(false, true);
+  auto cluster = std::make_shared<pb::ClusterState>(*fixture.context.cluster);
+  pb::PlacementGroup* group = cluster->mutable_map()->add_placement_groups();
+  group->set_id(kOld.placement_group() + (is_source ? 0 : 1));
+  group->set_code(pb::RS_3_3);
+  group->set_zone("az-a");
+  for (NodeId node = 1; node <= 6; ++node) group->add_node_ids(node);
+  fixture.context.cluster = cluster;
+  const auto job = MakeMergeExtentsJob([is_source](FileSystemId) {
+    return metadata::DataHome{nullptr, is_source ? "" : "az-a"};
+  });
+  CHECK(job->RunRound(fixture.context).ok());
+  CHECK(fixture.blobs.reads == 0);
+}
+
 TEST_CASE("merge: a round leaves the disks to clients for as long as it took") {
   Fixture fixture;
   fixture.queue.merge = Pieces();

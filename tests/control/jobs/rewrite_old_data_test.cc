@@ -217,7 +217,7 @@ struct World {
   ManualClock clock;
   metrics::Counter items;
   std::shared_ptr<pb::ClusterState> cluster = [] {
-    auto state = Cluster({});
+    auto state = Cluster({pb::NODE_UP, pb::NODE_UP, pb::NODE_UP});
     state->mutable_file_systems(0)->set_name(kId);
     state->mutable_file_systems(0)->set_fs_id(kFs);
     return state;

@@ -71,7 +71,7 @@ TEST_CASE("data key: an outside KMS opens its own, and what it has not opened ye
   fs.add_data_keys("first");
   fs.add_data_keys("second");
   outside.answers = {{0, kKey}, {1, absl::UnavailableError("asked")}};
-  CHECK(*OpenDataKey(&own, &outside, fs).value() == std::vector<std::string>{kKey});
+  CHECK(*OpenDataKey(&own, &outside, fs).value() == std::vector<std::string>{kKey, ""});
   outside.answers.at(1) = kNext;
   CHECK(*OpenDataKey(&own, &outside, fs).value() == std::vector<std::string>{kKey, kNext});
   outside.answers.at(1) = absl::DataLossError("gone");
