@@ -1,6 +1,4 @@
-#include "absl/strings/str_cat.h"
 #include "control/api/kms/actions.h"
-#include "control/api/kms/errors.h"
 #include "control/api/kms/keys.h"
 #include "control/api/master_keys.h"
 
@@ -14,7 +12,7 @@ ApiResult DescribeKey(const Call& call) {
   const auto key = PlainKeyName(network, account, name) == kEfsAlias
                        ? FindOrMakeEfsKey(call.records, call.services, account)
                        : FindMasterKey(call.records, network, account, name);
-  if (!key) return NotFound(absl::StrCat("Key '", name, "' does not exist."));
+  if (!key) return NoSuchKey(call, name);
   return Reply(200, {{"KeyMetadata", Describe(call, *key)}});
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/policy/arn.h"
 #include "control/api/kms/errors.h"
 #include "control/api/master_keys.h"
 
@@ -27,7 +28,7 @@ const char* StateOf(const pb::KmsKey& key) {
 FoundKey FindByAnyName(const Call& call, const std::string& name) {
   auto key = FindMasterKey(call.records, call.services.network, call.caller.account, name);
   if (key) return *std::move(key);
-  return NotFound(absl::StrCat("Key '", name, "' does not exist."));
+  return NoSuchKey(call, name);
 }
 
 std::optional<ApiError> CheckOwn(const Call& call, const pb::KmsKey& key) {
@@ -46,6 +47,15 @@ std::optional<ApiError> CheckNotPending(const Call& call, const pb::KmsKey& key)
 }
 
 }  // namespace
+
+// A caller takes NotFound for the end of its data, so it is said only of the caller's own account.
+ApiError NoSuchKey(const Call& call, const std::string& name) {
+  const auto parts = policy::SplitArn(name);
+  if (parts && (*parts)[policy::kArnAccount] != call.caller.account) {
+    return {400, "AccessDeniedException", absl::StrCat("'", name, "' is of another account."), {}};
+  }
+  return NotFound(absl::StrCat("Key '", name, "' does not exist."));
+}
 
 FoundKey FindKey(const Call& call, const std::string& name) {
   const std::string plain = PlainKeyName(call.services.network, call.caller.account, name);

@@ -16,6 +16,9 @@ using efs::Call;
 // The error says why the request can't have the key.
 using FoundKey = std::variant<pb::KmsKey, ApiError>;
 
+// For a `name` that leads to no key: AccessDenied for an ARN of another account, or NotFound.
+ApiError NoSuchKey(const Call& call, const std::string& name);
+
 // `name` is the id or ARN of a key of the caller's account.
 FoundKey FindKey(const Call& call, const std::string& name);
 // The same for a change. Keys that the service manages and those that wait for their deletion are

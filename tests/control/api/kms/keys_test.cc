@@ -55,8 +55,10 @@ TEST_CASE("a key is found by its id, its alias and the ARN of either") {
     CHECK(kms.Kms("DescribeKey", {{"KeyId", name}}).at("KeyMetadata") == metadata);
   }
   const std::string other = "arn:aws:kms:us-east-1:999999999999:key/" + id;
+  // Another cluster that has its master keys here would take NotFound for their deletion.
+  CHECK(kms.KmsError("DescribeKey", {{"KeyId", other}}) == "AccessDeniedException");
   for (const std::string& name :
-       {other, "key/" + id, ArnOf(id), std::string("alias/b"), std::string("nonsense")}) {
+       {"key/" + id, ArnOf(id), std::string("alias/b"), std::string("nonsense")}) {
     CHECK(kms.KmsError("DescribeKey", {{"KeyId", name}}) == "NotFoundException");
   }
   // Only what uses a key finds it by an alias.
