@@ -5,9 +5,12 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
+#include "cli/roles/role_security.h"
+#include "control/enrolment/renewal.h"
 
 namespace openefs::cli {
 namespace {
@@ -17,6 +20,17 @@ struct RenewOptions {
   std::string config;
   std::string root_key_file;
 };
+
+// A certificate that is still good is enough to get the next one.
+absl::Status AskCluster(const RoleConfig& config) {
+  const absl::StatusOr<calls::SecurityPtr> security = LoadRoleSecurity(config);
+  if (!security.ok()) return security.status();
+  std::map<NodeId, std::string> addresses;
+  for (const MetadataNodeConfig& node : config.metadata_nodes) addresses[node.id] = node.address;
+  return control::RenewCertificate(
+      config.certificate, *security,
+      control::PresentMembers(*security, addresses, std::make_shared<StopSignal>()));
+}
 
 absl::Status Renew(const RenewOptions& options) {
   const std::optional<Role> role = FindRole(options.role);
@@ -31,12 +45,17 @@ absl::Status Renew(const RenewOptions& options) {
     return absl::FailedPreconditionError(
         options.config + ": a certificate with a certificate_key is renewed by whoever made it");
   }
+  if (options.root_key_file.empty()) {
+    const absl::Status asked = AskCluster(*config);
+    if (asked.ok()) std::printf("wrote %s\n", config->certificate.c_str());
+    if (asked.ok()) return asked;
+    if (config->root_key_file.empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          asked.message(), "; with --root-key-file the certificate is made without the cluster"));
+    }
+  }
   const std::string& root_key =
       options.root_key_file.empty() ? config->root_key_file : options.root_key_file;
-  if (root_key.empty()) {
-    return absl::FailedPreconditionError(
-        "--root-key-file is missing: the cluster's root key signs certificates");
-  }
   if (absl::Status made = MakeFirstCertificates(root_key, options.config, &*config); !made.ok()) {
     return made;
   }
@@ -55,7 +74,7 @@ void AddClusterCertificatesRenewCommand(CLI::App& certificates, int* exit_code) 
   renew->add_option("role", options->role, "metadata, datanode, frontend or control")->required();
   renew->add_option("--config", options->config, "Configuration of the role")->required();
   renew->add_option("--root-key-file", options->root_key_file,
-                    "The cluster's root key, if the configuration names none");
+                    "The cluster's root key: signs here, where the cluster cannot be asked");
   renew->callback([options, exit_code] {
     const absl::Status status = Renew(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -63,7 +63,7 @@ class Host:
         """Writes a configuration. Data nodes never have the root key."""
         name = name or role
         lines = ["cluster_id: " + CLUSTER_ID, "az: az-a", "node_id: %d" % node_id,
-                 "data_dir: " + self.path(name + "-data"), "rpc_listen: 127.0.0.1:%d" % self.ports[role],
+                 "data_dir: " + self.path(name + "-data"), "calls_listen: 127.0.0.1:%d" % self.ports[role],
                  "certificate: " + (certificate or self.path("certificates/%s.pem" % name)),
                  "cluster_ca: " + (cluster_ca or self.path("certificates/ca.pem")),
                  "metadata_nodes: [{id: 1, az: az-a, address: \"127.0.0.1:%d\"}]" % self.ports["metadata"]]
@@ -166,6 +166,12 @@ class CertificatesTest(unittest.TestCase):
             self.assertEqual(made.returncode, 0, made.stderr)
             wait(lambda: self.host.shown(role) != before)
         self.assertIn("in service", self.host.run("cluster", "status", "--config", self.metadata).stdout)
+
+    def test_a_data_node_gets_its_next_certificate_without_the_root_key(self):
+        before = self.host.shown("datanode")
+        made = self.host.run("cluster", "certificates", "renew", "datanode", "--config", self.datanode)
+        self.assertEqual(made.returncode, 0, made.stderr)
+        wait(lambda: self.host.shown("datanode") != before)
 
 
 class OwnAuthorityTest(unittest.TestCase):
