@@ -39,7 +39,7 @@ void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code) {
   AddClusterLocationOptions(*add, &options->location);
   add->add_option("--node", options->node, "Id of the new node, never used before")->required();
   add->add_option("--address", options->address,
-                  "host:port of its rpc_listen, if the configuration does not list it");
+                  "host:port of its calls_listen, if the configuration does not list it");
   add->callback([options, exit_code] {
     const absl::Status status = AddNode(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -187,9 +187,9 @@ class Join {
     if (config.role == Role::kMetadata) {
       config.joins = true;
       std::erase_if(config.metadata_nodes, [&](const MetadataNodeConfig& node) {
-        return node.address == config.rpc_listen;  // of this host before it lost its disks
+        return node.address == config.calls_listen;  // of this host before it lost its disks
       });
-      config.metadata_nodes.push_back({config.node_id, config.az, config.rpc_listen});
+      config.metadata_nodes.push_back({config.node_id, config.az, config.calls_listen});
     }
     if (config.role != Role::kDataNode) {
       const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);

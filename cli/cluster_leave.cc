@@ -211,7 +211,7 @@ class Leave {
         control::DrainAndRemove(*nodes, *cluster_.client, own->config.node_id);
     if (!removed.ok()) return removed;
     metadata::RecordStore records(cluster_.client.get());
-    return control::LeaveMetadataPlace(records, own->config.rpc_listen);
+    return control::LeaveMetadataPlace(records, own->config.calls_listen);
   }
 
   const LeaveOptions& options_;

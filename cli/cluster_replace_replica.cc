@@ -41,7 +41,7 @@ void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code) {
   replace->add_option("--node", options->node, "Id of the node that goes")->required();
   replace->add_option("--with", options->with, "Id of the new node, never used before")->required();
   replace->add_option("--address", options->address,
-                      "host:port of its rpc_listen, if the configuration does not list it");
+                      "host:port of its calls_listen, if the configuration does not list it");
   replace->callback([options, exit_code] { *exit_code = RunReplaceReplica(*options); });
 }
 

@@ -32,13 +32,13 @@ class DataNodeRole final : public RunningRole {
     node_ = *std::move(node);
     server_ = calls::MakeServer(security);
     datastore::ServeDataNode(node_.get(), server_.get());
-    if (absl::Status status = server_->Start(config.rpc_listen); !status.ok()) return status;
+    if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
     pb::DataNode self;
     self.set_node_id(config.node_id);
     self.set_az(config.az);
     self.set_host(config.host);
     self.set_storage_classes(StorageClassBits(config.storage_classes));
-    self.set_address(config.rpc_advertise);
+    self.set_address(config.calls_advertise);
     self.set_store_id(node_->store_id());
     client_ = ConnectToMetadata(config, security);
     agent_ = std::make_unique<DataNodeAgent>(client_.get(), config.cluster_id, std::move(self),

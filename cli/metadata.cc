@@ -70,7 +70,7 @@ class MetadataRole final : public RunningRole {
     metadata::ServeMetadata(service_.get(), server_.get());
     if (security != nullptr) ServeEnrolment(config, security);
     if (absl::Status status = service_->Start(); !status.ok()) return status;
-    if (absl::Status status = server_->Start(config.rpc_listen); !status.ok()) return status;
+    if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
     client_ = ConnectToMetadata(config, security);
     watcher_ = std::make_unique<metadata::ClusterWatcher>(
         client_.get(), [this](const auto& state) { service_->FollowPlacement(*state); });

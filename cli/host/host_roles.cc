@@ -75,7 +75,7 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
                             absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
     role.config.data_dir = directory;
     role.config.storage_classes = options.storage_classes;
-    role.config.rpc_listen = HostPort(address, kDataNodePort + nth);
+    role.config.calls_listen = HostPort(address, kDataNodePort + nth);
     if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
     roles->push_back(std::move(role));
   }
@@ -184,7 +184,7 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
   if (FindHostRole(*roles, Role::kMetadata) != nullptr) return absl::OkStatus();
   HostRole role = NewRole(options, address, Role::kMetadata, "metadata");
   role.config.data_dir = options.data_dir + "/metadata";
-  role.config.rpc_listen = HostPort(address, kMetadataPort);
+  role.config.calls_listen = HostPort(address, kMetadataPort);
   if (absl::Status free = CheckIsFree(role.config.data_dir); !free.ok()) return free;
   roles->insert(roles->begin(), std::move(role));  // the others wait for it
   return absl::OkStatus();

@@ -38,7 +38,7 @@ bool MetadataServes(const HostOptions& options, const HostRole& role) {
 
 // Where no role of this host may ask for the map, that the node answers must do.
 bool DataNodeServes(const HostOptions& options, const HostRole& role) {
-  if (!AcceptsConnections(role.config.rpc_listen)) return false;
+  if (!AcceptsConnections(role.config.calls_listen)) return false;
   const absl::StatusOr<std::string> config = AdminConfig(options.config_dir);
   if (!config.ok()) return true;
   const auto cluster = ConnectToCluster({.config = *config});

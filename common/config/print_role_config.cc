@@ -72,9 +72,10 @@ void PrintCertificateKeys(const RoleConfig& config, std::string& text) {
 void PrintStoreKeys(const RoleConfig& config, std::string& text) {
   Line(text, "node_id", absl::StrCat(config.node_id));
   Line(text, "data_dir", Quoted(config.data_dir));
-  Line(text, "rpc_listen", Quoted(config.rpc_listen));
-  const bool elsewhere = !config.rpc_advertise.empty() && config.rpc_advertise != config.rpc_listen;
-  if (elsewhere) Line(text, "rpc_advertise", Quoted(config.rpc_advertise));
+  Line(text, "calls_listen", Quoted(config.calls_listen));
+  const bool elsewhere =
+      !config.calls_advertise.empty() && config.calls_advertise != config.calls_listen;
+  if (elsewhere) Line(text, "calls_advertise", Quoted(config.calls_advertise));
   if (!config.host.empty()) Line(text, "host", Quoted(config.host));
   const RoleConfig usual;
   if (config.role == Role::kMetadata && config.joins) Line(text, "joins", "true");

@@ -218,8 +218,8 @@ const std::array<Key, 38>& Keys() {
       {"kms", kOptional, Into(&RoleConfig::kms, &ParseKms)},
       {"node_id", kStores, IntegerInto(&RoleConfig::node_id, 1, UINT32_MAX)},
       {"data_dir", kStores, Into(&RoleConfig::data_dir, &ParsePath)},
-      {"rpc_listen", kStores, Into(&RoleConfig::rpc_listen, &ParseHostPort)},
-      {"rpc_advertise", kOptional, Into(&RoleConfig::rpc_advertise, &ParseHostPort)},
+      {"calls_listen", kStores, Into(&RoleConfig::calls_listen, &ParseHostPort)},
+      {"calls_advertise", kOptional, Into(&RoleConfig::calls_advertise, &ParseHostPort)},
       {"nfs_listen", Bit(Role::kFrontend), Into(&RoleConfig::nfs_listen, &ParseAddresses)},
       {"nfs_port", kOptional, IntegerInto(&RoleConfig::nfs_port, 1, UINT16_MAX)},
       {"mount_target_interface", kOptional, Into(&RoleConfig::mount_target_interface, &ParseText)},
@@ -250,6 +250,12 @@ const std::array<Key, 38>& Keys() {
   return *keys;
 }
 
+// Files that were written for earlier builds stay good.
+std::string PresentName(const std::string& name) {
+  if (name == "rpc_listen") return "calls_listen";
+  return name == "rpc_advertise" ? "calls_advertise" : name;
+}
+
 const Key* FindKey(const std::string& name) {
   for (const Key& key : Keys()) {
     if (key.name == name) return &key;
@@ -261,7 +267,7 @@ absl::Status ReadKeys(const YAML::Node& root, RoleConfig& config) {
   if (!root.IsMap()) return ConfigError(root, "must be a map of keys");
   std::set<std::string> seen;
   for (const auto& field : root) {
-    const std::string name = field.first.IsScalar() ? field.first.Scalar() : "";
+    const std::string name = field.first.IsScalar() ? PresentName(field.first.Scalar()) : "";
     const Key* key = FindKey(name);
     if (key == nullptr) return ConfigError(field.first, absl::StrCat("unknown key \"", name, "\""));
     if (!seen.insert(name).second) return ConfigError(field.first, absl::StrCat(name, ": twice"));
@@ -300,8 +306,8 @@ absl::Status CheckCertificateKeys(const YAML::Node& root, const RoleConfig& conf
 // What keys must be to each other.
 absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
   if (absl::Status checked = CheckCertificateKeys(root, config); !checked.ok()) return checked;
-  if (config.rpc_advertise.empty()) config.rpc_advertise = config.rpc_listen;
-  if (config.host.empty()) config.host = HostOf(config.rpc_advertise);
+  if (config.calls_advertise.empty()) config.calls_advertise = config.calls_listen;
+  if (config.host.empty()) config.host = HostOf(config.calls_advertise);
   if (config.role != Role::kMetadata) return absl::OkStatus();
   for (const MetadataNodeConfig& node : config.metadata_nodes) {
     if (node.id != config.node_id) continue;

@@ -19,7 +19,7 @@ namespace openefs {
 struct MetadataNodeConfig {
   NodeId id = 0;
   std::string az;
-  std::string address;  // host:port of its rpc_listen, as others reach it
+  std::string address;  // host:port of its calls_listen, as others reach it
 };
 
 struct SubnetConfig {
@@ -58,10 +58,10 @@ struct RoleConfig {
   // frontend, control: the same on all of them.
   std::optional<KmsSettings> kms;  // that file systems get their keys from; none: the cluster's own
   // metadata, datanode: required.
-  NodeId node_id = 0;         // unique among nodes of its role
-  std::string data_dir;       // absolute
-  std::string rpc_listen;     // host:port
-  std::string rpc_advertise;  // host:port under which others reach it; rpc_listen if left out
+  NodeId node_id = 0;           // unique among nodes of its role
+  std::string data_dir;         // absolute
+  std::string calls_listen;     // host:port
+  std::string calls_advertise;  // host:port under which others reach it; calls_listen if left out
   // frontend.
   std::vector<std::string> nfs_listen;  // numeric addresses; required
   uint16_t nfs_port = 2049;
@@ -87,7 +87,7 @@ struct RoleConfig {
   bool joins = false;  // a new node makes itself a member; otherwise somebody else does
   uint64_t metadata_cache_bytes = kUsualMetadataCacheBytes;  // MetadataServiceOptions::cache_bytes
   // datanode.
-  std::string host;  // what fails as a whole; if left out, the host part of rpc_advertise
+  std::string host;  // what fails as a whole; if left out, the host part of calls_advertise
   std::vector<std::string> storage_classes;  // the key is `class`; empty: all
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used

@@ -10,9 +10,9 @@ az: az-a
 node_id: 1
 # A disk of its own.
 data_dir: /var/lib/openefs/datanode
-rpc_listen: 10.0.1.21:7002
-# Under which the others reach it, where that is not rpc_listen.
-rpc_advertise: 10.0.1.21:7002
+calls_listen: 10.0.1.21:7002
+# Under which the others reach it, where that is not calls_listen.
+calls_advertise: 10.0.1.21:7002
 metrics_listen: 10.0.1.21:9102
 # The storage classes whose data it takes; all if left out.
 class: [standard, ia, archive]

@@ -13,7 +13,7 @@ data_dir: /var/lib/openefs/metadata
 # Encrypts everything in it: `openefs cluster init` makes the key; the same on all metadata nodes, front-ends and control nodes.
 root_key_file: /etc/openefs/root-key
 # Where the other roles reach this one. No encryption yet: a network of the cluster's own.
-rpc_listen: 10.0.1.11:7001
+calls_listen: 10.0.1.11:7001
 # Prometheus: http://10.0.1.11:9101/metrics
 metrics_listen: 10.0.1.11:9101
 # How long a silent NFS client keeps its locks against others. The same on all metadata nodes and front-ends.

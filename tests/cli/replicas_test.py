@@ -58,7 +58,7 @@ class Cluster:
             "az: " + ZONES[node - 1],
             "node_id: %d" % node,
             "data_dir: " + self.data_dir(role, node),
-            "rpc_listen: 127.0.0.1:%d" % port,
+            "calls_listen: 127.0.0.1:%d" % port,
             "allow_plaintext: true",
             "metadata_nodes:",
         ]

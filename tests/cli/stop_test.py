@@ -21,7 +21,7 @@ CONFIG = """cluster_id: 5f0c2e7a9b1d4c3e8f60718293a4b5c6
 az: az-a
 node_id: 1
 data_dir: {directory}/data
-rpc_listen: 127.0.0.1:{port}
+calls_listen: 127.0.0.1:{port}
 allow_plaintext: true
 metadata_nodes:
   - {{id: 1, az: az-a, address: "127.0.0.1:{nobody}"}}

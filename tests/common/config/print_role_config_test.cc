@@ -18,7 +18,7 @@ RoleConfig Example(Role role) {
                            {7, "az b: \"c\" # d\n", "[fd00::2]:7001"}};
   config.node_id = role == Role::kMetadata ? 1 : 9;
   config.data_dir = "/var/lib/open efs/\\x";
-  config.rpc_listen = "10.0.0.1:7002";
+  config.calls_listen = "10.0.0.1:7002";
   config.nfs_listen = {"10.0.0.1", "fd00::1"};
   config.certificate = "/etc/openefs/certificates/own.pem";
   config.certificate_key = "/etc/openefs/own key.pem";
@@ -65,7 +65,7 @@ TEST_CASE("what was printed is read back, whatever is in it") {
 
 TEST_CASE("the keys of each role are read back") {
   RoleConfig node = Example(Role::kDataNode);
-  node.rpc_advertise = "node.example:7002";
+  node.calls_advertise = "node.example:7002";
   node.segment_bytes = 8 << 20;
   node.reserve_bytes = 0;
   node.storage_classes = {"ia", "archive"};
@@ -76,8 +76,8 @@ TEST_CASE("the keys of each role are read back") {
   CheckCommon(read, node);
   CHECK(read.node_id == node.node_id);
   CHECK(read.data_dir == node.data_dir);
-  CHECK(read.rpc_listen == node.rpc_listen);
-  CHECK(read.rpc_advertise == node.rpc_advertise);
+  CHECK(read.calls_listen == node.calls_listen);
+  CHECK(read.calls_advertise == node.calls_advertise);
   CHECK(read.segment_bytes == node.segment_bytes);
   CHECK(read.reserve_bytes == node.reserve_bytes);
   CHECK(read.storage_classes == node.storage_classes);

@@ -15,7 +15,7 @@ cluster_id: 00112233445566778899aabbccddeeff
 az: az-a
 node_id: 2
 data_dir: /var/lib/openefs
-rpc_listen: 10.0.0.1:7001
+calls_listen: 10.0.0.1:7001
 metrics_listen: 10.0.0.1:9101
 nfs_listen: [10.0.0.1, "fd00::1"]
 nfs_port: 2050
@@ -67,8 +67,8 @@ TEST_CASE("every key is read") {
   CHECK(config->az == "az-a");
   CHECK(config->node_id == 2);
   CHECK(config->data_dir == "/var/lib/openefs");
-  CHECK(config->rpc_listen == "10.0.0.1:7001");
-  CHECK(config->rpc_advertise == "10.0.0.1:7001");
+  CHECK(config->calls_listen == "10.0.0.1:7001");
+  CHECK(config->calls_advertise == "10.0.0.1:7001");
   CHECK(config->metrics_listen == "10.0.0.1:9101");
   CHECK(config->nfs_listen == std::vector<std::string>{"10.0.0.1", "fd00::1"});
   CHECK(config->nfs_port == 2050);
@@ -121,7 +121,7 @@ TEST_CASE("the optional keys of a role may be left out") {
   CHECK(LoadRoleConfig(Role::kFrontend, File(nfs).path())->read_delegations);
   const File without(nfs + "read_delegations: false\n");
   CHECK_FALSE(LoadRoleConfig(Role::kFrontend, without.path())->read_delegations);
-  const std::string store = common + "node_id: 1\ndata_dir: /d\nrpc_listen: h:1\n";
+  const std::string store = common + "node_id: 1\ndata_dir: /d\ncalls_listen: h:1\n";
   CHECK(File(store).Error(Role::kMetadata) == "");
   CHECK(File(store).Error(Role::kDataNode) == "");
   CHECK(File(store + "class: ia\n").Error(Role::kDataNode) == "");
@@ -129,7 +129,7 @@ TEST_CASE("the optional keys of a role may be left out") {
   CHECK(File(store + "class: []\n").Error(Role::kDataNode) != "");
   CHECK(File(store + "metadata_cache_bytes: 8388608\n").Error(Role::kMetadata) == "");
   CHECK(File(store + "metadata_cache_bytes: 8388607\n").Error(Role::kMetadata) != "");
-  CHECK(File(store + "segment_bytes: 8388608\nreserve_bytes: 0\nrpc_advertise: x:2\n")
+  CHECK(File(store + "segment_bytes: 8388608\nreserve_bytes: 0\ncalls_advertise: x:2\n")
             .Error(Role::kDataNode) == "");
 }
 
@@ -158,11 +158,11 @@ TEST_CASE("a data node's host is the one that others reach, unless it is told") 
     const File file(common + keys);
     return LoadRoleConfig(Role::kDataNode, file.path())->host;
   };
-  CHECK(host("rpc_listen: 10.0.0.1:7002\n") == "10.0.0.1");
-  CHECK(host("rpc_listen: \"[fd00::1]:7002\"\n") == "[fd00::1]");
-  CHECK(host("rpc_listen: 0.0.0.0:7002\nrpc_advertise: node-1:7002\n") == "node-1");
-  CHECK(host("rpc_listen: 10.0.0.1:7002\nhost: rack-7\n") == "rack-7");
-  CHECK(host("rpc_listen: 127.0.0.1:7002\n") == "");
+  CHECK(host("calls_listen: 10.0.0.1:7002\n") == "10.0.0.1");
+  CHECK(host("calls_listen: \"[fd00::1]:7002\"\n") == "[fd00::1]");
+  CHECK(host("calls_listen: 0.0.0.0:7002\ncalls_advertise: node-1:7002\n") == "node-1");
+  CHECK(host("calls_listen: 10.0.0.1:7002\nhost: rack-7\n") == "rack-7");
+  CHECK(host("calls_listen: 127.0.0.1:7002\n") == "");
 }
 
 TEST_CASE("a missing key is named") {
@@ -190,10 +190,10 @@ TEST_CASE("what is wrong is told with line and key") {
   CHECK(ErrorWith("00112233", "0011223g") == "2: cluster_id: must be 32 hex digits");
   CHECK(ErrorWith("/var", "var") == "5: data_dir: must be an absolute path");
   CHECK(ErrorWith("az: az-a\nnode", "az:\nnode") == "3: az: has no value");
-  CHECK(ErrorWith("0.1:7001", "0.1") == "6: rpc_listen: must be host:port");
-  CHECK(ErrorWith("0.1:7001", "0.1:0") == "6: rpc_listen: must be host:port");
-  CHECK(ErrorWith("0.1:7001", "0.1:7001x") == "6: rpc_listen: must be host:port");
-  CHECK(ErrorWith("10.0.0.1:7001", ":7001") == "6: rpc_listen: must be host:port");
+  CHECK(ErrorWith("0.1:7001", "0.1") == "6: calls_listen: must be host:port");
+  CHECK(ErrorWith("0.1:7001", "0.1:0") == "6: calls_listen: must be host:port");
+  CHECK(ErrorWith("0.1:7001", "0.1:7001x") == "6: calls_listen: must be host:port");
+  CHECK(ErrorWith("10.0.0.1:7001", ":7001") == "6: calls_listen: must be host:port");
   CHECK(ErrorWith("10.0.0.1, ", "localhost, ") == "8: nfs_listen: must be a numeric address");
   CHECK(ErrorWith("log_level: debug", "log_level: loud") ==
         "12: log_level: must be debug, info, warning or error");
@@ -220,6 +220,11 @@ TEST_CASE("a file that cannot be read is named") {
   CHECK(absl::IsNotFound(missing.status()));
   CHECK(std::string(missing.status().message()).find("none.yaml") != std::string::npos);
   CHECK_FALSE(LoadRoleConfig(Role::kControl, temp.path()).ok());
+}
+
+TEST_CASE("the former names of keys are still read") {
+  CHECK(ErrorWith("calls_listen", "rpc_advertise: a:1\nrpc_listen") == "");
+  CHECK_THAT(ErrorWith("calls_listen", "rpc_listen: a:1\ncalls_listen"), Catch::Contains("twice"));
 }
 
 }  // namespace openefs
