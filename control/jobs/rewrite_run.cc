@@ -215,10 +215,12 @@ class Rewriting {
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
   const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
   const auto& groups = map.placement_groups();
-  return pool == Pool() ||
-         std::any_of(groups.begin(), groups.end(), [&](const pb::PlacementGroup& group) {
-           return Pool::Of(group) == pool &&
-                  std::all_of(group.node_ids().begin(), group.node_ids().end(), takes);
+  return pool == Pool() || std::ranges::any_of(groups, [&](const pb::PlacementGroup& group) {
+           const datastore::CodeSpec* code = datastore::FindCode(group.code());
+           if (Pool::Of(group) != pool || code == nullptr) return false;
+           const bool is_cold = pool.storage_class != StorageClass::kStandard;
+           return std::ranges::count_if(group.node_ids(), takes) >=
+                  (is_cold ? code->n() : code->DegradedQuorum());
          });
 }
 

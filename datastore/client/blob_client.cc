@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/log.h"
+#include "common/log_gate.h"
 #include "common/random.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/delete_blobs.h"
@@ -72,6 +74,15 @@ bool MayWaitForNodes(const std::shared_ptr<ClientContext>& context, const Placem
     done(std::move(result));
   };
   return true;
+}
+
+absl::Status WaitsForKey(const Requester& requester) {
+  static auto* const gate = new LogGate(SystemClock::Get());
+  if (const auto left_out = gate->Pass()) {
+    Log(LogLevel::kWarning, "datastore.writes_wait_for_key",
+        {{"file_system", requester.file_system}, {"left_out", *left_out}});
+  }
+  return absl::UnavailableError("the newest data key is not known here yet");
 }
 
 absl::Status TooManyWait(const PlacementGroup& group) {
@@ -171,9 +182,7 @@ void StripedBlobClient::WriteSomewhere(BufferList bytes, BlobTarget target, int6
     return done(absl::ResourceExhaustedError("all placement groups are full"));
   }
   const DataKey& key = target.key;
-  if (key != nullptr && key->back().empty()) {
-    return done(absl::UnavailableError("the newest data key is not known here yet"));
-  }
+  if (key != nullptr && key->back().empty()) return done(WaitsForKey(target.requester));
   if (!group->Takes() && !MayWaitForNodes(context_, *group, TotalBytes(bytes), &done)) {
     return done(TooManyWait(*group));
   }

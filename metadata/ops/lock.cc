@@ -1,5 +1,6 @@
 #include "metadata/ops/lock.h"
 
+#include <set>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -57,17 +58,27 @@ pb::FsError FindKnownHolder(const OperationContext& context, const pb::Lock& req
   return pb::FS_OK;
 }
 
-// In a file that has as many ranges as it may, those of a lapsed client are in everybody's way.
-void MakeRoom(OperationContext& context, std::vector<HeldRange>* ranges, RangeRemover* remover) {
+// In a file that has as many ranges as it may, those of lapsed clients are in everybody's way.
+// Those of removed clients that wait for the purge do not count.
+pb::FsError MakeRoom(OperationContext& context, std::vector<HeldRange>* ranges,
+                     RangeRemover* remover) {
   constexpr size_t kMostNewRanges = 2;  // a lock within one of the other type
-  if (context.environment.rules < kRulesRoomForLocks) return;
-  if (ranges->size() + kMostNewRanges <= kMaxLockRangesPerFile) return;
-  for (const HeldRange& held : *ranges) {
-    const uint64_t client = held.client_id;
-    if (!YieldIfLapsed(context, client, remover)) continue;
-    std::erase_if(*ranges, [client](const HeldRange& one) { return one.client_id == client; });
-    return;
+  const auto has_room = [&] { return ranges->size() + kMostNewRanges <= kMaxLockRangesPerFile; };
+  if (context.environment.rules < kRulesRoomForLocks || has_room()) return pb::FS_OK;
+  std::set<uint64_t> holders;
+  for (const HeldRange& held : *ranges) holders.insert(held.client_id);
+  bool yielded = false;
+  for (const uint64_t client : holders) {
+    if (has_room()) break;
+    if (!IsGone(context.txn, client)) {
+      if (!IsLapsed(context, client)) continue;
+      if (yielded && MustPause(context)) return GoOnLater(context);
+      if (!YieldIfLapsed(context, client, remover)) continue;
+      yielded = true;
+    }
+    std::erase_if(*ranges, [client](const HeldRange& held) { return held.client_id == client; });
   }
+  return pb::FS_OK;
 }
 
 // Looks for a lock in the way. Those of lapsed clients yield.
@@ -92,7 +103,7 @@ pb::FsError CheckConflict(OperationContext& context, const pb::Lock& request, By
     }
     gone.insert(held->client_id);
   }
-  if (gone.empty()) MakeRoom(context, ranges, &remover);
+  if (gone.empty()) return MakeRoom(context, ranges, &remover);
   std::erase_if(*ranges, [&gone](const HeldRange& held) { return gone.contains(held.client_id); });
   return pb::FS_OK;
 }

@@ -95,6 +95,11 @@ Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
 }  // namespace
 
 Conflict ConflictOf(const pb::SegmentRequest& request, uint32_t rules) {
+  // A step by the old rules would be applied under the new ones.
+  const auto raises = [rules](const pb::Operation& one) {
+    return one.raise_rules().version() > rules;
+  };
+  if (std::ranges::any_of(request.operations(), raises)) return {{kWholeGroup}};
   return {ScopesOf(request, ReachOf(request)), MayStayUnlogged(request, rules)};
 }
 

@@ -66,6 +66,7 @@ UnloggedRows::Outcome Group::RunStep(const pb::SegmentRequest& request, SegmentC
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
   const auto apply = [&](Transaction& txn, StepEnvironment& step) {
     environment.step = &step;
+    environment.rules = machine_.rules();  // they cannot rise while a step runs
     ApplySegment(txn, environment, request, answer->response.get());
     return answer->response->results_size() > 0;  // it has ended
   };

@@ -114,7 +114,8 @@ void BackChannel::SetSlot(uint32_t slot) {
   if (slot >= attributes_.max_requests()) lost_ = true;  // others have used all of them
 }
 
-std::optional<BackChannel::Outcome> BackChannel::Judge(const RecallAnswer& answer) {
+std::optional<BackChannel::Outcome> BackChannel::Judge(const std::weak_ptr<rpc::CallbackPath>& path,
+                                                       const RecallAnswer& answer) {
   MutexLock lock(mu_);
   switch (answer.sequence) {
     case NFS4_OK:
@@ -128,10 +129,9 @@ std::optional<BackChannel::Outcome> BackChannel::Judge(const RecallAnswer& answe
     case NFS4ERR_BADSLOT:
       lost_ = true;
       return Outcome::kUnanswered;
-    case NFS4ERR_DELAY:
-      return Outcome::kRefused;
     default:
-      up_ = false;  // no recall gets past CB_SEQUENCE
+      // No recall gets past CB_SEQUENCE on this connection.
+      if (answer.sequence != NFS4ERR_DELAY && IsCurrent(path)) up_ = false;
       return Outcome::kRefused;
   }
 }
@@ -159,7 +159,7 @@ boost::asio::awaitable<BackChannel::Outcome> BackChannel::Recall(std::string_vie
       SetUp(path, false);
       break;
     }
-    if (const std::optional<Outcome> judged = Judge(*answer); judged.has_value()) {
+    if (const std::optional<Outcome> judged = Judge(path, *answer); judged.has_value()) {
       outcome = *judged;
       break;
     }

@@ -70,7 +70,8 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SetUp(const std::weak_ptr<rpc::CallbackPath>& path, bool up) ABSL_LOCKS_EXCLUDED(mu_);
   // What the answer says of the slot. Nothing: try again.
-  std::optional<Outcome> Judge(const RecallAnswer& answer) ABSL_LOCKS_EXCLUDED(mu_);
+  std::optional<Outcome> Judge(const std::weak_ptr<rpc::CallbackPath>& path,
+                               const RecallAnswer& answer) ABSL_LOCKS_EXCLUDED(mu_);
 
   mutable Mutex mu_;
   pb::ChannelAttributes attributes_ ABSL_GUARDED_BY(mu_);

@@ -15,8 +15,10 @@ std::string FindKeyProblem(const Call& call, const pb::EfsFileSystem& file_syste
     return records.empty() ? std::nullopt : call.records.Parse<pb::KmsKey>(records.front());
   });
   const auto kms = metadata::KeyServiceOf(file_system, &own, call.services.outside_kms);
-  const absl::Status opened =
-      kms.ok() ? (*kms)->OpenDataKey(file_system, 0).status() : kms.status();
+  if (!kms.ok()) return std::string(kms.status().message());
+  // Everything waits for the first version, and writes wait for the last one.
+  absl::Status opened = (*kms)->OpenDataKey(file_system, 0).status();
+  opened.Update((*kms)->OpenDataKey(file_system, file_system.data_keys_size() - 1).status());
   return std::string(opened.message());
 }
 

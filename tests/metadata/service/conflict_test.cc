@@ -27,6 +27,14 @@ TEST_CASE("conflicts: a removal hinders the steps of its own file system alone")
   CHECK_FALSE(Hinders(removal, In(2, 'b', Open("file", 1, "owner"))));
 }
 
+TEST_CASE("conflicts: no step runs while the rules rise") {
+  pb::SegmentRequest raise;
+  raise.add_operations()->mutable_raise_rules()->set_version(kNewestRules);
+  const pb::SegmentRequest open = In(1, 'b', Open("file", 1, "owner"));
+  CHECK(Hinders(ConflictOf(raise, kNewestRules - 1), open));
+  CHECK_FALSE(Hinders(ConflictOf(raise, kNewestRules), open));
+}
+
 TEST_CASE("conflicts: a segment that names two file systems is no step, and hinders all") {
   pb::SegmentRequest both = In(1, 'a', Remove("file"));
   both.mutable_registers()->mutable_saved()->set_fs_id(2);
