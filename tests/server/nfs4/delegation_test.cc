@@ -311,12 +311,17 @@ TEST_CASE("delegations: a client that refuses CB_SEQUENCE hears that it cannot b
   FileClient writer(server.port(), "writer");
   MakeFile(writer, "f");
   MakeFile(writer, "g");
+  MakeFile(writer, "kept");
   Holder holder(server.port());
-  holder.MustGet("f");
+  const Opened recalled = holder.MustGet("f");
+  holder.MustGet("kept");
   REQUIRE(writer.Truncate("f", 0) == NFS4ERR_DELAY);
   // BADSESSION, an empty tag, one result: CB_SEQUENCE with BADSESSION.
   const std::string refusal = absl::HexStringToBytes("0000274400000000000000010000000b00002744");
-  holder.nfs.AnswerCallback(holder.nfs.ReceiveCallback(), refusal);
+  const NfsClient::Callback call = holder.nfs.ReceiveCallback();
+  // No second call comes then, whose lack of an answer would have the same effect.
+  REQUIRE(holder.Return(recalled) == NFS4_OK);
+  holder.nfs.AnswerCallback(call, refusal);
   while ((holder.StatusFlags() & SEQ4_STATUS_CB_PATH_DOWN_SESSION) == 0) SleepMs(10);
   CHECK(holder.Open("g").delegation.empty());
 }
