@@ -167,12 +167,6 @@ class CertificatesTest(unittest.TestCase):
             wait(lambda: self.host.shown(role) != before)
         self.assertIn("in service", self.host.run("cluster", "status", "--config", self.metadata).stdout)
 
-    def test_a_data_node_gets_its_next_certificate_without_the_root_key(self):
-        before = self.host.shown("datanode")
-        made = self.host.run("cluster", "certificates", "renew", "datanode", "--config", self.datanode)
-        self.assertEqual(made.returncode, 0, made.stderr)
-        wait(lambda: self.host.shown("datanode") != before)
-
 
 class OwnAuthorityTest(unittest.TestCase):
     """Certificates from files, and a caller that is not openefs."""

@@ -7,6 +7,7 @@ usage: join_test.py OPENEFS_BINARY
 
 import json
 import os
+import pathlib
 import random
 import re
 import shutil
@@ -272,6 +273,7 @@ class JoinTest(Hosts):
         self.join(host, token, ZONES[1])
         self.assertEqual(sorted(self.read_configurations(host)), ["datanode-disk1.yaml"])
         self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
+        self.check_it_renews_its_certificate(host)
         leave = [OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")]
         self.assertIn("cluster drain --node", subprocess.run(leave, capture_output=True, text=True).stderr)
         node = re.search(r"node_id: (\d+)", self.read_configurations(host)["datanode-disk1.yaml"])[1]
@@ -281,6 +283,13 @@ class JoinTest(Hosts):
         subprocess.run([*leave, "--removed"], check=True, capture_output=True)
         host.stop()
         self.assertEqual(self.read_configurations(host), {})
+
+    def check_it_renews_its_certificate(self, host):
+        certificate = pathlib.Path(re.search(r'^certificate: "?([^"\n]+)', self.read_configurations(host)["datanode-disk1.yaml"], re.M)[1])
+        before = certificate.read_text()
+        subprocess.run([OPENEFS, "cluster", "certificates", "renew", "datanode", "--config", host.path("etc/datanode-disk1.yaml")],
+                       check=True, timeout=LIMIT_SECONDS)
+        self.assertNotEqual(certificate.read_text(), before)
 
     def check_the_first_host_finds_the_others(self, first):
         """Its configuration names nobody but itself, and its own replica does not run."""

@@ -89,7 +89,7 @@ class OutsideKmsTest(unittest.TestCase):
 
     def new_data_key(self, client):
         self.succeeds("fs", "update", "web", "--new-data-key")
-        self.assertEqual(client.write(b"b", DATA), nfs.OK)
+        dev.wait(lambda: client.write(b"b", DATA) == nfs.OK)  # writes wait while the new key is being opened
         for name in (b"a", b"b"):
             self.assertEqual(client.read(name, len(DATA)), DATA)
 
@@ -109,8 +109,9 @@ class OutsideKmsTest(unittest.TestCase):
         self.assertEqual(own.list_keys()["Keys"], [])
 
     def the_kms_is_away(self):
+        self.dev.restart(lambda: None)  # so that the front-end has heard of the new data key
         with self.mount() as client:
-            self.assertEqual(client.look(), nfs.OK)
+            dev.wait(lambda: client.write(b"b", DATA) == nfs.OK)
             self.other.end()
             dev.wait(lambda: "control.kms_silent" in self.log())
             self.assertEqual(client.write(b"c", DATA), nfs.OK)
@@ -121,7 +122,8 @@ class OutsideKmsTest(unittest.TestCase):
             self.assertEqual(client.look(), nfs.DELAY)
             self.other.start()
             self.await_status(client, nfs.OK, "control.kms_answers")
-            for name in (b"a", b"b", b"c"):
+            for name in (b"a", b"b", b"c"):  # the versions of the data key are opened one after the other
+                dev.wait(lambda: client.read(name, len(DATA)) != nfs.DELAY)
                 self.assertEqual(client.read(name, len(DATA)), DATA)
 
 

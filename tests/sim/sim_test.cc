@@ -55,7 +55,9 @@ SimOptions AsItFailed(uint64_t seed) {
 TEST_CASE("clients go on, and no stateid is given out twice, when all memory is lost", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   Counts counts;
-  for (uint64_t seed = 1; seed <= 30; ++seed) {
+  // One seed in twenty or thirty loses such an open.
+  const std::string rare = "opens of NFSv4.0 lost with all their holders' memory";
+  for (uint64_t seed = 1; seed <= 30 || (counts[rare] == 0 && seed <= 500); ++seed) {
     SimOptions options = AsItFailed(seed);
     options.amnesia = 1'000;
     options.opens = 950;
@@ -68,7 +70,7 @@ TEST_CASE("clients go on, and no stateid is given out twice, when all memory is 
     counts.Add(result.counts);
   }
   CHECK(counts["opens lost with all their holders' memory"] > 0);
-  CHECK(counts["opens of NFSv4.0 lost with all their holders' memory"] > 0);
+  CHECK(counts[rare] > 0);
 }
 
 TEST_CASE("a write that was put off gets through while an idle group's time stands ahead") {
