@@ -52,8 +52,10 @@ class Client:
         return results
 
     def call(self, *operations):
-        self.sequence += 1
-        return self.compound(u32(53) + self.session + u32(self.sequence, 0, 0, 0), *operations)
+        status, results = self.compound(u32(53) + self.session + u32(self.sequence + 1, 0, 0, 0), *operations)
+        if results[4:8] == u32(OK):  # RFC 8881 2.10.6.1.2: a SEQUENCE that fails leaves the slot as it was
+            self.sequence += 1
+        return status, results
 
     def open(self, name):
         """Makes the file if it is missing."""
