@@ -47,8 +47,10 @@ absl::Status Renew(const RenewOptions& options) {
   }
   if (options.root_key_file.empty()) {
     const absl::Status asked = AskCluster(*config);
-    if (asked.ok()) std::printf("wrote %s\n", config->certificate.c_str());
-    if (asked.ok()) return asked;
+    if (asked.ok()) {
+      std::printf("wrote %s\n", config->certificate.c_str());
+      return asked;
+    }
     if (config->root_key_file.empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
           asked.message(), "; with --root-key-file the certificate is made without the cluster"));

@@ -56,8 +56,8 @@ Pool PoolOf(const Rewrite& rewrite) {
 }
 
 // A read of a blob whose nodes are away would keep the job from other files until it gives up.
-bool IsReadable(const pb::ClusterMap& map, const pb::ReadPlanResult& plan) {
-  return std::ranges::all_of(PartsOf(plan), [&map](const auto& part) {
+bool IsReadable(const pb::ClusterMap& map, const BlobParts& parts) {
+  return std::ranges::all_of(parts, [&map](const auto& part) {
     const auto& groups = map.placement_groups();
     const auto group =
         std::ranges::find(groups, part.first.placement_group(), &pb::PlacementGroup::id);
@@ -108,8 +108,10 @@ class Rewriting {
   Rewriting(JobContext& context, GroupId group, bool old_data)
       : context_(context), group_(group), old_data_(old_data), calls_(context.signal) {}
 
+  // A run that cannot be read now is left for a later pass.
   void Add(Rewrite rewrite) {
     BlobParts parts = PartsOf(rewrite.run.plan());
+    if (!IsReadable(context_.cluster->map(), parts)) return;
     tasks_.push_back({std::move(rewrite), std::move(parts), std::nullopt});
   }
 
@@ -231,8 +233,7 @@ absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
   for (Rewrite& rewrite : rewrites) {
     const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
     if (is_new) pool->second = TakesRewrites(context.cluster->map(), pool->first);
-    if (!pool->second || !IsReadable(context.cluster->map(), rewrite.run.plan())) continue;
-    rewriting.Add(std::move(rewrite));
+    if (pool->second) rewriting.Add(std::move(rewrite));
   }
   return rewriting.Run();
 }

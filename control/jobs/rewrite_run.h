@@ -15,9 +15,8 @@ struct Rewrite {
 };
 
 // The Regional Standard pool always does, and that of One Zone while it takes clients' writes.
-// A colder pool does while it has a group whose nodes are all
-// up and have room: data that is safe where it is must not trade that for a blob that lacks
-// fragments from the start.
+// A colder pool does while it has a group whose nodes are all up and have room: data that is safe
+// where it is must not trade that for a blob that lacks fragments from the start.
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
 
 // Runs as LIST_MERGES or, with `old_data`, LIST_OLD_DATA gave them, in that order; all are under

@@ -39,8 +39,9 @@ class RowGatherer {
   // The same, followed by the rows that no walk meets but through this one.
   void Add(absl::string_view key);
 
-  // The walks go on from `position` until the batch is full, and return true at the end of the
-  // walk. Names, inodes, extents, locks, meters, and the file system's parts of the queues.
+  // A walk goes on from `position` until the batch is full, and returns true at its end.
+
+  // Names, inodes, extents, locks, meters, and the file system's parts of the queues.
   [[nodiscard]] bool WalkFiles(pb::WalkPosition* position);
   // The records of its opens and lock states, without their indices.
   [[nodiscard]] bool WalkStates(pb::WalkPosition* position);
