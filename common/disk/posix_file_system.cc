@@ -152,7 +152,8 @@ class PosixFile final : public File {
 class Posix final : public FileSystem {
  public:
   absl::StatusOr<std::unique_ptr<File>> Open(const std::string& path) override {
-    return OpenWith(path, O_CREAT);
+    // Subcommands that run as root write into directories where a role may have put a link.
+    return OpenWith(path, O_CREAT | O_NOFOLLOW);
   }
 
   absl::StatusOr<std::unique_ptr<File>> OpenExisting(const std::string& path) override {

@@ -1,5 +1,6 @@
 #include "control/enrolment/certificate_file.h"
 
+#include <fcntl.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -49,8 +50,9 @@ absl::Status WriteCertificateFile(const std::string& path, const std::string& te
   if (absl::Status written = WriteFileDurably(fresh, text); !written.ok()) return written;
   struct stat owner {};
   if (::stat(directory.c_str(), &owner) != 0) return Failed("cannot look at " + directory);
-  const bool given = ::geteuid() != 0 || ::chown(fresh.c_str(), owner.st_uid, owner.st_gid) == 0;
-  if (!given || ::chmod(fresh.c_str(), 0640) != 0)
+  // The role that owns the directory may have put a link in its place.
+  const bool given = ::geteuid() != 0 || ::lchown(fresh.c_str(), owner.st_uid, owner.st_gid) == 0;
+  if (!given || ::fchmodat(AT_FDCWD, fresh.c_str(), 0640, AT_SYMLINK_NOFOLLOW) != 0)
     return Failed("cannot set the owner of " + fresh);
   if (std::rename(fresh.c_str(), path.c_str()) != 0) return Failed("cannot write " + path);
   return SyncDirectory(directory);

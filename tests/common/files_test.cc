@@ -16,6 +16,14 @@ TEST_CASE("a durably written file replaces the old one whole") {
   CHECK_FALSE(std::filesystem::exists(temp / "f.tmp"));
 }
 
+TEST_CASE("a link in the place of the temporary file leads no write elsewhere") {
+  TempDir temp;
+  REQUIRE(WriteFileDurably(temp / "root-key", "kept").ok());
+  std::filesystem::create_symlink(temp / "root-key", temp / "f.tmp");
+  CHECK_FALSE(WriteFileDurably(temp / "f", "new").ok());
+  CHECK(*ReadSmallFile(temp / "root-key") == "kept");
+}
+
 TEST_CASE("a failed write leaves the old file") {
   TempDir temp;
   REQUIRE(WriteFileDurably(temp / "f", "old").ok());
