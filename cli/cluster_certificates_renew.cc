@@ -9,6 +9,7 @@
 #include "cli/command.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
+#include "cli/roles/role_process.h"
 #include "cli/roles/role_security.h"
 #include "control/enrolment/renewal.h"
 
@@ -25,11 +26,9 @@ struct RenewOptions {
 absl::Status AskCluster(const RoleConfig& config) {
   const absl::StatusOr<calls::SecurityPtr> security = LoadRoleSecurity(config);
   if (!security.ok()) return security.status();
-  std::map<NodeId, std::string> addresses;
-  for (const MetadataNodeConfig& node : config.metadata_nodes) addresses[node.id] = node.address;
   return control::RenewCertificate(
       config.certificate, *security,
-      control::PresentMembers(*security, addresses, std::make_shared<StopSignal>()));
+      control::PresentMembers(*security, AddressesOf(config), std::make_shared<StopSignal>()));
 }
 
 absl::Status Renew(const RenewOptions& options) {

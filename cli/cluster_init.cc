@@ -108,7 +108,7 @@ void Complete(const InitOptions& options, const FirstHost& first, HostRole* role
   config.metadata_nodes = {first.metadata};
   config.lease_seconds = options.lease_seconds;
   config.region = options.region;
-  if (config.role != Role::kDataNode) config.root_key_file = first.root_key_file;
+  if (NeedsRootKey(config.role)) config.root_key_file = first.root_key_file;
   if (config.role == Role::kMetadata) config.node_id = first.metadata.id;
   if (config.role == Role::kDataNode) config.node_id = ++*data_nodes;
   if (config.role == Role::kControl) config.subnets = first.subnets;

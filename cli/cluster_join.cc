@@ -191,7 +191,7 @@ class Join {
       });
       config.metadata_nodes.push_back({config.node_id, config.az, config.calls_listen});
     }
-    if (config.role != Role::kDataNode) {
+    if (NeedsRootKey(config.role)) {
       const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);
       if (!key.ok()) return key.status();
       config.root_key_file = *key;
@@ -259,8 +259,8 @@ class Join {
     if (FindHostRole(roles_, Role::kMetadata) != nullptr) return absl::OkStatus();
     if (!Wants(options_.host, Role::kMetadata)) return absl::OkStatus();
     const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
-    // A token without front-end and control node is meant for a host of the metadata.
-    bool ours = names_roles_ || !config.ok();
+    // A token without a control node that admits a metadata node is meant for a host of one.
+    bool ours = names_roles_ || !config.ok() || FindHostRole(roles_, Role::kControl) == nullptr;
     if (!ours) {
       const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
       if (!cluster.ok()) return cluster.status();

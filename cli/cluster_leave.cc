@@ -54,17 +54,18 @@ absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& r
   return absl::OkStatus();
 }
 
-// Data nodes may not change the cluster, nor ask what it still keeps on them.
-absl::Status LeaveWithDisksAlone(const LeaveOptions& options, const std::vector<HostRole>& roles) {
+// Data nodes and front-ends may not change the cluster, nor ask what it still keeps on this host.
+absl::Status LeaveWithoutRights(const LeaveOptions& options, const std::vector<HostRole>& roles) {
   std::vector<std::string> units;
   std::vector<NodeId> nodes;
   for (const HostRole& role : roles) {
     units.push_back(role.Unit());
-    nodes.push_back(role.config.node_id);
+    if (role.config.role == Role::kDataNode) nodes.push_back(role.config.node_id);
   }
-  if (!options.removed) {
+  if (!options.removed && !nodes.empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "a host with data nodes alone may not change the cluster: on another host run `openefs "
+        "a host without a control or metadata node may not change the cluster: on another host run "
+        "`openefs "
         "cluster drain --node N` and `openefs cluster remove --node N` for ",
         absl::StrJoin(nodes, ", "), ", and then here `openefs cluster leave --removed`"));
   }
@@ -225,7 +226,10 @@ absl::Status LeaveCluster(const LeaveOptions& options) {
   absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
   const absl::StatusOr<std::string> config = AdminConfig(options.host.config_dir);
-  if (!config.ok()) return roles->empty() ? config.status() : LeaveWithDisksAlone(options, *roles);
+  const auto administers = [](const HostRole& role) { return NeedsRootKey(role.config.role); };
+  if (!roles->empty() && std::ranges::none_of(*roles, administers))
+    return LeaveWithoutRights(options, *roles);
+  if (!config.ok()) return config.status();
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
   if (!cluster.ok()) return cluster.status();
   return Leave(options, *std::move(roles), *std::move(cluster), *config).Run();

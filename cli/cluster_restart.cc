@@ -23,11 +23,11 @@
 #include "control/membership/cluster_lease.h"
 #include "control/membership/restart_halt.h"
 #include "control/system_client.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
 
-constexpr char kLease[] = "restart_host";
 constexpr int64_t kTurnMs = 30 * 60'000;  // for several hosts that are upgraded at once
 constexpr int64_t kAskAgainMs = 500;
 
@@ -123,7 +123,8 @@ absl::Status Restart(const RestartOptions& options) {
   }
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
   if (!cluster.ok()) return cluster.status();
-  const auto turn = control::ClusterLease::Take(cluster->client.get(), kLease, kTurnMs);
+  const auto turn =
+      control::ClusterLease::Take(cluster->client.get(), efs_keys::kRestartLease, kTurnMs);
   if (!turn.ok()) return turn.status();
   metadata::RecordStore records(cluster->client.get());
   const std::string host = HostIn(roles.front().role.config.metrics_listen);

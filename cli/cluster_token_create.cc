@@ -62,7 +62,7 @@ void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code) {
   CLI::App* create = token.add_subcommand(
       "create",
       "Prints a token with which another host can join. Keep it secret: whoever has it can "
-      "get the cluster's root key, unless it is for --roles datanode");
+      "get the cluster's root key, unless its --roles are only datanode and frontend");
   AddClusterLocationOptions(*create, &options->location);
   const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
   create->add_option("--for", options->lasts_s, "How long it is good for: 90s, 15m, 2h, 30d (24h)")

@@ -11,7 +11,6 @@
 #include "cli/roles/remote_blobs.h"
 #include "cli/roles/role_process.h"
 #include "common/clock.h"
-#include "common/config/members_file.h"
 #include "common/files.h"
 #include "common/random.h"
 #include "control/api/network.h"
@@ -22,19 +21,10 @@
 namespace openefs::cli {
 namespace {
 
-std::map<NodeId, std::string> MetadataAddresses(const RoleConfig& config) {
-  std::map<NodeId, std::string> addresses;
-  for (const auto& node : config.metadata_nodes) addresses[node.id] = node.address;
-  return addresses;
-}
-
 // Those of the configuration may all be gone by the time that this process gets the job.
 control::ConnectReplicas ReplicasOf(RoleConfig config, calls::SecurityPtr security) {
-  return [config = std::move(config), security = std::move(security)](auto signal) mutable {
-    if (!config.members_file.empty())
-      AddRememberedMembers(config.members_file, &config.metadata_nodes);
-    return std::make_unique<control::ReplicaAdmin>(MetadataAddresses(config), security, nullptr,
-                                                   signal);
+  return [config = std::move(config), security = std::move(security)](auto signal) {
+    return std::make_unique<control::ReplicaAdmin>(AddressesOf(config), security, nullptr, signal);
   };
 }
 
@@ -63,7 +53,7 @@ class ControlProcess final : public RunningRole {
         control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
     if (config.kms) network.kms = config.kms->endpoint;
     api_ = std::make_unique<ApiRole>(
-        client_.get(), MetadataAddresses(config), security_, std::move(network), config.api_limits,
+        client_.get(), AddressesOf(config), security_, std::move(network), config.api_limits,
         root_key_, kms_, ListenAt(config.api_listen),
         metadata::CertificateSource{config.tls_certificate, config.tls_key});
     return api_->Start();

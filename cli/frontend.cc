@@ -9,6 +9,7 @@
 #include "cli/roles/role_process.h"
 #include "common/clock.h"
 #include "common/ip_range.h"
+#include "common/log.h"
 #include "control/outside_kms/outside_kms.h"
 #include "datastore/client/blob_cache.h"
 #include "server/front_end.h"
@@ -45,6 +46,11 @@ class FrontEndRole final : public RunningRole {
     absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
     if (!root_key.ok()) return root_key.status();
     options.root_key = *std::move(root_key);
+    if (security != nullptr) options.vault_nodes = client_->Channels();
+    if (security != nullptr && options.root_key != nullptr) {
+      Log(LogLevel::kWarning, "cli.needless_root_key",
+          {{"why", "a front-end needs no root_key_file once the metadata nodes run this build"}});
+    }
     if (config.kms) options.outside_kms = std::make_shared<control::OutsideKms>(*config.kms);
     options.lease_ms = config.lease_seconds * 1000;
     options.tcp_congestion_control = config.tcp_congestion_control;
@@ -57,7 +63,7 @@ class FrontEndRole final : public RunningRole {
  private:
   rpc::IoPool io_{std::thread::hardware_concurrency()};
   std::unique_ptr<nfs4::FrontEnd> front_end_;
-  std::unique_ptr<metadata::MetadataClient> client_;
+  std::unique_ptr<FollowingClient> client_;
   std::unique_ptr<datastore::BlobClient> blobs_;
 };
 

@@ -10,6 +10,7 @@
 #include "common/mutex.h"
 #include "control/enrolment/enrolment_service.h"
 #include "control/membership/own_replica.h"
+#include "control/vault_service.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/service/metadata_service.h"
 #include "replication/node/transport.h"
@@ -26,6 +27,7 @@ class MetadataRole final : public RunningRole {
   ~MetadataRole() override {
     own_replica_ = nullptr;
     watcher_ = nullptr;
+    if (vault_) vault_->Stop();
     client_ = nullptr;
     if (enrolment_) enrolment_->Stop();
     if (service_) service_->HandOver(kHandOverMs);
@@ -57,7 +59,7 @@ class MetadataRole final : public RunningRole {
     options.cluster_id = config.cluster_id;
     absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
     if (!root_key.ok()) return root_key.status();
-    options.root_key = *std::move(root_key);
+    options.root_key = *root_key;
     options.lease_ms = config.lease_seconds * 1000;
     options.read_leases = config.read_leases;
     options.cache_bytes = config.metadata_cache_bytes;
@@ -69,9 +71,12 @@ class MetadataRole final : public RunningRole {
         metadata::MakeMetadataService(std::move(options), transport_.get(), SystemClock::Get());
     metadata::ServeMetadata(service_.get(), server_.get());
     if (security != nullptr) ServeEnrolment(config, security);
+    // No key is told in clear, or to somebody who has not proven who it is.
+    if (security != nullptr) vault_ = std::make_unique<control::VaultService>(*server_);
     if (absl::Status status = service_->Start(); !status.ok()) return status;
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
     client_ = ConnectToMetadata(config, security);
+    if (vault_) vault_->Open(metadata::MakeVault(client_.get(), *root_key));
     watcher_ = std::make_unique<metadata::ClusterWatcher>(
         client_.get(), [this](const auto& state) { service_->FollowPlacement(*state); });
     if (config.joins) {
@@ -106,6 +111,7 @@ class MetadataRole final : public RunningRole {
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 
   std::unique_ptr<control::EnrolmentService> enrolment_;  // null: calls are in clear
+  std::unique_ptr<control::VaultService> vault_;          // null: the same
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<replication::Transport> transport_;
   std::unique_ptr<metadata::MetadataService> service_;

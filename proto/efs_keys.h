@@ -135,15 +135,20 @@ inline std::string MetadataPlaces() { return "metadata-places"; }
 inline std::string DrainingMetadataNodes() { return "draining-metadata-node/"; }
 // The host and the role that did not come back after a restart, as text.
 inline std::string HaltedRestart() { return "halted-restart"; }
+// Not a record, but the name of the lease by which hosts take turns to restart.
+inline constexpr char kRestartLease[] = "restart_host";
 
 // Whose the file systems are that were made without the API.
 inline constexpr char kUsualAccount[] = "000000000000";
 
 inline std::string AllFileSystems() { return "file-system/"; }
 inline std::string AllMountTargets() { return "mount-target/"; }
+inline std::string AllAccessPoints() { return "access-point/"; }
 inline std::string AllSecurityGroups() { return "security-group/"; }
 
-// Certificate and key of the cluster's certificate authority, as PEM.
+// The certificate of the cluster's certificate authority and, unless it follows from the root key,
+// its key: both as PEM.
 inline std::string TlsAuthority() { return "tls-ca/"; }
+inline constexpr char kAuthorityKeyBegins[] = "-----BEGIN PRIVATE KEY-----";
 
 }  // namespace openefs::efs_keys

@@ -98,6 +98,7 @@ class FrontEndImpl final : public FrontEnd {
     if (holds) std::this_thread::sleep_for(kHandOverPause);
     if (watcher_ != nullptr) watcher_->Stop();
     if (exports() != nullptr) exports()->Stop();
+    stop_->Stop();
     if (lease_keeper_ != nullptr) lease_keeper_->Stop();
     if (recaller_ != nullptr) recaller_->Stop();
     server_->Stop(options_.stop_grace_ms);
@@ -131,16 +132,24 @@ class FrontEndImpl final : public FrontEnd {
       listeners_ = std::make_shared<MountListeners>(options_.serve_mount_targets, balancer_has_them,
                                                     server_.get(), &services_->metadata(), clock_);
     }
+    vault_ = MakeVault(&services_->metadata());
     const auto tls = std::make_shared<TlsSwitch>(
-        metadata::CertificateSource{
-            options_.tls_certificate, options_.tls_key, {}, options_.root_key},
-        options_.dns_suffix, server_.get(), &services_->metadata());
+        metadata::CertificateSource{options_.tls_certificate, options_.tls_key},
+        options_.dns_suffix, server_.get(), vault_.get(), stop_);
     return std::make_unique<ExportTable>(
-        services_.get(), options_.root_key, options_.outside_kms, configured, server_->port(),
+        services_.get(), vault_.get(), stop_, options_.outside_kms, configured, server_->port(),
         [listeners = listeners_, tls](const std::vector<metadata::Record>& news) {
           tls->Take(news);
           if (listeners != nullptr) listeners->Take(news);
         });
+  }
+
+  // A root key beside the nodes is from a configuration that an earlier build wrote. It serves
+  // until one of them has been upgraded.
+  metadata::VaultPtr MakeVault(metadata::MetadataClient* client) const {
+    metadata::VaultPtr own = metadata::MakeVault(client, options_.root_key);
+    if (options_.vault_nodes == nullptr) return own;
+    return metadata::MakeRemoteVault(options_.vault_nodes, options_.root_key ? own : nullptr);
   }
 
   absl::Status MakeKeeper() {
@@ -217,9 +226,11 @@ class FrontEndImpl final : public FrontEnd {
   datastore::BlobClient* const blobs_;
   const Clock* const clock_;
   const uint64_t id_ = SystemRandom::Get()->Next64();
+  const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
 
   mutable Mutex mu_;
   std::unique_ptr<Services> services_ ABSL_GUARDED_BY(mu_);
+  metadata::VaultPtr vault_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<ExportTable> exports_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<MountListeners> listeners_ ABSL_GUARDED_BY(mu_);
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@
 #include "metadata/client/key_service.h"
 #include "server/rpc/io_pool.h"
 
+namespace openefs::calls {
+class Channel;
+}
 namespace openefs::datastore {
 class BlobClient;
 }
@@ -41,8 +45,11 @@ struct FrontEndOptions {
   std::string tls_certificate;
   std::string tls_key;
   std::string dns_suffix;
-  RootKeyPtr root_key;                  // of encrypted file systems; null: there are none
-  metadata::KeyServicePtr outside_kms;  // that some of them have their keys from
+  // The metadata nodes, whose vault opens data keys, checks signatures and certifies
+  // (metadata/client/vault.h). Null: this process does that itself, by `root_key` if there is one.
+  std::function<std::vector<std::shared_ptr<calls::Channel>>()> vault_nodes;
+  RootKeyPtr root_key;
+  metadata::KeyServicePtr outside_kms;  // that some file systems have their keys from
   int64_t lease_ms = 60'000;            // the same everywhere in a cluster
   // Start waits this long for the cluster's first answer, Stop for requests under way.
   int64_t start_patience_ms = 30'000;

@@ -30,13 +30,17 @@ std::string Writable(const std::string& directory) {
                       directory, "\"\n");
 }
 
-// A data node needs neither the root key nor the others' private keys. All roles run as one user,
-// so it has another group too: then the kernel keeps it out of their memory and their /proc.
+// Data nodes and front-ends need neither the root key nor the others' private keys. All roles run
+// as one user, so each of the two has another group too: then the kernel keeps it out of the
+// others' memory and /proc. Of the configuration's directory it sees its own file, its certificate,
+// and a directory of its name for files that its configuration names.
 std::string WithoutSecrets(const HostOptions& options, const HostRole& role) {
-  if (role.config.role != Role::kDataNode) return "";
+  if (!role.config.root_key_file.empty() || NeedsRootKey(role.config.role)) return "";
   return absl::StrCat(
-      "[Service]\nGroup=openefs-disks\nSupplementaryGroups=openefs\nTemporaryFileSystem=",
-      options.config_dir, ":ro\nBindReadOnlyPaths=", ConfigPath(options.config_dir, role.name),
+      "[Service]\nGroup=", role.config.role == Role::kDataNode ? "openefs-disks" : "openefs-nfs",
+      "\nSupplementaryGroups=openefs\nTemporaryFileSystem=", options.config_dir,
+      ":ro\nBindReadOnlyPaths=", ConfigPath(options.config_dir, role.name), " -",
+      options.config_dir, "/", role.name,
       "\nBindPaths=", fs::path(role.config.certificate).parent_path().string(), "\n");
 }
 

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/host/drop_in.h"
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/units.h"
@@ -77,6 +78,8 @@ absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>&
       // The command that wrote the file may have been killed before it came to this.
       const absl::Status given = GiveToRoles(ConfigPath(options.config_dir, role.name));
       if (!given.ok()) return given;
+      // The configuration may have been changed by hand, or written by an earlier build.
+      if (absl::Status told = WriteDropIn(options, role); !told.ok()) return told;
       units.push_back(role.Unit());
     }
     return EnableUnits(units);

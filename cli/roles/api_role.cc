@@ -14,6 +14,7 @@
 #include "control/api/network.h"
 #include "control/api/query.h"
 #include "metadata/client/root_key_claim.h"
+#include "metadata/client/vault.h"
 
 namespace openefs::cli {
 namespace {
@@ -57,13 +58,14 @@ ApiRole::ApiRole(metadata::MetadataClient* client,
     : network_(std::move(network)),
       limits_(limits),
       root_key_(std::move(root_key)),
+      vault_(metadata::MakeVault(client, root_key_)),
       outside_kms_(std::move(outside_kms)),
       records_(client),
       monitor_(client, control::MetadataNodes(metadata_nodes, std::move(security)), stop_),
       services_{records_, network_,  limits_,         *SystemClock::Get(), *SystemRandom::Get(),
                 *client,  &monitor_, root_key_.get(), outside_kms_.get()},
       certificate_{files.certificate_file, files.key_file, NamesOfServer(http.addresses.front()),
-                   root_key_, tls::ClientCertificates::kNone},
+                   tls::ClientCertificates::kNone},
       server_(std::move(http), services_, AllActions(),
               [this](const control::HttpRequest& request,
                      const std::multimap<std::string, std::string>& form,
@@ -92,7 +94,7 @@ bool ApiRole::Publish() {
 
 // False: the certificate cannot be had yet.
 bool ApiRole::OfferTls() {
-  auto made = metadata::MakeServerContext(certificate_, network_records_);
+  auto made = metadata::MakeServerContext(certificate_, *vault_, stop_);
   if (made.ok()) {
     tls_ = *std::move(made);
     server_.SetTls(tls_.get());

@@ -52,6 +52,7 @@ class ApiRole {
   const control::Network network_;
   const ApiLimits limits_;
   const RootKeyPtr root_key_;
+  const std::shared_ptr<metadata::Vault> vault_;
   const metadata::KeyServicePtr outside_kms_;
   metadata::RecordStore records_;
   control::ClusterMonitor monitor_;

@@ -36,13 +36,15 @@ class Follower : public std::enable_shared_from_this<Follower> {
 
   // Everybody, at once; then one after the other.
   void Start() {
-    std::map<NodeId, std::shared_ptr<calls::Channel>> channels;
-    {
-      MutexLock lock(mu_);
-      channels = channels_;
-    }
-    for (const auto& [node, channel] : channels) Ask(*channel, false);
+    for (const auto& channel : Channels()) Ask(*channel, false);
     AskLater();
+  }
+
+  std::vector<std::shared_ptr<calls::Channel>> Channels() {
+    std::vector<std::shared_ptr<calls::Channel>> channels;
+    MutexLock lock(mu_);
+    for (const auto& [node, channel] : channels_) channels.push_back(channel);
+    return channels;
   }
 
  private:
@@ -122,11 +124,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
   NodeId asked_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
-class FollowingClient final : public metadata::MetadataClient {
+class FollowingClientImpl final : public FollowingClient {
  public:
-  FollowingClient(const std::map<NodeId, std::string>& addresses, std::string cluster_id,
-                  calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
-                  std::string members_file) {
+  FollowingClientImpl(const std::map<NodeId, std::string>& addresses, std::string cluster_id,
+                      calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
+                      std::string members_file) {
     std::map<NodeId, std::shared_ptr<calls::Channel>> channels;
     std::map<NodeId, std::unique_ptr<metadata::MetadataEndpoint>> endpoints;
     for (const auto& [node, address] : addresses) {
@@ -139,13 +141,16 @@ class FollowingClient final : public metadata::MetadataClient {
                                    std::move(security), std::move(members_file));
     follower_->Start();
   }
-  ~FollowingClient() override { follower_->Detach(); }
+  ~FollowingClientImpl() override { follower_->Detach(); }
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
     client_->Execute(std::move(request), std::move(done));
   }
   GroupId GroupOf(FileSystemId fs_id) const override { return client_->GroupOf(fs_id); }
+  std::function<std::vector<std::shared_ptr<calls::Channel>>()> Channels() const override {
+    return [follower = follower_] { return follower->Channels(); };
+  }
 
  private:
   std::unique_ptr<metadata::GrowingMetadataClient> client_;
@@ -154,12 +159,12 @@ class FollowingClient final : public metadata::MetadataClient {
 
 }  // namespace
 
-std::unique_ptr<metadata::MetadataClient> FollowMetadataMembers(
+std::unique_ptr<FollowingClient> FollowMetadataMembers(
     const std::map<NodeId, std::string>& addresses, std::string cluster_id,
     calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
     std::string members_file) {
-  return std::make_unique<FollowingClient>(addresses, std::move(cluster_id), std::move(security),
-                                           options, std::move(members_file));
+  return std::make_unique<FollowingClientImpl>(
+      addresses, std::move(cluster_id), std::move(security), options, std::move(members_file));
 }
 
 }  // namespace openefs::cli

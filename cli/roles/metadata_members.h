@@ -1,9 +1,11 @@
 // A client of the metadata service that learns of replicas which join after it was configured.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/calls/security.h"
 #include "common/ids.h"
@@ -11,12 +13,18 @@
 
 namespace openefs::cli {
 
+class FollowingClient : public metadata::MetadataClient {
+ public:
+  // Tells the channels to the nodes that are known when it is called. It may outlive the client.
+  virtual std::function<std::vector<std::shared_ptr<calls::Channel>>()> Channels() const = 0;
+};
+
 // Begins with `addresses` (host:port) and asks the nodes every few seconds who else there is. Nodes
 // that were removed stay known: trying them costs little, and they are soon not tried any more.
 // Nodes of other clusters than `cluster_id` (16 bytes; empty: that of the first who answers) are
 // not listened to: addresses are given to other hosts. `security` null: in clear. `members_file`:
 // where those that were found are kept (common/config/members_file.h); empty: nowhere.
-std::unique_ptr<metadata::MetadataClient> FollowMetadataMembers(
+std::unique_ptr<FollowingClient> FollowMetadataMembers(
     const std::map<NodeId, std::string>& addresses, std::string cluster_id,
     calls::SecurityPtr security, const metadata::MetadataClientOptions& options,
     std::string members_file = "");

@@ -13,11 +13,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A data node has a directory of its own, so that its unit need not show it the others' keys.
+// A role without the root key has a directory of its own, so that its unit need not show it the
+// others' keys.
 std::string Beside(const std::string& config_path, Role role, const std::string& name) {
   const fs::path config = fs::absolute(config_path);
   const fs::path all = config.parent_path() / "certificates";
-  return ((role == Role::kDataNode ? all / config.stem() : all) / name).string();
+  return ((NeedsRootKey(role) ? all : all / config.stem()) / name).string();
 }
 
 tls::Identity IdentityOf(const RoleConfig& config) {

@@ -5,7 +5,6 @@
 #include <CLI/CLI.hpp>
 #include <utility>
 
-#include "cli/roles/metadata_members.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_security.h"
 #include "cli/roles/shutdown.h"
@@ -17,14 +16,6 @@
 namespace openefs::cli {
 namespace {
 
-std::map<NodeId, std::string> AddressesOf(const RoleConfig& config) {
-  std::vector<MetadataNodeConfig> nodes = config.metadata_nodes;
-  if (!config.members_file.empty()) AddRememberedMembers(config.members_file, &nodes);
-  std::map<NodeId, std::string> addresses;
-  for (const auto& node : nodes) addresses[node.id] = node.address;
-  return addresses;
-}
-
 // Null: there is nothing to renew, or whoever made the certificate does it.
 std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                    const calls::SecurityPtr& security) {
@@ -33,9 +24,10 @@ std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                        AddressesOf(config));
 }
 
-// A core dump would put the root key on a disk.
+// A core dump would put keys on a disk: the root key, or the data keys of a front-end.
 void ForbidCoreDumps(const RoleConfig& config) {
-  if (!config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
+  const bool has_data_keys = config.role == Role::kFrontend && !config.certificate.empty();
+  if (has_data_keys || !config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
 }
 
 absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
@@ -78,9 +70,17 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
   });
 }
 
-std::unique_ptr<metadata::MetadataClient> ConnectToMetadata(
-    const RoleConfig& config, const calls::SecurityPtr& security,
-    const metadata::MetadataClientOptions& options) {
+std::map<NodeId, std::string> AddressesOf(const RoleConfig& config) {
+  std::vector<MetadataNodeConfig> nodes = config.metadata_nodes;
+  if (!config.members_file.empty()) AddRememberedMembers(config.members_file, &nodes);
+  std::map<NodeId, std::string> addresses;
+  for (const auto& node : nodes) addresses[node.id] = node.address;
+  return addresses;
+}
+
+std::unique_ptr<FollowingClient> ConnectToMetadata(const RoleConfig& config,
+                                                   const calls::SecurityPtr& security,
+                                                   const metadata::MetadataClientOptions& options) {
   return FollowMetadataMembers(AddressesOf(config), config.cluster_id, security, options,
                                config.members_file);
 }

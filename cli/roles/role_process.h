@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "cli/roles/metadata_members.h"
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 #include "common/ids.h"
@@ -34,8 +35,11 @@ using StartRole = std::function<absl::StatusOr<std::unique_ptr<RunningRole>>(
 void AddRoleCommand(CLI::App& app, Role role, const std::string& description, StartRole start,
                     int* exit_code);
 
+// host:port of the metadata nodes that the configuration names, and of those that were found since.
+std::map<NodeId, std::string> AddressesOf(const RoleConfig& config);
+
 // A client of the metadata nodes that the configuration names, and of those that join later.
-std::unique_ptr<metadata::MetadataClient> ConnectToMetadata(
+std::unique_ptr<FollowingClient> ConnectToMetadata(
     const RoleConfig& config, const calls::SecurityPtr& security,
     const metadata::MetadataClientOptions& options = {});
 

@@ -39,7 +39,7 @@ absl::StatusOr<calls::SecurityPtr> Load(const RoleConfig& config) {
 }  // namespace
 
 absl::Status CheckEncrypts(const RoleConfig& config, const std::string& file) {
-  const bool lacks_key = config.role != Role::kDataNode && config.root_key_file.empty();
+  const bool lacks_key = NeedsRootKey(config.role) && config.root_key_file.empty();
   if (config.allow_plaintext || (!lacks_key && !config.certificate.empty()))
     return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -35,6 +35,7 @@ enum class Method : uint32_t {
   kMetadataAdmin = 4,     // MetadataAdminRequest -> empty
   kEnrol = 5,             // EnrolRequest -> EnrolReply
   kRenewCertificate = 6,  // RenewCertificateRequest -> RenewCertificateReply
+  kVault = 7,             // VaultRequest -> VaultReply
   kRaftMessages = 10,     // RaftMessageBatch, one way
   kPeerHello = 11,        // PeerHello -> PeerWelcome
   kSnapshot = 12,         // SnapshotRequest + bytes -> SnapshotReply

@@ -38,6 +38,7 @@ constexpr std::array kTable = {
     Row{Method::kEnrol, "enrol", "/openefs.pb.Administration/EnrolHost", kNobody},
     Row{Method::kRenewCertificate, "renew_certificate",
         "/openefs.pb.Administration/RenewCertificate", kEveryRole},
+    Row{Method::kVault, "vault", "/openefs.pb.Vault/Ask", kFrontend},
     Row{Method::kRaftMessages, "raft_messages", kExchange, kMetadata},
     Row{Method::kPeerHello, "peer_hello", kExchange, kMetadata},
     Row{Method::kSnapshot, "snapshot", kExchange, kMetadata},

@@ -20,8 +20,8 @@ const char* PathOf(Method method);
 bool IsUnary(Method method);
 bool IsStreamPath(std::string_view path);
 
-// No `caller`: a peer that has not proven who it is. A data node that may call kMetadataExecute may
-// run few of its operations: metadata/service/operation_rights.h.
+// No `caller`: a peer that has not proven who it is. Data nodes and front-ends, which may call
+// kMetadataExecute, may run only some of its operations: metadata/service/operation_rights.h.
 bool MayCall(std::optional<Role> caller, Method method);
 
 // The handler of that method, behind this question.

@@ -7,8 +7,10 @@
 #include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/host_port.h"
@@ -191,6 +193,21 @@ KeyPtr KeyFrom(const std::string& bytes) {
   return KeyOf(secret.get());
 }
 
+// The public key of a request (PKCS #10, PEM) that this key has signed.
+absl::StatusOr<KeyPtr> ProvenKeyOf(const std::string& request) {
+  const BioPtr text(BIO_new_mem_buf(request.data(), static_cast<int>(request.size())));
+  const std::unique_ptr<X509_REQ, Free<X509_REQ_free>> asked(
+      PEM_read_bio_X509_REQ(text.get(), nullptr, nullptr, nullptr));
+  KeyPtr key(asked == nullptr ? nullptr : X509_REQ_get_pubkey(asked.get()));
+  const bool proven = key != nullptr && X509_REQ_verify(asked.get(), key.get()) == 1;
+  TakeError();
+  if (!proven) return absl::InvalidArgumentError("no request that its own key has signed");
+  if (EVP_PKEY_get_security_bits(key.get()) < kMinSecurityBits) {
+    return absl::InvalidArgumentError("the key is too weak");
+  }
+  return key;
+}
+
 void AppendAlternativeName(std::string* out, const std::string& name) {
   absl::StrAppend(out, IsNumericAddress(name) ? "IP:" : "DNS:", name);
 }
@@ -234,20 +251,40 @@ absl::StatusOr<std::string> FingerprintOf(const std::string& certificate) {
   return hash;
 }
 
-absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
-                                                  const std::vector<std::string>& names) {
+absl::StatusOr<std::string> CertifyServer(const Credential& authority,
+                                          const std::vector<std::string>& names,
+                                          const std::string& request) {
   const absl::StatusOr<Issuer> issuer = ReadIssuer(authority);
   if (!issuer.ok()) return issuer.status();
   if (names.empty()) return absl::InvalidArgumentError("no name to certify");
-  const KeyPtr key = MakeKey();
-  if (key == nullptr) return Failure("no key can be made");
+  // OpenSSL reads the list from a text, in which a comma would begin a name of any kind.
+  const auto is_name = [](const std::string& name) {
+    return !name.empty() && std::all_of(name.begin(), name.end(), [](unsigned char c) {
+      return absl::ascii_isalnum(c) ||
+             std::string_view("*.-_:").find(static_cast<char>(c)) != std::string_view::npos;
+    });
+  };
+  if (!std::all_of(names.begin(), names.end(), is_name)) {
+    return absl::InvalidArgumentError("a name to certify is no DNS name and no IP address");
+  }
+  const absl::StatusOr<KeyPtr> key = ProvenKeyOf(request);
+  if (!key.ok()) return key.status();
   const absl::StatusOr<CertificatePtr> made =
       Sign({.common_name = "openefs server",
             .extensions =
                 ForEndOfConnection("serverAuth", absl::StrJoin(names, ",", AppendAlternativeName))},
-           key.get(), issuer->certificate.get(), issuer->key.get());
+           key->get(), issuer->certificate.get(), issuer->key.get());
   if (!made.ok()) return made.status();
-  return ToPem(made->get(), key.get());
+  return WriteCertificate(made->get());
+}
+
+absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
+                                                  const std::vector<std::string>& names) {
+  const absl::StatusOr<KeyRequest> request = MakeKeyRequest();
+  if (!request.ok()) return request.status();
+  const absl::StatusOr<std::string> certificate = CertifyServer(authority, names, request->request);
+  if (!certificate.ok()) return certificate.status();
+  return Credential{*certificate, request->key};
 }
 
 absl::StatusOr<KeyRequest> MakeKeyRequest() {
@@ -271,21 +308,13 @@ absl::StatusOr<std::string> IssueRoleCertificate(const Credential& authority,
   if (!issuer.ok()) return issuer.status();
   const absl::StatusOr<std::string> uri = ToUri(identity);
   if (!uri.ok()) return uri.status();
-  const BioPtr text(BIO_new_mem_buf(request.data(), static_cast<int>(request.size())));
-  const std::unique_ptr<X509_REQ, Free<X509_REQ_free>> asked(
-      PEM_read_bio_X509_REQ(text.get(), nullptr, nullptr, nullptr));
-  EVP_PKEY* const key = asked == nullptr ? nullptr : X509_REQ_get0_pubkey(asked.get());
-  const bool proven = key != nullptr && X509_REQ_verify(asked.get(), key) == 1;
-  TakeError();
-  if (!proven) return absl::InvalidArgumentError("no request that its own key has signed");
-  if (EVP_PKEY_get_security_bits(key) < kMinSecurityBits) {
-    return absl::InvalidArgumentError("the key is too weak");
-  }
+  const absl::StatusOr<KeyPtr> key = ProvenKeyOf(request);
+  if (!key.ok()) return key.status();
   const absl::StatusOr<CertificatePtr> made =
       Sign({.common_name = absl::StrCat("openefs ", RoleName(identity.role)),
             .end_s = end_s,
             .extensions = ForEndOfConnection("serverAuth,clientAuth", "URI:" + *uri)},
-           key, issuer->certificate.get(), issuer->key.get());
+           key->get(), issuer->certificate.get(), issuer->key.get());
   if (!made.ok()) return made.status();
   return WriteCertificate(made->get()) + WriteCertificate(issuer->certificate.get());
 }

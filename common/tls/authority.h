@@ -35,9 +35,14 @@ absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::st
 // public key (RFC 7469 2.4), 32 bytes. INVALID_ARGUMENT: this is no certificate.
 absl::StatusOr<std::string> FingerprintOf(const std::string& certificate);
 
-// A certificate with a new key for a server with these DNS names or IP addresses, of which the
-// first may be "*.efs.us-east-1.example.com". INVALID_ARGUMENT if `authority` is no authority or
-// there is no name.
+// A certificate for the key that made `request` (PKCS #10, PEM), as a server with these DNS names
+// or IP addresses, such as "*.efs.us-east-1.example.com". INVALID_ARGUMENT: `authority` is none,
+// there is no name or a malformed one, or the request is not signed by its key.
+absl::StatusOr<std::string> CertifyServer(const Credential& authority,
+                                          const std::vector<std::string>& names,
+                                          const std::string& request);
+
+// The same with a new key.
 absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
                                                   const std::vector<std::string>& names);
 

@@ -27,7 +27,7 @@ struct EnrolledRole {
 struct Enrolled {
   std::string cluster_id;  // 16 bytes
   std::string authority;   // PEM, for `cluster_ca`
-  std::string root_key;    // 64 hex digits; empty unless another role than data nodes was asked for
+  std::string root_key;    // 64 hex digits; empty unless a role was asked for that needs it
   std::vector<MetadataNodeConfig> metadata_nodes;  // the members now
   int64_t lease_seconds = 0;
   int64_t time_ms = 0;              // the cluster's time

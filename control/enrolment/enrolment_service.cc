@@ -28,12 +28,6 @@ constexpr size_t kMaxHostIdBytes = 16;
 // Hosts that wait for their turn. Each takes some milliseconds, or seconds when nodes are down.
 constexpr size_t kMaxTasks = 64;
 
-bool NeedsRootKey(const pb::EnrolRequest& request) {
-  return std::any_of(
-      request.roles().begin(), request.roles().end(),
-      [](const pb::EnrolRequest::Role& role) { return role.role() != RoleName(Role::kDataNode); });
-}
-
 absl::StatusOr<std::vector<RoleRequest>> ReadRoles(const pb::EnrolRequest& request) {
   if (request.roles().empty() || request.roles_size() > kMaxHostRoles) {
     return absl::InvalidArgumentError(absl::StrCat("a host has 1 to ", kMaxHostRoles, " roles"));
@@ -85,9 +79,10 @@ void Fill(const Members& members, pb::EnrolReply* reply) {
   }
 }
 
-absl::Status FillRootKey(const std::string& file, const pb::EnrolRequest& request,
+absl::Status FillRootKey(const std::string& file, const std::vector<RoleRequest>& wanted,
                          pb::EnrolReply* reply) {
-  if (!NeedsRootKey(request)) return absl::OkStatus();
+  const auto needs_it = [](const RoleRequest& each) { return NeedsRootKey(each.role); };
+  if (std::none_of(wanted.begin(), wanted.end(), needs_it)) return absl::OkStatus();
   const absl::StatusOr<std::string> text = ReadSmallFile(file);
   if (text.ok()) reply->set_root_key(std::string(absl::StripAsciiWhitespace(*text)));
   return text.status();
@@ -231,7 +226,7 @@ absl::StatusOr<std::string> EnrolmentService::Enrol(const std::string& address,
   reply.set_authority(authority->certificate);
   reply.set_time_ms(now_ms);
   Fill(*members, &reply);
-  if (absl::Status filled = FillRootKey(options_.root_key_file, request, &reply); !filled.ok()) {
+  if (absl::Status filled = FillRootKey(options_.root_key_file, *wanted, &reply); !filled.ok()) {
     return filled;
   }
   metadata::RecordStore records(&Client(), stop_);

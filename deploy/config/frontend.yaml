@@ -12,14 +12,12 @@ nfs_listen: [10.0.1.31]
 nfs_port: 2049
 # This host's part of the addresses of mount targets; another front-end of the zone takes them when this one dies.
 mount_target_interface: eth0
-# The cluster's, for encrypted file systems.
-root_key_file: /etc/openefs/root-key
 metrics_listen: 10.0.1.31:9103
 lease_seconds: 60
 
-# What it proves itself with to the other roles. It makes both files itself from the root key.
-certificate: /etc/openefs/certificates/frontend.pem
-cluster_ca: /etc/openefs/certificates/ca.pem
+# What it proves itself with to the other roles. `openefs cluster certificates renew` makes both files.
+certificate: /etc/openefs/certificates/frontend/frontend.pem
+cluster_ca: /etc/openefs/certificates/frontend/ca.pem
 
 # Every metadata node, the same list everywhere; one that is right is enough to start.
 metadata_nodes:

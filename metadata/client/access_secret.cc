@@ -1,6 +1,8 @@
 #include "metadata/client/access_secret.h"
 
 #include "common/random.h"
+#include "common/sigv4.h"
+#include "proto/vault.pb.h"
 
 namespace openefs::metadata {
 namespace {
@@ -30,6 +32,12 @@ absl::StatusOr<std::string> SecretOf(const SealingKey* root, const pb::EfsAccess
   return absl::FailedPreconditionError("the secret of access key " + key.id() +
                                        " is sealed by the cluster's root key, which this host does "
                                        "not have: set `root_key_file`");
+}
+
+bool IsSignedWith(const std::string& secret, const pb::SignedRequest& request) {
+  const SigningScope scope{request.time().substr(0, 8), request.region(), "elasticfilesystem"};
+  return SameSignature(SignSigv4(secret, scope, request.time(), request.canonical_request()),
+                       request.signature());
 }
 
 bool SealAnew(const SealingKey& root, pb::EfsAccessKey* key) {

@@ -1,7 +1,8 @@
 #include "metadata/client/certificate_source.h"
 
 #include "common/files.h"
-#include "metadata/client/cluster_authority.h"
+#include "common/tls/authority.h"
+#include "metadata/client/vault.h"
 
 namespace openefs::metadata {
 namespace {
@@ -16,18 +17,25 @@ absl::StatusOr<Credential> ReadFiles(const CertificateSource& source) {
   return Credential{*std::move(certificate), *std::move(key)};
 }
 
-absl::StatusOr<Credential> Issue(const CertificateSource& source, RecordStore& records) {
-  const absl::StatusOr<Credential> authority = ClusterAuthority(records, source.root_key.get());
-  if (!authority.ok()) return authority;
-  return tls::IssueServerCertificate(*authority, source.names);
+absl::StatusOr<Credential> Issue(const CertificateSource& source, Vault& vault,
+                                 const std::shared_ptr<StopSignal>& signal) {
+  const absl::StatusOr<tls::KeyRequest> key = tls::MakeKeyRequest();
+  if (!key.ok()) return key.status();
+  pb::VaultRequest request;
+  request.mutable_certify_server()->mutable_names()->Add(source.names.begin(), source.names.end());
+  request.mutable_certify_server()->set_certificate_request(key->request);
+  const absl::StatusOr<pb::VaultReply> reply = vault.Ask(request, signal);
+  if (!reply.ok()) return reply.status();
+  return Credential{reply->certificate(), key->key};
 }
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<tls::ServerContext>> MakeServerContext(
-    const CertificateSource& source, RecordStore& records) {
+    const CertificateSource& source, Vault& vault, const std::shared_ptr<StopSignal>& signal) {
   const bool given = !source.certificate_file.empty() || !source.key_file.empty();
-  const absl::StatusOr<Credential> credential = given ? ReadFiles(source) : Issue(source, records);
+  const absl::StatusOr<Credential> credential =
+      given ? ReadFiles(source) : Issue(source, vault, signal);
   if (!credential.ok()) return credential.status();
   return tls::ServerContext::Make(*credential, source.clients);
 }

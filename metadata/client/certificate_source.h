@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/crypto/root_key.h"
+#include "common/stop_signal.h"
 #include "common/tls/server_context.h"
 
 namespace openefs::metadata {
 
-class RecordStore;
+class Vault;
 
 struct CertificateSource {
   // PEM files: the certificate, followed by those that clients need to trust it, and its key. Read
@@ -20,13 +20,12 @@ struct CertificateSource {
   std::string key_file;
   // What it certifies: "*.efs.us-east-1.example.com", at least one.
   std::vector<std::string> names = {};
-  RootKeyPtr root_key = nullptr;  // of the cluster; null: it has none
   tls::ClientCertificates clients = tls::ClientCertificates::kAskedFor;
 };
 
-// Blocking. Errors name the file, or are those of ClusterAuthority; without TLS a server can
+// Blocking. Errors name the file, or are those of the vault; without TLS a server can
 // serve clear text all the same.
 absl::StatusOr<std::unique_ptr<tls::ServerContext>> MakeServerContext(
-    const CertificateSource& source, RecordStore& records);
+    const CertificateSource& source, Vault& vault, const std::shared_ptr<StopSignal>& signal);
 
 }  // namespace openefs::metadata

@@ -8,11 +8,8 @@
 namespace openefs::metadata {
 namespace {
 
-// A record is the certificate and, if that does not follow from the root key, the key: both as PEM.
-constexpr char kKeyBegins[] = "-----BEGIN PRIVATE KEY-----";
-
 absl::StatusOr<tls::Credential> Complete(const Record& record, const SealingKey* root_key) {
-  const size_t at = record.value.find(kKeyBegins);
+  const size_t at = record.value.find(efs_keys::kAuthorityKeyBegins);
   if (at != std::string::npos) {
     return tls::Credential{record.value.substr(0, at), record.value.substr(at)};
   }
@@ -29,7 +26,9 @@ absl::StatusOr<std::string> MakeRecord(const SealingKey* root_key) {
   return root_key == nullptr ? made->certificate + made->key : made->certificate;
 }
 
-bool HasKey(const Record& record) { return record.value.find(kKeyBegins) != std::string::npos; }
+bool HasKey(const Record& record) {
+  return record.value.find(efs_keys::kAuthorityKeyBegins) != std::string::npos;
+}
 
 // Puts the authority that made `certificate` into the record, with its key. False: somebody else
 // was faster.

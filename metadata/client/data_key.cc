@@ -17,10 +17,11 @@ absl::StatusOr<KeyService*> KeyServiceOf(const pb::EfsFileSystem& file_system, K
                                              ", and this process has no `kms` configured"));
 }
 
-absl::StatusOr<DataKey> OpenDataKey(KeyService* own, KeyService* outside,
+absl::StatusOr<DataKey> OpenDataKey(KeyOpener* own, KeyService* outside,
                                     const pb::EfsFileSystem& file_system) {
   if (file_system.data_keys().empty()) return nullptr;
-  const absl::StatusOr<KeyService*> kms = KeyServiceOf(file_system, own, outside);
+  absl::StatusOr<KeyOpener*> kms = own;
+  if (!file_system.kms().empty()) kms = KeyServiceOf(file_system, nullptr, outside);
   if (!kms.ok()) return kms.status();
   std::vector<std::string> versions;
   for (int version = 0; version < file_system.data_keys_size(); ++version) {

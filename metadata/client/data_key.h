@@ -11,7 +11,7 @@ namespace openefs::metadata {
 // Null: the file system is not encrypted. `own` is the cluster's KMS, `outside` another one or
 // null. Errors as those of KeyService::OpenDataKey. Versions of the key that cannot be had for the
 // moment are empty, but for the first: what they encrypt, or are to encrypt, waits.
-absl::StatusOr<DataKey> OpenDataKey(KeyService* own, KeyService* outside,
+absl::StatusOr<DataKey> OpenDataKey(KeyOpener* own, KeyService* outside,
                                     const pb::EfsFileSystem& file_system);
 
 }  // namespace openefs::metadata

@@ -12,16 +12,10 @@
 
 namespace openefs::metadata {
 
-// Any thread.
-class KeyService {
+// The half of it that serving files takes. Any thread.
+class KeyOpener {
  public:
-  virtual ~KeyService() = default;
-
-  // Gives `file_system`, which has its id, one more data key, and says in it what has encrypted the
-  // key. FAILED_PRECONDITION: that master key is not to be used, and why. UNAVAILABLE: the KMS does
-  // not answer. May block.
-  virtual absl::Status AddDataKey(const std::string& master_key,
-                                  pb::EfsFileSystem* file_system) = 0;
+  virtual ~KeyOpener() = default;
 
   // A version of the file system's data key, 32 bytes. UNAVAILABLE: its data waits, because the
   // master key is disabled or not known here. DATA_LOSS: the master key was deleted. Never blocks.
@@ -30,6 +24,16 @@ class KeyService {
 
   // Another number whenever OpenDataKey may answer otherwise than before.
   virtual uint64_t version() const { return 0; }
+};
+
+// Any thread.
+class KeyService : public KeyOpener {
+ public:
+  // Gives `file_system`, which has its id, one more data key, and says in it what has encrypted the
+  // key. FAILED_PRECONDITION: that master key is not to be used, and why. UNAVAILABLE: the KMS does
+  // not answer. May block.
+  virtual absl::Status AddDataKey(const std::string& master_key,
+                                  pb::EfsFileSystem* file_system) = 0;
 };
 
 // Null: the cluster has its own KMS alone (own_kms.h).

@@ -9,6 +9,12 @@
 
 namespace openefs::metadata {
 
+absl::Status CheckMasterKey(const std::string& id, const std::optional<pb::KmsKey>& record) {
+  if (!record) return absl::DataLossError(absl::StrCat("its key ", id, " was deleted"));
+  if (record->state() == pb::KmsKey::ENABLED) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("its key ", id, " is disabled"));
+}
+
 absl::Status OwnKms::AddDataKey(const std::string& master_key, pb::EfsFileSystem* file_system) {
   const std::optional<pb::KmsKey> record = find_(master_key);
   if (!record || record->state() != pb::KmsKey::ENABLED) {
@@ -28,10 +34,7 @@ absl::Status OwnKms::AddDataKey(const std::string& master_key, pb::EfsFileSystem
 absl::StatusOr<std::string> OwnKms::OpenDataKey(const pb::EfsFileSystem& file_system, int version) {
   const std::string& id = file_system.master_key();
   const std::optional<pb::KmsKey> record = find_(id);
-  if (!record) return absl::DataLossError(absl::StrCat("its key ", id, " was deleted"));
-  if (record->state() != pb::KmsKey::ENABLED) {
-    return absl::UnavailableError(absl::StrCat("its key ", id, " is disabled"));
-  }
+  if (absl::Status usable = CheckMasterKey(id, record); !usable.ok()) return usable;
   if (root_ == nullptr) return absl::UnavailableError("this process has no root_key_file");
   const absl::StatusOr<MasterKey> opened = MasterKey::Open(*root_, *record);
   // Other hosts have the right one.

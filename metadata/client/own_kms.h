@@ -14,6 +14,10 @@
 
 namespace openefs::metadata {
 
+// Whether data keys of the master key with this id and record may be used. Errors as those of
+// KeyOpener::OpenDataKey.
+absl::Status CheckMasterKey(const std::string& id, const std::optional<pb::KmsKey>& record);
+
 class OwnKms final : public KeyService {
  public:
   // By id, out of whatever the caller knows records from. Nothing: there is none any more.

@@ -1,6 +1,12 @@
 #include "metadata/service/operation_rights.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
+
+#include "common/random.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::metadata {
 namespace {
@@ -16,14 +22,79 @@ bool IsOwn(const tls::Identity& node, const pb::Operation& operation) {
   return registered.node_id() == node.node_id && registered.az() == node.az;
 }
 
+// It says that a mount target is available. The other one is for `openefs cluster restart` on a
+// host that has no other role to speak for it.
+bool FrontEndMayChange(const pb::ChangeRecords::Change& change) {
+  if (change.key() == efs_keys::HaltedRestart()) return true;
+  return !change.remove() && change.key().starts_with(efs_keys::AllMountTargets());
+}
+
+bool IsFrontEndsWork(const pb::Operation& operation) {
+  switch (operation.kind_case()) {
+    case pb::Operation::kGetClusterState:
+    case pb::Operation::kReadRecords:
+    case pb::Operation::kListRecordChanges:
+    case pb::Operation::kFrontEndHeartbeat:
+    case pb::Operation::kShareThroughput:
+    case pb::Operation::kRecordIo:
+    case pb::Operation::kNoteAccess:
+      return true;
+    case pb::Operation::kChangeRecords:
+      return std::ranges::all_of(operation.change_records().changes(), FrontEndMayChange);
+    case pb::Operation::kAcquireJobLease:
+      return operation.acquire_job_lease().job() == efs_keys::kRestartLease;
+    default:
+      // Those of files, opens, clients and sessions have the numbers below it.
+      return operation.kind_case() < pb::Operation::kCreateFileSystem;
+  }
+}
+
+bool FrontEndMayRead(const std::string& key) {
+  static const auto* const kPrefixes = new std::array{
+      efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
+      efs_keys::AllSecurityGroups(), efs_keys::AllAccessPoints(), efs_keys::KmsKeys(),
+      efs_keys::Network(),           efs_keys::Settings(),        efs_keys::AwaitedHosts(),
+      efs_keys::HaltedRestart()};
+  return std::ranges::any_of(*kPrefixes,
+                             [&](const std::string& each) { return key.starts_with(each); });
+}
+
+// A secret stands in clear in a key that was made before the cluster had a root key. Front-ends of
+// earlier builds check signatures by that field, so it must not be one that can be guessed.
+std::string WithoutSecret(const std::string& access_key) {
+  constexpr size_t kSecretBytes = 32;
+  pb::EfsAccessKey key;
+  if (!key.ParseFromString(access_key)) return "";
+  key.set_secret(SystemRandom::Get()->Bytes(kSecretBytes));
+  return key.SerializeAsString();
+}
+
+// Front-ends of earlier builds need the authority's certificate, behind which its key may stand.
+std::string ValueForFrontEnd(const pb::RecordsResult::Record& record) {
+  if (record.key().starts_with(efs_keys::AccessKeys())) return WithoutSecret(record.value());
+  if (record.key() != efs_keys::TlsAuthority()) return "";
+  return record.value().substr(0, record.value().find(efs_keys::kAuthorityKeyBegins));
+}
+
 }  // namespace
 
 bool MayRun(const tls::Identity& caller, const pb::SegmentRequest& request) {
+  if (caller.role == Role::kFrontend)
+    return std::ranges::all_of(request.operations(), IsFrontEndsWork);
   if (caller.role != Role::kDataNode) return true;
   // Slots belong to clients: with one it could hear the answers that were meant for them.
   if (request.has_slot()) return false;
   return std::all_of(request.operations().begin(), request.operations().end(),
                      [&](const pb::Operation& operation) { return IsOwn(caller, operation); });
+}
+
+void HideSecretsFromFrontEnd(pb::SegmentResponse* response) {
+  for (pb::OperationResult& result : *response->mutable_results()) {
+    if (!result.has_records()) continue;
+    for (pb::RecordsResult::Record& record : *result.mutable_records()->mutable_records()) {
+      if (!FrontEndMayRead(record.key())) record.set_value(ValueForFrontEnd(record));
+    }
+  }
 }
 
 }  // namespace openefs::metadata

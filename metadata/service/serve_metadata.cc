@@ -31,12 +31,15 @@ void ServeExecute(MetadataService* service, const calls::Message& message,
   if (caller.identity() != nullptr && !MayRun(*caller.identity(), *request)) {
     return reply(
         caller.Refuse(calls::Method::kMetadataExecute,
-                      absl::StrCat(tls::Describe(*caller.identity()), " speaks for itself alone")));
+                      absl::StrCat(tls::Describe(*caller.identity()), " may not run that")));
   }
+  const bool is_front_end =
+      caller.identity() != nullptr && caller.identity()->role == Role::kFrontend;
   service->Execute(std::move(request),
-                   [reply = std::move(reply)](
+                   [is_front_end, reply = std::move(reply)](
                        absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) mutable {
                      if (!response.ok()) return reply(ToWire(response.status()));
+                     if (is_front_end) HideSecretsFromFrontEnd(response->get());
                      calls::Message answer;
                      answer.header = (*response)->SerializeAsString();
                      reply(std::move(answer));

@@ -5,84 +5,107 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <chrono>
-#include <optional>
+#include <utility>
 
 #include "common/log.h"
 #include "common/log_gate.h"
 #include "common/policy/arn.h"
-#include "metadata/client/access_secret.h"
 #include "metadata/client/find_record.h"
+#include "server/rpc/await.h"
 #include "server/tls/client_certificate.h"
 
 namespace openefs::nfs4 {
 namespace {
 
+using boost::asio::awaitable;
+
 // People make an access key and mount with it in the next moment, before it is heard of here.
 constexpr auto kNewKeyPatience = std::chrono::milliseconds(2 * metadata::RecordWatcher::kPollMs);
 
-// A host whose configuration lacks the root key refuses clients whom others let in.
-void LogSealed(const std::string& access_key, const absl::Status& status) {
+// A question takes a millisecond or two, which is what its handshake took.
+constexpr int kThreads = 2;
+constexpr size_t kMaxQuestions = 4'096;
+
+void LogUnchecked(const std::string& access_key, const absl::Status& status) {
   static auto* gate = new LogGate(SystemClock::Get());
   if (!gate->Pass()) return;
-  Log(LogLevel::kWarning, "server.sealed_secret",
+  Log(LogLevel::kWarning, "server.signature_not_checked",
       {{"access_key", access_key}, {"error", std::string(status.message())}});
 }
 
-struct Checked {
-  absl::StatusOr<tls::ClientIdentity> client;
-  pb::EfsAccessKey key;  // that has signed
-  bool unknown_key = false;
-};
-
-Checked Check(const metadata::RecordWatcher& records, const Clock& clock,
-              const SealingKey* root_key, const std::string& certificate) {
-  Checked checked;
-  const auto find_secret = [&](const std::string& id) -> std::optional<std::string> {
-    const auto key = metadata::FindRecord<pb::EfsAccessKey>(records, efs_keys::AccessKey(id));
-    checked.unknown_key = !key;
-    if (!key || key->disabled()) return std::nullopt;
-    checked.key = *key;
-    const auto secret = metadata::SecretOf(root_key, *key);
-    if (secret.ok()) return *secret;
-    LogSealed(id, secret.status());
-    return std::nullopt;
-  };
-  checked.client = tls::CheckClientCertificate(certificate, metadata::RegionOf(records),
-                                               clock.WallMs() / 1000, find_secret);
-  return checked;
-}
-
-void Take(const Checked& checked, const pb::EfsFileSystem& reached, Arrival* arrival) {
-  if (!checked.client.ok()) {
-    arrival->refused = std::string(checked.client.status().message());
-    return;
-  }
-  const tls::ClientIdentity& client = *checked.client;
-  if (client.file_system.empty()) return;  // some certificate that is none of EFS
-  if (client.file_system != reached.id()) {
-    arrival->refused = "the certificate is for " + client.file_system +
-                       ", but the address leads to " + reached.id();
-    return;
-  }
-  arrival->access_point = client.access_point;
-  if (client.access_key.empty()) return;
-  arrival->access_key = client.access_key;
-  arrival->principal = policy::UserArn(checked.key.account(), checked.key.user());
+// Empty: it may mount the file system that it has reached.
+std::string FindFault(const absl::StatusOr<tls::ClientClaim>& claim, const std::string& reached) {
+  if (!claim.ok()) return std::string(claim.status().message());
+  // Without a file system it is some certificate that is none of EFS.
+  if (claim->file_system.empty() || claim->file_system == reached) return "";
+  return "the certificate is for " + claim->file_system + ", but the address leads to " + reached;
 }
 
 }  // namespace
 
-boost::asio::awaitable<void> IdentifyClient(const metadata::RecordWatcher& records,
-                                            const Clock& clock, const SealingKey* root_key,
-                                            const pb::EfsFileSystem& reached,
-                                            const std::string& certificate, Arrival* arrival) {
-  Checked checked = Check(records, clock, root_key, certificate);
-  if (checked.unknown_key) {
+ClientIdentifier::ClientIdentifier(metadata::Vault* vault, const metadata::RecordWatcher* records,
+                                   const Clock* clock, std::shared_ptr<StopSignal> stop)
+    : vault_(vault),
+      records_(records),
+      clock_(clock),
+      stop_(std::move(stop)),
+      workers_(kThreads, kMaxQuestions) {}
+
+awaitable<bool> ClientIdentifier::Identify(const pb::EfsFileSystem& reached,
+                                           const std::string& certificate, Arrival* arrival) {
+  const absl::StatusOr<tls::ClientClaim> claim = tls::ReadClientCertificate(
+      certificate, metadata::RegionOf(*records_), clock_->WallMs() / 1000);
+  arrival->refused = FindFault(claim, reached.id());
+  if (!arrival->refused.empty()) co_return true;
+  if (claim->signed_request) {
+    const absl::StatusOr<pb::EfsAccessKey> key = co_await FindSigner(*claim->signed_request);
+    if (absl::IsUnauthenticated(key.status()))
+      arrival->refused = std::string(key.status().message());
+    if (!key.ok()) co_return !arrival->refused.empty();
+    arrival->access_key = key->id();
+    arrival->principal = policy::UserArn(key->account(), key->user());
+  }
+  arrival->access_point = claim->access_point;
+  co_return true;
+}
+
+awaitable<std::optional<pb::EfsAccessKey>> ClientIdentifier::FindAccessKey(std::string id) const {
+  const std::string record = efs_keys::AccessKey(id);
+  if (records_->Find(record).revision == 0) {
     boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, kNewKeyPatience);
     co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
-    checked = Check(records, clock, root_key, certificate);
   }
-  Take(checked, reached, arrival);
+  co_return metadata::FindRecord<pb::EfsAccessKey>(*records_, record);
+}
+
+awaitable<absl::StatusOr<pb::EfsAccessKey>> ClientIdentifier::FindSigner(
+    pb::SignedRequest request) {
+  const std::string& id = request.access_key();
+  const std::optional<pb::EfsAccessKey> key = co_await FindAccessKey(id);
+  if (!key || key->disabled()) {
+    co_return absl::UnauthenticatedError("there is no access key " + id + ", or it is disabled");
+  }
+  pb::VaultRequest question;
+  *question.mutable_check_signature() = request;
+  const auto reply = co_await rpc::Await<absl::StatusOr<pb::VaultReply>>([&](auto done) {
+    WorkerPool::Job job = [this, question, done = std::move(done)](bool run) mutable {
+      if (!run) return done(absl::ResourceExhaustedError("too many clients mount at once"));
+      done(vault_->Ask(question, stop_));
+    };
+    if (!workers_.Submit(job)) job(false);
+  });
+  if (!reply.ok()) {
+    LogUnchecked(id, reply.status());
+    // A host whose configuration lacks the root key would never get an answer.
+    const bool lasts = absl::IsFailedPrecondition(reply.status());
+    co_return absl::Status(
+        lasts ? absl::StatusCode::kUnauthenticated : absl::StatusCode::kUnavailable,
+        reply.status().message());
+  }
+  if (reply->signature_holds()) co_return *key;
+  co_return absl::UnauthenticatedError("the signature with access key " + id +
+                                       " is wrong: another secret, another region than " +
+                                       request.region() + ", or a stolen one");
 }
 
 }  // namespace openefs::nfs4

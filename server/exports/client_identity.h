@@ -2,22 +2,44 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <memory>
+#include <optional>
 #include <string>
 
 #include "common/clock.h"
-#include "common/crypto/sealing_key.h"
+#include "common/stop_signal.h"
+#include "common/worker_pool.h"
 #include "metadata/client/record_watcher.h"
+#include "metadata/client/vault.h"
 #include "proto/efs.pb.h"
 #include "server/nfs4/export_source.h"
 
 namespace openefs::nfs4 {
 
-// Fills in who has signed `certificate` (DER), which access point it names, or why it is refused.
-// `reached` is the file system of the address that the client has come to. All of them live until
-// the end. `root_key` opens the secrets of access keys; null: there is none.
-boost::asio::awaitable<void> IdentifyClient(const metadata::RecordWatcher& records,
-                                            const Clock& clock, const SealingKey* root_key,
-                                            const pb::EfsFileSystem& reached,
-                                            const std::string& certificate, Arrival* arrival);
+// Any thread.
+class ClientIdentifier {
+ public:
+  // `records` follows access keys and the network, and may be made after this. It, `vault` and
+  // `clock` outlive all calls. `stop` has said so before this is destroyed.
+  ClientIdentifier(metadata::Vault* vault, const metadata::RecordWatcher* records,
+                   const Clock* clock, std::shared_ptr<StopSignal> stop);
+
+  // Fills in who has signed `certificate` (DER), which access point it names, or why it is refused.
+  // `reached` is the file system of the address that the client has come to. All of them live until
+  // the end. False: the vault does not answer now, and the client has to come again.
+  boost::asio::awaitable<bool> Identify(const pb::EfsFileSystem& reached,
+                                        const std::string& certificate, Arrival* arrival);
+
+ private:
+  boost::asio::awaitable<std::optional<pb::EfsAccessKey>> FindAccessKey(std::string id) const;
+  // UNAUTHENTICATED, with the reason: nobody. Another error: it cannot be told now.
+  boost::asio::awaitable<absl::StatusOr<pb::EfsAccessKey>> FindSigner(pb::SignedRequest request);
+
+  metadata::Vault* const vault_;
+  const metadata::RecordWatcher* const records_;
+  const Clock* const clock_;
+  const std::shared_ptr<StopSignal> stop_;
+  WorkerPool workers_;  // last: they use the rest
+};
 
 }  // namespace openefs::nfs4

@@ -15,9 +15,7 @@
 #include "metadata/client/data_key.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
-#include "metadata/client/own_kms.h"
 #include "server/exports/access_point.h"
-#include "server/exports/client_identity.h"
 #include "server/exports/security_group.h"
 #include "server/nfs4/services.h"
 
@@ -52,21 +50,22 @@ void TakeAccessPoint(const std::string& id, Arrival* arrival) {
 
 }  // namespace
 
-ExportTable::ExportTable(Services* services, RootKeyPtr root_key,
-                         metadata::KeyServicePtr outside_kms,
+ExportTable::ExportTable(Services* services, metadata::Vault* vault,
+                         std::shared_ptr<StopSignal> stop, metadata::KeyServicePtr outside_kms,
                          const std::vector<std::string>& configured, uint16_t nfs_port,
                          std::function<void(const std::vector<metadata::Record>&)> on_records)
     : services_(services),
-      root_key_(std::move(root_key)),
       outside_kms_(std::move(outside_kms)),
-      own_kms_(metadata::MakeOwnKms(root_key_.get(), records_)),
       nfs_port_(nfs_port),
+      own_keys_(vault, &records_, stop),
+      identifier_(vault, &records_, &services->clock(), std::move(stop)),
       records_(
           &services->metadata(),
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
            efs_keys::AllSecurityGroups(), efs_keys::AccessKeys(), efs_keys::KmsKeys(),
            efs_keys::Network(), efs_keys::Settings()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
+            own_keys_.Take(news);
             const auto matters = [this](const auto& record) { return Matters(record); };
             // Counting looks at all of them, as the index needs it.
             if (std::count_if(news.begin(), news.end(), matters) > 0) ++version_;
@@ -95,10 +94,10 @@ void ExportTable::Stop() {
   records_.Stop();
 }
 
-// Both only grow.
+// All of them only grow.
 uint64_t ExportTable::version() const {
   const uint64_t keys = outside_kms_ == nullptr ? 0 : outside_kms_->version();
-  return version_.load(std::memory_order_acquire) + keys;
+  return version_.load(std::memory_order_acquire) + own_keys_.version() + keys;
 }
 
 bool ExportTable::Matters(const metadata::Record& record) {
@@ -132,9 +131,8 @@ boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> ce
   const std::string& access_point = to->mount_target.access_point();
   if (!is_certified && access_point.empty()) co_return true;
   arrival->file_system = to->file_system.fs_id();
-  if (is_certified) {
-    co_await IdentifyClient(records_, services_->clock(), root_key_.get(), to->file_system,
-                            *certificate, arrival);
+  if (is_certified && !co_await identifier_.Identify(to->file_system, *certificate, arrival)) {
+    co_return false;
   }
   if (!access_point.empty()) TakeAccessPoint(access_point, arrival);
   if (arrival->access_point.empty() || !arrival->refused.empty()) co_return true;
@@ -198,15 +196,14 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   return exported;
 }
 
-// An outside KMS is asked for a key when the first client needs it. That one would hear
-// NFS4ERR_DELAY, and wait for longer than the answer takes.
+// The vault or an outside KMS is asked for a key when the first client needs it. That one would
+// hear NFS4ERR_DELAY, and wait for longer than the answer takes.
 boost::asio::awaitable<void> ExportTable::AwaitDataKey(const pb::EfsFileSystem& file_system) const {
-  constexpr auto kPause = std::chrono::milliseconds(10);
-  constexpr int kPauses = 50;
-  if (file_system.kms().empty()) co_return;
+  constexpr auto kPause = std::chrono::milliseconds(2);
+  constexpr int kPauses = 250;
   boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
   for (int i = 0; i < kPauses && !stopping_; ++i) {
-    const auto key = metadata::OpenDataKey(own_kms_.get(), outside_kms_.get(), file_system);
+    const auto key = metadata::OpenDataKey(&own_keys_, outside_kms_.get(), file_system);
     if (!absl::IsUnavailable(key.status())) co_return;
     timer.expires_after(kPause);
     co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
@@ -214,8 +211,7 @@ boost::asio::awaitable<void> ExportTable::AwaitDataKey(const pb::EfsFileSystem& 
 }
 
 void ExportTable::SetDataKey(const pb::EfsFileSystem& file_system, Export* exported) const {
-  absl::StatusOr<DataKey> key =
-      metadata::OpenDataKey(own_kms_.get(), outside_kms_.get(), file_system);
+  absl::StatusOr<DataKey> key = metadata::OpenDataKey(&own_keys_, outside_kms_.get(), file_system);
   if (key.ok()) {
     exported->data_key = *std::move(key);
     return;

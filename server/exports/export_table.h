@@ -12,7 +12,6 @@
 #include <string>
 #include <vector>
 
-#include "common/crypto/root_key.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "common/policy/mount_rights.h"
@@ -21,7 +20,9 @@
 #include "metadata/client/record_watcher.h"
 #include "proto/efs.pb.h"
 #include "proto/metadata.pb.h"
+#include "server/exports/client_identity.h"
 #include "server/exports/policy_cache.h"
+#include "server/exports/vault_keys.h"
 #include "server/nfs4/export_source.h"
 
 namespace openefs::nfs4 {
@@ -34,10 +35,12 @@ class ExportTable final : public ExportSource {
  public:
   // `configured`: numeric addresses. "0.0.0.0" stands for all but those that the cluster's subnets
   // have for mount targets. `nfs_port`: at which clients come. `on_records` hears what
-  // RecordWatcher's callback hears, on the same thread. `services` outlives it. `root_key` and
-  // `outside_kms` may be null.
-  ExportTable(Services* services, RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
-              const std::vector<std::string>& configured, uint16_t nfs_port,
+  // RecordWatcher's callback hears, on the same thread. `services` and `vault` outlive it.
+  // `outside_kms` may be null. `stop` ends the questions to the vault, and says so before this is
+  // destroyed.
+  ExportTable(Services* services, metadata::Vault* vault, std::shared_ptr<StopSignal> stop,
+              metadata::KeyServicePtr outside_kms, const std::vector<std::string>& configured,
+              uint16_t nfs_port,
               std::function<void(const std::vector<metadata::Record>&)> on_records);
 
   // The cluster as last heard of.
@@ -78,9 +81,7 @@ class ExportTable final : public ExportSource {
 
   // Constant.
   Services* const services_;
-  const RootKeyPtr root_key_;
   const metadata::KeyServicePtr outside_kms_;
-  const std::unique_ptr<metadata::KeyService> own_kms_;
   const uint16_t nfs_port_;
   std::set<std::string> configured_;
   bool all_configured_ = false;
@@ -95,6 +96,8 @@ class ExportTable final : public ExportSource {
   metadata::FileSystemIndex file_systems_;
   mutable PolicyCache file_system_policies_{policy::Kind::kFileSystem};
   mutable PolicyCache identity_policies_{policy::Kind::kIdentity};
+  mutable VaultKeys own_keys_;
+  ClientIdentifier identifier_;
   metadata::RecordWatcher records_;  // last: its thread uses the rest
 };
 

@@ -22,7 +22,7 @@ void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
   }
   const bool given = !source_.certificate_file.empty() || !source_.key_file.empty();
   if (!given && source_.names.empty()) return;  // nobody could mount by the API's names yet
-  auto made = metadata::MakeServerContext(source_, records_);
+  auto made = metadata::MakeServerContext(source_, *vault_, stop_);
   if (made.ok()) {
     context_ = *std::move(made);
     server_->SetTls(context_.get());

@@ -18,11 +18,12 @@ class TlsSwitch {
   // new key for the names by which efs-utils calls file systems, with the region that API servers
   // have said, and `dns_suffix`. The others outlive it.
   TlsSwitch(metadata::CertificateSource files, std::string dns_suffix, rpc::TcpServer* server,
-            metadata::MetadataClient* client)
+            metadata::Vault* vault, std::shared_ptr<StopSignal> stop)
       : source_(std::move(files)),
         dns_suffix_(std::move(dns_suffix)),
         server_(server),
-        records_(client) {}
+        vault_(vault),
+        stop_(std::move(stop)) {}
 
   // Records that are new, changed or gone, those of others among them. Called every second or so,
   // also with none: what could not be done is tried again.
@@ -34,7 +35,8 @@ class TlsSwitch {
   metadata::CertificateSource source_;
   const std::string dns_suffix_;
   rpc::TcpServer* const server_;
-  metadata::RecordStore records_;
+  metadata::Vault* const vault_;
+  const std::shared_ptr<StopSignal> stop_;
   std::unique_ptr<tls::ServerContext> context_;  // null: clear text only
   bool told_ = false;                            // that it does not work
 };

@@ -184,30 +184,27 @@ std::string CanonicalRequest(const Signature& signature, const SigningScope& sco
   return request + "&X-Amz-SignedHeaders=host\nhost:" + file_system + "\nhost\n" + Sha256Hex("");
 }
 
-absl::Status CheckSignature(X509* certificate, const Signature& signature,
-                            const std::string& file_system, const std::string& region,
-                            const FindSecret& find_secret) {
-  const std::optional<std::string> secret = find_secret(signature.access_key);
-  if (!secret)
-    return Refused("there is no access key " + signature.access_key + ", or it is disabled");
+pb::SignedRequest RequestOf(X509* certificate, const Signature& signature,
+                            const std::string& file_system, const std::string& region) {
   const SigningScope scope{signature.time.substr(0, 8), region, "elasticfilesystem"};
-  const std::string right =
-      SignSigv4(*secret, scope, signature.time,
-                CanonicalRequest(signature, scope, PublicKeyHash(certificate), file_system));
-  if (SameSignature(right, signature.signature)) return absl::OkStatus();
-  return Refused("the signature with access key " + signature.access_key +
-                 " is wrong: another secret, another region than " + region + ", or a stolen one");
+  pb::SignedRequest request;
+  request.set_access_key(signature.access_key);
+  request.set_region(region);
+  request.set_time(signature.time);
+  request.set_canonical_request(
+      CanonicalRequest(signature, scope, PublicKeyHash(certificate), file_system));
+  request.set_signature(signature.signature);
+  return request;
 }
 
 }  // namespace
 
-absl::StatusOr<ClientIdentity> CheckClientCertificate(const std::string& der,
-                                                      const std::string& region, int64_t now_s,
-                                                      const FindSecret& find_secret) {
+absl::StatusOr<ClientClaim> ReadClientCertificate(const std::string& der, const std::string& region,
+                                                  int64_t now_s) {
   const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
   const CertificatePtr certificate(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
   if (certificate == nullptr) return Malformed("the certificate is not readable: " + TakeError());
-  if (!SaysAnything(certificate.get())) return ClientIdentity{};
+  if (!SaysAnything(certificate.get())) return ClientClaim{};
   if (absl::Status dates = CheckDates(certificate.get(), now_s); !dates.ok()) return dates;
 
   const auto file_system = IdExtension(certificate.get(), kFileSystem, "fs-");
@@ -216,20 +213,16 @@ absl::StatusOr<ClientIdentity> CheckClientCertificate(const std::string& der,
   const auto access_point = IdExtension(certificate.get(), kAccessPoint, "fsap-");
   if (!access_point.ok()) return access_point.status();
   const auto info = Extension(certificate.get(), kClientInfo);
-  ClientIdentity identity{*file_system, *access_point, "", ReadClientInfo(info.value_or(""))};
+  ClientClaim claim{*file_system, *access_point, ReadClientInfo(info.value_or(""))};
 
   const auto signature_bytes = Extension(certificate.get(), kSignature);
   if (!signature_bytes.ok()) return signature_bytes.status();
-  if (signature_bytes->empty()) return identity;  // mounted without the option `iam`
+  if (signature_bytes->empty()) return claim;  // mounted without the option `iam`
   const absl::StatusOr<Signature> signature = ReadSignature(*signature_bytes);
   if (!signature.ok()) return signature.status();
-  absl::Status status = CheckSigningTime(signature->time, now_s);
-  if (status.ok()) {
-    status = CheckSignature(certificate.get(), *signature, *file_system, region, find_secret);
-  }
-  if (!status.ok()) return status;
-  identity.access_key = signature->access_key;
-  return identity;
+  if (absl::Status fresh = CheckSigningTime(signature->time, now_s); !fresh.ok()) return fresh;
+  claim.signed_request = RequestOf(certificate.get(), *signature, *file_system, region);
+  return claim;
 }
 
 }  // namespace openefs::tls

@@ -4,30 +4,28 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "proto/vault.pb.h"
 
 namespace openefs::tls {
 
-struct ClientIdentity {
+struct ClientClaim {
   std::string file_system;   // "fs-..."; empty: the certificate says nothing about EFS
   std::string access_point;  // "fsap-..."; empty: none
-  std::string access_key;    // id of the key that has signed; empty: nobody has
   std::string client_info;   // what mounts, and its version, for the log
+  // Nothing: nobody has signed. Whether the signature is right is still to be asked of whoever has
+  // the secret of its access key.
+  std::optional<pb::SignedRequest> signed_request = std::nullopt;
 };
-
-// The secret of an access key; nothing if it does not exist or is disabled.
-using FindSecret = std::function<std::optional<std::string>(const std::string& access_key)>;
 
 // `der` is the certificate of a client that has just proven that it has its key. `region` is the
 // one of the cluster, for which clients sign; `now_s` Unix time. INVALID_ARGUMENT for what
 // efs-utils would not make, UNAUTHENTICATED for what does not hold (now): one reason, for the log.
 // Pure.
-absl::StatusOr<ClientIdentity> CheckClientCertificate(const std::string& der,
-                                                      const std::string& region, int64_t now_s,
-                                                      const FindSecret& find_secret);
+absl::StatusOr<ClientClaim> ReadClientCertificate(const std::string& der, const std::string& region,
+                                                  int64_t now_s);
 
 }  // namespace openefs::tls

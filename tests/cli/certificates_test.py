@@ -135,7 +135,7 @@ class CertificatesTest(unittest.TestCase):
 
     def test_a_data_node_s_certificate_administers_nothing(self):
         for command in (("cluster", "token", "list"), ("access", "list")):
-            self.assertRefused(self.host.run(*command, "--config", self.datanode), "speaks for itself alone")
+            self.assertRefused(self.host.run(*command, "--config", self.datanode), "may not run that")
         self.assertIn("common.calls.refused", self.host.log("metadata"))
 
     def test_a_member_of_another_cluster_is_refused_by_both(self):

@@ -166,6 +166,7 @@ class JoinTest(Hosts):
         self.check_more_hosts(fourth, token)
         self.check_refusals(token)
         self.check_a_host_of_disks(self.hosts[4], self.token(first, "create", "--roles", "datanode"))
+        self.check_a_host_of_a_front_end(self.hosts[4], self.token(first, "create", "--roles", "frontend"))
         self.check_the_first_host_finds_the_others(first)
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
@@ -281,6 +282,20 @@ class JoinTest(Hosts):
             subprocess.run([OPENEFS, "cluster", command, "--node", node, "--config", self.hosts[0].path("etc/control.yaml")],
                            check=True, capture_output=True, timeout=LIMIT_SECONDS)
         subprocess.run([*leave, "--removed"], check=True, capture_output=True)
+        host.stop()
+        self.assertEqual(self.read_configurations(host), {})
+
+    def check_a_host_of_a_front_end(self, host, token):
+        """It serves the encrypted file system without the root key, and cannot get at that key."""
+        self.join(host, token, ZONES[1])
+        self.assertEqual(sorted(self.read_configurations(host)), ["frontend.yaml"])
+        self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
+        subprocess.run([OPENEFS, "bench", "sequential-write", "--server", "%s:%d" % (host.address, NFS_PORT), "--seconds", "0.5",
+                        "--warmup-seconds", "0", "--sessions", "1"], check=True, capture_output=True, timeout=LIMIT_SECONDS)
+        for command in ["cluster", "token", "create"], ["cluster", "drain", "--node", "1"], ["cluster", "set", "--throughput-limits", "on"]:
+            tried = subprocess.run([OPENEFS, *command, "--config", host.path("etc/frontend.yaml")], capture_output=True, timeout=LIMIT_SECONDS)
+            self.assertEqual(tried.returncode, 1, command)
+        subprocess.run([OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")], check=True, capture_output=True)
         host.stop()
         self.assertEqual(self.read_configurations(host), {})
 

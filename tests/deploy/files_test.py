@@ -154,7 +154,7 @@ class FilesTest(unittest.TestCase):
                                      env=environment | {"OPENEFS_ROOT_KEY": "0" * 64},
                                      capture_output=True, text=True, timeout=LIMIT_SECONDS)
             added = set(re.findall(r"^(\w+):", secured.stdout, re.M)) - written
-            self.assertEqual(added, {"certificate", "cluster_ca"} | ({"root_key_file"} if role != "datanode" else set()))
+            self.assertEqual(added, {"certificate", "cluster_ca"} | ({"root_key_file"} if role in ("metadata", "control") else set()))
             self.assertIn('  - {id: 2, az: az-b, address: "10.0.0.2:7001"}', made.stdout)
             if role == "frontend":
                 self.assertIn("proxy_protocol_from: [10.0.1.10, 10.0.1.11]\n", made.stdout)

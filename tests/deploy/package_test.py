@@ -96,7 +96,9 @@ class PackageTest(unittest.TestCase):
         everybody = [first, *others]
         for host in everybody:
             lab.run(*self.bench(host, "small-write", 0.5))
-        self.check_data_node_sees_no_secrets(first)
+        for host in (first, others[-1]):
+            self.check_sees_no_secrets(host, "openefs-datanode@disk1", "datanode-disk1")
+            self.check_sees_no_secrets(host, "openefs-frontend", "frontend")
         self.check_repeating(others[0], join)
         self.take_root_key_as_credential(first)
         self.check_upgrade(everybody)
@@ -120,30 +122,33 @@ class PackageTest(unittest.TestCase):
             self.assertIn(host.address, said)
         return hosts
 
-    def check_data_node_sees_no_secrets(self, host):
+    def check_sees_no_secrets(self, host, unit, name):
         """Neither in its own view of the files nor through that of another role."""
-        own, other = host.run("systemctl", "show", "-P", "MainPID", "openefs-datanode@disk1", "openefs-control").stdout.split()
+        own, other = host.run("systemctl", "show", "-P", "MainPID", unit, "openefs-control").stdout.split()
         group, others_group = (re.search(r"Gid:\s+(\d+)", host.run("cat", "/proc/%s/status" % pid).stdout)[1] for pid in (own, other))
         self.assertNotEqual(group, others_group)
         as_it = ["nsenter", "--mount", "--target", own, "setpriv", "--reuid=openefs", "--regid=" + group, "--groups=openefs"]
         self.assertEqual(sorted(host.run(*as_it, "find", "/etc/openefs", "-type", "f", "-printf", "%f\\n").stdout.split()),
-                         ["ca.pem", "datanode-disk1.pem", "datanode-disk1.yaml"])
-        host.run(*as_it, "test", "-w", "/etc/openefs/certificates/datanode-disk1")
+                         ["ca.pem", name + ".pem", name + ".yaml"])
+        host.run(*as_it, "test", "-w", "/etc/openefs/certificates/" + name)
         self.assertEqual(host.run(*as_it, "cat", "/proc/%s/root/etc/openefs/root-key" % other, check=False).stdout, "")
 
     def take_root_key_as_credential(self, host):
         """As docs/operations.md says. The upgrade restarts the role, under a client."""
         host.run("sh", "-ec", """
             install -D -m 600 /etc/openefs/root-key /etc/credstore/openefs-root-key
-            mkdir -p /etc/systemd/system/openefs-frontend.service.d
-            printf '[Service]\\nLoadCredential=root-key:/etc/credstore/openefs-root-key\\n' >/etc/systemd/system/openefs-frontend.service.d/key.conf
-            sed -i 's|^root_key_file:.*|root_key_file: /run/credentials/openefs-frontend.service/root-key|' /etc/openefs/frontend.yaml
+            mkdir -p /etc/systemd/system/openefs-control.service.d
+            printf '[Service]\\nLoadCredential=root-key:/etc/credstore/openefs-root-key\\n' >/etc/systemd/system/openefs-control.service.d/key.conf
+            sed -i 's|^root_key_file:.*|root_key_file: /run/credentials/openefs-control.service/root-key|' /etc/openefs/control.yaml
             systemctl daemon-reload""")
 
     def check_repeating(self, host, join):
         """What is there stays; nothing is made twice."""
         before = host.run("sh", "-c", "cat /etc/openefs/*.yaml").stdout
+        drop_in = "/etc/systemd/system/openefs-frontend.service.d/disk.conf"
+        host.run("rm", drop_in)  # as on a host that an earlier build has set up
         self.tell(host.run(*join, host.zone, check=False), host)
+        self.assertIn("openefs-nfs", host.run("cat", drop_in).stdout)
         self.assertEqual(host.run("sh", "-c", "cat /etc/openefs/*.yaml").stdout, before)
         elsewhere = host.run(*join, "az-x", check=False)
         self.assertEqual(elsewhere.returncode, 1)

@@ -8,8 +8,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   // When the one of tests/server/tls/client_certificate_test.cc was made.
   constexpr int64_t kNow = 1'795'161'600;
   const std::string der(reinterpret_cast<const char*>(data), size);
-  (void)openefs::tls::CheckClientCertificate(der, "us-east-1", kNow, [](const std::string&) {
-    return std::optional<std::string>("secret");
-  });
+  (void)openefs::tls::ReadClientCertificate(der, "us-east-1", kNow);
   return 0;
 }

@@ -3,6 +3,10 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+#include "proto/enrolment_keys.h"
+
 namespace openefs::metadata {
 namespace {
 
@@ -21,6 +25,24 @@ pb::SegmentRequest Heartbeat(NodeId node) {
   pb::SegmentRequest request;
   request.add_operations()->mutable_data_node_heartbeat()->set_node_id(node);
   return request;
+}
+
+const tls::Identity kFrontEnd{std::string(16, 'c'), "az-a", Role::kFrontend};
+
+pb::SegmentRequest Put(const std::string& key) {
+  pb::SegmentRequest request;
+  request.add_operations()->mutable_change_records()->add_changes()->set_key(key);
+  return request;
+}
+
+std::string AsFrontEndSees(const std::string& key, const std::string& value) {
+  pb::SegmentResponse response;
+  pb::RecordsResult::Record* const record =
+      response.add_results()->mutable_records()->add_records();
+  record->set_key(key);
+  record->set_value(value);
+  HideSecretsFromFrontEnd(&response);
+  return record->value();
 }
 
 }  // namespace
@@ -46,10 +68,51 @@ TEST_CASE("a data node speaks for itself and runs nothing else") {
   CHECK_FALSE(MayRun(kDataNode, of_a_client));
 }
 
-TEST_CASE("the other roles run every operation") {
-  pb::SegmentRequest request;
-  request.add_operations()->mutable_read_records();
-  for (const Role role : {Role::kMetadata, Role::kFrontend, Role::kControl}) {
+TEST_CASE("a front-end serves files, and cannot make itself an administrator") {
+  pb::SegmentRequest files;
+  files.add_operations()->mutable_open();
+  files.add_operations()->mutable_list_recalls();
+  CHECK(MayRun(kFrontEnd, files));
+  files.add_operations()->mutable_remove_file_system();
+  CHECK_FALSE(MayRun(kFrontEnd, files));
+  CHECK_FALSE(MayRun(kFrontEnd, Registration(7, "az-a")));
+
+  pb::SegmentRequest change = Put(efs_keys::MountTarget("1", "fsmt-1"));
+  CHECK(MayRun(kFrontEnd, change));
+  change.mutable_operations(0)->MergeFrom(Put(enrolment_keys::JoinToken("1")).operations(0));
+  CHECK_FALSE(MayRun(kFrontEnd, change));
+  for (const std::string& key : {efs_keys::AccessKey("AKIA"), efs_keys::KmsKey("1"),
+                                 efs_keys::TlsAuthority(), efs_keys::FileSystem("1", "fs-1")}) {
+    CHECK_FALSE(MayRun(kFrontEnd, Put(key)));
+  }
+
+  pb::SegmentRequest lease;
+  lease.add_operations()->mutable_acquire_job_lease()->set_job(efs_keys::kRestartLease);
+  CHECK(MayRun(kFrontEnd, lease));
+  lease.mutable_operations(0)->mutable_acquire_job_lease()->set_job("repair");
+  CHECK_FALSE(MayRun(kFrontEnd, lease));
+}
+
+TEST_CASE("a front-end reads no secret in a record") {
+  const std::string authority =
+      std::string("certificate\n") + efs_keys::kAuthorityKeyBegins + "key";
+  CHECK(AsFrontEndSees(efs_keys::TlsAuthority(), authority) == "certificate\n");
+  CHECK(AsFrontEndSees(enrolment_keys::RoleAuthority(), authority).empty());
+  CHECK(AsFrontEndSees(enrolment_keys::JoinToken("1"), "hash").empty());
+  CHECK(AsFrontEndSees(efs_keys::FileSystem("1", "fs-1"), "all of it") == "all of it");
+
+  pb::EfsAccessKey key;
+  key.set_user("ann");
+  key.set_secret("in clear");
+  REQUIRE(
+      key.ParseFromString(AsFrontEndSees(efs_keys::AccessKey("AKIA"), key.SerializeAsString())));
+  CHECK(key.user() == "ann");
+  CHECK(key.secret().size() == 32);
+}
+
+TEST_CASE("metadata and control nodes run every operation") {
+  const pb::SegmentRequest request = Put(enrolment_keys::JoinToken("1"));
+  for (const Role role : {Role::kMetadata, Role::kControl}) {
     tls::Identity caller = kDataNode;
     caller.role = role;
     CHECK(MayRun(caller, request));

@@ -84,6 +84,21 @@ TEST_CASE("a front-end that cannot hear of a disabled key serves at its own addr
   CHECK(root.get() == NFS4_OK);
 }
 
+TEST_CASE("clients wait while the vault does not answer, and go on when it does") {
+  using Fate = LocalMetadata::Fate;
+  EncryptedZone zone;
+  zone.metadata->SetFate(
+      [](const auto& request) {
+        return request.operations(0).has_read_records() ? Fate::kRefuse : Fate::kServe;
+      },
+      /*of_all=*/true);
+  NfsClient client(zone.port(), kFirst);
+  client.Mount();
+  CHECK(Root(client) == NFS4ERR_DELAY);
+  zone.metadata->SetFate(nullptr);
+  Await([&] { return Root(client) == NFS4_OK; });
+}
+
 TEST_CASE("data is written and read with the file system's key") {
   EncryptedZone zone;
   NfsClient client(zone.port(), kFirst);
@@ -117,7 +132,9 @@ TEST_CASE("who has mounted a file system writes with its new data key, and reads
   });
   const OpenedFile file = files.Open("new");
   Await([&] {
-    REQUIRE(files.Write(file, 0, bytes) == NFS4_OK);
+    const nfsstat4 status = files.Write(file, 0, bytes);
+    if (status == NFS4ERR_DELAY) return false;  // the vault is being asked for the new key
+    REQUIRE(status == NFS4_OK);
     return !zone.blobs.AllHave(kDataKey);
   });
   CHECK(files.Read(file, 0, 200'000).bytes == bytes);

@@ -167,8 +167,7 @@ TEST_CASE("what a client shows reaches the program, which may refuse it") {
   CHECK(Echoes(client, "hello"));
   REQUIRE(test.program.certificates().size() == 1);
   const auto identity =
-      tls::CheckClientCertificate(test.program.certificates()[0], "us-east-1", now_s,
-                                  [](const std::string&) { return std::optional("secret"); });
+      tls::ReadClientCertificate(test.program.certificates()[0], "us-east-1", now_s);
   REQUIRE(identity.ok());
   CHECK(identity->access_point == "fsap-0123456789abcdef0");
 

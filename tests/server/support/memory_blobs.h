@@ -48,6 +48,8 @@ class MemoryBlobs final : public datastore::BlobClient {
       failure = failure_;
     }
     if (!failure.ok()) return done(failure);
+    const bool lacks_key = target.key != nullptr && target.key->back().empty();
+    if (lacks_key) return done(absl::UnavailableError("the newest data key is not known here yet"));
     {
       MutexLock lock(mu_);
       const DataKey& key = target.key;

@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/tls/openssl.h"
+#include "metadata/client/access_secret.h"
 #include "tests/server/support/efs_certificate.h"
 
 namespace openefs::tls {
@@ -59,19 +60,22 @@ std::string DerOf(const std::string& pem) {
   return der;
 }
 
-FindSecret OneKey(const std::string& id, const std::string& secret) {
-  return
-      [=](const std::string& asked) { return asked == id ? std::optional(secret) : std::nullopt; };
+// As a front-end and the vault check it together, where the access key has this secret.
+absl::StatusOr<ClientClaim> Check(const std::string& der, int64_t now_s, const std::string& secret,
+                                  const std::string& region = "us-east-1") {
+  const absl::StatusOr<ClientClaim> claim = ReadClientCertificate(der, region, now_s);
+  if (!claim.ok() || !claim->signed_request) return claim;
+  if (metadata::IsSignedWith(secret, *claim->signed_request)) return claim;
+  return absl::UnauthenticatedError("wrong signature");
 }
 
-absl::StatusOr<ClientIdentity> Check(const EfsMount& mount, int64_t now_s = kNow) {
-  return CheckClientCertificate(DerOf(MakeEfsCertificate(mount).certificate), "us-east-1", now_s,
-                                OneKey("AKIDEXAMPLE", "secret"));
+absl::StatusOr<ClientClaim> Check(const EfsMount& mount, int64_t now_s = kNow) {
+  return Check(DerOf(MakeEfsCertificate(mount).certificate), now_s, "secret");
 }
 
 // Why it is refused.
 std::string Refusal(const EfsMount& mount, int64_t now_s = kNow) {
-  const absl::StatusOr<ClientIdentity> identity = Check(mount, now_s);
+  const absl::StatusOr<ClientClaim> identity = Check(mount, now_s);
   return identity.ok() ? "taken" : std::string(identity.status().message());
 }
 
@@ -79,31 +83,27 @@ std::string Refusal(const EfsMount& mount, int64_t now_s = kNow) {
 
 TEST_CASE("a certificate that efs-utils has made") {
   const std::string der = DerOf(kByEfsUtils);
-  const auto identity =
-      CheckClientCertificate(der, "us-east-1", kMadeAt, OneKey("AKIDEXAMPLE", kItsSecret));
+  const auto identity = Check(der, kMadeAt, kItsSecret);
   INFO(identity.status());
   REQUIRE(identity.ok());
   CHECK(identity->file_system == "fs-0123456789abcdef0");
   CHECK(identity->access_point == "fsap-0123456789abcdef0");
-  CHECK(identity->access_key == "AKIDEXAMPLE");
+  CHECK(identity->signed_request.value().access_key() == "AKIDEXAMPLE");
   CHECK(identity->client_info == "test 3.2.0");
 
-  const auto elsewhere =
-      CheckClientCertificate(der, "eu-west-1", kMadeAt, OneKey("AKIDEXAMPLE", kItsSecret));
-  CHECK(std::string(elsewhere.status().message()) ==
-        "the signature with access key AKIDEXAMPLE is wrong: another secret, another region than "
-        "eu-west-1, or a stolen one");
+  const auto elsewhere = Check(der, kMadeAt, kItsSecret, "eu-west-1");
+  CHECK(std::string(elsewhere.status().message()) == "wrong signature");
 }
 
 TEST_CASE("certificates with less and with more") {
   const auto plain = Check({.access_point = "", .access_key = ""});
   REQUIRE(plain.ok());
   CHECK(plain->file_system == "fs-0123456789abcdef0");
-  CHECK((plain->access_point.empty() && plain->access_key.empty()));
+  CHECK((plain->access_point.empty() && !plain->signed_request));
   const auto token = Check({.session_token = "IQoJb3JpZ2luX2VjE/+a=="});
   INFO(token.status());
   REQUIRE(token.ok());
-  CHECK(token->access_key == "AKIDEXAMPLE");
+  CHECK(token->signed_request.value().access_key() == "AKIDEXAMPLE");
   // A signature holds for a day, and the certificate is made anew every hour.
   CHECK(Check({.signed_s = kNow - 24 * kHour}).ok());
   CHECK(Check({.signed_s = kNow + 14 * 60}).ok());
@@ -115,11 +115,7 @@ TEST_CASE("certificates that do not hold are refused with the reason") {
   CHECK(Refusal({}, kNow + 4 * kHour) == "the certificate is not valid any more");
   CHECK(Refusal({.signed_s = kNow - 25 * kHour}) == "the signature is older than a day");
   CHECK(Refusal({.signed_s = kNow + kHour}) == "the signature is from the future");
-  CHECK(Refusal({.access_key = "AKIDOTHER"}) ==
-        "there is no access key AKIDOTHER, or it is disabled");
-  const std::string wrong =
-      "the signature with access key AKIDEXAMPLE is wrong: another secret, another region than "
-      "us-east-1, or a stolen one";
+  const std::string wrong = "wrong signature";
   CHECK(Refusal({.secret = "guess"}) == wrong);
   CHECK(Refusal({.region = "eu-west-1"}) == wrong);
   CHECK(Check({.secret = "guess"}).status().code() == absl::StatusCode::kUnauthenticated);
@@ -134,9 +130,7 @@ TEST_CASE("a signature holds for one key and one file system") {
       "00c85a549a1ad5069341ab4a15c4e8a4c664ac3b287bf31532642b4281526846\n"
       "sigv4DateTime = UTCTIME:261120080000Z\n";
   const EfsMount mount{.now_s = kMadeAt, .extensions = stolen};
-  const auto identity =
-      CheckClientCertificate(DerOf(MakeEfsCertificate(mount).certificate), "us-east-1", kMadeAt,
-                             OneKey("AKIDEXAMPLE", kItsSecret));
+  const auto identity = Check(DerOf(MakeEfsCertificate(mount).certificate), kMadeAt, kItsSecret);
   CHECK(identity.status().code() == absl::StatusCode::kUnauthenticated);
 
   const std::string other_file_system =
@@ -172,13 +166,12 @@ TEST_CASE("certificates that efs-utils would not make are refused") {
     return refusal(file_system + "1.3.6.1.4.1.4843.7.2 = ASN1:SEQUENCE:auth\n[ auth ]\n" +
                    "a = UTF8String:" + key + "\nb = OCTETSTRING:00\nc = " + time + "\n" + more);
   };
-  CHECK(signature("AKIDOTHER", "UTCTIME:270115080000Z", "") ==
-        "there is no access key AKIDOTHER, or it is disabled");
+  CHECK(signature("AKIDOTHER", "UTCTIME:270115080000Z", "") == "wrong signature");
   CHECK(signature("a key", "UTCTIME:270115080000Z", "") == wrong(2));
   CHECK(signature("AKIDOTHER", "GENERALIZEDTIME:20270115080000Z", "") == wrong(2));
   CHECK(signature("AKIDOTHER", "UTCTIME:270115080000Z", "d = UTF8String:more\n") == wrong(2));
 
-  const auto garbage = CheckClientCertificate("garbage", "us-east-1", kNow, OneKey("", ""));
+  const auto garbage = Check("garbage", kNow, "");
   CHECK(garbage.status().code() == absl::StatusCode::kInvalidArgument);
 }
 
@@ -187,11 +180,10 @@ TEST_CASE("no byte that is changed in a certificate makes it another one") {
   for (size_t at = 0; at < der.size(); ++at) {
     std::string changed = der;
     changed[at] = static_cast<char>(changed[at] ^ 0x01);
-    const auto identity =
-        CheckClientCertificate(changed, "us-east-1", kMadeAt, OneKey("AKIDEXAMPLE", kItsSecret));
+    const auto identity = Check(changed, kMadeAt, kItsSecret);
     // Names, dates and the access point are protected by the handshake's signature alone.
     if (identity.ok()) CHECK(identity->file_system == "fs-0123456789abcdef0");
-    (void)CheckClientCertificate(der.substr(0, at), "us-east-1", kMadeAt, OneKey("", ""));
+    (void)Check(der.substr(0, at), kMadeAt, "");
   }
 }
 
