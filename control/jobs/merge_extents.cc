@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
+#include "control/jobs/rewrite_pace.h"
 #include "control/jobs/rewrite_run.h"
 #include "metadata/client/merge_key.h"
 
@@ -19,6 +21,17 @@ namespace {
 constexpr int64_t kIntervalMs = 10'000;
 // Runs in a round, together some 4 MiB at most; what waits has its next round soon.
 constexpr uint32_t kMaxMerges = 64;
+constexpr int64_t kLongestRestMs = 5'000;
+
+// Whether some of its data changes its class. Inline data is in Standard.
+bool IsMove(const pb::MergesResult::Merge& merge) {
+  const auto to = static_cast<StorageClass>(merge.storage_class());
+  return std::ranges::any_of(merge.plan().pieces(), [to](const auto& piece) {
+    if (piece.hole()) return false;
+    return to != (piece.has_blob() ? FromProto(piece.blob().id()).storage_class()
+                                   : StorageClass::kStandard);
+  });
+}
 
 // For the files that have no run left. In a file without a plan and without its end the next list
 // goes on.
@@ -76,27 +89,37 @@ class MergeExtentsJob final : public Job {
 
  private:
   absl::StatusOr<RoundEnd> MergeGroup(JobContext& context, GroupId group);
-  std::vector<Rewrite> RewritesOf(pb::MergesResult listed) const;
+  std::vector<Rewrite> TakeRewrites(const pb::ClusterMap& map, pb::MergesResult* listed) const;
 
   const HomeOf home_of_;
   std::map<GroupId, Pass> passes_;
   GroupTurns turns_;
+  RewritePace pace_;
+  std::optional<int64_t> moving_ms_;  // of this round, in the groups where data changed its class
 };
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::RunRound(JobContext& context) {
   const int64_t began_ms = context.clock.MonotonicMs();
   const auto end = turns_.Run(context, [&](GroupId group) { return MergeGroup(context, group); });
-  if (end.ok() && *end == RoundEnd::kMore) RestAfterRewriting(context, began_ms);
+  const std::optional<int64_t> moving_ms = std::exchange(moving_ms_, std::nullopt);
+  const int64_t merging_ms = context.clock.MonotonicMs() - began_ms - moving_ms.value_or(0);
+  if (moving_ms) pace_.Rest(context, *moving_ms);
+  // Small extents fill the metadata's disks, so merging rests no longer than it works.
+  if (end.ok() && *end == RoundEnd::kMore) {
+    (void)context.signal->Sleep(std::min(merging_ms, kLongestRestMs));
+  }
   return end;
 }
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupId group) {
+  const int64_t began_ms = context.clock.MonotonicMs();
   Pass& pass = passes_[group];
   pb::Operation list;
   list.mutable_list_merges()->set_limit(kMaxMerges);
   list.mutable_list_merges()->set_after(pass.after());
   auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (!listed.ok()) return listed.status();
+  std::vector<Rewrite> rewrites = TakeRewrites(context.cluster->map(), listed->mutable_merges());
   if (!pass.Advance(listed->merges())) {
     // The queue's end. Files may have more runs than the one that each pass takes.
     return std::exchange(pass, {}).got_on ? RoundEnd::kMore : RoundEnd::kIdle;
@@ -108,23 +131,39 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupI
   });
   const absl::Status ended = ExecuteAll(context.signal, context.metadata, group, std::move(ends));
   if (!ended.ok()) return ended;
-  const auto bytes = RewriteRuns(context, group, RewritesOf(std::move(*listed->mutable_merges())),
-                                 /*old_data=*/false);
+  const bool moves = std::ranges::any_of(rewrites, IsMove, &Rewrite::run);
+  const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/false);
   if (!bytes.ok()) return bytes.status();
   pass.got_on |= *bytes > 0;
+  if (moves) moving_ms_ = moving_ms_.value_or(0) + context.clock.MonotonicMs() - began_ms;
   return RoundEnd::kMore;
 }
 
-// Files whose key cannot be had wait. Front-ends say so (server.data_waits_for_key).
-std::vector<Rewrite> MergeExtentsJob::RewritesOf(pb::MergesResult listed) const {
+// The runs that can be written now. The list ends before the first move for which the pace has no
+// room, as a shorter one would have. Files whose key cannot be had wait, and front-ends say so
+// (server.data_waits_for_key).
+std::vector<Rewrite> MergeExtentsJob::TakeRewrites(const pb::ClusterMap& map,
+                                                   pb::MergesResult* listed) const {
   std::vector<Rewrite> rewrites;
   std::map<FileSystemId, absl::StatusOr<metadata::DataHome>> homes;
-  for (pb::MergesResult::Merge& merge : *listed.mutable_merges()) {
-    const auto file_system = metadata::FileSystemOfMerge(merge.key());
-    if (merge.plan().pieces().empty() || !file_system.ok()) continue;
+  uint32_t room = pace_.runs();
+  auto& merges = *listed->mutable_merges();
+  for (auto merge = merges.begin(); merge != merges.end(); ++merge) {
+    const auto file_system = metadata::FileSystemOfMerge(merge->key());
+    if (merge->plan().pieces().empty() || !file_system.ok()) continue;
     const auto [home, is_new] = homes.try_emplace(*file_system);
     if (is_new) home->second = home_of_(*file_system);
-    if (home->second.ok()) rewrites.push_back({std::move(merge), *home->second});
+    if (!home->second.ok()) continue;
+    if (IsMove(*merge)) {
+      if (!TakesRewrites(map,
+                         {static_cast<StorageClass>(merge->storage_class()), home->second->zone}))
+        continue;
+      if (room-- == 0) {
+        merges.erase(merge, merges.end());
+        break;
+      }
+    }
+    rewrites.push_back({*merge, *home->second});
   }
   return rewrites;
 }

@@ -238,9 +238,4 @@ absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
   return rewriting.Run();
 }
 
-void RestAfterRewriting(JobContext& context, int64_t began_ms) {
-  constexpr int64_t kLongestRestMs = 5'000;
-  (void)context.signal->Sleep(std::min(context.clock.MonotonicMs() - began_ms, kLongestRestMs));
-}
-
 }  // namespace openefs::control

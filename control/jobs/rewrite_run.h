@@ -26,8 +26,4 @@ bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
 absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
                                      std::vector<Rewrite> rewrites, bool old_data);
 
-// Yields to clients: rests for as long as the work since `began_ms` took. Where clients keep the
-// disks busy the work takes longer, and so does the rest.
-void RestAfterRewriting(JobContext& context, int64_t began_ms);
-
 }  // namespace openefs::control

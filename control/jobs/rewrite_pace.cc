@@ -1,0 +1,71 @@
+#include "control/jobs/rewrite_pace.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "metadata/client/execute_one.h"
+
+namespace openefs::control {
+namespace {
+
+// As often as front-ends ask.
+constexpr int64_t kAskMs = 100;
+// A little later the leader forgets a flood, and opens the window.
+constexpr int64_t kRememberedMs = 500;
+// With fewer runs a round would cost more than what it moves.
+constexpr uint32_t kLeastRuns = 4;
+// The leader opens the window whenever there is no flood, so the job must not begin with all of it.
+constexpr double kMostGrowth = 1.25;
+constexpr int64_t kLongestRestMs = 5'000;
+
+}  // namespace
+
+uint32_t RewritePace::runs() const { return std::max(kLeastRuns, static_cast<uint32_t>(window_)); }
+
+// A client that floods is never counted as late, so beside clients the job leaves half of the time.
+int64_t RewritePace::RestMs(int64_t work_ms) const {
+  const double times = std::max(runs() / window_ - 1, clients_work_ ? 1.0 : 0.0);
+  return std::min<int64_t>(std::llround(static_cast<double>(work_ms) * times), kLongestRestMs);
+}
+
+void RewritePace::Rest(JobContext& context, int64_t work_ms) {
+  const bool was_forgotten = context.clock.MonotonicMs() - asked_ms_ > kRememberedMs;
+  const std::optional<pb::GrantsResult::Grant> grant = AskLeader(context);
+  if (was_forgotten) {
+    // The answer says nothing about what so long a round did to clients. Shorter ones are heard of.
+    clients_work_ = true;
+    window_ = std::min(window_, std::max(window_ / 2, kLeastRuns / 2.0));
+  } else if (grant) {
+    Follow(*grant);
+  }
+  int64_t left_ms = RestMs(work_ms);
+  for (; left_ms > 0 && context.signal->Sleep(std::min(left_ms, kAskMs)); left_ms -= kAskMs) {
+    (void)AskLeader(context);  // so that the leader keeps its window
+  }
+}
+
+void RewritePace::Follow(const pb::GrantsResult::Grant& grant) {
+  clients_work_ = grant.window() != 0;
+  double window = window_ * kMostGrowth;
+  if (clients_work_) window = std::min<double>(window, grant.window());
+  if (grant.flood_window() != 0) window = std::min(window, grant.flood_window());
+  window_ = std::clamp(window, kLeastWindow, kMostWindow);
+}
+
+std::optional<pb::GrantsResult::Grant> RewritePace::AskLeader(JobContext& context) {
+  asked_ms_ = context.clock.MonotonicMs();
+  pb::Operation share;
+  share.mutable_share_throughput()->set_front_end(id_);
+  share.mutable_share_throughput()->set_elapsed_ms(kAskMs);
+  // No file system has the id 0, so background work counts as one of its own.
+  pb::ShareThroughput::Demand* const demand = share.mutable_share_throughput()->add_demands();
+  demand->set_clients(1);
+  demand->set_floods(1);
+  const absl::StatusOr<pb::OperationResult> answer = metadata::ExecuteOneWithin(
+      kAskMs, context.signal, context.metadata, kFirstNamespaceGroup, std::move(share));
+  if (!answer.ok() || answer->grants().grants().empty()) return std::nullopt;
+  return answer->grants().grants(0);
+}
+
+}  // namespace openefs::control
