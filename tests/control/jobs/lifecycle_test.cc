@@ -261,6 +261,17 @@ TEST_CASE("life cycle: every file is in the right class at every step of 400 day
   world.CheckStore();
 }
 
+TEST_CASE("life cycle: moves begin with a few runs at a time") {
+  World world;
+  for (int i = 0; i < 40; ++i) world.Make("small");
+  world.SetPolicy(1, 0, false);
+  std::vector<uint64_t> committed;  // runs, when each blob is written
+  world.blobs.on_write = [&] { committed.push_back(world.on.items.Value()); };
+  world.Pass(48);
+  REQUIRE(committed.size() == 40);
+  CHECK(std::ranges::count(committed, committed.front()) == 4);
+}
+
 TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do not") {
   World world;
   const pb::FileRef read = world.Make("read"), looked_at = world.Make("looked at");
