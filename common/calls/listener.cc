@@ -24,6 +24,7 @@ namespace openefs::calls {
 namespace {
 
 constexpr int kPauseMs = 100;  // while the process has no descriptor left
+constexpr int kSweepMs = 1'000;
 
 struct FreeAddresses {
   void operator()(addrinfo* first) const { ::freeaddrinfo(first); }
@@ -112,7 +113,8 @@ Listener::~Listener() {
   if (wake_ >= 0) ::close(wake_);
 }
 
-void Listener::Start(std::function<void(int)> take) {
+void Listener::Start(UnprovenConnections* unproven, std::function<void(int)> take) {
+  unproven_ = unproven;
   take_ = std::move(take);
   thread_ = std::thread([this] { Run(); });
 }
@@ -121,9 +123,13 @@ void Listener::Run() {
   std::vector<pollfd> events{{.fd = wake_, .events = POLLIN, .revents = 0}};
   for (const int socket : sockets_)
     events.push_back({.fd = socket, .events = POLLIN, .revents = 0});
-  while (true) {
-    (void)::poll(events.data(), events.size(), -1);
+  for (int64_t swept_ms = 0;;) {
+    (void)::poll(events.data(), events.size(), unproven_->empty() ? -1 : kSweepMs);
     if (events.front().revents != 0) return;
+    if (const int64_t now_ms = SystemClock::Get()->MonotonicMs(); now_ms - swept_ms >= kSweepMs) {
+      unproven_->Sweep();
+      swept_ms = now_ms;
+    }
     for (size_t i = 1; i < events.size(); ++i) {
       if (events[i].revents != 0) Accept(events[i].fd);
     }
@@ -132,7 +138,10 @@ void Listener::Run() {
 
 void Listener::Accept(int socket) {
   const int connection = ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (connection >= 0 && !LeavesTooFew(connection)) return take_(connection);
+  if (connection >= 0 && !LeavesTooFew(connection)) {
+    unproven_->Add(connection);
+    return take_(connection);
+  }
   if (connection >= 0) {
     ::close(connection);
     return TellOfRefusal("too many descriptors are in use");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/calls/unproven_connections.h"
 
 namespace openefs::calls {
 
@@ -23,8 +24,8 @@ class Listener {
 
   // From now on `take` gets each connection, to close it one day. Called once, on a thread of the
   // listener. Those that come while three quarters of the process's descriptors are in use are
-  // closed: its files need the rest.
-  void Start(std::function<void(int connection)> take);
+  // closed: its files need the rest. `unproven` hears of the others, and outlives the listener.
+  void Start(UnprovenConnections* unproven, std::function<void(int connection)> take);
 
  private:
   Listener() = default;
@@ -34,6 +35,7 @@ class Listener {
   std::vector<int> sockets_;
   int wake_ = -1;  // an eventfd that ends Run
   int port_ = 0;
+  UnprovenConnections* unproven_ = nullptr;
   std::function<void(int)> take_;
   std::thread thread_;
 };

@@ -11,12 +11,16 @@
 namespace openefs::calls {
 namespace {
 
-void Report(const char* why_label, std::string_view event, const std::string& address,
-            const std::string& method, const std::string& why) {
+void Count(const char* why_label) {
   metrics::GetCounter("openefs_peer_refused_total",
                       "Calls refused, and peers not spoken to, because of who the peer is",
                       {{"why", why_label}})
       .Add();
+}
+
+void Report(const char* why_label, std::string_view event, const std::string& address,
+            const std::string& method, const std::string& why) {
+  Count(why_label);
   static auto* const gate = new LogGate(SystemClock::Get());
   const auto left_out = gate->Pass();
   if (!left_out.has_value()) return;
@@ -46,6 +50,21 @@ absl::Status PeerRights::Refuse(Method method, const std::string& why) const {
 }
 
 std::string HostOfPeer(const std::string& address) { return address.substr(0, address.rfind(':')); }
+
+void ReportCutPeer(const std::string& address) {
+  Report("connections", "common.calls.refused", address, "none",
+         "too many connections have not proven who they are");
+}
+
+// Probes do that, and so do subcommands that end before they have called every node.
+void ReportSilentPeer(const std::string& address) {
+  Count("no_call");
+  static auto* const gate = new LogGate(SystemClock::Get());
+  const auto left_out = gate->Pass();
+  if (!left_out.has_value()) return;
+  Log(LogLevel::kInfo, "common.calls.left_without_call",
+      {{"peer", address}, {"left_out", *left_out}});
+}
 
 void ReportWrongPeer(const std::string& address, const std::string& why) {
   Report("server", "common.calls.wrong_peer", address, "none", why);

@@ -52,6 +52,11 @@ class PeerRights {
 // The host alone of what PeerRights::address says: "ipv4:10.0.1.7".
 std::string HostOfPeer(const std::string& address);
 
+// A peer whose connection was cut to make room, and one that left without a call
+// (unproven_connections.h): counted and logged.
+void ReportCutPeer(const std::string& address);
+void ReportSilentPeer(const std::string& address);
+
 // A peer that this process connected to, and that is not who it must be: counted and logged.
 void ReportWrongPeer(const std::string& address, const std::string& why);
 

@@ -68,6 +68,7 @@ class Accepted final : public StreamOwner,
   void Declare();
 
   grpc::AsyncGenericService* service() { return &service_; }
+  UnprovenConnections* unproven() { return &unproven_; }
   // Once gRPC's server runs: takes its calls from `queue`.
   void Start(grpc::ServerCompletionQueue* queue);
   size_t streams() const {
@@ -90,8 +91,8 @@ class Accepted final : public StreamOwner,
   void AwaitCall();
   // They return the reason of a refusal, or OK.
   grpc::Status Begin(AcceptedPort& port);
-  grpc::Status BeginStream(AcceptedPort& port);
-  grpc::Status BeginAsked(const OriginHandler& handler, AcceptedPort& port);
+  grpc::Status BeginStream(PeerRights rights, AcceptedPort& port);
+  grpc::Status BeginAsked(const OriginHandler& handler, PeerRights rights, AcceptedPort& port);
   PeerRights RightsOf(const grpc::ServerContext& context) const {
     return security_ == nullptr ? PeerRights() : security_->RightsOf(context);
   }
@@ -117,6 +118,7 @@ class Accepted final : public StreamOwner,
   const std::shared_ptr<OriginHandlers> handlers_ = std::make_shared<OriginHandlers>();
   std::map<std::string, OriginHandler> asked_;  // by path; constant once the server starts
   grpc::AsyncGenericService service_;
+  UnprovenConnections unproven_;
   grpc::ServerCompletionQueue* queue_ = nullptr;  // constant after Start
 
   mutable Mutex mu_;
@@ -191,10 +193,14 @@ void Accepted::AwaitPorts() {
 }
 
 grpc::Status Accepted::Begin(AcceptedPort& port) {
-  const std::string& path = port.context().method();
-  if (IsStreamPath(path)) return BeginStream(port);
+  const grpc::GenericServerContext& context = port.context();
+  const std::string& path = context.method();
+  PeerRights rights = IsStreamPath(path) ? RightsOf(context) : RightsOfAsked(context);
+  unproven_.NoteCall(context.peer(), !rights.is_nobody());
+  if (rights.is_nobody() && path != PathOf(Method::kEnrol)) return RefuseNobody(rights, path);
+  if (IsStreamPath(path)) return BeginStream(std::move(rights), port);
   const auto asked = asked_.find(path);
-  if (asked != asked_.end()) return BeginAsked(asked->second, port);
+  if (asked != asked_.end()) return BeginAsked(asked->second, std::move(rights), port);
   return {grpc::StatusCode::UNIMPLEMENTED, "unknown method"};
 }
 
@@ -223,10 +229,9 @@ PeerRights Accepted::RightsOfAsked(const grpc::ServerContext& context) const {
   return RightsOf(context);
 }
 
-grpc::Status Accepted::BeginStream(AcceptedPort& port) {
+grpc::Status Accepted::BeginStream(PeerRights rights, AcceptedPort& port) {
   const grpc::GenericServerContext& context = port.context();
-  const std::shared_ptr<Stream> stream = NewStream(context, RightsOf(context));
-  if (stream->rights().is_nobody()) return RefuseNobody(stream->rights(), context.method());
+  const std::shared_ptr<Stream> stream = NewStream(context, std::move(rights));
   {
     MutexLock lock(mu_);
     if (grpc::Status room = Admit(stream->rights()); !room.ok()) return room;
@@ -240,13 +245,10 @@ grpc::Status Accepted::BeginStream(AcceptedPort& port) {
   return grpc::Status::OK;
 }
 
-grpc::Status Accepted::BeginAsked(const OriginHandler& handler, AcceptedPort& port) {
-  const grpc::GenericServerContext& context = port.context();
-  const std::shared_ptr<Stream> origin = NewStream(context, RightsOfAsked(context));
+grpc::Status Accepted::BeginAsked(const OriginHandler& handler, PeerRights rights,
+                                  AcceptedPort& port) {
+  const std::shared_ptr<Stream> origin = NewStream(port.context(), std::move(rights));
   origin->Close(grpc::Status::OK);
-  if (origin->rights().is_nobody() && context.method() != PathOf(Method::kEnrol)) {
-    return RefuseNobody(origin->rights(), context.method());
-  }
   const auto call = std::make_shared<AskedCall>(handler, &port, origin, [this](AskedCall& done) {
     MutexLock lock(mu_);
     asked_calls_.erase(&done);
@@ -371,7 +373,7 @@ absl::Status GrpcServer::Start(const std::string& address) {
   accepted_->Start(poller_->queue());
   listener_ = *std::move(listener);
   port_ = listener_->port();
-  listener_->Start([this](int connection) {
+  listener_->Start(accepted_->unproven(), [this](int connection) {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters taken;
     taken.fd = connection;
     acceptor_->HandleNewConnection(&taken);

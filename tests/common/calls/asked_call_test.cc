@@ -101,6 +101,7 @@ TEST_CASE("asked: with certificates, strangers hear nothing, and others what the
   CHECK(status_for(stranger, kStatus) == absl::StatusCode::kPermissionDenied);
   CHECK(status_for(stranger, kHealthPath) == absl::StatusCode::kPermissionDenied);
   CHECK(status_for(stranger, kReflectionPaths[0]) == absl::StatusCode::kPermissionDenied);
+  CHECK(status_for(stranger, "/no.Such/Method") == absl::StatusCode::kPermissionDenied);
   const SecurityPtr data_node = SecurityOf(authority, Role::kDataNode);
   CHECK(status_for(data_node, kStatus) == absl::StatusCode::kOk);
   CHECK(status_for(data_node, kHealthPath) == absl::StatusCode::kOk);

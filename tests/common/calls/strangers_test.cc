@@ -2,6 +2,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -18,6 +19,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/frame.h"
 #include "common/calls/security.h"
+#include "common/metrics/metrics.h"
 #include "tests/common/calls/raw_stream.h"
 #include "tests/common/notification.h"
 #include "tests/common/temp_dir.h"
@@ -54,6 +56,7 @@ class Enrolling {
                        {SecurityOfNewHost(tls::FingerprintOf(authority_.certificate).value()),
                         Role::kMetadata, 0, stream_of});
   }
+  int port() const { return server_->port(); }
   size_t longest() const { return longest_; }
 
   void AwaitHeld(size_t count) const {
@@ -88,7 +91,80 @@ absl::Status Enrol(Channel& channel, size_t bytes) {
   return result;
 }
 
+int ConnectFrom(uint32_t host, int port) {
+  const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(host);
+  REQUIRE(::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(static_cast<uint16_t>(port));
+  REQUIRE(::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
+  return socket;
+}
+
+// ctest ends a test in which that never comes true.
+void AwaitRefused(const char* why, uint64_t count) {
+  const auto& refused = metrics::GetCounter("openefs_peer_refused_total", "", {{"why", why}});
+  while (refused.Value() < count) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+}
+
+uint64_t Refused(const char* why) {
+  return metrics::GetCounter("openefs_peer_refused_total", "", {{"why", why}}).Value();
+}
+
 }  // namespace
+
+TEST_CASE("a host that holds many connections loses its own, and no role's") {
+  constexpr int kMostUnproven = 100;
+  const auto server = MakeServer();
+  server->Register(Method::kEnrol, [](const Message&, ReplyCallback reply) { reply(Message{}); });
+  REQUIRE(server->Start("127.0.0.1:0").ok());
+  const auto role = MakeChannel("127.0.0.1:" + std::to_string(server->port()));
+  REQUIRE(Enrol(*role, 10).ok());
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit few{.rlim_cur = 4 * kMostUnproven, .rlim_max = before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
+  const uint64_t cut = Refused("connections");
+  std::vector<int> sockets = {ConnectFrom(INADDR_LOOPBACK + 1, server->port())};
+  for (int i = 0; i < kMostUnproven + 4; ++i)
+    sockets.push_back(ConnectFrom(INADDR_LOOPBACK, server->port()));
+  AwaitRefused("connections", cut + 5);
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
+  const auto is_closed = [](int socket) {
+    pollfd event{.fd = socket, .events = POLLRDHUP, .revents = 0};
+    return ::poll(&event, 1, 200) == 1;
+  };
+  CHECK_FALSE(is_closed(sockets[0]));  // the oldest, but another host's
+  CHECK(is_closed(sockets[5]));        // it would be open if the role's had been cut before it
+  CHECK_FALSE(is_closed(sockets[6]));
+  for (const int socket : sockets) ::close(socket);
+}
+
+TEST_CASE("a stranger with many addresses does not keep a role from connecting") {
+  const auto server = MakeServer();
+  server->Register(Method::kEnrol, [](const Message&, ReplyCallback reply) { reply(Message{}); });
+  REQUIRE(server->Start("127.0.0.1:0").ok());
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit few{.rlim_cur = 400, .rlim_max = before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
+  std::vector<int> sockets;
+  for (uint32_t i = 0; i < 100; ++i)
+    sockets.push_back(ConnectFrom(INADDR_LOOPBACK + 256 + i, server->port()));
+  CHECK(Enrol(*MakeChannel("127.0.0.1:" + std::to_string(server->port())), 10).ok());
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
+  for (const int socket : sockets) ::close(socket);
+}
+
+TEST_CASE("a stranger is counted that speaks in clear") {
+  const Enrolling server;
+  const uint64_t silent = Refused("no_call");
+  CHECK(SendRaw("127.0.0.1:" + std::to_string(server.port()), "") ==
+        absl::StatusCode::kUnavailable);
+  AwaitRefused("no_call", silent + 1);
+}
 
 TEST_CASE("strangers are heard as far as a host needs that enrols") {
   const Enrolling server;
