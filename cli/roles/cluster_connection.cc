@@ -27,7 +27,7 @@ absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(Role::kControl, location.config);
   if (!config.ok()) return config.status();
   if (!config->members_file.empty()) {
-    AddRememberedMembers(config->members_file, &config->metadata_nodes);
+    AddRememberedMembers(config->members_file, config->cluster_id, &config->metadata_nodes);
   }
   for (const auto& node : config->metadata_nodes) {
     cluster.metadata_nodes.push_back({node.id, node.az, node.address});

@@ -90,7 +90,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
       members.push_back({peer.node_id(), peer.az(), peer.address()});
     }
     MutexLock lock(file_mu_);
-    const absl::Status written = RememberMembers(members_file_, members);
+    const absl::Status written = RememberMembers(members_file_, status.cluster_id(), members);
     if (written.ok()) return;
     Log(LogLevel::kWarning, "cli.members_not_remembered", {{"why", written.ToString()}});
   }
@@ -148,7 +148,7 @@ class FollowingClientImpl final : public FollowingClient {
     client_->Execute(std::move(request), std::move(done));
   }
   GroupId GroupOf(FileSystemId fs_id) const override { return client_->GroupOf(fs_id); }
-  std::function<std::vector<std::shared_ptr<calls::Channel>>()> Channels() const override {
+  metadata::MetadataChannels Channels() const override {
     return [follower = follower_] { return follower->Channels(); };
   }
 

@@ -10,13 +10,14 @@
 #include "common/calls/security.h"
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/client/vault.h"
 
 namespace openefs::cli {
 
 class FollowingClient : public metadata::MetadataClient {
  public:
   // Tells the channels to the nodes that are known when it is called. It may outlive the client.
-  virtual std::function<std::vector<std::shared_ptr<calls::Channel>>()> Channels() const = 0;
+  virtual metadata::MetadataChannels Channels() const = 0;
 };
 
 // Begins with `addresses` (host:port) and asks the nodes every few seconds who else there is. Nodes

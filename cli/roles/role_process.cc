@@ -72,7 +72,8 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
 
 std::map<NodeId, std::string> AddressesOf(const RoleConfig& config) {
   std::vector<MetadataNodeConfig> nodes = config.metadata_nodes;
-  if (!config.members_file.empty()) AddRememberedMembers(config.members_file, &nodes);
+  if (!config.members_file.empty())
+    AddRememberedMembers(config.members_file, config.cluster_id, &nodes);
   std::map<NodeId, std::string> addresses;
   for (const auto& node : nodes) addresses[node.id] = node.address;
   return addresses;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -9,10 +10,23 @@
 
 namespace openefs {
 
-// A line for each: id, zone and address.
-void AddRememberedMembers(const std::string& path, std::vector<MetadataNodeConfig>* nodes) {
+namespace {
+
+constexpr char kCluster[] = "cluster\t";
+
+std::string ClusterLine(const std::string& cluster_id) {
+  return absl::StrCat(kCluster, absl::BytesToHexString(cluster_id), "\n");
+}
+
+}  // namespace
+
+// A line that names the cluster, which earlier builds did not write. Then one for each node: id,
+// zone and address.
+void AddRememberedMembers(const std::string& path, const std::string& cluster_id,
+                          std::vector<MetadataNodeConfig>* nodes) {
   const absl::StatusOr<std::string> text = ReadSmallFile(path);
   if (!text.ok()) return;
+  if (text->starts_with(kCluster) && !text->starts_with(ClusterLine(cluster_id))) return;
   for (const absl::string_view line : absl::StrSplit(*text, '\n', absl::SkipEmpty())) {
     const std::vector<std::string> words = absl::StrSplit(line, '\t');
     MetadataNodeConfig node;
@@ -25,9 +39,9 @@ void AddRememberedMembers(const std::string& path, std::vector<MetadataNodeConfi
   }
 }
 
-absl::Status RememberMembers(const std::string& path,
+absl::Status RememberMembers(const std::string& path, const std::string& cluster_id,
                              const std::vector<MetadataNodeConfig>& nodes) {
-  std::string text;
+  std::string text = ClusterLine(cluster_id);
   for (const MetadataNodeConfig& node : nodes) {
     absl::StrAppend(&text, node.id, "\t", node.az, "\t", node.address, "\n");
   }

@@ -10,10 +10,12 @@
 
 namespace openefs {
 
-// Adds the nodes of `path` whose id is not among `nodes` yet. A file that is missing or damaged has
-// none: it is a help, and nothing depends on it alone.
-void AddRememberedMembers(const std::string& path, std::vector<MetadataNodeConfig>* nodes);
+// Adds the nodes of `path` whose id is not among `nodes` yet. A file that is missing, damaged or of
+// another cluster has none: it is a help, and nothing depends on it alone.
+void AddRememberedMembers(const std::string& path, const std::string& cluster_id,
+                          std::vector<MetadataNodeConfig>* nodes);
 
-absl::Status RememberMembers(const std::string& path, const std::vector<MetadataNodeConfig>& nodes);
+absl::Status RememberMembers(const std::string& path, const std::string& cluster_id,
+                             const std::vector<MetadataNodeConfig>& nodes);
 
 }  // namespace openefs

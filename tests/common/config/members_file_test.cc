@@ -11,9 +11,10 @@ TEST_CASE("nodes that were heard of are there at the next start") {
   const TempDir dir;
   const std::string path = dir.path() + "/members";
   REQUIRE(
-      RememberMembers(path, {{1, "az-a", "10.0.1.11:7001"}, {2, "az-b", "[fd00::2]:7001"}}).ok());
+      RememberMembers(path, "ours", {{1, "az-a", "10.0.1.11:7001"}, {2, "az-b", "[fd00::2]:7001"}})
+          .ok());
   std::vector<MetadataNodeConfig> nodes = {{1, "az-a", "10.9.9.9:7001"}};
-  AddRememberedMembers(path, &nodes);
+  AddRememberedMembers(path, "ours", &nodes);
   REQUIRE(nodes.size() == 2);
   CHECK(nodes[0].address == "10.9.9.9:7001");  // the configuration knows better
   CHECK(nodes[1].id == 2);
@@ -21,14 +22,26 @@ TEST_CASE("nodes that were heard of are there at the next start") {
   CHECK(nodes[1].address == "[fd00::2]:7001");
 }
 
+TEST_CASE("a host that has gone to another cluster forgets the members of the first") {
+  const TempDir dir;
+  const std::string path = dir.path() + "/members";
+  REQUIRE(RememberMembers(path, "theirs", {{2, "az-a", "10.0.1.11:7001"}}).ok());
+  std::vector<MetadataNodeConfig> nodes;
+  AddRememberedMembers(path, "ours", &nodes);
+  CHECK(nodes.empty());
+  REQUIRE(WriteFileDurably(path, "2\taz-a\tx:1\n").ok());  // of an earlier build
+  AddRememberedMembers(path, "ours", &nodes);
+  CHECK(nodes.size() == 1);
+}
+
 TEST_CASE("a file of members that is missing or damaged adds nobody") {
   const TempDir dir;
   const std::string path = dir.path() + "/members";
   std::vector<MetadataNodeConfig> nodes;
-  AddRememberedMembers(path, &nodes);
+  AddRememberedMembers(path, "ours", &nodes);
   CHECK(nodes.empty());
   REQUIRE(WriteFileDurably(path, "0\taz-a\tx:1\n1\taz-a\nx\taz-a\tx:1\n3\taz-a\tno-port\n\n").ok());
-  AddRememberedMembers(path, &nodes);
+  AddRememberedMembers(path, "ours", &nodes);
   CHECK(nodes.empty());
 }
 
