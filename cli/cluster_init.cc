@@ -109,8 +109,7 @@ void Complete(const InitOptions& options, const FirstHost& first, HostRole* role
   config.lease_seconds = options.lease_seconds;
   config.region = options.region;
   if (NeedsRootKey(config.role)) config.root_key_file = first.root_key_file;
-  if (config.role == Role::kMetadata) config.node_id = first.metadata.id;
-  if (config.role == Role::kDataNode) config.node_id = ++*data_nodes;
+  config.node_id = config.role == Role::kDataNode ? ++*data_nodes : first.metadata.id;
   if (config.role == Role::kControl) config.subnets = first.subnets;
   if (config.role == Role::kFrontend && !first.subnets.empty()) {
     config.mount_target_interface = FindInterface(config.nfs_listen.front());

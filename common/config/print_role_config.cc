@@ -70,7 +70,6 @@ void PrintCertificateKeys(const RoleConfig& config, std::string& text) {
 }
 
 void PrintStoreKeys(const RoleConfig& config, std::string& text) {
-  Line(text, "node_id", absl::StrCat(config.node_id));
   Line(text, "data_dir", Quoted(config.data_dir));
   Line(text, "calls_listen", Quoted(config.calls_listen));
   const bool elsewhere =
@@ -140,6 +139,7 @@ std::string PrintRoleConfig(const RoleConfig& config) {
   PrintRootKey(config, text);
   if (config.allow_plaintext) Line(text, "allow_plaintext", "true");
   PrintKms(config, text);
+  if (stores || config.node_id != 0) Line(text, "node_id", absl::StrCat(config.node_id));
   if (stores) PrintStoreKeys(config, text);
   if (config.role == Role::kFrontend) PrintFrontendKeys(config, text);
   if (config.role == Role::kControl) PrintControlKeys(config, text);

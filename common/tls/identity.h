@@ -17,7 +17,7 @@ struct Identity {
   std::string cluster_id;  // 16 bytes
   std::string az;
   Role role = Role::kMetadata;
-  NodeId node_id = 0;  // 0: front-ends and control nodes need none
+  NodeId node_id = 0;  // counted for each role; 0: a front-end or control node that was given none
 
   friend bool operator==(const Identity&, const Identity&) = default;
 };

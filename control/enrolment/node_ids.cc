@@ -15,9 +15,14 @@ constexpr int kMaxTries = 100;
 // later.
 constexpr NodeId kMaxGap = 1'000;
 
+NodeId& LastOf(Role role, HighestIds& highest) {
+  if (role == Role::kMetadata) return highest.metadata;
+  if (role == Role::kDataNode) return highest.datanode;
+  return role == Role::kFrontend ? highest.frontend : highest.control;
+}
+
 absl::StatusOr<NodeId> Take(const RoleRequest& wanted, HighestIds& highest) {
-  if (wanted.role != Role::kMetadata && wanted.role != Role::kDataNode) return NodeId{0};
-  NodeId& last = wanted.role == Role::kMetadata ? highest.metadata : highest.datanode;
+  NodeId& last = LastOf(wanted.role, highest);
   if (wanted.node_id != 0 && wanted.node_id <= last) {
     return absl::AlreadyExistsError(absl::StrCat("the id ", wanted.node_id, " of a ",
                                                  RoleName(wanted.role),
@@ -43,8 +48,9 @@ absl::StatusOr<std::vector<NodeId>> TakeNodeIds(metadata::RecordStore& records, 
     if (!taken.ParseFromString(before->value)) {
       return absl::DataLossError("the record of taken node ids does not parse");
     }
-    HighestIds now{std::max(highest.metadata, taken.metadata()),
-                   std::max(highest.datanode, taken.datanode())};
+    HighestIds now{
+        std::max(highest.metadata, taken.metadata()), std::max(highest.datanode, taken.datanode()),
+        std::max(highest.frontend, taken.frontend()), std::max(highest.control, taken.control())};
     std::vector<NodeId> ids;
     for (const RoleRequest& one : wanted) {
       const absl::StatusOr<NodeId> id = Take(one, now);
@@ -53,6 +59,8 @@ absl::StatusOr<std::vector<NodeId>> TakeNodeIds(metadata::RecordStore& records, 
     }
     taken.set_metadata(now.metadata);
     taken.set_datanode(now.datanode);
+    taken.set_frontend(now.frontend);
+    taken.set_control(now.control);
     const absl::StatusOr<bool> first =
         records.Change(metadata::RecordChange().Replace(*before, taken.SerializeAsString()));
     if (!first.ok()) return first.status();

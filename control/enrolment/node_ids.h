@@ -15,9 +15,12 @@ namespace openefs::control {
 struct HighestIds {
   NodeId metadata = 0;
   NodeId datanode = 0;
+  // Nobody registers these. The first host has given itself the first id of each.
+  NodeId frontend = 1;
+  NodeId control = 1;
 };
 
-// In the order of `wanted`; front-ends and control nodes have 0. Remembers what it gave, so that
+// In the order of `wanted`. Remembers what it gave, so that
 // two hosts at once get different ones. ALREADY_EXISTS: an id that was asked for is not above all
 // that were given, with the next one. Others are those of the record store.
 absl::StatusOr<std::vector<NodeId>> TakeNodeIds(metadata::RecordStore& records, HighestIds highest,
