@@ -4,8 +4,9 @@ namespace openefs::metadata {
 
 void NodeMonitor::Reset(int64_t now_ms) {
   MutexLock lock(mu_);
-  reset_ms_ = now_ms;
+  judged_ms_ = now_ms;
   heard_ms_.clear();
+  known_ms_.clear();
 }
 
 void NodeMonitor::Heard(uint32_t node_id, int64_t now_ms) {
@@ -14,13 +15,14 @@ void NodeMonitor::Heard(uint32_t node_id, int64_t now_ms) {
 }
 
 std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode>& nodes,
-                                                  int64_t now_ms) const {
+                                                  int64_t now_ms) {
   MutexLock lock(mu_);
   std::vector<pb::SetNodeStatus> changes;
   for (const pb::DataNode& node : nodes) {
     if (node.status() == pb::NODE_GONE) continue;
     auto heard = heard_ms_.find(node.node_id());
-    const int64_t since_ms = heard == heard_ms_.end() ? reset_ms_ : heard->second;
+    const int64_t known_ms = known_ms_.try_emplace(node.node_id(), judged_ms_).first->second;
+    const int64_t since_ms = heard == heard_ms_.end() ? known_ms : heard->second;
     const bool silent = now_ms - since_ms > timeout_ms_;
     const bool down = node.status() == pb::NODE_DOWN;
     const bool changed = down ? heard != heard_ms_.end() && !silent : silent;
@@ -29,6 +31,7 @@ std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode
     change.set_node_id(node.node_id());
     change.set_status(down ? pb::NODE_UP : pb::NODE_DOWN);
   }
+  judged_ms_ = now_ms;
   return changes;
 }
 

@@ -25,14 +25,15 @@ class NodeMonitor {
   void HeardFailing(uint32_t node_id, int64_t now_ms) { Heard(node_id, now_ms - timeout_ms_ - 1); }
 
   // Status changes the map needs: DOWN for the silent, UP for those heard again. GONE is for ever.
-  std::vector<pb::SetNodeStatus> Judge(const std::vector<pb::DataNode>& nodes,
-                                       int64_t now_ms) const;
+  // A node that has just registered has a full timeout for its first heartbeat.
+  std::vector<pb::SetNodeStatus> Judge(const std::vector<pb::DataNode>& nodes, int64_t now_ms);
 
  private:
   const int64_t timeout_ms_;
 
-  mutable Mutex mu_;
-  int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  Mutex mu_;
+  int64_t judged_ms_ ABSL_GUARDED_BY(mu_) = 0;                            // or when the term began
+  absl::flat_hash_map<uint32_t, int64_t> known_ms_ ABSL_GUARDED_BY(mu_);  // in the map since then
   absl::flat_hash_map<uint32_t, int64_t> heard_ms_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -24,6 +24,14 @@ TEST_CASE("a fresh leader waits one timeout before it judges anybody") {
   CHECK(changes[0].status() == pb::NODE_DOWN);
 }
 
+TEST_CASE("a node that has just registered is not down before its first heartbeat is due") {
+  NodeMonitor monitor(3000);
+  monitor.Reset(0);
+  CHECK(monitor.Judge({}, 60'000).empty());
+  CHECK(monitor.Judge({Node(1, pb::NODE_UP)}, 60'100).empty());
+  CHECK(monitor.Judge({Node(1, pb::NODE_UP)}, 63'001).size() == 1);
+}
+
 TEST_CASE("nodes go down in silence, come up when heard, and never come back from GONE") {
   NodeMonitor monitor(3000);
   monitor.Reset(0);
