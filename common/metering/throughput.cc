@@ -45,7 +45,8 @@ uint64_t ProvisionedRate(const pb::Throughput& throughput) {
   const double mibps = throughput.provisioned_mibps();
   const bool is_sound = mibps > 0 && mibps < kMiB;  // false for NaN too
   if (throughput.mode() != pb::Throughput::PROVISIONED || !is_sound) return 0;
-  return static_cast<uint64_t>(mibps * kMiB);
+  const auto rate = static_cast<uint64_t>(mibps * kMiB);
+  return throughput.one_zone() ? std::min(rate, MostOfMode(throughput)) : rate;
 }
 
 bool SpendsCredits(const pb::Throughput& effective, uint64_t standard_bytes) {

@@ -49,6 +49,9 @@ TEST_CASE("provisioned and elastic throughput, and a file system's own rates") {
   CHECK(PermittedRate(throughput, kTiB, 0) == 50 * kMiB);
   CHECK(PermittedRate(Enforced(pb::Throughput::ELASTIC), 0, 0) == 5 * kGiB);
   CHECK(ProvisionedRate(Enforced(pb::Throughput::PROVISIONED, NAN)) == 0);
+  pb::Throughput one_zone = Enforced(pb::Throughput::PROVISIONED, 3'000);
+  one_zone.set_one_zone(true);
+  CHECK(PermittedRate(one_zone, 0, 0) == kGiB);
 
   throughput.mutable_rates()->set_guaranteed(20 * kMiB);
   throughput.mutable_rates()->set_highest(60 * kMiB);

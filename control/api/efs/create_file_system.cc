@@ -118,8 +118,8 @@ ApiResult CreateFileSystem(const Call& call) {
   file_system.set_account(account);
   file_system.set_creation_token(token);
   file_system.set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
-  if (auto error = SetThroughput(call.input, file_system.mutable_throughput())) return *error;
   if (auto error = SetZone(call, &file_system)) return *error;
+  if (auto error = SetThroughput(call.input, &file_system)) return *error;
   if (auto error = AddTags(call, file_system.mutable_tags())) return *error;
   if (auto error = SetReplicas(call, &file_system)) return *error;
   if (auto error = AddEncryption(call, &file_system)) return *error;

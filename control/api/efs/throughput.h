@@ -11,6 +11,6 @@ const char* ModeName(pb::Throughput::Mode mode);  // "bursting"
 
 // Takes ThroughputMode and ProvisionedThroughputInMibps. A request that has one of them asks for
 // the limits of the mode to be enforced.
-std::optional<ApiError> SetThroughput(const Input& input, pb::Throughput* throughput);
+std::optional<ApiError> SetThroughput(const Input& input, pb::EfsFileSystem* file_system);
 
 }  // namespace openefs::control::efs

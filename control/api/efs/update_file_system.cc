@@ -48,7 +48,7 @@ ApiResult UpdateFileSystem(const Call& call) {
   if (!file_system) return FileSystemNotFound(id);
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
   const double before_mibps = file_system->throughput().provisioned_mibps();
-  if (auto error = SetThroughput(call.input, file_system->mutable_throughput())) return *error;
+  if (auto error = SetThroughput(call.input, &*file_system)) return *error;
   if (auto error = CheckLifecycle(*file_system)) return *error;
   if (auto error = Apply24HourRule(call, before_mibps, &*file_system)) return *error;
   Store(call, *file_system);
