@@ -111,7 +111,15 @@ inline constexpr uint32_t kRulesFailedOwners = 14;
 // The rows of steps never put the counter of state ids back.
 inline constexpr uint32_t kRulesRisingCounter = 14;
 
+// A run that goes back to Standard, or gets another key, is taken despite writes elsewhere in its
+// file.
+inline constexpr uint32_t kRulesUnchangedRuns = 15;
+// Files that go back to Standard are counted apart from those that get colder.
+inline constexpr uint32_t kRulesReturningFiles = 15;
+// No place begins to move to a data node that drains.
+inline constexpr uint32_t kRulesDrainsStayEmpty = 15;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesEarlyStates;
+inline constexpr uint32_t kNewestRules = kRulesUnchangedRuns;
 
 }  // namespace openefs::metadata

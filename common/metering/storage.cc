@@ -38,6 +38,7 @@ void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum)
   sum->set_archive_overhead_bytes(sum->archive_overhead_bytes() +
                                   factor * part.archive_overhead_bytes());
   sum->set_moving_files(sum->moving_files() + factor * part.moving_files());
+  sum->set_returning_files(sum->returning_files() + factor * part.returning_files());
 }
 
 uint64_t TotalBytes(const pb::UsageRecord& usage) {

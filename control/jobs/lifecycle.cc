@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include "common/limits.h"
 #include "common/log.h"
 #include "control/bootstrap.h"
 #include "control/follow_records.h"
@@ -38,7 +39,8 @@ struct Policy {
 
 // A file system with which its pass is not through.
 struct Open : Policy {
-  std::string after;  // in its index
+  std::string after;     // in its index
+  bool indexed = false;  // all that was there; files that are made meanwhile wait for the next pass
 };
 
 class LifecycleJob final : public Job {
@@ -145,7 +147,9 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
   if (!listed.ok()) return listed.status();
   MakePools(context, *open);
   const pb::DueFilesResult& due = listed->due_files();
-  const bool is_behind = due.policy_version() < open->policy.version() || due.unindexed();
+  const bool indexes = !open->indexed && due.unindexed() > 0;
+  const bool is_behind = due.policy_version() < open->policy.version() || indexes;
+  open->indexed |= indexes && due.unindexed() <= kMaxLifecycleFiles;
   open->after = due.after();
   const RoundEnd end = is_behind || !due.after().empty() ? RoundEnd::kMore : RoundEnd::kIdle;
   if (!is_behind && due.inodes().empty()) return due.busy() ? RoundEnd::kDone : end;

@@ -21,7 +21,6 @@ namespace {
 constexpr int64_t kIntervalMs = 10'000;
 // Runs in a round, together some 4 MiB at most; what waits has its next round soon.
 constexpr uint32_t kMaxMerges = 64;
-constexpr int64_t kLongestRestMs = 5'000;
 
 // Whether some of its data changes its class. Inline data is in Standard.
 bool IsMove(const pb::MergesResult::Merge& merge) {
@@ -106,7 +105,7 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::RunRound(JobContext& context) {
   if (moving_ms) pace_.Rest(context, *moving_ms);
   // Small extents fill the metadata's disks, so merging rests no longer than it works.
   if (end.ok() && *end == RoundEnd::kMore) {
-    (void)context.signal->Sleep(std::min(merging_ms, kLongestRestMs));
+    (void)context.signal->Sleep(std::min(merging_ms, RewritePace::kLongestRestMs));
   }
   return end;
 }

@@ -17,7 +17,6 @@ constexpr int64_t kRememberedMs = 500;
 constexpr uint32_t kLeastRuns = 4;
 // The leader opens the window whenever there is no flood, so the job must not begin with all of it.
 constexpr double kMostGrowth = 1.25;
-constexpr int64_t kLongestRestMs = 5'000;
 
 }  // namespace
 

@@ -18,6 +18,7 @@ class RewritePace {
   // under way on average.
   static constexpr double kLeastWindow = 0.5;
   static constexpr double kMostWindow = 64;
+  static constexpr int64_t kLongestRestMs = 5'000;
 
   // How many runs the next round may have under way at once.
   uint32_t runs() const;

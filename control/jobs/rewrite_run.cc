@@ -51,6 +51,8 @@ std::string Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts) {
   return bytes;
 }
 
+bool IsInline(const Piece& piece) { return !piece.has_blob() && !piece.hole(); }
+
 Pool PoolOf(const Rewrite& rewrite) {
   return {static_cast<StorageClass>(rewrite.run.storage_class()), rewrite.home.zone};
 }
@@ -168,8 +170,8 @@ class Rewriting {
 
   // Runs of one file are all as of one generation of its data. Each commit that is taken makes a
   // new one, so a run may expect as many more as were seen to be `taken` before it. After a
-  // client's write the file is further than that for good: the remaining blobs are refused, and
-  // collected.
+  // client's write the file is further than that for good: the remaining blobs are judged by
+  // their source, or refused and collected.
   void Commit(size_t i, uint64_t taken) {
     if (!tasks_[i].blob.has_value()) return CommitNext(i, taken);
     const auto then = [this, i,
@@ -196,6 +198,13 @@ class Rewriting {
     commit->set_offset(task.rewrite.run.offset());
     commit->set_data_generation(task.rewrite.run.data_generation() + taken);
     commit->set_old_data(old_data_);
+    const pb::ReadPlanResult& plan = task.rewrite.run.plan();
+    const bool is_judged =
+        old_data_ || PoolOf(task.rewrite).storage_class == StorageClass::kStandard;
+    if (is_judged && std::ranges::none_of(plan.pieces(), IsInline)) {
+      *commit->mutable_source() = plan;
+      commit->set_listed_ms(task.rewrite.run.listed_ms());
+    }
     *commit->mutable_blob()->mutable_id() = ToProto(task.blob->id);
     commit->mutable_blob()->set_length(task.blob->length);
     commit->mutable_blob()->set_missing_mask(task.blob->missing_mask);
@@ -216,14 +225,16 @@ class Rewriting {
 
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
   const auto takes = [&map](NodeId id) { return IsUp(map, id) && !FindDataNode(map, id)->full(); };
-  const auto& groups = map.placement_groups();
-  return pool == Pool() || std::ranges::any_of(groups, [&](const pb::PlacementGroup& group) {
-           const datastore::CodeSpec* code = datastore::FindCode(group.code());
-           if (Pool::Of(group) != pool || code == nullptr) return false;
-           const bool is_cold = pool.storage_class != StorageClass::kStandard;
-           return std::ranges::count_if(group.node_ids(), takes) >=
-                  (is_cold ? code->n() : code->DegradedQuorum());
-         });
+  bool has_groups = false;
+  for (const pb::PlacementGroup& group : map.placement_groups()) {
+    const datastore::CodeSpec* code = datastore::FindCode(group.code());
+    if (Pool::Of(group) != pool || code == nullptr) continue;
+    has_groups = true;
+    const bool is_cold = pool.storage_class != StorageClass::kStandard;
+    const int needed = is_cold ? code->n() : code->DegradedQuorum();
+    if (std::ranges::count_if(group.node_ids(), takes) >= needed) return true;
+  }
+  return pool == Pool() && !has_groups;  // the map is older than the cluster's first file
 }
 
 absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,

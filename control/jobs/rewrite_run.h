@@ -1,6 +1,6 @@
 // Background rewriting: a run of a file's data is read and written anew as one blob, to merge small
 // extents, to move it to another storage class, or to change its key. The metadata takes the blob
-// only if the file's data has not changed since, so that a client's write always wins; one that it
+// only if the bytes have not changed since, so that a client's write always wins; one that it
 // does not take is collected.
 #pragma once
 
@@ -14,7 +14,7 @@ struct Rewrite {
   metadata::DataHome home;
 };
 
-// The Regional Standard pool always does, and that of One Zone while it takes clients' writes.
+// A Standard pool does while it takes clients' writes.
 // A colder pool does while it has a group whose nodes are all up and have room: data that is safe
 // where it is must not trade that for a blob that lacks fragments from the start.
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);

@@ -25,6 +25,9 @@ struct CodeSpec {
   // The least that acknowledges a write while nodes are gone: losing one more of them leaves k.
   constexpr int DegradedQuorum() const { return k + 1; }
   constexpr uint32_t AllMask() const { return (uint32_t{1} << n()) - 1; }
+  constexpr bool TakesLessRoom(const CodeSpec& other) const {
+    return n() * other.k < other.n() * k;
+  }
 };
 
 inline constexpr CodeSpec kCodeTable[] = {

@@ -24,7 +24,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kFinishRepair:
     case pb::Operation::kQueueRepairs:
     case pb::Operation::kPurgeOrphans:
-    case pb::Operation::kCommitMerge:  // the second time the file has changed, by the first
+    case pb::Operation::kCommitMerge:  // the second time the run has changed, by the first
     case pb::Operation::kAcquireJobLease:
     case pb::Operation::kCondemnBlobs:
     case pb::Operation::kRaiseRules:

@@ -1,5 +1,8 @@
 #include "metadata/ops/commit_merge.h"
 
+#include <algorithm>
+
+#include "common/blob_ids.h"
 #include "common/limits.h"
 #include "metadata/ops/background.h"
 #include "metadata/ops/new_blob.h"
@@ -14,7 +17,6 @@
 namespace openefs::metadata {
 namespace {
 
-constexpr int64_t kNsPerMs = 1'000'000;
 constexpr size_t kIdBytes = 8 + 8;  // file system, inode
 
 void LeaveQueue(Transaction& txn, const std::string& key, Inode* inode) {
@@ -37,13 +39,51 @@ void EndPass(Transaction& txn, const std::string& key, pb::MergeRecord* merge, I
   txn.PutRecord(key, *merge);
 }
 
+// The same for a file that goes back, also if it was written since it was listed. Once it is there
+// it waits in the queue as any file that was written in small pieces.
+void EndPassBack(Transaction& txn, const std::string& key, pb::MergeRecord* merge, Inode* inode) {
+  merge->set_next_offset(0);
+  txn.PutRecord(key, *merge);
+  if (!IsSettled(inode->record)) return;
+  inode->record.set_moving(false);
+  StoreInode(txn, inode);
+}
+
+// Blobs never change, so the same part of the same blob is the same bytes.
+bool AreSameBytes(const pb::ReadPlanResult::Piece& a, const pb::ReadPlanResult::Piece& b) {
+  if (a.length() != b.length()) return false;
+  if (!a.has_blob() || !b.has_blob()) return a.hole() && b.hole();
+  return FromProto(a.blob().id()) == FromProto(b.blob().id()) &&
+         a.blob().blob_offset() == b.blob().blob_offset();
+}
+
+bool StillHasSource(const Transaction& txn, const Inode& inode, const pb::CommitMerge& request) {
+  const uint64_t size = inode.record.size();
+  const uint64_t length = request.blob().length();
+  if (length == 0 || request.offset() > size || length > size - request.offset()) return false;
+  pb::ReadPlanResult now;
+  return PlanExtents(txn, inode.fs, inode.id, inode.record, request.offset(), length,
+                     kMaxExtentsPerEntry, &now) == length &&
+         std::ranges::equal(now.pieces(), request.source().pieces(), AreSameBytes);
+}
+
+// A file that is written all the time would otherwise never get back, or to its new key.
+bool OutlivesWrites(const OperationContext& context, const Inode& inode,
+                    const pb::CommitMerge& request) {
+  if (context.environment.rules < kRulesUnchangedRuns) return false;
+  // An earlier copy of this commit may have been refused, and its blob be deleted and forgotten.
+  if (context.environment.WallMs() >= request.listed_ms() + kCollectDelayMs / 2) return false;
+  const bool goes_back = IsOnItsWayBack(inode.record) &&
+                         FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
+  return (request.old_data() || goes_back) && StillHasSource(context.txn, inode, request);
+}
+
 }  // namespace
 
 pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& request,
                                  pb::OperationResult* result) {
   if (!IsQueueKey(request.key(), KeyTag::kMergeQueue, kIdBytes)) return pb::FS_INVAL;
   if (request.blob().length() > kMaxIoBytes) return pb::FS_INVAL;
-  const auto now_ms = static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs);
   Transaction& txn = context.txn;
   result->mutable_write();
   KeyReader key(request.key());
@@ -52,20 +92,27 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
   pb::MergeRecord merge;
   Inode inode;
   const bool old_data = request.old_data() && context.environment.rules >= kRulesOldData;
-  const bool unchanged = (old_data || txn.GetRecord(request.key(), &merge)) &&
-                         FindInode(txn, fs, key.U64(), &inode) &&
-                         inode.record.data_generation() == request.data_generation();
+  const bool is_there =
+      (old_data || txn.GetRecord(request.key(), &merge)) && FindInode(txn, fs, key.U64(), &inode);
+  const bool unchanged = is_there && inode.record.data_generation() == request.data_generation();
   if (!request.has_blob()) {
-    if (unchanged && !old_data) EndPass(txn, request.key(), &merge, &inode);
+    if (!is_there || old_data) return pb::FS_OK;
+    const bool goes_back =
+        context.environment.rules >= kRulesUnchangedRuns && IsOnItsWayBack(inode.record);
+    if (goes_back && (!unchanged || IsSettled(inode.record))) {
+      EndPassBack(txn, request.key(), &merge, &inode);
+    } else if (unchanged) {
+      EndPass(txn, request.key(), &merge, &inode);
+    }
     return pb::FS_OK;
   }
-  if (!unchanged || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
-    CollectIfUnknown(txn, request.blob(), now_ms);
+  const bool fits = unchanged || (is_there && OutlivesWrites(context, inode, request));
+  if (!fits || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
+    CollectIfUnknown(txn, request.blob(), context.environment.WallMs());
     return pb::FS_OK;
   }
-  const FileData data{txn, fs, inode.id, inode.record, now_ms};
-  const uint64_t written =
-      WriteBlobExtent(data, request.offset(), request.blob(), kMaxExtentsPerEntry);
+  const uint64_t written = WriteBlobExtent(DataOf(context, &inode), request.offset(),
+                                           request.blob(), kMaxExtentsPerEntry);
   StoreInode(txn, &inode);
   if (HasReachedColderClass(inode.record)) {
     LeaveQueue(txn, request.key(), &inode);

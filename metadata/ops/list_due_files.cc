@@ -41,10 +41,12 @@ void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& req
 }
 
 // A whole window of files may be waiting for a class that has closed. They must not keep others
-// from the open one.
+// from the open one. Files that go back do not count: they may wait for the room in Standard that
+// others would make.
 bool IsBusy(const Transaction& txn, const pb::ListDueFiles& request) {
   const bool has_closed = request.closed().ia() || request.closed().archive();
-  return UsageOf(txn, request.fs_id()).moving_files() + kMaxLifecycleFiles >
+  const pb::UsageRecord usage = UsageOf(txn, request.fs_id());
+  return usage.moving_files() - usage.returning_files() + kMaxLifecycleFiles >
          (has_closed ? 2 : 1) * kMaxMovingFiles;
 }
 
@@ -55,7 +57,7 @@ pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& requ
   const pb::LifecycleRecord lifecycle = LifecycleOf(context.txn, request.fs_id());
   pb::DueFilesResult* list = result->mutable_due_files();
   list->set_policy_version(lifecycle.policy().version());
-  list->set_unindexed(UnindexedInodes(context.txn, request.fs_id(), lifecycle) > 0);
+  list->set_unindexed(UnindexedInodes(context.txn, request.fs_id(), lifecycle));
   list->set_busy(IsBusy(context.txn, request));
   if (list->busy()) {
     list->set_after(request.after());

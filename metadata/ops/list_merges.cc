@@ -8,6 +8,7 @@
 #include "metadata/state/inode.h"
 #include "metadata/state/residence.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
 #include "metadata/store/merges.h"
 
 namespace openefs::metadata {
@@ -76,7 +77,10 @@ class Lister {
     const FileSystemId fs = key.U64();
     const Inode inode = MustLoad(txn_, fs, key.U64());
     if (!IsQuiet(record, inode.record)) return false;
-    if (!AddRun(queue_key, inode, &from)) {
+    // Its move ends first. Its small pieces are merged once it is quiet.
+    const bool is_back = IsOnItsWayBack(inode.record) && IsSettled(inode.record);
+    if (is_back) from = UINT64_MAX;
+    if (is_back || !AddRun(queue_key, inode, &from)) {
       Add(from == UINT64_MAX ? queue_key : queue_key + EncodeU64(from), inode, from);
       return true;
     }
@@ -101,6 +105,7 @@ class Lister {
     pb::MergesResult::Merge* merge = list_.add_merges();
     merge->set_key(std::move(key));
     merge->set_offset(offset);
+    merge->set_listed_ms(now_ms_);
     merge->set_data_generation(inode.record.data_generation());
     merge->set_storage_class(static_cast<uint32_t>(ClassOfMerges(inode.record)));
     return merge;

@@ -26,6 +26,7 @@ class Lister {
  public:
   Lister(const OperationContext& context, const pb::ListOldData& request, pb::MergesResult* list)
       : txn_(context.txn),
+        now_ms_(context.environment.WallMs()),
         fs_(request.fs_id()),
         data_key_(request.data_key()),
         limit_(request.limit() == 0 ? kMostRuns : std::min(request.limit(), kMostRuns)),
@@ -84,6 +85,7 @@ class Lister {
     pieces->DeleteSubrange(old, pieces->size() - old);
     run.set_key(keys::Merge(fs_, id));
     run.set_offset(begin);
+    run.set_listed_ms(now_ms_);
     run.set_storage_class(ClassOf(pieces->at(0)));
     run.set_data_generation(inode.record.data_generation());
     *list_.add_merges() = std::move(run);
@@ -91,6 +93,7 @@ class Lister {
   }
 
   const Transaction& txn_;
+  const uint64_t now_ms_;
   const FileSystemId fs_;
   const uint32_t data_key_;
   const uint32_t limit_;

@@ -33,7 +33,8 @@ uint64_t MeteredBytes(const pb::InodeRecord& record) {
 // The other fields follow from these.
 bool CountsAlike(const pb::UsageRecord& a, const pb::UsageRecord& b) {
   return a.bytes() == b.bytes() && a.ia_bytes() == b.ia_bytes() &&
-         a.archive_bytes() == b.archive_bytes() && a.moving_files() == b.moving_files();
+         a.archive_bytes() == b.archive_bytes() && a.moving_files() == b.moving_files() &&
+         a.returning_files() == b.returning_files();
 }
 
 void Count(Transaction& txn, const pb::UsageRecord& share, Inode* inode) {
@@ -210,7 +211,12 @@ void DropLink(OperationContext& context, Inode* inode) {
 }
 
 FileData DataOf(OperationContext& context, Inode* inode) {
-  return {context.txn, inode->fs, inode->id, inode->record, context.environment.WallMs()};
+  return {context.txn,
+          inode->fs,
+          inode->id,
+          inode->record,
+          context.environment.WallMs(),
+          context.environment.rules};
 }
 
 pb::UsageRecord UsageOf(const Transaction& txn, FileSystemId fs) {

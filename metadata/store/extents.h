@@ -36,7 +36,8 @@ struct FileData {
   FileSystemId fs;
   InodeId inode;
   pb::InodeRecord& record;
-  uint64_t now_ms;  // of the entry, for the collect queue
+  uint64_t now_ms;     // of the entry, for the collect queue
+  uint32_t rules = 0;  // of the entry, for the life cycle
 };
 
 // Puts `bytes` (1 to kInlineBytes) at `offset` in place of what was there. Inline neighbours are

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "common/metering/storage.h"
+#include "metadata/rules.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -45,6 +46,7 @@ void SetClass(const FileData& data, StorageClass storage_class) {
   record.set_storage_class(static_cast<uint32_t>(storage_class));
   record.set_data_generation(record.data_generation() + 1);
   record.set_moving(!IsSettled(record));
+  record.set_returning(data.rules >= kRulesReturningFiles && IsOnItsWayBack(record));
   if (record.moving()) data.txn.PutRecord(keys::Merge(data.fs, data.inode), pb::MergeRecord());
 }
 
@@ -60,6 +62,7 @@ pb::UsageRecord UsageOfInode(const pb::InodeRecord& record) {
   pb::UsageRecord usage =
       metering::UsageOfObject(record.space_used(), record.ia_bytes(), record.archive_bytes());
   usage.set_moving_files(record.moving() ? 1 : 0);
+  usage.set_returning_files(record.moving() && record.returning() ? 1 : 0);
   return usage;
 }
 
@@ -72,6 +75,10 @@ bool IsSettled(const pb::InodeRecord& record) {
   if (ClassOf(record) == StorageClass::kStandard) return !HasColdData(record);
   const bool archived = ClassOf(record) == StorageClass::kArchive;
   return record.data_bytes() == (archived ? record.archive_bytes() : record.ia_bytes());
+}
+
+bool IsOnItsWayBack(const pb::InodeRecord& record) {
+  return record.moving() && ClassOf(record) == StorageClass::kStandard;
 }
 
 pb::LifecycleRecord LifecycleOf(const Transaction& txn, FileSystemId fs) {

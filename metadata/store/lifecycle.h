@@ -32,6 +32,8 @@ pb::UsageRecord UsageOfInode(const pb::InodeRecord& record);
 std::string IdleKeyOf(FileSystemId fs, InodeId inode, const pb::InodeRecord& record);
 // Whether all data of the file is in the class where it belongs.
 bool IsSettled(const pb::InodeRecord& record);
+// Whether the file moves to Standard. Unlike a move to a colder class, a write does not end that.
+bool IsOnItsWayBack(const pb::InodeRecord& record);
 
 // Empty where there never was a policy.
 pb::LifecycleRecord LifecycleOf(const Transaction& txn, FileSystemId fs);

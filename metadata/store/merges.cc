@@ -21,6 +21,13 @@ bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& p
   return file.moving() && in != ClassOfMerges(file);
 }
 
+// What is in Standard already stays out of a run that goes back there, because a client may be
+// writing it all the time.
+bool EndsRun(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece, bool is_first) {
+  if (piece.hole()) return piece.length() >= kPageBytes || is_first;
+  return IsOnItsWayBack(file) && !IsMisplaced(file, piece);
+}
+
 // The first pieces of `plan`, which begins at `offset`, that are worth merging.
 std::optional<ScatteredRun> FirstRun(const pb::InodeRecord& file, const pb::ReadPlanResult& plan,
                                      uint64_t offset) {
@@ -29,7 +36,7 @@ std::optional<ScatteredRun> FirstRun(const pb::InodeRecord& file, const pb::Read
   int with_data = 0;  // up to the last of them
   bool worth = false;
   for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) {
-    const bool ends = piece.hole() && (piece.length() >= kPageBytes || merged == 0);
+    const bool ends = EndsRun(file, piece, merged == 0);
     if (ends && worth) break;
     offset += piece.length();
     if (ends) {

@@ -22,7 +22,7 @@ using boost::asio::awaitable;
 // People make an access key and mount with it in the next moment, before it is heard of here.
 constexpr auto kNewKeyPatience = std::chrono::milliseconds(2 * metadata::RecordWatcher::kPollMs);
 
-// A question takes a millisecond or two, which is what its handshake took.
+// Each TLS handshake with `iam` asks one question, so few threads keep up with them.
 constexpr int kThreads = 2;
 constexpr size_t kMaxQuestions = 4'096;
 

@@ -316,6 +316,63 @@ TEST_CASE("life cycle: a client that writes to a file while it moves always wins
   CHECK((world.Read(file, false) == bytes));
 }
 
+TEST_CASE("life cycle: a file that is written all the time gets back to Standard") {
+  World world;
+  SeededRandom random(3);
+  std::string bytes = random.Bytes(3 << 20);
+  const pb::FileRef file = world.Make(bytes);
+  world.SetPolicy(1, 0, true);
+  world.Pass(26);
+  REQUIRE(world.Usage().ia_bytes() == 3 << 20);
+  const auto write = [&](uint64_t at) {
+    world.Write(file, at, bytes.replace(at, 100, random.Bytes(100)).substr(at, 100));
+  };
+  // Always the same bytes, and at first also some that are on their way.
+  world.blobs.on_write = [&, blobs = 0]() mutable {
+    write(5'000);
+    for (int i = 0; i < 10; ++i) {  // a log grows in small pieces
+      bytes.append(10'000, 'l');
+      world.Write(file, bytes.size() - 10'000, bytes.substr(bytes.size() - 10'000));
+    }
+    if (++blobs <= 6) write(random.Next64() % (bytes.size() - 100));
+  };
+  write(5'000);
+  for (int passes = 0; passes < 20; ++passes) world.Settle(/*most_rounds=*/1);
+  CHECK(world.Usage().ia_bytes() == 0);
+  CHECK(world.Usage().moving_files() == 0);
+  CHECK((world.Read(file, false) == bytes));
+  world.CheckStore();
+}
+
+TEST_CASE("life cycle: files that wait for room in Standard do not keep others from making it") {
+  World world;
+  std::vector<pb::FileRef> cold;
+  for (int i = 0; i < 4'200; ++i) cold.push_back(world.Make("a"));
+  world.SetPolicy(1, 0, true);
+  world.Pass(26);
+  world.Make("b");
+  world.change_map = [](pb::ClusterMap& map) {
+    pb::PlacementGroup* const standard = map.add_placement_groups();  // whose nodes take nothing
+    standard->set_id(1);
+    standard->set_code(pb::RS_3_3);
+  };
+  for (const pb::FileRef& file : cold) world.Read(file);
+  world.names.AdvanceMs(26 * kHourMs);
+  world.blobs.now_ms += 26 * kHourMs;
+  world.Settle(/*most_rounds=*/5);
+  CHECK(world.Usage().moving_files() == 4'200);
+  CHECK(world.Usage().ia_files() == 4'201);
+  world.CheckStore();
+}
+
+TEST_CASE("life cycle: a pass ends while files are being made") {
+  World world;
+  world.SetPolicy(1, 0, false);
+  world.change_map = [&](auto&) { world.Make("new"); };
+  world.Settle(/*most_rounds=*/50);
+  CHECK(world.made_files <= 3);
+}
+
 TEST_CASE("life cycle: a class without data nodes does not keep files from the other one") {
   World world;
   world.change_map = [](pb::ClusterMap& map) {

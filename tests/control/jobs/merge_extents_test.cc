@@ -78,8 +78,13 @@ struct Fixture {
                    return metadata::DataHome();
                  }),
                  Cluster({}), std::ref(queue)};
-  JobContext context{job.metadata, blobs,    job.connect, job.clock, std::make_shared<StopSignal>(),
-                     Cluster({}),  job.items};
+  JobContext context{job.metadata,
+                     blobs,
+                     job.connect,
+                     job.clock,
+                     std::make_shared<StopSignal>(),
+                     Cluster({pb::NODE_UP, pb::NODE_UP, pb::NODE_UP}),
+                     job.items};
 
   absl::StatusOr<RoundEnd> Run() { return job.job->RunRound(context); }
 };
@@ -159,7 +164,7 @@ TEST_CASE("merge: no run is begun that would wait for nodes that are down") {
   group->set_id(kOld.placement_group() + (is_source ? 0 : 1));
   group->set_code(pb::RS_3_3);
   group->set_zone("az-a");
-  for (NodeId node = 1; node <= 6; ++node) group->add_node_ids(node);
+  for (NodeId node = 11; node <= 16; ++node) group->add_node_ids(node);
   fixture.context.cluster = cluster;
   const auto job = MakeMergeExtentsJob([is_source](FileSystemId) {
     return metadata::DataHome{nullptr, is_source ? "" : "az-a"};

@@ -54,6 +54,7 @@ class Blobs final : public datastore::BlobClient {
     if (!steps_->Begin()) return;
     std::string blob;
     for (const Buffer& buffer : bytes) blob.append(buffer.view());
+    if (on_write) on_write();
     const BlobId id = Store(blob, static_cast<uint8_t>(target.key->size() - 1));
     if (steps_->End()) done(datastore::WrittenBlob{id, static_cast<uint32_t>(blob.size()), 0});
   }
@@ -79,6 +80,7 @@ class Blobs final : public datastore::BlobClient {
   }
 
   std::map<BlobId, std::string> stored;
+  std::function<void()> on_write;
 
  private:
   Steps* const steps_;
@@ -234,6 +236,13 @@ TEST_CASE("old data: all of it is written anew, and then the change is done") {
   CHECK(change.done_ms() >= kNowMs + 60'000);
   CHECK(change.rewritten_bytes() == 2 * (200 + 200));
   CHECK(world.PlanOf("a").pieces_size() == 3);  // a blob for each run, and the hole
+}
+
+TEST_CASE("old data: a file that is written all the time gets its new key too") {
+  World world;
+  world.blobs.on_write = [&world] { world.Write("a", 9'000, 1); };
+  CHECK(world.RunProcess());
+  world.Check(/*newest=*/true);
 }
 
 TEST_CASE("old data: file systems that cannot be reached do not hold up the others") {
