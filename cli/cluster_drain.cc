@@ -26,7 +26,7 @@ absl::Status Drain(const DrainOptions& options) {
   absl::Status set = control::SetDraining(*cluster->client, options.node, !options.undo);
   if (!set.ok() || options.undo || options.no_wait) return set;
   return WaitForPlaces(*cluster->client, [&](const pb::ClusterMap& map) {
-    return control::PlacesOn(map, options.node);
+    return control::PlacesOnOrTo(map, options.node);
   });
 }
 

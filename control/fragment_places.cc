@@ -50,6 +50,12 @@ uint32_t PlacesOn(const pb::ClusterMap& map, NodeId node) {
   return places;
 }
 
+uint32_t PlacesOnOrTo(const pb::ClusterMap& map, NodeId node) {
+  return static_cast<uint32_t>(std::ranges::count_if(map.placement_groups(), [node](auto& group) {
+    return std::ranges::count(PlacesOf(group), node, &FragmentPlace::node) > 0;
+  }));
+}
+
 int PlacesUp(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
   const std::vector<FragmentPlace> places = PlacesOf(group);
   return static_cast<int>(std::count_if(places.begin(), places.end(), [&map](const auto& place) {

@@ -30,6 +30,8 @@ bool IsUp(const pb::ClusterMap& map, NodeId id);
 
 // Places that a node holds, or still has fragments of.
 uint32_t PlacesOn(const pb::ClusterMap& map, NodeId node);
+// The same with those that are on their way to it. A node is empty when it has none.
+uint32_t PlacesOnOrTo(const pb::ClusterMap& map, NodeId node);
 // Places of a group whose node is there.
 int PlacesUp(const pb::ClusterMap& map, const pb::PlacementGroup& group);
 // Places that were on a node that lost its disk, or are on their way, anywhere.

@@ -15,7 +15,7 @@ namespace {
 absl::Status CheckMayGo(const pb::ClusterMap& map, NodeId id, bool lost) {
   const pb::DataNode* node = FindDataNode(map, id);
   if (node == nullptr) return absl::NotFoundError(absl::StrCat("there is no data node ", id));
-  const uint32_t places = PlacesOn(map, id);
+  const uint32_t places = PlacesOnOrTo(map, id);
   if (places == 0 || node->status() == pb::NODE_GONE) return absl::OkStatus();
   if (!lost) {
     return absl::FailedPreconditionError(

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "control/fragment_places.h"
 #include "control/placement_plan.h"
 
 namespace openefs::control {
@@ -30,6 +31,16 @@ TEST_CASE("a host may leave only if others can take what it has") {
   CHECK(MissingWithout(Cluster(1), {1}, 0) == "1 in az-a");
   CHECK(MissingWithout(Cluster(4), {1}, 0).empty());
   CHECK(MissingWithout(Cluster(1), {}, 0).empty());
+}
+
+TEST_CASE("a node is not empty while a place is on its way to it") {
+  pb::ClusterMap map = Cluster(1);
+  pb::PlaceMove* const move = map.mutable_placement_groups(0)->mutable_move();
+  move->set_from(map.placement_groups(0).node_ids(0));
+  move->set_to(4);
+  move->set_step(pb::PlaceMove::COPYING);
+  CHECK(PlacesOn(map, 4) == 0);
+  CHECK(PlacesOnOrTo(map, 4) == 1);
 }
 
 TEST_CASE("a cluster without data lets everybody go") {

@@ -131,6 +131,16 @@ TEST_CASE("no node gets two places of a group, and nobody who is unknown or gone
   CHECK_FALSE(cluster.Now().has_move());
 }
 
+TEST_CASE("a plan that is older than the order to drain gives that node no place") {
+  Cluster cluster;
+  pb::Operation drain;
+  drain.mutable_drain_data_node()->set_node_id(4);
+  drain.mutable_drain_data_node()->set_draining(true);
+  REQUIRE(cluster.Run({drain}).error() == pb::FS_OK);
+  cluster.Begin(1, 4);
+  CHECK_FALSE(cluster.Now().has_move());
+}
+
 TEST_CASE("a move that is given up leaves the place where it was") {
   Cluster cluster;
   cluster.Begin(1, 4);
