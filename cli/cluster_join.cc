@@ -258,13 +258,14 @@ class Join {
   absl::Status TakeMetadata() {
     if (FindHostRole(roles_, Role::kMetadata) != nullptr) return absl::OkStatus();
     if (!Wants(options_.host, Role::kMetadata)) return absl::OkStatus();
-    const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
+    const HostRole* controls = FindHostRole(roles_, Role::kControl);
     // A token without a control node that admits a metadata node is meant for a host of one.
-    bool ours = names_roles_ || !config.ok() || FindHostRole(roles_, Role::kControl) == nullptr;
+    bool ours = names_roles_ || controls == nullptr;
     if (!ours) {
-      const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
+      const std::string config = ConfigPath(options_.host.config_dir, controls->name);
+      const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
       if (!cluster.ok()) return cluster.status();
-      const auto members = FindMembers(*config);
+      const auto members = FindMembers(config);
       if (!members.ok()) return members.status();
       metadata::RecordStore records(cluster->client.get());
       const absl::StatusOr<bool> taken = control::TakeMetadataPlace(
@@ -283,9 +284,9 @@ class Join {
     std::printf("%s serves in %s: %s\n", address_.c_str(), options_.host.az.c_str(),
                 absl::StrJoin(names, ", ").c_str());
     const HostRole* front_end = FindHostRole(roles_, Role::kFrontend);
-    const absl::StatusOr<std::string> config = AdminConfig(options_.host.config_dir);
-    if (front_end == nullptr || !config.ok()) return absl::OkStatus();
-    const absl::StatusOr<std::string> missing = AwaitFileSystem(*config, front_end->config);
+    if (front_end == nullptr) return absl::OkStatus();
+    const absl::StatusOr<std::string> missing =
+        AwaitFileSystem(SpeakerConfig(options_.host.config_dir, *front_end), front_end->config);
     if (!missing.ok()) return missing.status();
     if (missing->empty()) {
       std::printf("%s\n", MountLine(address_, front_end->config.nfs_port).c_str());

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "cli/command.h"
 #include "cli/host/drop_in.h"
 #include "cli/host/host_options.h"
@@ -20,11 +20,13 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/place_progress.h"
 #include "cli/roles/report.h"
+#include "common/host_port.h"
 #include "common/log.h"
 #include "control/fragment_places.h"
 #include "control/groups/draining.h"
 #include "control/membership/data_node_admin.h"
 #include "control/membership/metadata_places.h"
+#include "control/membership/restart_halt.h"
 #include "control/system_client.h"
 
 namespace openefs::cli {
@@ -33,46 +35,30 @@ namespace {
 struct LeaveOptions {
   HostOptions host;
   bool force = false;
-  bool removed = false;
 };
 
 // The root key stays, and all data: whoever is sure removes them.
 absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& roles) {
-  std::vector<std::string> left;
+  std::set<std::string> left;
+  std::string root_key;
   for (const HostRole& role : roles) {
     if (absl::Status removed = RemoveDropIn(host, role); !removed.ok()) return removed;
     std::error_code error;
     std::filesystem::remove(ConfigPath(host.config_dir, role.name), error);
     if (error) return absl::PermissionDeniedError(role.name + ".yaml: " + error.message());
     if (!role.config.certificate.empty()) std::filesystem::remove(role.config.certificate, error);
-    if (!role.config.data_dir.empty()) left.push_back(role.config.data_dir);
+    if (!role.config.data_dir.empty()) left.insert(role.config.data_dir);
+    if (!role.config.root_key_file.empty()) root_key = role.config.root_key_file;
   }
   std::printf(
       "this host is out of the cluster; once `openefs cluster status` shows its data nodes as "
       "GONE, nobody needs what is in\n");
   for (const std::string& directory : left) std::printf("  %s\n", directory.c_str());
+  if (!root_key.empty()) {
+    std::printf("%s opens all that the cluster has: remove it before you give this host away\n",
+                root_key.c_str());
+  }
   return absl::OkStatus();
-}
-
-// Data nodes and front-ends may not change the cluster, nor ask what it still keeps on this host.
-absl::Status LeaveWithoutRights(const LeaveOptions& options, const std::vector<HostRole>& roles) {
-  std::vector<std::string> units;
-  std::vector<NodeId> nodes;
-  for (const HostRole& role : roles) {
-    units.push_back(role.Unit());
-    if (role.config.role == Role::kDataNode) nodes.push_back(role.config.node_id);
-  }
-  if (!options.removed && !nodes.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "a host without a control or metadata node may not change the cluster: on another host run "
-        "`openefs "
-        "cluster drain --node N` and `openefs cluster remove --node N` for ",
-        absl::StrJoin(nodes, ", "), ", and then here `openefs cluster leave --removed`"));
-  }
-  if (UnitsAreMeant(options.host)) {
-    if (absl::Status stopped = DisableUnits(units); !stopped.ok()) return stopped;
-  }
-  return RemoveFiles(options.host, roles);
 }
 
 class Leave {
@@ -94,6 +80,7 @@ class Leave {
     // Front-ends hand their addresses over when they are stopped.
     if (absl::Status stopped = Stop(Role::kFrontend); !stopped.ok()) return stopped;
     if (absl::Status gone = RemoveDataNodes(); !gone.ok()) return gone;
+    if (absl::Status ended = EndOwnHalt(); !ended.ok()) return ended;
     if (absl::Status gone = RemoveReplica(); !gone.ok()) return gone;
     for (const Role role : {Role::kControl, Role::kMetadata}) {
       if (absl::Status stopped = Stop(role); !stopped.ok()) return stopped;
@@ -108,6 +95,26 @@ class Leave {
       if (each.config.role == role) units.push_back(each.Unit());
     }
     return units.empty() || !UnitsAreMeant(options_.host) ? absl::OkStatus() : DisableUnits(units);
+  }
+
+  // A data node's certificate speaks for that node alone.
+  absl::Status ForEachDataNode(
+      const std::function<absl::Status(metadata::MetadataClient&, NodeId)>& change) const {
+    for (const HostRole& role : roles_) {
+      if (role.config.role != Role::kDataNode) continue;
+      const auto cluster =
+          ConnectToCluster({.config = SpeakerConfig(options_.host.config_dir, role)});
+      if (!cluster.ok()) return cluster.status();
+      if (absl::Status done = change(*cluster->client, role.config.node_id); !done.ok())
+        return done;
+    }
+    return absl::OkStatus();
+  }
+
+  // Other hosts would wait for ever for a restart here that has failed.
+  absl::Status EndOwnHalt() const {
+    metadata::RecordStore records(cluster_.client.get());
+    return control::ResumeRestarts(records, HostIn(roles_.front().config.metrics_listen));
   }
 
   // Without this host every group must still have a majority that answers.
@@ -139,6 +146,7 @@ class Leave {
   }
 
   absl::Status EmptyDataNodes() {
+    if (data_nodes_.empty()) return absl::OkStatus();
     const auto state = control::GetClusterState(*cluster_.client);
     if (!state.ok()) return state.status();
     const std::string missing =
@@ -150,15 +158,15 @@ class Leave {
           missing,
           ". Let these join first, or say --force: files then have fewer copies until they come"));
     }
-    for (const NodeId node : data_nodes_) {
-      const absl::Status set = control::SetDraining(*cluster_.client, node, true);
+    const absl::Status draining = ForEachDataNode([](auto& client, NodeId node) {
+      const absl::Status set = control::SetDraining(client, node, true);
       // Removed by an earlier try, or never registered.
-      const bool gone = absl::IsFailedPrecondition(set) || absl::IsNotFound(set);
-      if (!set.ok() && !gone) return set;
-    }
+      return absl::IsFailedPrecondition(set) || absl::IsNotFound(set) ? absl::OkStatus() : set;
+    });
+    if (!draining.ok()) return draining;
     return WaitForPlaces(*cluster_.client, [this](const pb::ClusterMap& map) {
       uint32_t places = 0;
-      for (const NodeId node : data_nodes_) places += control::PlacesOn(map, node);
+      for (const NodeId node : data_nodes_) places += control::PlacesOnOrTo(map, node);
       return places;
     });
   }
@@ -176,15 +184,14 @@ class Leave {
       });
       if (!down.ok()) return down;
     }
-    for (const NodeId node : data_nodes_) {
-      const absl::Status removed =
-          control::RemoveDataNode(*cluster_.client, node, {.lost = options_.force});
-      if (removed.ok() || absl::IsNotFound(removed)) continue;
-      // What it has is needed: it serves again, as does the front-end.
-      const absl::Status back = StartRoles(options_.host, roles_);
-      return back.ok() ? removed : back;
-    }
-    return absl::OkStatus();
+    const absl::Status removed = ForEachDataNode([this](auto& client, NodeId node) {
+      const absl::Status gone = control::RemoveDataNode(client, node, {.lost = options_.force});
+      return absl::IsNotFound(gone) ? absl::OkStatus() : gone;
+    });
+    if (removed.ok()) return removed;
+    // What it has is needed: it serves again, as does the front-end.
+    const absl::Status back = StartRoles(options_.host, roles_);
+    return back.ok() ? removed : back;
   }
 
   // Clients wait for a moment only when a leader hands over before it goes.
@@ -225,14 +232,14 @@ class Leave {
 absl::Status LeaveCluster(const LeaveOptions& options) {
   absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
   if (!roles.ok()) return roles.status();
-  const absl::StatusOr<std::string> config = AdminConfig(options.host.config_dir);
-  const auto administers = [](const HostRole& role) { return NeedsRootKey(role.config.role); };
-  if (!roles->empty() && std::ranges::none_of(*roles, administers))
-    return LeaveWithoutRights(options, *roles);
-  if (!config.ok()) return config.status();
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
+  if (roles->empty()) {
+    return absl::FailedPreconditionError(options.host.config_dir +
+                                         " has no role: this host is in no cluster");
+  }
+  const std::string config = SpeakerConfig(options.host.config_dir, roles->back());
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
   if (!cluster.ok()) return cluster.status();
-  return Leave(options, *std::move(roles), *std::move(cluster), *config).Run();
+  return Leave(options, *std::move(roles), *std::move(cluster), config).Run();
 }
 
 int RunClusterLeave(const LeaveOptions& options) {
@@ -250,8 +257,6 @@ void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code) {
                                            "others first, its clients go on there");
   leave->add_flag("--force", options->force,
                   "Also if nobody can take its data, which others must have then");
-  leave->add_flag("--removed", options->removed,
-                  "For a host with data nodes alone: another host has taken them out already");
   leave->add_option("--config-dir", options->host.config_dir, "Where the configuration is kept")
       ->capture_default_str();
   leave->callback([options, exit_code] { *exit_code = RunClusterLeave(*options); });

@@ -115,13 +115,8 @@ absl::Status Restart(const RestartOptions& options) {
         CheckEncrypts(role.config, ConfigPath(options.host.config_dir, role.name));
     if (!fit.ok()) return fit;
   }
-  const absl::StatusOr<std::string> config = AdminConfig(options.host.config_dir);
-  if (!config.ok()) {
-    return absl::FailedPreconditionError(
-        "a host with data nodes alone cannot ask whether the others are well: look at `openefs "
-        "cluster status` on another one, then `systemctl restart` its units one after the other");
-  }
-  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = *config});
+  const std::string config = SpeakerConfig(options.host.config_dir, all->back());
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
   if (!cluster.ok()) return cluster.status();
   const auto turn =
       control::ClusterLease::Take(cluster->client.get(), efs_keys::kRestartLease, kTurnMs);
@@ -133,7 +128,7 @@ absl::Status Restart(const RestartOptions& options) {
   }
   for (const RoleToRestart& each : roles) {
     if (each.runs) {
-      if (absl::Status whole = AwaitWhole(options.host, *config); !whole.ok()) return whole;
+      if (absl::Status whole = AwaitWhole(options.host, config); !whole.ok()) return whole;
     }
     if (absl::Status ours = (*turn)->Confirm(); !ours.ok()) return ours;
     const absl::Status restarted = RestartRole(options.host, each);

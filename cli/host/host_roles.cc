@@ -141,16 +141,13 @@ const HostRole* FindHostRole(const std::vector<HostRole>& roles, Role role) {
   return found == roles.end() ? nullptr : &*found;
 }
 
-absl::StatusOr<std::string> AdminConfig(const std::string& config_dir) {
-  for (const char* name : {"control", "metadata", "frontend"}) {
+std::string SpeakerConfig(const std::string& config_dir, const HostRole& role) {
+  for (const char* name : {"control", "metadata"}) {
     const std::string path = ConfigPath(config_dir, name);
     std::error_code error;
     if (fs::exists(path, error)) return path;
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(config_dir,
-                   " has no control.yaml, metadata.yaml or frontend.yaml: this host has no role "
-                   "that may ask the cluster to change"));
+  return ConfigPath(config_dir, role.name);
 }
 
 absl::Status AddMissingRoles(const HostOptions& options, const std::string& address,

@@ -28,9 +28,9 @@ absl::StatusOr<std::vector<HostRole>> ReadHostRoles(const std::string& config_di
 // Null: there is none.
 const HostRole* FindHostRole(const std::vector<HostRole>& roles, Role role);
 
-// The configuration that a subcommand reaches the cluster with: of a role that may ask for
-// everything, if the host has one. FAILED_PRECONDITION: this host has no role.
-absl::StatusOr<std::string> AdminConfig(const std::string& config_dir);
+// The configuration with which a subcommand speaks to the cluster about `role`: that of a role
+// which may ask for everything if the host has one, otherwise its own.
+std::string SpeakerConfig(const std::string& config_dir, const HostRole& role);
 
 // Adds what the options ask for and the host does not have yet: with addresses and directories, but
 // without anything that only the cluster knows. FAILED_PRECONDITION: the host is in another zone,

@@ -37,15 +37,13 @@ bool MetadataServes(const HostOptions& options, const HostRole& role) {
                              [&](GroupId id) { return Votes(views[id], self); });
 }
 
-// Where no role of this host may ask for the map, that the node answers must do.
 bool DataNodeServes(const HostOptions& options, const HostRole& role) {
   if (!AcceptsConnections(role.config.calls_listen)) return false;
-  const absl::StatusOr<std::string> config = AdminConfig(options.config_dir);
-  if (!config.ok()) return true;
-  const auto cluster = ConnectToCluster({.config = *config});
+  const auto cluster = ConnectToCluster({.config = SpeakerConfig(options.config_dir, role)});
   if (!cluster.ok()) return false;
   const auto state = control::GetClusterState(*cluster->client);
-  if (!state.ok()) return false;
+  // Metadata nodes of earlier builds tell a data node nothing. That it answers must do then.
+  if (!state.ok()) return absl::IsPermissionDenied(state.status());
   const pb::DataNode* node = control::FindDataNode(state->map(), role.config.node_id);
   // One that was removed from the cluster waits for nothing but somebody who takes its files away.
   return node != nullptr && node->status() != pb::NODE_DOWN;

@@ -1,5 +1,6 @@
 #include "control/membership/restart_halt.h"
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "control/api/draft.h"
@@ -7,6 +8,9 @@
 
 namespace openefs::control {
 namespace {
+
+// Any role may have written it.
+constexpr size_t kMaxTextBytes = 200;
 
 // "10.0.1.11 frontend"
 bool IsOf(const std::string& text, const std::string& host) {
@@ -38,7 +42,8 @@ absl::StatusOr<std::string> FindHaltedRestart(metadata::RecordStore& records,
   const auto record = records.Read(efs_keys::HaltedRestart());
   if (!record.ok()) return record.status();
   if (record->revision == 0 || IsOf(record->value, host)) return std::string();
-  return absl::StrCat(record->value, " did not come back after its restart");
+  return absl::StrCat(absl::CEscape(record->value.substr(0, kMaxTextBytes)),
+                      " did not come back after its restart");
 }
 
 }  // namespace openefs::control

@@ -11,27 +11,61 @@
 namespace openefs::metadata {
 namespace {
 
-bool IsOwn(const tls::Identity& node, const pb::Operation& operation) {
-  if (operation.has_data_node_heartbeat()) {
-    return operation.data_node_heartbeat().node_id() == node.node_id;
-  }
-  // What the client asks when it looks for a leader (RoutingClient::NothingToRenew).
-  if (operation.has_renew_leases()) return operation.renew_leases().client_ids().empty();
-  if (!operation.has_register_data_node()) return false;
-  const pb::DataNode& registered = operation.register_data_node().node();
-  return registered.node_id() == node.node_id && registered.az() == node.az;
+bool IsAboutHalt(const pb::ChangeRecords::Change& change) {
+  return change.key() == efs_keys::HaltedRestart();
 }
 
-// It says that a mount target is available. The other one is for `openefs cluster restart` on a
-// host that has no other role to speak for it.
-bool FrontEndMayChange(const pb::ChangeRecords::Change& change) {
-  if (change.key() == efs_keys::HaltedRestart()) return true;
+// What `openefs cluster restart` needs on a host that has no administrator to speak for it.
+bool IsPartOfRestart(const pb::Operation& operation) {
+  switch (operation.kind_case()) {
+    case pb::Operation::kGetClusterState:
+      return true;
+    case pb::Operation::kAcquireJobLease:
+      return operation.acquire_job_lease().job() == efs_keys::kRestartLease;
+    case pb::Operation::kReadRecords:
+      return operation.read_records().keys_size() == 1 &&
+             operation.read_records().keys(0) == efs_keys::HaltedRestart();
+    case pb::Operation::kChangeRecords:
+      return std::ranges::all_of(operation.change_records().changes(), IsAboutHalt);
+    default:
+      return false;
+  }
+}
+
+// A node can lose what it has in any case. It cannot decide that files are lost with it.
+bool IsOwnRemoval(NodeId node, const pb::SetNodeStatus& set) {
+  return set.node_id() == node && set.status() == pb::NODE_GONE && !set.store_id().empty() &&
+         !set.accept_loss();
+}
+
+bool IsDataNodesWork(const tls::Identity& node, const pb::Operation& operation) {
+  switch (operation.kind_case()) {
+    case pb::Operation::kDataNodeHeartbeat:
+      return operation.data_node_heartbeat().node_id() == node.node_id;
+    case pb::Operation::kRegisterDataNode:
+      return operation.register_data_node().node().node_id() == node.node_id &&
+             operation.register_data_node().node().az() == node.az;
+    case pb::Operation::kDrainDataNode:
+      return operation.drain_data_node().node_id() == node.node_id &&
+             operation.drain_data_node().draining();
+    case pb::Operation::kSetNodeStatus:
+      return IsOwnRemoval(node.node_id, operation.set_node_status());
+    case pb::Operation::kRenewLeases:  // a client looks for a leader by
+                                       // RoutingClient::NothingToRenew
+      return operation.renew_leases().client_ids().empty();
+    default:
+      return IsPartOfRestart(operation);
+  }
+}
+
+// By that a front-end says that it is available.
+bool IsPutOfMountTarget(const pb::ChangeRecords::Change& change) {
   return !change.remove() && change.key().starts_with(efs_keys::AllMountTargets());
 }
 
 bool IsFrontEndsWork(const pb::Operation& operation) {
+  if (IsPartOfRestart(operation)) return true;
   switch (operation.kind_case()) {
-    case pb::Operation::kGetClusterState:
     case pb::Operation::kReadRecords:
     case pb::Operation::kListRecordChanges:
     case pb::Operation::kFrontEndHeartbeat:
@@ -40,9 +74,9 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kNoteAccess:
       return true;
     case pb::Operation::kChangeRecords:
-      return std::ranges::all_of(operation.change_records().changes(), FrontEndMayChange);
-    case pb::Operation::kAcquireJobLease:
-      return operation.acquire_job_lease().job() == efs_keys::kRestartLease;
+      return std::ranges::all_of(operation.change_records().changes(), IsPutOfMountTarget);
+    case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
+      return false;
     default:
       // Those of files, opens, clients and sessions have the numbers below it.
       return operation.kind_case() < pb::Operation::kCreateFileSystem;
@@ -84,12 +118,18 @@ bool MayRun(const tls::Identity& caller, const pb::SegmentRequest& request) {
   if (caller.role != Role::kDataNode) return true;
   // Slots belong to clients: with one it could hear the answers that were meant for them.
   if (request.has_slot()) return false;
-  return std::all_of(request.operations().begin(), request.operations().end(),
-                     [&](const pb::Operation& operation) { return IsOwn(caller, operation); });
+  return std::all_of(
+      request.operations().begin(), request.operations().end(),
+      [&](const pb::Operation& operation) { return IsDataNodesWork(caller, operation); });
 }
 
-void HideSecretsFromFrontEnd(pb::SegmentResponse* response) {
+void HideSecrets(Role caller, pb::SegmentResponse* response) {
+  if (NeedsRootKey(caller)) return;
   for (pb::OperationResult& result : *response->mutable_results()) {
+    if (caller == Role::kDataNode && result.has_cluster_state()) {
+      result.mutable_cluster_state()->clear_secrets();
+      result.mutable_cluster_state()->clear_file_systems();
+    }
     if (!result.has_records()) continue;
     for (pb::RecordsResult::Record& record : *result.mutable_records()->mutable_records()) {
       if (!FrontEndMayRead(record.key())) record.set_value(ValueForFrontEnd(record));

@@ -7,13 +7,13 @@
 
 namespace openefs::metadata {
 
-// A data node registers itself and says that it is alive, under the id and the zone of its
+// A data node registers, reports, drains and removes itself, under the id and the zone of its
 // certificate: it has no business with names, records and secrets. A front-end serves files and
-// administers nothing, or it could write itself a token that brings the root key. The others may
-// run everything.
+// administers nothing, or it could write itself a token that brings the root key. Both may take
+// their host's turn in a rolling restart. The others may run everything.
 bool MayRun(const tls::Identity& caller, const pb::SegmentRequest& request);
 
-// Leaves of the records in `response` what a front-end has to know. Others keep key and revision.
-void HideSecretsFromFrontEnd(pb::SegmentResponse* response);
+// Leaves in `response` what that role has to know. Other records keep key and revision.
+void HideSecrets(Role caller, pb::SegmentResponse* response);
 
 }  // namespace openefs::metadata

@@ -33,13 +33,13 @@ void ServeExecute(MetadataService* service, const calls::Message& message,
         caller.Refuse(calls::Method::kMetadataExecute,
                       absl::StrCat(tls::Describe(*caller.identity()), " may not run that")));
   }
-  const bool is_front_end =
-      caller.identity() != nullptr && caller.identity()->role == Role::kFrontend;
+  // Where roles call in clear nobody is known, and nothing is hidden.
+  const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
   service->Execute(std::move(request),
-                   [is_front_end, reply = std::move(reply)](
+                   [role, reply = std::move(reply)](
                        absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) mutable {
                      if (!response.ok()) return reply(ToWire(response.status()));
-                     if (is_front_end) HideSecretsFromFrontEnd(response->get());
+                     HideSecrets(role, response->get());
                      calls::Message answer;
                      answer.header = (*response)->SerializeAsString();
                      reply(std::move(answer));

@@ -101,8 +101,17 @@ class PackageTest(unittest.TestCase):
             self.check_sees_no_secrets(host, "openefs-frontend", "frontend")
         self.check_repeating(others[0], join)
         self.take_root_key_as_credential(first)
-        self.check_upgrade(everybody)
+        disks = self.join_disks(first)
+        self.check_upgrade([*everybody, disks])
+        self.check_left(disks, first, HOSTS)
         self.check_leaving(others[-1], first)
+
+    def join_disks(self, first):
+        """A host that has no role which administers the cluster."""
+        token = first.run("openefs", "cluster", "token", "create", "--roles", "datanode", "--config", "/etc/openefs/control.yaml").stdout.strip()
+        host = self.lab.add(self.package)
+        self.tell(host.run("openefs", "cluster", "join", token, "--az", host.zone, check=False), host)
+        return host
 
     def await_whole(self, host):
         def look():
@@ -180,16 +189,20 @@ class PackageTest(unittest.TestCase):
         print("%d hosts upgraded: %d files written, none failed, the longest took %.0f ms" %
               (len(everybody), result["steps"][0]["count"], result["steps"][0]["max_us"] / 1000))
 
-    def check_leaving(self, host, first):
-        left = host.run("openefs", "cluster", "leave", check=False, timeout=900)
-        if HOSTS == 3:
-            self.assertEqual(left.returncode, 1, left.stdout)
-            self.assertIn("nobody could take the data", left.stderr)
-            return
-        self.tell(left, host)
+    def check_left(self, host, first, data_nodes):
+        said = self.tell(host.run("openefs", "cluster", "leave", check=False, timeout=900), host)
         self.assertEqual(self.pids(host), set())
         status = self.await_whole(first)
-        self.assertEqual([node["status"] for node in status["data_nodes"]].count("up"), HOSTS - 1)
+        self.assertEqual([node["status"] for node in status["data_nodes"]].count("up"), data_nodes)
+        return said
+
+    def check_leaving(self, host, first):
+        if HOSTS > 3:
+            self.assertIn("/etc/openefs/root-key opens", self.check_left(host, first, HOSTS - 1))
+            return
+        left = host.run("openefs", "cluster", "leave", check=False, timeout=900)
+        self.assertEqual(left.returncode, 1, left.stdout)
+        self.assertIn("nobody could take the data", left.stderr)
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ std::string AsFrontEndSees(const std::string& key, const std::string& value) {
       response.add_results()->mutable_records()->add_records();
   record->set_key(key);
   record->set_value(value);
-  HideSecretsFromFrontEnd(&response);
+  HideSecrets(Role::kFrontend, &response);
   return record->value();
 }
 
@@ -68,6 +68,45 @@ TEST_CASE("a data node speaks for itself and runs nothing else") {
   CHECK_FALSE(MayRun(kDataNode, of_a_client));
 }
 
+TEST_CASE("a data node may leave, but neither take others along nor give files up") {
+  pb::SegmentRequest leave;
+  pb::DrainDataNode* const drain = leave.add_operations()->mutable_drain_data_node();
+  pb::SetNodeStatus* const set = leave.add_operations()->mutable_set_node_status();
+  drain->set_node_id(7);
+  drain->set_draining(true);
+  set->set_node_id(7);
+  set->set_status(pb::NODE_GONE);
+  set->set_store_id("disk");
+  CHECK(MayRun(kDataNode, leave));
+  SECTION("another's drain") { drain->set_node_id(8); }
+  SECTION("the end of an operator's drain") { drain->set_draining(false); }
+  SECTION("another's removal") { set->set_node_id(8); }
+  SECTION("another status") { set->set_status(pb::NODE_UP); }
+  SECTION("no disk is named") { set->clear_store_id(); }
+  SECTION("loss") { set->set_accept_loss(true); }
+  CHECK_FALSE(MayRun(kDataNode, leave));
+}
+
+TEST_CASE("a data node takes its turn in a restart, and learns no secret by that") {
+  pb::SegmentRequest restart = Put(efs_keys::HaltedRestart());
+  restart.add_operations()->mutable_get_cluster_state();
+  restart.add_operations()->mutable_acquire_job_lease()->set_job(efs_keys::kRestartLease);
+  pb::ReadRecords* const read = restart.add_operations()->mutable_read_records();
+  read->add_keys(efs_keys::HaltedRestart());
+  CHECK(MayRun(kDataNode, restart));
+  read->add_keys(efs_keys::KmsKey("1"));
+  CHECK_FALSE(MayRun(kDataNode, restart));
+  CHECK_FALSE(MayRun(kDataNode, Put(efs_keys::MountTarget("1", "fsmt-1"))));
+
+  pb::SegmentResponse response;
+  pb::ClusterState* const state = response.add_results()->mutable_cluster_state();
+  state->mutable_secrets()->set_handle_key("key");
+  HideSecrets(Role::kFrontend, &response);
+  CHECK(state->has_secrets());
+  HideSecrets(Role::kDataNode, &response);
+  CHECK_FALSE(state->has_secrets());
+}
+
 TEST_CASE("a front-end serves files, and cannot make itself an administrator") {
   pb::SegmentRequest files;
   files.add_operations()->mutable_open();
@@ -76,6 +115,9 @@ TEST_CASE("a front-end serves files, and cannot make itself an administrator") {
   files.add_operations()->mutable_remove_file_system();
   CHECK_FALSE(MayRun(kFrontEnd, files));
   CHECK_FALSE(MayRun(kFrontEnd, Registration(7, "az-a")));
+  pb::SegmentRequest expiry;
+  expiry.add_operations()->mutable_expire_client();
+  CHECK_FALSE(MayRun(kFrontEnd, expiry));
 
   pb::SegmentRequest change = Put(efs_keys::MountTarget("1", "fsmt-1"));
   CHECK(MayRun(kFrontEnd, change));
