@@ -178,6 +178,10 @@ void PrintPlacementGroups(const pb::ClusterMap& map, uint64_t now_ms) {
   std::printf("placement groups\n");
   for (const auto& [what, groups] : alike) std::printf("  %d of %s\n", groups, what.c_str());
   PrintImpossiblePools(map);
+  for (const auto& [pool, code] : control::FindWiderCodes(map)) {
+    std::printf("  new data of %s could take less room with %s: openefs cluster widen\n",
+                pool.Name().c_str(), pb::Code_Name(code).c_str());
+  }
   const control::MovePlan plan = control::PlanMoves(map, {.now_ms = now_ms});
   if (moving > 0 || plan.places_waiting > 0) {
     std::printf("  %d places move to other data nodes, %u wait for that\n", moving,

@@ -35,6 +35,7 @@ void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code);
 void AddClusterTransferCommand(CLI::App& cluster, int* exit_code);
 void AddClusterUpgradeCommand(CLI::App& cluster, int* exit_code);
+void AddClusterWidenCommand(CLI::App& cluster, int* exit_code);
 void AddClusterCertificatesRenewCommand(CLI::App& certificates, int* exit_code);
 void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code);
 void AddClusterTokenListCommand(CLI::App& token, int* exit_code);

@@ -43,6 +43,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterMigrateCommand(*cluster, exit_code);
   AddClusterTransferCommand(*cluster, exit_code);
   AddClusterUpgradeCommand(*cluster, exit_code);
+  AddClusterWidenCommand(*cluster, exit_code);
   AddClusterSetCommand(*cluster, exit_code);
   AddClusterBackupKeysCommand(*cluster, exit_code);
   AddClusterRestoreKeysCommand(*cluster, exit_code);

@@ -36,6 +36,9 @@ inline constexpr int kMaxIoReports = 64;
 inline constexpr int kMaxDemands = 1'024;
 inline constexpr int kMaxLifecycleFiles = 512;
 inline constexpr int kMaxFoundDirectories = 256;
+// Placement groups of Regional Standard. One entry changes all groups when a data node has lost its
+// disk.
+inline constexpr uint32_t kMaxPlacementGroups = 4'096;
 // Placement groups of each class beside those of Regional Standard: enough for eight zones.
 inline constexpr uint32_t kMaxPoolGroups = 1'024;
 

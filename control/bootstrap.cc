@@ -43,6 +43,17 @@ absl::StatusOr<pb::ClusterState> WaitForDataNodes(metadata::MetadataClient& clie
   }
 }
 
+absl::Status Define(metadata::MetadataClient& client,
+                    absl::StatusOr<std::vector<pb::PlacementGroup>> plan,
+                    const std::shared_ptr<StopSignal>& signal) {
+  if (!plan.ok()) return plan.status();
+  std::vector<pb::Operation> operations;
+  for (pb::PlacementGroup& group : *plan) {
+    *operations.emplace_back().mutable_define_placement_group()->mutable_group() = std::move(group);
+  }
+  return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
+}
+
 }  // namespace
 
 absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& cluster_id) {
@@ -57,13 +68,13 @@ absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& 
 
 absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
                                    const Pool& pool, const std::shared_ptr<StopSignal>& signal) {
-  absl::StatusOr<std::vector<pb::PlacementGroup>> plan = PlanMissingGroups(state.map(), pool);
-  if (!plan.ok()) return plan.status();
-  std::vector<pb::Operation> operations;
-  for (pb::PlacementGroup& group : *plan) {
-    *operations.emplace_back().mutable_define_placement_group()->mutable_group() = std::move(group);
-  }
-  return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
+  return Define(client, PlanMissingGroups(state.map(), pool), signal);
+}
+
+absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code) {
+  const absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
+  if (!state.ok()) return state.status();
+  return Define(client, PlanWiderGroups(state->map(), pool, code), std::make_shared<StopSignal>());
 }
 
 absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {

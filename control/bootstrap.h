@@ -31,6 +31,10 @@ absl::Status DefinePlacementGroups(
     metadata::MetadataClient& client, const pb::ClusterState& state, const Pool& pool = {},
     const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
+// Gives `pool` groups with a `code` that FindWiderCodes has named (placement_plan.h), beside those
+// that it has. It may be repeated. Errors as above.
+absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code);
+
 // All of it. Returns the file system. DEADLINE_EXCEEDED with what was missing when patience ran
 // out.
 absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,

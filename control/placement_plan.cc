@@ -58,8 +58,26 @@ std::map<Pool, Groups> GroupsByPool(const pb::ClusterMap& map) {
   return pools;
 }
 
-// Adds the moves of one pool to a plan. Each pool is spread evenly by itself, because nobody knows
-// here how the bytes are divided among pools.
+// Three copies take most room.
+const datastore::CodeSpec& WidestCode(const Groups& groups) {
+  const datastore::CodeSpec* widest = datastore::FindCode(pb::RS_1_2);
+  for (const pb::PlacementGroup* group : groups) {
+    const datastore::CodeSpec* code = datastore::FindCode(group->code());
+    if (code != nullptr && code->TakesLessRoom(*widest)) widest = code;
+  }
+  return *widest;
+}
+
+// The groups of a pool that have one code.
+using Layout = std::pair<Pool, pb::Code>;
+Layout LayoutOf(const pb::PlacementGroup& group) { return {Pool::Of(group), group.code()}; }
+
+uint32_t GroupsOfLayout(const Pool& pool) {
+  return pool == Pool() ? kPlacementGroups : kPoolGroups;
+}
+
+// Adds the moves of one layout to a plan. Each is spread evenly by itself, because nobody knows
+// here how the bytes are divided among them.
 class MovePlanner {
  public:
   MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy, const Pool& pool, Groups groups,
@@ -267,19 +285,34 @@ absl::Status GiveFreeIds(const pb::ClusterMap& map, const Pool& pool,
   std::set<uint32_t> taken;
   for (const pb::PlacementGroup& group : map.placement_groups()) taken.insert(group.id());
   auto next = plan->begin();
-  for (uint32_t number = 1; number <= kMaxPoolGroups && next != plan->end(); ++number) {
+  const uint32_t most = pool == Pool() ? kMaxPlacementGroups : kMaxPoolGroups;
+  for (uint32_t number = 1; number <= most && next != plan->end(); ++number) {
     const uint32_t id = MakePlacementGroupId(pool.storage_class, !pool.zone.empty(), number);
     if (!taken.contains(id)) (next++)->set_id(id);
   }
   if (next == plan->end()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("no more than ", kMaxPoolGroups / kPoolGroups,
-                                                 " zones can have One Zone file systems"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("no more than ", kMaxPoolGroups / kPoolGroups,
+                   " zones can have One Zone file systems, and one that was widened counts twice"));
+}
+
+// So many of its groups with `code` are `there`.
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanRest(const pb::ClusterMap& map,
+                                                         const Pool& pool, pb::Code code,
+                                                         ptrdiff_t there) {
+  const uint32_t wanted = GroupsOfLayout(pool);
+  if (there >= wanted) return std::vector<pb::PlacementGroup>();
+  auto plan = PlanPlacementGroups(NodesAsIfUp(map), wanted, pool, code);
+  if (!plan.ok()) return plan;
+  plan->erase(plan->begin(), plan->begin() + there);
+  if (absl::Status given = GiveFreeIds(map, pool, &*plan); !given.ok()) return given;
+  return plan;
 }
 
 }  // namespace
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
-    const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool) {
+    const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool, pb::Code wanted) {
   if (nodes.size() < 3) {
     return absl::InvalidArgumentError(absl::StrCat(
         "at least 3 data nodes are needed to keep data safe, there are ", nodes.size()));
@@ -287,7 +320,8 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
   std::vector<const pb::DataNode*> pointers;
   for (const pb::DataNode& node : nodes) pointers.push_back(&node);
   PlacementView view(pointers, {}, pool);
-  const datastore::CodeSpec& code = *datastore::FindCode(ChooseCode(nodes, pool));
+  const datastore::CodeSpec& code =
+      *datastore::FindCode(wanted != pb::CODE_UNSPECIFIED ? wanted : ChooseCode(nodes, pool));
   std::vector<pb::PlacementGroup> plan;
   for (uint32_t id = 1; id <= count; ++id) {
     std::vector<uint32_t> members(static_cast<size_t>(code.n()), 0);
@@ -310,7 +344,7 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
 
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool) {
   const Groups there = GroupsByPool(map)[pool];
-  if (!there.empty()) return there.front()->code();
+  if (!there.empty()) return WidestCode(there).code;
   const auto plan = PlanMissingGroups(map, pool);
   if (!plan.ok()) return plan.status();
   return plan->front().code();
@@ -318,14 +352,27 @@ absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool)
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
                                                                   const Pool& pool) {
-  const uint32_t wanted = pool == Pool() ? kPlacementGroups : kPoolGroups;
-  const auto there = std::ssize(GroupsByPool(map)[pool]);
-  if (there >= wanted) return std::vector<pb::PlacementGroup>();
-  auto plan = PlanPlacementGroups(NodesAsIfUp(map), wanted, pool);
-  if (!plan.ok()) return plan;
-  plan->erase(plan->begin(), plan->begin() + there);
-  if (absl::Status given = GiveFreeIds(map, pool, &*plan); !given.ok()) return given;
-  return plan;
+  return PlanRest(map, pool, pb::CODE_UNSPECIFIED, std::ssize(GroupsByPool(map)[pool]));
+}
+
+std::map<Pool, pb::Code> FindWiderCodes(const pb::ClusterMap& map) {
+  std::map<Pool, pb::Code> wider;
+  const std::vector<pb::DataNode> nodes = NodesAsIfUp(map);
+  for (const auto& [pool, groups] : GroupsByPool(map)) {
+    const datastore::CodeSpec& widest = WidestCode(groups);
+    const datastore::CodeSpec& allowed = *datastore::FindCode(ChooseCode(nodes, pool));
+    const auto there = std::ranges::count(groups, widest.code, &pb::PlacementGroup::code);
+    const bool is_begun = there < std::ssize(groups) && there < GroupsOfLayout(pool);
+    if (is_begun) wider[pool] = widest.code;
+    if (allowed.TakesLessRoom(widest)) wider[pool] = allowed.code;
+  }
+  return wider;
+}
+
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanWiderGroups(const pb::ClusterMap& map,
+                                                                const Pool& pool, pb::Code code) {
+  return PlanRest(map, pool, code,
+                  std::ranges::count(GroupsByPool(map)[pool], code, &pb::PlacementGroup::code));
 }
 
 bool IsGivenUp(const pb::ClusterMap& map, const pb::DataNode& node, uint64_t now_ms) {
@@ -336,16 +383,19 @@ bool IsGivenUp(const pb::ClusterMap& map, const pb::DataNode& node, uint64_t now
 
 MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy) {
   MovePlan plan;
-  std::map<Pool, MovePlanner> planners;
+  std::map<Layout, Groups> layouts;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    layouts[LayoutOf(group)].push_back(&group);
+  std::map<Layout, MovePlanner> planners;
   std::vector<Homeless> homeless;
-  for (auto& [pool, groups] : GroupsByPool(map)) {
-    planners.try_emplace(pool, map, policy, pool, std::move(groups), &plan)
+  for (auto& [layout, groups] : layouts) {
+    planners.try_emplace(layout, map, policy, layout.first, std::move(groups), &plan)
         .first->second.Survey(&homeless);
   }
   std::stable_sort(homeless.begin(), homeless.end(),
                    [](const Homeless& a, const Homeless& b) { return a.spare < b.spare; });
-  for (const Homeless& place : homeless) planners.at(Pool::Of(*place.group)).FindHome(place);
-  for (auto& [pool, planner] : planners) planner.Finish();
+  for (const Homeless& place : homeless) planners.at(LayoutOf(*place.group)).FindHome(place);
+  for (auto& [layout, planner] : planners) planner.Finish();
   return plan;
 }
 

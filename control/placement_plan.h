@@ -20,20 +20,28 @@ namespace openefs::control {
 inline constexpr uint32_t kPlacementGroups = 512;
 
 // The groups 1 to `count` over `nodes`: as many places of each in every zone, every node loaded by
-// its capacity with data fragments and with parity. INVALID_ARGUMENT if no code fits the nodes.
+// its capacity with data fragments and with parity. Unless a code is `wanted`, it follows from the
+// nodes. INVALID_ARGUMENT if it does not fit them.
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
     const std::vector<pb::DataNode>& nodes, uint32_t count = kPlacementGroups,
-    const Pool& pool = {});
+    const Pool& pool = {}, pb::Code wanted = pb::CODE_UNSPECIFIED);
 
 // Other pools than Regional Standard are made when they are first needed, with so many groups.
 inline constexpr uint32_t kPoolGroups = 128;
 
-// The code that `pool` has, or would get now (docs/storage-classes.md). INVALID_ARGUMENT with a
-// sentence for people: the data nodes are not enough for it.
+// The widest code that `pool` has, or would get now (docs/storage-classes.md). INVALID_ARGUMENT
+// with a sentence for people: the data nodes are not enough for it.
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool);
 // The groups that `pool` lacks, under ids that are free. Errors as above.
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
                                                                   const Pool& pool);
+
+// The pools for which there are data nodes enough by now for a code that takes less room, and those
+// that have only a part of their groups with it.
+std::map<Pool, pb::Code> FindWiderCodes(const pb::ClusterMap& map);
+// The groups that `pool` lacks with `code`, which FindWiderCodes has named. Errors as above.
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanWiderGroups(const pb::ClusterMap& map,
+                                                                const Pool& pool, pb::Code code);
 
 // A node that is silent for longer is given up, unless the map says otherwise (`openefs cluster set
 // --rebuild-after`). Most hosts are back after a restart, and moving a disk's content takes hours.

@@ -74,6 +74,12 @@ int Rank(const PlacementGroup& group) {
   return group.IsFull(group.full_mask) ? 0 : 1;
 }
 
+// Of two groups of one kind it prefers the code that takes less room.
+int Lead(const PlacementGroup& group, const PlacementGroup& other) {
+  if (Rank(group) != Rank(other)) return Rank(group) - Rank(other);
+  return int{group.spec->TakesLessRoom(*other.spec)} - int{other.spec->TakesLessRoom(*group.spec)};
+}
+
 }  // namespace
 
 bool PlacementGroup::SurvivesAnyAz(uint32_t durable) const {
@@ -167,7 +173,7 @@ bool Placement::KnowsFull(const std::string& store_id) const {
 void Placement::FindBest() {
   for (const auto& [id, group] : groups_) {
     std::vector<const PlacementGroup*>& best = best_[group.pool];
-    const int lead = best.empty() ? 0 : Rank(group) - Rank(*best.front());
+    const int lead = best.empty() ? 0 : Lead(group, *best.front());
     if (lead > 0) best.clear();
     if (lead >= 0) best.push_back(&group);
   }

@@ -109,7 +109,8 @@ class Placement {
   bool KnowsFull(const std::string& store_id) const;
 
   // For a new blob: the best kind there is (all nodes up and with room; enough of them for a write;
-  // too few of them up; full), the `turn`-th of its kind. Null: the pool has no groups.
+  // too few of them up; full) with the code that takes least room, the `turn`-th of them. Null: the
+  // pool has no groups.
   const PlacementGroup* Choose(const Pool& pool, uint64_t turn) const;
   // Whether that is one that can store it now.
   bool TakesAnywhere(const Pool& pool) const;

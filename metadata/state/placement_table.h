@@ -9,9 +9,6 @@
 
 namespace openefs::metadata {
 
-// Groups there may be: one entry changes all of them when a data node has lost its disk.
-inline constexpr uint32_t kMaxPlacementGroups = 4'096;
-
 // Moves that one entry begins or advances: as many rows of some hundred bytes are written.
 inline constexpr int kMaxMovesPerEntry = 256;
 

@@ -21,6 +21,8 @@ import tempfile
 import time
 import unittest
 
+import nfs
+
 OPENEFS = ""
 LIMIT_SECONDS = 120
 ZONES = ("az-a", "az-b", "az-c")
@@ -43,6 +45,13 @@ def nfs_null(host):
         connection.sendall(struct.pack(">I", 0x80000000 | len(call)) + call)
         reply = connection.recv(4096)
     return struct.unpack(">I", reply[24:28])[0]
+
+
+def serves_nfs(host):
+    try:
+        return nfs_null(host) == 0
+    except (OSError, struct.error):  # it hangs up while it has no file system
+        return False
 
 
 def is_free(host, port):
@@ -145,8 +154,10 @@ class Hosts(unittest.TestCase):
 
 
 class JoinTest(Hosts):
+    HOSTS = 6
+
     def test_a_cluster_is_made_host_by_host(self):
-        first, second, third, fourth, _ = self.hosts
+        first, second, third, fourth = self.hosts[:4]
         token = self.init(first)
         self.assertEqual(self.token(first, "list").split()[-1], "2", "once for each of the other two hosts")
         first.restart()  # it goes on with the cluster that it began
@@ -170,6 +181,46 @@ class JoinTest(Hosts):
         self.check_the_first_host_finds_the_others(first)
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
+
+    def test_a_cluster_that_has_grown_is_widened(self):
+        first = self.hosts[0]
+        files = {name: random.Random(name).randbytes(192 << 10) for name in (b"before", b"after")}
+
+        def run(*words):
+            return subprocess.run([OPENEFS, *words, "--config", first.path("etc/control.yaml")], capture_output=True, text=True,
+                                  check=True, timeout=LIMIT_SECONDS).stdout
+
+        def on_disks():
+            return sum(len(path.read_bytes().rstrip(b"\0")) for path in pathlib.Path(self.directory).rglob("*.seg"))
+
+        def overhead(name):
+            before = on_disks()
+            with nfs.Client(first.address, NFS_PORT) as client:
+                wait_for(lambda: client.write(name, files[name]) == nfs.OK, "a file is written")
+            wait_for(lambda: on_disks() - before >= 2 * len(files[name]), "all fragments are there")
+            return (on_disks() - before) / len(files[name])
+
+        token = self.init(first)
+        for host, zone in zip(self.hosts[1:3], ZONES[1:]):
+            self.join(host, token, zone)
+        wait_for(lambda: first.status()["whole"], "nothing is missing")
+        for host in self.hosts[:2]:
+            wait_for(lambda: serves_nfs(host.address), "the first file system is exported")
+        overhead(b"before")
+        self.assertIn("has the widest code", run("cluster", "widen"))
+        token = self.token(first, "create", "--hosts", "3", "--roles", "datanode")
+        for host, zone in zip(self.hosts[3:], ZONES):
+            self.join(host, token, zone)
+        self.assertIn("RS_3_3: openefs cluster widen", run("cluster", "status"))
+        self.assertEqual(run("cluster", "widen"), "standard: new data is written with RS_3_3\n")
+        wait_for(lambda: " places move" not in run("cluster", "status"), "the first groups are spread over all nodes")
+        self.assertNotIn("widen", run("cluster", "status"))
+        self.assertAlmostEqual(overhead(b"after"), 2, delta=0.1)
+        for host in self.hosts[2], self.hosts[5], self.hosts[4]:  # a zone and another node
+            host.stop(signal.SIGKILL)
+        with nfs.Client(self.hosts[1].address, NFS_PORT) as client:  # its front-end has cached nothing
+            for name, data in files.items():
+                self.assertTrue(client.read(name, len(data)) == data, name)
 
     def test_leaving_stops_no_units_of_another_configuration(self):
         """The units of a host are those of /etc/openefs, which may be another cluster's."""
@@ -275,13 +326,12 @@ class JoinTest(Hosts):
         self.assertEqual(sorted(self.read_configurations(host)), ["datanode-disk1.yaml"])
         self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
         self.check_it_renews_its_certificate(host)
-        leave = [OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")]
-        self.assertIn("cluster drain --node", subprocess.run(leave, capture_output=True, text=True).stderr)
-        node = re.search(r"node_id: (\d+)", self.read_configurations(host)["datanode-disk1.yaml"])[1]
-        for command in "drain", "remove":
-            subprocess.run([OPENEFS, "cluster", command, "--node", node, "--config", self.hosts[0].path("etc/control.yaml")],
-                           check=True, capture_output=True, timeout=LIMIT_SECONDS)
-        subprocess.run([*leave, "--removed"], check=True, capture_output=True)
+        node = int(re.search(r"node_id: (\d+)", self.read_configurations(host)["datanode-disk1.yaml"])[1])
+        another = [OPENEFS, "cluster", "drain", "--node", "1", "--config", host.path("etc/datanode-disk1.yaml")]
+        self.assertIn("may not", subprocess.run(another, capture_output=True, text=True, timeout=LIMIT_SECONDS).stderr)
+        left = subprocess.run([OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")], capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        self.assertEqual(left.returncode, 0, left.stderr)
+        self.assertEqual([each["status"] for each in self.hosts[0].status()["data_nodes"] if each["id"] == node], ["gone"])
         host.stop()
         self.assertEqual(self.read_configurations(host), {})
 
@@ -289,6 +339,9 @@ class JoinTest(Hosts):
         """It serves the encrypted file system without the root key, and cannot get at that key."""
         self.join(host, token, ZONES[1])
         self.assertEqual(sorted(self.read_configurations(host)), ["frontend.yaml"])
+        named = [subprocess.run(["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", each.path("etc/certificates/frontend/frontend.pem")],
+                                check=True, capture_output=True, text=True).stdout for each in (*self.hosts[:3], host)]
+        self.assertEqual(len({re.search(r"/frontend/(\d+)", text)[1] for text in named}), 4)
         self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
         subprocess.run([OPENEFS, "bench", "sequential-write", "--server", "%s:%d" % (host.address, NFS_PORT), "--seconds", "0.5",
                         "--warmup-seconds", "0", "--sessions", "1"], check=True, capture_output=True, timeout=LIMIT_SECONDS)

@@ -356,6 +356,27 @@ TEST_CASE("colder classes get wider codes as the nodes allow, and One Zone stays
   CHECK(absl::IsInvalidArgument(CodeOfPool(Cluster(3, 2), {.zone = "nowhere"}).status()));
 }
 
+TEST_CASE("a cluster that has grown can be widened, in as many tries as it takes") {
+  pb::ClusterMap map = Placed(Cluster(3, 1));
+  CHECK(FindWiderCodes(map).empty());
+  for (const pb::Code code : {pb::RS_3_3, pb::RS_5_4}) {
+    for (const char* az : {"az-0", "az-1", "az-2"}) Add(&map, az);
+    for (const size_t lacking : {size_t{kPlacementGroups}, size_t{kPlacementGroups / 2}}) {
+      REQUIRE(FindWiderCodes(map) == std::map<Pool, pb::Code>{{Pool(), code}});
+      const auto plan = PlanWiderGroups(map, Pool(), code).value();
+      REQUIRE(plan.size() == lacking);
+      for (size_t i = 0; i < kPlacementGroups / 2; ++i) *map.add_placement_groups() = plan[i];
+    }
+    CHECK(FindWiderCodes(map).empty());
+    CHECK(CodeOfPool(map, Pool()).value() == code);
+  }
+  std::set<uint32_t> ids;
+  for (const pb::PlacementGroup& group : map.placement_groups()) ids.insert(group.id());
+  CHECK(ids.size() == 3 * kPlacementGroups);
+  for (const char* az : {"az-0", "az-1", "az-2"}) Add(&map, az);
+  CHECK(FindWiderCodes(map).empty());  // twelve hosts would begin with 3+3, which takes more room
+}
+
 TEST_CASE("a new pool does not count on a node that was given up") {
   pb::ClusterMap map = Placed(Cluster(3, 3));
   Add(&map, "az-0");
