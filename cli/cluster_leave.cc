@@ -175,6 +175,10 @@ class Leave {
   absl::Status RemoveDataNodes() {
     if (absl::Status stopped = Stop(Role::kDataNode); !stopped.ok()) return stopped;
     if (options_.force) {
+      if (!UnitsAreMeant(options_.host) && !data_nodes_.empty()) {
+        std::fprintf(stderr,
+                     "stop the data nodes of this host now; this waits until they are down\n");
+      }
       const absl::Status down = WaitForPlaces(*cluster_.client, [this](const pb::ClusterMap& map) {
         return static_cast<uint32_t>(
             std::count_if(data_nodes_.begin(), data_nodes_.end(), [&](NodeId node) {

@@ -267,7 +267,7 @@ int CheckBlobData(const FsckOptions& options) {
                 static_cast<int>(kBlobOrphanMs / 3'600'000));
   }
   std::printf("%s\n", Verdict(*check).c_str());
-  if (check->lacking > 0) return kProblems;
+  if (check->lacking + check->vacant > 0) return kProblems;
   const bool heard_all = std::all_of(check->unheard.begin(), check->unheard.end(),
                                      [](const auto& node) { return node.second == 0; });
   return heard_all ? kClean : kNotChecked;

@@ -309,6 +309,7 @@ absl::StatusOr<std::optional<Stretch>> Comparison::Next(JobContext& context) {
     if (!page.end) end = std::min(end, BlobOf(page.entries.back()));
   }
   Stretch stretch = Compare(FindPlacementGroup(map, *group), *placed, pages, end);
+  stretch.placement_group = *group;
   const absl::Status checked = DropUnused(context, &stretch.lacking);
   if (!checked.ok()) return checked;
   RememberNext(pages, end);

@@ -26,6 +26,7 @@ struct Stretch {
     BlobId id;
     uint32_t missing_mask = 0;  // fragments that are not on their nodes, or damaged there
   };
+  uint16_t placement_group = 0;
   uint64_t blobs = 0;      // in use
   uint64_t fragments = 0;  // listed by nodes
   std::vector<Lacking> lacking;

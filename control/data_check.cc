@@ -62,6 +62,7 @@ class DataChecker {
     check_.fragments += stretch.fragments;
     for (const auto& [node, blobs] : stretch.unheard) check_.unheard[node] += blobs;
     for (const Stretch::Lacking& blob : stretch.lacking) CountLacking(stretch, blob);
+    CountVacant(stretch);
     const auto garbage = FindGarbage(context_, stretch.unknown);
     if (!garbage.ok()) return garbage.status();
     const uint64_t dead = CountFragments(*garbage);
@@ -86,6 +87,18 @@ class DataChecker {
       }
     }
     if (std::popcount(there) < code->k) ++check_.unreadable;
+  }
+
+  // The comparison asks nodes, so it misses nothing at a place that has none.
+  void CountVacant(const Stretch& stretch) {
+    const pb::PlacementGroup* group = FindPlacementGroup(check_.map, stretch.placement_group);
+    if (group == nullptr || std::ranges::count(group->node_ids(), NodeId{0}) == 0) return;
+    const uint64_t blobs = stretch.blobs - stretch.lacking.size();
+    check_.vacant += blobs;
+    const auto answers = [&](NodeId node) { return node != 0 && !stretch.unheard.contains(node); };
+    const datastore::CodeSpec* code = datastore::FindCode(group->code());
+    if (code != nullptr && std::ranges::count_if(group->node_ids(), answers) < code->k)
+      check_.unreadable += blobs;
   }
 
   metadata::MetadataClient& client_;
@@ -113,16 +126,19 @@ std::string Verdict(const DataCheck& check) {
   }
   const std::string silent_nodes =
       absl::StrCat(silent.size() == 1 ? "node " : "nodes ", absl::StrJoin(silent, ", "));
-  if (check.lacking == 0 && silent.empty()) {
+  const uint64_t lacking = check.lacking + check.vacant;
+  if (lacking == 0 && silent.empty()) {
     return check.blobs == 1 ? "the only blob has all its fragments"
                             : absl::StrCat("all ", Blobs(check.blobs), " have all their fragments");
   }
-  if (check.lacking == 0) {
+  if (lacking == 0) {
     return absl::StrCat("nothing is missing of ", Blobs(check.blobs), " on the nodes that answer; ",
                         silent_nodes, silent.size() == 1 ? " does not" : " do not");
   }
-  std::string text = absl::StrCat(WithCommas(check.lacking), " of ", Blobs(check.blobs),
-                                  " lack fragments, which are being rebuilt");
+  std::string text =
+      absl::StrCat(WithCommas(lacking), " of ", Blobs(check.blobs), " lack fragments",
+                   check.vacant == 0 ? ", which are being rebuilt"
+                                     : "; no data node holds some of their places");
   if (!silent.empty()) absl::StrAppend(&text, "; ", silent_nodes, " did not answer");
   if (check.unreadable > 0) {
     absl::StrAppend(&text, "; ", WithCommas(check.unreadable), " CANNOT BE READ NOW");

@@ -18,7 +18,8 @@ struct DataCheck {
   uint64_t blobs = 0;        // that files use
   uint64_t fragments = 0;    // that data nodes have
   uint64_t lacking = 0;      // blobs with missing or damaged fragments
-  uint64_t unreadable = 0;   // of those: too few fragments are left or can be reached
+  uint64_t vacant = 0;       // other blobs, of which no data node holds some place
+  uint64_t unreadable = 0;   // of both: too few fragments are left or can be reached
   uint64_t garbage = 0;      // fragments that nothing refers to, or left behind by a move
   uint64_t uncommitted = 0;  // fragments of writes that go on or failed: nobody can tell yet
   std::map<NodeId, uint64_t> missing;  // by node: fragments that it lacks

@@ -19,6 +19,9 @@ absl::Status Meaning(const absl::Status& failure) {
     case absl::StatusCode::kFailedPrecondition:
     case absl::StatusCode::kInvalidArgument:
       return failure;
+    case absl::StatusCode::kPermissionDenied:
+      // Another node may take a certificate that this one does not, but all have the same rights.
+      return calls::WasNotSent(failure) ? absl::UnknownError(failure.message()) : failure;
     case absl::StatusCode::kResourceExhausted:
       return absl::UnavailableError(failure.message());
     case absl::StatusCode::kUnavailable:

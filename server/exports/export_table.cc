@@ -217,7 +217,7 @@ void ExportTable::SetDataKey(const pb::EfsFileSystem& file_system, Export* expor
     return;
   }
   exported->data_status = absl::IsUnavailable(key.status()) ? NFS4ERR_DELAY : NFS4ERR_IO;
-  exported->data_reason = std::string(key.status().message());
+  exported->data_reason = file_system.id() + ": " + std::string(key.status().message());
 }
 
 void ExportTable::SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const {

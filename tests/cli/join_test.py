@@ -221,6 +221,12 @@ class JoinTest(Hosts):
         with nfs.Client(self.hosts[1].address, NFS_PORT) as client:  # its front-end has cached nothing
             for name, data in files.items():
                 self.assertTrue(client.read(name, len(data)) == data, name)
+        for node in "3", "6":  # nobody is left in their zone to take their places
+            wait_for(lambda: first.status()["data_nodes"][int(node) - 1]["status"] == "down", "a data node is missed")
+            run("cluster", "remove", "--node", node, "--lost")
+        checked = subprocess.run([OPENEFS, "fsck", "--data", "--config", first.path("etc/control.yaml")], capture_output=True, text=True)
+        self.assertEqual(checked.returncode, 1, checked.stdout)
+        self.assertIn("2 of 2 blobs lack fragments; no data node holds", checked.stdout)
 
     def test_leaving_stops_no_units_of_another_configuration(self):
         """The units of a host are those of /etc/openefs, which may be another cluster's."""
@@ -327,8 +333,11 @@ class JoinTest(Hosts):
         self.assertEqual([name for name in os.listdir(host.path("etc")) if "root" in name], [])
         self.check_it_renews_its_certificate(host)
         node = int(re.search(r"node_id: (\d+)", self.read_configurations(host)["datanode-disk1.yaml"])[1])
-        another = [OPENEFS, "cluster", "drain", "--node", "1", "--config", host.path("etc/datanode-disk1.yaml")]
-        self.assertIn("may not", subprocess.run(another, capture_output=True, text=True, timeout=LIMIT_SECONDS).stderr)
+        for command in ["drain", "--node", "1"], ["token", "list"]:
+            refused = subprocess.run([OPENEFS, "cluster", *command, "--config", host.path("etc/datanode-disk1.yaml")],
+                                     capture_output=True, text=True, timeout=LIMIT_SECONDS).stderr
+            self.assertIn("may not", refused)
+            self.assertNotIn("no leader", refused)
         left = subprocess.run([OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")], capture_output=True, text=True, timeout=LIMIT_SECONDS)
         self.assertEqual(left.returncode, 0, left.stderr)
         self.assertEqual([each["status"] for each in self.hosts[0].status()["data_nodes"] if each["id"] == node], ["gone"])
