@@ -134,7 +134,7 @@ class CertificatesTest(unittest.TestCase):
                     pass
 
     def test_a_data_node_s_certificate_administers_nothing(self):
-        for command in (("cluster", "token", "list"), ("access", "list")):
+        for command in (("cluster", "drain", "--node", "99"), ("access", "list")):
             self.assertRefused(self.host.run(*command, "--config", self.datanode), "may not run that")
         self.assertIn("common.calls.refused", self.host.log("metadata"))
 

@@ -217,7 +217,7 @@ TEST_CASE("a host with a token becomes what it asks for") {
   CHECK(cluster.Identify(host->roles[2].credential) ==
         tls::Identity{kCluster, "az-b", Role::kDataNode, 2});
   CHECK(cluster.Identify(host->roles[3].credential) ==
-        tls::Identity{kCluster, "az-b", Role::kFrontend, 0});
+        tls::Identity{kCluster, "az-b", Role::kFrontend, 2});  // 1 is the first host's
 
   // Another host gets other ids, and no root key where it needs none.
   const absl::StatusOr<Enrolled> other = Enrol(token, kDisk);
