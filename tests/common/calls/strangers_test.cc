@@ -103,14 +103,13 @@ int ConnectFrom(uint32_t host, int port) {
   return socket;
 }
 
-// ctest ends a test in which that never comes true.
-void AwaitRefused(const char* why, uint64_t count) {
-  const auto& refused = metrics::GetCounter("openefs_peer_refused_total", "", {{"why", why}});
-  while (refused.Value() < count) std::this_thread::sleep_for(std::chrono::milliseconds(5));
-}
-
 uint64_t Refused(const char* why) {
   return metrics::GetCounter("openefs_peer_refused_total", "", {{"why", why}}).Value();
+}
+
+// ctest ends a test in which that never comes true.
+void AwaitRefused(const char* why, uint64_t count) {
+  while (Refused(why) < count) std::this_thread::sleep_for(std::chrono::milliseconds(5));
 }
 
 }  // namespace
