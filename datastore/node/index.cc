@@ -373,7 +373,11 @@ absl::Status Index::Flush(bool wait) {
   rocksdb::FlushOptions options;
   options.wait = wait;
   options.allow_write_stall = true;
-  return Checked(database_->WriteWithRoom([&] { return database_->db->Flush(options); }));
+  const rocksdb::Status status =
+      database_->WriteWithRoom([&] { return database_->db->Flush(options); });
+  // RocksDB begins no flush while it is behind with earlier ones. That is a busy disk, not a bad
+  // one.
+  return !wait && status.IsTryAgain() ? absl::OkStatus() : Checked(status);
 }
 
 absl::StatusOr<Location> Index::Position() const {

@@ -121,7 +121,7 @@ class Index {
 
   absl::Status Apply(const IndexBatch& batch);
 
-  // Makes everything applied durable. `wait` false: begins to.
+  // Makes everything applied durable. `wait` false: begins to, unless earlier flushes are behind.
   absl::Status Flush(bool wait);
 
   absl::StatusOr<Location> Position() const;

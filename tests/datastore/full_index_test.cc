@@ -1,4 +1,4 @@
-// The disk has no free byte left for the fragment index.
+// The disk has no free byte left for the fragment index, or no time.
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "datastore/node/index.h"
 #include "tests/common/captured_log.h"
 #include "tests/datastore/node_driver.h"
 
@@ -25,12 +26,18 @@ class SmallDisk final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override {
+    if (name.ends_with(".sst")) busy_.wait(true);
     const rocksdb::IOStatus made = target()->NewWritableFile(name, options, file, debug);
     if (made.ok()) *file = std::make_unique<File>(std::move(*file), this);
     return made;
   }
 
   void SetFull(bool full) { full_ = full; }
+  // Tables wait meanwhile.
+  void SetBusy(bool busy) {
+    busy_ = busy;
+    busy_.notify_all();
+  }
 
  private:
   class File final : public rocksdb::FSWritableFileOwnerWrapper {
@@ -51,6 +58,7 @@ class SmallDisk final : public rocksdb::FileSystemWrapper {
   };
 
   std::atomic<bool> full_{false};
+  std::atomic<bool> busy_{false};
 };
 
 struct FullIndex {
@@ -78,6 +86,22 @@ struct FullIndex {
 };
 
 }  // namespace
+
+TEST_CASE("an index that is behind with its flushes has not failed") {
+  FullIndex slow;
+  DiskHealth health(slow.directory.path());
+  const auto index = Index::Open(slow.directory.path() + "/index", &health, slow.env.get()).value();
+  slow.disk->SetBusy(true);
+  for (uint64_t segment = 1; segment <= 2; ++segment) {  // RocksDB stops writes at two
+    IndexBatch batch;
+    batch.SetPosition({segment, 0});
+    CHECK(index->Apply(batch).ok());
+    CHECK(index->Flush(/*wait=*/false).ok());
+  }
+  CHECK(index->Flush(/*wait=*/false).ok());
+  slow.disk->SetBusy(false);
+  CHECK(index->Flush(/*wait=*/true).ok());
+}
 
 TEST_CASE("an index without room waits for it, and its node goes on then") {
   FullIndex full;
