@@ -31,7 +31,7 @@ using MakeSegment = std::function<void(int, pb::SegmentRequest*)>;
 class Bench {
  public:
   Bench(const std::string& directory, const RootKeyPtr& root_key) {
-    auto engine = OpenRocksKv(directory, root_key);
+    auto engine = OpenRocksKv(directory, StoreKeys{root_key, root_key});
     OPENEFS_CHECK(engine.ok());
     machine_ = std::make_unique<MetadataStateMachine>(kFirstNamespaceGroup,
                                                       MakeWriteBehindKv(*std::move(engine)),

@@ -119,7 +119,11 @@ inline constexpr uint32_t kRulesReturningFiles = 15;
 // No place begins to move to a data node that drains.
 inline constexpr uint32_t kRulesDrainsStayEmpty = 15;
 
+// No entry is applied in another way, but no metadata node goes back to a build that cannot open
+// what a node key seals (common/crypto/node_key.h).
+inline constexpr uint32_t kRulesNodeKeys = 16;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesUnchangedRuns;
+inline constexpr uint32_t kNewestRules = kRulesNodeKeys;
 
 }  // namespace openefs::metadata

@@ -1,6 +1,6 @@
 // Each file that is encrypted has a key of its own: random bytes that lie in the file's head,
-// sealed by the root key. So a file can be linked, copied and sent to whoever has the root key, and
-// no two files share a key stream. Within one file no offset may be written twice with other bytes.
+// sealed by the key of its node (node_key.h). So no two files share a key stream. Within one file
+// no offset may be written twice with other bytes.
 #pragma once
 
 #include <cstddef>
@@ -25,15 +25,16 @@ struct FileKey {
   FileCipher cipher;
 };
 
-// Of a new file. Without a root key the file is plain.
-FileKey MakeFileKey(const SealingKey* root_key, RandomSource* random = SystemRandom::Get());
+// Of a new file. Without a node key the file is plain.
+FileKey MakeFileKey(const SealingKey* node_key, RandomSource* random = SystemRandom::Get());
 
-// FAILED_PRECONDITION: there is no root key, or another one sealed the file's.
-absl::StatusOr<FileCipher> OpenFileKey(std::string_view sealed, const SealingKey* root_key);
+// FAILED_PRECONDITION: there is no key, or another one sealed the file's.
+absl::StatusOr<FileCipher> OpenFileKey(std::string_view sealed, const SealingKey* node_key);
 
-// Whether only a root key that was replaced opens it.
-bool NeedsOlderKey(std::string_view sealed, const SealingKey& root_key);
-// The same file's key, sealed by the root key that has taken the other one's place.
-absl::StatusOr<std::string> SealFileKeyAnew(std::string_view sealed, const SealingKey& root_key);
+// Whether only a key that was replaced opens it.
+bool NeedsOlderKey(std::string_view sealed, const SealingKey& node_key);
+// The same file's key, which `from` opens, sealed by `to`. Errors as OpenFileKey's.
+absl::StatusOr<std::string> SealFileKeyAnew(std::string_view sealed, const SealingKey& from,
+                                            const SealingKey& to);
 
 }  // namespace openefs

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -34,6 +35,8 @@ class SealingKey {
   // `bytes` that follow from this key and `purpose` alone, and tell nothing about either (HKDF, RFC
   // 5869): the same on every host that has the key.
   std::string Derive(std::string_view purpose, size_t bytes) const;
+  // The key `bytes`, which has taken the place of this one.
+  SealingKey ReplacedBy(std::string bytes) const { return SealingKey(std::move(bytes), keys_); }
   bool has_older() const { return keys_.size() > 1; }
   SealingKey Older() const;  // without the one that seals: the next one does. Only if there is one
   // Whether an older key alone opens it.

@@ -169,9 +169,12 @@ class Service final : public MetadataService {
                              {"cluster", absl::BytesToHexString(options_.cluster_id)}});
     if (!directory.ok()) return directory.status();
     directory_ = *std::move(directory);
-    const SealingKey* const key = options_.root_key.get();
-    if (absl::Status ours = CheckRootKey(directory_->path(), key); !ours.ok()) return ours;
     root_keys_ = std::make_unique<RootKeyUse>(directory_->path(), options_.root_key);
+    std::error_code unknown;
+    const bool is_new = !std::filesystem::exists(LogDirectory(), unknown) && !unknown;
+    absl::StatusOr<NodeKeyPtr> node_key = root_keys_->OpenNodeKey(is_new);
+    if (!node_key.ok()) return node_key.status();
+    keys_ = {*std::move(node_key), options_.root_key};
     workers_ = std::make_unique<WorkerPool>(options_.read_threads, kMaxJobsQueued);
     SetRocksCacheBytes(options_.cache_bytes / 2);
     replication::ReplicaNodeOptions node_options;
@@ -183,8 +186,10 @@ class Service final : public MetadataService {
     node_options.az = options_.az;
     node_options.on_fatal = options_.on_fatal;
     node_options.read_leases = options_.read_leases;
-    node_options.root_key = options_.root_key;
-    if (key != nullptr) node_options.root_key_proofs = [this] { return root_keys_->proofs(); };
+    node_options.node_key = keys_.node;
+    node_options.root_key = keys_.root;
+    if (keys_.root != nullptr)
+      node_options.root_key_proofs = [this] { return root_keys_->proofs(); };
     node_ = replication::MakeReplicaNode(std::move(node_options), transport_, clock_);
     if (absl::Status opened = AddGroups(); !opened.ok()) return opened;
     return root_keys_->Claim();  // before the log, which may be rebuilt
@@ -216,7 +221,7 @@ class Service final : public MetadataService {
 
   absl::StatusOr<GroupTable::Entry*> OpenGroup(GroupId id) {
     const std::string store = StoreOf(id);
-    absl::StatusOr<std::unique_ptr<KvEngine>> engine = OpenRocksKv(store, options_.root_key);
+    absl::StatusOr<std::unique_ptr<KvEngine>> engine = OpenRocksKv(store, keys_);
     if (!engine.ok()) return engine.status();
     auto group = std::make_unique<Group>(Group::Parts{.id = id,
                                                       .node = node_.get(),
@@ -235,9 +240,11 @@ class Service final : public MetadataService {
   // A placed group may move to any node, and all nodes know the rules of the system group.
   std::function<uint32_t()> FirstRulesOf(GroupId group) const {
     if (!IsPlacedGroup(group)) return nullptr;
-    return [this] {
-      return std::max(groups_.Find(kSystemGroup)->Machine().rules, kRulesPlacedGroups);
-    };
+    return [this] { return std::max(SystemRules(), kRulesPlacedGroups); };
+  }
+  uint32_t SystemRules() const {
+    const Group* const system = groups_.Find(kSystemGroup);
+    return system == nullptr ? 0 : system->Machine().rules;
   }
 
   // Asked while it serves: then there are all groups.
@@ -333,7 +340,7 @@ class Service final : public MetadataService {
       mu_.Unlock();
       WatchClock();
       CheckSpace();
-      root_keys_->Look(clock_->MonotonicMs());
+      root_keys_->Look(clock_->MonotonicMs(), SystemRules());
       PlaceGroups();
       TendGroups();
       mu_.Lock();
@@ -347,6 +354,7 @@ class Service final : public MetadataService {
   const Clock* const clock_;
   std::unique_ptr<StoreDirectory> directory_;
   std::unique_ptr<RootKeyUse> root_keys_;
+  StoreKeys keys_;
   std::unique_ptr<WorkerPool> workers_;
   GroupTable groups_;
   std::unique_ptr<replication::ReplicaNode> node_;  // goes first: it uses the groups' machines

@@ -33,11 +33,11 @@ absl::StatusOr<std::map<GroupId, std::string>> FindStores(const std::string& dat
   return stores;
 }
 
-absl::StatusOr<CheckReport> CheckOne(const std::string& store, const RootKeyPtr& root_key) {
+absl::StatusOr<CheckReport> CheckOne(const std::string& store, const NodeKeyPtr& node_key) {
   if (const absl::Status usable = CheckNotCondemned(store); !usable.ok()) {
     return absl::DataLossError(usable.message());
   }
-  const absl::StatusOr<std::unique_ptr<KvSnapshot>> snapshot = ReadRocksKv(store, root_key);
+  const absl::StatusOr<std::unique_ptr<KvSnapshot>> snapshot = ReadRocksKv(store, node_key);
   if (!snapshot.ok()) return snapshot.status();
   return CheckStore(**snapshot);
 }
@@ -52,9 +52,11 @@ absl::Status CheckStoppedNode(
       StoreDirectory::OpenForReading(data_dir, {{"role", "metadata"}});
   if (!directory.ok()) return directory.status();
   if (absl::Status ours = CheckRootKey(data_dir, root_key.get()); !ours.ok()) return ours;
+  const absl::StatusOr<NodeKeyPtr> node_key = LoadNodeKey(data_dir, root_key);
+  if (!node_key.ok()) return node_key.status();
   const auto stores = FindStores(data_dir);
   if (!stores.ok()) return stores.status();
-  for (const auto& [group, store] : *stores) each(group, CheckOne(store, root_key));
+  for (const auto& [group, store] : *stores) each(group, CheckOne(store, *node_key));
   return absl::OkStatus();
 }
 

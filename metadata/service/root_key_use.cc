@@ -7,6 +7,8 @@
 #include "common/crypto/file_key.h"
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
+#include "metadata/rules.h"
+#include "metadata/store/checkpoint_keys.h"
 #include "metadata/store/encrypted_files.h"
 #include "replication/log/log_format.h"
 
@@ -23,24 +25,25 @@ bool IsKeptForPeople(const std::string& name) {
 }
 
 // Files of RocksDB and those of the Raft log have their keys in different heads.
-bool NeedsOlderKey(const fs::path& path, const SealingKey& root_key) {
+bool Opens(const SealingKey& key, const fs::path& path) {
+  if (IsListSealedBy(path.string(), key)) return true;  // of a snapshot that is not installed yet
   std::string head(replication::kSegmentHeaderBytes, '\0');
   std::ifstream file(path, std::ios::binary);
   if (!file.read(head.data(), static_cast<std::streamsize>(head.size()))) return false;
-  if (openefs::NeedsOlderKey(SealedKeyIn(head), root_key)) return true;
   const auto segment = replication::DecodeSegmentHeader(head);
-  return segment && openefs::NeedsOlderKey(segment->sealed_key, root_key);
+  const std::string_view sealed = segment ? segment->sealed_key : SealedKeyIn(head);
+  return !sealed.empty() && OpenFileKey(sealed, &key).ok();
 }
 
 // Files that go meanwhile need nothing any more; where one could not look, something may.
-bool AnyNeedsOlderKey(const std::string& directory, const SealingKey& root_key) {
+bool OpensAny(const SealingKey& key, const std::string& directory) {
   std::error_code gone;
   fs::recursive_directory_iterator files(directory, gone);
   for (; !gone && files != fs::recursive_directory_iterator(); files.increment(gone)) {
     std::error_code unknown;
     if (IsKeptForPeople(files->path().filename().string())) {
       files.disable_recursion_pending();
-    } else if (files->is_regular_file(unknown) && NeedsOlderKey(files->path(), root_key)) {
+    } else if (files->is_regular_file(unknown) && Opens(key, files->path())) {
       return true;
     }
   }
@@ -48,6 +51,15 @@ bool AnyNeedsOlderKey(const std::string& directory, const SealingKey& root_key) 
 }
 
 }  // namespace
+
+absl::StatusOr<NodeKeyPtr> RootKeyUse::OpenNodeKey(bool is_new) {
+  if (absl::Status ours = CheckRootKey(directory_, root_key_.get()); !ours.ok()) return ours;
+  lacks_node_key_ = !is_new && !HasNodeKey(directory_);
+  if (root_key_ != nullptr && !lacks_node_key_) {
+    if (absl::Status made = MakeNodeKey(directory_, *root_key_); !made.ok()) return made;
+  }
+  return LoadNodeKey(directory_, root_key_);
+}
 
 absl::Status RootKeyUse::Claim() {
   if (absl::Status ours = ClaimForRootKey(directory_, root_key_.get()); !ours.ok()) return ours;
@@ -58,10 +70,26 @@ absl::Status RootKeyUse::Claim() {
   return absl::OkStatus();
 }
 
-void RootKeyUse::Look(int64_t now_ms) {
-  if (root_key_ == nullptr || !root_key_->has_older() || now_ms < next_look_ms_) return;
+void RootKeyUse::Look(int64_t now_ms, uint32_t rules) {
+  if (root_key_ == nullptr || now_ms < next_look_ms_) return;
   next_look_ms_ = now_ms + kLookMs;
-  const bool older = AnyNeedsOlderKey(directory_, *root_key_);
+  if (rules >= kRulesNodeKeys && lacks_node_key_) MakeFirstNodeKey();
+  if (root_key_->has_older()) LookForOlderKey();
+}
+
+void RootKeyUse::MakeFirstNodeKey() {
+  const absl::Status made = MakeNodeKey(directory_, *root_key_);
+  lacks_node_key_ = !made.ok();
+  Log(made.ok() ? LogLevel::kInfo : LogLevel::kWarning,
+      made.ok() ? "metadata.node_key_made" : "metadata.node_key_not_made",
+      {{"directory", directory_}, {"status", made.ToString()}});
+}
+
+void RootKeyUse::LookForOlderKey() {
+  const auto older_root_key = std::make_shared<const SealingKey>(root_key_->Older());
+  absl::StatusOr<NodeKeyPtr> older_key = LoadNodeKey(directory_, older_root_key);
+  if (absl::IsFailedPrecondition(older_key.status())) older_key = older_root_key;  // it sealed none
+  const bool older = !older_key.ok() || OpensAny(**older_key, directory_);
   if (older == (CountProofs(proofs()) > 1)) return;
   const absl::StatusOr<std::string> written = WriteRootKeyProofs(directory_, *root_key_, older);
   if (!written.ok()) {

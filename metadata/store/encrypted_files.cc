@@ -5,7 +5,6 @@
 #include <rocksdb/file_system.h>
 
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -67,8 +66,8 @@ FileOptions Buffered(FileOptions options) {
 // do without where it would like to.
 class EncryptedFiles final : public rocksdb::FileSystemWrapper {
  public:
-  explicit EncryptedFiles(RootKeyPtr root_key)
-      : FileSystemWrapper(rocksdb::FileSystem::Default()), root_key_(std::move(root_key)) {}
+  explicit EncryptedFiles(NodeKeyPtr node_key)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()), node_key_(std::move(node_key)) {}
 
   const char* Name() const override { return "EncryptedFiles"; }
 
@@ -116,7 +115,7 @@ class EncryptedFiles final : public rocksdb::FileSystemWrapper {
   // Null: the file is plain.
   IOStatus ReadCipher(const std::string& name, FileCipher* cipher, IODebugContext* debug);
 
-  const RootKeyPtr root_key_;
+  const NodeKeyPtr node_key_;
 };
 
 IOStatus EncryptedFiles::ReadCipher(const std::string& name, FileCipher* cipher,
@@ -130,7 +129,7 @@ IOStatus EncryptedFiles::ReadCipher(const std::string& name, FileCipher* cipher,
   status = file->Read(buffer.size(), options.io_options, &head, buffer.data(), debug);
   if (!status.ok()) return status;
   absl::StatusOr<FileCipher> opened =
-      OpenFileKey(SealedKeyIn({head.data(), head.size()}), root_key_.get());
+      OpenFileKey(SealedKeyIn({head.data(), head.size()}), node_key_.get());
   // The directory is this key's: see CheckDatabaseKey.
   if (!opened.ok()) return IOStatus::Corruption(name, std::string(opened.status().message()));
   *cipher = *std::move(opened);
@@ -173,7 +172,7 @@ IOStatus EncryptedFiles::NewWritableFile(const std::string& name, const FileOpti
   std::unique_ptr<rocksdb::FSWritableFile> file;
   IOStatus status = target()->NewWritableFile(name, Buffered(options), &file, debug);
   if (!status.ok()) return status;
-  FileKey key = MakeFileKey(root_key_.get());
+  FileKey key = MakeFileKey(node_key_.get());
   std::string head(kMark);
   head += key.sealed;
   head.resize(kHeadBytes);
@@ -196,16 +195,16 @@ IOStatus EncryptedFiles::GetFileSize(const std::string& name, const IOOptions& o
 
 }  // namespace
 
-std::unique_ptr<rocksdb::Env> MakeEncryptedEnv(RootKeyPtr root_key) {
-  return rocksdb::NewCompositeEnv(std::make_shared<EncryptedFiles>(std::move(root_key)));
+std::unique_ptr<rocksdb::Env> MakeEncryptedEnv(NodeKeyPtr node_key) {
+  return rocksdb::NewCompositeEnv(std::make_shared<EncryptedFiles>(std::move(node_key)));
 }
 
 // RocksDB writes CURRENT anew each time a database is opened.
-absl::Status CheckDatabaseKey(const std::string& directory, const SealingKey* root_key) {
+absl::Status CheckDatabaseKey(const std::string& directory, const SealingKey* node_key) {
   const absl::StatusOr<std::string> current = ReadSmallFile(directory + "/CURRENT");
   if (absl::IsNotFound(current.status())) return absl::OkStatus();
   if (!current.ok()) return current.status();
-  const absl::Status opened = OpenFileKey(SealedKeyIn(*current), root_key).status();
+  const absl::Status opened = OpenFileKey(SealedKeyIn(*current), node_key).status();
   if (opened.ok()) return opened;
   return absl::FailedPreconditionError(
       absl::StrCat("metadata store: ", directory, ": ", opened.message()));
@@ -215,15 +214,30 @@ std::string_view SealedKeyIn(std::string_view head) {
   return head.starts_with(kMark) ? head.substr(kMark.size(), kSealedFileKeyBytes) : "";
 }
 
-bool IsOutdatedFile(const std::string& path, const SealingKey& root_key) {
+absl::StatusOr<std::string> ReadSealedKey(const std::string& path) {
+  const auto file = PosixFileSystem()->OpenExisting(path);
+  if (!file.ok()) return file.status();
   std::string head(kKeyEnd, '\0');
-  std::ifstream file(path, std::ios::binary);
-  if (!file.read(head.data(), static_cast<std::streamsize>(head.size()))) return false;
-  const std::string_view sealed = SealedKeyIn(head);
-  return sealed.empty() || NeedsOlderKey(sealed, root_key);
+  const absl::StatusOr<size_t> got = (*file)->ReadAt(0, head.data(), head.size());
+  if (!got.ok()) return got.status();
+  return std::string(SealedKeyIn({head.data(), *got}));
 }
 
-void RemoveOutdatedFiles(const std::string& directory, const SealingKey& root_key) {
+absl::Status WriteSealedKey(const std::string& path, std::string sealed) {
+  const auto file = PosixFileSystem()->OpenExisting(path);
+  if (!file.ok()) return file.status();
+  const absl::Status written = (*file)->WriteAt(kMark.size(), {{sealed.data(), sealed.size()}});
+  return written.ok() ? (*file)->Sync() : written;
+}
+
+bool IsOutdatedFile(const std::string& path, const SealingKey& node_key) {
+  std::error_code unknown;
+  const absl::StatusOr<std::string> sealed = ReadSealedKey(path);
+  if (!sealed.ok() || std::filesystem::file_size(path, unknown) < kKeyEnd || unknown) return false;
+  return sealed->empty() || NeedsOlderKey(*sealed, node_key);
+}
+
+void RemoveOutdatedFiles(const std::string& directory, const SealingKey& node_key) {
   std::error_code tried_again_later;
   std::filesystem::directory_iterator files(directory, tried_again_later);
   std::vector<std::filesystem::path> outdated;
@@ -233,7 +247,7 @@ void RemoveOutdatedFiles(const std::string& directory, const SealingKey& root_ke
     const bool empty_log =
         path.extension() == ".log" && files->file_size(tried_again_later) == kHeadBytes;
     const bool unneeded = empty_log || path.filename() == "IDENTITY";
-    if (unneeded && IsOutdatedFile(path.string(), root_key)) outdated.push_back(path);
+    if (unneeded && IsOutdatedFile(path.string(), node_key)) outdated.push_back(path);
   }
   for (const auto& path : outdated) std::filesystem::remove(path, tried_again_later);
 }

@@ -13,22 +13,22 @@ namespace openefs::metadata {
 namespace {
 
 // Files that go meanwhile are plain no more.
-bool AnyPlain(const std::string& directory, const SealingKey& root_key) {
+bool AnyPlain(const std::string& directory, const SealingKey& node_key) {
   std::error_code gone;
   std::filesystem::directory_iterator files(directory, gone);
   for (; !gone && files != std::filesystem::directory_iterator(); files.increment(gone)) {
     const std::string kind = files->path().extension().string();
     const bool table = kind == ".sst" || kind == ".blob";
-    if (table && IsOutdatedFile(files->path().string(), root_key)) return true;
+    if (table && IsOutdatedFile(files->path().string(), node_key)) return true;
   }
   return false;
 }
 
 }  // namespace
 
-PlainTables::PlainTables(rocksdb::DB* db, std::string directory, const SealingKey& root_key)
+PlainTables::PlainTables(rocksdb::DB* db, std::string directory, const SealingKey& node_key)
     : db_(db), directory_(std::move(directory)) {
-  if (AnyPlain(directory_, root_key)) thread_ = std::thread([this] { Rewrite(); });
+  if (AnyPlain(directory_, node_key)) thread_ = std::thread([this] { Rewrite(); });
 }
 
 PlainTables::~PlainTables() {

@@ -1,4 +1,4 @@
-// What a store has left from before it had a root key, or had this one. RocksDB rewrites a table
+// What a store has left from before it had a node key, or had this one. RocksDB rewrites a table
 // only when others are merged with it, which may be never.
 #pragma once
 
@@ -16,10 +16,10 @@ namespace openefs::metadata {
 
 class PlainTables {
  public:
-  // Where any table or blob file in `directory` is plain, or needs an older root key, all are
+  // Where any table or blob file in `directory` is plain, or needs an older key, all are
   // written anew, in the background. That takes the disk's time once, and room for a few of them.
   // `db` outlives this.
-  PlainTables(rocksdb::DB* db, std::string directory, const SealingKey& root_key);
+  PlainTables(rocksdb::DB* db, std::string directory, const SealingKey& node_key);
   ~PlainTables();  // ends it; the next start begins again
 
   PlainTables(const PlainTables&) = delete;

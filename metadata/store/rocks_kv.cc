@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "common/files.h"
 #include "common/mutex.h"
+#include "metadata/store/checkpoint_keys.h"
 #include "metadata/store/rocks_store.h"
 
 namespace openefs::metadata {
@@ -80,14 +81,14 @@ absl::Status RemoveOtherStores(const std::string& directory, uint64_t current) {
 
 class RocksKv final : public KvEngine {
  public:
-  RocksKv(std::string directory, uint64_t number, std::shared_ptr<RocksStore> store,
-          RootKeyPtr root_key, InstallFaultHook fault)
+  RocksKv(std::string directory, uint64_t number, std::shared_ptr<RocksStore> store, StoreKeys keys,
+          InstallFaultHook fault)
       : directory_(std::move(directory)),
-        root_key_(std::move(root_key)),
+        keys_(std::move(keys)),
         fault_(std::move(fault)),
         number_(number),
         store_(std::move(store)) {
-    if (root_key_ != nullptr) Store()->EncryptPlainTables(*root_key_);
+    if (keys_.node != nullptr) Store()->EncryptPlainTables(*keys_.node);
   }
 
   // The later ones count where a key is there twice.
@@ -105,7 +106,9 @@ class RocksKv final : public KvEngine {
   std::unique_ptr<KvSnapshot> WriterView() override { return Store()->WriterView(); }
   absl::Status Flush() override { return Store()->Flush(); }
   absl::Status Checkpoint(const std::string& directory) override {
-    return Store()->Checkpoint(directory);
+    const absl::Status made = Store()->Checkpoint(directory);
+    if (!made.ok() || keys_.node == keys_.root) return made;
+    return ExportFileKeys(directory, *keys_.node, *keys_.root);
   }
   absl::Status Install(const std::string& directory) override;
   absl::Status Clear() override;
@@ -123,7 +126,7 @@ class RocksKv final : public KvEngine {
 
   // Constant.
   const std::string directory_;
-  const RootKeyPtr root_key_;
+  const StoreKeys keys_;
   const InstallFaultHook fault_;
 
   // The writer's thread only.
@@ -144,7 +147,7 @@ absl::Status RocksKv::Clear() {
   std::error_code error;
   fs::remove_all(to, error);  // of an attempt that failed
   if (error) return IoError("remove", to, error);
-  auto opened = RocksStore::Open(to, root_key_);
+  auto opened = RocksStore::Open(to, keys_.node);
   if (!opened.ok()) return opened.status();
   return SwitchTo(*std::move(opened));
 }
@@ -155,7 +158,7 @@ absl::Status RocksKv::SwitchTo(std::shared_ptr<RocksStore> next) {
   if (auto status = WriteCurrent(directory_, number_ + 1); !status.ok()) return status;
   if (auto status = Reached(InstallStep::kCurrent); !status.ok()) return status;
   ++number_;
-  if (root_key_ != nullptr) next->EncryptPlainTables(*root_key_);
+  if (keys_.node != nullptr) next->EncryptPlainTables(*keys_.node);
   std::shared_ptr<RocksStore> old;
   {
     MutexLock lock(mu_);
@@ -171,8 +174,11 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksKv::OpenCopy(const std::string&
   fs::remove_all(to, error);  // of an attempt that failed
   if (error) return IoError("remove", to, error);
   if (auto status = Reached(InstallStep::kBegun); !status.ok()) return status;
-  // Tables and blob files never change; what RocksDB may write to is copied.
-  const auto may_share = [](std::string_view name) {
+  // Tables and blob files never change but for the keys in their heads, which another store may
+  // need as they are. What RocksDB may write to is copied.
+  const auto may_share = [&from, heads_change = HasExportedKeys(from)](std::string_view name) {
+    std::error_code unknown;
+    if (heads_change && fs::hard_link_count(fs::path(from) / name, unknown) != 1) return false;
     return name.ends_with(".sst") || name.ends_with(".blob");
   };
   if (auto status = CloneDirectory(from, to, may_share); !status.ok()) return status;
@@ -180,7 +186,8 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksKv::OpenCopy(const std::string&
   if (!fs::exists(absl::StrCat(to, "/CURRENT"), error)) {
     return absl::DataLossError(absl::StrCat("metadata store: ", from, " is not a checkpoint"));
   }
-  auto store = RocksStore::Open(to, root_key_);
+  if (auto status = ImportFileKeys(to, keys_.node.get()); !status.ok()) return status;
+  auto store = RocksStore::Open(to, keys_.node);
   if (absl::IsFailedPrecondition(store.status())) return store;  // sound, with another root key
   // What another replica's disk has damaged must not take the place of what is good here.
   if (!store.ok()) return absl::DataLossError(store.status().message());
@@ -192,11 +199,11 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksKv::OpenCopy(const std::string&
 
 absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory,
                                                       InstallFaultHook fault) {
-  return OpenRocksKv(directory, RootKeyPtr(), std::move(fault));
+  return OpenRocksKv(directory, StoreKeys(), std::move(fault));
 }
 
-absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory,
-                                                      RootKeyPtr root_key, InstallFaultHook fault) {
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory, StoreKeys keys,
+                                                      InstallFaultHook fault) {
   std::error_code error;
   const bool created = fs::create_directories(directory, error);
   if (error) return IoError("create", directory, error);
@@ -206,12 +213,12 @@ absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directo
   }
   const auto current = ChooseStore(directory);
   if (!current.ok()) return current.status();
-  auto store = RocksStore::Open(absl::StrCat(directory, "/", StoreName(*current)), root_key);
+  auto store = RocksStore::Open(absl::StrCat(directory, "/", StoreName(*current)), keys.node);
   if (!store.ok()) return store.status();
   // Before the others go: who wrote `current` may have been killed before that was durable.
   if (auto status = WriteCurrent(directory, *current); !status.ok()) return status;
   if (auto status = RemoveOtherStores(directory, *current); !status.ok()) return status;
-  return std::make_unique<RocksKv>(directory, *current, *std::move(store), std::move(root_key),
+  return std::make_unique<RocksKv>(directory, *current, *std::move(store), std::move(keys),
                                    std::move(fault));
 }
 
@@ -220,14 +227,14 @@ absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& direc
 }
 
 absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& directory,
-                                                        const RootKeyPtr& root_key) {
+                                                        const NodeKeyPtr& node_key) {
   const auto current = ReadCurrent(directory);
   if (!current.ok()) return current.status();
   if (*current == 0) {
     return absl::NotFoundError(absl::StrCat(directory, " holds no metadata store"));
   }
   auto store =
-      RocksStore::OpenForReading(absl::StrCat(directory, "/", StoreName(*current)), root_key);
+      RocksStore::OpenForReading(absl::StrCat(directory, "/", StoreName(*current)), node_key);
   if (!store.ok()) return store.status();
   return (*store)->Snapshot();
 }

@@ -1,22 +1,27 @@
-// The engine over RocksDB with files that a root key encrypts; kv.h has it without.
+// The engine over RocksDB with files that a node key encrypts; kv.h has it without.
 #pragma once
 
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/crypto/root_key.h"
+#include "common/crypto/node_key.h"
 #include "metadata/store/kv.h"
 
 namespace openefs::metadata {
 
+struct StoreKeys {
+  NodeKeyPtr node;
+  RootKeyPtr
+      root;  // for checkpoints (checkpoint_keys.h); `node` itself where a node has no key yet
+};
+
 // As OpenRocksKv and ReadRocksKv of kv.h. FAILED_PRECONDITION: the database was written with
-// another root key, or with one where this is null; it stays as it is. One that was plain becomes
+// another key, or with one where this is null; it stays as it is. One that was plain becomes
 // encrypted as its tables are written anew.
-absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory,
-                                                      RootKeyPtr root_key,
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory, StoreKeys keys,
                                                       InstallFaultHook fault = nullptr);
 absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& directory,
-                                                        const RootKeyPtr& root_key);
+                                                        const NodeKeyPtr& node_key);
 
 }  // namespace openefs::metadata

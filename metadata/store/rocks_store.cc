@@ -300,8 +300,8 @@ std::shared_ptr<rocksdb::Cache> SharedBlockCache() {
 }
 
 // Null where files are plain: RocksDB has an environment of its own for them.
-std::unique_ptr<rocksdb::Env> MakeEnv(const RootKeyPtr& root_key) {
-  return root_key == nullptr ? nullptr : MakeEncryptedEnv(root_key);
+std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key) {
+  return node_key == nullptr ? nullptr : MakeEncryptedEnv(node_key);
 }
 
 rocksdb::Options MakeOptions(rocksdb::Env* env) {
@@ -370,11 +370,11 @@ void CompactDeletedRows(bool soon) { compact_deleted_rows = soon; }
 void SetRocksCacheBytes(uint64_t bytes) { SharedBlockCache()->SetCapacity(bytes); }
 
 absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& directory,
-                                                             const RootKeyPtr& root_key) {
-  const absl::Status ours = CheckDatabaseKey(directory, root_key.get());
+                                                             const NodeKeyPtr& node_key) {
+  const absl::Status ours = CheckDatabaseKey(directory, node_key.get());
   if (!ours.ok()) return ours;
-  if (root_key != nullptr) RemoveOutdatedFiles(directory, *root_key);
-  std::unique_ptr<rocksdb::Env> env = MakeEnv(root_key);
+  if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
+  std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
   rocksdb::DB* raw = nullptr;
   rocksdb::Status status = rocksdb::DB::Open(MakeOptions(env.get()), directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
@@ -382,15 +382,15 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& 
   return std::shared_ptr<RocksStore>(new RocksStore(directory, std::move(env), std::move(db)));
 }
 
-void RocksStore::EncryptPlainTables(const SealingKey& root_key) {
-  plain_ = std::make_unique<PlainTables>(db_.get(), directory_, root_key);
+void RocksStore::EncryptPlainTables(const SealingKey& node_key) {
+  plain_ = std::make_unique<PlainTables>(db_.get(), directory_, node_key);
 }
 
 absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::OpenForReading(const std::string& directory,
-                                                                       const RootKeyPtr& root_key) {
-  const absl::Status ours = CheckDatabaseKey(directory, root_key.get());
+                                                                       const NodeKeyPtr& node_key) {
+  const absl::Status ours = CheckDatabaseKey(directory, node_key.get());
   if (!ours.ok()) return ours;
-  std::unique_ptr<rocksdb::Env> env = MakeEnv(root_key);
+  std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
   rocksdb::Options options = MakeOptions(env.get());
   options.create_if_missing = false;
   options.listeners.clear();

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "common/crypto/root_key.h"
+#include "common/crypto/node_key.h"
 #include "metadata/store/kv.h"
 
 namespace rocksdb {
@@ -26,14 +26,14 @@ void CompactDeletedRows(bool soon);
 
 class RocksStore : public std::enable_shared_from_this<RocksStore> {
  public:
-  // Opens or creates `directory`. New files are encrypted, unless `root_key` is null.
+  // Opens or creates `directory`. New files are encrypted, unless `node_key` is null.
   // FAILED_PRECONDITION, also of the next one: see CheckDatabaseKey.
   static absl::StatusOr<std::shared_ptr<RocksStore>> Open(const std::string& directory,
-                                                          const RootKeyPtr& root_key);
+                                                          const NodeKeyPtr& node_key);
   // Opens what is there, writes nothing into it, and reads all of it once to verify every checksum.
   // DATA_LOSS: one does not fit, or it is not a database.
   static absl::StatusOr<std::shared_ptr<RocksStore>> OpenForReading(const std::string& directory,
-                                                                    const RootKeyPtr& root_key);
+                                                                    const NodeKeyPtr& node_key);
   ~RocksStore();  // closes; then removes the directory, if Abandon was called
 
   absl::Status Write(const OrderedChanges& changes);
@@ -48,9 +48,9 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   // Reads all tables and compares their checksums. DATA_LOSS: one is damaged.
   absl::Status Verify();
 
-  // Begins to write anew what is left from before there was this root key (plain_tables.h). Once,
+  // Begins to write anew what is left from before there was this node key (plain_tables.h). Once,
   // for a store that is known to be sound.
-  void EncryptPlainTables(const SealingKey& root_key);
+  void EncryptPlainTables(const SealingKey& node_key);
 
   // Nobody will open this directory again. Removing it can wait for the next start, so it may fail.
   void Abandon() { abandoned_ = true; }

@@ -163,7 +163,7 @@ absl::Status LogStore::BeginSegment() {
   header.number = active_ == nullptr ? 1 : active_->header().number + 1;
   header.salt = SystemRandom::Get()->Next64();
   header.first_frame = next_frame_;
-  FileKey key = MakeFileKey(options_.root_key.get(), options_.random);
+  FileKey key = MakeFileKey(options_.node_key.get(), options_.random);
   header.sealed_key = key.sealed;
   auto segment = Segment::Create(options_.files, directory_->path(), header, std::move(key.cipher),
                                  options_.zero_ahead_bytes);

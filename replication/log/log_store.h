@@ -22,7 +22,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "common/crypto/root_key.h"
+#include "common/crypto/node_key.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "common/random.h"
@@ -41,7 +41,7 @@ struct LogStoreOptions {
   uint64_t segment_bytes = uint64_t{64} << 20;
   size_t zero_ahead_bytes = kZeroAheadBytes;
   FileSystem* files = PosixFileSystem();       // of the segments
-  RootKeyPtr root_key;                         // encrypts new segments; null: they are plain
+  NodeKeyPtr node_key;                         // encrypts new segments; null: they are plain
   RandomSource* random = SystemRandom::Get();  // for their keys
   // Called when the log turns out to be damaged before acknowledged data, while it is locked. OK:
   // its files are set aside (as `damaged-<n>` in the directory) and an empty log takes their place.

@@ -38,12 +38,12 @@ bool LaterFrameExists(std::string_view bytes, size_t offset, uint64_t sequence, 
 
 std::string CopyOf(const std::string& segment) { return segment + ".new"; }
 
-// After a change of the root key: the segment keeps its key, so its bytes stay, but for the seal in
+// After a change of the node key: the segment keeps its key, so its bytes stay, but for the seal in
 // its header. They are copied, as a header that is torn while it is changed would cost the log.
 absl::Status SealAnew(FileSystem* files, const std::string& path, const std::string& bytes,
-                      const SealingKey& root_key, SegmentHeader header) {
+                      const SealingKey& node_key, SegmentHeader header) {
   const std::string copy = CopyOf(path);
-  auto sealed = SealFileKeyAnew(header.sealed_key, root_key);
+  auto sealed = SealFileKeyAnew(header.sealed_key, node_key, node_key);
   if (!sealed.ok()) return sealed.status();
   header.sealed_key = *std::move(sealed);
   std::string changed = EncodeSegmentHeader(header) + bytes.substr(kSegmentHeaderBytes);
@@ -119,13 +119,13 @@ absl::Status LogStore::ReplaySegment(uint64_t number, bool is_last) {
   const bool fits =
       header->number == number && (active_ == nullptr || header->first_frame == next_frame_);
   if (!fits) return Damaged(absl::StrCat("raft log: frames are missing before ", path));
-  auto cipher = OpenFileKey(header->sealed_key, options_.root_key.get());
+  auto cipher = OpenFileKey(header->sealed_key, options_.node_key.get());
   if (!cipher.ok()) {  // no damage: the log waits for its key
     return absl::FailedPreconditionError(
         absl::StrCat("raft log ", path, ": ", cipher.status().message()));
   }
-  if (options_.root_key != nullptr && NeedsOlderKey(header->sealed_key, *options_.root_key)) {
-    const auto sealed = SealAnew(options_.files, path, *bytes, *options_.root_key, *header);
+  if (options_.node_key != nullptr && NeedsOlderKey(header->sealed_key, *options_.node_key)) {
+    const auto sealed = SealAnew(options_.files, path, *bytes, *options_.node_key, *header);
     if (!sealed.ok()) {  // the older key still opens it; the next start tries again
       Log(LogLevel::kWarning, "raft.log_needs_old_root_key",
           {{"segment", path}, {"error", sealed.ToString()}});

@@ -63,7 +63,7 @@ absl::StatusOr<raft::DurableState> NodeGroups::Load(GroupId id, VolatileFile& me
 absl::Status NodeGroups::Open(GroupId id) {
   const auto memory = std::make_shared<VolatileFile>(
       options_.log_files, absl::StrCat(options_.directory, "/volatile-", id), id,
-      options_.root_key);
+      options_.node_key);
   auto durable = Load(id, *memory);
   if (!durable.ok()) return durable.status();
   raft::RaftOptions raft;

@@ -52,8 +52,8 @@ class Peers final : public BatchSink {
     std::vector<NodeId> first_voters;  // as configured: only for the first formation
     std::string address;               // own, as others reach it
     std::string az;
-    // Encrypts what this node writes; null: it is plain. The proofs are of all root keys that its
-    // files need (common/crypto/root_key_proof.h).
+    // Seals the key of this node; null: its files are plain. The proofs are of all root keys that
+    // its files need (common/crypto/root_key_proof.h).
     RootKeyPtr root_key;
     std::function<std::string()> root_key_proofs;
     int64_t hello_ms = 100;    // between attempts at a peer that does not answer

@@ -60,7 +60,7 @@ absl::Status RaftNode::OpenLog() {
   log.cluster_id = options_.cluster_id;
   log.segment_bytes = options_.segment_bytes;
   log.files = options_.log_files;
-  log.root_key = options_.root_key;
+  log.node_key = options_.node_key;
   log.on_damage = [this](const absl::Status& damage) {
     auto identity = Identity::Open(options_.directory, options_.node_id, SystemRandom::Get());
     if (!identity.ok()) return identity.status();
@@ -235,21 +235,8 @@ bool RaftNode::MayReadAtOnce(GroupId group) const {
 }
 
 void RaftNode::SendDigests(GroupId group, const std::vector<StateDigest>& digests) {
-  pb::RaftMessage message;
-  message.set_type(pb::RaftMessage::STATE_DIGEST);
-  message.set_group(group);
-  message.set_from(options_.node_id);
-  for (const StateDigest& digest : digests) {
-    pb::StateDigest* added = message.add_state_digests();
-    added->set_index(digest.index);
-    added->set_hash(digest.hash);
-  }
   Outbox outbox(peers_.get());
-  for (const NodeId member : Status(group).configuration.Members()) {
-    message.set_to(member);
-    if (member != options_.node_id) outbox.Add(message);
-  }
-  outbox.Send();
+  SendDigestsTo(Status(group).configuration.Members(), options_.node_id, group, digests, &outbox);
 }
 
 void RaftNode::Fail(GroupId group, absl::Status why) {
@@ -313,25 +300,8 @@ void RaftNode::Tick() {
 }
 
 void RaftNode::EndTurn() {
-  const std::vector<Group*>& touched = groups_->touched();
-  if (!touched.empty()) quiet_->OnChange();
-  LoopOutput out;
-  out.outbox = outbox_.get();
-  out.full = room_.full();
-  for (Group* group : touched) {
-    group->Process(out);
-    room_.Judge(*group, *peers_);
-  }
-  snapshots_->Serve();
-  if (!out.configurations.empty()) {
-    // Who belongs to groups that are rebuilt is not known here.
-    GiveUpIf(members_->Note(out.configurations, rebuilds_->KnowsPeers()));
-  }
-  // Before anybody hears what may end the lease.
-  for (const Group* group : touched) PublishLease(group->id(), group->ReadableUntilUs());
-  writer_->Submit(std::move(out.writes));
-  outbox_->Send();
-  for (ReadEntries& read : out.reads) reader_->Submit(std::move(read));
+  if (!touched().empty()) quiet_->OnChange();
+  ProcessGroups(outbox_.get(), room_.full());
   PublishStatuses();
   groups_->EndTurn();
   for (const GroupId id : rebuilds_->TakeEmptied()) {
@@ -339,18 +309,15 @@ void RaftNode::EndTurn() {
   }
 }
 
-template <typename Request>
-void RaftNode::HandOn(std::vector<Request>& requests) {
-  for (Request& request : requests) {
-    if (Group* group = groups_->Touch(request.group)) {
-      group->Add(std::move(request));
-    } else {
-      request.Drop("no such group here");
-    }
-  }
+void RaftNode::OnProcessed(const LoopOutput& out) {
+  for (Group* group : touched()) room_.Judge(*group, *peers_);
+  snapshots_->Serve();
+  if (out.configurations.empty()) return;
+  // Who belongs to groups that are rebuilt is not known here.
+  GiveUpIf(members_->Note(out.configurations, rebuilds_->KnowsPeers()));
 }
 
-void RaftNode::Dispatch(LoopInput& in) {
+void RaftNode::OnLocalNews(LoopInput& in) {
   if (!in.log_failure.ok()) {
     for (const auto& [id, group] : groups_->all()) groups_->Touch(id)->Fail(in.log_failure);
   }
@@ -358,22 +325,9 @@ void RaftNode::Dispatch(LoopInput& in) {
   // Before resets: a group whose mark they end is opened at the end of this turn.
   for (const GroupPlacement& placement : in.placements) OnPlacement(placement);
   for (const GroupReset& reset : in.resets) rebuilds_->OnReset(reset);
-  for (const PersistedWrite& write : in.persisted) {
-    groups_->Touch(write.group)->OnPersisted(write.write_id);
-  }
-  for (ReadEntries& read : in.reads) groups_->Touch(read.group)->OnEntriesRead(std::move(read));
-  for (const FlushedIndex& flushed : in.flushed) {
-    groups_->Touch(flushed.group)->OnFlushed(flushed.index);
-  }
-  DispatchPeers(in);
-  for (const SnapshotNews& news : in.snapshot_news) snapshots_->OnNews(news);
-  HandOn(in.proposals);
-  HandOn(in.barriers);
-  HandOn(in.volatiles);
-  for (MemberRequest& request : in.members) OnMemberRequest(std::move(request));
 }
 
-void RaftNode::DispatchPeers(LoopInput& in) {
+void RaftNode::OnPeers(LoopInput& in) {
   const int64_t now_ms = clock_->MonotonicMs();
   const auto accepts = [&](const pb::RaftMessageBatch& batch) {
     return !gave_up_ && peers_->Accept(batch, now_ms);
@@ -389,7 +343,7 @@ void RaftNode::DispatchPeers(LoopInput& in) {
     const QuietVouch said{batch.quiet_groups(), batch.quiet_sum()};
     if (batch.alive()) quiet_->OnSignOfLife(batch.from(), said);
     for (pb::RaftMessage& message : *batch.mutable_messages()) {
-      if (message.from() == batch.from()) Deliver(std::move(message));
+      if (message.from() == batch.from()) OnMessage(std::move(message));
     }
   }
   for (SnapshotArrival& arrival : in.snapshots) {
@@ -399,29 +353,20 @@ void RaftNode::DispatchPeers(LoopInput& in) {
       arrival.reply(absl::UnavailableError("not introduced to each other"));
     }
   }
+  for (const SnapshotNews& news : in.snapshot_news) snapshots_->OnNews(news);
 }
 
-void RaftNode::Deliver(pb::RaftMessage message) {
+void RaftNode::OnMessage(pb::RaftMessage message) {
   using Type = pb::RaftMessage;
-  if (message.type() == Type::STATE_DIGEST) return DeliverDigests(message);
   if (message.type() == Type::REBUILD) return OnRebuildAsked(message);
   if (message.type() == Type::REBUILD_REPLY) return GiveUpIf(rebuilds_->OnReply(message));
   if (message.type() == Type::HEARTBEAT_REPLY) room_.OnHeartbeatReply(message);
-  Group* group = groups_->Touch(message.group());
-  if (group == nullptr) return;
-  if (message.type() == Type::QUIET) return group->OnQuiet(message);
-  if (message.type() == Type::WAKE) return group->Wake();
-  group->Step(std::move(message));
+  Deliver(std::move(message));
 }
 
-void RaftNode::DeliverDigests(const pb::RaftMessage& message) {
-  const auto machine = machines_.find(message.group());
-  if (machine == machines_.end()) return;
-  std::vector<StateDigest> digests;
-  for (const pb::StateDigest& digest : message.state_digests()) {
-    digests.push_back({digest.index(), digest.hash()});
-  }
-  machine->second->OnPeerDigests(message.from(), digests);
+StateMachine* RaftNode::MachineOf(GroupId id) {
+  const auto machine = machines_.find(id);
+  return machine == machines_.end() ? nullptr : machine->second;
 }
 
 void RaftNode::OnRebuildAsked(const pb::RaftMessage& asked) {

@@ -1,5 +1,6 @@
-// RaftNode: implements ReplicaNode with an event loop. Each turn hands what came to those whose
-// duty it is, has the groups that it touched process it, and sends and writes what comes out.
+// RaftNode: implements ReplicaNode with an event loop (event_loop.h). Each turn hands what came to
+// those whose duty it is, has the groups that it touched process it, and sends and writes what
+// comes out.
 //
 //   Propose, ReadBarrier, transport -> Inbox -> loop: Group::Process -> LogWriter, Outbox, Applier
 //                                        ^---- persisted, flushed, read ----'
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "common/mutex.h"
+#include "replication/node/event_loop.h"
 #include "replication/node/in_flight.h"
 #include "replication/node/inbox.h"
 #include "replication/node/log_reader.h"
@@ -33,7 +35,7 @@
 
 namespace openefs::replication {
 
-class RaftNode final : public ReplicaNode {
+class RaftNode final : public ReplicaNode, private EventLoop {
  public:
   RaftNode(ReplicaNodeOptions options, Transport* transport, const Clock* clock);
   ~RaftNode() override { Stop(); }
@@ -76,24 +78,29 @@ class RaftNode final : public ReplicaNode {
   void BeginTurn(LoopInput& in);
   void EndTurn();
   void Tick();
-  void Dispatch(LoopInput& in);
-  template <typename Request>
-  void HandOn(std::vector<Request>& requests);
-  void DispatchPeers(LoopInput& in);
-  void Deliver(pb::RaftMessage message);
-  void DeliverDigests(const pb::RaftMessage& message);
+  void OnMessage(pb::RaftMessage message);
   void OnRebuildAsked(const pb::RaftMessage& asked);
   void OnFailure(const GroupFailure& failure);
-  void OnMemberRequest(MemberRequest request);
   void OnPlacement(const GroupPlacement& placement);
   void TickPeers();
-  void PublishLease(GroupId id, uint64_t readable_until_us);
   void PublishStatus(GroupId id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(status_mu_);
   void PublishStatuses();
   std::vector<GroupId> LedGroups() const;
   void PublishState(const absl::Status& fatal);
   // Unless `why` is OK: this node takes no part any more.
   void GiveUpIf(const absl::Status& why);
+
+  // EventLoop
+  Group* Touch(GroupId id) override { return groups_->Touch(id); }
+  const std::vector<Group*>& touched() const override { return groups_->touched(); }
+  StateMachine* MachineOf(GroupId id) override;
+  void OnLocalNews(LoopInput& in) override;
+  void OnPeers(LoopInput& in) override;
+  void OnMemberRequest(MemberRequest request) override;
+  void OnProcessed(const LoopOutput& out) override;
+  void PublishLease(GroupId id, uint64_t readable_until_us) override;
+  void WriteLog(std::vector<WriteTask> writes) override { writer_->Submit(std::move(writes)); }
+  void ReadLog(ReadEntries read) override { reader_->Submit(std::move(read)); }
 
   // Constant after Start.
   const ReplicaNodeOptions options_;

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/clock.h"
-#include "common/crypto/root_key.h"
+#include "common/crypto/node_key.h"
 #include "common/disk/file_system.h"
 #include "common/ids.h"
 #include "replication/node/group_placement.h"
@@ -61,7 +61,8 @@ struct ReplicaNodeOptions {
   int64_t snapshot_patience_ms = 30'000;  // a follower that takes nothing for so long is given up
   SnapshotFaultHook snapshot_fault;       // tests only: see snapshot_step.h
   FileSystem* log_files = PosixFileSystem();  // of the log's segments
-  RootKeyPtr root_key;                        // encrypts entries in the log; null: they are plain
+  NodeKeyPtr node_key;                        // encrypts entries in the log; null: they are plain
+  RootKeyPtr root_key;                        // as Peers::Options
   std::function<std::string()> root_key_proofs;  // as Peers::Options; null: of `root_key` alone
   RebuildFaultHook rebuild_fault;                // tests only: see group_rebuild.h
   int64_t rebuild_ask_ms = 200;                  // between the first requests to be rebuilt

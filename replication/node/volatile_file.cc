@@ -65,18 +65,18 @@ raft::VolatileLog Parse(const std::string& bytes, const SegmentHeader& header,
 
 }  // namespace
 
-VolatileFile::VolatileFile(FileSystem* files, std::string path, GroupId group, RootKeyPtr root_key)
-    : files_(files), path_(std::move(path)), group_(group), root_key_(std::move(root_key)) {}
+VolatileFile::VolatileFile(FileSystem* files, std::string path, GroupId group, NodeKeyPtr node_key)
+    : files_(files), path_(std::move(path)), group_(group), node_key_(std::move(node_key)) {}
 
 raft::VolatileLog VolatileFile::Load() {
   const std::string bytes = ReadAll(files_, path_);
   const auto header = DecodeSegmentHeader(bytes);
   if (!header.has_value()) return {};
-  const auto cipher = OpenFileKey(header->sealed_key, root_key_.get());
+  const auto cipher = OpenFileKey(header->sealed_key, node_key_.get());
   if (!cipher.ok()) return {};  // LogStore::Open refuses another key before
   raft::VolatileLog log = Parse(bytes, *header, *cipher, group_);
-  // Nobody may be able to read it any more when the older root key goes.
-  if (root_key_ != nullptr && NeedsOlderKey(header->sealed_key, *root_key_)) {
+  // Nobody may be able to read it any more when the older key goes.
+  if (node_key_ != nullptr && NeedsOlderKey(header->sealed_key, *node_key_)) {
     (void)(log.empty() ? files_->Remove(path_) : Write(log));
   }
   return log;
@@ -116,7 +116,7 @@ absl::Status VolatileFile::BeginFile() {
   if (!file.ok()) return file.status();
   salt_ = SystemRandom::Get()->Next64();
   frames_ = 0;
-  FileKey key = MakeFileKey(root_key_.get());
+  FileKey key = MakeFileKey(node_key_.get());
   cipher_ = std::move(key.cipher);
   std::string header = EncodeSegmentHeader(
       {.number = 1, .salt = salt_, .first_frame = 1, .sealed_key = std::move(key.sealed)});

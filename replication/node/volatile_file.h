@@ -11,7 +11,7 @@
 #include <string>
 
 #include "common/crypto/file_key.h"
-#include "common/crypto/root_key.h"
+#include "common/crypto/node_key.h"
 #include "common/disk/file_system.h"
 #include "common/ids.h"
 #include "replication/raft/volatile_log.h"
@@ -21,7 +21,7 @@ namespace openefs::replication {
 class VolatileFile {
  public:
   // `path` is the file's name; it need not exist. One thread at a time.
-  VolatileFile(FileSystem* files, std::string path, GroupId group, RootKeyPtr root_key = nullptr);
+  VolatileFile(FileSystem* files, std::string path, GroupId group, NodeKeyPtr node_key = nullptr);
 
   // What the process before has left, as far as it is whole. What is read need not be synced: it
   // promises no more than it did.
@@ -39,7 +39,7 @@ class VolatileFile {
   FileSystem* const files_;
   const std::string path_;
   const GroupId group_;
-  const RootKeyPtr root_key_;
+  const NodeKeyPtr node_key_;
   std::unique_ptr<File> file_;
   FileCipher cipher_;
   uint64_t salt_ = 0;

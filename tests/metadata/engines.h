@@ -30,9 +30,11 @@ struct RocksEngine {
 
 struct EncryptedEngine {
   static constexpr bool kOnDisk = true;
-  std::unique_ptr<KvEngine> Open() {
-    const auto key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
-    auto engine = OpenRocksKv(directory / "kv", key);
+  std::unique_ptr<KvEngine> Open(InstallFaultHook fault = nullptr) {
+    const auto root_key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
+    REQUIRE(MakeNodeKey(directory.path(), *root_key).ok());
+    const StoreKeys keys{LoadNodeKey(directory.path(), root_key).value(), root_key};
+    auto engine = OpenRocksKv(directory / "kv", keys, std::move(fault));
     REQUIRE(engine.ok());
     return *std::move(engine);
   }

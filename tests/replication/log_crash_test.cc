@@ -36,7 +36,7 @@ class Directory {
 };
 
 absl::StatusOr<std::unique_ptr<LogStore>> Open(const Directory& directory, FileSystem* files,
-                                               size_t zero_ahead_bytes, RootKeyPtr root_key) {
+                                               size_t zero_ahead_bytes, NodeKeyPtr node_key) {
   LogStoreOptions options;
   options.directory = directory.path();
   options.node_id = 1;
@@ -44,7 +44,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> Open(const Directory& directory, FileS
   options.zero_ahead_bytes = zero_ahead_bytes;
   options.segment_bytes = 4096 + 500;
   options.files = files;
-  options.root_key = std::move(root_key);
+  options.node_key = std::move(node_key);
   return LogStore::Open(std::move(options));
 }
 
@@ -168,13 +168,13 @@ constexpr Crash kCrashes[] = {{false, Unsynced::kLost},
                               {false, Unsynced::kTorn},
                               {true, Unsynced::kLost}};
 
-RootKeyPtr Key() {
+NodeKeyPtr Key() {
   return std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
 }
 
 class CrashExplorer {
  public:
-  explicit CrashExplorer(RootKeyPtr root_key) : root_key_(std::move(root_key)) {}
+  explicit CrashExplorer(NodeKeyPtr node_key) : node_key_(std::move(node_key)) {}
 
   void Run() {
     Models models;
@@ -197,7 +197,7 @@ class CrashExplorer {
   static constexpr size_t kZeroAhead = 2048;  // small frames have zeros ahead, large ones have none
 
   std::unique_ptr<LogStore> Open(MemoryFileSystem* files) {
-    auto store = replication::Open(directory_, files, kZeroAhead, root_key_);
+    auto store = replication::Open(directory_, files, kZeroAhead, node_key_);
     UNSCOPED_INFO(store.status());
     return store.ok() ? *std::move(store) : nullptr;
   }
@@ -283,7 +283,7 @@ class CrashExplorer {
     Find(files, models, models);
   }
 
-  const RootKeyPtr root_key_;
+  const NodeKeyPtr node_key_;
   const Directory directory_;
   int crashes_ = 0;
   int switched_ = 0;
@@ -293,7 +293,7 @@ class CrashExplorer {
 class TestLog {
  public:
   absl::StatusOr<std::unique_ptr<LogStore>> Open() {
-    return replication::Open(directory_, &files, /*zero_ahead_bytes=*/0, root_key);
+    return replication::Open(directory_, &files, /*zero_ahead_bytes=*/0, node_key);
   }
   std::unique_ptr<LogStore> MustOpen() {
     auto store = Open();
@@ -333,7 +333,7 @@ class TestLog {
   }
 
   MemoryFileSystem files;
-  RootKeyPtr root_key;
+  NodeKeyPtr node_key;
 
  private:
   const Directory directory_;
@@ -341,7 +341,7 @@ class TestLog {
 
 TEST_CASE("a crash at any point of any short history loses nothing acknowledged") {
   SetLogLevel(LogLevel::kError);  // thousands of torn writes are cut
-  CrashExplorer explorer(GENERATE(RootKeyPtr(), Key()));
+  CrashExplorer explorer(GENERATE(NodeKeyPtr(), Key()));
   explorer.Run();
   SetLogLevel(LogLevel::kInfo);
   CHECK(explorer.crashes() > 5000);
@@ -353,7 +353,7 @@ TEST_CASE("nothing is written into a segment that was there when the log was ope
   SetLogLevel(LogLevel::kError);  // torn writes are cut
   for (uint64_t seed = 0; seed < 50; ++seed) {
     TestLog log;
-    log.root_key = Key();
+    log.node_key = Key();
     auto store = log.MustOpen();
     REQUIRE(TestLog::Append(*store, 1).ok());
     log.files.StopAfter(static_cast<int>(seed % 3));
@@ -375,14 +375,14 @@ TEST_CASE("nothing is written into a segment that was there when the log was ope
 
 TEST_CASE("a full disk does not keep a log closed whose root key is being changed") {
   TestLog log;
-  log.root_key = Key();
+  log.node_key = Key();
   {
     auto store = log.MustOpen();
     for (uint64_t index = 1; index <= 20; ++index) REQUIRE(TestLog::Append(*store, index).ok());
   }
   const std::string old(SealingKey::kBytes, 'k');
   const std::string fresh(SealingKey::kBytes, 'n');
-  log.root_key = std::make_shared<const SealingKey>(fresh, std::vector<std::string>{old});
+  log.node_key = std::make_shared<const SealingKey>(fresh, std::vector<std::string>{old});
   uint64_t used = 0;
   for (const auto& [path, bytes] : log.Older()) used += bytes.size();
   used += ReadDurableFile(log.Newest(), 1 << 20, &log.files)->size();
@@ -391,13 +391,13 @@ TEST_CASE("a full disk does not keep a log closed whose root key is being change
   for (const std::string& path : log.Paths()) CHECK_FALSE(path.ends_with(".new"));
   log.files.SetCapacity(used * 4);
   CHECK(log.MustOpen()->Load(1, 0)->contents.last_index == 20);
-  log.root_key = std::make_shared<const SealingKey>(fresh);
+  log.node_key = std::make_shared<const SealingKey>(fresh);
   CHECK(log.MustOpen()->Load(1, 0)->contents.last_index == 20);
 }
 
 TEST_CASE("a copy that a crash left goes, whatever the root key is by then") {
   TestLog log;
-  log.root_key = Key();
+  log.node_key = Key();
   REQUIRE(TestLog::Append(*log.MustOpen(), 1).ok());
   const std::string copy = log.Newest() + ".new";
   REQUIRE(log.files.Open(copy).ok());

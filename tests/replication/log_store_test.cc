@@ -120,7 +120,7 @@ TEST_CASE("what was written is there after reopening, for every group") {
   }
 }
 
-RootKeyPtr Key(char byte) {
+NodeKeyPtr Key(char byte) {
   return std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, byte));
 }
 
@@ -128,9 +128,9 @@ TEST_CASE("a root key: no entry stands in the log's files, and a log that was pl
   const bool was_plain = GENERATE(false, true);
   TempDir dir;
   LogStoreOptions options = Options(dir.path("log"));
-  if (!was_plain) options.root_key = Key('a');
+  if (!was_plain) options.node_key = Key('a');
   REQUIRE(WriteOne(*MustOpen(options), Entries(1, 1, 3, 1)).ok());
-  options.root_key = Key('a');
+  options.node_key = Key('a');
   REQUIRE(WriteOne(*MustOpen(options), Entries(1, 4, 5, 2)).ok());
   CHECK(Dump(*MustOpen(options), 1) == "1:1 2:1 3:1 4:2 5:2");
   size_t plain = 0;
@@ -143,11 +143,11 @@ TEST_CASE("a root key: no entry stands in the log's files, and a log that was pl
 TEST_CASE("another root key, or none, is no damage: the log waits for its own") {
   TempDir dir;
   LogStoreOptions options = Options(dir.path("log"));
-  options.root_key = Key('a');
+  options.node_key = Key('a');
   REQUIRE(WriteOne(*MustOpen(options), Entries(1, 1, 3, 1)).ok());
   const auto before = DirectoryContents(dir.path("log"));
   LogStoreOptions wrong = options;
-  wrong.root_key = GENERATE(RootKeyPtr(), Key('b'));
+  wrong.node_key = GENERATE(NodeKeyPtr(), Key('b'));
   bool rebuilt = false;
   wrong.on_damage = [&rebuilt](const absl::Status&) {
     rebuilt = true;
@@ -162,7 +162,7 @@ TEST_CASE("another root key, or none, is no damage: the log waits for its own") 
 TEST_CASE("after a change of the root key nothing in the log needs the old one any more") {
   TempDir dir;
   LogStoreOptions options = Options(dir.path("log"));
-  options.root_key = Key('a');
+  options.node_key = Key('a');
   options.segment_bytes = 16384;
   {
     auto store = MustOpen(options);
@@ -170,11 +170,11 @@ TEST_CASE("after a change of the root key nothing in the log needs the old one a
     REQUIRE(store->SegmentCount() > 2);
   }
   const std::string before = Dump(*MustOpen(options), 1);
-  options.root_key = std::make_shared<const SealingKey>(
+  options.node_key = std::make_shared<const SealingKey>(
       std::string(SealingKey::kBytes, 'b'),
       std::vector<std::string>{std::string(SealingKey::kBytes, 'a')});
   CHECK(Dump(*MustOpen(options), 1) == before);
-  options.root_key = Key('b');
+  options.node_key = Key('b');
   CHECK(Dump(*MustOpen(options), 1) == before);
 }
 

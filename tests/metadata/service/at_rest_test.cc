@@ -3,8 +3,12 @@
 #include <set>
 #include <thread>
 
+#include "common/crypto/file_key.h"
+#include "common/crypto/node_key.h"
 #include "metadata/service/offline_check.h"
 #include "metadata/state/stateid.h"
+#include "metadata/store/encrypted_files.h"
+#include "replication/log/log_format.h"
 #include "tests/common/directory_contents.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/data_operations.h"
@@ -142,6 +146,67 @@ TEST_CASE("a node that was plain goes on with a root key, and from then on with 
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
 }
 
+// RocksDB's texts for people stay as they were written.
+std::set<std::string> KindsThatOpen(const std::string& directory, const SealingKey& key) {
+  std::set<std::string> kinds;
+  for (const auto& [path, bytes] : DirectoryContents(directory)) {
+    if (path.find("/LOG") != std::string::npos || path.find("/OPTIONS") != std::string::npos)
+      continue;
+    const auto segment = replication::DecodeSegmentHeader(bytes);
+    const std::string_view sealed = segment ? segment->sealed_key : SealedKeyIn(bytes);
+    if (!sealed.empty() && OpenFileKey(sealed, &key).ok()) kinds.insert(segment ? "log" : "store");
+  }
+  return kinds;
+}
+
+const std::set<std::string> kBothKinds = {"log", "store"};
+
+TEST_CASE("the stores and the log of a node open with its own key alone") {
+  TestCluster cluster(Key('k'));
+  Fill(cluster);
+  KillAll(cluster);
+  const std::string own = cluster.DirectoryOf(1);
+  CHECK(KindsThatOpen(own, **LoadNodeKey(own, Key('k'))) == kBothKinds);
+  CHECK(KindsThatOpen(own, **LoadNodeKey(cluster.DirectoryOf(2), Key('k'))).empty());
+  CHECK(KindsThatOpen(own, *Key('k')).empty());
+}
+
+TEST_CASE("a node that has lost its key does not start and changes nothing") {
+  TestCluster cluster(Key('k'));
+  Fill(cluster);
+  KillAll(cluster);
+  const std::string path = cluster.DirectoryOf(1) + "/node-key";
+  GENERATE(false, true) ? std::filesystem::resize_file(path, 10)
+                        : (void)std::filesystem::remove(path);
+  const auto before = DirectoryContents(cluster.DirectoryOf(1));
+  const absl::Status refused = cluster.TryStart(1);
+  CHECK(absl::IsFailedPrecondition(refused));
+  CHECK_THAT(std::string(refused.message()), Catch::Contains("node-key"));
+  CHECK(DirectoryContents(cluster.DirectoryOf(1)) == before);
+}
+
+// Its first start with a root key leaves such files as an earlier build did.
+TEST_CASE("a node whose files the root key seals gets a key of its own for all of them") {
+  TestCluster cluster;
+  Fill(cluster);
+  cluster.root_key = Key('k');
+  const std::string own = cluster.DirectoryOf(1);
+  cluster.Kill(1);
+  cluster.Start(1);
+  while (!HasNodeKey(own)) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
+  cluster.Kill(1);
+  REQUIRE(KindsThatOpen(own, *Key('k')) == kBothKinds);
+  for (int pause_ms = 100; pause_ms < 20'000 && !KindsThatOpen(own, *Key('k')).empty();
+       pause_ms *= 2) {
+    cluster.Start(1);
+    cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+    cluster.Kill(1);
+  }
+  CHECK(KindsThatOpen(own, *Key('k')).empty());
+}
+
 RootKeyPtr Keys(char first, char older) {
   return std::make_shared<const SealingKey>(
       std::string(SealingKey::kBytes, first),
@@ -160,6 +225,7 @@ TEST_CASE("the root key is changed under way, and then nothing needs the old one
       cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
     }
   };
+  const NodeKeyPtr old_node_key = *LoadNodeKey(cluster.DirectoryOf(1), Key('o'));
   restart_all(Keys('o', 'n'));
   restart_all(Keys('n', 'o'));
   cluster.Kill(1);
@@ -178,6 +244,7 @@ TEST_CASE("the root key is changed under way, and then nothing needs the old one
   REQUIRE(read.ok());
   CHECK((*read)->results(2).SerializeAsString().find(Text(7)) != std::string::npos);
   cluster.Kill(1);
+  CHECK(KindsThatOpen(cluster.DirectoryOf(1), *old_node_key).empty());
   cluster.root_key = Key('o');
   CHECK(absl::IsFailedPrecondition(cluster.TryStart(1)));
 }

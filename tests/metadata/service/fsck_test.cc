@@ -59,7 +59,7 @@ std::string StoreOf(const TestCluster& cluster, NodeId node) {
 // Opens and flushes, so that what the node had in memory alone does not matter.
 void WriteRows(const std::string& store, const KvWrites& rows,
                const RootKeyPtr& root_key = nullptr) {
-  auto engine = OpenRocksKv(store, root_key);
+  auto engine = OpenRocksKv(store, StoreKeys{root_key, root_key});
   REQUIRE(engine.ok());
   REQUIRE((*engine)->Write(rows).ok());
   REQUIRE((*engine)->Flush().ok());

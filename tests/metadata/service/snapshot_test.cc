@@ -61,7 +61,13 @@ class Nodes {
     REQUIRE(started.ok());
   }
   absl::Status TryStart(NodeId id, const RootKeyPtr& root_key) {
-    auto engine = OpenRocksKv(dir_ / ("store-of-" + std::to_string(id)), root_key);
+    NodeKeyPtr node_key;
+    if (root_key != nullptr) {
+      node_key = std::make_shared<const SealingKey>(
+          root_key->ReplacedBy(std::string(SealingKey::kBytes, static_cast<char>(id))));
+    }
+    auto engine =
+        OpenRocksKv(dir_ / ("store-of-" + std::to_string(id)), StoreKeys{node_key, root_key});
     REQUIRE(engine.ok());
     machines_[id] = std::make_unique<MetadataStateMachine>(kGroup, *std::move(engine),
                                                            MetadataStateMachine::Callbacks{});
@@ -69,6 +75,7 @@ class Nodes {
     options.node_id = id;
     options.cluster_id = "0123456789abcdef";
     options.directory = dir_ / ("log-of-" + std::to_string(id));
+    options.node_key = node_key;
     options.root_key = root_key;
     options.voters = {1, 2, 3};
     options.tick_ms = 5;

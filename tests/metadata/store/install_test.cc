@@ -222,8 +222,9 @@ TEST_CASE("what a store had written before it had a root key is encrypted soon")
   }
   REQUIRE(known());
   const auto key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
-  REQUIRE(OpenRocksKv(directory / "kv", key).ok());  // ends at once, in the middle of it
-  auto engine = OpenRocksKv(directory / "kv", key);
+  REQUIRE(OpenRocksKv(directory / "kv", StoreKeys{key, key})
+              .ok());  // ends at once, in the middle of it
+  auto engine = OpenRocksKv(directory / "kv", StoreKeys{key, key});
   REQUIRE(engine.ok());
   for (int i = 0; i < 3'000 && known(); ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -253,15 +254,44 @@ TEST_CASE("what was installed is there after a restart, and nothing else") {
   CHECK(Contents(*maker.Open()) == Map{{"k", "new"}, {"l", "later"}});
 }
 
-TEST_CASE("a crash at any step of an installation leaves the old content or the new") {
-  RocksEngine other;
+TEST_CASE("a checkpoint gets the key of the node that installs it, and its sender keeps its own") {
+  const bool sender_is_gone = GENERATE(false, true);  // or its store shares the tables
+  EncryptedEngine sender;
+  EncryptedEngine receiver;
+  TempDir directory;
+  const Map rows{{"large", std::string(5'000, 'l')}, {"small", "s"}};
+  {
+    auto source = sender.Open();
+    for (const auto& [key, value] : rows) REQUIRE(source->Write({{key, value}}).ok());
+    REQUIRE(source->Checkpoint(directory / "c").ok());
+  }
+  if (sender_is_gone) fs::remove_all(sender.directory / "kv");
+  for (int again = 0; again < 2; ++again) {
+    REQUIRE(receiver.Open()->Install(directory / "c").ok());
+    CHECK(Contents(*receiver.Open()) == rows);
+  }
+  if (!sender_is_gone) CHECK(Contents(*sender.Open()) == rows);
+}
+
+TEST_CASE("a checkpoint whose list of keys is cut short is damaged") {
+  EncryptedEngine sender;
+  EncryptedEngine receiver;
+  TempDir directory;
+  REQUIRE(sender.Open()->Checkpoint(directory / "c").ok());
+  fs::resize_file(directory / "c/FILE-KEYS", fs::file_size(directory / "c/FILE-KEYS") - 1);
+  CHECK(absl::IsDataLoss(receiver.Open()->Install(directory / "c")));
+}
+
+TEMPLATE_TEST_CASE("a crash at any step of an installation leaves the old content or the new", "",
+                   RocksEngine, EncryptedEngine) {
+  TestType other;
   TempDir directory;
   auto source = other.Open();
   REQUIRE(source->Write({{"k", "new"}}).ok());
   REQUIRE(source->Checkpoint(directory / "c").ok());
   using enum InstallStep;
   const InstallStep last = GENERATE(kBegun, kCloned, kOpened, kCurrent);
-  RocksEngine maker;
+  TestType maker;
   {
     auto engine = maker.Open([&](InstallStep step) {
       return step == last ? absl::InternalError("the world ends") : absl::OkStatus();

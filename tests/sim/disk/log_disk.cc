@@ -71,7 +71,7 @@ absl::Status LogDisk::Open(bool crash) {
   options.segment_bytes = segment_bytes_;
   options.zero_ahead_bytes = kZeroAhead;
   options.files = &files_;
-  options.root_key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
+  options.node_key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
   options.random = &keys_;
   auto store = replication::LogStore::Open(std::move(options));
   stopped_ = files_.stopped();

@@ -64,6 +64,7 @@ absl::Status Process::Start(bool crash_in_it) {
   }
   for (const auto& replica : replicas_) {
     if (auto status = replica->Open(); !status.ok()) return status;
+    groups_.push_back(&replica->group());
   }
   machine_.post(machine_.random->Between(0, kTickMs * kMs), [this] { Tick(); });
   machine_.post(machine_.random->Between(0, kTendMs * kMs), [this] { Tend(); });
@@ -128,26 +129,14 @@ void Process::Turn() {
     for (const auto& replica : replicas_) replica->group().OnTime(now_us);
   }
   Dispatch(in);
-  replication::LoopOutput out;
-  out.outbox = &outbox_;
-  for (const auto& replica : replicas_) {
-    replica->group().Process(out);
-    replica->snapshots().Collect(replica->group());
-  }
-  for (const auto& replica : replicas_) {
-    readable_until_us_[replica->id()] = replica->group().ReadableUntilUs();
-  }
-  for (replication::WriteTask& task : out.writes) to_write_.push_back(std::move(task));
-  StartWrite();
-  outbox_.Send();
-  for (replication::ReadEntries& read : out.reads) ReadLog(std::move(read));
+  ProcessGroups(&outbox_, /*full=*/false);
   for (const auto& replica : replicas_) {
     replica->checkers().Turned(machine_.id, replica->group());
   }
   WakeOthers();
 }
 
-void Process::Dispatch(replication::LoopInput& in) {
+void Process::OnLocalNews(replication::LoopInput& in) {
   if (!in.log_failure.ok()) {
     for (const auto& replica : replicas_) replica->group().Fail(in.log_failure);
   }
@@ -155,45 +144,25 @@ void Process::Dispatch(replication::LoopInput& in) {
     if (failure.rebuild) throw Violation("a log lost its end: " + failure.why.ToString());
     Find(failure.group).group().Fail(failure.why);
   }
-  for (const replication::PersistedWrite& write : in.persisted) {
-    Find(write.group).group().OnPersisted(write.write_id);
-  }
+}
+
+void Process::OnPeers(replication::LoopInput& in) {
   for (RaftMessageBatch& batch : in.batches) {
-    for (pb::RaftMessage& message : *batch.mutable_messages()) DispatchMessage(std::move(message));
-  }
-  for (replication::ReadEntries& read : in.reads) {
-    replication::Group& group = Find(read.group).group();
-    group.OnEntriesRead(std::move(read));
-  }
-  for (const replication::FlushedIndex& flushed : in.flushed) {
-    Find(flushed.group).group().OnFlushed(flushed.index);
+    for (pb::RaftMessage& message : *batch.mutable_messages()) Deliver(std::move(message));
   }
   for (const replication::SnapshotNews& news : in.snapshot_news) {
     Replica& replica = Find(news.group);
     replica.snapshots().OnNews(news, replica.group());
   }
-  for (replication::Proposal& proposal : in.proposals) {
-    replication::Group& group = Find(proposal.group).group();
-    group.Add(std::move(proposal));
-  }
-  for (replication::BarrierRequest& barrier : in.barriers) {
-    replication::Group& group = Find(barrier.group).group();
-    group.Add(std::move(barrier));
-  }
-  for (replication::VolatileRequest& request : in.volatiles) {
-    replication::Group& group = Find(request.group).group();
-    group.Add(std::move(request));
-  }
-  for (replication::MemberRequest& request : in.members) {
-    replication::Group& group = Find(request.group).group();
-    group.Add(std::move(request));
-  }
 }
 
-void Process::DispatchMessage(pb::RaftMessage message) {
-  if (message.type() == pb::RaftMessage::STATE_DIGEST) return DeliverDigests(message);
-  replication::Group& group = Find(message.group()).group();
-  group.Step(std::move(message));
+void Process::OnMemberRequest(replication::MemberRequest request) {
+  replication::Group* const group = Touch(request.group);
+  group->Add(std::move(request));
+}
+
+void Process::OnProcessed(const replication::LoopOutput&) {
+  for (const auto& replica : replicas_) replica->snapshots().Collect(replica->group());
 }
 
 // What the loop has left for the appliers and the workers.
@@ -211,6 +180,11 @@ void Process::WorkerTurn() {
 }
 
 // ---- the log
+
+void Process::WriteLog(std::vector<replication::WriteTask> writes) {
+  for (replication::WriteTask& task : writes) to_write_.push_back(std::move(task));
+  StartWrite();
+}
 
 void Process::StartWrite() {
   if (!writing_.empty() || to_write_.empty() || failed_) return;
@@ -363,31 +337,9 @@ void Process::TransferLeadership(GroupId group, NodeId to, replication::MemberCa
   Wake();
 }
 
-// As RaftNode does.
 void Process::SendDigests(GroupId group, const std::vector<replication::StateDigest>& digests) {
-  pb::RaftMessage message;
-  message.set_type(pb::RaftMessage::STATE_DIGEST);
-  message.set_group(group);
-  message.set_from(machine_.id);
-  for (const replication::StateDigest& digest : digests) {
-    pb::StateDigest* added = message.add_state_digests();
-    added->set_index(digest.index);
-    added->set_hash(digest.hash);
-  }
-  for (const NodeId peer : core(group).configuration().Members()) {
-    if (peer == machine_.id) continue;
-    message.set_to(peer);
-    outbox_.Add(message);
-  }
-  outbox_.Send();
-}
-
-void Process::DeliverDigests(const pb::RaftMessage& message) {
-  std::vector<replication::StateDigest> digests;
-  for (const pb::StateDigest& digest : message.state_digests()) {
-    digests.push_back({digest.index(), digest.hash()});
-  }
-  Find(message.group()).machine().OnPeerDigests(message.from(), digests);
+  replication::SendDigestsTo(core(group).configuration().Members(), machine_.id, group, digests,
+                             &outbox_);
 }
 
 // Nothing that a run does makes a sound replica wrong.

@@ -1,5 +1,5 @@
-// The process of one metadata node: production's groups on one log, with one thread and virtual
-// time in place of the node's event loop, log writer, log reader, appliers and workers.
+// The process of one metadata node: production's event loop and groups on one log, with one thread
+// and virtual time in place of the node's threads, log writer, log reader, appliers and workers.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/worker_pool.h"
+#include "replication/node/event_loop.h"
 #include "replication/node/inbox.h"
 #include "replication/node/log_writer.h"
 #include "replication/node/outbox.h"
@@ -20,7 +21,9 @@
 
 namespace openefs::sim {
 
-class Process final : public replication::ReplicaNode, private replication::BatchSink {
+class Process final : public replication::ReplicaNode,
+                      private replication::EventLoop,
+                      private replication::BatchSink {
  public:
   using Task = Machine::Task;
 
@@ -74,20 +77,28 @@ class Process final : public replication::ReplicaNode, private replication::Batc
   // BatchSink
   void Send(NodeId to, pb::RaftMessageBatch batch) override;
 
+  // EventLoop. Every turn touches all groups.
+  replication::Group* Touch(GroupId id) override { return &Find(id).group(); }
+  const std::vector<replication::Group*>& touched() const override { return groups_; }
+  replication::StateMachine* MachineOf(GroupId id) override { return &Find(id).machine(); }
+  void OnLocalNews(replication::LoopInput& in) override;
+  void OnPeers(replication::LoopInput& in) override;
+  void OnMemberRequest(replication::MemberRequest request) override;
+  void OnProcessed(const replication::LoopOutput& out) override;
+  void PublishLease(GroupId id, uint64_t until_us) override { readable_until_us_[id] = until_us; }
+  void WriteLog(std::vector<replication::WriteTask> writes) override;
+  void ReadLog(replication::ReadEntries read) override;
+
   Replica& Find(GroupId group) const;
   void Tick();
   void Tend();
   void Wake();
   void Turn();
-  void Dispatch(replication::LoopInput& in);
-  void DispatchMessage(pb::RaftMessage message);
   void WakeOthers();
   void WorkerTurn();
-  void DeliverDigests(const pb::RaftMessage& message);
   void StartWrite();
   void FinishWrite();
   void Acknowledge(std::vector<replication::WriteTask> tasks);
-  void ReadLog(replication::ReadEntries read);
   int64_t DiskDelay(int64_t usual_us);
 
   const Machine machine_;
@@ -97,6 +108,7 @@ class Process final : public replication::ReplicaNode, private replication::Batc
   replication::Inbox inbox_;
   replication::Outbox outbox_;
   std::vector<std::unique_ptr<Replica>> replicas_;
+  std::vector<replication::Group*> groups_;  // of the replicas, once those are open
 
   std::map<GroupId, uint64_t> readable_until_us_;  // as of the last turn
 
