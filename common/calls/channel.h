@@ -29,15 +29,16 @@ class Security;    // security.h
 
 // Every call between roles. Numbers are on the wire: never reuse one.
 enum class Method : uint32_t {
-  kMetadataExecute = 1,   // SegmentRequest -> SegmentResponse
+  kFormerExecute = 1,     // of earlier builds: kMetadataExecute with the bytes in the messages
   kMetadataStatus = 2,    // empty -> MetadataStatus
   kMetadataCheck = 3,     // StoreCheckRequest -> StoreCheckStatus
   kMetadataAdmin = 4,     // MetadataAdminRequest -> empty
   kEnrol = 5,             // EnrolRequest -> EnrolReply
   kRenewCertificate = 6,  // RenewCertificateRequest -> RenewCertificateReply
   kVault = 7,             // VaultRequest -> VaultReply
-  kMetadataRun = 8,       // as kMetadataExecute, but unary
-  kRaftMessages = 10,     // RaftMessageBatch, one way
+  kMetadataRun = 8,       // SegmentRequest -> SegmentResponse, unary
+  kMetadataExecute = 9,   // SegmentRequest + bytes -> SegmentResponse + bytes
+  kRaftMessages = 10,     // RaftMessageBatch + bytes, one way
   kPeerHello = 11,        // PeerHello -> PeerWelcome
   kSnapshot = 12,         // SnapshotRequest + bytes -> SnapshotReply
   kPutFragment = 20,      // PutFragmentRequest + bytes -> empty

@@ -30,6 +30,7 @@ struct Row {
 // The subcommands that administer a cluster show the certificate of a metadata or control node.
 constexpr std::array kTable = {
     Row{Method::kMetadataExecute, "metadata_execute", kExecute, kEveryRole},
+    Row{Method::kFormerExecute, "former_execute", kExecute, kEveryRole},
     Row{Method::kMetadataRun, "metadata_run", "/openefs.pb.Metadata/Run", kEveryRole},
     Row{Method::kMetadataStatus, "metadata_status", "/openefs.pb.Metadata/Status", kEveryRole},
     Row{Method::kMetadataCheck, "metadata_check", "/openefs.pb.Administration/Check",

@@ -8,6 +8,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/parse.h"
 #include "common/calls/peer_rights.h"
+#include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/operation_rights.h"
@@ -22,25 +23,28 @@ absl::Status ToWire(const absl::Status& status) {
   return absl::ResourceExhaustedError(status.message());
 }
 
-void ServeExecute(MetadataService* service, const calls::Message& message,
+void ServeExecute(MetadataService* service, calls::Method method, const calls::Message& message,
                   calls::ReplyCallback reply, const calls::PeerRights& caller) {
   auto request = std::make_unique<pb::SegmentRequest>();
-  if (!calls::Parse(message.header, request.get())) {
+  if (!calls::Parse(message.header, request.get()) ||
+      !calls::RestorePayload(message.payload, FileBytesIn(request.get()))) {
     return reply(absl::InvalidArgumentError("the segment does not parse"));
   }
   if (caller.identity() != nullptr && !MayRun(*caller.identity(), *request)) {
-    return reply(
-        caller.Refuse(calls::Method::kMetadataExecute,
-                      absl::StrCat(tls::Describe(*caller.identity()), " may not run that")));
+    return reply(caller.Refuse(
+        method, absl::StrCat(tls::Describe(*caller.identity()), " may not run that")));
   }
   // Where roles call in clear nobody is known, and nothing is hidden.
   const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
   service->Execute(std::move(request),
-                   [role, reply = std::move(reply)](
+                   [role, method, reply = std::move(reply)](
                        absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) mutable {
                      if (!response.ok()) return reply(ToWire(response.status()));
                      HideSecrets(role, response->get());
                      calls::Message answer;
+                     if (method == calls::Method::kMetadataExecute) {
+                       answer.payload = calls::TakePayload(FileBytesIn(response->get()));
+                     }
                      answer.header = (*response)->SerializeAsString();
                      reply(std::move(answer));
                    });
@@ -183,11 +187,13 @@ void ServeAdmin(MetadataService* service, const calls::Message& message,
 }  // namespace
 
 void ServeMetadata(MetadataService* service, calls::Server* server) {
-  for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun}) {
-    server->RegisterWithOrigin(method, [service](calls::Message message, calls::ReplyCallback reply,
-                                                 calls::Origin& origin) {
-      ServeExecute(service, message, std::move(reply), origin.rights());
-    });
+  for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun,
+                            calls::Method::kFormerExecute}) {
+    server->RegisterWithOrigin(
+        method, [service, method](calls::Message message, calls::ReplyCallback reply,
+                                  calls::Origin& origin) {
+          ServeExecute(service, method, message, std::move(reply), origin.rights());
+        });
   }
   server->Register(calls::Method::kMetadataAdmin,
                    [service](calls::Message message, calls::ReplyCallback reply) {

@@ -3,6 +3,7 @@
 // and who connects, is for links.h.
 #include "replication/node/remote_transport.h"
 
+#include <map>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/calls/channel.h"
 #include "common/calls/parse.h"
+#include "common/calls/payload.h"
 #include "common/calls/peer_rights.h"
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -36,6 +38,35 @@ struct Speaker {
 // is not believed.
 using Note = absl::FunctionRef<absl::Status(const Speaker&)>;
 
+// Entries hold the bytes of small writes.
+calls::PayloadFields EntriesIn(pb::RaftMessageBatch* batch) {
+  calls::PayloadFields fields;
+  for (pb::RaftMessage& message : *batch->mutable_messages()) {
+    for (pb::RaftEntry& entry : *message.mutable_entries()) fields.push_back(entry.mutable_data());
+  }
+  return fields;
+}
+
+// The sessions of peers that take the data of entries beside a batch. An earlier build would take
+// such entries for empty ones. Any thread.
+class PayloadSessions {
+ public:
+  void Note(NodeId peer, const pb::PeerWelcome& welcome) {
+    if (!welcome.takes_payloads() || !welcome.has_hello()) return;
+    MutexLock lock(mu_);
+    sessions_[peer] = welcome.hello().session();
+  }
+  bool Contains(NodeId peer, uint64_t session) const {
+    MutexLock lock(mu_);
+    const auto found = sessions_.find(peer);
+    return found != sessions_.end() && found->second == session;
+  }
+
+ private:
+  mutable Mutex mu_;
+  std::map<NodeId, uint64_t> sessions_ ABSL_GUARDED_BY(mu_);
+};
+
 // What the two ends of a stream do with a message. Shared with handlers, which may outlive the
 // transport.
 class Delivery {
@@ -49,6 +80,7 @@ class Delivery {
   void OnBatch(calls::Message message, calls::ReplyCallback, Note note) {
     pb::RaftMessageBatch batch;
     if (!calls::Parse(message.header, &batch)) return;
+    if (!calls::RestorePayload(message.payload, EntriesIn(&batch))) return;
     if (!note({batch.from(), batch.from_session()}).ok()) return;
     MutexLock lock(mu_);
     if (receiver_.batch) receiver_.batch(std::move(batch));
@@ -61,6 +93,7 @@ class Delivery {
     if (status.ok() && !receiver_.hello) status = NotRunning();
     if (!status.ok()) return reply(status);
     receiver_.hello(std::move(hello), [reply = std::move(reply)](pb::PeerWelcome welcome) mutable {
+      welcome.set_takes_payloads(true);
       reply(calls::Message{welcome.SerializeAsString(), {}});
     });
   }
@@ -154,18 +187,23 @@ class RemoteTransport final : public Transport {
     for (pb::RaftMessage& message : *batch.mutable_messages()) {
       const size_t more = message.ByteSizeLong();
       if (bytes + more > kMaxBatchBytes && part.messages_size() > 0) {
-        SendPart(*link, std::exchange(part, WithoutMessages(batch)));
+        SendPart(to, *link, std::exchange(part, WithoutMessages(batch)));
         bytes = 0;
       }
       bytes += more;
       *part.add_messages() = std::move(message);
     }
-    SendPart(*link, part);
+    SendPart(to, *link, std::move(part));
   }
 
   void Hello(NodeId to, pb::PeerHello hello, HelloCallback done) override {
+    auto on_welcome = [to, sessions = payload_sessions_,
+                       done = std::move(done)](absl::StatusOr<pb::PeerWelcome> welcome) mutable {
+      if (welcome.ok()) sessions->Note(to, *welcome);
+      done(std::move(welcome));
+    };
     Call<pb::PeerWelcome>(to, links_->ForHello(to), calls::Method::kPeerHello,
-                          {hello.SerializeAsString(), {}}, kHelloTimeoutMs, std::move(done));
+                          {hello.SerializeAsString(), {}}, kHelloTimeoutMs, std::move(on_welcome));
   }
 
   void Snapshot(NodeId to, pb::SnapshotRequest request, BufferList bytes,
@@ -210,9 +248,16 @@ class RemoteTransport final : public Transport {
     part.set_quiet_sum(batch.quiet_sum());
     return part;
   }
-  static void SendPart(calls::Caller& peer, const pb::RaftMessageBatch& part) {
-    peer.Send(calls::Method::kRaftMessages, {part.SerializeAsString(), {}});
+  void SendPart(NodeId to, calls::Caller& link, pb::RaftMessageBatch part) const {
+    calls::Message message;
+    if (payload_sessions_->Contains(to, part.to_session())) {
+      message.payload = calls::TakePayload(EntriesIn(&part));
+    }
+    message.header = part.SerializeAsString();
+    link.Send(calls::Method::kRaftMessages, std::move(message));
   }
+
+  const std::shared_ptr<PayloadSessions> payload_sessions_ = std::make_shared<PayloadSessions>();
   const std::shared_ptr<Delivery> delivery_ = std::make_shared<Delivery>();
   const std::shared_ptr<Links> links_;
 };

@@ -2,6 +2,7 @@
 // Debian's gRPC is not instrumented, so that every message looks like a race.
 #if !__has_feature(thread_sanitizer)
 #include <catch2/catch.hpp>
+#include <future>
 
 #include "common/calls/channel.h"
 #include "node_cluster.h"
@@ -90,6 +91,40 @@ std::vector<std::string> Megabytes(int from, int to) {
   std::vector<std::string> values;
   for (int i = from; i < to; ++i) values.push_back(std::to_string(i) + std::string(1 << 20, 'v'));
   return values;
+}
+
+TEST_CASE(
+    "entries travel beside their batch, but only to a session that has said it takes them so") {
+  const bool takes_payloads = GENERATE(false, true);
+  const uint64_t to_session = GENERATE(7, 8);
+  std::promise<calls::Message> got;
+  const auto peer = calls::MakeServer();
+  peer->Register(calls::Method::kPeerHello, [=](calls::Message, calls::ReplyCallback reply) {
+    pb::PeerWelcome welcome;
+    welcome.mutable_hello()->set_session(7);
+    welcome.set_takes_payloads(takes_payloads);
+    reply(calls::Message{welcome.SerializeAsString(), {}});
+  });
+  peer->Register(calls::Method::kRaftMessages, [&](calls::Message message, calls::ReplyCallback) {
+    got.set_value(std::move(message));
+  });
+  REQUIRE(peer->Start("127.0.0.1:0").ok());
+  const auto own = calls::MakeServer();
+  const auto transport =
+      MakeRemoteTransport(own.get(), 1, {{2, "127.0.0.1:" + std::to_string(peer->port())}});
+  REQUIRE(NodeCluster::Eventually([&] {
+    const auto welcomed = std::make_shared<std::promise<bool>>();
+    transport->Hello(2, {}, [welcomed](auto welcome) { welcomed->set_value(welcome.ok()); });
+    return welcomed->get_future().get();
+  }));
+  pb::RaftMessageBatch batch;
+  batch.set_to_session(to_session);
+  batch.add_messages()->add_entries()->set_data("a small write");
+  transport->Send(2, batch);
+  const calls::Message message = got.get_future().get();
+  const bool is_beside = takes_payloads && to_session == 7;
+  CHECK((message.header.find("a small write") == std::string::npos) == is_beside);
+  CHECK(message.payload.empty() == !is_beside);
 }
 
 TEST_CASE("three nodes elect and replicate over sockets, and send snapshots") {

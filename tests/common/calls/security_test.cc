@@ -30,7 +30,7 @@ const std::vector<Method> kMethods = {
     Method::kRaftMessages,    Method::kPeerHello,      Method::kSnapshot,
     Method::kPutFragment,     Method::kGetFragment,    Method::kDeleteFragments,
     Method::kListFragments,   Method::kAdoptPlaces,    Method::kDataNodeStatus,
-    Method::kVault,           Method::kMetadataRun};
+    Method::kVault,           Method::kMetadataRun,    Method::kFormerExecute};
 
 Credential NewAuthority() {
   absl::StatusOr<Credential> made = tls::MakeAuthority("openefs");
@@ -116,7 +116,7 @@ TEST_CASE("every cell of the table of who may call what") {
       {Method::kGetFragment, "--yy-"},     {Method::kDeleteFragments, "---y-"},
       {Method::kListFragments, "y--y-"},   {Method::kAdoptPlaces, "---y-"},
       {Method::kDataNodeStatus, "y--y-"},  {Method::kVault, "--y--"},
-      {Method::kMetadataRun, "yyyy-"}};
+      {Method::kMetadataRun, "yyyy-"},     {Method::kFormerExecute, "yyyy-"}};
   REQUIRE(expected.size() == kMethods.size());
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);

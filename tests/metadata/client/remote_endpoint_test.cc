@@ -12,6 +12,9 @@ namespace {
 
 using Answer = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 
+constexpr char kWritten[] = "bytes that are written";
+constexpr char kRead[] = "bytes that are read";
+
 // Answers what the test says.
 class OneAnswerService final : public MetadataService {
  public:
@@ -22,6 +25,7 @@ class OneAnswerService final : public MetadataService {
     if (!status.ok()) return done(status);
     auto response = std::make_unique<pb::SegmentResponse>();
     response->add_results()->set_access(42);
+    response->add_results()->mutable_read_plan()->add_pieces()->set_inline_data(kRead);
     done(std::move(response));
   }
   void ChangeMembers(GroupId, replication::MemberChange,
@@ -51,6 +55,34 @@ class OneAnswerService final : public MetadataService {
   pb::SegmentRequest last;
 };
 
+// Notes what goes over a channel. For an `is_older` peer it sends the newer methods under a number
+// that nobody serves.
+class Tap final : public calls::Channel {
+ public:
+  explicit Tap(std::shared_ptr<calls::Channel> inner) : inner_(std::move(inner)) {}
+
+  void Call(calls::Method method, calls::Message request, int64_t timeout_ms,
+            calls::ReplyCallback done) override {
+    methods.push_back(method);
+    headers += request.header;
+    if (is_older && method != calls::Method::kFormerExecute) method = calls::Method{99};
+    inner_->Call(method, std::move(request), timeout_ms,
+                 [this, done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
+                   if (reply.ok()) headers += reply->header;
+                   done(std::move(reply));
+                 });
+  }
+  void Send(calls::Method, calls::Message) override {}
+  bool IsUp() const override { return inner_->IsUp(); }
+
+  bool is_older = false;
+  std::vector<calls::Method> methods;
+  std::string headers;
+
+ private:
+  const std::shared_ptr<calls::Channel> inner_;
+};
+
 struct Harness {
   Harness() : server(calls::MakeServer()) {
     ServeMetadata(&service, server.get());
@@ -62,10 +94,15 @@ struct Harness {
     if (server != nullptr) server->Stop();
   }
   Answer Run(MetadataEndpoint& endpoint) {
+    pb::Operation operation;
+    operation.mutable_get_file();
+    return Run(endpoint, operation);
+  }
+  Answer Run(MetadataEndpoint& endpoint, const pb::Operation& operation) {
     auto promise = std::make_shared<std::promise<Answer>>();
     auto request = std::make_unique<pb::SegmentRequest>();
     request->set_group(1);
-    request->add_operations()->mutable_get_file();
+    *request->add_operations() = operation;
     endpoint.Execute(std::move(request),
                      [promise](Answer answer) { promise->set_value(std::move(answer)); });
     return promise->get_future().get();
@@ -99,6 +136,38 @@ TEST_CASE("answers and errors mean the same over the wire as inside the process"
     CHECK(h.Run(*h.endpoint).status() == status);
     CHECK(h.Run(*direct).status() == status);
   }
+}
+
+TEST_CASE("the bytes of files travel beside the messages, but to a node of an earlier build") {
+  using enum calls::Method;
+  Harness h;
+  while (!h.Run(*h.endpoint).ok()) continue;
+  const auto tap = std::make_shared<Tap>(h.channel);
+  tap->is_older = GENERATE(false, true);
+  pb::Operation write;
+  write.mutable_write_commit()->set_inline_data(kWritten);
+  const Answer answer = h.Run(*MakeRemoteEndpoint(tap), write);
+  REQUIRE(answer.ok());
+  CHECK(h.service.last.operations(0).write_commit().inline_data() == kWritten);
+  CHECK((*answer)->results(1).read_plan().pieces(0).inline_data() == kRead);
+  for (const char* bytes : {kWritten, kRead}) {
+    CHECK((tap->headers.find(bytes) != std::string::npos) == tap->is_older);
+  }
+  CHECK(tap->methods.front() == kMetadataExecute);
+  CHECK(tap->methods.back() == (tap->is_older ? kFormerExecute : kMetadataExecute));
+}
+
+TEST_CASE("what is rare is a unary call, but to a node of an earlier build") {
+  using enum calls::Method;
+  Harness h;
+  while (!h.Run(*h.endpoint).ok()) continue;
+  const auto tap = std::make_shared<Tap>(h.channel);
+  tap->is_older = GENERATE(false, true);
+  pb::Operation create;
+  create.mutable_create_file_system();
+  CHECK(h.Run(*MakeRemoteEndpoint(tap), create).ok());
+  CHECK(tap->methods ==
+        (tap->is_older ? std::vector{kMetadataRun, kFormerExecute} : std::vector{kMetadataRun}));
 }
 
 TEST_CASE("what does not parse is refused, and the server goes on") {
