@@ -28,6 +28,10 @@ struct TokenOptions {
 absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
+  if (options.location.config.empty()) {
+    return absl::FailedPreconditionError(
+        "no host can join `openefs dev`: name a cluster of hosts by --config");
+  }
   if (cluster->security == nullptr) {
     return absl::FailedPreconditionError(
         "the roles of this cluster call each other in clear, so hosts cannot join by a token: see "

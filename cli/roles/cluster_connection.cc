@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "cli/roles/dev_certificates.h"
 #include "cli/roles/metadata_members.h"
 #include "cli/roles/role_security.h"
 #include "common/calls/channel.h"
@@ -22,8 +23,11 @@ constexpr int64_t kPatienceMs = 10'000;
 absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
   if (location.config.empty()) {
     absl::StatusOr<std::vector<RoleAddress>> nodes = ReadRoleAddresses(location.data_dir);
-    if (nodes.ok()) cluster.metadata_nodes = *std::move(nodes);
-    return nodes.status();
+    if (!nodes.ok()) return nodes.status();
+    cluster.metadata_nodes = *std::move(nodes);
+    absl::StatusOr<calls::SecurityPtr> security = BorrowDevSecurity(location.data_dir);
+    if (security.ok()) cluster.security = *std::move(security);
+    return security.status();
   }
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(Role::kControl, location.config);
   if (!config.ok()) return config.status();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/roles/api_role.h"
 #include "cli/roles/data_node_agent.h"
+#include "cli/roles/dev_certificates.h"
 #include "cli/roles/front_end_patience.h"
 #include "cli/roles/id_file.h"
 #include "cli/roles/mount_line.h"
@@ -73,12 +74,16 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::unique_ptr<datastore::BlobClient> NewBlobClient(
       const datastore::BlobClientOptions& options = {});
   control::ConnectDataNode ConnectDirectly();
+  // Opens a port for subcommands, and returns its address. `serve` registers the methods.
+  absl::StatusOr<std::string> Serve(Role role, NodeId node, int az,
+                                    const std::function<void(calls::Server*)>& serve);
 
   const EmbeddedClusterOptions options_;
   const ShiftedClock date_{std::chrono::days(options_.days_ahead)};
   std::vector<control::ZoneSubnet> subnets_;
   std::string cluster_id_;
   RootKeyPtr root_key_;
+  calls::SecurityPtr control_security_;
   std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
   std::string mount_line_;
   std::string api_line_;
@@ -186,16 +191,31 @@ absl::Status EmbeddedClusterImpl::StartMetadata() {
   return control::FormatCluster(*client_, cluster_id_);
 }
 
+absl::StatusOr<std::string> EmbeddedClusterImpl::Serve(
+    Role role, NodeId node, int az, const std::function<void(calls::Server*)>& serve) {
+  const auto security =
+      MakeDevSecurity(options_.data_dir, *root_key_, {cluster_id_, AzName(az), role, node});
+  if (!security.ok()) return security.status();
+  calls::Server& server = *status_servers_.emplace_back(calls::MakeServer(*security));
+  serve(&server);
+  if (absl::Status status = server.Start(kAdminAddress); !status.ok()) return status;
+  return absl::StrCat("127.0.0.1:", server.port());
+}
+
 // For `openefs cluster status` and `openefs fs`, which are other processes.
 absl::Status EmbeddedClusterImpl::ServeStatus() {
+  auto security =
+      MakeDevSecurity(options_.data_dir, *root_key_, {cluster_id_, AzName(0), Role::kControl, 1});
+  if (!security.ok()) return security.status();
+  control_security_ = *std::move(security);
   std::vector<RoleAddress> addresses;
   for (int az = 0; az < options_.azs; ++az) {
-    status_servers_.push_back(calls::MakeServer());
-    calls::Server& server = *status_servers_.back();
-    metadata::ServeMetadata(metadata_[az].get(), &server);
-    if (absl::Status status = server.Start(kAdminAddress); !status.ok()) return status;
     const auto node = static_cast<NodeId>(az + 1);
-    status_addresses_[node] = absl::StrCat("127.0.0.1:", server.port());
+    const auto address = Serve(Role::kMetadata, node, az, [&](calls::Server* server) {
+      metadata::ServeMetadata(metadata_[az].get(), server);
+    });
+    if (!address.ok()) return address.status();
+    status_addresses_[node] = *address;
     addresses.push_back({node, AzName(az), status_addresses_[node]});
   }
   return WriteRoleAddresses(options_.data_dir, addresses);
@@ -216,14 +236,13 @@ absl::Status EmbeddedClusterImpl::StartDataNodes() {
       self.set_az(node.az);
       self.set_store_id((*opened)->store_id());
       datastore::DataNode* const raw = opened->get();
-      // For `openefs fsck --data`, which is another process too.
-      status_servers_.push_back(calls::MakeServer());
-      datastore::ServeDataNode(raw, status_servers_.back().get());
-      if (absl::Status status = status_servers_.back()->Start(kAdminAddress); !status.ok()) {
-        return status;
-      }
-      self.set_address(absl::StrCat("127.0.0.1:", status_servers_.back()->port()));
       data_nodes_[node.node_id] = *std::move(opened);
+      // For `openefs fsck --data`, which is another process too.
+      const auto address = Serve(Role::kDataNode, node.node_id, az, [raw](calls::Server* server) {
+        datastore::ServeDataNode(raw, server);
+      });
+      if (!address.ok()) return address.status();
+      self.set_address(*address);
       agents_.push_back(std::make_unique<DataNodeAgent>(client_.get(), cluster_id_, std::move(self),
                                                         [raw] { return raw->Status(); }));
     }
@@ -256,7 +275,8 @@ absl::Status EmbeddedClusterImpl::StartControl() {
       client_.get(), control_blobs_.get(), ConnectDirectly(), root_key_, kms_, SystemClock::Get(),
       SystemRandom::Get(), control::JobRunnerOptions{.is_only_runner = true}, "",
       [this](auto signal) {
-        return std::make_unique<control::ReplicaAdmin>(status_addresses_, nullptr, nullptr, signal);
+        return std::make_unique<control::ReplicaAdmin>(status_addresses_, control_security_,
+                                                       nullptr, signal);
       });
   return absl::OkStatus();
 }
@@ -266,7 +286,7 @@ absl::Status EmbeddedClusterImpl::StartApi() {
   control::Network network =
       control::MakeNetwork(cluster_id_, RoleConfig().region, subnets_, options_.nfs_port);
   if (options_.kms) network.kms = options_.kms->endpoint;
-  api_ = std::make_unique<ApiRole>(client_.get(), status_addresses_, nullptr, network,
+  api_ = std::make_unique<ApiRole>(client_.get(), status_addresses_, control_security_, network,
                                    options_.api_limits, root_key_, kms_,
                                    ListenAt(options_.api_listen));
   if (absl::Status started = api_->Start(); !started.ok()) return started;

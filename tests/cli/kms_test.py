@@ -174,7 +174,8 @@ class ServersTest(unittest.TestCase):
         with open(os.path.join(self.data, "metadata-addresses")) as file:
             nodes = [dict(zip(("id", "az", "address"), line.split())) for line in file]
         config = {"cluster_id": cluster, "az": "az-a", "metadata_nodes": [{**node, "id": int(node["id"])} for node in nodes],
-                  "api_listen": f"127.0.0.1:{dev.free_port()}", "allow_plaintext": True,
+                  "api_listen": f"127.0.0.1:{dev.free_port()}", "allow_plaintext": True, "node_id": 1,
+                  "certificate": f"{self.data}/certificates/control-1.pem", "cluster_ca": f"{self.data}/certificates/ca.pem",
                   **({"root_key_file": root_key} if root_key else {})}
         path = os.path.join(self.dev.directory, name + ".yaml")
         with open(path, "w") as file:
@@ -211,6 +212,15 @@ class ServersTest(unittest.TestCase):
             with self.assertRaises(ClientError) as caught:  # the secret of the access key is sealed
                 self.serve(name, root_key).list_keys()
             self.assertIn("root_key_file", caught.exception.response["Error"]["Message"])
+
+    def test_dev_answers_nobody_in_clear(self):
+        path, _ = self.configure("clear", None)
+        with open(path) as file:
+            config = {name: value for name, value in json.load(file).items() if name not in ("certificate", "cluster_ca")}
+        with open(path, "w") as file:
+            json.dump(config, file)
+        done = subprocess.run([dev.OPENEFS, "fs", "list", "--config", path], capture_output=True, timeout=dev.PATIENCE_S)
+        self.assertEqual(done.returncode, 1)
 
     def test_commands(self):
         create = [dev.OPENEFS, "fs", "create", "--no-mount-targets", "--config"]

@@ -1,0 +1,21 @@
+// The certificates of `openefs dev`. Its roles call each other directly, but subcommands are other
+// processes, and reach its nodes over TLS as they reach those of any cluster.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "common/calls/security.h"
+#include "common/crypto/sealing_key.h"
+
+namespace openefs::cli {
+
+// Writes a new certificate for `identity` below `data_dir`. Errors are one line.
+absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
+                                                   const SealingKey& root_key,
+                                                   const tls::Identity& identity);
+
+// That of its control node 1. Null: an earlier build runs there, which is called in clear.
+absl::StatusOr<calls::SecurityPtr> BorrowDevSecurity(const std::string& data_dir);
+
+}  // namespace openefs::cli
