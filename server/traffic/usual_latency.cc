@@ -22,6 +22,7 @@ constexpr uint32_t kSlowPerLate = 8;
 constexpr double kMostUsuallyLate = 0.05;
 // Late requests come in small heaps by chance.
 constexpr double kMostExcused = 4;
+constexpr uint32_t kTicksOfSecond = 10;
 constexpr uint32_t kTicksOfMinute = 600;
 constexpr uint32_t kMostProbes = 50;
 constexpr uint32_t kUnknownPerLate = 5;
@@ -83,7 +84,8 @@ void UsualLatency::CountLate() {
 // learnt soon, some of their requests count as late, so that the flood gives way for a few seconds
 // of a minute.
 uint32_t UsualLatency::Probe() {
-  const uint32_t late = std::exchange(unknown_, 0) / kUnknownPerLate;
+  const uint32_t late = unknown_ / kUnknownPerLate;
+  unknown_ = ticks_ % kTicksOfSecond == 0 ? 0 : unknown_ % kUnknownPerLate;
   return late > 0 && probes_++ < kMostProbes ? late : 0;
 }
 

@@ -55,7 +55,7 @@ class UsualLatency {
   Counts of_tick_;
   uint32_t slow_ = 0;
   double excused_ = 0;    // so many of the next late requests are the usual ones
-  uint32_t unknown_ = 0;  // requests of this tick whose usual latency is not known
+  uint32_t unknown_ = 0;  // recent requests whose usual latency is not known
   uint32_t probes_ = 0;   // ticks of this minute in which those counted
   Counts unjudged_;
   uint32_t late_by_themselves_ = 0;  // judgements in a row that found many late without a flood

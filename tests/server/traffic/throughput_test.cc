@@ -14,6 +14,7 @@ namespace {
 
 using metering::kMiB;
 constexpr int64_t kMs = 1'000'000;
+constexpr int64_t kReportMs = 4'000;  // front-ends report what they have metered
 
 struct Client {
   uint64_t front_end = 0;
@@ -38,6 +39,11 @@ class World {
     throughput_.set_mode(pb::Throughput::PROVISIONED);
     throughput_.set_provisioned_mibps(mibps);
     throughput_.set_limits(mibps > 0 ? pb::Throughput::ENFORCED : pb::Throughput::NOT_ENFORCED);
+  }
+
+  void Burst(uint64_t standard_bytes, uint64_t credit_bytes) {
+    throughput_.set_mode(pb::Throughput::BURSTING);
+    balance_ = {.standard_bytes = standard_bytes, .credit_bytes = credit_bytes};
   }
 
   Client& Add(Client client) {
@@ -98,6 +104,7 @@ class World {
     ThrottleOf(ended.client)
         .End({ended.client, true, client.cost}, client.cost, began_ns, now_ms_ * kMs);
     client.mibps += client.cost.bytes / kMiB;
+    unreported_bytes_ += static_cast<uint64_t>(client.cost.bytes);
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
     client.delayed += now_ms_ - ended.came_ms > 1;
     arrivals_.emplace(now_ms_ + client.think_ms, ended.client);
@@ -114,7 +121,7 @@ class World {
     throttle.Tick(now_ms_ * kMs, demand);
     if (!leader.has_value()) return;
     const auto answer = leader->Share(
-        share, [](FileSystemId) { return metadata::ThroughputTable::Balance(); }, now_ms_);
+        share, [this](FileSystemId) { return balance_; }, now_ms_);
     for (const auto& grant : answer.grants()) {
       throttle.SetRates(grant, now_ms_ * kMs);
       throttle.SetWindows(grant);
@@ -122,7 +129,11 @@ class World {
   }
 
   void Step() {
-    ++now_ms_;
+    if (++now_ms_ % kReportMs == 0) {
+      balance_.credit_bytes =
+          metering::CreditsAfter(balance_.credit_bytes, balance_.standard_bytes, kReportMs,
+                                 std::exchange(unreported_bytes_, 0));
+    }
     for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front()) {
       if (blocked_ms_++ < clients_[running_.front().client].blocks_ms) break;
       blocked_ms_ = 0;
@@ -140,6 +151,8 @@ class World {
   int64_t blocked_ms_ = 0;
   SeededRandom random_{1};
   pb::Throughput throughput_;
+  metadata::ThroughputTable::Balance balance_;
+  uint64_t unreported_bytes_ = 0;
   std::deque<Client> clients_;
   std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
   std::multimap<int64_t, uint64_t> arrivals_;
@@ -159,6 +172,14 @@ TEST_CASE("a file system gets its rate in sum, from any number of sessions and f
   CHECK(world.Measure(5, 1) == About(200));
   world.Provision(10);
   CHECK(world.Measure(40, 1) == About(10));
+}
+
+TEST_CASE("a file system bursts while it has credits, and gets its baseline afterwards") {
+  World world(1);
+  world.Burst(200 * metering::kGiB, 4 * metering::kGiB);
+  for (uint64_t i = 0; i < 6; ++i) world.Add({.front_end = i % 3, .depth = 4});
+  CHECK(world.Measure() == About(100));
+  CHECK(world.Measure(60, 100) == About(200 * 50.0 / 1'024));
 }
 
 TEST_CASE("the lowest rate holds for the largest requests") {
@@ -247,10 +268,15 @@ TEST_CASE("a flood through one front-end keeps the queue short for the clients o
 TEST_CASE("a flood whose single requests delay others pauses, and only while they are there") {
   const bool flood_is_first = GENERATE(false, true);
   World world(0);
+  const bool have_own_access_points = GENERATE(false, true);
+  CAPTURE(flood_is_first, have_own_access_points);
   const auto add_flood = [&] { return &world.Add({.depth = 64, .blocks_ms = 5}); };
   const Client* flood = flood_is_first ? add_flood() : nullptr;
   std::vector<Client*> quiet;
-  for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 90 + i}));
+  for (int i = 0; i < 20; ++i) {
+    const std::string access_point = have_own_access_points ? std::to_string(i) : "";
+    quiet.push_back(&world.Add({.front_end = 1, .access_point = access_point, .think_ms = 90 + i}));
+  }
   if (!flood_is_first) {
     world.Measure(10);
     flood = add_flood();
