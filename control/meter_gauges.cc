@@ -1,5 +1,6 @@
 #include "control/meter_gauges.h"
 
+#include <cmath>
 #include <optional>
 
 #include "common/metering/storage.h"
@@ -20,7 +21,8 @@ std::vector<metrics::GaugeTable::Column> MeterColumns() {
   return {
       {"openefs_efs_burst_credit_balance_bytes", "BurstCreditBalance"},
       {"openefs_efs_burst_credit_left_seconds", "Time until credits end at the recent rate"},
-      {"openefs_efs_permitted_throughput_bytes", "PermittedThroughput: metered bytes per second"},
+      {"openefs_efs_permitted_throughput_bytes",
+       "PermittedThroughput: metered bytes per second; +Inf without a limit"},
       {"openefs_efs_percent_io_limit", "PercentIOLimit of the last whole minute"},
       Storage("Standard"),
       Storage("IA"),
@@ -38,16 +40,17 @@ metrics::GaugeTable::Row MeterRow(const pb::MeterResult& meter, const pb::Throug
   const auto of_lifecycle = [&](double value) {
     return has_lifecycle ? std::optional(value) : std::nullopt;
   };
-  return {outlook.credit_bytes,
-          outlook.credit_seconds,
-          outlook.permitted_rate,
-          outlook.percent_io_limit,
-          metering::StandardBytes(usage),
-          of_lifecycle(usage.ia_bytes()),
-          of_lifecycle(usage.ia_overhead_bytes()),
-          of_lifecycle(usage.archive_bytes()),
-          of_lifecycle(usage.archive_overhead_bytes()),
-          of_lifecycle(usage.moving_files())};
+  return {
+      meter.credit_bytes(),
+      outlook.credit_seconds,
+      outlook.permitted_rate.has_value() ? static_cast<double>(*outlook.permitted_rate) : INFINITY,
+      outlook.percent_io_limit,
+      metering::StandardBytes(usage),
+      of_lifecycle(usage.ia_bytes()),
+      of_lifecycle(usage.ia_overhead_bytes()),
+      of_lifecycle(usage.archive_bytes()),
+      of_lifecycle(usage.archive_overhead_bytes()),
+      of_lifecycle(usage.moving_files())};
 }
 
 }  // namespace openefs::control

@@ -41,8 +41,7 @@ void AddSample(uint64_t bytes, pb::ByteStatistic* sum) { Add(1, bytes, bytes, by
 
 uint64_t MeteredBytes(const RequestIo& io) {
   const uint64_t other = OtherBytes(io) / (io.changes > 0 ? 1 : kReadDiscount);
-  return std::max(kLeastBytes * std::max(io.changes, 1u),
-                  io.written_bytes + io.read_bytes / kReadDiscount + other);
+  return std::max(kLeastBytes, io.written_bytes + io.read_bytes / kReadDiscount + other);
 }
 
 uint64_t TotalIoBytes(const RequestIo& io) {

@@ -17,7 +17,7 @@ uint64_t Scale(uint64_t value, uint64_t numerator, uint64_t denominator) {
 // The limits on writing of EFS's largest regions.
 uint64_t MostOfMode(const pb::Throughput& throughput) {
   if (throughput.one_zone()) return kGiB;
-  return throughput.mode() == pb::Throughput::ELASTIC ? 5 * kGiB : 3 * kGiB;
+  return throughput.mode() == pb::Throughput::ELASTIC ? kElasticRate : 3 * kGiB;
 }
 
 uint64_t RateOfMode(const pb::Throughput& throughput, uint64_t standard_bytes,

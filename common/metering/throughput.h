@@ -11,6 +11,8 @@ namespace openefs::metering {
 inline constexpr uint64_t kMiB = uint64_t{1} << 20;
 inline constexpr uint64_t kGiB = uint64_t{1} << 30;
 inline constexpr uint64_t kTiB = uint64_t{1} << 40;
+// What EFS permits in its largest regions.
+inline constexpr uint64_t kElasticRate = 5 * kGiB;
 // Of a new file system: 2.1 TiB.
 inline constexpr uint64_t kFirstCreditBytes = 21 * kTiB / 10;
 

@@ -148,7 +148,7 @@ groups:
       - alert: OpenefsOperationsAtLimit
         expr: >-
           max by (file_system) (openefs_efs_percent_io_limit) > 95
-          and on (file_system) openefs_efs_permitted_throughput_bytes
+          and on (file_system) openefs_efs_permitted_throughput_bytes < +Inf
         for: 15m
         labels: {severity: ticket}
         annotations:

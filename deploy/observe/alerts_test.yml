@@ -220,6 +220,7 @@ tests:
       - {series: 'openefs_efs_burst_credit_left_seconds{file_system="fs-2"}', values: '86400x30'}
       - {series: 'openefs_efs_permitted_throughput_bytes{file_system="fs-1"}', values: '100x30'}
       - {series: 'openefs_efs_permitted_throughput_bytes{file_system="fs-2"}', values: '100x30'}
+      - {series: 'openefs_efs_permitted_throughput_bytes{file_system="fs-3"}', values: '+Inf+0x30'}
       - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-1", instance="f1"}', values: '0+3000x30'}
       - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-1", instance="f2"}', values: '0+3000x30'}
       - {series: 'openefs_efs_metered_io_bytes_total{file_system="fs-2"}', values: '0+3000x30'}

@@ -1,9 +1,10 @@
 #include "server/nfs4/compound_runner.h"
 
-#include <utility>
-
 #include <functional>
 #include <optional>
+#include <span>
+#include <utility>
+
 #include "absl/hash/hash.h"
 #include "common/check.h"
 #include "common/log.h"
@@ -44,7 +45,7 @@ bool MayFailLate(const Operation& operation) {
 }
 
 // Nothing: the COMPOUND names no file. What keeps clients, sessions and leases alive never waits.
-std::optional<metering::RequestIo> ExpectedIo(const std::vector<DecodedOperation>& operations,
+std::optional<metering::RequestIo> ExpectedIo(std::span<const DecodedOperation> operations,
                                               metering::RequestIo io) {
   bool names_file = false;
   for (const auto& [opcode, status, operation] : operations) {
@@ -100,7 +101,9 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   }
   co_await RunAll(first);
   if (waits && runs_first) co_await ticket.WaitAfterwards();
-  context_.io.changes = expected.changes;
+  // What stands behind an operation that failed has not run.
+  const auto ran = std::span(operations_).first(std::min(first + results_, operations_.size()));
+  context_.io.changes = ExpectedIo(ran, {}).value_or(metering::RequestIo()).changes;
   CountFailedWrites(expected.written_bytes, &context_);
   context_.io.message_bytes = std::max<uint64_t>(context_.io.message_bytes, reply_.size());
   ticket.Settle(context_.io, context_.registers.current().inode());

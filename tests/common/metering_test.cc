@@ -97,7 +97,7 @@ TEST_CASE("requests are metered with EFS's discount and least sizes") {
               {{.read_bytes = 1}, 4096, 32768},
               {{.written_bytes = 40'000, .changes = 1}, 40'000, 40'960},
               {{.message_bytes = 200}, 4096, 4096},
-              {{.message_bytes = 200, .changes = 30}, 30 * 4096, 4096},
+              {{.message_bytes = 200, .changes = 30}, 4096, 4096},
               {{.read_bytes = 3, .message_bytes = 3 * kMiB + 4096}, kMiB, 3 * kMiB},
               {{.message_bytes = 30'000}, 10'000, 30'720}};
   for (const auto& row : rows) {
@@ -106,6 +106,7 @@ TEST_CASE("requests are metered with EFS's discount and least sizes") {
   }
   CHECK(kIoNsPerSecond / IoNs({}, {}) == 35'000);
   CHECK(kIoNsPerSecond / IoNs({.changes = 1}, {}) == 7'000);
+  CHECK(kIoNsPerSecond / IoNs({.changes = 10}, {}) == 700);
 
   pb::IoStatistics sum;
   AddRequest({.read_bytes = 10, .ia_read_bytes = 10}, {}, &sum);

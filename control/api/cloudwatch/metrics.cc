@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 #include "common/metering/storage.h"
+#include "common/metering/throughput.h"
 #include "control/meters.h"
 
 namespace openefs::control::cloudwatch {
@@ -33,7 +34,11 @@ Samples MetadataRequests(const pb::MeterMinute& minute) {
 Samples Credits(const pb::MeterMinute& minute) { return One(minute.credit_bytes()); }
 Samples Connections(const pb::MeterMinute& minute) { return OneUnlessZero(minute.connections()); }
 Samples IoLimit(const pb::MeterMinute& minute) { return One(PercentIoLimit(minute.io())); }
-Samples Permitted(const pb::MeterMinute& minute) { return OneUnlessZero(minute.permitted()); }
+
+// Dashboards divide by this, so a file system without a limit shows what an elastic one does.
+Samples Permitted(const pb::MeterMinute& minute) {
+  return One(minute.permitted() != 0 ? minute.permitted() : metering::kElasticRate);
+}
 
 // A minute without a row had no clients, and the levels of the row before it.
 pb::MeterMinute IdleAfter(pb::MeterMinute row) {

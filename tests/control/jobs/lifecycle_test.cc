@@ -191,7 +191,7 @@ struct ModelFile {
 };
 
 void Compare(World& world, const std::vector<ModelFile>& files) {
-  int64_t count[3] = {}, blocks[3] = {};
+  int64_t count[3] = {}, blocks[3] = {}, billed_blocks[3] = {};
   const auto snapshot = world.names.Snapshot();
   auto row = snapshot->Scan(metadata::keys::Inode(kFs, kRootInode + 1),
                             metadata::keys::Inode(kFs, UINT64_MAX));
@@ -202,14 +202,16 @@ void Compare(World& world, const std::vector<ModelFile>& files) {
                        inode.archive_bytes() == (file.in == kArchive ? file.bytes.size() : 0);
     if (!right) FAIL("used on day " << file.used_day << ": " << inode.ShortDebugString());
     ++count[static_cast<int>(file.in)];
-    blocks[static_cast<int>(file.in)] += (std::ssize(file.bytes) + 4095) / 4096;
+    const int64_t its_blocks = (std::ssize(file.bytes) + 4095) / 4096;
+    blocks[static_cast<int>(file.in)] += its_blocks;
+    billed_blocks[static_cast<int>(file.in)] += std::max<int64_t>(its_blocks, 32);
     row->Next();
   }
   const pb::UsageRecord usage = world.Usage();
   REQUIRE(usage.ia_files() == count[1]);
   REQUIRE(usage.ia_bytes() == blocks[1] * 4096);
   REQUIRE(usage.archive_bytes() == blocks[2] * 4096);
-  REQUIRE(usage.archive_bytes() + usage.archive_overhead_bytes() == count[2] * (128 << 10));
+  REQUIRE(usage.archive_bytes() + usage.archive_overhead_bytes() == billed_blocks[2] * 4096);
   REQUIRE(usage.moving_files() == 0);
 }
 
@@ -227,6 +229,12 @@ void UseSome(World& world, uint32_t day, size_t count, SeededRandom& random,
     }
     file.Use(day, writes, world.policy);
   }
+}
+
+// Nearly all are tiny, so that a million fit into memory.
+size_t SizeOfFile(size_t number, SeededRandom& random) {
+  if (number % 5'000 == 7) return 200'000;  // more than the least that a colder class bills
+  return random.Next64() % 500 == 0 ? 20'000 : 1 + random.Next64() % 12;
 }
 
 // OPENEFS_LIFECYCLE_FILES=1000000 is the long form, in steps of ten days.
@@ -254,8 +262,7 @@ TEST_CASE("life cycle: every file is in the right class at every step of 400 day
     if (day == 300) world.SetPolicy(14, 365, false);
     age(day);
     while (files.size() < std::min(count, count / 2 + count * day / 600)) {
-      const std::string bytes =
-          random.Bytes(random.Next64() % 500 == 0 ? 20'000 : 1 + random.Next64() % 12);
+      const std::string bytes = random.Bytes(SizeOfFile(files.size(), random));
       files.push_back({world.Make(bytes), bytes, day});
     }
     UseSome(world, day, count * step / 1'000 + 20, random, &files);

@@ -103,7 +103,7 @@ TEST_CASE_METHOD(Watched, "CloudWatch carries levels over idle minutes, but not 
   options["StartTime"] = kFirstSecond + 60;
   CHECK(Values({Query("m", "BurstCreditBalance", "SampleCount", 3'600)}) == "[30,5]");
   CHECK(Values({Query("m", "TotalIOBytes", "SampleCount", 3'600)}) == "[1]");
-  CHECK(Values({Query("m", "PermittedThroughput", "Average")}) == "[]");
+  CHECK(Values({Query("m", "PermittedThroughput", "Average", 3'600)}) == "[5368709120,5368709120]");
 }
 
 TEST_CASE_METHOD(Watched, "CloudWatch reads several days, and bounds the work of an expression") {
