@@ -7,18 +7,61 @@ The bytes on disk for each byte of a file are printed by class.
 """
 
 import collections
+import json
 import os
 import pathlib
 import random
 import re
+import shutil
+import struct
+import subprocess
+import tempfile
 import unittest
 
 import dev
 import nfs
+from replicas_test import CLUSTER_ID, free_ports
 
 FILE_BYTES = 140 << 10  # whole blocks
 FILES = {b"%d" % i: random.Random(i).randbytes(FILE_BYTES) for i in range(8)}
 ALL_BYTES = len(FILES) * FILE_BYTES
+ZONES = ("az-a", "az-b", "az-c")
+
+# Only `openefs dev` has --days-ahead, and its data nodes take all classes. Metadata nodes that are processes get their date
+# from this library instead, which replaces std::chrono::system_clock::now().
+CLOCK_AHEAD = """
+#include <stdlib.h>
+#include <time.h>
+long _ZNSt6chrono3_V212system_clock3nowEv(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  return (now.tv_sec + 86400 * atol(getenv("DAYS_AHEAD"))) * 1000000000 + now.tv_nsec;
+}
+"""
+
+
+def logged_bytes(segment):
+    """In a file of a data node's log, without the room that the node has taken ahead."""
+    return len(segment.read_bytes().rstrip(b"\0"))
+
+
+def await_cold_bytes(run, file_system, ia, archive):
+    """Asks `fs describe`, because Debian's boto3 is older than ValueInArchive and drops it."""
+    def reached():
+        described = run("fs", "describe", file_system, "--json")
+        size = json.loads(described.stdout)["SizeInBytes"] if described.returncode == 0 else {}
+        return "Timestamp" in size and (size["ValueInIA"], size["ValueInArchive"]) == (ia, archive) and size
+    size = dev.wait(reached)
+    assert size["Value"] == size["ValueInStandard"] + ia + archive, size
+
+
+def mount(address, port):
+    def connect():
+        try:
+            return nfs.Client(address, port)
+        except (ConnectionError, struct.error):  # a front-end hangs up while it has no file system
+            return None
+    return dev.wait(connect)
 
 
 class Classes(unittest.TestCase):
@@ -36,24 +79,14 @@ class Classes(unittest.TestCase):
                 dev.wait(lambda: client.write(name, data) == nfs.OK)
 
     def mount(self):
-        def connect():
-            try:
-                return nfs.Client(self.address, self.dev.nfs_port)
-            except ConnectionError:
-                return None
-        return dev.wait(connect)
+        return mount(self.address, self.dev.nfs_port)
 
     def go_to_day(self, day):
         self.dev.options = (*self.dev.options[:-1], str(day))
         self.dev.restart(lambda: None)
-        self.efs = self.dev.client("efs")
 
     def await_classes(self, ia, archive):
-        def reached():
-            size = self.efs.describe_file_systems(FileSystemId=self.id)["FileSystems"][0]["SizeInBytes"]
-            cold = size["Value"] - size["ValueInStandard"]
-            return "Timestamp" in size and (size["ValueInIA"], cold) == (ia, ia + archive)
-        dev.wait(reached)
+        await_cold_bytes(self.dev.run, self.id, ia, archive)
 
     def read_all(self):
         with self.mount() as client:
@@ -61,10 +94,9 @@ class Classes(unittest.TestCase):
                 self.assertTrue(client.read(name, FILE_BYTES) == data, name)
 
     def bytes_by_node(self):
-        """In the data nodes' logs, without the room that they have taken ahead."""
         found = collections.Counter()
         for segment in pathlib.Path(self.dev.directory).rglob("*.seg"):
-            found[os.path.dirname(segment)] += len(segment.read_bytes().rstrip(b"\0"))
+            found[os.path.dirname(segment)] += logged_bytes(segment)
         return found
 
     def expect_overhead(self, what, factor):
@@ -100,7 +132,7 @@ class Classes(unittest.TestCase):
             self.assertGreaterEqual(len(segments), 4)
             for path in segments:
                 with open(path, "r+b") as segment:
-                    segment.write(bytes(len(path.read_bytes().rstrip(b"\0"))))
+                    segment.write(bytes(logged_bytes(path)))
             self.read_all()
 
     def test_one_zone_keeps_data_on_its_own_nodes(self):
@@ -119,6 +151,132 @@ class Classes(unittest.TestCase):
         self.assertGreater(sum(self.bytes_by_node().values()) - self.logged, 1.5 * 8192)  # not in the metadata
         made = self.efs.create_file_system(CreationToken="warned", AvailabilityZoneName="az-b")
         self.assertIn("lost", made["Tags"][0]["Value"])
+
+
+class Cluster:
+    """Roles as processes. Each zone has a metadata node, two data nodes for Standard and two for Infrequent Access."""
+
+    def __init__(self):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-classes-test-"))
+        self.processes = {}
+        self.ports = free_ports(20)
+        self.nfs_port = self.ports.pop()
+        self.members = [{"id": node, "az": zone, "address": self.new_address()} for node, zone in enumerate(ZONES, 1)]
+        self.standard, self.cold = range(1, 7), range(7, 13)
+
+    def new_address(self):
+        return f"127.0.0.1:{self.ports.pop()}"
+
+    def zone(self, node):
+        return ZONES[(node - 1) % 3]
+
+    def start(self):
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", self.directory / "clock.so"], input=CLOCK_AHEAD, text=True, check=True)
+        self.start_metadata(days_ahead=0)
+        for storage_class, nodes in ("standard", self.standard), ("ia", self.cold):
+            for node in nodes:
+                self.start_role("datanode", node, {"class": storage_class, "calls_listen": self.new_address(), "segment_bytes": 4 << 20})
+        self.start_role("control", 1, {"api_listen": self.new_address(),
+                                       "subnets": {zone: f"127.3.{number}.0/24" for number, zone in enumerate(ZONES)}})
+        # Without a cache every read goes to the data nodes.
+        self.start_role("frontend", 1, {"nfs_listen": ["127.0.0.1"], "nfs_port": self.nfs_port, "read_cache_bytes": 0})
+
+    def start_metadata(self, days_ahead):
+        for member in self.members:
+            self.start_role("metadata", member["id"], {"calls_listen": member["address"]},
+                            LD_PRELOAD=str(self.directory / "clock.so"), DAYS_AHEAD=str(days_ahead))
+
+    def start_role(self, role, node, settings, **variables):
+        path = self.directory / f"{role}-{node}"
+        config = {"cluster_id": CLUSTER_ID, "az": self.zone(node), "node_id": node, "data_dir": str(path), "allow_plaintext": True,
+                  "metadata_nodes": self.members, **settings}
+        path.with_suffix(".yaml").write_text(json.dumps(config))
+        with open(path.with_suffix(".log"), "a") as log:
+            self.processes[role, node] = subprocess.Popen([dev.OPENEFS, role, "--config", path.with_suffix(".yaml")],
+                                                          env={**os.environ, **variables}, stdout=log, stderr=log)
+
+    def kill(self, role, nodes):
+        for node in nodes:
+            process = self.processes.pop((role, node))
+            process.kill()
+            process.wait()
+
+    def go_to_day(self, day):
+        self.kill("metadata", [member["id"] for member in self.members])
+        self.start_metadata(day)
+
+    def run(self, *command):
+        return subprocess.run([dev.OPENEFS, *command, "--config", self.directory / "control-1.yaml"],
+                              capture_output=True, text=True, timeout=dev.PATIENCE_S)
+
+    def stored(self, nodes):
+        """The bytes on the disks of these data nodes."""
+        return sum(logged_bytes(segment) for node in nodes for segment in (self.directory / f"datanode-{node}").rglob("*.seg"))
+
+    def stop(self):
+        for role, node in list(self.processes):
+            self.kill(role, [node])
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+
+class NodesOfAClass(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster()
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start()
+        self.id = re.search(r"fs-\w+", self.openefs("cluster", "format", "--data-nodes", "12"))[0]
+        self.openefs("fs", "update", self.id, "--ia-after", "30")
+
+    def openefs(self, *command):
+        ended = self.cluster.run(*command)
+        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
+        return ended.stdout
+
+    def status(self):
+        return json.loads(self.openefs("cluster", "status", "--json"))
+
+    def members_of(self, pool):
+        return {node for group in self.status()["placement_groups"] if group["pool"] == pool for node in group["nodes"]}
+
+    def write_to_standard(self, files):
+        cluster = self.cluster
+        standard, cold = cluster.stored(cluster.standard), cluster.stored(cluster.cold)
+        with mount("127.0.0.1", cluster.nfs_port) as client:
+            for name, data in files.items():
+                dev.wait(lambda: client.write(name, data) == nfs.OK)
+        dev.wait(lambda: cluster.stored(cluster.standard) - standard >= 2 * sum(map(len, files.values())))
+        self.assertLess(cluster.stored(cluster.cold) - cold, FILE_BYTES / 8)  # less than any fragment
+
+    def expect_files(self, files):
+        with mount("127.0.0.1", self.cluster.nfs_port) as client:
+            for name, data in files.items():
+                self.assertTrue(client.read(name, len(data)) == data, name)
+
+    def test_a_class_has_its_own_nodes_and_is_read_without_a_zone(self):
+        cluster = self.cluster
+        self.assertEqual(dev.wait(lambda: self.members_of("ia")), set(cluster.cold))
+        self.assertEqual(self.members_of("standard"), set(cluster.standard))
+        self.write_to_standard(FILES)
+
+        standard = cluster.stored(cluster.standard)
+        cluster.go_to_day(31)
+        await_cold_bytes(cluster.run, self.id, ALL_BYTES, 0)
+        dev.wait(lambda: all(cluster.stored([node]) >= ALL_BYTES / 3 for node in cluster.cold))  # 3+3
+        self.assertLess(cluster.stored(cluster.standard) - standard, FILE_BYTES / 8)
+
+        # The front-end's own zone goes, first unnoticed and then known to be down.
+        lost = [node for node in cluster.cold if cluster.zone(node) == "az-a"]
+        cluster.kill("datanode", lost)
+        self.expect_files(FILES)
+        dev.wait(lambda: {node["id"] for node in self.status()["data_nodes"] if node["status"] == "down"} == set(lost))
+        self.expect_files(FILES)
+        written = {b"new": random.Random("new").randbytes(FILE_BYTES), b"0": random.Random("over").randbytes(FILE_BYTES // 2)}
+        self.write_to_standard(written)
+        self.expect_files({**FILES, b"new": written[b"new"], b"0": written[b"0"] + FILES[b"0"][FILE_BYTES // 2:]})
+
+        # Standard's nodes may still have the bytes from before the move, so the last reads go without them.
+        cluster.kill("datanode", cluster.standard)
+        self.expect_files({name: data for name, data in FILES.items() if name not in written})
 
 
 if __name__ == "__main__":
