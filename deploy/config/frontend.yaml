@@ -17,7 +17,7 @@ mount_target_interface: eth0
 metrics_listen: 10.0.1.31:9103
 lease_seconds: 60
 
-# What it proves itself with to the other roles. `openefs cluster certificates renew` makes both files.
+# What it proves itself with to the other roles. `openefs cluster certificates renew frontend` makes both files.
 certificate: /etc/openefs/certificates/frontend/frontend.pem
 cluster_ca: /etc/openefs/certificates/frontend/ca.pem
 

@@ -10,9 +10,10 @@ az: az-a
 node_id: 1
 # Formatted at the first start, if it is empty. On a disk whose fsync is quick: every change of a file system waits for it.
 data_dir: /var/lib/openefs/metadata
-# Encrypts everything in it: `openefs cluster init` makes the key; the same on all metadata nodes, front-ends and control nodes.
+# The root key encrypts everything in data_dir. `openefs cluster init` makes it. All metadata and control nodes have the same one;
+# front-ends and data nodes have none.
 root_key_file: /etc/openefs/root-key
-# Where the other roles reach this one. No encryption yet: a network of the cluster's own.
+# The other roles reach this one here, over TLS 1.3 with certificates at both ends.
 calls_listen: 10.0.1.11:7001
 # Prometheus: http://10.0.1.11:9101/metrics
 metrics_listen: 10.0.1.11:9101
