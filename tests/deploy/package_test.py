@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""From the package alone to a mounted file system: hosts with a systemd of their own, `init` on one, `join` on the others, all
-of them upgraded while a client works, one that leaves.
+"""From the package alone to a mounted file system: hosts with a systemd of their own, `init` on one, `join` on the others, a
+real Linux client that mounts, all of them upgraded while a client works, one that leaves.
 
 usage: package_test.py PACKAGE_DIRECTORY OPENEFS_BINARY [HOSTS]
 
@@ -22,6 +22,8 @@ import hosts as lab
 BUILD = OPENEFS = ""
 HOSTS = 3
 NFS_PORT = 2049
+GUEST = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "guest", "guest")
+SKIPPED = 77
 
 
 def make_package():
@@ -94,6 +96,8 @@ class PackageTest(unittest.TestCase):
             self.assertEqual([len(group["voters"]) for group in status["groups"]], [3, 3])
             self.assertEqual(len(status["data_nodes"]), HOSTS)
         everybody = [first, *others]
+        with self.subTest("a Linux client mounts it"):
+            self.check_mounts(first, others[-1])
         for host in everybody:
             lab.run(*self.bench(host, "small-write", 0.5))
         for host in (first, others[-1]):
@@ -105,6 +109,21 @@ class PackageTest(unittest.TestCase):
         self.check_upgrade([*everybody, disks])
         self.check_left(disks, first, HOSTS)
         self.check_leaving(others[-1], first)
+
+    def in_guest(self, host, script):
+        """Boots a Linux client that mounts from the host. Where none can be had, this step is skipped and the others still run."""
+        # The guest's own limits add up to less than this one, so it is never killed before it has cleaned up.
+        client = lab.run(GUEST, "--net", self.lab.net, host.address + ":/", "bash", "-ec", script, check=False, timeout=600,
+                         env={**os.environ, "GUEST_NETWORK": lab.NET + ".100", "GUEST_TIMEOUT_S": "180"})
+        if client.returncode == SKIPPED:
+            self.skipTest(client.stderr.strip())
+        self.assertEqual(client.returncode, 0, client.stdout + client.stderr + host.log())
+
+    def check_mounts(self, writes, reads):
+        """The small file lies in the metadata, the large one on data nodes. The reader is another client, so it has nothing cached."""
+        self.in_guest(writes, "seq 10 >small; seq 500000 >large; sync small large")
+        self.in_guest(reads, "seq 10 | cmp - small; seq 500000 | cmp - large")
+        print("a Linux client has read through %s what another one wrote through %s" % (reads.name, writes.name))
 
     def join_disks(self, first):
         """A host that has no role which administers the cluster."""
@@ -211,5 +230,5 @@ if __name__ == "__main__":
     missing = lab.cannot_run()
     if missing:
         print("skipped: " + missing)
-        sys.exit(77)
-    unittest.main(argv=sys.argv[:1])
+        sys.exit(SKIPPED)
+    unittest.main(argv=sys.argv[:1], verbosity=2)
