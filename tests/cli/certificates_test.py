@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Certificates between roles, with a metadata node and a data node as processes.
+"""Certificates between roles, with each role as a process.
 
 usage: certificates_test.py OPENEFS_BINARY
 
 What a server does with each kind of certificate, and who may call what: tests/common/calls/security_test.cc.
 """
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -14,6 +15,7 @@ import ssl
 import subprocess
 import tempfile
 import unittest
+import urllib.request
 
 import dev
 from dev import wait
@@ -22,6 +24,7 @@ CLUSTER_ID = "5f0c2e7a9b1d4c3e8f60718293a4b5c6"
 LIMIT_SECONDS = 60
 DATA, HEADERS, SETTINGS = 0, 1, 4  # frames of HTTP/2 (RFC 9113 6)
 END_STREAM, END_HEADERS = 1, 4
+LISTENING = "0A"  # the state of a socket in /proc/net/tcp
 
 
 def client_context(version=ssl.TLSVersion.TLSv1_3):
@@ -44,14 +47,33 @@ def empty_call(path):
             frame(DATA, END_STREAM, 1, bytes(5)))
 
 
+def listening_ports(pid):
+    """The TCP ports on which a process listens, as the kernel tells them."""
+    sockets = set()
+    for descriptor in pathlib.Path("/proc/%d/fd" % pid).iterdir():
+        with contextlib.suppress(FileNotFoundError):  # The process has closed it meanwhile.
+            sockets.add(os.readlink(descriptor))
+    rows = [line.split() for table in pathlib.Path("/proc/%d/net" % pid).glob("tcp*") for line in table.read_text().splitlines()[1:]]
+    return {int(row[1].split(":")[1], 16) for row in rows if row[3] == LISTENING and "socket:[%s]" % row[9] in sockets}
+
+
 class Host:
     """Configurations, root key and processes in one directory."""
 
     def __init__(self):
         self.directory = tempfile.mkdtemp(prefix="openefs-certificates-test-")
-        self.ports = {"metadata": dev.free_port(), "datanode": dev.free_port()}
+        self.ports = {}
+        self.add_ports(["metadata", "datanode"])
         self.processes = []
         self.make_root_key("root-key")
+
+    def add_ports(self, names):
+        """A port that is free now may be handed out twice before anybody listens on it."""
+        for name in names:
+            while name not in self.ports:
+                port = dev.free_port()
+                if port not in self.ports.values():
+                    self.ports[name] = port
 
     def path(self, name):
         return os.path.join(self.directory, name)
@@ -60,14 +82,15 @@ class Host:
         with open(os.open(self.path(name), os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
             file.write(os.urandom(32).hex() + "\n")
 
-    def config(self, role, name=None, root_key=None, node_id=1, certificate=None, cluster_ca=None):
+    def config(self, role, name=None, root_key=None, node_id=1, certificate=None, cluster_ca=None, az="az-a", more=()):
         """Writes a configuration. Data nodes never have the root key."""
         name = name or role
-        lines = ["cluster_id: " + CLUSTER_ID, "az: az-a", "node_id: %d" % node_id,
-                 "data_dir: " + self.path(name + "-data"), "calls_listen: 127.0.0.1:%d" % self.ports[role],
+        lines = ["cluster_id: " + CLUSTER_ID, "az: " + az, "node_id: %d" % node_id, *more,
                  "certificate: " + (certificate or self.path("certificates/%s.pem" % name)),
                  "cluster_ca: " + (cluster_ca or self.path("certificates/ca.pem")),
                  "metadata_nodes: [{id: 1, az: az-a, address: \"127.0.0.1:%d\"}]" % self.ports["metadata"]]
+        if role in ("metadata", "datanode"):
+            lines += ["data_dir: " + self.path(name + "-data"), "calls_listen: 127.0.0.1:%d" % self.ports.get(name, self.ports[role])]
         if root_key:
             lines.append("root_key_file: " + self.path(root_key))
         with open(self.path(name + ".yaml"), "w") as file:
@@ -78,11 +101,14 @@ class Host:
         with open(self.path(role + ".log")) as file:
             return file.read()
 
-    def start(self, role, config):
-        with open(self.path(role + ".log"), "a") as log:
+    def start(self, role, config, name=None):
+        name = name or role
+        with open(self.path(name + ".log"), "a") as log:
             process = subprocess.Popen([dev.OPENEFS, role, "--config", config], stdout=log, stderr=log)
         self.processes.append(process)
-        wait(lambda: "cli.serving" in self.log(role))
+        wait(lambda: "cli.serving" in self.log(name) or process.poll() is not None)
+        assert process.poll() is None, self.log(name)
+        return process
 
     def run(self, *arguments):
         return subprocess.run([dev.OPENEFS, *arguments], capture_output=True, text=True, timeout=LIMIT_SECONDS)
@@ -93,6 +119,12 @@ class Host:
         with socket.create_connection(("127.0.0.1", self.ports[role]), timeout=LIMIT_SECONDS) as connection:
             with context.wrap_socket(connection) as tls:
                 return tls.getpeercert(binary_form=True)
+
+    def speaks_tls(self, port):
+        try:
+            return self.shown(port)
+        except (ssl.SSLError, ConnectionError):
+            return None
 
     def close(self):
         for process in self.processes:
@@ -183,63 +215,127 @@ class CertificatesTest(unittest.TestCase):
 
 
 class OwnAuthorityTest(unittest.TestCase):
-    """Certificates from files, and a caller that is not openefs."""
+    """All four roles with certificates from files, and a caller that is not openefs."""
 
     CALLS = {"metadata": "Administration/Check", "datanode": "DataNodes/Status"}
+    # A role's port for calls has the name of the role.
+    PORTS = {"metadata": ["metadata", "metadata-metrics"], "datanode": ["datanode", "datanode-metrics"],
+             "frontend": ["nfs", "frontend-metrics"], "control": ["api", "control-metrics"]}
 
-    def setUp(self):
-        self.host = Host()
-        self.addCleanup(self.host.close)
+    @classmethod
+    def setUpClass(cls):
+        cls.host = host = Host()
+        cls.addClassCleanup(host.close)
+        host.add_ports(name for names in cls.PORTS.values() for name in names)
+        host.add_ports(["datanode-b", "datanode-c"])
         for authority in "ca", "foreign-ca":
-            self.openssl("req", "-x509", *self.new_key(authority), "-out", authority + ".pem")
-        for role in self.CALLS:
-            self.host.start(role, self.host.config(role, root_key="root-key" if role == "metadata" else None,
-                                                   certificate=self.issue(role + "/1"), cluster_ca=self.host.path("ca.pem")))
+            cls.openssl("req", "-x509", *cls.new_key(authority), "-out", authority + ".pem")
+        cls.control = cls.issue("control")
+        cls.bad = {"is missing": None, "ended on": cls.issue("control", days=-1),
+                   "another authority": cls.issue("control", "foreign-ca"), "may not": cls.issue("frontend")}
 
-    def openssl(self, *words, **options):
-        return subprocess.run(["openssl", *words], cwd=self.host.directory, check=True, capture_output=True, **options).stdout
+        def config(role, *more):
+            return host.config(role, root_key="root-key" if role in ("metadata", "control") else None,
+                               certificate=cls.issue(role + "/1"), cluster_ca=host.path("ca.pem"),
+                               more=["metrics_listen: 127.0.0.1:%d" % host.ports[role + "-metrics"], *more])
+        cls.processes = {role: host.start(role, config(role)) for role in cls.CALLS}
+        # A front-end serves only a cluster that is set up, which takes data nodes in three zones.
+        for node_id, zone in (2, "b"), (3, "c"):
+            name, az = "datanode-" + zone, "az-" + zone
+            host.start("datanode", host.config("datanode", name, node_id=node_id, az=az, more=["host: " + name],
+                                               certificate=cls.issue("datanode/%d" % node_id, az=az), cluster_ca=host.path("ca.pem")), name)
+        control = config("control", "api_listen: 127.0.0.1:%d" % host.ports["api"])
+        made = host.run("cluster", "format", "--data-nodes", "3", "--config", control)
+        assert made.returncode == 0, made.stderr
+        cls.processes["control"] = host.start("control", control)
+        cls.processes["frontend"] = host.start("frontend", config("frontend", "nfs_listen: [127.0.0.1]", "nfs_port: %d" % host.ports["nfs"]))
+        # Both speak TLS only once they have a certificate for clients. Before that, no caller's certificate would be put to the test.
+        for port in "nfs", "api":
+            wait(lambda: host.speaks_tls(port))
 
-    def new_key(self, name):
+    @classmethod
+    def openssl(cls, *words, **options):
+        return subprocess.run(["openssl", *words], cwd=cls.host.directory, check=True, capture_output=True, **options).stdout
+
+    @staticmethod
+    def new_key(name):
         return ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-keyout", name + ".key", "-subj", "/CN=" + name]
 
-    def issue(self, who, authority="ca", days=1):
+    @classmethod
+    def issue(cls, who, authority="ca", days=1, az="az-a"):
         """The path of a file with key and certificate."""
         name = "%s-%s-%d" % (who.replace("/", ""), authority, days)
-        request = self.openssl("req", *self.new_key(name), "-addext", "extendedKeyUsage=serverAuth,clientAuth",
-                               "-addext", "subjectAltName=URI:spiffe://%s/az-a/%s" % (CLUSTER_ID, who))
-        certificate = self.openssl("x509", "-req", "-CA", authority + ".pem", "-CAkey", authority + ".key", "-days", str(days),
-                                   "-copy_extensions", "copy", input=request)
-        with open(self.host.path(name + ".key"), "ab") as file:
+        request = cls.openssl("req", *cls.new_key(name), "-addext", "extendedKeyUsage=serverAuth,clientAuth",
+                              "-addext", "subjectAltName=URI:spiffe://%s/%s/%s" % (CLUSTER_ID, az, who))
+        certificate = cls.openssl("x509", "-req", "-CA", authority + ".pem", "-CAkey", authority + ".key", "-days", str(days),
+                                  "-copy_extensions", "copy", input=request)
+        with open(cls.host.path(name + ".key"), "ab") as file:
             file.write(certificate)
-        return self.host.path(name + ".key")
+        return cls.host.path(name + ".key")
 
-    def answer(self, role, certificate, call=None):
-        """The headers with which the role ends an empty request, as they are on the wire."""
+    def frames(self, port, call, certificate=None, tls=True):
+        """The kinds and payloads of the frames that answer an empty request; none if the port does not answer in HTTP/2."""
         context = client_context()
         if certificate:
             context.load_cert_chain(certificate)
-        with socket.create_connection(("127.0.0.1", self.host.ports[role]), timeout=LIMIT_SECONDS) as connection:
-            with context.wrap_socket(connection) as tls, tls.makefile("rb") as frames:
-                tls.sendall(empty_call("/openefs.pb." + (call or self.CALLS[role])))
-                while True:
-                    head = frames.read(9)
-                    payload = frames.read(int.from_bytes(head[:3], "big"))
-                    if head[3] == HEADERS and head[4] & END_STREAM:
-                        return payload.decode("latin-1")
+        found = []
+        with socket.create_connection(("127.0.0.1", self.host.ports[port]), timeout=LIMIT_SECONDS) as connection:
+            with contextlib.suppress(ssl.SSLError, ConnectionError):
+                with (context.wrap_socket(connection) if tls else connection) as peer, peer.makefile("rb") as answer:
+                    peer.sendall(empty_call("/openefs.pb." + call))
+                    # A server of HTTP/2 begins with its settings (RFC 9113 3.4).
+                    while len(head := answer.read(9)) == 9 and (found or head[3:] == bytes([SETTINGS]) + bytes(5)):
+                        found.append((head[3], answer.read(int.from_bytes(head[:3], "big"))))
+                        if head[3] == HEADERS and head[4] & END_STREAM:
+                            break
+        return found
 
-    def test_every_port_refuses_who_has_no_good_certificate(self):
-        callers = {"is missing": None, "ended on": self.issue("control", days=-1),
-                   "another authority": self.issue("control", "foreign-ca"), "may not": self.issue("frontend")}
-        for role in self.CALLS:
-            for why, certificate in callers.items():
-                self.assertIn(why, self.answer(role, certificate), role)
-            self.assertNotIn("refused", self.answer(role, self.issue("control")), role)
+    def refusal(self, role, certificate, call=None):
+        """The headers with which the role ends an empty request without a reply, as they are on the wire."""
+        frames = self.frames(role, call or self.CALLS[role], certificate)
+        self.assertTrue(frames, role)
+        self.assertNotIn(DATA, [kind for kind, _ in frames], role)
+        return frames[-1][1].decode("latin-1")
+
+    def assertAllServe(self):
+        for role, process in self.processes.items():
+            self.assertIsNone(process.poll(), self.host.log(role))
+            with urllib.request.urlopen("http://127.0.0.1:%d/healthz" % self.host.ports[role + "-metrics"], timeout=LIMIT_SECONDS) as health:
+                self.assertEqual(health.status, 200, role)
+        self.assertIn(DATA, [kind for kind, _ in self.frames("metadata", "Metadata/Status", self.control)])
+        # A data node that lets the caller in finds next that the empty request does not name its store.
+        self.assertIn("store", self.refusal("datanode", self.control))
+        self.assertEqual(dev.nfs_null("127.0.0.1", self.host.ports["nfs"]), 0)
+        self.assertTrue(self.host.shown("api"))
+
+    def test_no_role_has_a_port_that_is_not_tried_here(self):
+        for role, process in self.processes.items():
+            try:
+                found = listening_ports(process.pid)
+            except PermissionError:
+                self.skipTest("only root sees the sockets of a process that forbids core dumps")
+            self.assertEqual(found, {self.host.ports[name] for name in self.PORTS[role]}, role)
+
+    def test_ports_for_calls_refuse_who_has_no_good_certificate(self):
+        for role, call in self.CALLS.items():
+            for why, certificate in self.bad.items():
+                self.assertIn(why, self.refusal(role, certificate), role)
+            self.assertEqual(self.frames(role, call, tls=False), [], role)
+            self.assertNotIn(b"refused", self.frames(role, call, self.control)[-1][1], role)
             self.assertIn("common.calls.refused", self.host.log(role))
+        self.assertAllServe()
+
+    def test_other_ports_answer_no_call_between_roles(self):
+        for port in [name for names in self.PORTS.values() for name in names if name not in self.CALLS]:
+            for call in self.CALLS.values():
+                for why, certificate in self.bad.items():
+                    self.assertEqual(self.frames(port, call, certificate), [], (port, why))
+                self.assertEqual(self.frames(port, call, tls=False), [], port)
+        self.assertAllServe()
 
     def test_a_segment_is_taken_as_a_unary_call(self):
-        self.assertIn("is missing", self.answer("metadata", None, "Metadata/Run"))
-        answer = self.answer("metadata", self.issue("control"), "Metadata/Run")
-        self.assertIn("operations", answer)  # an empty one has none
+        self.assertIn("is missing", self.refusal("metadata", None, "Metadata/Run"))
+        self.assertIn("operations", self.refusal("metadata", self.control, "Metadata/Run"))  # an empty one has none
 
 
 if __name__ == "__main__":
