@@ -2,10 +2,13 @@
 
 import json
 import os
+import random
+import re
 import subprocess
 import unittest
 
 import dev
+import nfs
 
 PASSPHRASE = "correct horse battery"
 
@@ -91,6 +94,45 @@ class KeysTest(unittest.TestCase):
         self.succeeds(self.dev.run("fs", "create", "plain", "--no-mount-targets", "--no-encryption"))
         self.refused(self.dev.run("fs", "update", "plain", "--new-data-key"), "is not encrypted")
         self.assertEqual(self.dev.run("fs", "update", "web").returncode, 1)
+
+
+class DataKeyTest(unittest.TestCase):
+    # Writes of more than 16 KiB go to data nodes, where the data key encrypts them. Together the files have more than the
+    # 1 MiB in which `fs describe` counts.
+    FILES = {b"%d" % i: random.Random(i).randbytes(140 << 10) for i in range(8)}
+
+    def setUp(self):
+        self.dev = dev.Dev("--days-ahead", "0")
+        self.addCleanup(self.dev.stop)
+        self.address = re.search(r"(\S+):/ ", self.fs("create", "web"))[1]
+
+    def fs(self, *command):
+        done = self.dev.run("fs", *command)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def mount(self):
+        def connect():
+            try:
+                return nfs.Client(self.address, self.dev.nfs_port)
+            except ConnectionError:
+                return None
+        return dev.wait(connect)
+
+    def test_files_are_written_anew_and_read_as_before(self):
+        with self.mount() as client:
+            for name, data in self.FILES.items():
+                dev.wait(lambda: client.write(name, data) == nfs.OK)
+        self.fs("update", "web", "--new-data-key")
+        # A change is done no earlier than a minute after it began, so the cluster's time is put ahead. The restart also
+        # empties the read caches, and shows that the change outlives the process.
+        self.dev.options = ("--days-ahead", "1")
+        self.dev.restart(lambda: None)
+        done = dev.wait(lambda: re.search(r"(\d+) MiB were written anew, done ", self.fs("describe", "web")))
+        self.assertEqual(done[1], "1")
+        with self.mount() as client:
+            for name, data in self.FILES.items():
+                self.assertTrue(client.read(name, len(data)) == data, name)
 
 
 class ChangeTest(unittest.TestCase):
