@@ -16,6 +16,8 @@ constexpr double kTickNs = 100e6;
 // Timers count in milliseconds, so shorter pauses are put together.
 constexpr double kShortestPauseNs = 2e6;
 constexpr double kLongestPauseNs = 500e6;
+// A request that is refused at once has taken so long to receive all the same.
+constexpr double kLeastNsPerByte = 1;
 
 pb::ShareThroughput::Use TakeUse(Pacer& pacer, int64_t now_ns) {
   pb::ShareThroughput::Use use;
@@ -112,7 +114,8 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   lane.moved_ns = now_ns;
   lane.spare.Observe(now_ns - began_ns);
   lane.ran_ns += static_cast<double>(now_ns - began_ns);
-  if (Floods(lane)) Pause(id, lane, now_ns - began_ns, now_ns);
+  const auto least_ns = static_cast<int64_t>(request.cost.bytes * kLeastNsPerByte);
+  if (Floods(lane)) Pause(id, lane, std::max(now_ns - began_ns, least_ns), now_ns);
   if (lane.deep_ticks == 0 && !OtherLaneFloods(id)) {
     usual_.Observe(request.kind, now_ns - began_ns,
                    flood_window_ == 0 || lane.mean_running < flood_window_);

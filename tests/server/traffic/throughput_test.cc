@@ -291,6 +291,22 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   CHECK(flood->mibps > 160);
 }
 
+TEST_CASE("a flood of large requests that are refused at once pauses for receiving them") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_window(1);
+  grant.set_flood_window(1.0 / 64);
+  throttle.SetWindows(grant);
+  const Request write{1, true, {kMiB, 0}};
+  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
+  REQUIRE(throttle.TakeDue(0).size() == 1);
+  throttle.End(write, {4096, 0}, 0, 1'000);
+  CHECK(throttle.TakeDue(50 * kMs).empty());
+  CHECK(throttle.TakeDue(100 * kMs).size() == 1);
+}
+
 TEST_CASE("a flood gives way to the quiet clients of another file system as to its own") {
   pb::ShareThroughput request;
   pb::ShareThroughput::Demand* flood = request.add_demands();
