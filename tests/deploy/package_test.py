@@ -7,11 +7,13 @@ usage: package_test.py PACKAGE_DIRECTORY OPENEFS_BINARY [HOSTS]
 PACKAGE_DIRECTORY: where the program was built; the package is made there. HOSTS: 3, or 6 for the long form.
 """
 
+import atexit
 import glob
 import json
 import os
 import re
 import signal
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -29,6 +31,7 @@ SKIPPED = 77
 def make_package():
     lab.run("cmake", "--build", BUILD, "--target", "openefs_package_files", timeout=900)
     directory = tempfile.mkdtemp(prefix="openefs-package-")
+    atexit.register(shutil.rmtree, directory, ignore_errors=True)
     lab.run("cpack", "-B", directory, cwd=BUILD, timeout=900)
     return glob.glob(directory + "/openefs_*.deb")[0]
 
