@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
+#include "common/files.h"
 #include "common/tls/authority.h"
-#include "control/enrolment/certificate_file.h"
 
 namespace openefs::cli {
 namespace {
@@ -20,6 +20,15 @@ calls::SecurityFiles FilesOf(const std::string& data_dir, Role role, NodeId node
   return {own, own, data_dir + "/certificates/ca.pem"};
 }
 
+// Who can read these keys administers the cluster.
+absl::Status MakePrivateDirectory(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::create_directory(path, error);
+  if (!error) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
+  if (!error) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat("cannot make ", path.string(), ": ", error.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
@@ -31,8 +40,9 @@ absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
       *authority, identity, SystemClock::Get()->WallMs() / 1000 + kValidSeconds);
   if (!credential.ok()) return credential.status();
   const calls::SecurityFiles files = FilesOf(data_dir, identity.role, identity.node_id);
-  absl::Status written = control::WriteCertificateFile(files.authority, authority->certificate);
-  if (written.ok()) written = control::WriteCertificateFile(files.certificate, *credential);
+  absl::Status written = MakePrivateDirectory(std::filesystem::path(files.key).parent_path());
+  if (written.ok()) written = WriteFileDurably(files.authority, authority->certificate);
+  if (written.ok()) written = WriteFileDurably(files.certificate, *credential);
   if (!written.ok()) return written;
   return calls::LoadSecurity(files);
 }

@@ -11,7 +11,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
-#include "common/crypto/root_key_proof.h"
 #include "common/disk_reserve.h"
 #include "common/log.h"
 #include "common/mutex.h"
@@ -121,7 +120,7 @@ class Service final : public MetadataService {
     status.full = reserve_.full();
     status.free_bytes = free_bytes_;
     if (!serving_.load(std::memory_order_acquire)) return status;
-    status.root_keys = CountProofs(root_keys_->proofs());
+    status.root_keys = root_keys_->CountKeys(SystemSnapshot().get());
     status.node = node_->State();
     for (const auto* entry : groups_.AllHere()) {
       replication::GroupStatus group = node_->Status(entry->id);
@@ -245,6 +244,14 @@ class Service final : public MetadataService {
   uint32_t SystemRules() const {
     const Group* const system = groups_.Find(kSystemGroup);
     return system == nullptr ? 0 : system->Machine().rules;
+  }
+
+  // Null while the replica takes no part: its store may be damaged, and reading that ends the
+  // process.
+  std::unique_ptr<KvSnapshot> SystemSnapshot() const {
+    const replication::GroupStatus status = node_->Status(kSystemGroup);
+    if (status.leader == 0 || !status.rebuild.empty()) return nullptr;
+    return groups_.Find(kSystemGroup)->Snapshot();
   }
 
   // Asked while it serves: then there are all groups.

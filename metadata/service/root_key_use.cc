@@ -1,5 +1,6 @@
 #include "metadata/service/root_key_use.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -10,6 +11,9 @@
 #include "metadata/rules.h"
 #include "metadata/store/checkpoint_keys.h"
 #include "metadata/store/encrypted_files.h"
+#include "metadata/store/keys.h"
+#include "proto/efs_keys.h"
+#include "proto/records.pb.h"
 #include "replication/log/log_format.h"
 
 namespace openefs::metadata {
@@ -100,6 +104,19 @@ void RootKeyUse::LookForOlderKey() {
       {{"directory", directory_}});
   MutexLock lock(mu_);
   proofs_ = *written;
+}
+
+size_t RootKeyUse::CountKeys(const KvSnapshot* system) const {
+  const size_t own = CountProofs(proofs());
+  std::string row;
+  pb::RevisedRecord in_use;
+  if (root_key_ == nullptr || system == nullptr ||
+      !system->Get(keys::Record(efs_keys::RootKeyProof()), &row) || !in_use.ParseFromString(row)) {
+    return own;
+  }
+  const bool is_same = OpensAll(*root_key_, in_use.value()) &&
+                       !WithoutOlderProofs(*root_key_, in_use.value()).empty();
+  return is_same ? own : std::max<size_t>(own, 2);
 }
 
 std::string RootKeyUse::proofs() const {

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "common/crypto/node_key.h"
 #include "common/mutex.h"
+#include "metadata/store/kv.h"
 
 namespace openefs::metadata {
 
@@ -31,6 +32,9 @@ class RootKeyUse {
   // the `rules` of the system group say that nobody goes back to that build. One thread.
   void Look(int64_t now_ms, uint32_t rules) ABSL_LOCKS_EXCLUDED(mu_);
 
+  // For people: how many root keys its files need. At least 2 while it seals with another one than
+  // the records in `system`, a snapshot of the system group: one of the two is then the old key.
+  size_t CountKeys(const KvSnapshot* system) const ABSL_LOCKS_EXCLUDED(mu_);
   std::string proofs() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:

@@ -221,6 +221,8 @@ class ServersTest(unittest.TestCase):
             json.dump(config, file)
         done = subprocess.run([dev.OPENEFS, "fs", "list", "--config", path], capture_output=True, timeout=dev.PATIENCE_S)
         self.assertEqual(done.returncode, 1)
+        certificates = os.stat(f"{self.data}/certificates")
+        self.assertEqual((certificates.st_uid, certificates.st_mode & 0o777), (os.geteuid(), 0o700))
 
     def test_commands(self):
         create = [dev.OPENEFS, "fs", "create", "--no-mount-targets", "--config"]

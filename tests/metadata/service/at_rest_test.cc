@@ -5,6 +5,7 @@
 
 #include "common/crypto/file_key.h"
 #include "common/crypto/node_key.h"
+#include "metadata/client/root_key_claim.h"
 #include "metadata/service/offline_check.h"
 #include "metadata/state/stateid.h"
 #include "metadata/store/encrypted_files.h"
@@ -211,6 +212,17 @@ RootKeyPtr Keys(char first, char older) {
   return std::make_shared<const SealingKey>(
       std::string(SealingKey::kBytes, first),
       std::vector<std::string>{std::string(SealingKey::kBytes, older)});
+}
+
+TEST_CASE("a node that was left out when the root key was changed says so") {
+  TestCluster cluster(Keys('o', 'n'));
+  auto client = cluster.MakeClient();
+  Format(*client);
+  CHECK(cluster.StatusOf(1).root_keys == 1);
+  RecordStore records(client.get());
+  REQUIRE(ClaimForRootKey(records, *Keys('n', 'o')).ok());
+  cluster.WaitUntilReplicasAgree(kSystemGroup);
+  CHECK(cluster.StatusOf(1).root_keys == 2);
 }
 
 // Each pass restarts one node after the other, so that a majority always serves.
