@@ -1,11 +1,11 @@
 #include "common/calls/frame.h"
 
-#include <cstring>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/calls/piece_reader.h"
 #include "common/check.h"
 
 namespace openefs::calls {
@@ -102,74 +102,12 @@ void Encode(Frame frame, BatchWriter& out) {
   for (Buffer& piece : frame.message.payload) out.Append(std::move(piece));
 }
 
-// Walks over bytes that lie in several pieces.
-class Reader {
- public:
-  explicit Reader(const BufferList& pieces) : pieces_(pieces), left_(TotalBytes(pieces)) {}
-  size_t left() const { return left_; }
-
-  // None: it is cut off, or longer than 64 bits.
-  std::optional<uint64_t> Varint() {
-    uint64_t value = 0;
-    for (int shift = 0; shift < 64 && left_ > 0; shift += 7) {
-      const auto byte = static_cast<uint8_t>(Byte());
-      value |= uint64_t{byte & 0x7fu} << shift;
-      if (byte < 0x80) return value;
-    }
-    return std::nullopt;
-  }
-  void Skip(size_t size) {
-    Take(size, [](const Buffer&) {});
-  }
-
-  void Copy(char* out, size_t size) {
-    Take(size, [&out](const Buffer& piece) {
-      std::memcpy(out, piece.data(), piece.size());
-      out += piece.size();
-    });
-  }
-  BufferList Share(size_t size) {
-    BufferList shared;
-    Take(size, [&shared](const Buffer& piece) { shared.push_back(piece); });
-    return shared;
-  }
-
- private:
-  char Byte() {
-    while (offset_ == pieces_[index_].size()) {
-      ++index_;
-      offset_ = 0;
-    }
-    --left_;
-    return pieces_[index_].data()[offset_++];
-  }
-  template <typename Visit>
-  void Take(size_t size, Visit visit) {
-    OPENEFS_CHECK(size <= left_);
-    left_ -= size;
-    while (size > 0) {
-      const Buffer part = pieces_[index_].Slice(offset_, size);
-      if (!part.empty()) visit(part);
-      size -= part.size();
-      offset_ += part.size();
-      if (offset_ < pieces_[index_].size()) continue;
-      ++index_;
-      offset_ = 0;
-    }
-  }
-
-  const BufferList& pieces_;
-  size_t left_;
-  size_t index_ = 0;
-  size_t offset_ = 0;
-};
-
 absl::Status Malformed(const char* what) {
   return absl::InvalidArgumentError(absl::StrCat("batch: ", what));
 }
 
 // What a later version adds is passed over.
-absl::Status SkipField(Reader& reader, uint64_t tag, size_t end) {
+absl::Status SkipField(PieceReader& reader, uint64_t tag, size_t end) {
   uint64_t bytes = 0;
   switch (tag & 7) {
     case kVarint:
@@ -192,7 +130,7 @@ absl::Status SkipField(Reader& reader, uint64_t tag, size_t end) {
 }
 
 // The bytes of the frame's message or payload, which the reader stands before.
-absl::Status ReadBytes(Reader& reader, uint64_t tag, size_t end, Message& message) {
+absl::Status ReadBytes(PieceReader& reader, uint64_t tag, size_t end, Message& message) {
   const std::optional<uint64_t> bytes = reader.Varint();
   if (!bytes || reader.left() < end || *bytes > reader.left() - end) return Malformed("cut off");
   if (tag == Tag(kPayload, kBytes)) {
@@ -226,7 +164,7 @@ absl::Status SetNumber(Frame& frame, uint64_t tag, uint64_t value) {
   return absl::OkStatus();
 }
 
-absl::Status ReadField(Reader& reader, size_t end, Frame& frame) {
+absl::Status ReadField(PieceReader& reader, size_t end, Frame& frame) {
   const std::optional<uint64_t> tag = reader.Varint();
   if (!tag) return Malformed("cut off");
   switch (*tag) {
@@ -245,7 +183,7 @@ absl::Status ReadField(Reader& reader, size_t end, Frame& frame) {
   }
 }
 
-absl::StatusOr<Frame> DecodeFrame(Reader& reader) {
+absl::StatusOr<Frame> DecodeFrame(PieceReader& reader) {
   const std::optional<uint64_t> tag = reader.Varint();
   if (tag != Tag(kFramesOfBatch, kBytes)) return Malformed("no frame");
   const std::optional<uint64_t> bytes = reader.Varint();
@@ -270,7 +208,7 @@ size_t FrameBytes(const Frame& frame) {
 }
 
 absl::StatusOr<std::vector<Frame>> DecodeBatch(const BufferList& batch) {
-  Reader reader(batch);
+  PieceReader reader(batch);
   if (reader.left() > kMaxBatchBytes) return Malformed("too long");
   std::vector<Frame> frames;
   while (reader.left() > 0) {

@@ -5,41 +5,24 @@
 #include <cstdint>
 #include <cstring>
 
+#include "common/calls/piece_reader.h"
+
 namespace openefs::calls {
 namespace {
 
 constexpr size_t kLengthBytes = sizeof(uint32_t);
 
-class PayloadReader {
- public:
-  explicit PayloadReader(const BufferList& pieces)
-      : piece_(pieces.begin()), left_(TotalBytes(pieces)) {}
-
-  size_t left() const { return left_; }
-
-  // False: there are not so many bytes.
-  bool Read(size_t bytes, std::string* out) {
-    if (bytes > left_) return false;
-    left_ -= bytes;
-    out->clear();
-    out->reserve(bytes);
-    while (out->size() < bytes) {
-      while (offset_ == piece_->size()) {
-        ++piece_;
-        offset_ = 0;
-      }
-      const std::string_view part = piece_->view().substr(offset_, bytes - out->size());
-      out->append(part);
-      offset_ += part.size();
-    }
-    return true;
-  }
-
- private:
-  BufferList::const_iterator piece_;
-  size_t offset_ = 0;
-  size_t left_;
-};
+// False: there are not so many bytes as its length says.
+bool ReadField(PieceReader& reader, std::string* field) {
+  uint32_t length = 0;
+  if (reader.left() < kLengthBytes) return false;
+  reader.Copy(reinterpret_cast<char*>(&length), kLengthBytes);
+  boost::endian::little_to_native_inplace(length);
+  if (reader.left() < length) return false;
+  field->resize(length);
+  reader.Copy(field->data(), length);
+  return true;
+}
 
 }  // namespace
 
@@ -59,13 +42,10 @@ BufferList TakePayload(const PayloadFields& fields) {
 }
 
 bool RestorePayload(const BufferList& payload, const PayloadFields& fields) {
-  PayloadReader reader(payload);
+  PieceReader reader(payload);
   if (reader.left() == 0) return true;
   for (std::string* field : fields) {
-    if (!reader.Read(kLengthBytes, field)) return false;
-    uint32_t length = 0;
-    std::memcpy(&length, field->data(), kLengthBytes);
-    if (!reader.Read(boost::endian::little_to_native(length), field)) return false;
+    if (!ReadField(reader, field)) return false;
   }
   return reader.left() == 0;
 }
