@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/files.h"
-#include "common/tls/authority.h"
 
 namespace openefs::cli {
 namespace {
@@ -14,10 +13,13 @@ namespace {
 // Each start makes new ones, and nothing renews them in between.
 constexpr int64_t kValidSeconds = 10 * tls::kRoleCertificateSeconds;
 
+std::string DirectoryIn(const std::string& data_dir) { return data_dir + "/certificates"; }
+std::string AuthorityIn(const std::string& data_dir) { return DirectoryIn(data_dir) + "/ca.pem"; }
+
 calls::SecurityFiles FilesOf(const std::string& data_dir, Role role, NodeId node) {
   const std::string own =
-      absl::StrCat(data_dir, "/certificates/", RoleName(role), "-", node, ".pem");
-  return {own, own, data_dir + "/certificates/ca.pem"};
+      absl::StrCat(DirectoryIn(data_dir), "/", RoleName(role), "-", node, ".pem");
+  return {own, own, AuthorityIn(data_dir)};
 }
 
 // Who can read these keys administers the cluster.
@@ -31,18 +33,24 @@ absl::Status MakePrivateDirectory(const std::filesystem::path& path) {
 
 }  // namespace
 
+absl::StatusOr<tls::Credential> MakeDevAuthority(const std::string& data_dir,
+                                                 const SealingKey& root_key) {
+  absl::StatusOr<tls::Credential> authority = tls::AuthorityOf(root_key);
+  if (!authority.ok()) return authority;
+  absl::Status written = MakePrivateDirectory(DirectoryIn(data_dir));
+  if (written.ok()) written = WriteFileDurably(AuthorityIn(data_dir), authority->certificate);
+  if (!written.ok()) return written;
+  return authority;
+}
+
 absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
-                                                   const SealingKey& root_key,
+                                                   const tls::Credential& authority,
                                                    const tls::Identity& identity) {
-  const absl::StatusOr<tls::Credential> authority = tls::AuthorityOf(root_key);
-  if (!authority.ok()) return authority.status();
   const absl::StatusOr<std::string> credential = tls::MakeRoleCredential(
-      *authority, identity, SystemClock::Get()->WallMs() / 1000 + kValidSeconds);
+      authority, identity, SystemClock::Get()->WallMs() / 1000 + kValidSeconds);
   if (!credential.ok()) return credential.status();
   const calls::SecurityFiles files = FilesOf(data_dir, identity.role, identity.node_id);
-  absl::Status written = MakePrivateDirectory(std::filesystem::path(files.key).parent_path());
-  if (written.ok()) written = WriteFileDurably(files.authority, authority->certificate);
-  if (written.ok()) written = WriteFileDurably(files.certificate, *credential);
+  const absl::Status written = WriteFileDurably(files.certificate, *credential);
   if (!written.ok()) return written;
   return calls::LoadSecurity(files);
 }

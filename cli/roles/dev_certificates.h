@@ -7,12 +7,18 @@
 #include "absl/status/statusor.h"
 #include "common/calls/security.h"
 #include "common/crypto/sealing_key.h"
+#include "common/tls/authority.h"
 
 namespace openefs::cli {
 
+// Makes the directory of certificates below `data_dir`, with that of the authority. Errors are one
+// line.
+absl::StatusOr<tls::Credential> MakeDevAuthority(const std::string& data_dir,
+                                                 const SealingKey& root_key);
+
 // Writes a new certificate for `identity` below `data_dir`. Errors are one line.
 absl::StatusOr<calls::SecurityPtr> MakeDevSecurity(const std::string& data_dir,
-                                                   const SealingKey& root_key,
+                                                   const tls::Credential& authority,
                                                    const tls::Identity& identity);
 
 // That of its control node 1. Null: an earlier build runs there, which is called in clear.

@@ -83,6 +83,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::vector<control::ZoneSubnet> subnets_;
   std::string cluster_id_;
   RootKeyPtr root_key_;
+  tls::Credential authority_;
   calls::SecurityPtr control_security_;
   std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
   std::string mount_line_;
@@ -194,7 +195,7 @@ absl::Status EmbeddedClusterImpl::StartMetadata() {
 absl::StatusOr<std::string> EmbeddedClusterImpl::Serve(
     Role role, NodeId node, int az, const std::function<void(calls::Server*)>& serve) {
   const auto security =
-      MakeDevSecurity(options_.data_dir, *root_key_, {cluster_id_, AzName(az), role, node});
+      MakeDevSecurity(options_.data_dir, authority_, {cluster_id_, AzName(az), role, node});
   if (!security.ok()) return security.status();
   calls::Server& server = *status_servers_.emplace_back(calls::MakeServer(*security));
   serve(&server);
@@ -204,8 +205,11 @@ absl::StatusOr<std::string> EmbeddedClusterImpl::Serve(
 
 // For `openefs cluster status` and `openefs fs`, which are other processes.
 absl::Status EmbeddedClusterImpl::ServeStatus() {
+  absl::StatusOr<tls::Credential> authority = MakeDevAuthority(options_.data_dir, *root_key_);
+  if (!authority.ok()) return authority.status();
+  authority_ = *std::move(authority);
   auto security =
-      MakeDevSecurity(options_.data_dir, *root_key_, {cluster_id_, AzName(0), Role::kControl, 1});
+      MakeDevSecurity(options_.data_dir, authority_, {cluster_id_, AzName(0), Role::kControl, 1});
   if (!security.ok()) return security.status();
   control_security_ = *std::move(security);
   std::vector<RoleAddress> addresses;
