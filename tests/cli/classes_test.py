@@ -13,7 +13,6 @@ import pathlib
 import random
 import re
 import shutil
-import struct
 import subprocess
 import tempfile
 import unittest
@@ -55,15 +54,6 @@ def await_cold_bytes(run, file_system, ia, archive):
     assert size["Value"] == size["ValueInStandard"] + ia + archive, size
 
 
-def mount(address, port):
-    def connect():
-        try:
-            return nfs.Client(address, port)
-        except (ConnectionError, struct.error):  # a front-end hangs up while it has no file system
-            return None
-    return dev.wait(connect)
-
-
 class Classes(unittest.TestCase):
     def start(self, nodes_per_zone, *create):
         self.dev = dev.Dev("--datanodes-per-az", str(nodes_per_zone), "--days-ahead", "0")
@@ -79,7 +69,7 @@ class Classes(unittest.TestCase):
                 dev.wait(lambda: client.write(name, data) == nfs.OK)
 
     def mount(self):
-        return mount(self.address, self.dev.nfs_port)
+        return nfs.mount(self.address, self.dev.nfs_port)
 
     def go_to_day(self, day):
         self.dev.options = (*self.dev.options[:-1], str(day))
@@ -241,14 +231,14 @@ class NodesOfAClass(unittest.TestCase):
     def write_to_standard(self, files):
         cluster = self.cluster
         standard, cold = cluster.stored(cluster.standard), cluster.stored(cluster.cold)
-        with mount("127.0.0.1", cluster.nfs_port) as client:
+        with nfs.mount("127.0.0.1", cluster.nfs_port) as client:
             for name, data in files.items():
                 dev.wait(lambda: client.write(name, data) == nfs.OK)
         dev.wait(lambda: cluster.stored(cluster.standard) - standard >= 2 * sum(map(len, files.values())))
         self.assertLess(cluster.stored(cluster.cold) - cold, FILE_BYTES / 8)  # less than any fragment
 
     def expect_files(self, files):
-        with mount("127.0.0.1", self.cluster.nfs_port) as client:
+        with nfs.mount("127.0.0.1", self.cluster.nfs_port) as client:
             for name, data in files.items():
                 self.assertTrue(client.read(name, len(data)) == data, name)
 

@@ -112,12 +112,7 @@ class DataKeyTest(unittest.TestCase):
         return done.stdout
 
     def mount(self):
-        def connect():
-            try:
-                return nfs.Client(self.address, self.dev.nfs_port)
-            except ConnectionError:
-                return None
-        return dev.wait(connect)
+        return nfs.mount(self.address, self.dev.nfs_port)
 
     def test_files_are_written_anew_and_read_as_before(self):
         with self.mount() as client:

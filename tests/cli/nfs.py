@@ -4,6 +4,8 @@ import socket
 import struct
 import time
 
+import dev
+
 OK, IO, DELAY = 0, 5, 10008
 
 CHANNEL = struct.pack(">7I", 0, 1 << 18, 1 << 18, 4096, 16, 1, 0)
@@ -75,3 +77,13 @@ class Client:
         read = u32(25) + CURRENT + struct.pack(">QI", 0, count)
         status, results = self.call(u32(24), self.open(name), read, u32(4, 0) + CURRENT)
         return results[-24 - count:-24] if status == OK else status  # before the result of CLOSE
+
+
+def mount(address, port):
+    """A client, as soon as the front-end takes one."""
+    def connect():
+        try:
+            return Client(address, port)
+        except (ConnectionError, struct.error):  # a front-end hangs up while it has no file system
+            return None
+    return dev.wait(connect)
