@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/crypto/file_key.h"
 #include "common/files.h"
 #include "common/random.h"
 
@@ -13,7 +14,7 @@ namespace openefs {
 namespace {
 
 constexpr char kContext[] = "key of a node";
-constexpr size_t kSealedBytes = 61;  // as SealingKey seals a key; the file is a row of them
+constexpr size_t kSealedBytes = kSealedFileKeyBytes;  // the file is a row of keys of that size
 
 std::string PathIn(const std::string& directory) { return directory + "/node-key"; }
 

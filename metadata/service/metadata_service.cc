@@ -120,7 +120,7 @@ class Service final : public MetadataService {
     status.full = reserve_.full();
     status.free_bytes = free_bytes_;
     if (!serving_.load(std::memory_order_acquire)) return status;
-    status.root_keys = root_keys_->CountKeys(SystemSnapshot().get());
+    status.root_keys = root_keys_->CountKeys();
     status.node = node_->State();
     for (const auto* entry : groups_.AllHere()) {
       replication::GroupStatus group = node_->Status(entry->id);
@@ -347,7 +347,7 @@ class Service final : public MetadataService {
       mu_.Unlock();
       WatchClock();
       CheckSpace();
-      root_keys_->Look(clock_->MonotonicMs(), SystemRules());
+      root_keys_->Look(clock_->MonotonicMs(), SystemRules(), [this] { return SystemSnapshot(); });
       PlaceGroups();
       TendGroups();
       mu_.Lock();

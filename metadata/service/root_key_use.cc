@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "common/crypto/file_key.h"
 #include "common/crypto/root_key_proof.h"
+#include "common/disk/file_system.h"
 #include "common/log.h"
 #include "metadata/rules.h"
 #include "metadata/store/checkpoint_keys.h"
@@ -29,11 +29,13 @@ bool IsKeptForPeople(const std::string& name) {
 }
 
 // Files of RocksDB and those of the Raft log have their keys in different heads.
-bool Opens(const SealingKey& key, const fs::path& path) {
-  if (IsListSealedBy(path.string(), key)) return true;  // of a snapshot that is not installed yet
+absl::StatusOr<bool> Opens(const SealingKey& key, const std::string& path) {
+  if (IsListOfKeys(path)) return IsListSealedBy(path, key);  // of a snapshot not yet installed
+  const auto file = PosixFileSystem()->OpenExisting(path);
+  if (!file.ok()) return file.status();
   std::string head(replication::kSegmentHeaderBytes, '\0');
-  std::ifstream file(path, std::ios::binary);
-  if (!file.read(head.data(), static_cast<std::streamsize>(head.size()))) return false;
+  const absl::StatusOr<size_t> got = (*file)->ReadAt(0, head.data(), head.size());
+  if (!got.ok()) return got.status();
   const auto segment = replication::DecodeSegmentHeader(head);
   const std::string_view sealed = segment ? segment->sealed_key : SealedKeyIn(head);
   return !sealed.empty() && OpenFileKey(sealed, &key).ok();
@@ -47,7 +49,12 @@ bool OpensAny(const SealingKey& key, const std::string& directory) {
     std::error_code unknown;
     if (IsKeptForPeople(files->path().filename().string())) {
       files.disable_recursion_pending();
-    } else if (files->is_regular_file(unknown) && Opens(key, files->path())) {
+    } else if (!files->is_directory(unknown)) {
+      const absl::StatusOr<bool> opens = Opens(key, files->path().string());
+      if (opens.value_or(false)) return true;
+      if (opens.ok() || absl::IsNotFound(opens.status())) continue;
+      Log(LogLevel::kWarning, "metadata.key_of_file_unknown",
+          {{"error", opens.status().ToString()}});
       return true;
     }
   }
@@ -74,10 +81,12 @@ absl::Status RootKeyUse::Claim() {
   return absl::OkStatus();
 }
 
-void RootKeyUse::Look(int64_t now_ms, uint32_t rules) {
+void RootKeyUse::Look(int64_t now_ms, uint32_t rules,
+                      absl::FunctionRef<std::unique_ptr<KvSnapshot>()> system) {
   if (root_key_ == nullptr || now_ms < next_look_ms_) return;
   next_look_ms_ = now_ms + kLookMs;
   if (rules >= kRulesNodeKeys && lacks_node_key_) MakeFirstNodeKey();
+  if (const std::unique_ptr<KvSnapshot> records = system()) CompareWithRecords(*records);
   if (root_key_->has_older()) LookForOlderKey();
 }
 
@@ -106,17 +115,18 @@ void RootKeyUse::LookForOlderKey() {
   proofs_ = *written;
 }
 
-size_t RootKeyUse::CountKeys(const KvSnapshot* system) const {
-  const size_t own = CountProofs(proofs());
+void RootKeyUse::CompareWithRecords(const KvSnapshot& system) {
   std::string row;
   pb::RevisedRecord in_use;
-  if (root_key_ == nullptr || system == nullptr ||
-      !system->Get(keys::Record(efs_keys::RootKeyProof()), &row) || !in_use.ParseFromString(row)) {
-    return own;
+  if (!system.Get(keys::Record(efs_keys::RootKeyProof()), &row) || !in_use.ParseFromString(row)) {
+    return;
   }
-  const bool is_same = OpensAll(*root_key_, in_use.value()) &&
-                       !WithoutOlderProofs(*root_key_, in_use.value()).empty();
-  return is_same ? own : std::max<size_t>(own, 2);
+  differs_from_records_ = !OpensAll(*root_key_, in_use.value()) ||
+                          WithoutOlderProofs(*root_key_, in_use.value()).empty();
+}
+
+size_t RootKeyUse::CountKeys() const {
+  return std::max<size_t>(CountProofs(proofs()), differs_from_records_ ? 2 : 0);
 }
 
 std::string RootKeyUse::proofs() const {

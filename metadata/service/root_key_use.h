@@ -2,10 +2,13 @@
 // older one too, until everything has been written anew.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "common/crypto/node_key.h"
 #include "common/mutex.h"
@@ -30,21 +33,25 @@ class RootKeyUse {
   // Now and then: looks at the heads of all files, if there is an older key, and has the directory
   // say what they need. A node that an earlier build has made gets a key for its next start, once
   // the `rules` of the system group say that nobody goes back to that build. One thread.
-  void Look(int64_t now_ms, uint32_t rules) ABSL_LOCKS_EXCLUDED(mu_);
+  // `system` makes a snapshot of that group, or returns null if it cannot.
+  void Look(int64_t now_ms, uint32_t rules, absl::FunctionRef<std::unique_ptr<KvSnapshot>()> system)
+      ABSL_LOCKS_EXCLUDED(mu_);
 
   // For people: how many root keys its files need. At least 2 while it seals with another one than
-  // the records in `system`, a snapshot of the system group: one of the two is then the old key.
-  size_t CountKeys(const KvSnapshot* system) const ABSL_LOCKS_EXCLUDED(mu_);
+  // the records of the system group: one of the two is then the old key.
+  size_t CountKeys() const ABSL_LOCKS_EXCLUDED(mu_);
   std::string proofs() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   void MakeFirstNodeKey();
+  void CompareWithRecords(const KvSnapshot& system);
   void LookForOlderKey() ABSL_LOCKS_EXCLUDED(mu_);
 
   const std::string directory_;
   const RootKeyPtr root_key_;
   int64_t next_look_ms_ = 0;
   bool lacks_node_key_ = false;
+  std::atomic<bool> differs_from_records_ = false;
 
   mutable Mutex mu_;
   std::string proofs_ ABSL_GUARDED_BY(mu_);

@@ -53,11 +53,13 @@ bool HasExportedKeys(const std::string& directory) {
   return fs::exists(ListIn(directory), unknown) || unknown;
 }
 
-bool IsListSealedBy(const std::string& path, const SealingKey& root_key) {
-  if (!path.ends_with(kListName)) return false;
-  const std::string list = ReadSmallFile(path, kMostListBytes).value_or("");
-  return list.size() > kSealedFileKeyBytes &&
-         OpenFileKey(list.substr(list.size() - kSealedFileKeyBytes), &root_key).ok();
+bool IsListOfKeys(const std::string& path) { return path.ends_with(kListName); }
+
+absl::StatusOr<bool> IsListSealedBy(const std::string& path, const SealingKey& root_key) {
+  const absl::StatusOr<std::string> list = ReadSmallFile(path, kMostListBytes);
+  if (!list.ok()) return list.status();
+  return list->size() > kSealedFileKeyBytes &&
+         OpenFileKey(list->substr(list->size() - kSealedFileKeyBytes), &root_key).ok();
 }
 
 absl::Status ImportFileKeys(const std::string& directory, const SealingKey* node_key) {

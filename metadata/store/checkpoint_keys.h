@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/crypto/node_key.h"
 
 namespace openefs::metadata {
@@ -18,8 +18,10 @@ absl::Status ExportFileKeys(const std::string& directory, const SealingKey& node
 // Whether ImportFileKeys would write to the files of this checkpoint.
 bool HasExportedKeys(const std::string& directory);
 
-// Whether `path` is such a list, and `root_key` has sealed it.
-bool IsListSealedBy(const std::string& path, const SealingKey& root_key);
+// Whether `path` is the name of such a list, and whether `root_key` has sealed it. Errors are those
+// of ReadSmallFile.
+bool IsListOfKeys(const std::string& path);
+absl::StatusOr<bool> IsListSealedBy(const std::string& path, const SealingKey& root_key);
 
 // Makes the files this node's, and removes the list. With the list it can be done again, also after
 // a crash has torn a head. FAILED_PRECONDITION: the list needs another root key than `node_key`

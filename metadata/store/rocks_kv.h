@@ -12,8 +12,8 @@ namespace openefs::metadata {
 
 struct StoreKeys {
   NodeKeyPtr node;
-  RootKeyPtr
-      root;  // for checkpoints (checkpoint_keys.h); `node` itself where a node has no key yet
+  // For checkpoints (checkpoint_keys.h); `node` itself where a node has no key yet.
+  RootKeyPtr root;
 };
 
 // As OpenRocksKv and ReadRocksKv of kv.h. FAILED_PRECONDITION: the database was written with

@@ -214,6 +214,12 @@ RootKeyPtr Keys(char first, char older) {
       std::vector<std::string>{std::string(SealingKey::kBytes, older)});
 }
 
+void AwaitRootKeys(TestCluster& cluster, NodeId node, size_t keys) {
+  while (cluster.StatusOf(node).root_keys != keys) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+}
+
 TEST_CASE("a node that was left out when the root key was changed says so") {
   TestCluster cluster(Keys('o', 'n'));
   auto client = cluster.MakeClient();
@@ -221,8 +227,7 @@ TEST_CASE("a node that was left out when the root key was changed says so") {
   CHECK(cluster.StatusOf(1).root_keys == 1);
   RecordStore records(client.get());
   REQUIRE(ClaimForRootKey(records, *Keys('n', 'o')).ok());
-  cluster.WaitUntilReplicasAgree(kSystemGroup);
-  CHECK(cluster.StatusOf(1).root_keys == 2);
+  AwaitRootKeys(cluster, 1, 2);
 }
 
 // Each pass restarts one node after the other, so that a majority always serves.
@@ -241,15 +246,9 @@ TEST_CASE("the root key is changed under way, and then nothing needs the old one
   restart_all(Keys('o', 'n'));
   restart_all(Keys('n', 'o'));
   cluster.Kill(1);
-  for (NodeId node = 2; node <= TestCluster::kNodes; ++node) {
-    while (cluster.StatusOf(node).root_keys != 1) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    }
-  }
+  for (NodeId node = 2; node <= TestCluster::kNodes; ++node) AwaitRootKeys(cluster, node, 1);
   cluster.Start(1);
-  while (cluster.StatusOf(1).root_keys != 1) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+  AwaitRootKeys(cluster, 1, 1);
   restart_all(Key('n'));
   auto client = cluster.MakeClient();
   const Answer read = Run(*client, Session::Plain({PutRoot(), Lookup(Name(7)), Read({})}));

@@ -17,6 +17,8 @@ RootKeyPtr Keys(const std::string& letters) {
   return std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, letters[0]), older);
 }
 
+std::unique_ptr<KvSnapshot> NoSystemGroup() { return nullptr; }
+
 TEST_CASE("a start with a wrong root key beside a right one destroys no node key") {
   TempDir directory;
   const auto start = [&](const std::string& letters) {
@@ -32,11 +34,11 @@ TEST_CASE("a node of an earlier build gets a key by the rules, and a lost one is
   TempDir directory;
   RootKeyUse use(directory.path(), Keys("k"));
   REQUIRE(use.OpenNodeKey(false).ok());
-  use.Look(0, kRulesNodeKeys - 1);
+  use.Look(0, kRulesNodeKeys - 1, NoSystemGroup);
   CHECK_FALSE(HasNodeKey(directory.path()));
-  use.Look(10'000, kRulesNodeKeys);
+  use.Look(10'000, kRulesNodeKeys, NoSystemGroup);
   REQUIRE(std::filesystem::remove(directory / "node-key"));
-  use.Look(20'000, kRulesNodeKeys);
+  use.Look(20'000, kRulesNodeKeys, NoSystemGroup);
   CHECK_FALSE(HasNodeKey(directory.path()));
 }
 
@@ -47,10 +49,24 @@ TEST_CASE("a snapshot that is not installed yet needs the root key of its sender
   REQUIRE(use.Claim().ok());
   EncryptedEngine sender;
   REQUIRE(sender.Open()->Checkpoint(directory / "install").ok());
-  use.Look(0, kNewestRules);
+  use.Look(0, kNewestRules, NoSystemGroup);
   CHECK(CountProofs(use.proofs()) == 2);
   std::filesystem::remove_all(directory / "install");
-  use.Look(10'000, kNewestRules);
+  use.Look(10'000, kNewestRules, NoSystemGroup);
+  CHECK(CountProofs(use.proofs()) == 1);
+}
+
+TEST_CASE("a file that cannot be read may need the old root key") {
+  TempDir directory;
+  RootKeyUse use(directory.path(), Keys("nk"));
+  REQUIRE(use.OpenNodeKey(true).ok());
+  REQUIRE(use.Claim().ok());
+  const std::string name = GENERATE("000007.sst", "FILE-KEYS");
+  std::filesystem::create_symlink(name, directory / name);  // not even root gets through a loop
+  use.Look(0, kNewestRules, NoSystemGroup);
+  CHECK(CountProofs(use.proofs()) == 2);
+  std::filesystem::remove(directory / name);
+  use.Look(10'000, kNewestRules, NoSystemGroup);
   CHECK(CountProofs(use.proofs()) == 1);
 }
 
