@@ -30,8 +30,9 @@
 namespace openefs::calls {
 namespace {
 
-// Streams and unary calls together: far more than a cluster has roles.
-constexpr size_t kMaxStreams = 4096;
+// Streams, and as many unary calls: far more than a cluster has roles. They are counted apart, so
+// that calls which stay open cannot keep Raft from connecting.
+constexpr size_t kMaxOpen = 4096;
 
 // Peers that have not proven who they are can ask for enrolment and nothing else: a few at a time,
 // for as long as that may take. One host alone cannot keep the others from it. They are few,
@@ -107,7 +108,9 @@ class Accepted final : public StreamOwner,
     MutexLock lock(mu_);
     return streams_;
   }
-  grpc::Status Admit(const PeerRights& rights) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // `open`: so many of its kind are there.
+  grpc::Status Admit(const PeerRights& rights, size_t open) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsEmpty() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return streams_.empty() && asked_calls_.empty();
   }
@@ -205,12 +208,11 @@ grpc::Status Accepted::Begin(AcceptedPort& port) {
   return {grpc::StatusCode::UNIMPLEMENTED, "unknown method"};
 }
 
-grpc::Status Accepted::Admit(const PeerRights& rights) const {
+grpc::Status Accepted::Admit(const PeerRights& rights, size_t open) const {
   if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server stops"};
-  if (streams_.size() + asked_calls_.size() >= kMaxStreams) {
-    return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
-  }
+  if (open >= kMaxOpen) return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
   if (rights.is_nobody() && !HasRoomForNobody(HostOfPeer(rights.address()))) {
+    ReportCutPeer(rights.address());
     return {grpc::StatusCode::ABORTED, "too many hosts without a certificate call at once"};
   }
   return grpc::Status::OK;
@@ -235,7 +237,7 @@ grpc::Status Accepted::BeginStream(PeerRights rights, AcceptedPort& port) {
   const std::shared_ptr<Stream> stream = NewStream(context, std::move(rights));
   {
     MutexLock lock(mu_);
-    if (grpc::Status room = Admit(stream->rights()); !room.ok()) return room;
+    if (grpc::Status room = Admit(stream->rights(), streams_.size()); !room.ok()) return room;
     streams_.insert(stream);
     if (stream->rights().identity() != nullptr) proven_[stream.get()] = ConnectionOf(context);
   }
@@ -258,7 +260,7 @@ grpc::Status Accepted::BeginAsked(const OriginHandler& handler, PeerRights right
   if (port.context().method() == kHealthWatchPath) call->StayOpen();
   {
     MutexLock lock(mu_);
-    if (grpc::Status room = Admit(call->rights()); !room.ok()) return room;
+    if (grpc::Status room = Admit(call->rights(), asked_calls_.size()); !room.ok()) return room;
     asked_calls_.insert(call.get());
   }
   LimitTimeOfNobody(call);

@@ -17,6 +17,7 @@
 #include "common/calls/security.h"
 #include "proto/health.pb.h"
 #include "proto/reflection.pb.h"
+#include "tests/common/calls/raw_stream.h"
 #include "tests/common/notification.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/tls/test_credentials.h"
@@ -87,6 +88,28 @@ SecurityPtr SecurityOf(const tls::Credential& authority, Role role) {
           .ok());
   REQUIRE(WriteFileDurably(trusted, authority.certificate).ok());
   return LoadSecurity({own, own, trusted}).value();
+}
+
+bool Await(grpc::CompletionQueue& queue) {
+  void* tag = nullptr;
+  bool ok = false;
+  return queue.Next(&tag, &ok) && ok;
+}
+
+// A watch of health that has had its first answer.
+std::unique_ptr<grpc::GenericClientAsyncReaderWriter> Watch(grpc::GenericStub& stub,
+                                                            grpc::ClientContext& context,
+                                                            grpc::CompletionQueue& queue) {
+  auto call = stub.PrepareCall(&context, kHealthWatchPath, &queue);
+  call->StartCall(&queue);
+  REQUIRE(Await(queue));
+  call->WriteLast(ToGrpc({Buffer::Copy("")}), {}, &queue);
+  REQUIRE(Await(queue));
+  grpc::ByteBuffer answer;
+  call->Read(&answer, &queue);
+  REQUIRE(Await(queue));
+  CHECK(FromGrpc(answer).at(0).view() == "\x08\x01");  // SERVING
+  return call;
 }
 
 }  // namespace
@@ -170,26 +193,32 @@ TEST_CASE("asked: a watch of health stays open until one end gives it up") {
   Asked asked;
   grpc::ClientContext context;
   grpc::CompletionQueue queue;
-  const auto await = [&queue] {
-    void* tag = nullptr;
-    bool ok = false;
-    return queue.Next(&tag, &ok) && ok;
-  };
-  const auto call = asked.stub().PrepareCall(&context, kHealthWatchPath, &queue);
-  call->StartCall(&queue);
-  REQUIRE(await());
-  call->WriteLast(ToGrpc({Buffer::Copy("")}), {}, &queue);
-  REQUIRE(await());
-  grpc::ByteBuffer answer;
-  call->Read(&answer, &queue);
-  REQUIRE(await());
-  CHECK(FromGrpc(answer).at(0).view() == "\x08\x01");  // SERVING
+  const auto call = Watch(asked.stub(), context, queue);
   REQUIRE(asked.Ask(kHealthPath, "").ok());
   server_stops ? asked.server().Stop() : context.TryCancel();
   grpc::Status status;
   call->Finish(&status, &queue);
-  REQUIRE(await());
+  REQUIRE(Await(queue));
   CHECK_FALSE(status.ok());  // as it would be, had the server ended it after its answer
+}
+
+TEST_CASE("asked: calls that stay open leave room for streams") {
+  Asked asked;
+  const std::string address = "127.0.0.1:" + std::to_string(asked.server().port());
+  grpc::CompletionQueue queue;
+  std::vector<grpc::ClientContext> contexts(4'096);
+  std::vector<std::unique_ptr<grpc::GenericClientAsyncReaderWriter>> watches;
+  std::unique_ptr<grpc::GenericStub> stub;
+  for (grpc::ClientContext& context : contexts) {
+    // A connection takes 64 calls.
+    if (watches.size() % 64 == 0) {
+      stub = std::make_unique<grpc::GenericStub>(MakeGrpcChannel(address, {}));
+    }
+    watches.push_back(Watch(*stub, context, queue));
+  }
+  CHECK(absl::IsResourceExhausted(asked.Ask(kHealthPath, "").status()));
+  CHECK(SendRaw(address, "\xff") == absl::StatusCode::kInvalidArgument);
+  for (grpc::ClientContext& context : contexts) context.TryCancel();
 }
 
 }  // namespace openefs::calls

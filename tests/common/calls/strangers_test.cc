@@ -180,7 +180,9 @@ TEST_CASE("one host without certificates leaves room for others") {
     channel->Call(Method::kEnrol, {std::string(kHeldBytes, 'x'), {}}, 60'000, [](const auto&) {});
   }
   server.AwaitHeld(3);
+  const uint64_t refused = Refused("connections");
   CHECK_THAT(Enrol(*channel, 10).ToString(), Catch::Contains("too many hosts"));
+  CHECK(Refused("connections") == refused + 1);
   CHECK_FALSE(Enrol(*server.Connect(), 10).ok());
 }
 
