@@ -26,4 +26,8 @@ foreach(source ${benches})
     set(${name}_libraries openefs_server openefs_control)
   endif()
   target_link_libraries(${name} PRIVATE ${${name}_libraries})
+  # With the allocator of `openefs`: that of glibc gives large buffers back to the kernel each time.
+  if(NOT OPENEFS_SANITIZE)
+    target_link_libraries(${name} PRIVATE PkgConfig::JEMALLOC)
+  endif()
 endforeach()
