@@ -55,6 +55,7 @@ bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
   FileSystem& file_system = file_systems_[demand.fs_id()];
   file_system.heard_ms = now_ms;
   flood_window_.Hear(demand.quiet_requests(), demand.late_requests());
+  if (demand.has_deep_flood()) deep_flood_until_ms_ = now_ms + RateDivision::kForgetMs;
   if (demand.throughput().revision() >= file_system.throughput.revision()) {
     file_system.throughput = demand.throughput();
   }
@@ -83,6 +84,7 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
   grant->set_io_ns_per_second(ToWire(fs.io_ns.Grant(flow({}, demand.io_ns()), io_ns, now_ms)));
   grant->set_window(WindowOf(fs, demand.access_point()));
   grant->set_disturbed(flood_window_.disturbs());
+  grant->set_has_deep_flood(now_ms < deep_flood_until_ms_);
   const double floods = std::max(flood_window_.requests(), LeastOfFloods(fs));
   if (floods < FloodWindow::kOpen) grant->set_flood_window(floods);
 }

@@ -60,6 +60,7 @@ class ThroughputTable {
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t swept_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  int64_t deep_flood_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
   uint32_t at_work_ ABSL_GUARDED_BY(mu_) = 0;      // file systems, then
   double quiet_clients_ ABSL_GUARDED_BY(mu_) = 0;  // of all those
   FloodWindow flood_window_ ABSL_GUARDED_BY(mu_);

@@ -65,12 +65,17 @@ std::function<void()> KeepLease(const CompoundContext& context) {
 }
 
 // Data that reached the data nodes count as written even if the file did not take them, or refused
-// WRITEs would load the disks beyond any limit. The rest is not billed, least of all as metadata.
-void CountFailedWrites(uint64_t offered_bytes, CompoundContext* context) {
+// WRITEs would load the disks beyond any limit. They count once: a retry that uses them again is
+// not billed for them. The rest is not billed, least of all as metadata.
+void CountStoredBytes(uint64_t offered_bytes, CompoundContext* context) {
   metering::RequestIo& io = context->io;
   uint64_t stored = 0;
-  for (const auto& blob : context->blobs) stored += blob.length;
-  io.written_bytes = std::max(io.written_bytes, stored);
+  uint64_t billed_before = 0;
+  for (size_t i = 0; i < context->blobs.size(); ++i) {
+    stored += context->blobs[i].length;
+    if (i < context->earlier_blobs.size()) billed_before += context->blobs[i].length;
+  }
+  io.written_bytes = std::max(io.written_bytes, stored) - billed_before;
   const uint64_t dropped = offered_bytes - std::min(offered_bytes, io.written_bytes);
   io.message_bytes -= std::min(io.message_bytes, dropped);
 }
@@ -84,27 +89,29 @@ boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
 }
 
 // NFSv4.0 has no slot that refuses a copy which comes very late. So what changes something there
-// runs at once, and its reply waits instead.
+// runs at once, and its reply waits instead. A client that has hung up on such replies would escape
+// its limit that way. So its changes wait until it has paid, and then it has to send them again.
 boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::RequestIo expected) {
   const bool has_session = context_.session != nullptr;
   const uint64_t client =
       has_session ? context_.client_id : absl::HashOf(context_.exported->client);
   context_.requester = {context_.traffic->flow().fs_id(), client};
   traffic::Ticket ticket(*context_.traffic, client, context_.services->clock());
-  const bool runs_first = !has_session && FirstChangeBehind(first) < operations_.size();
+  const bool must_be_fresh = !has_session && FirstChangeBehind(first) < operations_.size();
   const bool waits = !ticket.TryBegin(expected);
+  const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
   if (waits && !runs_first) {
     const bool may_run = co_await ticket.Wait(KeepLease(context_));
     auto exported = context_.exported_now();  // rights and keys may have changed meanwhile
-    if (!may_run || exported == nullptr) co_return LeaveUndecided();
+    if (!may_run || must_be_fresh || exported == nullptr) co_return LeaveUndecided();
     context_.exported = std::move(exported);
   }
   co_await RunAll(first);
-  if (waits && runs_first) co_await ticket.WaitAfterwards();
+  if (runs_first) co_await ticket.WaitAfterwards();
   // What stands behind an operation that failed has not run.
   const auto ran = std::span(operations_).first(std::min(first + results_, operations_.size()));
   context_.io.changes = ExpectedIo(ran, {}).value_or(metering::RequestIo()).changes;
-  CountFailedWrites(expected.written_bytes, &context_);
+  CountStoredBytes(expected.written_bytes, &context_);
   context_.io.message_bytes = std::max<uint64_t>(context_.io.message_bytes, reply_.size());
   ticket.Settle(context_.io, context_.registers.current().inode());
 }

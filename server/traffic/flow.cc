@@ -68,9 +68,9 @@ bool Flow::TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request
   return throttle_.TryBegin(*request, now_ns);
 }
 
-void Flow::BeginAnyway(const Request& request) {
+bool Flow::Owes(uint64_t client) {
   MutexLock lock(mu_);
-  throttle_.BeginAnyway(request, clock_->MonotonicNs());
+  return throttle_.Owes(client);
 }
 
 void Flow::Wait(Waiter waiter) {
@@ -79,12 +79,16 @@ void Flow::Wait(Waiter waiter) {
   Dispatch(clock_->MonotonicNs());
 }
 
-void Flow::End(const Request& request, const std::string& address, const Outcome& outcome,
-               int64_t now_ns) {
+void Flow::End(const Request& request, bool had_turn, const std::string& address,
+               const Outcome& outcome, int64_t now_ns) {
   MutexLock lock(mu_);
   metering::AddRequest(outcome.io, settings_.throughput, &io_);
   activity_.Add(address, outcome, now_ns);
-  throttle_.End(request, CostOf(outcome.io), outcome.came_ns + outcome.waited_ns, now_ns);
+  if (had_turn) {
+    throttle_.End(request, CostOf(outcome.io), outcome.came_ns + outcome.waited_ns, now_ns);
+  } else {
+    throttle_.Owe(request.client, CostOf(outcome.io));
+  }
   Dispatch(now_ns);
 }
 

@@ -28,10 +28,11 @@ class Flow : public std::enable_shared_from_this<Flow> {
 
   // As Throttle's. TryBegin sets the request's cost from `expected`.
   bool TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request);
-  void BeginAnyway(const Request& request);
+  bool Owes(uint64_t client);
   void Wait(Waiter waiter);
-  void End(const Request& request, const std::string& address, const Outcome& outcome,
-           int64_t now_ns);
+  // A request that has not `had_turn` is owed.
+  void End(const Request& request, bool had_turn, const std::string& address,
+           const Outcome& outcome, int64_t now_ns);
   void Dismiss(const void* connection);
 
   // The life cycle has to hear that the file was read.

@@ -12,6 +12,10 @@ constexpr int64_t kStalledNs = 1'000'000'000;
 // A client floods when it has so many requests under way, running or waiting, at tick after tick.
 constexpr size_t kFloodDepth = 4;
 constexpr int kFloodTicks = 2;
+// Metered bytes of a request that keeps disks and processors busy for long by itself.
+constexpr double kLargeBytes = 128 << 10;
+// A debt is paid in parts, so that others have their turns between them.
+constexpr double kInstalmentBytes = 256 << 10;
 constexpr double kTickNs = 100e6;
 // Timers count in milliseconds, so shorter pauses are put together.
 constexpr double kShortestPauseNs = 2e6;
@@ -26,6 +30,10 @@ pb::ShareThroughput::Use TakeUse(Pacer& pacer, int64_t now_ns) {
   return use;
 }
 
+void CountTick(bool holds, int* ticks) {
+  *ticks = std::clamp(*ticks + (holds ? 1 : -1), 0, 2 * kFloodTicks);
+}
+
 }  // namespace
 
 void Throttle::SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
@@ -35,7 +43,13 @@ void Throttle::SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
 
 void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   usual_.SetDisturbed(grant.disturbed());
-  if (window_ == grant.window() && flood_window_ == grant.flood_window()) return;
+  usual_.SetBesideFloods(grant.flood_window() > 0);
+  usual_of_hurried_.SetDisturbed(grant.disturbed() && grant.has_deep_flood());
+  if (window_ == grant.window() && flood_window_ == grant.flood_window() &&
+      has_deep_flood_ == grant.has_deep_flood()) {
+    return;
+  }
+  has_deep_flood_ = grant.has_deep_flood();
   window_ = grant.window();
   flood_window_ = grant.flood_window();
   for (auto& [id, lane] : lanes_) Place(id, lane);
@@ -45,7 +59,9 @@ int64_t Throttle::RatesWaitNs(int64_t now_ns) {
   return std::max(bytes_.WaitNs(now_ns), io_ns_.WaitNs(now_ns));
 }
 
-bool Throttle::Floods(const Lane& lane) { return lane.deep_ticks >= kFloodTicks; }
+bool Throttle::Floods(const Lane& lane) const {
+  return lane.deep_ticks >= kFloodTicks || (lane.hurried_ticks >= kFloodTicks && !has_deep_flood_);
+}
 
 bool Throttle::OtherLaneFloods(const LaneId& id) const {
   const auto other = lanes_.find({id.first, !id.second});
@@ -64,35 +80,52 @@ double Throttle::WeightOf(const Cost& cost) const {
   return std::max(cost.bytes, io_ns_.SecondsOf(cost.io_ns) * bytes_.rate());
 }
 
-void Throttle::Begin(Lane& lane, const Cost& cost, int64_t now_ns) {
+void Throttle::Charge(Lane& lane, const Cost& cost, int64_t now_ns) {
   virtual_time_ = std::max(virtual_time_, lane.tag);
   lane.tag = virtual_time_ + WeightOf(cost);
-  ++lane.running;
   lane.moved_ns = now_ns;
   bytes_.Take(cost.bytes);
   io_ns_.Take(cost.io_ns);
 }
 
+void Throttle::Begin(Lane& lane, const Cost& cost, int64_t now_ns) {
+  Charge(lane, cost, now_ns);
+  ++lane.running;
+}
+
+void Throttle::Repay(Lane& lane, int64_t now_ns) {
+  const double part = std::min(kInstalmentBytes / lane.owed.bytes, 1.0);
+  Charge(lane, {lane.owed.bytes * part, lane.owed.io_ns * part}, now_ns);
+  lane.owed = {lane.owed.bytes * (1 - part), lane.owed.io_ns * (1 - part)};
+}
+
 void Throttle::Place(const LaneId& id, Lane& lane) {
   ready_.erase({lane.tag, id});
-  if (lane.waiters.empty()) return;
-  lane.held_back = lane.held_back || !HasRoom(lane);
-  if (HasRoom(lane)) ready_.insert({lane.tag, id});
+  const bool waits = !lane.waiters.empty();
+  lane.held_back = lane.held_back || (waits && !HasRoom(lane));
+  if (lane.owed.bytes > 0 || (waits && HasRoom(lane))) ready_.insert({lane.tag, id});
 }
 
 bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
   Lane& lane = lanes_[LaneOf(request)];
+  const bool was_idle = lane.running + lane.waiters.size() == 0;
+  lane.hurries =
+      request.cost.bytes >= kLargeBytes && (!was_idle || now_ns - lane.moved_ns < lane.last_ran_ns);
   if (!ready_.empty() || !HasRoom(lane) || RatesWaitNs(now_ns) > 0) return false;
   Begin(lane, request.cost, now_ns);
   return true;
 }
 
-void Throttle::BeginAnyway(const Request& request, int64_t now_ns) {
-  const LaneId id = LaneOf(request);
+void Throttle::Owe(uint64_t client, const Cost& cost) {
+  const LaneId id = {client, true};
   Lane& lane = lanes_[id];
-  ready_.erase({lane.tag, id});
-  Begin(lane, request.cost, now_ns);
+  lane.owed = {lane.owed.bytes + cost.bytes, lane.owed.io_ns + cost.io_ns};
   Place(id, lane);
+}
+
+bool Throttle::Owes(uint64_t client) const {
+  const auto lane = lanes_.find({client, true});
+  return lane != lanes_.end() && lane->second.owed.bytes > 0;
 }
 
 void Throttle::Wait(Waiter waiter) {
@@ -112,15 +145,20 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   --lane.running;
   lane.stalled = false;
   lane.moved_ns = now_ns;
+  lane.last_ran_ns = now_ns - began_ns;
   lane.spare.Observe(now_ns - began_ns);
   lane.ran_ns += static_cast<double>(now_ns - began_ns);
   const auto least_ns = static_cast<int64_t>(request.cost.bytes * kLeastNsPerByte);
   if (Floods(lane)) Pause(id, lane, std::max(now_ns - began_ns, least_ns), now_ns);
-  if (lane.deep_ticks == 0 && !OtherLaneFloods(id)) {
-    usual_.Observe(request.kind, now_ns - began_ns,
-                   flood_window_ == 0 || lane.mean_running < flood_window_);
-  }
+  Observe(id, lane, request.kind, now_ns - began_ns);
   Place(id, lane);
+}
+
+void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns) {
+  if (lane.deep_ticks > 0 || OtherLaneFloods(id)) return;
+  const bool gets_less = flood_window_ == 0 || lane.mean_running < flood_window_;
+  if (lane.hurried_ticks == 0) return usual_.Observe(kind, ran_ns, gets_less);
+  usual_of_hurried_.Observe(kind, ran_ns, gets_less && has_deep_flood_);
 }
 
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
@@ -152,9 +190,13 @@ std::vector<Waiter> Throttle::TakeDue(int64_t now_ns) {
   while (!ready_.empty() && RatesWaitNs(now_ns) == 0) {
     const LaneId id = ready_.extract(ready_.begin()).value().second;
     Lane& lane = lanes_.at(id);
-    due.push_back(std::move(lane.waiters.front()));
-    lane.waiters.pop_front();
-    Begin(lane, due.back().request.cost, now_ns);
+    if (lane.owed.bytes > 0) {
+      Repay(lane, now_ns);
+    } else {
+      due.push_back(std::move(lane.waiters.front()));
+      lane.waiters.pop_front();
+      Begin(lane, due.back().request.cost, now_ns);
+    }
     Place(id, lane);
   }
   return due;
@@ -174,8 +216,9 @@ std::vector<Waiter> Throttle::TakeOf(const void* connection) {
 }
 
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
-  const bool is_deep = lane.running + lane.waiters.size() >= kFloodDepth;
-  lane.deep_ticks = std::clamp(lane.deep_ticks + (is_deep ? 1 : -1), 0, 2 * kFloodTicks);
+  const size_t depth = lane.running + lane.waiters.size();
+  CountTick(depth >= kFloodDepth, &lane.deep_ticks);
+  CountTick(depth > 0 && lane.hurries && !WaitsForRates(id, lane), &lane.hurried_ticks);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
   lane.spare.Adjust(std::exchange(lane.held_back, false));
   if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
@@ -186,13 +229,15 @@ void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
 void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   absl::erase_if(lanes_, [now_ns](const auto& each) {
     const Lane& lane = each.second;
-    return lane.running == 0 && lane.waiters.empty() && !lane.pauses &&
+    return lane.running == 0 && lane.waiters.empty() && !lane.pauses && lane.owed.bytes == 0 &&
            now_ns - lane.moved_ns >= kIdleNs;
   });
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
   uint32_t clients = 0;
   uint32_t floods = 0;
   for (const auto& [id, lane] : lanes_) {
+    if (lane.deep_ticks >= kFloodTicks && !WaitsForRates(id, lane))
+      demand->set_has_deep_flood(true);
     if (id.second && lanes_.contains({id.first, false})) continue;
     ++clients;
     if (Floods(lane) || OtherLaneFloods(id)) ++floods;
@@ -200,6 +245,7 @@ void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   demand->set_clients(clients);
   demand->set_floods(floods);
   usual_.Tick(demand);
+  usual_of_hurried_.Tick(demand);
   *demand->mutable_bytes() = TakeUse(bytes_, now_ns);
   *demand->mutable_io_ns() = TakeUse(io_ns_, now_ns);
 }

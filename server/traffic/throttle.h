@@ -1,6 +1,10 @@
 // Decides when each request of one file system and access point may run at this front-end: within
 // the granted rates, with at most a window of each client's requests at a time, and in the order of
 // start-time fair queueing (Goyal, Vin and Cheng, 1996). No request is ever refused.
+//
+// A client floods when it keeps many requests under way (a deep flood). While nobody in the cluster
+// does that, one that sends large requests back to back floods too. Beside a deep flood such a
+// client is protected as quiet ones are.
 #pragma once
 
 #include <cstdint>
@@ -50,9 +54,12 @@ class Throttle {
 
   // True: the request runs now, until End. False: it has to Wait.
   bool TryBegin(const Request& request, int64_t now_ns);
-  void BeginAnyway(const Request& request, int64_t now_ns);
   void Wait(Waiter waiter);
   void End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns);
+  // In place of all those, for a request that has run without a turn. Its client pays for it with
+  // the next turns of its requests that have data.
+  void Owe(uint64_t client, const Cost& cost);
+  bool Owes(uint64_t client) const;
 
   // The waiters that run now, until End. To be asked after each other call that changes something,
   // and when DueInNs has passed.
@@ -76,7 +83,11 @@ class Throttle {
     SpareWindow spare;
     bool held_back = false;  // by its window, since the last tick
     bool stalled = false;
-    int deep_ticks = 0;  // of the last few, at how many it had several requests under way
+    int deep_ticks = 0;    // of the last few, at how many it had several requests under way
+    bool hurries = false;  // its last request was large, and came sooner than the one before took
+    int hurried_ticks = 0;
+    int64_t last_ran_ns = 0;
+    Cost owed;
     bool pauses = false;
     double pause_ns = 0;  // that it owes
     double ran_ns = 0;    // its requests that ended since the last tick, in sum
@@ -86,14 +97,20 @@ class Throttle {
 
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
   int64_t RatesWaitNs(int64_t now_ns);
-  static bool Floods(const Lane& lane);
+  bool Floods(const Lane& lane) const;
   bool OtherLaneFloods(const LaneId& id) const;
+  bool WaitsForRates(const LaneId& id, const Lane& lane) const {
+    return ready_.contains({lane.tag, id});
+  }
   bool HasRoom(const Lane& lane) const;
   // A window of less than one request is a pause after each.
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
   double WeightOf(const Cost& cost) const;
+  void Charge(Lane& lane, const Cost& cost, int64_t now_ns);
+  void Repay(Lane& lane, int64_t now_ns);
+  void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
   void Begin(Lane& lane, const Cost& cost, int64_t now_ns);
   // Puts the lane into `ready_` or takes it out, as it stands now.
   void Place(const LaneId& id, Lane& lane);
@@ -102,7 +119,9 @@ class Throttle {
   Pacer io_ns_;
   uint32_t window_ = 0;      // 0: no limit
   double flood_window_ = 0;  // 0: no limit
+  bool has_deep_flood_ = false;
   UsualLatency usual_;
+  UsualLatency usual_of_hurried_;  // which only a deep flood disturbs
   double virtual_time_ = 0;
   absl::node_hash_map<LaneId, Lane> lanes_;
   std::set<std::pair<double, LaneId>> ready_;     // lanes that wait for the rates alone, by tag

@@ -28,10 +28,10 @@ Ticket::Ticket(Connection& connection, uint64_t client, const Clock& clock)
 }
 
 Ticket::~Ticket() {
-  if (!began_) return;
+  if (!began_ && !ran_first_) return;
   const int64_t now_ns = clock_.MonotonicNs();
   request_.kind = KindOf(outcome_.io);
-  connection_.flow_->End(request_, connection_.address_, outcome_, now_ns);
+  connection_.flow_->End(request_, began_, connection_.address_, outcome_, now_ns);
   connection_.metrics_.Add(outcome_, now_ns);
 }
 
@@ -42,15 +42,18 @@ bool Ticket::TryBegin(const metering::RequestIo& expected) {
   return began_;
 }
 
+bool Ticket::QueueBehindDebt() {
+  if (!connection_.has_met_debt_ && !connection_.flow_->Owes(request_.client)) return false;
+  connection_.has_met_debt_ = request_.has_data = true;
+  return true;
+}
+
 boost::asio::awaitable<void> Ticket::WaitAfterwards() {
   // A request that took longer has waited for something that was away.
   constexpr int64_t kLongestTurnNs = 100'000'000;
   const int64_t ran_ns = std::min(clock_.MonotonicNs() - outcome_.came_ns, kLongestTurnNs);
-  if (!co_await Wait(nullptr)) {
-    connection_.flow_->BeginAnyway(request_);
-    began_ = true;
-    co_return;
-  }
+  ran_first_ = true;
+  if (!co_await Wait(nullptr)) co_return;
   boost::asio::steady_timer turn(co_await boost::asio::this_coro::executor,
                                  std::chrono::nanoseconds(ran_ns));
   co_await turn.async_wait(boost::asio::use_awaitable);

@@ -30,9 +30,10 @@ class Connection {
   rpc::ConnectionState* const state_;
   ConnectionMetrics metrics_;
   int waiting_ = 0;
+  bool has_met_debt_ = false;
 };
 
-// On the connection's thread. A request that has had its turn is counted when its ticket goes.
+// On the connection's thread. A request that has run is counted when its ticket goes.
 class Ticket {
  public:
   // `client` tells the NFS clients of a flow apart.
@@ -47,9 +48,12 @@ class Ticket {
   boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
 
   // For a request that has run without its turn. Its reply waits for the turn and keeps it as long
-  // as the request ran, so that a client has on average no more under way than its window. It is
-  // charged also if the connection ends.
+  // as the request ran, so that a client has on average no more under way than its window. If the
+  // connection ends first, the client owes the turn.
   boost::asio::awaitable<void> WaitAfterwards();
+  // For a request that would run without its turn. True: its client owes turns, or did when an
+  // earlier request of the connection asked. Wait then lasts until those are paid.
+  bool QueueBehindDebt();
 
   // What the request has done, and on which file.
   void Settle(const metering::RequestIo& io, InodeId inode) {
@@ -64,6 +68,7 @@ class Ticket {
   Outcome outcome_;
   size_t record_bytes_ = 0;
   bool began_ = false;
+  bool ran_first_ = false;
 };
 
 }  // namespace openefs::traffic

@@ -100,21 +100,21 @@ void UsualLatency::JudgeCause() {
   }
 }
 
-void UsualLatency::Kind::Learn() {
+void UsualLatency::Kind::Learn(double percentile) {
   block.Add(waiting.counts());
   waiting = std::exchange(newest, {});
   if (block.total() < kLeastBlockSamples) return;
   if (blocks.size() == kBlocks) blocks.pop_front();
   blocks.push_back(std::exchange(block, {}));
-  late_ns = LimitOf(blocks, 0.99);
+  late_ns = LimitOf(blocks, percentile);
   slow_ns = LimitOf(blocks, 0.9);
   usually_late = ShareOfLate(blocks, late_ns, slow_ns);
 }
 
 void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
   const Counts counts = std::exchange(of_tick_, {});
-  demand->set_quiet_requests(counts.requests);
-  demand->set_late_requests(Probe() +
+  demand->set_quiet_requests(demand->quiet_requests() + counts.requests);
+  demand->set_late_requests(demand->late_requests() + Probe() +
                             (late_by_themselves_ < kJudgementsToIgnore ? counts.late : 0));
   unjudged_.requests += counts.requests;
   unjudged_.late += counts.late;
@@ -123,7 +123,7 @@ void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
   if (learns) JudgeCause();
   for (auto& [id, kind] : kinds_) {
     if (disturbed_) kind.newest = kind.waiting = {};
-    if (learns) kind.Learn();
+    if (learns) kind.Learn(beside_floods_ ? 0.97 : 0.99);
   }
 }
 

@@ -20,16 +20,19 @@ uint32_t KindOf(const metering::RequestIo& io);
 class UsualLatency {
  public:
   void SetDisturbed(bool disturbed) { disturbed_ = disturbed; }
+  // A flood delays a request or two in a hundred even at its least window. So while floods have a
+  // window, the 97th percentile stands for the 99th.
+  void SetBesideFloods(bool beside) { beside_floods_ = beside; }
   // `may_be_late`: its client gets less than floods do.
   void Observe(uint32_t kind, int64_t latency_ns, bool may_be_late = true);
-  // Every 100 ms. Fills in quiet_requests and late_requests.
+  // Every 100 ms. Adds to quiet_requests and late_requests.
   void Tick(pb::ShareThroughput::Demand* demand);
 
  private:
   // The news of a flood comes some ticks after the flood, so latencies wait before they count as
   // usual.
   struct Kind {
-    void Learn();
+    void Learn(double percentile);
 
     metering::LatencyBuckets newest;
     metering::LatencyBuckets waiting;
@@ -51,6 +54,7 @@ class UsualLatency {
 
   std::map<uint32_t, Kind> kinds_;
   bool disturbed_ = false;
+  bool beside_floods_ = false;
   uint32_t ticks_ = 0;
   Counts of_tick_;
   uint32_t slow_ = 0;

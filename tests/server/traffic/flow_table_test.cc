@@ -15,8 +15,7 @@ TEST_CASE("a front-end tells of a large writer, whatever many small requests oth
     Outcome outcome;
     outcome.io.message_bytes = outcome.io.written_bytes = fs == 1 ? 1 << 20 : 100;
     for (int i = 0; i < (fs == 1 ? 1 : 10); ++i) {
-      flow.BeginAnyway({});
-      flow.End({}, "10.0.0.1", outcome, clock.MonotonicNs());
+      flow.End({}, /*had_turn=*/false, "10.0.0.1", outcome, clock.MonotonicNs());
     }
   }
   clock.AdvanceMs(2'000);

@@ -123,6 +123,44 @@ TEST_CASE("a WRITE that fails is billed only if its data reached the data nodes"
   CHECK(zone.StopAndMeter(0) == 2 * 4096 + data.size());
 }
 
+TEST_CASE("a WRITE that is sent again during an outage is billed once") {
+  LimitedZone zone;
+  zone.Limit(0);
+  NfsClient client = zone.Mount(kFirst);
+  const std::string data(900 << 10, 'x');
+  const auto write = [&](Compound compound) {
+    return client.Run(compound.PutRootFh().Write(std::string(16, '\0'), 0, data)).status;
+  };
+  zone.metadata->SetFate([](const pb::SegmentRequest& request) {
+    const bool commits = request.operations().rbegin()->has_write_commit();
+    return commits ? LocalMetadata::Fate::kLose : LocalMetadata::Fate::kServe;
+  });
+  CHECK(write(client.InSession()) == NFS4ERR_DELAY);
+  CHECK(write(client.Again()) == NFS4ERR_DELAY);
+  zone.metadata->SetFate(nullptr);
+  CHECK(write(client.Again()) == NFS4ERR_ISDIR);
+  CHECK(zone.StopAndMeter(0) == 3 * 4096 + data.size());
+}
+
+TEST_CASE("a host that speaks NFSv4.0 does not escape its limit by hanging up") {
+  LimitedZone zone;
+  zone.Mount(kFirst);
+  NfsClient client(zone.port(), kFirst);
+  client.Send(Compound("", 0).PutRootFh().MakeDirectory("first"));
+  client.rpc().CloseSending();
+  CHECK(client.rpc().PeerCloses());
+  REQUIRE(zone.Count(pb::Operation::kCreate) == 1);
+
+  client.Reconnect(zone.port(), kFirst);
+  client.Send(Compound("", 0).PutRootFh().MakeDirectory("second"));
+  CHECK(client.Run(Compound("", 0)).status == NFS4_OK);  // names no file, so it does not wait
+  zone.Limit(0);
+  CHECK(client.rpc().PeerCloses());
+  CHECK(zone.Count(pb::Operation::kCreate) == 1);
+  client.Reconnect(zone.port(), kFirst);
+  CHECK(client.Run(Compound("", 0).PutRootFh().MakeDirectory("second")).status == NFS4_OK);
+}
+
 }  // namespace
 
 }  // namespace openefs::testing

@@ -33,9 +33,7 @@ TEST_CASE("a report that missed its round behind notes of reads is the next to g
   FlowTable flows(SystemClock::Get());
   const std::shared_ptr<Flow> flow = flows.Join({.fs_id = 1});
   const Request request{1, true, {}};
-
-  flow->BeginAnyway(request);
-  flow->End(request, "client", {}, 0);
+  flow->End(request, /*had_turn=*/false, "client", {}, 0);
   flow->NoteRead(100);
   SlowGroup group(flow.get());
   MeterAgent agent(1, &flows, &group);

@@ -162,7 +162,7 @@ class World {
 Approx About(double value) { return Approx(value).epsilon(0.05); }
 
 TEST_CASE("a file system gets its rate in sum, from any number of sessions and front-ends") {
-  const uint64_t sessions = GENERATE(1, 64);
+  const uint64_t sessions = GENERATE(1, 3, 16, 64);
   const uint64_t front_ends = GENERATE(1, 3, 16);
   CAPTURE(sessions, front_ends);
   World world(50);
@@ -269,8 +269,9 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   const bool flood_is_first = GENERATE(false, true);
   World world(0);
   const bool have_own_access_points = GENERATE(false, true);
-  CAPTURE(flood_is_first, have_own_access_points);
-  const auto add_flood = [&] { return &world.Add({.depth = 64, .blocks_ms = 5}); };
+  const int depth = GENERATE(1, 3, 16, 64);
+  CAPTURE(flood_is_first, have_own_access_points, depth);
+  const auto add_flood = [&] { return &world.Add({.depth = depth, .blocks_ms = 5}); };
   const Client* flood = flood_is_first ? add_flood() : nullptr;
   std::vector<Client*> quiet;
   for (int i = 0; i < 20; ++i) {
@@ -289,6 +290,55 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   for (Client* client : quiet) client->think_ms = 1'000'000;
   world.Measure(1);
   CHECK(flood->mibps > 160);
+}
+
+TEST_CASE("a client that sends one large request after the other is protected from a deep flood") {
+  World world(0);
+  world.served_per_ms = 2;
+  const Client& serial = world.Add({.front_end = 1});
+  world.Measure(5);
+  const double alone = serial.mibps;
+  world.Add({.depth = 64});
+  world.Measure(10);
+  CHECK(serial.mibps > alone / 1.5);
+}
+
+TEST_CASE("clients that only wait for their rate are not taken for more than they are") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB / 10);
+  throttle.SetRates(grant, 0);
+  const Request serial{1, true, {kMiB, 0}};
+  REQUIRE(throttle.TryBegin(serial, 0));
+  throttle.End(serial, serial.cost, 0, kMs);
+  REQUIRE_FALSE(throttle.TryBegin(serial, kMs));
+  throttle.Wait({serial, nullptr, nullptr});
+  for (int i = 0; i < 8; ++i) throttle.Wait({{2, false, {4096, 0}}, nullptr, nullptr});
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 1; tick < 5; ++tick) throttle.Tick(tick * 100 * kMs, &demand);
+  CHECK(demand.floods() == 1);
+  CHECK_FALSE(demand.has_deep_flood());
+}
+
+TEST_CASE("what a client owes is paid from its own share") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB);
+  throttle.SetRates(grant, 0);
+  const Request write{1, true, {kMiB, 0}};
+  const Request others{2, false, {4096, 0}};
+  for (int i = 0; i < 64; ++i) throttle.Owe(write.client, write.cost);
+  REQUIRE(throttle.TakeDue(0).empty());
+  throttle.Wait({write, nullptr, nullptr});
+  throttle.Wait({others, nullptr, nullptr});
+  std::map<uint64_t, double> began_s;
+  pb::ShareThroughput::Demand demand;
+  for (int64_t ms = 0; ms < 70'000; ms += 100) {
+    for (const Waiter& due : throttle.TakeDue(ms * kMs)) began_s[due.request.client] = ms / 1e3;
+    throttle.Tick(ms * kMs, &demand);
+  }
+  CHECK(began_s.at(others.client) < 0.5);
+  CHECK(began_s.at(write.client) == About(64));
 }
 
 TEST_CASE("a flood of large requests that are refused at once pauses for receiving them") {
@@ -377,6 +427,7 @@ TEST_CASE("neither a burst nor a flood changes what is usual") {
     pb::ShareThroughput::Demand demand;
     for (int tick = 0; tick < ticks; ++tick) {
       for (int i = 0; i < per_tick; ++i) usual.Observe(0, latency_ms * kMs);
+      demand.Clear();
       usual.Tick(&demand);
     }
     return demand.late_requests();
