@@ -82,11 +82,12 @@ absl::Status RootKeyUse::Claim() {
 }
 
 void RootKeyUse::Look(int64_t now_ms, uint32_t rules,
-                      absl::FunctionRef<std::unique_ptr<KvSnapshot>()> system) {
+                      absl::FunctionRef<std::unique_ptr<KvSnapshot>()> snapshot_of_system) {
   if (root_key_ == nullptr || now_ms < next_look_ms_) return;
   next_look_ms_ = now_ms + kLookMs;
   if (rules >= kRulesNodeKeys && lacks_node_key_) MakeFirstNodeKey();
-  if (const std::unique_ptr<KvSnapshot> records = system()) CompareWithRecords(*records);
+  if (const std::unique_ptr<KvSnapshot> records = snapshot_of_system())
+    CompareWithRecords(*records);
   if (root_key_->has_older()) LookForOlderKey();
 }
 

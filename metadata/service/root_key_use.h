@@ -33,8 +33,9 @@ class RootKeyUse {
   // Now and then: looks at the heads of all files, if there is an older key, and has the directory
   // say what they need. A node that an earlier build has made gets a key for its next start, once
   // the `rules` of the system group say that nobody goes back to that build. One thread.
-  // `system` makes a snapshot of that group, or returns null if it cannot.
-  void Look(int64_t now_ms, uint32_t rules, absl::FunctionRef<std::unique_ptr<KvSnapshot>()> system)
+  // `snapshot_of_system` returns null where that group cannot be read.
+  void Look(int64_t now_ms, uint32_t rules,
+            absl::FunctionRef<std::unique_ptr<KvSnapshot>()> snapshot_of_system)
       ABSL_LOCKS_EXCLUDED(mu_);
 
   // For people: how many root keys its files need. At least 2 while it seals with another one than
