@@ -50,9 +50,7 @@ absl::Status RemovePredecessor(ReplicaAdmin& admin, NodeId predecessor, NodeId s
   return status.ok() ? Look(admin) : status;
 }
 
-absl::Status Join(const std::map<NodeId, std::string>& addresses, NodeId self,
-                  const calls::SecurityPtr& security, const std::shared_ptr<StopSignal>& signal) {
-  ReplicaAdmin admin(addresses, security, nullptr, signal);
+absl::Status Join(ReplicaAdmin& admin, NodeId self) {
   absl::Status status = Look(admin);
   const NodeId predecessor = admin.FindPredecessor(self);
   if (status.ok() && predecessor != 0) status = RemovePredecessor(admin, predecessor, self);
@@ -67,9 +65,12 @@ OwnReplica::OwnReplica(std::map<NodeId, std::string> addresses, NodeId self,
                        calls::SecurityPtr security)
     : thread_([signal = signal_, addresses = std::move(addresses), self,
                security = std::move(security)] {
+        // All tries share their connections. Roles that still call a predecessor at this address
+        // keep this node busy with handshakes, so that its own may take longer than one try.
+        ReplicaAdmin admin(addresses, security, nullptr, signal);
         std::string said;
         do {
-          const absl::Status joined = Join(addresses, self, security, signal);
+          const absl::Status joined = Join(admin, self);
           if (joined.ok() || signal->Stopped()) return;
           if (std::exchange(said, joined.ToString()) == joined.ToString()) continue;
           Log(LogLevel::kWarning, "control.replica_waits_to_join", {{"node", self}, {"why", said}});
