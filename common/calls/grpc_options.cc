@@ -21,11 +21,13 @@ namespace {
 // A peer that is cut off is noticed after the two together, about 5 s.
 constexpr int kKeepaliveMs = 2'000;
 constexpr int kKeepaliveTimeoutMs = 3'000;
-// A peer that comes back is found within about a second: the pause between attempts stays below
-// half a second, and an attempt that nobody answers ends after one.
+// The pause between attempts to connect stays below half a second, so a process that comes back is
+// found soon. An attempt includes its handshake. If a busy peer had only a second for that, callers
+// would keep it busy with handshakes that never end.
 constexpr int kFirstPauseMs = 50;
 constexpr int kLastPauseMs = 500;
-constexpr int kAttemptMs = 1'000;
+constexpr int kAttemptMs = 5'000;
+constexpr int kResolveMs = 1'000;
 // A connection that has not become one by then is closed: whoever opens it has proven nothing yet.
 constexpr int kHandshakeMs = 10'000;
 // The same for one that nothing is asked on. Roles have a stream all the time, so it is a
@@ -76,7 +78,7 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
   args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstPauseMs);
   args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastPauseMs);
   args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kAttemptMs);
-  args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kAttemptMs);
+  args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveMs);
   args.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kMaxBatchBytes);
   args.SetInt(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kMaxBatchBytes);
   args.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookAheadBytes);
