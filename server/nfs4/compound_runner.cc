@@ -44,7 +44,7 @@ bool MayFailLate(const Operation& operation) {
   return operation.info().opcode == OP_READ;  // its data may be unreachable
 }
 
-// Nothing: the COMPOUND names no file. What keeps clients, sessions and leases alive never waits.
+// Nothing: the COMPOUND names no file.
 std::optional<metering::RequestIo> ExpectedIo(std::span<const DecodedOperation> operations,
                                               metering::RequestIo io) {
   bool names_file = false;
@@ -84,8 +84,27 @@ void CountStoredBytes(uint64_t offered_bytes, CompoundContext* context) {
 
 boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
   if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
+  if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
+  const uint64_t client =
+      context_.session != nullptr ? context_.client_id : absl::HashOf(context_.exported->client);
+  context_.requester = {context_.traffic->flow().fs_id(), client};
   const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
-  return expected.has_value() ? RunInTurn(first, *expected) : RunAll(first);
+  return expected.has_value() ? RunInTurn(first, *expected) : RunFree(first);
+}
+
+// What makes and keeps clients and sessions costs nothing, but a flood of it delays others too.
+boost::asio::awaitable<void> CompoundRunner::RunFree(size_t first) {
+  traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
+  if (!ticket.TryBeginFree(context_.io.message_bytes)) {
+    const bool may_run = co_await ticket.Wait(KeepLease(context_));
+    auto exported = context_.exported_now();
+    if (!may_run || exported == nullptr) {
+      const bool is_retried = context_.session != nullptr || context_.minor_version == 0;
+      co_return is_retried ? LeaveUndecided() : FailResult(operations_[first], NFS4ERR_DELAY);
+    }
+    context_.exported = std::move(exported);
+  }
+  co_await RunAll(first);
 }
 
 // NFSv4.0 has no slot that refuses a copy which comes very late. So what changes something there
@@ -93,10 +112,7 @@ boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
 // its limit that way. So its changes wait until it has paid, and then it has to send them again.
 boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::RequestIo expected) {
   const bool has_session = context_.session != nullptr;
-  const uint64_t client =
-      has_session ? context_.client_id : absl::HashOf(context_.exported->client);
-  context_.requester = {context_.traffic->flow().fs_id(), client};
-  traffic::Ticket ticket(*context_.traffic, client, context_.services->clock());
+  traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
   const bool must_be_fresh = !has_session && FirstChangeBehind(first) < operations_.size();
   const bool waits = !ticket.TryBegin(expected);
   const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
@@ -236,8 +252,8 @@ void CompoundRunner::FillRequest() {
   metadata::RouteToFileSystem(context_.exported->root.fs_id(), request_.get());
   const bool claims = context_.minor_version == 0 && !run_has_slot_;
   *request_->mutable_credentials() = claims ? context_.claimed : context_.credentials;
+  if (context_.session == nullptr) request_->set_host(context_.requester.client);
   if (context_.minor_version == 0) {
-    request_->set_host(context_.requester.client);
     for (pb::Operation& operation : *request_->mutable_operations()) {
       StateidsFromWire(*context_.exported, &operation);
     }

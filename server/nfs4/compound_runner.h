@@ -51,6 +51,7 @@ class CompoundRunner {
   enum class Planned { kGoOn, kEndRun, kNotInThisRun };
 
   boost::asio::awaitable<void> RunInTurn(size_t first, metering::RequestIo expected);
+  boost::asio::awaitable<void> RunFree(size_t first);
   boost::asio::awaitable<void> RunAll(size_t first);
   boost::asio::awaitable<void> PlanRun();
   boost::asio::awaitable<Planned> PlanNext();

@@ -25,6 +25,13 @@ void CountFairness(const pb::ShareThroughput::Demand& demand) {
   late.Add(demand.late_requests());
 }
 
+// Who only mounts, or renews a lease, is not a client at work and takes nobody's window.
+void AddFloods(const pb::ShareThroughput::Demand& of_free, pb::ShareThroughput::Demand* demand) {
+  demand->set_clients(demand->clients() + of_free.floods());
+  demand->set_floods(demand->floods() + of_free.floods());
+  if (of_free.has_deep_flood()) demand->set_has_deep_flood(true);
+}
+
 }  // namespace
 
 Flow::Flow(FlowSettings settings, const Clock* clock)
@@ -64,8 +71,8 @@ Cost Flow::CostOf(const metering::RequestIo& io) const {
 
 bool Flow::TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request) {
   MutexLock lock(mu_);
-  request->cost = CostOf(expected);
-  return throttle_.TryBegin(*request, now_ns);
+  if (!request->is_free) request->cost = CostOf(expected);
+  return ThrottleOf(*request).TryBegin(*request, now_ns);
 }
 
 bool Flow::Owes(uint64_t client) {
@@ -75,13 +82,18 @@ bool Flow::Owes(uint64_t client) {
 
 void Flow::Wait(Waiter waiter) {
   MutexLock lock(mu_);
-  throttle_.Wait(std::move(waiter));
+  Throttle& throttle = ThrottleOf(waiter.request);
+  throttle.Wait(std::move(waiter));
   Dispatch(clock_->MonotonicNs());
 }
 
 void Flow::End(const Request& request, bool had_turn, const std::string& address,
                const Outcome& outcome, int64_t now_ns) {
   MutexLock lock(mu_);
+  if (request.is_free) {
+    free_.End(request, {}, outcome.came_ns + outcome.waited_ns, now_ns);
+    return Dispatch(now_ns);
+  }
   metering::AddRequest(outcome.io, settings_.throughput, &io_);
   activity_.Add(address, outcome, now_ns);
   if (had_turn) {
@@ -94,12 +106,18 @@ void Flow::End(const Request& request, bool had_turn, const std::string& address
 
 void Flow::Dismiss(const void* connection) {
   MutexLock lock(mu_);
-  for (Waiter& waiter : throttle_.TakeOf(connection)) waiter.go(false);
+  for (Throttle* throttle : {&throttle_, &free_}) {
+    for (Waiter& waiter : throttle->TakeOf(connection)) waiter.go(false);
+  }
 }
 
 void Flow::Dispatch(int64_t now_ns) {
-  for (Waiter& waiter : throttle_.TakeDue(now_ns)) waiter.go(true);
-  const int64_t due_in_ns = throttle_.DueInNs(now_ns);
+  int64_t due_in_ns = 0;
+  for (Throttle* throttle : {&throttle_, &free_}) {
+    for (Waiter& waiter : throttle->TakeDue(now_ns)) waiter.go(true);
+    const int64_t own_ns = throttle->DueInNs(now_ns);
+    if (own_ns != 0 && (due_in_ns == 0 || own_ns < due_in_ns)) due_in_ns = own_ns;
+  }
   if (due_in_ns == 0 || std::exchange(has_timer_, true)) return;
   Timers::Get().RunAfter(std::min(due_in_ns / 1'000'000 + 1, kLongestTimerMs),
                          [weak = weak_from_this()] {
@@ -122,14 +140,20 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
   MutexLock lock(mu_);
   const int64_t now_ns = clock_->MonotonicNs();
   activity_.Tick(now_ns);
-  if (throttle_.idle()) return std::nullopt;
+  pb::ShareThroughput::Demand of_free;
+  if (!free_.idle()) free_.Tick(now_ns, &of_free);
+  Dispatch(now_ns);
+  if (throttle_.idle() && of_free.floods() == 0) {
+    free_.SetWindows({});  // no grant will come that lifts them
+    return std::nullopt;
+  }
   pb::ShareThroughput::Demand demand;
   demand.set_fs_id(fs_id_);
   demand.set_access_point(settings_.access_point);
   *demand.mutable_throughput() = settings_.throughput;
   *demand.mutable_access_point_rates() = settings_.access_point_rates;
-  Dispatch(now_ns);
   throttle_.Tick(now_ns, &demand);
+  AddFloods(of_free, &demand);
   CountFairness(demand);
   Dispatch(now_ns);
   return demand;
@@ -138,6 +162,7 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
 void Flow::SetWindows(const pb::GrantsResult::Grant& grant) {
   MutexLock lock(mu_);
   throttle_.SetWindows(grant);
+  free_.SetWindows(grant);
   Dispatch(clock_->MonotonicNs());
 }
 

@@ -55,6 +55,9 @@ class Flow : public std::enable_shared_from_this<Flow> {
  private:
   Cost CostOf(const metering::RequestIo& io) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LimitUntilGranted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Throttle& ThrottleOf(const Request& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return request.is_free ? free_ : throttle_;
+  }
   // Lets those go whose turn has come, and sets a timer for the next.
   void Dispatch(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnTimer();
@@ -65,6 +68,8 @@ class Flow : public std::enable_shared_from_this<Flow> {
   Mutex mu_;
   FlowSettings settings_ ABSL_GUARDED_BY(mu_);
   Throttle throttle_ ABSL_GUARDED_BY(mu_);
+  // Has windows and no rates. Leases must not wait behind a client's files.
+  Throttle free_ ABSL_GUARDED_BY(mu_);
   bool has_grant_ ABSL_GUARDED_BY(mu_) = false;
   bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
   Activity activity_ ABSL_GUARDED_BY(mu_);

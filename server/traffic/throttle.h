@@ -32,8 +32,9 @@ struct Cost {
 struct Request {
   uint64_t client = 0;
   bool has_data = false;
-  Cost cost;          // as far as it is known before it runs
-  uint32_t kind = 0;  // KindOf, once it has ended
+  Cost cost;             // as far as it is known before it runs
+  uint32_t kind = 0;     // KindOf, once it has ended
+  bool is_free = false;  // it names no file, so no rate holds it back and it is not counted
 };
 
 struct Waiter {

@@ -32,7 +32,7 @@ Ticket::~Ticket() {
   const int64_t now_ns = clock_.MonotonicNs();
   request_.kind = KindOf(outcome_.io);
   connection_.flow_->End(request_, began_, connection_.address_, outcome_, now_ns);
-  connection_.metrics_.Add(outcome_, now_ns);
+  if (!request_.is_free) connection_.metrics_.Add(outcome_, now_ns);
 }
 
 bool Ticket::TryBegin(const metering::RequestIo& expected) {
@@ -40,6 +40,11 @@ bool Ticket::TryBegin(const metering::RequestIo& expected) {
   request_.has_data = expected.HasData();
   began_ = connection_.flow_->TryBegin(expected, outcome_.came_ns, &request_);
   return began_;
+}
+
+bool Ticket::TryBeginFree(size_t record_bytes) {
+  request_.is_free = true;
+  return TryBegin({.message_bytes = record_bytes});
 }
 
 bool Ticket::QueueBehindDebt() {

@@ -44,6 +44,8 @@ class Ticket {
 
   // False: the request has to Wait.
   bool TryBegin(const metering::RequestIo& expected);
+  // The same for a request that names no file. It waits only while its client has too many of them.
+  bool TryBeginFree(size_t record_bytes);
   // False: the connection has ended. `still_waits`: as Waiter's.
   boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
 

@@ -109,6 +109,21 @@ TEST_CASE(
   CHECK(metadata::RequesterOf(*lookup).client != 0);
 }
 
+TEST_CASE("a host that mounts takes turns in the metadata's queues, and waits for no rate") {
+  LimitedZone zone;
+  zone.Mount(kFirst);  // takes the rate for an hour
+  zone.metadata->ClearRequests();
+  NfsClient(zone.port(), kFirst).Mount("another");
+  int found = 0;
+  for (const pb::SegmentRequest& request : zone.metadata->requests()) {
+    const pb::Operation& last = *request.operations().rbegin();
+    if (!last.has_exchange_id() && !last.has_create_session()) continue;
+    ++found;
+    CHECK(metadata::RequesterOf(request) != Requester());
+  }
+  CHECK(found == 2);
+}
+
 TEST_CASE("a WRITE that fails is billed only if its data reached the data nodes") {
   LimitedZone zone;
   zone.Limit(0);

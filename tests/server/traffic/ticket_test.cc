@@ -39,5 +39,38 @@ TEST_CASE("replies to requests that ran beyond their window take their turns one
   CHECK(SystemClock::Get()->MonotonicMs() - began_ms >= kRequests * kRanMs);
 }
 
+TEST_CASE("requests that name no file have a window of their own, and count only as a flood") {
+  ManualClock clock;
+  const FlowSettings settings{.fs_id = 1};
+  const auto flow = std::make_shared<Flow>(settings, &clock);
+  rpc::ConnectionState state;
+  Connection connection(flow, settings, "client", &state);
+  std::list<Ticket> tickets;
+  const auto begin = [&](uint64_t client) {
+    return tickets.emplace_back(connection, client, clock).TryBeginFree(100);
+  };
+  const auto tick_twice = [&] {
+    clock.AdvanceMs(100);
+    flow->Tick();
+    clock.AdvanceMs(100);
+    return flow->Tick();
+  };
+  CHECK(begin(1));
+  CHECK_FALSE(tick_twice().has_value());
+  for (int i = 0; i < 8; ++i) CHECK(begin(1));
+  CHECK(tick_twice().value().floods() == 1);
+
+  pb::GrantsResult::Grant grant;
+  grant.set_window(4);
+  flow->SetWindows(grant);
+  CHECK_FALSE(begin(1));
+  CHECK(begin(2));
+  CHECK(Ticket(connection, 1, clock).TryBegin({}));
+  tickets.clear();
+  pb::RecordIo::Report report;
+  flow->TakeReport(&report);
+  CHECK(report.io().total().count() == 1);
+}
+
 }  // namespace
 }  // namespace openefs::traffic
