@@ -60,11 +60,11 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
     return absl::OkStatus();
   }
   const std::string key = TextOf(file_system, "KmsKeyId");
-  std::printf(
-      "id      %s\nname    %s\nstate   %s\nbytes   %s\nkey     %s\ntags    %s\n", id->c_str(),
-      TextOf(file_system, "Name").c_str(), TextOf(file_system, "LifeCycleState").c_str(),
-      TextOf(file_system.at("SizeInBytes"), "Value").c_str(),
-      key.empty() ? "none, it is not encrypted" : key.c_str(), TextOf(file_system, "Tags").c_str());
+  std::printf("id      %s\nname    %s\nstate   %s\nbytes   %s\nkey     %s\ntags    %s\n",
+              id->c_str(), TextOf(file_system, "Name").c_str(),
+              TextOf(file_system, "LifeCycleState").c_str(), SizeOf(file_system).c_str(),
+              key.empty() ? "none, it is not encrypted" : key.c_str(),
+              TextOf(file_system, "Tags").c_str());
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) std::printf("PROBLEM %s\n", problem.c_str());
   if (!key_change->empty()) std::printf("data key %s\n", key_change->c_str());

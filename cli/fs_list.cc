@@ -19,7 +19,7 @@ absl::Status List(EfsCalls& calls, bool as_json) {
   Table table({"ID", "NAME", "STATE", "BYTES", "MOUNT TARGETS"});
   for (const boost::json::value& each : *all) {
     table.Add({TextOf(each, "FileSystemId"), TextOf(each, "Name"), TextOf(each, "LifeCycleState"),
-               TextOf(each.at("SizeInBytes"), "Value"), TextOf(each, "NumberOfMountTargets")});
+               SizeOf(each), TextOf(each, "NumberOfMountTargets")});
   }
   table.Print();
   return absl::OkStatus();

@@ -25,6 +25,11 @@ std::string TextOf(const boost::json::value& item, const std::string& member) {
   return ToText(*value);
 }
 
+std::string SizeOf(const boost::json::value& file_system) {
+  const boost::json::value& size = file_system.at("SizeInBytes");
+  return size.as_object().contains("Timestamp") ? TextOf(size, "Value") : "unknown";
+}
+
 void PrintJson(const boost::json::value& value) {
   std::printf("%s\n", boost::json::serialize(value).c_str());
 }

@@ -25,6 +25,9 @@ void AddEfsOptions(CLI::App& command, EfsOptions* options);
 // "" for a member that is not there.
 std::string TextOf(const boost::json::value& item, const std::string& member);
 
+// The metered bytes in a description of a file system. "unknown": its group did not answer in time.
+std::string SizeOf(const boost::json::value& file_system);
+
 void PrintJson(const boost::json::value& value);
 
 }  // namespace openefs::cli
