@@ -30,6 +30,9 @@ std::vector<metrics::GaugeTable::Column> MeterColumns() {
       Storage("Archive"),
       Storage("ArchiveSizeOverhead"),
       {"openefs_efs_moving_files", "Files on their way to another storage class"},
+      {"openefs_efs_time_since_last_sync_seconds",
+       "TimeSinceLastSync: of file systems that are replicated to another one, which none can be "
+       "in this version"},
   };
 }
 
@@ -50,7 +53,8 @@ metrics::GaugeTable::Row MeterRow(const pb::MeterResult& meter, const pb::Throug
       of_lifecycle(usage.ia_overhead_bytes()),
       of_lifecycle(usage.archive_bytes()),
       of_lifecycle(usage.archive_overhead_bytes()),
-      of_lifecycle(usage.moving_files())};
+      of_lifecycle(usage.moving_files()),
+      std::nullopt};
 }
 
 }  // namespace openefs::control

@@ -57,6 +57,16 @@ void GaugeTable::VisitAll(const Visitor& visit) {
   for (const GaugeTable* table : tables.all) table->Visit(visit);
 }
 
+std::vector<GaugeTable::Column> GaugeTable::AllColumns() {
+  Tables& tables = GetTables();
+  MutexLock lock(tables.mu);
+  std::vector<Column> columns;
+  for (const GaugeTable* table : tables.all) {
+    columns.insert(columns.end(), table->columns_.begin(), table->columns_.end());
+  }
+  return columns;
+}
+
 void GaugeTable::Visit(const Visitor& visit) const {
   MutexLock lock(mu_);
   if (SystemClock::Get()->MonotonicMs() >= shown_until_ms_) return;

@@ -37,6 +37,8 @@ class GaugeTable {
 
   // Visits the cells of all tables that are shown. `visit` must not block.
   static void VisitAll(const Visitor& visit);
+  // The columns of all tables, also those that have no cell.
+  static std::vector<Column> AllColumns();
 
  private:
   void Visit(const Visitor& visit) const;

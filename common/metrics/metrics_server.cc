@@ -60,12 +60,17 @@ prometheus::MetricFamily ToFamily(const FamilyView& view) {
   return family;
 }
 
+// A gauge without series is declared too, so that who writes a query finds its name and meaning.
 void AddGaugeTables(std::vector<prometheus::MetricFamily>* families) {
   std::map<std::string, prometheus::MetricFamily> by_name;
-  GaugeTable::VisitAll([&](const GaugeTable::Column& column, const Labels& labels, double value) {
+  const auto family_of = [&](const GaugeTable::Column& column) -> prometheus::MetricFamily& {
     prometheus::MetricFamily& family = by_name[column.name];
     if (family.name.empty()) family = {column.name, column.help, prometheus::MetricType::Gauge, {}};
-    family.metric.emplace_back(ToMetric({labels})).gauge.value = value;
+    return family;
+  };
+  for (const GaugeTable::Column& column : GaugeTable::AllColumns()) family_of(column);
+  GaugeTable::VisitAll([&](const GaugeTable::Column& column, const Labels& labels, double value) {
+    family_of(column).metric.emplace_back(ToMetric({labels})).gauge.value = value;
   });
   for (auto& [name, family] : by_name) families->push_back(std::move(family));
 }

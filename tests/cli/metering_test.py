@@ -174,6 +174,8 @@ class MeteringTest(Cluster):
     def test_prometheus(self):
         gauge = f'openefs_efs_storage_bytes{{file_system="{self.fs}",storage_class="Standard"}} {STORED_BYTES}\n'
         dev.wait(lambda: gauge in self.scrape())
+        self.assertIn("# TYPE openefs_efs_time_since_last_sync_seconds gauge\n", self.scrape())
+        self.assertNotIn("\nopenefs_efs_time_since_last_sync_seconds", self.scrape())  # nothing is replicated
         made = self.ask("fs create scraped --throughput-mode provisioned --provisioned-mibps 30")
 
         def value(name):
