@@ -61,7 +61,7 @@ void SetLimits(const std::vector<std::string>& limits, EmbeddedClusterOptions* o
 void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--root-key-file", options->root_key_file,
                  "Key that encrypts everything else, made if it is missing at the first start "
-                 "(root-key in the data directory if left out)")
+                 "(DIR.root-key beside the data directory if left out)")
       ->envname("OPENEFS_ROOT_KEY_FILE");
   dev.add_option_function<std::string>(
          "--kms",
@@ -119,7 +119,8 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
 void AddDevCommand(CLI::App& app, int* exit_code) {
   auto options = std::make_shared<EmbeddedClusterOptions>();
   CLI::App* dev = app.add_subcommand("dev", "Runs a cluster of simulated zones in one process");
-  dev->add_option("--data-dir", options->data_dir, "Where all state lives")->capture_default_str();
+  dev->add_option("--data-dir", options->data_dir, "Where all state lives but the root key")
+      ->capture_default_str();
   AddKeyOptions(*dev, options.get());
   AddAddressOptions(*dev, options.get());
   dev->add_option("--azs", options->azs, "Simulated availability zones")

@@ -156,9 +156,7 @@ absl::Status EmbeddedClusterImpl::OpenDirectory() {
   absl::StatusOr<std::string> id = LoadOrCreateId(options_.data_dir + "/cluster-id");
   if (!id.ok()) return id.status();
   cluster_id_ = *id;
-  absl::StatusOr<RootKeyPtr> key = OwnRootKey(
-      options_.root_key_file.empty() ? options_.data_dir + "/root-key" : options_.root_key_file,
-      options_.data_dir);
+  absl::StatusOr<RootKeyPtr> key = OwnRootKey(options_.root_key_file, options_.data_dir);
   if (!key.ok()) return key.status();
   root_key_ = *std::move(key);
   if (options_.kms) kms_ = std::make_shared<control::OutsideKms>(*options_.kms);

@@ -14,7 +14,7 @@ namespace openefs::cli {
 
 struct EmbeddedClusterOptions {
   std::string data_dir = "openefs-data";
-  std::string root_key_file;       // empty: one in data_dir
+  std::string root_key_file;       // empty: one beside data_dir
   std::optional<KmsSettings> kms;  // that file systems get their keys from; none: the cluster's own
   std::vector<std::string> listen;  // empty: 127.0.<az>.1 for each AZ, and 127.0.0.1
   int nfs_port = 2049;

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 
+#include "cli/roles/own_root_key.h"
 #include "common/config/role_config.h"
 #include "metadata/client/root_key_claim.h"
 
@@ -27,7 +28,7 @@ absl::StatusOr<std::string> FindRootKeyFile(const ClusterLocation& location) {
     return config->root_key_file;
   }
   if (const char* said = std::getenv("OPENEFS_ROOT_KEY_FILE")) return said;
-  const std::string usual = location.data_dir + "/root-key";
+  const std::string usual = UsualRootKeyFile(location.data_dir);
   return std::filesystem::exists(usual) ? usual : "";
 }
 

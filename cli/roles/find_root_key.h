@@ -13,7 +13,7 @@ namespace openefs::cli {
 // The file that the configuration names, or that of `openefs dev`. "": the location leads to none.
 absl::StatusOr<std::string> FindRootKeyFile(const ClusterLocation& location);
 
-// The configuration that leads to the cluster names it. That of `openefs dev` is in its data
+// The configuration that leads to the cluster names it. That of `openefs dev` is beside its data
 // directory or where OPENEFS_ROOT_KEY_FILE says. Null: the cluster encrypts nothing.
 // FAILED_PRECONDITION: it does, and the key is not to be found. DATA_LOSS: the one found is
 // another.

@@ -1,15 +1,85 @@
 #include "cli/roles/own_root_key.h"
 
+#include <sys/stat.h>
+
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
 #include "common/crypto/root_key_proof.h"
+#include "common/log.h"
+#include "common/paths.h"
 
 namespace openefs::cli {
+namespace {
 
-absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& path, const std::string& data_dir) {
+constexpr char kNameAnother[] = ": name a lasting file outside it by --root-key-file";
+
+std::string FileInside(const std::string& data_dir) { return data_dir + "/root-key"; }
+
+// Subcommands may spell the directory in another way.
+std::string FileBeside(const std::string& data_dir) {
+  std::error_code error;
+  const std::filesystem::path real = std::filesystem::canonical(data_dir, error);
+  return (error ? data_dir : real.string()) + ".root-key";
+}
+
+bool IsMountPoint(const std::string& directory) {
+  struct stat own {};
+  struct stat parent {};
+  return ::stat(directory.c_str(), &own) == 0 &&
+         ::stat((directory + "/..").c_str(), &parent) == 0 && own.st_dev != parent.st_dev;
+}
+
+absl::Status MakeUnlessThere(const std::string& path) {
+  const absl::Status made = MakeRootKey(path);
+  if (made.ok()) Log(LogLevel::kInfo, "cli.root_key_made", {{"file", path}});
+  return absl::IsAlreadyExists(made) ? absl::OkStatus() : made;
+}
+
+// What lies beside a container's volume is gone with the container, and the data with the key.
+absl::Status MakeUsual(const std::string& path, const std::string& data_dir) {
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) return absl::OkStatus();
+  if (IsMountPoint(data_dir)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        data_dir, " is a mount point, so its root key has no place beside it", kNameAnother));
+  }
+  const absl::Status made = MakeUnlessThere(path);
+  if (made.ok()) return made;
+  return absl::FailedPreconditionError(absl::StrCat("no root key can be made beside ", data_dir,
+                                                    " (", made.message(), ")", kNameAnother));
+}
+
+// The key that an earlier build has made among the data is not moved: only the user knows a place
+// that lasts.
+absl::Status CheckApart(const std::string& path, const std::string& data_dir) {
+  if (!LiesIn(path, data_dir)) return absl::OkStatus();
+  std::error_code error;
+  if (!std::filesystem::equivalent(path, FileInside(data_dir), error)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the root key must not lie in ", data_dir, kNameAnother));
+  }
+  Log(LogLevel::kWarning, "cli.root_key_among_data",
+      {{"file", path}, {"mend", "move it to a lasting place, and name that by --root-key-file"}});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string UsualRootKeyFile(const std::string& data_dir) {
+  std::error_code error;
+  return std::filesystem::exists(FileInside(data_dir), error) ? FileInside(data_dir)
+                                                              : FileBeside(data_dir);
+}
+
+absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::string& data_dir) {
+  const std::string path = named.empty() ? UsualRootKeyFile(data_dir) : named;
+  if (absl::Status apart = CheckApart(path, data_dir); !apart.ok()) return apart;
   const absl::StatusOr<std::string> had = ReadRootKeyProofs(data_dir);
   if (!had.ok()) return had.status();
   if (had->empty()) {
-    const absl::Status made = MakeRootKey(path);
-    if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
+    const absl::Status made = named.empty() ? MakeUsual(path, data_dir) : MakeUnlessThere(path);
+    if (!made.ok()) return made;
   }
   absl::StatusOr<RootKeyPtr> key = LoadRootKey(path);
   if (!key.ok()) return key;

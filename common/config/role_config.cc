@@ -13,6 +13,7 @@
 #include "common/config/storage_classes.h"
 #include "common/files.h"
 #include "common/ip_range.h"
+#include "common/paths.h"
 
 namespace openefs {
 namespace {
@@ -306,6 +307,10 @@ absl::Status CheckCertificateKeys(const YAML::Node& root, const RoleConfig& conf
 // What keys must be to each other.
 absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
   if (absl::Status checked = CheckCertificateKeys(root, config); !checked.ok()) return checked;
+  if (LiesIn(config.root_key_file, config.data_dir)) {
+    return ConfigError(root["root_key_file"],
+                       "root_key_file: move it out of data_dir, or who gets the disk gets its key");
+  }
   if (config.calls_advertise.empty()) config.calls_advertise = config.calls_listen;
   if (config.host.empty()) config.host = HostOf(config.calls_advertise);
   if (config.role != Role::kMetadata) return absl::OkStatus();

@@ -5,6 +5,7 @@ usage: dev_test.py OPENEFS_BINARY
 """
 
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -86,7 +87,7 @@ class DevTest(unittest.TestCase):
         code, said, errors = self.fsck("--store", store)
         self.assertEqual((code, said, errors.count("\n")), (2, "", 1))
         self.assertIn("root key", errors)
-        root_key = os.path.join(self.data_dir, "root-key")
+        root_key = self.data_dir + ".root-key"
         code, said, errors = self.fsck("--store", store, "--root-key-file", root_key)
         self.assertEqual(code, 0, errors)
         self.assertEqual(said.count(": 0 problems in "), 2)
@@ -118,7 +119,7 @@ class DevTest(unittest.TestCase):
         dev = self.start()
         dev.mount_line()
         self.assertEqual(dev.kill(signal.SIGTERM), 0)
-        root_key = os.path.join(self.data_dir, "root-key")
+        root_key = self.data_dir + ".root-key"
         saved = os.path.join(self.directory, "saved")
         os.rename(root_key, saved)
         self.assert_refused(self.start(), root_key, "copy it")
@@ -127,6 +128,32 @@ class DevTest(unittest.TestCase):
         self.assert_refused(self.start(), self.data_dir, "another root key")
         again = self.start("--root-key-file", saved)
         self.assertTrue(again.mount_line().startswith("mount -t nfs4 "))
+
+    def test_root_key_is_not_among_the_data(self):
+        dev = self.start(data_dir=self.data_dir + "/")
+        dev.mount_line()
+        self.assertEqual(dev.kill(signal.SIGTERM), 0)
+        key = pathlib.Path(self.data_dir + ".root-key").read_bytes().strip()
+        for path in pathlib.Path(self.data_dir).rglob("*"):
+            self.assertFalse(path.is_file() and key in path.read_bytes(), path)
+        self.assert_refused(self.start("--root-key-file", self.data_dir + "/az-a/key"), "must not lie in")
+        # Where an earlier build has made it.
+        os.rename(self.data_dir + ".root-key", self.data_dir + "/root-key")
+        again = self.start()
+        again.mount_line()
+        self.assertEqual(len(self.file_systems()), 1)
+        self.assertFalse(os.path.exists(self.data_dir + ".root-key"))
+
+    def test_makes_no_root_key_beside_a_volume(self):
+        os.mkdir(self.data_dir)
+        mounted = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"', self.data_dir]
+        if subprocess.run([*mounted, "true"], capture_output=True).returncode != 0:
+            self.skipTest("nothing can be mounted here")
+        done = subprocess.run([*mounted, OPENEFS, "dev", "--data-dir", self.data_dir, "--nfs-port", str(free_port())],
+                              capture_output=True, text=True, timeout=START_SECONDS)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("--root-key-file", done.stderr)
+        self.assertFalse(os.path.exists(self.data_dir + ".root-key"))
 
     def file_systems(self):
         listed = subprocess.run([OPENEFS, "fs", "list", "--data-dir", self.data_dir],

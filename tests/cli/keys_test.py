@@ -25,7 +25,7 @@ class KeysTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.dev = dev.Dev()
-        cls.root_key = os.path.join(cls.dev.directory, "data", "root-key")
+        cls.root_key = os.path.join(cls.dev.directory, "data.root-key")
         cls.passphrase = cls.write("passphrase", PASSPHRASE + "\n")
 
     @classmethod
@@ -136,7 +136,7 @@ class ChangeTest(unittest.TestCase):
     def test_another_root_key(self):
         running = dev.Dev()
         self.addCleanup(running.stop)
-        key = os.path.join(running.directory, "data", "root-key")
+        key = os.path.join(running.directory, "data.root-key")
 
         def restart(lines):
             running.restart(lambda: self.write(key, lines))

@@ -206,7 +206,7 @@ class ServersTest(unittest.TestCase):
 
     def test_servers_with_the_root_key_share_keys(self):
         key = self.dev.client("kms").create_key()["KeyMetadata"]
-        server = self.serve("right", os.path.join(self.data, "root-key"))
+        server = self.serve("right", self.data + ".root-key")
         self.assertEqual(server.describe_key(KeyId=key["KeyId"])["KeyMetadata"], key)
         for name, root_key in (("none", None), ("wrong", self.other_key())):
             with self.assertRaises(ClientError) as caught:  # the secret of the access key is sealed
@@ -226,7 +226,7 @@ class ServersTest(unittest.TestCase):
 
     def test_commands(self):
         create = [dev.OPENEFS, "fs", "create", "--no-mount-targets", "--config"]
-        for name, root_key, code in (("a", os.path.join(self.data, "root-key"), 0), ("b", None, 1), ("c", self.other_key(), 1)):
+        for name, root_key, code in (("a", self.data + ".root-key", 0), ("b", None, 1), ("c", self.other_key(), 1)):
             done = subprocess.run([*create, self.configure(name, root_key)[0]], capture_output=True, text=True,
                                   timeout=dev.PATIENCE_S)
             self.assertEqual(done.returncode, code, done.stderr)

@@ -165,6 +165,15 @@ TEST_CASE("a data node's host is the one that others reach, unless it is told") 
   CHECK(host("calls_listen: 127.0.0.1:7002\n") == "");
 }
 
+TEST_CASE("the root key does not lie among the data") {
+  const auto with_key = [](const std::string& path) {
+    return ErrorWith("log_level: debug", "root_key_file: " + path);
+  };
+  CHECK_THAT(with_key("/var/lib/openefs/key"), Catch::Contains("move it out of data_dir"));
+  CHECK_THAT(with_key("/var/../var/lib/openefs/a/key"), Catch::Contains("move it out of data_dir"));
+  CHECK(with_key("/var/lib/openefs.key").empty());
+}
+
 TEST_CASE("a missing key is named") {
   CHECK(ErrorWith("az: az-a\nnode", "node").find("az: missing, a metadata needs it") !=
         std::string::npos);

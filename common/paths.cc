@@ -1,0 +1,22 @@
+#include "common/paths.h"
+
+#include <filesystem>
+
+namespace openefs {
+namespace {
+
+// It ends with a slash.
+std::string Resolved(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(path, error);
+  const std::filesystem::path real = std::filesystem::weakly_canonical(whole, error);
+  return ((error ? whole.lexically_normal() : real) / "").string();
+}
+
+}  // namespace
+
+bool LiesIn(const std::string& path, const std::string& directory) {
+  return !path.empty() && !directory.empty() && Resolved(path).starts_with(Resolved(directory));
+}
+
+}  // namespace openefs
