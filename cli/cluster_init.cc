@@ -19,6 +19,7 @@
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
 #include "cli/roles/zone_ranges.h"
+#include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/host_port.h"
 #include "common/log.h"
@@ -199,8 +200,11 @@ absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostR
   if (absl::Status told = PublishFirstNetwork(options, config, records); !told.ok()) return told;
   const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
   if (!authority.ok()) return authority.status();
+  const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
+  if (!root_key.ok()) return root_key.status();
+  if (*root_key == nullptr) return absl::FailedPreconditionError(path + " names no root_key_file");
   const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
-      *cluster->client, *authority, {address},
+      *cluster->client, **root_key, *authority, {address},
       {.lasts_ms = options.token_hours * kHourMs, .hosts = options.hosts - 1});
   if (!token.ok()) return token.status();
   return token->ToString();

@@ -48,7 +48,7 @@ absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   const absl::StatusOr<std::string> authority = ReadSmallFile(config->cluster_ca);
   if (!authority.ok()) return authority.status();
   return control::CreateJoinToken(
-      *cluster->client, *authority, members,
+      *cluster->client, **root_key, *authority, members,
       {.lasts_ms = options.lasts_s * 1'000, .hosts = options.hosts, .roles = options.roles});
 }
 

@@ -10,9 +10,9 @@ namespace {
 // gRPC takes 8 KiB of trailers, and may need three bytes for one of the text.
 constexpr size_t kMaxErrorBytes = 2'048;
 
-// Of a request of a peer that has not proven who it is: what a host with many roles needs to enrol.
+// Of a request of a host with a join token: what one with many roles needs to enrol.
 // Parsing takes many times the memory.
-constexpr size_t kMaxStrangersBytes = size_t{256} << 10;
+constexpr size_t kMaxEnrolmentBytes = size_t{256} << 10;
 
 }  // namespace
 
@@ -29,7 +29,7 @@ void AskedCall::OnCancelled() {
 void AskedCall::OnRead(bool ok) {
   if (!ok && stays_open_) return OnCancelled();
   if (!ok) return port_->End(grpc::Status::OK);
-  if (rights().is_nobody() && request_.Length() > kMaxStrangersBytes) {
+  if (rights().is_nobody() && request_.Length() > kMaxEnrolmentBytes) {
     return port_->End({grpc::StatusCode::INVALID_ARGUMENT, "request too large"});
   }
   owes_ = true;

@@ -3,6 +3,7 @@
 #include <grpcpp/generic/generic_stub.h>
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -74,7 +75,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
         rights_(RightsOf(address_, peer)),
         calls_(std::make_shared<PendingCalls>(address_)),
         unary_(std::make_shared<UnaryCalls>(calls_)),
-        stub_(MakeGrpcChannel(address_, peer)),
+        stub_(NewStub()),
         state_(IsStreamPath(path_) ? State::kConnecting : State::kUp) {}
 
   void Start() {
@@ -95,6 +96,10 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
  private:
   enum class State { kConnecting, kUp, kDown, kClosed };  // kConnecting: for the first time
 
+  grpc::GenericStub NewStub() const {
+    return grpc::GenericStub(MakeGrpcChannel(
+        address_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); }));
+  }
   absl::Status WhyDown() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoteRefusal(const std::string& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Admit() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -105,6 +110,8 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
 
   // Constant.
   const std::string address_;
+  // When a handshake has last ended that no stream followed; 0: none has.
+  const std::shared_ptr<std::atomic<int64_t>> met_ms_ = std::make_shared<std::atomic<int64_t>>(0);
   const ExpectedPeer peer_;
   const char* const path_;
   const std::shared_ptr<const OriginHandlers> handlers_;
@@ -152,10 +159,13 @@ void ChannelCore::GiveUpFirstConnect() {
 }
 
 absl::Status ChannelCore::WhyDown() const {
-  if (SystemClock::Get()->MonotonicMs() < refused_until_ms_) {
-    return absl::PermissionDeniedError(refusal_);
-  }
-  return absl::UnavailableError(absl::StrCat("no connection to ", address_));
+  const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+  if (now_ms < refused_until_ms_) return absl::PermissionDeniedError(refusal_);
+  const int64_t met_ms = *met_ms_;
+  const bool hangs_up = met_ms != 0 && now_ms < met_ms + kRefusalHoldsMs;
+  return absl::UnavailableError(absl::StrCat(
+      "no connection to ", address_,
+      hangs_up ? ", which is there but may refuse this host's certificate: see its log" : ""));
 }
 
 // A connection shows the certificate of its handshake for as long as it lives, so a renewed one
@@ -163,7 +173,7 @@ absl::Status ChannelCore::WhyDown() const {
 void ChannelCore::NoteRefusal(const std::string& why) {
   refusal_ = why;
   refused_until_ms_ = SystemClock::Get()->MonotonicMs() + kRefusalHoldsMs;
-  stub_ = grpc::GenericStub(MakeGrpcChannel(address_, peer_));
+  stub_ = NewStub();
 }
 
 absl::Status ChannelCore::Admit() const {
@@ -218,6 +228,7 @@ void ChannelCore::OnUp() {
   if (state_ == State::kClosed || !stream_->IsUp()) return;
   state_ = State::kUp;
   refused_until_ms_ = 0;
+  *met_ms_ = 0;
   // A call whose frame is refused ends with the stream, or at its deadline.
   for (auto& [frame, timeout_ms] : std::exchange(early_, {})) {
     (void)Transmit(std::move(frame), timeout_ms);

@@ -67,8 +67,8 @@ void Prepare() {
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
-                                               const ExpectedPeer& peer) {
+std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const ExpectedPeer& peer,
+                                               std::function<void()> on_met) {
   Prepare();
   grpc::ChannelArguments args;
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
@@ -90,8 +90,9 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a channel's pauses are its own
   return grpc::CreateCustomChannel(
       address,
-      peer.security == nullptr ? grpc::InsecureChannelCredentials()
-                               : peer.security->ForChannel(address, peer.role, peer.node_id),
+      peer.security == nullptr
+          ? grpc::InsecureChannelCredentials()
+          : peer.security->ForChannel(address, peer.role, peer.node_id, std::move(on_met)),
       args);
 }
 

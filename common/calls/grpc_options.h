@@ -4,6 +4,7 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/server_builder.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -11,8 +12,10 @@
 
 namespace openefs::calls {
 
+// `on_met`: as Security::ForChannel takes it.
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,
-                                               const ExpectedPeer& peer = {});
+                                               const ExpectedPeer& peer = {},
+                                               std::function<void()> on_met = {});
 void ConfigureServer(grpc::ServerBuilder& builder);
 
 }  // namespace openefs::calls

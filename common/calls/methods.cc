@@ -13,7 +13,7 @@ constexpr unsigned kMetadata = Bit(Role::kMetadata);
 constexpr unsigned kFrontend = Bit(Role::kFrontend);
 constexpr unsigned kControl = Bit(Role::kControl);
 constexpr unsigned kEveryRole = kMetadata | Bit(Role::kDataNode) | kFrontend | kControl;
-constexpr unsigned kNobody = 1u << 31;
+constexpr unsigned kNewHost = 1u << 31;
 
 // The streams.
 constexpr char kExecute[] = "/openefs.pb.Metadata/Execute";
@@ -37,7 +37,7 @@ constexpr std::array kTable = {
         kMetadata | kControl},
     Row{Method::kMetadataAdmin, "metadata_admin", "/openefs.pb.Administration/Administer",
         kMetadata | kControl},
-    Row{Method::kEnrol, "enrol", "/openefs.pb.Administration/EnrolHost", kNobody},
+    Row{Method::kEnrol, "enrol", "/openefs.pb.Administration/EnrolHost", kNewHost},
     Row{Method::kRenewCertificate, "renew_certificate",
         "/openefs.pb.Administration/RenewCertificate", kEveryRole},
     Row{Method::kVault, "vault", "/openefs.pb.Vault/Ask", kFrontend},
@@ -78,7 +78,7 @@ bool IsStreamPath(std::string_view path) {
 }
 
 bool MayCall(std::optional<Role> caller, Method method) {
-  return (RowOf(method).callers & (caller.has_value() ? Bit(*caller) : kNobody)) != 0;
+  return (RowOf(method).callers & (caller.has_value() ? Bit(*caller) : kNewHost)) != 0;
 }
 
 OriginHandler OnlyWhoMay(Method method, OriginHandler handler) {

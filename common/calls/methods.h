@@ -20,7 +20,7 @@ const char* PathOf(Method method);
 bool IsUnary(Method method);
 bool IsStreamPath(std::string_view path);
 
-// No `caller`: a peer that has not proven who it is. Data nodes and front-ends, which may call
+// No `caller`: a new host with a join token. Data nodes and front-ends, which may call
 // kMetadataExecute, may run only some of its operations: metadata/service/operation_rights.h.
 bool MayCall(std::optional<Role> caller, Method method);
 

@@ -30,8 +30,15 @@ void Report(const char* why_label, std::string_view event, const std::string& ad
 
 }  // namespace
 
+PeerRights PeerRights::OfToken(std::string address, std::string token_id) {
+  PeerRights rights(std::move(address), std::string("certificate is only a join token's"));
+  rights.token_id_ = std::move(token_id);
+  return rights;
+}
+
 absl::Status PeerRights::Check(Method method) const {
   if (!secured_) return absl::OkStatus();
+  if (!identity_ && token_id_.empty()) return RefuseNobody(MethodName(method));
   const std::optional<Role> role = identity_ ? std::optional(identity_->role) : std::nullopt;
   if (MayCall(role, method)) return absl::OkStatus();
   if (!identity_) return RefuseNobody(MethodName(method));
@@ -64,6 +71,11 @@ void ReportSilentPeer(const std::string& address) {
   if (!left_out.has_value()) return;
   Log(LogLevel::kInfo, "common.calls.left_without_call",
       {{"peer", address}, {"left_out", *left_out}});
+}
+
+void ReportStranger(const std::string& why) {
+  Report("certificate", "common.calls.refused", "see common.calls.left_without_call", "handshake",
+         absl::StrCat("the caller's ", why));
 }
 
 void ReportWrongPeer(const std::string& address, const std::string& why) {

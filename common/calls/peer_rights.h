@@ -22,13 +22,17 @@ class PeerRights {
   // Of one that has not, and why, in words that can follow "the peer's".
   PeerRights(std::string address, std::string why)
       : secured_(true), address_(std::move(address)), why_nobody_(std::move(why)) {}
+  // Of a new host that has shown the certificate of a join token.
+  static PeerRights OfToken(std::string address, std::string token_id);
 
   // PERMISSION_DENIED: the table (methods.h) does not let it. That is counted
   // (openefs_peer_refused_total) and logged, a few lines a second, here.
   absl::Status Check(Method method) const;
 
-  // A peer that must prove who it is, and has not.
+  // A peer that must prove to be a role of the cluster, and has not.
   bool is_nobody() const { return secured_ && !identity_.has_value(); }
+  // Empty unless it is such a peer, and has a join token.
+  const std::string& token_id() const { return token_id_; }
   // As gRPC writes it: "ipv4:10.0.1.7:51234". Empty if calls are in clear.
   const std::string& address() const { return address_; }
   // Null: it is nobody, or calls are in clear.
@@ -47,6 +51,7 @@ class PeerRights {
   std::string address_;
   std::optional<tls::Identity> identity_;
   std::string why_nobody_;
+  std::string token_id_;
 };
 
 // The host alone of what PeerRights::address says: "ipv4:10.0.1.7".
@@ -56,6 +61,10 @@ std::string HostOfPeer(const std::string& address);
 // (unproven_connections.h): counted and logged.
 void ReportCutPeer(const std::string& address);
 void ReportSilentPeer(const std::string& address);
+
+// A peer whose handshake was refused, and why, in words that can follow "the caller's": counted and
+// logged. gRPC does not tell its address, which ReportSilentPeer has a second later.
+void ReportStranger(const std::string& why);
 
 // A peer that this process connected to, and that is not who it must be: counted and logged.
 void ReportWrongPeer(const std::string& address, const std::string& why);

@@ -42,6 +42,9 @@ constexpr int64_t kWarnAgainMs = int64_t{24} * 3600 * 1000;
 constexpr char kOwnName[] = "own";
 constexpr char kAuthorityName[] = "authority";
 
+// Of the certificates that a caller shows, as PEM: ten large ones. Anybody can have them parsed.
+constexpr size_t kMaxChainBytes = 32 << 10;
+
 int64_t NowSeconds() { return SystemClock::Get()->WallMs() / 1000; }
 
 // gRPC 1.51 has no public way to ask for TLS 1.3 alone, but one to choose the ciphers of TLS 1.2.
@@ -75,6 +78,15 @@ class MemberJudge final : public Judge {
     absl::StatusOr<tls::Identity> identity = Current().Check(chain, end, NowSeconds());
     if (!identity.ok() || identity->cluster_id == cluster_id_) return identity;
     return absl::UnauthenticatedError("certificate is of another cluster");
+  }
+  absl::StatusOr<std::string> CheckToken(const std::string& chain) const {
+    return Current().CheckToken(chain, NowSeconds());
+  }
+  absl::Status CheckHandshake(const std::string& chain) const {
+    if (chain.empty()) return absl::UnauthenticatedError("certificate is missing");
+    if (chain.size() > kMaxChainBytes)
+      return absl::UnauthenticatedError("certificates are too long");
+    return Current().CheckHandshake(chain, NowSeconds());
   }
 
  private:
@@ -114,14 +126,20 @@ std::string Joined(const std::vector<grpc::string_ref>& texts) {
 // What gRPC asks after the handshake with a server.
 class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier {
  public:
-  ServerCheck(std::shared_ptr<const Judge> judge, std::string address, Role role, NodeId node)
-      : judge_(std::move(judge)), address_(std::move(address)), role_(role), node_(node) {}
+  ServerCheck(std::shared_ptr<const Judge> judge, std::string address, Role role, NodeId node,
+              std::function<void()> on_met)
+      : judge_(std::move(judge)),
+        address_(std::move(address)),
+        role_(role),
+        node_(node),
+        on_met_(std::move(on_met)) {}
 
   bool Verify(grpc::experimental::TlsCustomVerificationCheckRequest* request,
               std::function<void(grpc::Status)>, grpc::Status* result) override {
     const std::string why = Refuse(Joined({request->peer_cert(), request->peer_cert_full_chain()}));
     *result = why.empty() ? grpc::Status::OK : grpc::Status(grpc::UNAUTHENTICATED, why);
     if (!why.empty()) ReportWrongPeer(address_, why);
+    if (why.empty() && on_met_) on_met_();
     return true;  // this was all
   }
   void Cancel(grpc::experimental::TlsCustomVerificationCheckRequest*) override {}
@@ -140,11 +158,33 @@ class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier
   const std::string address_;
   const Role role_;
   const NodeId node_;
+  const std::function<void()> on_met_;
+};
+
+// What gRPC asks after the handshake with a client, before it reads a byte of HTTP/2.
+class ClientCheck final : public grpc::experimental::ExternalCertificateVerifier {
+ public:
+  explicit ClientCheck(std::shared_ptr<const MemberJudge> judge) : judge_(std::move(judge)) {}
+
+  bool Verify(grpc::experimental::TlsCustomVerificationCheckRequest* request,
+              std::function<void(grpc::Status)>, grpc::Status* result) override {
+    const absl::Status known =
+        judge_->CheckHandshake(Joined({request->peer_cert(), request->peer_cert_full_chain()}));
+    const std::string why(known.message());
+    *result = known.ok() ? grpc::Status::OK : grpc::Status(grpc::UNAUTHENTICATED, why);
+    if (!known.ok()) ReportStranger(why);
+    return true;  // this was all
+  }
+  void Cancel(grpc::experimental::TlsCustomVerificationCheckRequest*) override {}
+
+ private:
+  const std::shared_ptr<const MemberJudge> judge_;
 };
 
 std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(
     std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider, bool shows_own,
-    std::shared_ptr<const Judge> judge, const std::string& address, Role role, NodeId node) {
+    std::shared_ptr<const Judge> judge, const std::string& address, Role role, NodeId node,
+    std::function<void()> on_met) {
   grpc::experimental::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(std::move(provider));
   options.watch_root_certs();  // which gRPC wants, though the judge decides
@@ -156,8 +196,8 @@ std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(
   options.set_verify_server_certs(false);
   options.set_check_call_host(false);
   options.set_certificate_verifier(
-      grpc::experimental::ExternalCertificateVerifier::Create<ServerCheck>(std::move(judge),
-                                                                           address, role, node));
+      grpc::experimental::ExternalCertificateVerifier::Create<ServerCheck>(
+          std::move(judge), address, role, node, std::move(on_met)));
   return grpc::experimental::TlsCredentials(options);
 }
 
@@ -229,6 +269,8 @@ class MemberSecurity final : public Security {
     options.watch_identity_key_cert_pairs();
     options.set_identity_cert_name(kOwnName);
     options.set_cert_request_type(GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY);
+    options.set_certificate_verifier(
+        grpc::experimental::ExternalCertificateVerifier::Create<ClientCheck>(judge_));
     return grpc::experimental::TlsServerCredentials(options);
   }
 
@@ -237,15 +279,18 @@ class MemberSecurity final : public Security {
     const std::string chain =
         Joined(context->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME)) +
         Joined(context->FindPropertyValues(GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME));
-    if (chain.empty()) return {stream.peer(), std::string("certificate is missing")};
     const absl::StatusOr<tls::Identity> identity = judge_->Check(chain, PeerEnd::kClient);
-    if (!identity.ok()) return {stream.peer(), std::string(identity.status().message())};
-    return {stream.peer(), *identity};
+    if (identity.ok()) return {stream.peer(), *identity};
+    const absl::StatusOr<std::string> token_id = judge_->CheckToken(chain);
+    if (token_id.ok()) return PeerRights::OfToken(stream.peer(), *token_id);
+    return {stream.peer(), std::string(identity.status().message())};
   }
 
-  std::shared_ptr<grpc::ChannelCredentials> ForChannel(const std::string& address, Role role,
-                                                       NodeId node) const override {
-    return MakeChannelCredentials(provider_, /*shows_own=*/true, judge_, address, role, node);
+  std::shared_ptr<grpc::ChannelCredentials> ForChannel(
+      const std::string& address, Role role, NodeId node,
+      std::function<void()> on_met) const override {
+    return MakeChannelCredentials(provider_, /*shows_own=*/true, judge_, address, role, node,
+                                  std::move(on_met));
   }
 
  private:
@@ -321,27 +366,33 @@ class MemberSecurity final : public Security {
 
 class NewHostSecurity final : public Security {
  public:
-  explicit NewHostSecurity(std::string fingerprint)
-      : judge_(std::make_shared<FingerprintJudge>(std::move(fingerprint))) {}
+  NewHostSecurity(std::string fingerprint, tls::Credential token)
+      : judge_(std::make_shared<FingerprintJudge>(std::move(fingerprint))),
+        token_(std::move(token)) {}
 
   const tls::Identity& self() const override { return nobody_; }
   std::shared_ptr<grpc::ServerCredentials> ForServer() const override { return nullptr; }
   PeerRights RightsOf(const grpc::ServerContextBase& stream) const override {
     return {stream.peer(), std::string("cluster is unknown here")};
   }
-  std::shared_ptr<grpc::ChannelCredentials> ForChannel(const std::string& address, Role role,
-                                                       NodeId node) const override {
+  std::shared_ptr<grpc::ChannelCredentials> ForChannel(
+      const std::string& address, Role role, NodeId node,
+      std::function<void()> on_met) const override {
     // gRPC does not begin without authorities. The judge asks for another one.
     const absl::StatusOr<tls::Credential> unused = tls::MakeAuthority("unused");
     OPENEFS_CHECK(unused.ok());
+    std::vector<grpc::experimental::IdentityKeyCertPair> own;
+    if (!token_.key.empty()) own.push_back({token_.key, token_.certificate});
     return MakeChannelCredentials(
-        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(unused->certificate),
-        /*shows_own=*/false, judge_, address, role, node);
+        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(unused->certificate,
+                                                                            own),
+        /*shows_own=*/!own.empty(), judge_, address, role, node, std::move(on_met));
   }
 
  private:
   const tls::Identity nobody_;
   const std::shared_ptr<const Judge> judge_;
+  const tls::Credential token_;
 };
 
 }  // namespace
@@ -353,9 +404,9 @@ absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files) {
   return std::make_shared<const MemberSecurity>(files, *std::move(loaded));
 }
 
-SecurityPtr SecurityOfNewHost(std::string fingerprint) {
+SecurityPtr SecurityOfNewHost(std::string fingerprint, tls::Credential token) {
   RefuseOldTls();
-  return std::make_shared<const NewHostSecurity>(std::move(fingerprint));
+  return std::make_shared<const NewHostSecurity>(std::move(fingerprint), std::move(token));
 }
 
 }  // namespace openefs::calls

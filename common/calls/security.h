@@ -3,6 +3,7 @@
 // but what a certificate says: role, node, zone and cluster.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "common/calls/peer_rights.h"
 #include "common/ids.h"
 #include "common/role.h"
+#include "common/tls/authority.h"
 #include "common/tls/identity.h"
 
 namespace grpc {
@@ -36,21 +38,23 @@ class Security {
   // Of the certificate that was there at first.
   virtual const tls::Identity& self() const = 0;
 
-  // For common/calls. A server asks for certificates, and lets in who has none: what that one may
-  // call is up to the rights.
+  // For common/calls. A server ends the handshake with whoever has neither a role's certificate of
+  // its authority nor a join token's. What the others may call is up to the rights.
   virtual std::shared_ptr<grpc::ServerCredentials> ForServer() const = 0;
   virtual PeerRights RightsOf(const grpc::ServerContextBase& stream) const = 0;
-  // Speaks to nobody at `address` but this role and node (0: any).
-  virtual std::shared_ptr<grpc::ChannelCredentials> ForChannel(const std::string& address,
-                                                               Role role, NodeId node) const = 0;
+  // Speaks to nobody at `address` but this role and node (0: any). `on_met`, unless empty, is
+  // called on any thread after each handshake with that one.
+  virtual std::shared_ptr<grpc::ChannelCredentials> ForChannel(
+      const std::string& address, Role role, NodeId node, std::function<void()> on_met) const = 0;
 };
 using SecurityPtr = std::shared_ptr<const Security>;
 
 // One line that names the file: FAILED_PRECONDITION if it cannot be used.
 absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files);
 
-// Of a host that is no member yet, has no certificate and knows the cluster by the fingerprint of
-// its authority alone (common/tls/authority.h).
-SecurityPtr SecurityOfNewHost(std::string fingerprint);
+// Of a host that is no member yet. It knows the cluster by the fingerprint of its authority alone,
+// and shows `token`, the credential of a join token (common/tls/authority.h). With an empty one it
+// shows nothing, and is refused.
+SecurityPtr SecurityOfNewHost(std::string fingerprint, tls::Credential token);
 
 }  // namespace openefs::calls

@@ -34,12 +34,12 @@ namespace {
 // that calls which stay open cannot keep Raft from connecting.
 constexpr size_t kMaxOpen = 4096;
 
-// Peers that have not proven who they are can ask for enrolment and nothing else: a few at a time,
-// for as long as that may take. One host alone cannot keep the others from it. They are few,
-// because gRPC holds up to kMaxBatchBytes of a request before its size can be looked at.
-constexpr int64_t kMaxNobodies = 12;
-constexpr int64_t kMaxNobodiesOfHost = 3;
-constexpr int64_t kNobodyMs = 30'000;
+// Hosts with a join token can ask for enrolment and nothing else: a few at a time, for as long as
+// that may take. Neither one host nor one token, which may be revoked, can keep others from it.
+// They are few, because gRPC holds up to kMaxBatchBytes of a request before its size is known.
+constexpr int64_t kMaxNewHosts = 12;
+constexpr int64_t kMaxNewHostsAlike = 3;
+constexpr int64_t kNewHostMs = 30'000;
 
 // Stop looks so often whether unary calls are answered.
 constexpr int64_t kLookMs = 20;
@@ -115,7 +115,7 @@ class Accepted final : public StreamOwner,
     return streams_.empty() && asked_calls_.empty();
   }
   bool Owes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool HasRoomForNobody(const std::string& host) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasRoomForNewHost(const PeerRights& rights) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const SecurityPtr security_;  // null: in clear
   const std::shared_ptr<OriginHandlers> handlers_ = std::make_shared<OriginHandlers>();
@@ -139,9 +139,9 @@ grpc::Status RefuseNobody(const PeerRights& rights, const std::string& path) {
   return {grpc::StatusCode::PERMISSION_DENIED, std::string(rights.RefuseNobody(path).message())};
 }
 
-void LimitTimeOfNobody(const std::shared_ptr<AskedCall>& call) {
+void LimitTimeOfNewHost(const std::shared_ptr<AskedCall>& call) {
   if (!call->rights().is_nobody()) return;
-  Timers::Get().RunAfter(kNobodyMs, [weak = std::weak_ptr(call)] {
+  Timers::Get().RunAfter(kNewHostMs, [weak = std::weak_ptr(call)] {
     if (const auto still_there = weak.lock()) still_there->Cancel();
   });
 }
@@ -201,7 +201,8 @@ grpc::Status Accepted::Begin(AcceptedPort& port) {
   const std::string& path = context.method();
   PeerRights rights = IsStreamPath(path) ? RightsOf(context) : RightsOfAsked(context);
   unproven_.NoteCall(context.peer(), !rights.is_nobody());
-  if (rights.is_nobody() && path != PathOf(Method::kEnrol)) return RefuseNobody(rights, path);
+  const bool enrols = !rights.token_id().empty() && path == PathOf(Method::kEnrol);
+  if (rights.is_nobody() && !enrols) return RefuseNobody(rights, path);
   if (IsStreamPath(path)) return BeginStream(std::move(rights), port);
   const auto asked = asked_.find(path);
   if (asked != asked_.end()) return BeginAsked(asked->second, std::move(rights), port);
@@ -211,9 +212,9 @@ grpc::Status Accepted::Begin(AcceptedPort& port) {
 grpc::Status Accepted::Admit(const PeerRights& rights, size_t open) const {
   if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server stops"};
   if (open >= kMaxOpen) return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
-  if (rights.is_nobody() && !HasRoomForNobody(HostOfPeer(rights.address()))) {
+  if (rights.is_nobody() && !HasRoomForNewHost(rights)) {
     ReportCutPeer(rights.address());
-    return {grpc::StatusCode::ABORTED, "too many hosts without a certificate call at once"};
+    return {grpc::StatusCode::ABORTED, "too many hosts join at once"};
   }
   return grpc::Status::OK;
 }
@@ -263,7 +264,7 @@ grpc::Status Accepted::BeginAsked(const OriginHandler& handler, PeerRights right
     if (grpc::Status room = Admit(call->rights(), asked_calls_.size()); !room.ok()) return room;
     asked_calls_.insert(call.get());
   }
-  LimitTimeOfNobody(call);
+  LimitTimeOfNewHost(call);
   port.Serve(call);
   call->Begin();
   return grpc::Status::OK;
@@ -283,15 +284,18 @@ void Accepted::ForgetIfDone(Stream& stream) {
   if (stopping_) changed_.SignalAll();
 }
 
-bool Accepted::HasRoomForNobody(const std::string& host) const {
+bool Accepted::HasRoomForNewHost(const PeerRights& rights) const {
   int64_t all = 0;
-  int64_t of_host = 0;
+  int64_t alike = 0;
   for (const AskedCall* call : asked_calls_) {
     if (!call->rights().is_nobody()) continue;
     ++all;
-    if (HostOfPeer(call->rights().address()) == host) ++of_host;
+    if (call->rights().token_id() == rights.token_id() ||
+        HostOfPeer(call->rights().address()) == HostOfPeer(rights.address())) {
+      ++alike;
+    }
   }
-  return all < kMaxNobodies && of_host < kMaxNobodiesOfHost;
+  return all < kMaxNewHosts && alike < kMaxNewHostsAlike;
 }
 
 bool Accepted::Owes() const {

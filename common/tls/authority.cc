@@ -30,7 +30,12 @@ constexpr char kNotAfter[] = "20991231235959Z";
 // RFC 5280 4.1.2.2 wants positive numbers of at most 20 bytes, and unique ones.
 constexpr size_t kSerialBytes = 16;
 
+// Of every authority that follows from a root key.
+constexpr char kAuthorityName[] = "openefs";
+
 constexpr char kCurve[] = "P-256";
+// What KeyFrom takes.
+constexpr size_t kKeySeedBytes = 32 + 8;
 // As strong as that curve, or RSA with 2,048 bits.
 constexpr int kMinSecurityBits = 112;
 
@@ -81,20 +86,23 @@ bool SetEnd(X509* certificate, int64_t end_s) {
   return ASN1_TIME_set(end, end_s) != nullptr;
 }
 
+bool SetCommonName(X509_NAME* name, const std::string& text) {
+  return X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8,
+                                    reinterpret_cast<const unsigned char*>(text.c_str()), -1, -1,
+                                    0) == 1;
+}
+
 // For the public part of `key`. Without `issuer` it signs itself.
 absl::StatusOr<CertificatePtr> Sign(const Draft& draft, EVP_PKEY* key, X509* issuer,
                                     EVP_PKEY* issuer_key) {
   CertificatePtr certificate(X509_new());
   X509* const own = certificate.get();
   X509* const signer = issuer == nullptr ? own : issuer;
-  bool done =
-      own != nullptr && X509_set_version(own, X509_VERSION_3) == 1 && SetSerial(own) &&
-      ASN1_TIME_set_string_X509(X509_getm_notBefore(own), kNotBefore) == 1 &&
-      SetEnd(own, draft.end_s) && X509_set_pubkey(own, key) == 1 &&
-      X509_NAME_add_entry_by_txt(X509_get_subject_name(own), "CN", MBSTRING_UTF8,
-                                 reinterpret_cast<const unsigned char*>(draft.common_name.c_str()),
-                                 -1, -1, 0) == 1 &&
-      X509_set_issuer_name(own, X509_get_subject_name(signer)) == 1;
+  bool done = own != nullptr && X509_set_version(own, X509_VERSION_3) == 1 && SetSerial(own) &&
+              ASN1_TIME_set_string_X509(X509_getm_notBefore(own), kNotBefore) == 1 &&
+              SetEnd(own, draft.end_s) && X509_set_pubkey(own, key) == 1 &&
+              SetCommonName(X509_get_subject_name(own), draft.common_name) &&
+              X509_set_issuer_name(own, X509_get_subject_name(signer)) == 1;
   for (const Extension& extension : draft.extensions) done = done && Add(extension, own, signer);
   if (!done || X509_sign(own, issuer_key, EVP_sha256()) == 0) {
     return Failure("no certificate can be made");
@@ -212,6 +220,44 @@ void AppendAlternativeName(std::string* out, const std::string& name) {
   absl::StrAppend(out, IsNumericAddress(name) ? "IP:" : "DNS:", name);
 }
 
+KeyPtr KeyOfToken(const std::string& secret) {
+  std::string seed(SHA512_DIGEST_LENGTH, '\0');
+  const std::string text = "openefs token key " + secret;
+  SHA512(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+         reinterpret_cast<unsigned char*>(seed.data()));
+  return KeyFrom(seed.substr(0, kKeySeedBytes));
+}
+
+// Who makes a token and who uses it must come to the same bytes, also with different builds. So
+// nothing here is left to chance, and nothing may be changed.
+absl::StatusOr<CertificatePtr> CertificateOfToken(const TokenCertificate& token, EVP_PKEY* key,
+                                                  EVP_PKEY* signer) {
+  const bool is_plain = !token.token_id.empty() && token.end_s > 0 &&
+                        std::ranges::all_of(token.token_id, &absl::ascii_isalnum);
+  CertificatePtr certificate(X509_new());
+  X509* const own = certificate.get();
+  const bool done =
+      is_plain && own != nullptr && X509_set_version(own, X509_VERSION_3) == 1 &&
+      ASN1_INTEGER_set_int64(X509_get_serialNumber(own), token.end_s) == 1 &&
+      ASN1_TIME_set_string_X509(X509_getm_notBefore(own), kNotBefore) == 1 &&
+      SetEnd(own, token.end_s) && X509_set_pubkey(own, key) == 1 &&
+      SetCommonName(X509_get_subject_name(own), "openefs token") &&
+      SetCommonName(X509_get_issuer_name(own), kAuthorityName) &&
+      Add({NID_ext_key_usage, "clientAuth"}, own, own) &&
+      Add({NID_subject_alt_name, "URI:" + std::string(kTokenUri) + token.token_id}, own, own) &&
+      X509_sign(own, signer, EVP_sha256()) != 0;
+  if (done) return certificate;
+  TakeError();
+  return absl::InvalidArgumentError("the token holds no certificate");
+}
+
+// OpenSSL has no function that sets a signature.
+ASN1_BIT_STRING* SignatureIn(X509* certificate) {
+  const ASN1_BIT_STRING* signature = nullptr;
+  X509_get0_signature(&signature, nullptr, certificate);
+  return const_cast<ASN1_BIT_STRING*>(signature);
+}
+
 }  // namespace
 
 absl::StatusOr<Credential> MakeAuthority(const std::string& name) {
@@ -219,9 +265,8 @@ absl::StatusOr<Credential> MakeAuthority(const std::string& name) {
 }
 
 absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key) {
-  constexpr size_t kBytes = 32 + 8;
-  return MakeAuthority("openefs",
-                       KeyFrom(root_key.Derive("openefs certificate authority", kBytes)));
+  return MakeAuthority(kAuthorityName,
+                       KeyFrom(root_key.Derive("openefs certificate authority", kKeySeedBytes)));
 }
 
 absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::string& certificate) {
@@ -327,6 +372,31 @@ absl::StatusOr<std::string> MakeRoleCredential(const Credential& authority,
       IssueRoleCertificate(authority, identity, request->request, end_s);
   if (!chain.ok()) return chain.status();
   return request->key + *chain;
+}
+
+absl::StatusOr<std::string> SignToken(const Credential& authority, const TokenCertificate& token) {
+  const absl::StatusOr<Issuer> issuer = ReadIssuer(authority);
+  if (!issuer.ok()) return issuer.status();
+  const absl::StatusOr<CertificatePtr> made =
+      CertificateOfToken(token, KeyOfToken(token.secret).get(), issuer->key.get());
+  if (!made.ok()) return made.status();
+  if (X509_check_issued(issuer->certificate.get(), made->get()) != X509_V_OK) {
+    return absl::InvalidArgumentError("only an authority that openefs has made signs tokens");
+  }
+  const ASN1_BIT_STRING* const signature = SignatureIn(made->get());
+  return std::string(reinterpret_cast<const char*>(ASN1_STRING_get0_data(signature)),
+                     static_cast<size_t>(ASN1_STRING_length(signature)));
+}
+
+absl::StatusOr<Credential> CredentialOf(const TokenCertificate& token) {
+  const KeyPtr key = KeyOfToken(token.secret);
+  const absl::StatusOr<CertificatePtr> made = CertificateOfToken(token, key.get(), key.get());
+  if (!made.ok()) return made.status();
+  if (ASN1_STRING_set(SignatureIn(made->get()), token.signature.data(),
+                      static_cast<int>(token.signature.size())) != 1) {
+    return Failure("no certificate can be made");
+  }
+  return ToPem(made->get(), key.get());
 }
 
 }  // namespace openefs::tls

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -68,5 +69,24 @@ absl::StatusOr<std::string> IssueRoleCertificate(const Credential& authority,
 // as roles have it.
 absl::StatusOr<std::string> MakeRoleCredential(const Credential& authority,
                                                const Identity& identity, int64_t end_s);
+
+// The certificate with which a new host asks to be enrolled, short enough for a join token: its key
+// follows from the secret, and all of it but the signature from the other fields.
+struct TokenCertificate {
+  std::string token_id;   // letters and digits
+  std::string secret;     // at least 16 random bytes
+  int64_t end_s = 0;      // Unix time
+  std::string signature;  // the authority's
+};
+
+// The one URI among the names of such a certificate, before the token's id.
+inline constexpr std::string_view kTokenUri = "urn:openefs:token:";
+
+// What `signature` has to be. INVALID_ARGUMENT: `authority` is none that AuthorityOf makes.
+absl::StatusOr<std::string> SignToken(const Credential& authority, const TokenCertificate& token);
+
+// The whole certificate, and its key. Whether the signature is good is for a server to say.
+// INVALID_ARGUMENT: the id or the end cannot stand in a certificate.
+absl::StatusOr<Credential> CredentialOf(const TokenCertificate& token);
 
 }  // namespace openefs::tls

@@ -48,7 +48,7 @@ absl::Status Refused(int error, const X509* certificate, int64_t now_s) {
 }
 
 // The one URI among the names; SPIFFE allows no second.
-absl::StatusOr<Identity> IdentityOf(X509* certificate) {
+absl::StatusOr<std::string> UriIn(X509* certificate) {
   using Names = std::unique_ptr<GENERAL_NAMES, Free<GENERAL_NAMES_free>>;
   const Names names(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
@@ -61,9 +61,7 @@ absl::StatusOr<Identity> IdentityOf(X509* certificate) {
                       static_cast<size_t>(ASN1_STRING_length(uri)));
   }
   if (uris.size() != 1) return absl::UnauthenticatedError("certificate names no role");
-  absl::StatusOr<Identity> identity = ParseUri(uris.front());
-  if (identity.ok()) return identity;
-  return absl::UnauthenticatedError(absl::StrCat("certificate: ", identity.status().message()));
+  return uris.front();
 }
 
 }  // namespace
@@ -85,6 +83,27 @@ absl::StatusOr<Trust> Trust::In(const std::string& authorities) {
 }
 
 absl::StatusOr<Identity> Trust::Check(const std::string& chain, PeerEnd end, int64_t now_s) const {
+  const absl::StatusOr<std::string> uri = UriOf(chain, end, now_s);
+  if (!uri.ok()) return uri.status();
+  absl::StatusOr<Identity> identity = ParseUri(*uri);
+  if (identity.ok()) return identity;
+  return absl::UnauthenticatedError(absl::StrCat("certificate: ", identity.status().message()));
+}
+
+absl::StatusOr<std::string> Trust::CheckToken(const std::string& chain, int64_t now_s) const {
+  const absl::StatusOr<std::string> uri = UriOf(chain, PeerEnd::kClient, now_s);
+  if (!uri.ok()) return uri;
+  if (uri->starts_with(kTokenUri) && *uri != kTokenUri) return uri->substr(kTokenUri.size());
+  return absl::UnauthenticatedError("certificate names no token");
+}
+
+absl::Status Trust::CheckHandshake(const std::string& chain, int64_t now_s) const {
+  const absl::StatusOr<std::string> uri = UriOf(chain, PeerEnd::kClient, std::nullopt);
+  return uri.ok() && uri->starts_with(kTokenUri) ? CheckToken(chain, now_s).status() : uri.status();
+}
+
+absl::StatusOr<std::string> Trust::UriOf(const std::string& chain, PeerEnd end,
+                                         std::optional<int64_t> now_s) const {
   const std::vector<CertificatePtr> shown = ReadCertificates(chain);
   if (shown.empty()) return absl::UnauthenticatedError("certificate cannot be read");
   const std::unique_ptr<STACK_OF(X509),
@@ -97,13 +116,17 @@ absl::StatusOr<Identity> Trust::Check(const std::string& chain, PeerEnd end, int
                                  end == PeerEnd::kClient ? "ssl_client" : "ssl_server") != 1) {
     return absl::InternalError(TakeError());
   }
-  X509_STORE_CTX_set_time(check.get(), 0, static_cast<time_t>(now_s));
+  if (now_s.has_value()) {
+    X509_STORE_CTX_set_time(check.get(), 0, static_cast<time_t>(*now_s));
+  } else {
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  }
   const bool good = X509_verify_cert(check.get()) == 1;
   TakeError();
-  if (good) return IdentityOf(shown.front().get());
+  if (good) return UriIn(shown.front().get());
   const X509* const wrong = X509_STORE_CTX_get_current_cert(check.get());
   return Refused(X509_STORE_CTX_get_error(check.get()),
-                 wrong == nullptr ? shown.front().get() : wrong, now_s);
+                 wrong == nullptr ? shown.front().get() : wrong, now_s.value_or(0));
 }
 
 absl::StatusOr<std::string> AuthorityIn(const std::string& chain, const std::string& fingerprint) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -27,7 +28,18 @@ class Trust {
   // peer's": "certificate ended on ...", "certificate is of another authority".
   absl::StatusOr<Identity> Check(const std::string& chain, PeerEnd end, int64_t now_s) const;
 
+  // The same for a new host: the id of the join token whose certificate (authority.h) it has shown.
+  absl::StatusOr<std::string> CheckToken(const std::string& chain, int64_t now_s) const;
+
+  // Whether a client is worth listening to. A role's certificate counts at any time, so that its
+  // calls can be told which dates are wrong: the wrong clock may be this host's.
+  absl::Status CheckHandshake(const std::string& chain, int64_t now_s) const;
+
  private:
+  // No `now_s`: at any time.
+  absl::StatusOr<std::string> UriOf(const std::string& chain, PeerEnd end,
+                                    std::optional<int64_t> now_s) const;
+
   std::shared_ptr<X509_STORE> store_;
 };
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "common/calls/channel.h"
 #include "common/calls/security.h"
+#include "common/clock.h"
 #include "common/random.h"
 #include "common/stop_signal.h"
 #include "common/tls/authority.h"
@@ -14,7 +15,7 @@
 namespace openefs::control {
 namespace {
 
-// The cluster may elect a leader meanwhile. Less than how long a host without a certificate is
+// The cluster may elect a leader meanwhile. Less than how long a host with a token is
 // listened to (common/calls/server.cc).
 constexpr int64_t kAnswerMs = 20'000;
 
@@ -94,12 +95,26 @@ absl::StatusOr<Enrolled> Finish(const HostRequest& host, Asked asked, const pb::
   return enrolled;
 }
 
+// A node hangs up on a token whose certificate has ended, and says no more than one that is down.
+// This host's clock may be wrong, so it is looked at only when the nodes have been asked.
+absl::Status NobodyAnswers(const JoinToken& token, const std::vector<std::string>& reasons) {
+  if (token.certificate_end_s < SystemClock::Get()->WallMs() / 1'000) {
+    return absl::PermissionDeniedError(
+        "the token has ended, if this host's clock is right: make a new one with `openefs cluster "
+        "token create`");
+  }
+  return absl::UnavailableError(absl::StrCat("no metadata node of the token's cluster answers: ",
+                                             absl::StrJoin(reasons, ", ")));
+}
+
 }  // namespace
 
 absl::StatusOr<Enrolled> Enrol(const JoinToken& token, const HostRequest& request) {
   absl::StatusOr<Asked> asked = MakeRequest(token, request);
   if (!asked.ok()) return asked.status();
-  const calls::SecurityPtr security = calls::SecurityOfNewHost(token.authority);
+  absl::StatusOr<tls::Credential> own = tls::CredentialOf(token.certificate());
+  if (!own.ok()) return own.status();
+  const calls::SecurityPtr security = calls::SecurityOfNewHost(token.authority, *std::move(own));
   std::vector<std::string> reasons;
   for (const std::string& member : token.members) {
     const absl::StatusOr<pb::EnrolReply> reply =
@@ -111,8 +126,7 @@ absl::StatusOr<Enrolled> Enrol(const JoinToken& token, const HostRequest& reques
     if (!elsewhere) return reply.status();
     reasons.push_back(absl::StrCat(member, " (", reply.status().message(), ")"));
   }
-  return absl::UnavailableError(absl::StrCat("no metadata node of the token's cluster answers: ",
-                                             absl::StrJoin(reasons, ", ")));
+  return NobodyAnswers(token, reasons);
 }
 
 }  // namespace openefs::control

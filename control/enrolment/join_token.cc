@@ -15,6 +15,8 @@ constexpr size_t kFingerprintBytes = 32;
 std::string JoinToken::ToString() const {
   pb::JoinTokenText limit;
   limit.mutable_roles()->Add(roles.begin(), roles.end());
+  limit.set_certificate_end_s(certificate_end_s);
+  limit.set_signature(signature);
   pb::JoinTokenText text;
   for (const std::string& member : members) text.add_members(member);
   text.set_authority(authority);
@@ -37,11 +39,18 @@ absl::StatusOr<JoinToken> JoinToken::Parse(absl::string_view text) {
     return absl::InvalidArgumentError(
         "this is no token, or not all of it: copy the whole word that begins with \"openefs1.\"");
   }
+  if (parsed.signature().empty()) {
+    return absl::InvalidArgumentError(
+        "an earlier build has made this token: upgrade the cluster, then make a new one with "
+        "`openefs cluster token create`");
+  }
   return JoinToken{{parsed.members().begin(), parsed.members().end()},
                    parsed.authority(),
                    parsed.id(),
                    parsed.secret(),
-                   {parsed.roles().begin(), parsed.roles().end()}};
+                   {parsed.roles().begin(), parsed.roles().end()},
+                   parsed.certificate_end_s(),
+                   parsed.signature()};
 }
 
 }  // namespace openefs::control

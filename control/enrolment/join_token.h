@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "common/tls/authority.h"
 
 namespace openefs::control {
 
@@ -19,10 +20,15 @@ struct JoinToken {
   std::string secret;                // kSecretBytes; the cluster keeps its hash alone
   // Names of the roles that it admits; empty: all. The cluster goes by its own record.
   std::vector<std::string> roles = {};
+  // With id and secret they make the certificate without which no metadata node listens.
+  int64_t certificate_end_s = 0;  // Unix time; later than the token's own end
+  std::string signature = {};
+
+  tls::TokenCertificate certificate() const { return {id, secret, certificate_end_s, signature}; }
 
   // One word: kPrefix and base64url.
   std::string ToString() const;
-  // INVALID_ARGUMENT: it is none, or not all of it.
+  // INVALID_ARGUMENT: it is none, not all of it, or has no certificate.
   static absl::StatusOr<JoinToken> Parse(absl::string_view text);
 };
 

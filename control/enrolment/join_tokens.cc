@@ -9,9 +9,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/clock.h"
 #include "common/random.h"
 #include "common/tls/authority.h"
 #include "control/system_client.h"
+#include "metadata/client/cluster_authority.h"
 #include "metadata/client/each_record.h"
 #include "proto/enrolment_keys.h"
 
@@ -24,6 +26,7 @@ constexpr size_t kZoneHashBytes = 4;
 constexpr int64_t kRepeatMs = 10 * 60 * 1'000;
 // A host may ask again, but not for the identities of any number of nodes.
 constexpr uint32_t kCertificatesOfHost = 2 * kMaxHostRoles;
+constexpr int64_t kWrongClockSeconds = 24 * 3600;
 constexpr uint32_t kPage = 64;  // as many as one change may remove
 
 std::string HashOf(const std::string& secret) {
@@ -59,6 +62,16 @@ pb::JoinTokenRecord RecordOf(const std::string& secret, const TokenLimits& limit
   token.set_made_ms(now_ms);
   token.set_end_ms(now_ms + limits.lasts_ms);
   return token;
+}
+
+// The token ends by the cluster's time, but each metadata node judges the certificate by its clock.
+absl::Status Sign(const tls::Credential& authority, int64_t now_ms, const TokenLimits& limits,
+                  JoinToken* token) {
+  const int64_t latest_ms = std::max(now_ms, SystemClock::Get()->WallMs());
+  token->certificate_end_s = (latest_ms + limits.lasts_ms) / 1'000 + kWrongClockSeconds;
+  const absl::StatusOr<std::string> signature = tls::SignToken(authority, token->certificate());
+  if (signature.ok()) token->signature = *signature;
+  return signature.status();
 }
 
 bool HasSecret(const pb::JoinTokenRecord& token, const std::string& secret) {
@@ -116,7 +129,7 @@ absl::Status RemoveEnded(metadata::RecordStore& records, int64_t now_ms) {
 }  // namespace
 
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
-                                          const std::string& authority,
+                                          const SealingKey& root_key, const std::string& authority,
                                           std::vector<std::string> members,
                                           const TokenLimits& limits) {
   if (members.empty() || limits.lasts_ms <= 0 || limits.lasts_ms > kMaxTokenMs) {
@@ -131,6 +144,10 @@ absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
   JoinToken token{std::move(members), *fingerprint,
                   absl::BytesToHexString(SystemRandom::Get()->Bytes(kIdBytes)),
                   SystemRandom::Get()->Bytes(JoinToken::kSecretBytes), limits.roles};
+  const absl::StatusOr<tls::Credential> signer =
+      metadata::RoleAuthority(records, root_key, authority);
+  if (!signer.ok()) return signer.status();
+  if (absl::Status done = Sign(*signer, *now_ms, limits, &token); !done.ok()) return done;
   const pb::JoinTokenRecord record = RecordOf(token.secret, limits, *now_ms);
   const std::string key = enrolment_keys::JoinToken(token.id);
   const absl::StatusOr<bool> made =

@@ -29,9 +29,10 @@ struct TokenLimits {
 };
 
 // `authority` is the certificate (PEM) by which the roles know each other, `members` are host:port
-// of metadata nodes. Also removes tokens that have ended.
+// of metadata nodes. Also removes tokens that have ended. FAILED_PRECONDITION also: `root_key` does
+// not lead to the key of that authority.
 absl::StatusOr<JoinToken> CreateJoinToken(metadata::MetadataClient& client,
-                                          const std::string& authority,
+                                          const SealingKey& root_key, const std::string& authority,
                                           std::vector<std::string> members,
                                           const TokenLimits& limits);
 

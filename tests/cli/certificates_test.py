@@ -184,7 +184,8 @@ class CertificatesTest(unittest.TestCase):
         with open(self.host.path("other/ca.pem"), "a") as both, open(self.host.path("certificates/ca.pem")) as ours:
             both.write(ours.read())
         self.assertRefused(self.host.run("cluster", "token", "list", "--config", config),
-                           "the caller's certificate is of another authority")
+                           "may refuse this host's certificate")
+        self.assertIn("the caller's certificate is of another authority", self.host.log("metadata"))
 
     def test_a_role_does_not_start_with_another_one_s_certificate(self):
         config = self.host.config("datanode", "wrong", node_id=2,
@@ -318,8 +319,11 @@ class OwnAuthorityTest(unittest.TestCase):
 
     def test_ports_for_calls_refuse_who_has_no_good_certificate(self):
         for role, call in self.CALLS.items():
-            for why, certificate in self.bad.items():
-                self.assertIn(why, self.refusal(role, certificate), role)
+            for why in "ended on", "may not":
+                self.assertIn(why, self.refusal(role, self.bad[why]), role)
+            # A stranger hears not a byte of HTTP/2. Only some lines a second get into the log.
+            for why in "is missing", "another authority":
+                wait(lambda: self.assertEqual(self.frames(role, call, self.bad[why]), [], role) or why in self.host.log(role))
             self.assertEqual(self.frames(role, call, tls=False), [], role)
             self.assertNotIn(b"refused", self.frames(role, call, self.control)[-1][1], role)
             self.assertIn("common.calls.refused", self.host.log(role))
@@ -334,7 +338,7 @@ class OwnAuthorityTest(unittest.TestCase):
         self.assertAllServe()
 
     def test_a_segment_is_taken_as_a_unary_call(self):
-        self.assertIn("is missing", self.refusal("metadata", None, "Metadata/Run"))
+        self.assertIn("ended on", self.refusal("metadata", self.bad["ended on"], "Metadata/Run"))
         self.assertIn("operations", self.refusal("metadata", self.control, "Metadata/Run"))  # an empty one has none
 
 

@@ -114,14 +114,15 @@ std::unique_ptr<grpc::GenericClientAsyncReaderWriter> Watch(grpc::GenericStub& s
 
 }  // namespace
 
-TEST_CASE("asked: with certificates, strangers hear nothing, and others what their role may") {
+TEST_CASE("asked: with certificates, new hosts hear nothing, and others what their role may") {
   const tls::Credential authority = tls::MakeAuthority("openefs").value();
   const SecurityPtr server = SecurityOf(authority, Role::kMetadata);
   const auto status_for = [&](const SecurityPtr& caller, const char* path) {
     return Asked(server, caller).Ask(path, "").status().code();
   };
   constexpr char kStatus[] = "/openefs.pb.Metadata/Status";
-  const SecurityPtr stranger = SecurityOfNewHost(tls::FingerprintOf(authority.certificate).value());
+  const SecurityPtr stranger =
+      SecurityOfNewHost(tls::FingerprintOf(authority.certificate).value(), tls::TokenOf(authority));
   CHECK(status_for(stranger, kStatus) == absl::StatusCode::kPermissionDenied);
   CHECK(status_for(stranger, kHealthPath) == absl::StatusCode::kPermissionDenied);
   CHECK(status_for(stranger, kReflectionPaths[0]) == absl::StatusCode::kPermissionDenied);

@@ -99,6 +99,10 @@ absl::Status CallOnce(const Server& server, const SecurityPtr& security, Method 
   return CallOnce(*channel, method);
 }
 
+SecurityPtr NewHost(const Credential& authority, const Credential& token) {
+  return SecurityOfNewHost(tls::FingerprintOf(authority.certificate).value(), token);
+}
+
 uint64_t Refused(const char* why) {
   return metrics::GetCounter("openefs_peer_refused_total", "", {{"why", why}}).Value();
 }
@@ -106,7 +110,7 @@ uint64_t Refused(const char* why) {
 }  // namespace
 
 TEST_CASE("every cell of the table of who may call what") {
-  // metadata datanode frontend control nobody
+  // metadata datanode frontend control, a new host with a token
   const std::map<Method, std::string> expected = {
       {Method::kMetadataExecute, "yyyy-"}, {Method::kMetadataStatus, "yyyy-"},
       {Method::kMetadataCheck, "y--y-"},   {Method::kMetadataAdmin, "y--y-"},
@@ -134,7 +138,7 @@ TEST_CASE("every cell of the table of who may call what") {
   for (const Role role : {Role::kMetadata, Role::kDataNode, Role::kFrontend, Role::kControl}) {
     ask(Member(authority, {kTestCluster, "az-b", role, 9}).Load());
   }
-  ask(SecurityOfNewHost(tls::FingerprintOf(authority.certificate).value()));
+  ask(NewHost(authority, tls::TokenOf(authority)));
   for (const Method method : kMethods) {
     INFO(MethodName(method));
     CHECK(found[method] == expected.at(method));
@@ -163,8 +167,7 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
     CHECK(log.Has("ipv4:127.0.0.1:"));
   };
   CHECK(CallOnce(*server, Member(authority, caller).Load(), Method::kMetadataStatus).ok());
-  refuse(SecurityOfNewHost(tls::FingerprintOf(authority.certificate).value()),
-         "certificate is missing");
+  refuse(NewHost(authority, tls::TokenOf(authority)), "certificate is only a join token's");
 
   // Loaded while it is good. Time passes.
   Member late(authority, caller);
@@ -172,17 +175,36 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
   const SecurityPtr expired = late.Load();
   std::this_thread::sleep_for(std::chrono::milliseconds(3'100));
   refuse(expired, "certificate ended on");
+}
 
-  // They believe the server, so that it is the one that refuses.
-  const auto stranger = [&](const Credential& theirs, const Identity& identity) {
-    const Member files(theirs, identity);
-    SecurityFiles both = files.files();
-    const TempDir directory;
-    both.authority = directory / "both.pem";
-    REQUIRE(WriteFileDurably(both.authority, authority.certificate + theirs.certificate).ok());
-    return LoadSecurity(both).value();
+TEST_CASE("who has no certificate of the authority does not get past the handshake") {
+  const Credential authority = NewAuthority();
+  const Member server_files(authority, kServer);
+  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const auto refuse = [&](const SecurityPtr& security, const std::string& why) {
+    const CapturedLog log;
+    const uint64_t before = Refused("certificate");
+    // Only some lines a second get there, and earlier refusals may have had them.
+    while (!log.Has("the caller's certificate " + why) ||
+           !log.Has("common.calls.left_without_call peer=\"127.0.0.1 port")) {
+      // PERMISSION_DENIED would be the answer to a call that was read.
+      REQUIRE(absl::IsUnavailable(CallOnce(*server, security, Method::kEnrol)));
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    CHECK(Refused("certificate") > before);
   };
-  refuse(stranger(NewAuthority(), caller), "certificate is of another authority");
+  CHECK(absl::IsPermissionDenied(
+      CallOnce(*server, NewHost(authority, tls::TokenOf(authority)), Method::kMetadataStatus)));
+  refuse(NewHost(authority, {}), "is missing");
+  refuse(NewHost(authority, tls::TokenOf(NewAuthority())), "is of another authority");
+  refuse(NewHost(authority, tls::TokenOf(authority, "0a", tls::InAnHour() - 7'200)), "ended on");
+
+  // It believes the server, so that the server is the one that refuses.
+  const Credential theirs = NewAuthority();
+  const Member foreign(theirs, {kTestCluster, "az-a", Role::kMetadata, 1});
+  REQUIRE(
+      WriteFileDurably(foreign.files().authority, authority.certificate + theirs.certificate).ok());
+  refuse(foreign.Load(), "is of another authority");
 }
 
 TEST_CASE("a channel that was refused gets through once its certificate is renewed") {
@@ -228,7 +250,7 @@ TEST_CASE("a channel speaks to nobody but the node that it was made for") {
   refuse(foreign.Load(), Role::kMetadata, 2);
   const Member elsewhere(authority, {std::string(16, 'd'), "az-a", Role::kMetadata, 1});
   refuse(elsewhere.Load(), Role::kMetadata, 2);
-  refuse(SecurityOfNewHost(std::string(32, 'x')), Role::kMetadata, 2);
+  refuse(SecurityOfNewHost(std::string(32, 'x'), tls::TokenOf(authority)), Role::kMetadata, 2);
 }
 
 TEST_CASE("clear text and TLS do not meet") {

@@ -1,4 +1,4 @@
-// What a host without a certificate can cost a server of roles.
+// What a host that is no member can cost a server of roles.
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <netinet/in.h>
@@ -18,6 +18,7 @@
 #include <mutex>
 #include "common/calls/channel.h"
 #include "common/calls/frame.h"
+#include "common/calls/listener.h"
 #include "common/calls/security.h"
 #include "common/metrics/metrics.h"
 #include "tests/common/calls/raw_stream.h"
@@ -51,10 +52,14 @@ class Enrolling {
     REQUIRE(server_->Start("127.0.0.1:0").ok());
   }
 
-  std::shared_ptr<Channel> Connect(Method stream_of = Method::kEnrol) const {
+  std::shared_ptr<Channel> Connect(Method stream_of = Method::kEnrol,
+                                   const std::string& token_id = "first") const {
     return MakeChannel("127.0.0.1:" + std::to_string(server_->port()), nullptr,
-                       {SecurityOfNewHost(tls::FingerprintOf(authority_.certificate).value()),
-                        Role::kMetadata, 0, stream_of});
+                       {NewHost(token_id), Role::kMetadata, 0, stream_of});
+  }
+  SecurityPtr NewHost(const std::string& token_id) const {
+    return SecurityOfNewHost(tls::FingerprintOf(authority_.certificate).value(),
+                             tls::TokenOf(authority_, token_id));
   }
   int port() const { return server_->port(); }
   size_t longest() const { return longest_; }
@@ -101,6 +106,20 @@ int ConnectFrom(uint32_t host, int port) {
   address.sin_port = htons(static_cast<uint16_t>(port));
   REQUIRE(::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   return socket;
+}
+
+// Passes on what two sockets say to each other, until one of them closes.
+void Relay(int one, int other) {
+  pollfd ends[] = {{.fd = one, .events = POLLIN, .revents = 0},
+                   {.fd = other, .events = POLLIN, .revents = 0}};
+  char bytes[16'384];
+  while (::poll(ends, 2, -1) > 0) {
+    const int from = ends[0].revents != 0 ? 0 : 1;
+    const ssize_t count = ::read(ends[from].fd, bytes, sizeof bytes);
+    if (count <= 0 ||
+        ::send(ends[1 - from].fd, bytes, static_cast<size_t>(count), MSG_NOSIGNAL) != count)
+      break;
+  }
 }
 
 uint64_t Refused(const char* why) {
@@ -165,7 +184,7 @@ TEST_CASE("a stranger is counted that speaks in clear") {
   AwaitRefused("no_call", silent + 1);
 }
 
-TEST_CASE("strangers are heard as far as a host needs that enrols") {
+TEST_CASE("a host with a token is heard as far as it needs to enrol") {
   const Enrolling server;
   const auto channel = server.Connect();
   CHECK(Enrol(*channel, 200'000).ok());
@@ -173,7 +192,7 @@ TEST_CASE("strangers are heard as far as a host needs that enrols") {
   CHECK(server.longest() == 200'000);
 }
 
-TEST_CASE("one host without certificates leaves room for others") {
+TEST_CASE("one host with tokens leaves room for others") {
   Enrolling server;
   const auto channel = server.Connect();
   for (int i = 0; i < 3; ++i) {
@@ -184,16 +203,37 @@ TEST_CASE("one host without certificates leaves room for others") {
   CHECK_THAT(Enrol(*channel, 10).ToString(), Catch::Contains("too many hosts"));
   CHECK(Refused("connections") == refused + 1);
   CHECK_FALSE(Enrol(*server.Connect(), 10).ok());
+  CHECK_FALSE(Enrol(*server.Connect(Method::kEnrol, "second"), 10).ok());
 }
 
 // Refusals of its frames would pile up if it did not read them.
-TEST_CASE("a stranger gets no stream") {
+TEST_CASE("a host with a token gets no stream") {
   const Enrolling server;
   const auto channel = server.Connect(Method::kMetadataExecute);
   const absl::Status refused = Enrol(*channel, 10);
   CHECK(absl::IsPermissionDenied(refused));
   CHECK(WasNotSent(refused));
   CHECK_FALSE(channel->IsUp());
+}
+
+// Callers that gave up after a second kept a busy node busy with handshakes that never ended.
+TEST_CASE("a server is reached that takes two seconds for every handshake") {
+  std::vector<std::jthread> relays;  // they end when the server has closed its connections
+  const Enrolling server;
+  UnprovenConnections unproven;
+  const auto slow = Listener::Open("127.0.0.1:0").value();
+  slow->Start(&unproven, [&](int caller) {
+    relays.emplace_back([caller, onward = ConnectFrom(INADDR_LOOPBACK, server.port())] {
+      std::this_thread::sleep_for(std::chrono::seconds(2));
+      Relay(caller, onward);
+      ::close(caller);
+      ::close(onward);
+    });
+  });
+  const auto channel = MakeChannel("127.0.0.1:" + std::to_string(slow->port()), nullptr,
+                                   {server.NewHost("first"), Role::kMetadata, 0, Method::kEnrol});
+  // ctest ends it if it never comes.
+  while (!Enrol(*channel, 10).ok()) std::this_thread::sleep_for(std::chrono::milliseconds(50));
 }
 
 // A MiB of it could be a GiB when it is read.

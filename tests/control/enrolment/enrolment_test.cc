@@ -75,11 +75,14 @@ class Cluster {
 
   JoinToken NewToken(int64_t lasts_ms = kHourMs, uint32_t hosts = 0,
                      std::vector<std::string> roles = {}) {
-    const auto token = CreateJoinToken(group, authority_.certificate, {address_},
+    const auto token = CreateJoinToken(group, *root_key_, authority_.certificate, {address_},
                                        {lasts_ms, hosts, std::move(roles)});
     INFO(token.status().ToString());
     REQUIRE(token.ok());
     return *token;
+  }
+  std::string Sign(const JoinToken& token) const {
+    return tls::SignToken(authority_, token.certificate()).value();
   }
   tls::Identity Identify(const std::string& credential) const {
     const auto trust = tls::Trust::In(authority_.certificate);
@@ -273,8 +276,12 @@ TEST_CASE("tokens end, are revoked, and are not guessed") {
   CHECK(CodeOf(Enrol(revoked, kDisk)) == absl::StatusCode::kPermissionDenied);
   CHECK(Enrol(good, kDisk).ok());
 
+  // Without the right secret there is no certificate, so nobody listens.
   JoinToken guessed = good;
   guessed.secret[0] ^= 1;
+  CHECK(CodeOf(Enrol(guessed, kDisk)) == absl::StatusCode::kUnavailable);
+  // The record decides also about a token that the authority has signed.
+  guessed.signature = cluster.Sign(guessed);
   for (int i = 2; i < WrongTokens::kMaxWrong; ++i) {
     CHECK(CodeOf(Enrol(guessed, kDisk)) == absl::StatusCode::kPermissionDenied);
   }
@@ -283,6 +290,26 @@ TEST_CASE("tokens end, are revoked, and are not guessed") {
   // A new token clears away those that have ended.
   (void)cluster.NewToken();
   CHECK(ListJoinTokens(cluster.group)->size() == 2);
+}
+
+TEST_CASE("a token's certificate holds for its id and its time alone") {
+  Cluster cluster;
+  const JoinToken good = cluster.NewToken();
+  JoinToken changed = good;
+  changed.certificate_end_s += 1;
+  CHECK(CodeOf(Enrol(changed, kDisk)) == absl::StatusCode::kUnavailable);
+  changed = good;
+  changed.id = cluster.NewToken().id;
+  CHECK(CodeOf(Enrol(changed, kDisk)) == absl::StatusCode::kUnavailable);
+  changed.id = "a,DNS:b";
+  CHECK(CodeOf(Enrol(changed, kDisk)) == absl::StatusCode::kInvalidArgument);
+  changed = good;
+  changed.certificate_end_s = SystemClock::Get()->WallMs() / 1000 - 10;
+  changed.signature = cluster.Sign(changed);
+  CHECK_THAT(Enrol(changed, kDisk).status().ToString(), Catch::Contains("the token has ended"));
+  changed.signature.clear();
+  CHECK_THAT(JoinToken::Parse(changed.ToString()).status().ToString(),
+             Catch::Contains("an earlier build"));
 }
 
 TEST_CASE("a host gives its secret to nobody but the token's cluster") {
@@ -296,8 +323,9 @@ TEST_CASE("a host gives its secret to nobody but the token's cluster") {
 }
 
 TEST_CASE("what is no token is told at once") {
-  const JoinToken token{
-      {"10.0.1.11:7001"}, std::string(32, 'a'), "0a0b0c0d", std::string(16, 's'), {"datanode"}};
+  const JoinToken token{{"10.0.1.11:7001"},   std::string(32, 'a'), "0a0b0c0d",
+                        std::string(16, 's'), {"datanode"},         1'800'000'000,
+                        std::string(71, 'g')};
   const std::string text = token.ToString();
   const JoinToken parsed = JoinToken::Parse(" " + text + "\n").value();
   CHECK(parsed.members == token.members);
@@ -305,6 +333,8 @@ TEST_CASE("what is no token is told at once") {
   CHECK(parsed.id == token.id);
   CHECK(parsed.secret == token.secret);
   CHECK(parsed.roles == token.roles);
+  CHECK(parsed.certificate_end_s == token.certificate_end_s);
+  CHECK(parsed.signature == token.signature);
   for (size_t size = 0; size < text.size(); ++size) {
     CHECK_FALSE(JoinToken::Parse(text.substr(0, size)).ok());
   }
