@@ -1,5 +1,6 @@
 #include "cli/roles/own_root_key.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <filesystem>
@@ -23,11 +24,16 @@ std::string FileBeside(const std::string& data_dir) {
   return (error ? data_dir : real.string()) + ".root-key";
 }
 
+// Two volumes of a container may be of one device, which only kernels from 5.8 on tell apart.
 bool IsMountPoint(const std::string& directory) {
-  struct stat own {};
-  struct stat parent {};
-  return ::stat(directory.c_str(), &own) == 0 &&
-         ::stat((directory + "/..").c_str(), &parent) == 0 && own.st_dev != parent.st_dev;
+  struct statx own {};
+  struct statx parent {};
+  if (::statx(AT_FDCWD, directory.c_str(), 0, 0, &own) != 0 ||
+      ::statx(AT_FDCWD, (directory + "/..").c_str(), 0, 0, &parent) != 0) {
+    return false;
+  }
+  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 ||
+         own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
 }
 
 absl::Status MakeUnlessThere(const std::string& path) {

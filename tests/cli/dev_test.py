@@ -146,7 +146,7 @@ class DevTest(unittest.TestCase):
 
     def test_makes_no_root_key_beside_a_volume(self):
         os.mkdir(self.data_dir)
-        mounted = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"', self.data_dir]
+        mounted = ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', self.data_dir]
         if subprocess.run([*mounted, "true"], capture_output=True).returncode != 0:
             self.skipTest("nothing can be mounted here")
         done = subprocess.run([*mounted, OPENEFS, "dev", "--data-dir", self.data_dir, "--nfs-port", str(free_port())],
