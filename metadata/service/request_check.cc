@@ -171,7 +171,8 @@ Requester RequesterOf(const pb::SegmentRequest& request) {
     if (operation.has_put_file()) return {operation.put_file().file().fs_id(), client};
     if (operation.has_put_root()) return {operation.put_root().fs_id(), client};
   }
-  return {request.registers().current().fs_id(), client};
+  const FileSystemId current = request.registers().current().fs_id();
+  return {current == 0 && client != 0 ? request.fs_id() : current, client};
 }
 
 }  // namespace openefs::metadata

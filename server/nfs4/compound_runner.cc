@@ -83,18 +83,22 @@ void CountStoredBytes(uint64_t offered_bytes, CompoundContext* context) {
 }  // namespace
 
 boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
-  if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
-  if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
   const uint64_t client =
       context_.session != nullptr ? context_.client_id : absl::HashOf(context_.exported->client);
-  context_.requester = {context_.traffic->flow().fs_id(), client};
+  context_.requester = {context_.exported->root.fs_id(), client};
+  if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
+  if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
   const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
   return expected.has_value() ? RunInTurn(first, *expected) : RunFree(first);
 }
 
 // What makes and keeps clients and sessions costs nothing, but a flood of it delays others too.
+// RENEW waits apart: clients may share an address, and one's lease must outlast another's flood.
 boost::asio::awaitable<void> CompoundRunner::RunFree(size_t first) {
-  traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
+  const bool renews = operations_.size() == 1 && operations_.front().opcode == OP_RENEW;
+  const uint64_t client = context_.requester.client;
+  traffic::Ticket ticket(*context_.traffic, renews ? ~client : client, context_.services->clock());
+  run_began_ns_ = context_.services->clock().MonotonicNs();
   if (!ticket.TryBeginFree(context_.io.message_bytes)) {
     const bool may_run = co_await ticket.Wait(KeepLease(context_));
     auto exported = context_.exported_now();

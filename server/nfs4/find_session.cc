@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/status/statusor.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
@@ -16,10 +17,12 @@ namespace {
 using boost::asio::awaitable;
 
 // What the metadata answers to one operation about a session. Nothing: it does not answer.
+// `host`: in whose turn it waits, if anybody can have it asked.
 awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystemId fs_id,
-                                                  pb::Operation operation) {
+                                                  pb::Operation operation, uint64_t host = 0) {
   auto request = std::make_unique<pb::SegmentRequest>();
   metadata::RouteToFileSystem(fs_id, request.get());
+  request->set_host(host);
   *request->add_operations() = std::move(operation);
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   Response response = co_await rpc::Await<Response>(
@@ -30,10 +33,10 @@ awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystem
 }
 
 awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileSystemId fs_id,
-                                                       std::string_view id) {
+                                                       std::string_view id, uint64_t host = 0) {
   pb::Operation operation;
   operation.mutable_get_session()->set_session_id(id.data(), id.size());
-  return Ask(services, fs_id, std::move(operation));
+  return Ask(services, fs_id, std::move(operation), host);
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
@@ -54,7 +57,8 @@ awaitable<FoundSession> FindSession(const CompoundContext& context, std::string_
     co_return FoundSession{NFS4_OK, std::move(known)};
   }
   const FileSystemId fs_id = exported.root.fs_id();
-  const std::optional<pb::OperationResult> result = co_await AskAbout(services, fs_id, id);
+  const std::optional<pb::OperationResult> result =
+      co_await AskAbout(services, fs_id, id, absl::HashOf(exported.client));
   if (!result.has_value()) co_return FoundSession{NFS4ERR_DELAY};
   const pb::SessionInfo& info = result->session();
   if (result->error() != pb::FS_OK || !exported.Owns(info.owner_id())) {

@@ -119,7 +119,8 @@ TEST_CASE("a host that mounts takes turns in the metadata's queues, and waits fo
     const pb::Operation& last = *request.operations().rbegin();
     if (!last.has_exchange_id() && !last.has_create_session()) continue;
     ++found;
-    CHECK(metadata::RequesterOf(request) != Requester());
+    CHECK(metadata::RequesterOf(request).client != 0);
+    CHECK(metadata::RequesterOf(request).file_system == zone.fs_id);
   }
   CHECK(found == 2);
 }
