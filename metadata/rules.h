@@ -123,7 +123,10 @@ inline constexpr uint32_t kRulesDrainsStayEmpty = 15;
 // what a node key seals (common/crypto/node_key.h).
 inline constexpr uint32_t kRulesNodeKeys = 16;
 
+// All four bytes of an xid choose its slot (metadata/state/replay_key.h).
+inline constexpr uint32_t kRulesWholeXids = 17;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesNodeKeys;
+inline constexpr uint32_t kNewestRules = kRulesWholeXids;
 
 }  // namespace openefs::metadata

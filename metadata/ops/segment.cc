@@ -81,7 +81,7 @@ bool OvertakenInAnyRow(const Transaction& txn, const pb::SegmentRequest& request
   if (!request.tell_overtaken() || !IsReplayKey(request.slot()) || rules < kRulesReplayRows)
     return false;
   return std::ranges::any_of(
-      RecordsOfReplaySlot(txn, request.slot()),
+      RecordsOfReplaySlot(txn, request.slot(), rules),
       [&](const pb::SlotRecord& record) { return Overtaken(record, request); });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "common/limits.h"
 #include "metadata/ops/table.h"
 #include "metadata/rules.h"
@@ -16,8 +17,16 @@ namespace {
 enum Row : uint32_t { kLatest = 0, kDisplaced = 1, kCounted = 2 };
 static_assert(kCounted + 1 == kRowsOfReplaySlot);
 
-std::string KeyOf(const pb::SlotRef& slot, Row row) {
-  return keys::Replay(slot.session_id(), row * kReplaySlots + slot.slot());
+std::string KeyOf(const pb::SlotRef& key, uint32_t slot, Row row) {
+  return keys::Replay(key.session_id(), row * kReplaySlots + slot);
+}
+
+// New results go to the first. A request that ran before the rules were raised has its results in
+// the other.
+absl::InlinedVector<uint32_t, 2> SlotsOf(const pb::SlotRef& key, uint32_t rules) {
+  const uint32_t slot = ReplaySlotOf(key.sequence_id());
+  if (rules < kRulesWholeXids || slot == key.slot()) return {key.slot()};
+  return {slot, key.slot()};
 }
 
 bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotRef& slot) {
@@ -36,26 +45,36 @@ bool IsCounted(const pb::SegmentRequest& request) {
          std::ranges::none_of(request.operations(), is_uncounted);
 }
 
-std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& slot) {
+std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& key,
+                                                uint32_t rules) {
   std::vector<pb::SlotRecord> records;
-  for (const Row row : {kLatest, kDisplaced, kCounted}) {
-    if (!txn.GetRecord(KeyOf(slot, row), &records.emplace_back())) records.pop_back();
+  for (const uint32_t slot : SlotsOf(key, rules)) {
+    for (const Row row : {kLatest, kDisplaced, kCounted}) {
+      if (!txn.GetRecord(KeyOf(key, slot, row), &records.emplace_back())) records.pop_back();
+    }
   }
   return records;
 }
 
 SlotRow::SlotRow(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules) {
-  const pb::SlotRef& slot = request.slot();
-  if (!IsReplayKey(slot)) {
-    key_ = keys::Slot(slot.session_id(), slot.slot());
+  const pb::SlotRef& key = request.slot();
+  if (!IsReplayKey(key)) {
+    key_ = keys::Slot(key.session_id(), key.slot());
     return;
   }
-  const bool has_rows = rules >= kRulesReplayRows;
-  const bool is_counted = has_rows && IsCounted(request);
-  key_ = KeyOf(slot, is_counted ? kCounted : kLatest);
-  if (!has_rows || is_counted || IsOfRequest(txn, key_, slot)) return;
-  std::string displaced = KeyOf(slot, kDisplaced);
-  (IsOfRequest(txn, displaced, slot) ? key_ : displaced_key_) = std::move(displaced);
+  const auto slots = SlotsOf(key, rules);
+  if (rules < kRulesReplayRows || IsCounted(request)) {
+    key_ = KeyOf(key, slots.front(), rules < kRulesReplayRows ? kLatest : kCounted);
+    return;
+  }
+  for (const uint32_t slot : slots) {
+    for (const Row row : {kLatest, kDisplaced}) {
+      key_ = KeyOf(key, slot, row);
+      if (IsOfRequest(txn, key_, key)) return;
+    }
+  }
+  key_ = KeyOf(key, slots.front(), kLatest);
+  displaced_key_ = KeyOf(key, slots.front(), kDisplaced);
 }
 
 void SlotRow::Put(Transaction& txn, const pb::SlotRecord& record) const {

@@ -23,7 +23,8 @@ namespace openefs::metadata {
 bool IsCounted(const pb::SegmentRequest& request);
 
 // The segments of one request may have their results in several of them.
-std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& slot);
+std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& key,
+                                                uint32_t rules);
 
 class SlotRow {
  public:

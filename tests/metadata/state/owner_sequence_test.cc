@@ -19,6 +19,8 @@
 namespace openefs::metadata::testing {
 namespace {
 
+constexpr uint32_t kSameSlot = 255;  // the distance of xids
+
 constexpr KeyTag kTags[] = {KeyTag::kStateOwner, KeyTag::kStateOfOwner, KeyTag::kClosedState,
                             KeyTag::kReplayAddress, KeyTag::kReplay};
 
@@ -110,7 +112,7 @@ TEST_CASE("a request is known again by its replay key, until two others have had
   other.mutable_slot()->set_checksum(request.slot().checksum() + 2);
   CHECK(error(other) == pb::FS_EXIST);
   CHECK(error(request) == pb::FS_OK);
-  CHECK(error(client.Request(7 + kReplaySlots, {make})) == pb::FS_EXIST);
+  CHECK(error(client.Request(7 + kSameSlot, {make})) == pb::FS_EXIST);
   CHECK(error(request) == pb::FS_EXIST);
   CheckSound(group);
 
@@ -128,6 +130,31 @@ TEST_CASE("a request is known again by its replay key, until two others have had
   }
 }
 
+TEST_CASE("a request that ran before all of an xid chose its slot is known again") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  Transaction txn(group.Snapshot());
+  const absl::flat_hash_set<uint64_t> nobody;
+  const auto mkdir = [&](uint32_t rules, uint32_t xid, const std::string& name) {
+    pb::Operation make;
+    make.mutable_create()->set_type(pb::DIRECTORY);
+    make.mutable_create()->set_name(name);
+    ApplyEnvironment environment;
+    environment.group = group.group();
+    environment.lapsed_clients = &nobody;
+    environment.rules = rules;
+    pb::SegmentResponse response;
+    ApplySegment(txn, environment, client.Request(xid, {make}), &response);
+    return response.results(1).error();
+  };
+  REQUIRE(mkdir(kRulesWholeXids - 1, 0x01000007, "a") == pb::FS_OK);
+  REQUIRE(mkdir(kRulesWholeXids - 1, 0x02000007, "b") == pb::FS_OK);
+  REQUIRE(mkdir(kRulesWholeXids, 0x03000007, "c") == pb::FS_OK);
+  CHECK(mkdir(kRulesWholeXids, 0x01000007, "a") == pb::FS_OK);
+  CHECK(mkdir(kRulesWholeXids, 0x02000007, "b") == pb::FS_OK);
+  CHECK(mkdir(kRulesWholeXids, 0x04000007, "a") == pb::FS_EXIST);
+}
+
 TEST_CASE("requests of owners never touch the results of others in their slot") {
   TestGroup group;
   OldClient client(&group, "c");
@@ -138,7 +165,7 @@ TEST_CASE("requests of owners never touch the results of others in their slot") 
   REQUIRE(group.Apply(slow).results(1).error() == pb::FS_OK);
   for (uint32_t i = 1; i <= 3; ++i) {
     const auto opened =
-        group.Apply(client.Request(7 + i * kReplaySlots, {client.OpenBy("o", i, "f")}));
+        group.Apply(client.Request(7 + i * kSameSlot, {client.OpenBy("o", i, "f")}));
     REQUIRE(opened.results(1).error() == pb::FS_OK);
   }
   CHECK(group.Apply(slow).results(1).error() == pb::FS_OK);

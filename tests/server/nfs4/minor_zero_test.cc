@@ -399,6 +399,26 @@ TEST_CASE("4.0: a request that comes again through another front-end happens onc
   }
 }
 
+TEST_CASE("4.0: a request is known again after 500 others, in whichever byte order xids count") {
+  const bool is_like_linux = GENERATE(true, false);
+  LocalServer server(2);
+  OldClient client(server.port(0));
+  client.Mount();
+  const auto mkdir_record = [&](uint32_t number) {
+    Compound make = Request();
+    std::string record = client.RecordOf(make.PutRootFh().MakeDirectory(std::to_string(number)));
+    for (int i = 0; i < 4; ++i) {
+      record[is_like_linux ? i : 3 - i] = static_cast<char>((0x12fffff0 + number) >> (8 * i));
+    }
+    return record;
+  };
+  for (uint32_t number = 0; number <= 500; ++number) {
+    REQUIRE(client.nfs().rpc().SendRecord(mkdir_record(number)));
+    REQUIRE(client.nfs().Receive().status == NFS4_OK);
+  }
+  CHECK(client.Repeat(server.port(1), mkdir_record(0)).status == NFS4_OK);
+}
+
 // The client must not send a new request before it knows what became of this one.
 TEST_CASE("4.0: where nobody knows whether a request took effect, the connection ends") {
   LocalServer server(2);
