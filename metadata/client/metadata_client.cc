@@ -4,6 +4,7 @@
 #include <iterator>
 #include <list>
 #include <map>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -15,6 +16,9 @@
 #include "common/mutex.h"
 #include "metadata/client/repeatable.h"
 #include "metadata/client/routing.h"
+#include "metadata/ops/segment.h"
+#include "metadata/ops/slot_row.h"
+#include "metadata/state/replay_key.h"
 
 namespace openefs::metadata {
 namespace {
@@ -28,6 +32,16 @@ constexpr int64_t kMaxWaitFactor = 10;
 
 using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 
+// A client's address, and one of its slots.
+using ReplaySlot = std::pair<std::string, uint32_t>;
+
+// The slot of NFSv4.0 in which the results of the request would displace those of another.
+std::optional<ReplaySlot> SlotTakenBy(const pb::SegmentRequest& request) {
+  const pb::SlotRef& key = request.slot();
+  if (!IsReplayKey(key) || !SegmentMutates(request) || IsCounted(request)) return std::nullopt;
+  return ReplaySlot(key.session_id(), ReplaySlotOf(key.sequence_id()));
+}
+
 // One Execute until its callback has run. All but the constant members are guarded by the client's
 // mutex.
 struct Call {
@@ -35,6 +49,7 @@ struct Call {
   std::unique_ptr<const pb::SegmentRequest> request;
   bool may_repeat = false;
   int64_t give_up_ms = 0;
+  std::optional<ReplaySlot> slot;
 
   SegmentCallback done;  // null: has run, or is about to
   GroupId group = 0;
@@ -46,6 +61,7 @@ struct Call {
   int hops = 0;  // attempts since the last wait
   absl::Status last_error;
   std::list<std::shared_ptr<Call>>::iterator place;  // among the outstanding
+  std::list<std::shared_ptr<Call>>::iterator place_in_slot;
 };
 using CallPtr = std::shared_ptr<Call>;
 
@@ -134,6 +150,7 @@ class LeaderClient final : public GrowingMetadataClient {
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
     auto call = std::make_shared<Call>();
     call->may_repeat = MayRepeat(*request);
+    call->slot = SlotTakenBy(*request);
     call->group = request->group();
     call->request = std::move(request);
     call->give_up_ms = NowMs() + options_.patience_ms;
@@ -143,6 +160,7 @@ class LeaderClient final : public GrowingMetadataClient {
       if (!stopping_) {
         call->done = std::move(done);
         call->place = outstanding_.insert(outstanding_.end(), call);
+        if (!EnterSlot(call)) return;
       }
     }
     if (done) return done(absl::CancelledError("the metadata client goes away"));
@@ -168,6 +186,31 @@ class LeaderClient final : public GrowingMetadataClient {
 
  private:
   static int64_t NowMs() { return SystemClock::Get()->MonotonicMs(); }
+
+  // An attempt that is repeated has to find the results of an earlier one, however many requests
+  // the NFS client has sent since. So calls of one slot run in turn. False: this one waits.
+  bool EnterSlot(const CallPtr& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (!call->slot.has_value()) return true;
+    std::list<CallPtr>& calls = slots_[*call->slot];
+    // A copy from the NFS client has to find those results too.
+    const auto copy = std::find_if(calls.rbegin(), calls.rend(), [&call](const CallPtr& other) {
+      return other->request->slot().sequence_id() == call->request->slot().sequence_id();
+    });
+    call->place_in_slot = calls.insert(copy == calls.rend() ? calls.end() : copy.base(), call);
+    return calls.size() == 1;
+  }
+
+  void LeaveSlot(const CallPtr& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (!call->slot.has_value()) return;
+    const auto found = slots_.find(*call->slot);
+    std::list<CallPtr>& calls = found->second;
+    const bool had_turn = calls.front() == call;
+    calls.erase(call->place_in_slot);
+    if (calls.empty()) return slots_.erase(found);
+    if (!had_turn) return;
+    retries_.emplace(NowMs(), calls.front());
+    wake_.Signal();
+  }
 
   // Sends the request to the node that should lead. Without mu_: an endpoint may answer at once.
   void Attempt(const CallPtr& call) ABSL_LOCKS_EXCLUDED(mu_) {
@@ -285,6 +328,7 @@ class LeaderClient final : public GrowingMetadataClient {
 
   Completion Finish(const CallPtr& call, Response response) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     outstanding_.erase(call->place);
+    LeaveSlot(call);
     Completion completion;
     completion.done = std::exchange(call->done, nullptr);
     completion.response = std::move(response);
@@ -442,6 +486,7 @@ class LeaderClient final : public GrowingMetadataClient {
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
   std::list<CallPtr> outstanding_ ABSL_GUARDED_BY(mu_);
   std::multimap<int64_t, CallPtr> retries_ ABSL_GUARDED_BY(mu_);  // by when
+  absl::flat_hash_map<ReplaySlot, std::list<CallPtr>> slots_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<GroupId, NodeId> leaders_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<GroupId, NodeId> last_asked_ ABSL_GUARDED_BY(mu_);
   int64_t next_scan_ms_ ABSL_GUARDED_BY(mu_) = 0;

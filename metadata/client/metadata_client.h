@@ -49,7 +49,8 @@ std::unique_ptr<MetadataEndpoint> MakeRemoteEndpoint(std::shared_ptr<calls::Chan
 
 // Finds the leader of the request's group, follows hints, waits and retries while there is none.
 // A request without a slot whose outcome is UNKNOWN is retried only if it has no mutation or all
-// its mutations are repeatable; otherwise UNKNOWN goes to the caller.
+// its mutations are repeatable; otherwise UNKNOWN goes to the caller. Mutations of NFSv4.0 that
+// share a slot run one after the other.
 class MetadataClient {
  public:
   virtual ~MetadataClient() = default;  // outstanding calls end with CANCELLED first

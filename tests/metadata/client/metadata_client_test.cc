@@ -131,6 +131,49 @@ TEST_CASE("a hint is followed at once and remembered") {
   CHECK(h.scripts[2]->calls() == 2);
 }
 
+pb::SegmentRequest MinorZeroRemoval(uint32_t xid, const std::string& address = "a") {
+  pb::SegmentRequest request;
+  request.set_group(1);
+  request.add_operations()->mutable_remove();
+  request.mutable_slot()->set_session_id(address);
+  request.mutable_slot()->set_sequence_id(xid);
+  request.mutable_slot()->set_checksum(1);
+  return request;
+}
+
+TEST_CASE("a mutation of NFSv4.0 does not pass one that may be repeated in its slot") {
+  Silence silence;
+  std::vector<uint32_t> xids;
+  const Behaviour note = [&](const pb::SegmentRequest& request, SegmentCallback done) {
+    xids.push_back(request.slot().sequence_id());
+    Ok()(request, std::move(done));
+  };
+  Harness h({{silence.Behave(), note}}, {.patience_ms = 600'000, .attempt_timeout_ms = 600'000});
+  auto slow = h.Start(MinorZeroRemoval(7));
+  auto second = h.Start(MinorZeroRemoval(7 + 255));
+  auto third = h.Start(MinorZeroRemoval(7 + 510));
+  auto copy = h.Start(MinorZeroRemoval(7));
+  CHECK(h.Run(MinorZeroRemoval(8)).ok());
+  CHECK(h.Run(MinorZeroRemoval(7 + 765, "b")).ok());
+  silence.kept.front()(absl::UnknownError("the leader has died"));
+  for (auto* answer : {&slow, &second, &third, &copy}) CHECK(answer->get().ok());
+  CHECK(xids == std::vector<uint32_t>{8, 7 + 765, 7, 7, 7 + 255, 7 + 510});
+}
+
+TEST_CASE("mutations of NFSv4.0 that give up leave their slot") {
+  std::atomic<bool> has_leader = false;
+  Harness h({{[&](const pb::SegmentRequest& request, SegmentCallback done) {
+              (has_leader ? Ok() : Fail(Hint("")))(request, std::move(done));
+            }}},
+            {.patience_ms = 200});
+  auto first = h.Start(MinorZeroRemoval(7));
+  auto second = h.Start(MinorZeroRemoval(7 + 255));
+  CHECK(absl::IsUnavailable(first.get().status()));
+  CHECK(absl::IsUnavailable(second.get().status()));
+  has_leader = true;
+  CHECK(h.Run(MinorZeroRemoval(7 + 510)).ok());
+}
+
 TEST_CASE("groups have leaders of their own") {
   Harness h({{Ok()}, {Ok()}, {Ok()}});
   CHECK(h.Run(Read()).ok());
