@@ -12,6 +12,8 @@ constexpr int64_t kStalledNs = 1'000'000'000;
 // A client floods when it has so many requests under way, running or waiting, at tick after tick.
 constexpr size_t kFloodDepth = 4;
 constexpr int kFloodTicks = 2;
+// A client at its limit does not become a flood by an election or a slow sync.
+constexpr int kLimitedTicks = 30;
 // Metered bytes of a request that keeps disks and processors busy for long by itself.
 constexpr double kLargeBytes = 128 << 10;
 // A debt is paid in parts, so that others have their turns between them.
@@ -59,8 +61,13 @@ int64_t Throttle::RatesWaitNs(int64_t now_ns) {
   return std::max(bytes_.WaitNs(now_ns), io_ns_.WaitNs(now_ns));
 }
 
+bool Throttle::IsDeepFlood(const Lane& lane) {
+  return lane.deep_ticks >= kFloodTicks && lane.limited_ticks == 0;
+}
+
 bool Throttle::Floods(const Lane& lane) const {
-  return lane.deep_ticks >= kFloodTicks || (lane.hurried_ticks >= kFloodTicks && !has_deep_flood_);
+  const bool hurries = lane.hurried_ticks >= kFloodTicks && lane.limited_ticks == 0;
+  return IsDeepFlood(lane) || (hurries && !has_deep_flood_);
 }
 
 bool Throttle::OtherLaneFloods(const LaneId& id) const {
@@ -215,10 +222,20 @@ std::vector<Waiter> Throttle::TakeOf(const void* connection) {
   return taken;
 }
 
+// Having reached a limit says nothing about one that is much higher.
+void Throttle::TickLimit(Lane& lane, bool waits_for_rates) const {
+  if (waits_for_rates) lane.limit = bytes_.rate();
+  const bool is_lifted = bytes_.rate() == 0 || bytes_.rate() > 2 * lane.limit;
+  const int left = is_lifted ? 0 : std::max(lane.limited_ticks - 1, 0);
+  lane.limited_ticks = waits_for_rates ? kLimitedTicks : left;
+}
+
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   const size_t depth = lane.running + lane.waiters.size();
+  const bool waits_for_rates = ready_.contains({lane.tag, id}) && RatesWaitNs(now_ns) > 0;
+  TickLimit(lane, waits_for_rates);
   CountTick(depth >= kFloodDepth, &lane.deep_ticks);
-  CountTick(depth > 0 && lane.hurries && !WaitsForRates(id, lane), &lane.hurried_ticks);
+  CountTick(depth > 0 && lane.hurries && !waits_for_rates, &lane.hurried_ticks);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
   lane.spare.Adjust(std::exchange(lane.held_back, false));
   if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
@@ -236,8 +253,7 @@ void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   uint32_t clients = 0;
   uint32_t floods = 0;
   for (const auto& [id, lane] : lanes_) {
-    if (lane.deep_ticks >= kFloodTicks && !WaitsForRates(id, lane))
-      demand->set_has_deep_flood(true);
+    if (IsDeepFlood(lane)) demand->set_has_deep_flood(true);
     if (id.second && lanes_.contains({id.first, false})) continue;
     ++clients;
     if (Floods(lane) || OtherLaneFloods(id)) ++floods;

@@ -4,7 +4,8 @@
 //
 // A client floods when it keeps many requests under way (a deep flood). While nobody in the cluster
 // does that, one that sends large requests back to back floods too. Beside a deep flood such a
-// client is protected as quiet ones are.
+// client is protected as quiet ones are. A client that gets all that the rates permit does not
+// flood, or its file system would get less than it is promised.
 #pragma once
 
 #include <cstdint>
@@ -87,6 +88,8 @@ class Throttle {
     int deep_ticks = 0;    // of the last few, at how many it had several requests under way
     bool hurries = false;  // its last request was large, and came sooner than the one before took
     int hurried_ticks = 0;
+    int limited_ticks = 0;  // for how many more it counts as held back by the rates
+    double limit = 0;       // bytes per second, when it last was
     int64_t last_ran_ns = 0;
     Cost owed;
     bool pauses = false;
@@ -98,15 +101,14 @@ class Throttle {
 
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
   int64_t RatesWaitNs(int64_t now_ns);
+  static bool IsDeepFlood(const Lane& lane);
   bool Floods(const Lane& lane) const;
   bool OtherLaneFloods(const LaneId& id) const;
-  bool WaitsForRates(const LaneId& id, const Lane& lane) const {
-    return ready_.contains({lane.tag, id});
-  }
   bool HasRoom(const Lane& lane) const;
   // A window of less than one request is a pause after each.
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
+  void TickLimit(Lane& lane, bool waits_for_rates) const;
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, int64_t now_ns);

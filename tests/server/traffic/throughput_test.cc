@@ -316,8 +316,38 @@ TEST_CASE("clients that only wait for their rate are not taken for more than the
   for (int i = 0; i < 8; ++i) throttle.Wait({{2, false, {4096, 0}}, nullptr, nullptr});
   pb::ShareThroughput::Demand demand;
   for (int tick = 1; tick < 5; ++tick) throttle.Tick(tick * 100 * kMs, &demand);
-  CHECK(demand.floods() == 1);
+  CHECK(demand.floods() == 0);
   CHECK_FALSE(demand.has_deep_flood());
+
+  grant.set_bytes_per_second(GENERATE(0, 100) * kMiB);
+  throttle.SetRates(grant, 500 * kMs);
+  throttle.Tick(600 * kMs, &demand);
+  CHECK(demand.floods() == 1);  // once the limit is lifted
+}
+
+TEST_CASE("a file system gets its rate although the client that takes most of it delays others") {
+  const int depth = GENERATE(1, 3, 16, 64);
+  const uint64_t front_end_of_quiet = GENERATE(0, 1);
+  CAPTURE(depth, front_end_of_quiet);
+  World world(50);
+  for (int i = 0; i < 20; ++i) {
+    world.Add({.front_end = front_end_of_quiet, .cost = {4096, 0}, .think_ms = 90 + i});
+  }
+  world.Measure(10);
+  world.Add({.depth = depth, .blocks_ms = 5});
+  CHECK(world.Measure() == About(50));
+}
+
+TEST_CASE("a flood that cannot reach its limit gives way as if it had none") {
+  World world(1'000);
+  std::vector<Client*> quiet;
+  for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 90 + i}));
+  world.Measure(10);
+  world.Add({.depth = 16, .blocks_ms = 5});
+  world.Measure(30, 6);
+  int delayed = 0;
+  for (const Client* client : quiet) delayed += client->delayed;
+  CHECK(delayed < 6'000 / 25);
 }
 
 TEST_CASE("what a client owes is paid from its own share") {
