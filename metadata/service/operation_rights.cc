@@ -58,9 +58,16 @@ bool IsDataNodesWork(const tls::Identity& node, const pb::Operation& operation) 
   }
 }
 
-// By that a front-end says that it is available.
-bool IsPutOfMountTarget(const pb::ChangeRecords::Change& change) {
-  return !change.remove() && change.key().starts_with(efs_keys::AllMountTargets());
+// A front-end says that a mount target is available. It makes none, and leaves none that the API
+// could not read and delete.
+bool SaysAvailable(const pb::ChangeRecords& records) {
+  if (records.changes_size() != 1 || records.conditions_size() != 1) return false;
+  const pb::ChangeRecords::Change& change = records.changes(0);
+  const pb::ChangeRecords::Condition& was = records.conditions(0);
+  pb::EfsMountTarget target;
+  return !change.remove() && was.key() == change.key() && was.revision() != 0 &&
+         target.ParseFromString(change.value()) && target.state() == pb::EFS_AVAILABLE &&
+         change.key() == efs_keys::MountTarget(target.account(), target.id());
 }
 
 bool IsFrontEndsWork(const pb::Operation& operation) {
@@ -74,7 +81,7 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kNoteAccess:
       return true;
     case pb::Operation::kChangeRecords:
-      return std::ranges::all_of(operation.change_records().changes(), IsPutOfMountTarget);
+      return SaysAvailable(operation.change_records());
     case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
       return false;
     default:

@@ -120,7 +120,19 @@ TEST_CASE("a front-end serves files, and cannot make itself an administrator") {
   CHECK_FALSE(MayRun(kFrontEnd, expiry));
 
   pb::SegmentRequest change = Put(efs_keys::MountTarget("1", "fsmt-1"));
+  pb::ChangeRecords* const records = change.mutable_operations(0)->mutable_change_records();
+  pb::EfsMountTarget target;
+  target.set_account("1");
+  target.set_id("fsmt-1");
+  target.set_state(pb::EFS_AVAILABLE);
+  records->mutable_changes(0)->set_value(target.SerializeAsString());
+  records->add_conditions()->set_key(records->changes(0).key());
+  CHECK_FALSE(MayRun(kFrontEnd, change));  // it would make one
+  records->mutable_conditions(0)->set_revision(7);
   CHECK(MayRun(kFrontEnd, change));
+  pb::SegmentRequest garbage = change;
+  garbage.mutable_operations(0)->mutable_change_records()->mutable_changes(0)->set_value("\xff");
+  CHECK_FALSE(MayRun(kFrontEnd, garbage));
   change.mutable_operations(0)->MergeFrom(Put(enrolment_keys::JoinToken("1")).operations(0));
   CHECK_FALSE(MayRun(kFrontEnd, change));
   for (const std::string& key : {efs_keys::AccessKey("AKIA"), efs_keys::KmsKey("1"),
