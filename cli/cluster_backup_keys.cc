@@ -32,13 +32,24 @@ struct BackupOptions {
   std::string passphrase_file;
 };
 
-// What is encrypted: a file of a root key, with remarks for whoever has nothing else left.
-absl::StatusOr<std::string> Compose(ClusterConnection& cluster, const std::string& root_key) {
+// Remarks for whoever has nothing else left. The cluster confirms that the key is its own.
+absl::StatusOr<std::string> DescribeCluster(const ClusterLocation& location,
+                                            ClusterConnection& cluster) {
+  metadata::RecordStore records(cluster.client.get());
+  const absl::StatusOr<RootKeyPtr> key = FindRootKey(location, records);
+  if (!key.ok()) return key.status();
+  if (*key == nullptr) return absl::FailedPreconditionError("this cluster has no root key");
   const auto state = control::GetClusterState(*cluster.client);
   if (!state.ok()) return state.status();
+  return absl::StrCat("openefs cluster ", absl::BytesToHexString(state->map().cluster_id()));
+}
+
+// What is encrypted: a file of a root key.
+std::string Compose(const ClusterConnection& cluster, const std::string& described,
+                    const std::string& root_key) {
   std::string text = absl::StrCat(
-      "# Root key of openefs cluster ", absl::BytesToHexString(state->map().cluster_id()),
-      ", saved ", absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", absl::Now(), absl::UTCTimeZone()),
+      "# Root key of ", described, ", saved ",
+      absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", absl::Now(), absl::UTCTimeZone()),
       "\n# Metadata nodes then: ",
       absl::StrJoin(cluster.metadata_nodes, ", ",
                     [](std::string* out, const RoleAddress& node) {
@@ -74,19 +85,26 @@ absl::Status Backup(const BackupOptions& options) {
   if (!path.ok()) return path.status();
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
-  metadata::RecordStore records(cluster->client.get());
-  const absl::StatusOr<RootKeyPtr> key = FindRootKey(options.location, records);
-  if (!key.ok()) return key.status();
-  if (*key == nullptr) return absl::FailedPreconditionError("this cluster has no root key");
+  const absl::StatusOr<std::string> described = DescribeCluster(options.location, *cluster);
+  // A key is wanted most when hosts are being lost.
+  const bool is_down = absl::IsUnavailable(described.status()) && !path->empty();
+  if (!described.ok() && !is_down) return described.status();
   const absl::StatusOr<std::string> root_key = ReadSmallFile(*path);
   if (!root_key.ok()) return root_key.status();
-  const absl::StatusOr<std::string> text = Compose(*cluster, *root_key);
-  if (!text.ok()) return text.status();
+  const std::string text =
+      Compose(*cluster, described.value_or("an openefs cluster that did not answer"), *root_key);
   const auto passphrase = ReadPassphrase(options.passphrase_file, /*fresh=*/true);
   if (!passphrase.ok()) return passphrase.status();
-  if (absl::Status saved = Save(options, *text, *passphrase); !saved.ok()) return saved;
+  if (absl::Status saved = Save(options, text, *passphrase); !saved.ok()) return saved;
   std::printf("saved the root key in %s\n", options.file.c_str());
   std::printf("Keep it where no disk of the cluster is, and the passphrase elsewhere.\n");
+  if (is_down) {
+    std::fprintf(stderr,
+                 "The cluster does not answer, so the key was not compared with its own. Save it "
+                 "again later.\n");
+    return absl::OkStatus();
+  }
+  metadata::RecordStore records(cluster->client.get());
   return control::NoteRootKeySaved(records);
 }
 

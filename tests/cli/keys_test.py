@@ -4,6 +4,7 @@ import json
 import os
 import random
 import re
+import signal
 import subprocess
 import unittest
 
@@ -83,6 +84,20 @@ class KeysTest(unittest.TestCase):
         self.assertFalse(os.path.exists(restored))
         self.succeeds(openefs(*restore, self.passphrase))
         self.refused(openefs(*restore, self.passphrase), "is there already")
+        with open(restored) as file:
+            self.assertEqual(without_remarks(file.read()), self.read_root_key())
+
+    def test_backup_while_the_cluster_is_down(self):
+        saved = os.path.join(self.dev.directory, "saved-in-need")
+        self.dev.process.send_signal(signal.SIGSTOP)
+        try:
+            done = self.dev.run("cluster", "backup-keys", saved, "--passphrase-file", self.passphrase)
+        finally:
+            self.dev.process.send_signal(signal.SIGCONT)
+        self.succeeds(done)
+        self.assertIn("was not compared", done.stderr)
+        restored = os.path.join(self.dev.directory, "restored-in-need")
+        self.succeeds(openefs("cluster", "restore-keys", saved, "--output", restored, "--passphrase-file", self.passphrase))
         with open(restored) as file:
             self.assertEqual(without_remarks(file.read()), self.read_root_key())
 
