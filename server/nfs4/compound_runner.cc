@@ -5,7 +5,6 @@
 #include <span>
 #include <utility>
 
-#include "absl/hash/hash.h"
 #include "common/check.h"
 #include "common/log.h"
 #include "metadata/client/metadata_client.h"
@@ -64,6 +63,15 @@ std::function<void()> KeepLease(const CompoundContext& context) {
   return [&context] { context.services->sessions().Touch(*context.session); };
 }
 
+// False: the request must not run. Its rights and keys may have changed while it waited.
+boost::asio::awaitable<bool> AwaitTurn(traffic::Ticket& ticket, CompoundContext& context) {
+  const bool may_run = co_await ticket.Wait(KeepLease(context));
+  auto exported = context.exported_now();
+  if (!may_run || exported == nullptr) co_return false;
+  context.exported = std::move(exported);
+  co_return true;
+}
+
 // Data that reached the data nodes count as written even if the file did not take them, or refused
 // WRITEs would load the disks beyond any limit. They count once: a retry that uses them again is
 // not billed for them. The rest is not billed, least of all as metadata.
@@ -84,7 +92,7 @@ void CountStoredBytes(uint64_t offered_bytes, CompoundContext* context) {
 
 boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
   const uint64_t client =
-      context_.session != nullptr ? context_.client_id : absl::HashOf(context_.exported->client);
+      context_.session != nullptr ? context_.client_id : context_.exported->HostNumber();
   context_.requester = {context_.exported->root.fs_id(), client};
   if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
   if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
@@ -100,13 +108,10 @@ boost::asio::awaitable<void> CompoundRunner::RunFree(size_t first) {
   traffic::Ticket ticket(*context_.traffic, renews ? ~client : client, context_.services->clock());
   run_began_ns_ = context_.services->clock().MonotonicNs();
   if (!ticket.TryBeginFree(context_.io.message_bytes)) {
-    const bool may_run = co_await ticket.Wait(KeepLease(context_));
-    auto exported = context_.exported_now();
-    if (!may_run || exported == nullptr) {
-      const bool is_retried = context_.session != nullptr || context_.minor_version == 0;
-      co_return is_retried ? LeaveUndecided() : FailResult(operations_[first], NFS4ERR_DELAY);
-    }
-    context_.exported = std::move(exported);
+    const bool may_run = co_await AwaitTurn(ticket, context_);
+    const bool is_retried = context_.session != nullptr || context_.minor_version == 0;
+    if (!may_run && is_retried) co_return LeaveUndecided();
+    if (!may_run) co_return FailResult(operations_[first], NFS4ERR_DELAY);
   }
   co_await RunAll(first);
 }
@@ -121,10 +126,8 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   const bool waits = !ticket.TryBegin(expected);
   const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
   if (waits && !runs_first) {
-    const bool may_run = co_await ticket.Wait(KeepLease(context_));
-    auto exported = context_.exported_now();  // rights and keys may have changed meanwhile
-    if (!may_run || must_be_fresh || exported == nullptr) co_return LeaveUndecided();
-    context_.exported = std::move(exported);
+    const bool may_run = co_await AwaitTurn(ticket, context_);
+    if (!may_run || must_be_fresh) co_return LeaveUndecided();
   }
   co_await RunAll(first);
   if (runs_first) co_await ticket.WaitAfterwards();

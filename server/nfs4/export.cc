@@ -3,6 +3,7 @@
 #include <bit>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "server/rpc/message.h"
 
@@ -82,6 +83,8 @@ Export::Export(const pb::ClusterSecrets& secrets, const ExportIdentity& what)
   root.set_fs_id(what.file_system);
   root.set_inode(kRootInode);
 }
+
+uint64_t Export::HostNumber() const { return absl::HashOf(client); }
 
 pb::Credentials Export::CredentialsFor(pb::Credentials claimed) const {
   if (identity.has_value()) claimed = *identity;

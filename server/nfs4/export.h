@@ -56,6 +56,9 @@ struct Export {
   ExportScope scope;                            // also server owner and server scope on the wire
   HandleRealm handle_realm = kWholeFileSystem;  // of the handles that its clients get
 
+  // Stands for the client where requests take turns and no session tells whose they are.
+  uint64_t HostNumber() const;
+
   // As whom operations on files run for a client that says it is `claimed`.
   pb::Credentials CredentialsFor(pb::Credentials claimed) const;
 

@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/hash/hash.h"
 #include "absl/status/statusor.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
@@ -58,7 +57,7 @@ awaitable<FoundSession> FindSession(const CompoundContext& context, std::string_
   }
   const FileSystemId fs_id = exported.root.fs_id();
   const std::optional<pb::OperationResult> result =
-      co_await AskAbout(services, fs_id, id, absl::HashOf(exported.client));
+      co_await AskAbout(services, fs_id, id, exported.HostNumber());
   if (!result.has_value()) co_return FoundSession{NFS4ERR_DELAY};
   const pb::SessionInfo& info = result->session();
   if (result->error() != pb::FS_OK || !exported.Owns(info.owner_id())) {
