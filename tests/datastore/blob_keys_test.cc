@@ -48,6 +48,29 @@ TEST_CASE("blob client: with a key, data nodes hold other bytes, and any range r
   CHECK(read(blob, nullptr, 0, 1'000) != read(write(), nullptr, 0, 1'000));
 }
 
+TEST_CASE("flipped bits in ciphertext are found, and repaired without the key") {
+  TestCluster cluster(Options());
+  const DataKey key = MakeDataKey("k");
+  const std::string bytes = TestBytes(300'000, 1);
+  Awaited<absl::StatusOr<WrittenBlob>> written;
+  cluster.client().Write({Buffer::Copy(bytes)}, {key}, written.Callback());
+  const WrittenBlob blob = written.Get().value();
+  const auto read = [&] {
+    Awaited<absl::StatusOr<BufferList>> got;
+    cluster.client().Read({blob.id, blob.length, 0, blob.length, key}, got.Callback());
+    return JoinPieces(got.Get().value());
+  };
+  constexpr uint32_t kAllSix = 0x3f;
+  cluster.AwaitDurable(blob.id, kAllSix);
+  for (const uint32_t i : {0u, 2u, 4u}) cluster.Corrupt(blob.id, i, blob.length);
+  CHECK(read() == bytes);
+  CHECK(cluster.Repair(blob, kAllSix).value() == kAllSix);
+  for (const uint32_t i : {1u, 3u, 5u}) {
+    REQUIRE(Delete(cluster.node(static_cast<int>(i)), {{blob.id, i}}).ok());
+  }
+  CHECK(read() == bytes);
+}
+
 TEST_CASE("a blob names the version of the data key that encrypts it") {
   TestCluster cluster(Options());
   const std::string bytes = TestBytes(10'000, 1);
