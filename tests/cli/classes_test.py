@@ -19,7 +19,7 @@ import unittest
 
 import dev
 import nfs
-from replicas_test import CLUSTER_ID, free_ports
+from replicas_test import CLUSTER_ID
 
 FILE_BYTES = 140 << 10  # whole blocks
 FILES = {b"%d" % i: random.Random(i).randbytes(FILE_BYTES) for i in range(8)}
@@ -149,7 +149,7 @@ class Cluster:
     def __init__(self):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-classes-test-"))
         self.processes = {}
-        self.ports = free_ports(20)
+        self.ports = [dev.free_port() for _ in range(20)]
         self.nfs_port = self.ports.pop()
         self.members = [{"id": node, "az": zone, "address": self.new_address()} for node, zone in enumerate(ZONES, 1)]
         self.standard, self.cold = range(1, 7), range(7, 13)

@@ -12,6 +12,8 @@ import tempfile
 import time
 import unittest
 
+from ports import free_port
+
 PATIENCE_S = 60
 SKIPPED = 77  # what ctest takes for a test that was skipped
 
@@ -28,12 +30,6 @@ def run_tests():
 def skip(why):
     print("skipped:", why)
     sys.exit(SKIPPED)
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def nfs_null(host, port):

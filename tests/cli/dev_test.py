@@ -15,7 +15,8 @@ import sys
 import tempfile
 import unittest
 
-from dev import free_port, nfs_null
+from dev import nfs_null
+from ports import CANDIDATES, FIRST_EPHEMERAL, LAST_EPHEMERAL, free_port
 
 OPENEFS = ""
 START_SECONDS = 60
@@ -32,12 +33,25 @@ class Dev:
              *options], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def mount_line(self):
-        return self.process.stdout.readline()
+        line = self.process.stdout.readline()
+        if not line:
+            raise AssertionError("openefs dev did not start: " + self.process.stderr.read()[-500:])
+        return line
 
     def kill(self, number):
         self.process.send_signal(number)
         self.process.communicate(timeout=START_SECONDS)
         return self.process.returncode
+
+
+class PortsTest(unittest.TestCase):
+    @unittest.skipUnless(CANDIDATES, "the kernel may give out every port")
+    def test_neither_the_kernel_nor_another_test_gets_a_port_of_ours(self):
+        ours = free_port()
+        self.assertNotIn(ours, range(FIRST_EPHEMERAL, LAST_EPHEMERAL + 1))
+        theirs = subprocess.check_output([sys.executable, "-c", "import ports; print(ports.free_port())"],
+                                         cwd=os.path.dirname(os.path.abspath(__file__)))
+        self.assertNotEqual(int(theirs), ours)
 
 
 class DevTest(unittest.TestCase):

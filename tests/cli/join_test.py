@@ -22,6 +22,7 @@ import time
 import unittest
 
 import nfs
+from ports import free_port
 
 OPENEFS = ""
 LIMIT_SECONDS = 120
@@ -269,9 +270,9 @@ class JoinTest(Hosts):
     def test_a_host_needs_ipv4_but_its_api_does_not(self):
         host = self.hosts[0]
         self.assert_refused(host.set_up("init", "--az", ZONES[0], "--address", "::1", "--config-dir", host.path("etc")), "IPv4")
+        port = free_port()
         try:
-            with socket.create_server(("::1", 0), family=socket.AF_INET6) as free:
-                port = free.getsockname()[1]
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
         except OSError:
             self.skipTest("no IPv6 on the loopback interface")
         self.init(host, "--roles", "metadata,control")

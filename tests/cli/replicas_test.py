@@ -19,20 +19,12 @@ import threading
 import time
 import unittest
 
+from ports import free_port
+
 OPENEFS = ""
 LIMIT_SECONDS = 120
 CLUSTER_ID = "5f0c2e7a9b1d4c3e8f60718293a4b5c6"
 ZONES = ["az-a", "az-b", "az-c", "az-c"]
-
-
-def free_ports(count):
-    probes = [socket.socket() for _ in range(count)]
-    for probe in probes:
-        probe.bind(("127.0.0.1", 0))
-    ports = [probe.getsockname()[1] for probe in probes]
-    for probe in probes:
-        probe.close()
-    return ports
 
 
 def wait_for(condition, what):
@@ -47,7 +39,7 @@ def wait_for(condition, what):
 class Cluster:
     def __init__(self):
         self.directory = tempfile.mkdtemp(prefix="openefs-replicas-test-")
-        self.ports = free_ports(7)
+        self.ports = [free_port() for _ in range(7)]
         self.processes = {}
 
     def config(self, role, node, members):

@@ -7,11 +7,12 @@ usage: stop_test.py OPENEFS_BINARY
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import unittest
+
+from ports import free_port
 
 OPENEFS = ""
 # Below the 20 s for which a call to the metadata service is tried.
@@ -47,11 +48,7 @@ class StopTest(unittest.TestCase):
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def config(self):
-        with socket.socket() as first, socket.socket() as second:
-            for probe in (first, second):
-                probe.bind(("127.0.0.1", 0))
-            text = CONFIG.format(directory=self.directory, port=first.getsockname()[1],
-                                 nobody=second.getsockname()[1])
+        text = CONFIG.format(directory=self.directory, port=free_port(), nobody=free_port())
         path = os.path.join(self.directory, "config.yaml")
         with open(path, "w") as file:
             file.write(text)

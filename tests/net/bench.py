@@ -18,6 +18,9 @@ import tempfile
 import time
 import unittest
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
+from ports import free_port
+
 OPENEFS = ""
 START_SECONDS = 60
 RUN_SECONDS = 120
@@ -26,12 +29,6 @@ WORKLOADS = """getattr lookup access readdir create unlink rename small-write sm
     sequential-write sequential-read random-write random-read lock
     web-serving home-directories software-build analytics-scan container-start""".split()
 MIXES = WORKLOADS[-5:]
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Dev:

@@ -20,6 +20,9 @@ import sys
 import tempfile
 import time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
+from ports import free_port
+
 NFS_PROGRAM, NFS_VERSION, PROC_NULL, PROC_COMPOUND = 100003, 4, 0, 1
 ANSWER_SECONDS = 20  # on a loaded machine; silence for longer is a hang
 CONNECTIONS, BATCH = 10_000, 500
@@ -338,12 +341,6 @@ def run(server, seed):
         memory_returns(report, start_kib)
     print(f"{report.checks} checks, {report.failures} failed")
     return 1 if report.failures else 0
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def run_own(program, seed):
