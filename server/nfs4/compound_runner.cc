@@ -214,7 +214,8 @@ void CompoundRunner::RefuseInTurn(pb::Operation* planned) {
 
 bool CompoundRunner::NeedsOwnRun(const Operation& operation, OperationKind kind) const {
   if (kind == OperationKind::kMetadataAlone) return true;
-  if (!operation.info().mutating) return false;
+  // A long read would draw an OPEN before it into the log.
+  if (!operation.info().mutating) return run_mutates_ && operation.ReplyBytes() > kSmallReadBytes;
   // Nothing changes behind an operation that might still fail, for its data or for want of room.
   return run_may_fail_late_ || operation.ReplyBytes() > Remaining(run_reply_bytes_);
 }

@@ -362,6 +362,18 @@ TEST_CASE("a read that finds no leader is delayed, and its slot goes on") {
   CHECK(m.client.Run(m.client.InSession().PutRootFh()).status == NFS4_OK);
 }
 
+TEST_CASE("a long READ does not share the segment of the OPEN before it") {
+  Mounted m;
+  const uint32_t count = GENERATE(4'096, 1 << 20);
+  const std::string current = std::string("\0\0\0\1", 4) + std::string(12, '\0');
+  const CompoundReply reply = m.client.Run(m.client.InSession(0, false)
+                                               .PutRootFh()
+                                               .OpenCreate(m.client.client_id, "o", "f")
+                                               .Read(current, 0, count));
+  CHECK(reply.status == NFS4_OK);
+  CHECK(m.Segments() == (count == 4'096 ? 1 : 2));
+}
+
 TEST_CASE("a large WRITE whose outcome is open is sent again with the same blob") {
   Mounted m;
   CompoundReply opened =
