@@ -81,6 +81,9 @@ ThroughputOutlook OutlookOf(const pb::MeterResult& meter, const pb::Throughput& 
   if (!metering::SpendsCredits(effective, standard_bytes)) return outlook;
   outlook.credit_bytes = meter.credit_bytes();
   outlook.rate_without_credits = metering::PermittedRate(effective, standard_bytes, 0);
+  // A load that stays at what is provisioned does not notice the end of credits.
+  const uint64_t provisioned = metering::ProvisionedRate(effective);
+  if (provisioned != 0 && outlook.recent_rate <= provisioned + provisioned / 20) return outlook;
   outlook.credit_seconds = CreditSeconds(meter.credit_bytes(), standard_bytes, outlook.recent_rate);
   return outlook;
 }

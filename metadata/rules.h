@@ -126,7 +126,12 @@ inline constexpr uint32_t kRulesNodeKeys = 16;
 // All four bytes of an xid choose its slot (metadata/state/replay_key.h).
 inline constexpr uint32_t kRulesWholeXids = 17;
 
+// A provisioned file system bursts, and spends credits, while its burst rate is the higher one.
+inline constexpr uint32_t kRulesProvisionedBursts = 18;
+// Steps close unlinked files, end lock states without ranges, and leave notes for a migration.
+inline constexpr uint32_t kRulesEveryClose = 18;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesWholeXids;
+inline constexpr uint32_t kNewestRules = kRulesEveryClose;
 
 }  // namespace openefs::metadata

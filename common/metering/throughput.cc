@@ -52,7 +52,7 @@ uint64_t ProvisionedRate(const pb::Throughput& throughput) {
 bool SpendsCredits(const pb::Throughput& effective, uint64_t standard_bytes) {
   return effective.limits() == pb::Throughput::ENFORCED &&
          effective.mode() != pb::Throughput::ELASTIC &&
-         BaselineRate(standard_bytes) > ProvisionedRate(effective);
+         BurstRate(standard_bytes) > ProvisionedRate(effective);
 }
 
 uint64_t CreditsAfter(uint64_t credit_bytes, uint64_t standard_bytes, uint64_t elapsed_ms,

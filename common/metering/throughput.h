@@ -25,8 +25,8 @@ uint64_t BurstRate(uint64_t standard_bytes);
 // 0 in other modes.
 uint64_t ProvisionedRate(const pb::Throughput& throughput);
 
-// Whether credits decide what the file system gets. A provisioned one bursts once its baseline has
-// outgrown what is provisioned.
+// Whether credits decide what the file system gets. A provisioned one gets what it would get by
+// bursting whenever that is more.
 bool SpendsCredits(const pb::Throughput& effective, uint64_t standard_bytes);
 // The balance after `elapsed_ms` in which `spent_bytes` were metered: from 0 to 2.1 TiB for each
 // TiB.

@@ -10,7 +10,7 @@ const NAMES = { bursting: 'Bursting', provisioned: 'Provisioned', elastic: 'Elas
 const HINTS = {
   '': 'There are no limits unless an administrator has turned them on.',
   bursting: 'The rate grows with what is stored. Credits allow more for some hours.',
-  provisioned: 'A fixed rate. After a change it cannot be lowered or left for 24 hours.',
+  provisioned: 'At least this rate. After a change it cannot be lowered or left for 24 hours.',
   elastic: 'The highest rates, without credits. Archive needs this mode.',
 };
 

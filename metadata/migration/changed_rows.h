@@ -17,8 +17,7 @@ FileSystemId FileSystemOfRow(const Transaction& txn, absl::string_view key);
 void NoteChangedRow(Transaction& txn, FileSystemId fs, absl::string_view key);
 
 // Notes the rows of files, opens and lock states of `fs` that have changed since `mark`. It touches
-// at most twice as many rows. A step cannot write a note, so OPEN and CLOSE go through the log
-// then.
+// at most twice as many rows. The notes of a step reach the log together with its rows.
 void NoteChangedRows(Transaction& txn, uint32_t rules, FileSystemId fs, size_t mark);
 
 }  // namespace openefs::metadata

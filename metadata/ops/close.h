@@ -6,7 +6,7 @@
 namespace openefs::metadata {
 
 // Ends an open and gives back the locks that came from it, which the RFC allows and Linux expects.
-// The last close of an unlinked file frees it.
+// An unlinked file goes after its last close (metadata/state/orphans.h).
 struct CloseOp {
   using Request = pb::Close;
   static constexpr bool kMutating = true;

@@ -222,7 +222,7 @@ class Turn {
   // what it opened is closed.
   pb::FsError BeginAnew() {
     context_.owner_is_new = true;
-    if (known_->has_no_open()) return pb::FS_OK;  // a step could not look for them
+    if (known_->has_no_open()) return pb::FS_OK;  // a step that looks for them has to wait
     for (const uint64_t id : StatesOf(context_.txn, owner_, 1)) {
       HeldState open{id, {}};
       OPENEFS_CHECK(context_.txn.GetRecord(keys::State(id), &open.record));

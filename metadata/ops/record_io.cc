@@ -9,7 +9,8 @@ pb::FsError RecordIoOp::Apply(OperationContext& context, const Request& request,
   if (request.reports_size() > kMaxIoReports) return pb::FS_INVAL;
   for (const pb::RecordIo::Report& report : request.reports()) {
     if (!Serves(context, report.fs_id())) continue;
-    AddToMeter(context.txn, request, report, context.environment.WallMs());
+    AddToMeter(context.txn, request, report, context.environment.WallMs(),
+               context.environment.rules);
   }
   return pb::FS_OK;
 }

@@ -11,6 +11,9 @@
 namespace openefs::metadata {
 namespace {
 
+constexpr Scope kWholeGroup = {ScopeKind::kGroup, 0};
+constexpr Scope kMinorZeroClients = {ScopeKind::kClient, 0};
+
 // Who denies something, or may get a delegation, looks at all opens of the file.
 bool LooksAtOthers(const pb::Open& open) {
   return open.share_deny() != 0 || open.delegate_for_ms() != 0;
@@ -29,12 +32,13 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
     case pb::Operation::kApplyLifecycle:
-    // No step changes the rows of clients that they touch (metadata/migration/changed_rows.h).
+    // No step changes the rows of clients that they touch. The notes that a step writes come after
+    // those that they remove (metadata/migration/changed_rows.h).
     case pb::Operation::kSendRows:
     case pb::Operation::kTakeRows:
     case pb::Operation::kDropRows:
       return ScopeKind::kSlot;
-    // CLOSE looks at others' opens only if the file is unlinked, and no step opens or closes those.
+    // CLOSE looks at others' opens only if the file is unlinked, and steps on those run alone.
     case pb::Operation::kClose:
     case pb::Operation::kOpenConfirm:
     case pb::Operation::kOpenDowngrade:
@@ -77,6 +81,11 @@ std::optional<Scope> FileSystemScopeOf(const pb::SegmentRequest& request) {
   return Scope{ScopeKind::kFileSystem, named.front()};
 }
 
+Scope ClientScopeOf(const pb::SegmentRequest& request) {
+  if (IsReplayKey(request.slot())) return kMinorZeroClients;
+  return {ScopeKind::kClient, ClientOfSession(request.slot().session_id())};
+}
+
 Scope SlotScopeOf(const pb::SlotRef& slot) {
   return {ScopeKind::kSlot, absl::HashOf(slot.session_id(), slot.slot())};
 }
@@ -92,36 +101,35 @@ Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
   return {ClientScopeOf(request), FileSystemScopeOf(request).value_or(kWholeGroup)};
 }
 
+bool RaisesRules(const pb::SegmentRequest& request, uint32_t rules) {
+  return std::ranges::any_of(request.operations(), [rules](const pb::Operation& operation) {
+    return operation.raise_rules().version() > rules;
+  });
+}
+
+// An entry may end the state of the clients that it names as lapsed.
+void AddLapsed(const pb::MetadataEntry& entry, Scopes* scopes) {
+  if (entry.lapsed_clients().empty()) return;
+  for (const uint64_t id : entry.lapsed_clients()) scopes->emplace_back(ScopeKind::kClient, id);
+  const auto may_end_them = [](const pb::SegmentRequest& request) {
+    return MindsLapsed(request) && ReachOf(request) != ScopeKind::kSlot;
+  };
+  // Some of them may be of NFSv4.0.
+  if (std::ranges::any_of(entry.segments(), may_end_them)) scopes->push_back(kMinorZeroClients);
+}
+
 }  // namespace
 
-Conflict ConflictOf(const pb::SegmentRequest& request, uint32_t rules) {
-  // A step by the old rules would be applied under the new ones.
-  const auto raises = [rules](const pb::Operation& one) {
-    return one.raise_rules().version() > rules;
-  };
-  if (std::ranges::any_of(request.operations(), raises)) return {{kWholeGroup}};
-  return {ScopesOf(request, ReachOf(request)), MayStayUnlogged(request, rules)};
-}
-
-Conflict ConflictOfLapsed(const pb::MetadataEntry& entry) {
-  Conflict conflict;
-  for (const uint64_t client : entry.lapsed_clients()) {
-    conflict.scopes.emplace_back(ScopeKind::kClient, client);
+Scopes ScopesOfEntry(const pb::MetadataEntry& entry, uint32_t rules) {
+  Scopes all;
+  for (const pb::SegmentRequest& request : entry.segments()) {
+    // A step by the old rules would be applied under the new ones.
+    if (RaisesRules(request, rules)) return {kWholeGroup};
+    const Scopes scopes = ScopesOf(request, ReachOf(request));
+    all.insert(all.end(), scopes.begin(), scopes.end());
   }
-  // Some of them may be of NFSv4.0, whose own requests have that scope already.
-  const auto may_end_them = [](const pb::SegmentRequest& request) {
-    return !IsReplayKey(request.slot()) && MindsLapsed(request) &&
-           ReachOf(request) != ScopeKind::kSlot;
-  };
-  if (!conflict.scopes.empty() && std::ranges::any_of(entry.segments(), may_end_them)) {
-    conflict.scopes.push_back(kMinorZeroClients);
-  }
-  return conflict;
-}
-
-Scope ClientScopeOf(const pb::SegmentRequest& request) {
-  if (IsReplayKey(request.slot())) return kMinorZeroClients;
-  return {ScopeKind::kClient, ClientOfSession(request.slot().session_id())};
+  AddLapsed(entry, &all);
+  return all;
 }
 
 std::optional<Scopes> ScopesOfStep(const pb::SegmentRequest& request) {

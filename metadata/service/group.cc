@@ -191,7 +191,7 @@ void Group::Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
   };
   if (SegmentMutates(*request)) {
     const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
-    if (may_be_step) return TryStep(std::move(request), bytes, std::move(observed), 0);
+    if (may_be_step) return TryStep({std::move(request), bytes}, std::move(observed));
     Mutate(std::move(request), bytes, std::move(observed));
   } else {
     Read(std::move(request), std::move(observed));
@@ -211,11 +211,7 @@ void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
     if (outcome == JoinedRequests::Outcome::kJoined) return CountJoined();
     if (outcome == JoinedRequests::Outcome::kOther) key.clear();
   }
-  Conflict conflict = ConflictOf(*request, machine_.rules());
-  unlogged_.BeginConflict(conflict);
-  auto answer = [this, conflict = std::move(conflict), key = std::move(key),
-                 done = std::move(done)](Response response) mutable {
-    unlogged_.EndConflict(conflict);
+  auto answer = [this, key = std::move(key), done = std::move(done)](Response response) mutable {
     if (!response.ok()) response = Meaning(response.status());
     if (key.empty()) return done(std::move(response));
     std::vector<SegmentCallback> copies = joined_.Take(key);
@@ -531,12 +527,9 @@ void Group::Propose(std::vector<pb::Operation> operations,
   request->set_group(parts_.id);
   for (pb::Operation& operation : operations) *request->add_operations() = std::move(operation);
   const size_t bytes = request->ByteSizeLong();
-  unlogged_.BeginConflict({{kWholeGroup}});
-  proposals_.Push(std::move(request), bytes,
-                  [this, applied = std::move(applied)](Response response) {
-                    unlogged_.EndConflict({{kWholeGroup}});
-                    if (response.ok() && applied) applied(**response);
-                  });
+  proposals_.Push(std::move(request), bytes, [applied = std::move(applied)](Response response) {
+    if (response.ok() && applied) applied(**response);
+  });
 }
 
 void Group::NoteClients(uint64_t client, const pb::SegmentResponse& response) {

@@ -104,11 +104,17 @@ class Group {
   void CompareStates();
   void StopIfOdd();
 
-  // Of OPEN and CLOSE (group_steps.cc). `tries`: how often this one has waited already.
-  void TryStep(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done,
-               int tries);
+  // Of OPEN and CLOSE (group_steps.cc).
+  struct PendingStep {
+    std::unique_ptr<pb::SegmentRequest> request;
+    size_t bytes = 0;
+    int misses = 0;  // how often its rows were not in memory
+  };
+  void TryStep(PendingStep step, SegmentCallback done);
+  void TryStepOnWorker(PendingStep step, bool needs_disk, SegmentCallback done);
   // Unless the step is taken, `done` is as it was.
-  UnloggedRows::Outcome RunStep(const pb::SegmentRequest& request, SegmentCallback* done);
+  UnloggedRows::Outcome RunStep(const pb::SegmentRequest& request, UnloggedRows::Source source,
+                                SegmentCallback* done);
   void LoadRowsOf(const pb::SegmentRequest& request);
   void LogSteps();
   void Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done);

@@ -11,10 +11,12 @@
 namespace openefs::metadata {
 namespace {
 
-// Entries that come one after the other may be in the way for ever: then the log takes it.
-constexpr int kMostTries = 6;
+// The applier may write, and rows may leave the cache, before every try. The next one uses the
+// disk.
+constexpr int kMostMisses = 6;
 
 using Outcome = UnloggedRows::Outcome;
+using Source = UnloggedRows::Source;
 
 metrics::Counter* TriesThatEnded(const char* outcome) {
   return &metrics::GetCounter("openefs_metadata_steps_total",
@@ -31,29 +33,35 @@ void Count(Outcome outcome) {
 
 }  // namespace
 
-void Group::TryStep(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done,
-                    int tries) {
-  const Outcome outcome = RunStep(*request, &done);
+void Group::TryStep(PendingStep step, SegmentCallback done) {
+  const Source source = step.misses < kMostMisses ? Source::kMemory : Source::kDisk;
+  const Outcome outcome = RunStep(*step.request, source, &done);
   Count(outcome);
-  if (outcome == Outcome::kTaken) return;
-  if (outcome == Outcome::kLog || tries >= kMostTries) {
-    return Mutate(std::move(request), bytes, std::move(done));
+  switch (outcome) {
+    case Outcome::kTaken:
+      return;
+    case Outcome::kLog:
+      return Mutate(std::move(step.request), step.bytes, std::move(done));
+    case Outcome::kWait:
+      return unlogged_.AfterEntries(
+          [this, step = std::move(step), done = std::move(done)]() mutable {
+            TryStep(std::move(step), std::move(done));
+          });
+    case Outcome::kOvertaken:
+    case Outcome::kOnDisk:
+      ++step.misses;
+      return TryStepOnWorker(std::move(step), outcome == Outcome::kOnDisk, std::move(done));
   }
-  if (outcome == Outcome::kWait) {
-    const Scope client = ClientScopeOf(*request);
-    return unlogged_.AfterLoggedSteps(client, [this, request = std::move(request), bytes,
-                                               done = std::move(done), tries]() mutable {
-      TryStep(std::move(request), bytes, std::move(done), tries + 1);
-    });
-  }
-  Submit(std::move(done),
-         [this, request = std::move(request), bytes, tries, outcome](SegmentCallback done) mutable {
-           if (outcome == Outcome::kOnDisk) LoadRowsOf(*request);
-           TryStep(std::move(request), bytes, std::move(done), tries + 1);
-         });
 }
 
-UnloggedRows::Outcome Group::RunStep(const pb::SegmentRequest& request, SegmentCallback* done) {
+void Group::TryStepOnWorker(PendingStep step, bool needs_disk, SegmentCallback done) {
+  Submit(std::move(done), [this, step = std::move(step), needs_disk](SegmentCallback done) mutable {
+    if (needs_disk) LoadRowsOf(*step.request);
+    TryStep(std::move(step), std::move(done));
+  });
+}
+
+Outcome Group::RunStep(const pb::SegmentRequest& request, Source source, SegmentCallback* done) {
   const std::optional<Scopes> scopes = ScopesOfStep(request);
   if (!scopes.has_value()) return Outcome::kLog;
   struct Answer {
@@ -70,7 +78,7 @@ UnloggedRows::Outcome Group::RunStep(const pb::SegmentRequest& request, SegmentC
     ApplySegment(txn, environment, request, answer->response.get());
     return answer->response->results_size() > 0;  // it has ended
   };
-  const Outcome outcome = unlogged_.Run(*scopes, apply, [this, answer](absl::Status held) {
+  const Outcome outcome = unlogged_.Run(*scopes, source, apply, [this, answer](absl::Status held) {
     if (planted_bug_ == PlantedBug::kStepsHeldByOne) held = absl::OkStatus();
     answer->done(held.ok() ? Response(std::move(answer->response)) : Response(Meaning(held)));
   });
@@ -89,11 +97,7 @@ void Group::LoadRowsOf(const pb::SegmentRequest& request) {
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
   pb::SegmentResponse response;
   (void)NextStateId(txn);
-  try {
-    ApplySegment(txn, environment, request, &response);
-  } catch (const NeedsLog&) {
-    // The next try will find that, too.
-  }
+  ApplySegment(txn, environment, request, &response);
 }
 
 // Any entry takes the steps along: this one does nothing else.

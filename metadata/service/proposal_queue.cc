@@ -54,6 +54,7 @@ void ProposalQueue::Pump() {
 }
 
 bool ProposalQueue::WorthAnEntry() const {
+  if (unlogged_ != nullptr && unlogged_->HasWaitingSteps()) return false;
   if (entries_in_flight_ == 0) return true;
   if (entries_in_flight_ >= kMaxEntriesInFlight) return false;
   return queue_.size() >= kWorthAnotherEntry || waiting_bytes_ >= kBytesWorthAnotherEntry;
@@ -88,19 +89,17 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   if (minds_lapsed) {
     for (uint64_t client : lapsed_()) entry.add_lapsed_clients(client);
   }
-  Conflict lapsed = ConflictOfLapsed(entry);
-  if (unlogged_ != nullptr) unlogged_->BeginConflict(lapsed);
-  const uint64_t steps = unlogged_ != nullptr ? unlogged_->AddTo(&entry) : 0;
+  UnloggedRows::EntryUnderWay under_way;
+  if (unlogged_ != nullptr) under_way = unlogged_->BeginEntry(&entry);
   ObserveEntry(batch.size());
   std::string data = entry.SerializeAsString();
   // The requests stay those of the batch.
   while (!entry.segments().empty()) (void)entry.mutable_segments()->UnsafeArenaReleaseLast();
   propose_(std::move(data),
            std::make_shared<SegmentProposal>(
-               [this, steps, lapsed = std::move(lapsed), batch = std::move(batch)](
+               [this, under_way = std::move(under_way), batch = std::move(batch)](
                    absl::Status status, std::vector<pb::SegmentResponse> responses) mutable {
-                 if (steps != 0) unlogged_->OnOutcome(steps);
-                 if (unlogged_ != nullptr) unlogged_->EndConflict(lapsed);
+                 if (unlogged_ != nullptr) unlogged_->EndEntry(under_way, status);
                  Finish(std::move(batch), status, std::move(responses));
                }));
 }

@@ -32,9 +32,7 @@ bool TellsTooMuch(const pb::Operation& operation) {
          self.ByteSizeLong() > kMaxFrontEndBytes;
 }
 
-// What IsSmallRead allows for all pages of directories and plans of READs in a segment.
-constexpr uint64_t kLittleBytes = 64 << 10;
-constexpr uint64_t kTooMuch = kLittleBytes + 1;
+constexpr uint64_t kTooMuch = kSmallReadBytes + 1;
 
 // Bytes that an operation may answer with, where that says how long it takes; kTooMuch where it is
 // not known.
@@ -69,11 +67,10 @@ bool StandsForNoOpen(const pb::Stateid& stateid) {
   return kind == StateidClass::kAnonymous || kind == StateidClass::kBypass;
 }
 
-// A delegation that is granted is in the log first.
 bool OnlyFinds(const pb::Open& open) {
   const bool finds = open.create_mode() == pb::Open::NO_CREATE ||
                      (open.create_mode() == pb::Open::UNCHECKED && !open.attributes().has_size());
-  return finds && open.share_deny() == 0 && open.delegate_for_ms() == 0;
+  return finds && open.share_deny() == 0;
 }
 
 bool LooksAtLapsed(const pb::Operation& operation) {
@@ -115,7 +112,7 @@ bool IsAboutFrontEnds(const pb::SegmentRequest& request) {
 bool IsSmallRead(const pb::SegmentRequest& request) {
   uint64_t bytes = 0;  // 64 operations of 32 bits each do not overflow it
   for (const pb::Operation& operation : request.operations()) bytes += BytesToRead(operation);
-  return bytes <= kLittleBytes;
+  return bytes <= kSmallReadBytes;
 }
 
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
@@ -127,7 +124,7 @@ bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
     if (operation.has_open() && !OnlyFinds(operation.open())) return false;
     if (!operation.has_open() && !operation.has_close()) bytes += BytesToRead(operation);
   }
-  return bytes <= kLittleBytes;
+  return bytes <= kSmallReadBytes;
 }
 
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {

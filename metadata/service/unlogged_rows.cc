@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "common/limits.h"
+#include "common/turn.h"
 #include "metadata/service/proposal_queue.h"
 #include "metadata/state/unlogged_table.h"
+#include "metadata/store/changes.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -17,6 +19,15 @@ constexpr int64_t kMaxWaitMs = 1'000;
 constexpr size_t kMaxHeldBytes = size_t{1} << 20;
 // Beyond it the log has to catch up first.
 constexpr size_t kMostHeldBytes = 4 * kMaxHeldBytes;
+// One thread runs all that have waited. Further ones take their turns in the log's queue.
+constexpr size_t kMostWaitingSteps = 4 * kMaxSegmentsPerEntry;
+
+// Ends a step that scans opens while an entry is under way. What it would find lies outside its
+// scopes, and need not fit together.
+struct MustRunAlone {};
+// Each scan passes all rows that wait. Who needs more ends much state, which an entry does better.
+constexpr int kMostScans = 64;
+struct ScansTooOften {};
 
 // An OPEN takes two: its own and its delegation's.
 constexpr uint64_t kIdsOfSegment = 2 * kMaxOperations;
@@ -43,8 +54,8 @@ bool ReserveIds(Transaction& txn, StepEnvironment* ids) {
 // For a step.
 class UnloggedRows::StepView final : public KvSnapshot {
  public:
-  StepView(const UnloggedRows* rows, std::unique_ptr<KvSnapshot> base)
-      : rows_(rows), base_(std::move(base)) {}
+  StepView(const UnloggedRows* rows, std::unique_ptr<KvSnapshot> base, bool is_alone)
+      : rows_(rows), base_(std::move(base)), is_alone_(is_alone) {}
 
   bool Get(absl::string_view key, std::string* value) const override {
     bool exists = false;
@@ -52,13 +63,18 @@ class UnloggedRows::StepView final : public KvSnapshot {
     return base_->Get(key, value);
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    if (IsUnloggedKey(begin)) throw NeedsLog();
-    return base_->Scan(begin, end);
+    if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
+    if (!is_alone_) throw MustRunAlone();
+    if (++scans_ > kMostScans) throw ScansTooOften();
+    MutexLock lock(rows_->rows_mu_);
+    return UnloggedRows::Scan(rows_->rows_, *base_, begin, end);
   }
 
  private:
   const UnloggedRows* const rows_;
   const std::unique_ptr<KvSnapshot> base_;
+  const bool is_alone_;
+  mutable int scans_ = 0;
 };
 
 // Over a view that ends with the next write: a row that went from here since is in what was
@@ -97,8 +113,8 @@ class UnloggedRows::FrozenView final : public KvSnapshot {
     return row->second.value.has_value();
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    if (IsUnloggedKey(begin)) throw NeedsLog();
-    return base_->Scan(begin, end);
+    if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
+    return UnloggedRows::Scan(rows_, *base_, begin, end);
   }
 
  private:
@@ -110,71 +126,52 @@ void UnloggedRows::Begin(uint64_t term) {
   MutexLock lock(mu_);
   MutexLock rows_lock(rows_mu_);
   rows_.clear();
+  rows_term_ = term;
   count_.store(0, std::memory_order_release);
   term_ = term;
+  state_lags_ = false;
   last_ = proposed_ = applied_ = 0;
   held_bytes_ = 0;
   environment_ = {};
 }
 
-void UnloggedRows::BeginConflict(const Conflict& conflict) {
-  if (conflict.scopes.empty()) return;
-  MutexLock lock(mu_);
-  for (const Scope& scope : conflict.scopes) {
-    UnderWay& under_way = under_way_[scope];
-    ++(conflict.is_step ? under_way.steps : under_way.changes);
-  }
-}
-
-void UnloggedRows::EndConflict(const Conflict& conflict) {
-  if (conflict.scopes.empty()) return;
-  std::vector<absl::AnyInvocable<void()>> go_on;
+void UnloggedRows::AfterEntries(absl::AnyInvocable<void()> retry) {
   {
     MutexLock lock(mu_);
-    for (const Scope& scope : conflict.scopes) {
-      UnderWay& under_way = under_way_.at(scope);
-      --(conflict.is_step ? under_way.steps : under_way.changes);
-      if (under_way.steps != 0) continue;
-      for (auto& done : std::exchange(under_way.waiting, {})) go_on.push_back(std::move(done));
-      if (under_way.changes == 0) under_way_.erase(scope);
+    if (entries_ != 0) {
+      ++waiting_steps_;
+      return waiting_.push_back(std::move(retry));
     }
   }
-  for (auto& done : go_on) done();
+  retry();
 }
 
-void UnloggedRows::AfterLoggedSteps(Scope client, absl::AnyInvocable<void()> done) {
-  {
-    MutexLock lock(mu_);
-    const auto found = under_way_.find(client);
-    if (found != under_way_.end() && found->second.steps > 0) {
-      return found->second.waiting.push_back(std::move(done));
-    }
-  }
-  done();
-}
-
-std::optional<UnloggedRows::Outcome> UnloggedRows::Hindrance(const Scopes& scopes) const {
-  if (term_ == 0 || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
-  std::optional<Outcome> hindrance;
+bool UnloggedRows::MeetsEntry(const Scopes& scopes) const {
   for (const Scope& scope : scopes) {
-    const auto found = under_way_.find(scope);
-    if (found == under_way_.end()) continue;
-    if (found->second.changes != 0) return Outcome::kLog;
-    hindrance = Outcome::kWait;
+    if (scopes_.contains(scope)) return true;
   }
-  return hindrance;
+  return false;
 }
 
-UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Step apply,
+UnloggedRows::Outcome UnloggedRows::WaitOrLog() const {
+  return waiting_.size() < kMostWaitingSteps ? Outcome::kWait : Outcome::kLog;
+}
+
+UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Source source, Step apply,
                                         absl::AnyInvocable<void(absl::Status)> held) {
   MutexLock lock(mu_);
-  if (const std::optional<Outcome> hindrance = Hindrance(scopes)) return *hindrance;
+  if (term_ == 0 || state_lags_ || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
+  if (MeetsEntry(scopes)) return WaitOrLog();
   pb::UnloggedRows step;
   try {
-    if (!Apply(apply, &step)) return Outcome::kLog;
+    if (const Outcome outcome = Apply(source, apply, &step); outcome != Outcome::kTaken) {
+      return outcome;
+    }
   } catch (const NotInMemory& miss) {
     return miss.needs_disk ? Outcome::kOnDisk : Outcome::kOvertaken;
-  } catch (const NeedsLog&) {
+  } catch (const MustRunAlone&) {
+    return WaitOrLog();
+  } catch (const ScansTooOften&) {
     return Outcome::kLog;
   }
   if (last_ == applied_) waits_since_ms_ = clock_->MonotonicMs();
@@ -185,21 +182,23 @@ UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Step apply,
   return Outcome::kTaken;
 }
 
-bool UnloggedRows::Apply(Step apply, pb::UnloggedRows* step) {
-  std::unique_ptr<KvSnapshot> view = machine_->MemoryView();
+UnloggedRows::Outcome UnloggedRows::Apply(Source source, Step apply, pb::UnloggedRows* step) {
+  std::unique_ptr<KvSnapshot> view =
+      source == Source::kMemory ? machine_->MemoryView() : machine_->Snapshot();
   const KvSnapshot& state = *view;
-  Transaction txn(std::make_unique<StepView>(this, std::move(view)));
-  StepEnvironment environment = environment_;
-  if (!ReserveIds(txn, &environment) || !apply(txn, environment) || environment.needs_log)
-    return false;
+  StepEnvironment environment = {.next_id = environment_.next_id, .end_id = environment_.end_id};
+  Transaction txn(std::make_unique<StepView>(this, std::move(view), entries_ == 0));
+  if (!ReserveIds(txn, &environment) || !apply(txn, environment)) return Outcome::kLog;
   Changes changes = txn.TakeChanges();
-  const bool fit = std::all_of(changes.begin(), changes.end(),
-                               [](const ChangedRow& row) { return IsUnloggedKey(row.first); });
-  if (!fit) return false;
+  const auto fits = [rules = machine_->rules()](const ChangedRow& row) {
+    return IsUnloggedKey(row.first, rules);
+  };
+  if (!std::ranges::all_of(changes, fits)) return Outcome::kLog;
+  if (environment.runs_alone && entries_ != 0) return WaitOrLog();
   FindUnknown(state, &changes);
   Take(std::move(changes), step);
   environment_ = environment;
-  return true;
+  return Outcome::kTaken;
 }
 
 // What the state has not got need not be removed from it when it goes.
@@ -245,6 +244,16 @@ bool UnloggedRows::Find(absl::string_view key, std::string* value, bool* exists)
   return true;
 }
 
+// Few steps scan, so the rows are in no order. kMostHeldBytes bounds the search.
+std::unique_ptr<KvIterator> UnloggedRows::Scan(const Rows& rows, const KvSnapshot& base,
+                                               absl::string_view begin, absl::string_view end) {
+  Changes within;
+  for (const auto& [key, row] : rows) {
+    if (key >= begin && key < end) within.emplace_back(key, row.value);
+  }
+  return ScanBoth(base, std::move(within), begin, end);
+}
+
 // The view first: what goes from here after that ends it.
 std::unique_ptr<KvSnapshot> UnloggedRows::MemoryView() {
   std::unique_ptr<KvSnapshot> base = machine_->MemoryView();
@@ -252,23 +261,35 @@ std::unique_ptr<KvSnapshot> UnloggedRows::MemoryView() {
   return std::make_unique<LiveView>(this, std::move(base));
 }
 
-// The rows first: what went from here before that is in the snapshot.
+// The rows first: what went from here before that is in the snapshot. The snapshot may also have
+// some of them, and entries that changed those since.
 std::unique_ptr<KvSnapshot> UnloggedRows::Snapshot() {
   Rows rows;
+  uint64_t term = 0;
   {
     MutexLock lock(rows_mu_);
     rows = rows_;
+    term = rows_term_;
   }
   std::unique_ptr<KvSnapshot> base = machine_->Snapshot();
   if (rows.empty()) return base;
+  const uint64_t missing = FirstMissingStep(*base, term);
+  absl::erase_if(rows, [missing](const auto& row) { return row.second.step < missing; });
   return std::make_unique<FrozenView>(std::move(rows), std::move(base));
+}
+
+UnloggedRows::EntryUnderWay UnloggedRows::BeginEntry(pb::MetadataEntry* entry) {
+  Scopes scopes = ScopesOfEntry(*entry, machine_->rules());
+  MutexLock lock(mu_);
+  ++entries_;
+  for (const Scope& scope : scopes) ++scopes_[scope];
+  if (last_ != applied_) AddTo(entry);
+  return {term_, std::move(scopes), entry->unlogged().last()};
 }
 
 // Also an entry without news says which steps it comes after, while the one that brings them may
 // still get lost.
-uint64_t UnloggedRows::AddTo(pb::MetadataEntry* entry) {
-  MutexLock lock(mu_);
-  if (last_ == applied_) return 0;
+void UnloggedRows::AddTo(pb::MetadataEntry* entry) {
   pb::UnloggedRows* unlogged = entry->mutable_unlogged();
   unlogged->set_term(term_);
   unlogged->set_first(proposed_ + 1);
@@ -282,14 +303,24 @@ uint64_t UnloggedRows::AddTo(pb::MetadataEntry* entry) {
     added->set_removed(!row.value.has_value());
     if (row.value.has_value()) added->set_value(*row.value);
   }
-  return proposed_ = last_;
+  proposed_ = last_;
 }
 
-// If the state has not got those steps, they go with the next entry again.
-void UnloggedRows::OnOutcome(uint64_t last) {
-  if (last == 0) return;
-  MutexLock lock(mu_);
-  if (applied_ < last) proposed_ = applied_;
+void UnloggedRows::EndEntry(const EntryUnderWay& entry, const absl::Status& outcome) {
+  std::vector<absl::AnyInvocable<void()>> retries;
+  {
+    MutexLock lock(mu_);
+    if (entry.term == term_ && absl::IsUnknown(outcome)) state_lags_ = true;
+    // If the state has not got its steps, they go with the next entry again.
+    if (applied_ < entry.last_step) proposed_ = applied_;
+    for (const Scope& scope : entry.scopes) {
+      if (--scopes_.at(scope) == 0) scopes_.erase(scope);
+    }
+    if (--entries_ == 0) retries.swap(waiting_);
+  }
+  const Turn turn;  // the steps share a message to each replica
+  for (auto& retry : retries) retry();
+  waiting_steps_ -= retries.size();
 }
 
 void UnloggedRows::OnApplied(uint64_t term, uint64_t last) {

@@ -21,7 +21,8 @@ struct StepEnvironment {
   // State ids that no entry gives out.
   uint64_t next_id = 0;
   uint64_t end_id = 0;
-  bool needs_log = false;  // set by an operation that an entry under way might contradict
+  // Set by what any entry under way might contradict: the step runs only while there is none.
+  bool runs_alone = false;
 };
 
 // What one entry (or one read) gives to all operations it carries.

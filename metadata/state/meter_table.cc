@@ -1,4 +1,5 @@
 #include "metadata/state/meter_table.h"
+#include "metadata/rules.h"
 
 #include <algorithm>
 #include <optional>
@@ -36,7 +37,8 @@ class Meter {
 
   // How many connections the minute has more by this report. Nothing: it is a repetition.
   std::optional<uint32_t> Hear(const pb::RecordIo& from, uint32_t connections);
-  void Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage, uint32_t connections);
+  void Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage, uint32_t connections,
+           uint32_t rules);
   // From the last report until now, by the sizes of then.
   void BillStorage();
   // Removes up to `most` minutes before `end`. True: there are no more.
@@ -48,7 +50,7 @@ class Meter {
  private:
   uint64_t Minute() const { return now_ms_ / kMsPerMinute; }
   void ForgetSilentReporters();
-  void AddToMinute(const pb::IoStatistics& io, uint32_t connections);
+  void AddToMinute(const pb::IoStatistics& io, uint32_t connections, uint64_t permitted);
   void ChangeMonth(uint64_t minute, absl::FunctionRef<void(pb::MeterMonth&)> change);
   void BillMinutes(uint64_t minutes, pb::MeterMonth& month) const;
 
@@ -69,6 +71,13 @@ pb::MeterRecord LoadMeter(const Transaction& txn, FileSystemId fs, uint64_t now_
 uint64_t CreditsAt(const pb::MeterRecord& record, uint64_t now_ms, uint64_t spent_bytes) {
   return metering::CreditsAfter(record.credit_bytes(), metering::StandardBytes(record.usage()),
                                 now_ms - std::min(now_ms, record.time_ms()), spent_bytes);
+}
+
+// Under older rules a provisioned file system burst only once its baseline was the higher rate.
+bool SpendsCredits(const pb::Throughput& throughput, uint64_t standard_bytes, uint32_t rules) {
+  return metering::SpendsCredits(throughput, standard_bytes) &&
+         (rules >= kRulesProvisionedBursts ||
+          metering::BaselineRate(standard_bytes) > metering::ProvisionedRate(throughput));
 }
 
 void Meter::ForgetSilentReporters() {
@@ -99,7 +108,7 @@ std::optional<uint32_t> Meter::Hear(const pb::RecordIo& from, uint32_t connectio
 }
 
 void Meter::Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage,
-                uint32_t connections) {
+                uint32_t connections, uint32_t rules) {
   ForgetSilentReporters();
   if (!report.file_system().empty()) {
     record_.set_file_system(report.file_system());
@@ -109,16 +118,19 @@ void Meter::Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage
   if (report.throughput().revision() >= record_.throughput().revision()) {
     *record_.mutable_throughput() = report.throughput();
   }
-  const bool spends = metering::SpendsCredits(record_.throughput(), metering::StandardBytes(usage));
+  const uint64_t standard = metering::StandardBytes(usage);
+  const bool spends = SpendsCredits(record_.throughput(), standard, rules);
   record_.set_credit_bytes(CreditsAt(record_, now_ms_, spends ? report.io().metered().sum() : 0));
   record_.set_time_ms(now_ms_);
   *record_.mutable_usage() = usage;
-  AddToMinute(report.io(), connections);
+  const uint64_t credits = spends ? record_.credit_bytes() : 0;
+  AddToMinute(report.io(), connections,
+              metering::PermittedRate(record_.throughput(), standard, credits));
   ChangeMonth(Minute(),
               [&](auto& month) { metering::AddStatistics(report.io(), month.mutable_io()); });
 }
 
-void Meter::AddToMinute(const pb::IoStatistics& io, uint32_t connections) {
+void Meter::AddToMinute(const pb::IoStatistics& io, uint32_t connections, uint64_t permitted) {
   std::string key = keys::MeterMinute(fs_, Minute());
   pb::MeterMinute minute;
   if (!txn_.GetRecord(key, &minute) && Minute() > kKeptMinutes) {
@@ -128,8 +140,7 @@ void Meter::AddToMinute(const pb::IoStatistics& io, uint32_t connections) {
   if (io.total().count() > 0) metering::AddStatistics(io, minute.mutable_io());
   minute.set_connections(minute.connections() + connections);
   minute.set_credit_bytes(record_.credit_bytes());
-  minute.set_permitted(metering::PermittedRate(
-      record_.throughput(), metering::StandardBytes(record_.usage()), record_.credit_bytes()));
+  minute.set_permitted(permitted);
   *minute.mutable_usage() = record_.usage();
   txn_.PutRecord(std::move(key), minute);
 }
@@ -199,14 +210,14 @@ uint64_t CreditsOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms) {
 }
 
 void AddToMeter(Transaction& txn, const pb::RecordIo& from, const pb::RecordIo::Report& report,
-                uint64_t now_ms) {
+                uint64_t now_ms, uint32_t rules) {
   const pb::UsageRecord usage = UsageOf(txn, report.fs_id());
   if (usage.inodes() == 0) return;
   Meter meter(txn, report.fs_id(), LoadMeter(txn, report.fs_id(), now_ms), now_ms);
   if (meter.has_ended()) return;
   const std::optional<uint32_t> connections = meter.Hear(from, report.connections());
   if (!connections.has_value()) return;
-  meter.Add(report, usage, *connections);
+  meter.Add(report, usage, *connections, rules);
   meter.Store();
 }
 

@@ -19,7 +19,7 @@ uint64_t CreditsOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms);
 // Nothing happens if the file system is gone, if the meter has ended, or if it has this report
 // already.
 void AddToMeter(Transaction& txn, const pb::RecordIo& from, const pb::RecordIo::Report& report,
-                uint64_t now_ms);
+                uint64_t now_ms, uint32_t rules);
 
 // Bills the time since the last report, and nothing after it.
 void EndMeter(Transaction& txn, FileSystemId fs, uint64_t now_ms);

@@ -12,6 +12,9 @@
 namespace openefs::metadata {
 namespace {
 
+// An orphan that is kept until then is due by every clock.
+constexpr uint64_t kLongAgoMs = 1;
+
 bool KeepsOrphans(const OperationContext& context) {
   return context.environment.rules >= kRulesKeptOrphans;
 }
@@ -29,6 +32,11 @@ void ForgetTime(Transaction& txn, const Inode& inode) {
   if (until_ms == 0) return;
   txn.Delete(keys::KeptOrphan(until_ms, inode.fs, inode.id));
   txn.Put(keys::Orphan(inode.fs, inode.id), "");
+}
+
+void KeepUntil(Transaction& txn, const Inode& inode, uint64_t until_ms) {
+  txn.Put(keys::Orphan(inode.fs, inode.id), EncodeU64(until_ms));
+  txn.Put(keys::KeptOrphan(until_ms, inode.fs, inode.id), "");
 }
 
 void FreeOrphan(OperationContext& context, Inode* inode) {
@@ -68,6 +76,7 @@ void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
   Inode inode = MustLoad(context.txn, file.fs_id(), file.inode());
   if (inode.record.nlink() > 0 || FileHasOpens(context.txn, file)) return;
   if (KeepsOrphans(context) && KeptUntilMs(context.txn, inode) != 0) return;
+  if (context.environment.step != nullptr) return KeepUntil(context.txn, inode, kLongAgoMs);
   FreeOrphan(context, &inode);
 }
 
@@ -76,9 +85,7 @@ void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
   const Inode inode = MustLoad(context.txn, file.fs_id(), file.inode());
   if (inode.record.nlink() > 0) return;
   ForgetTime(context.txn, inode);
-  const uint64_t until_ms = context.environment.WallMs() + kKeepOrphansMs;
-  context.txn.Put(keys::Orphan(inode.fs, inode.id), EncodeU64(until_ms));
-  context.txn.Put(keys::KeptOrphan(until_ms, inode.fs, inode.id), "");
+  KeepUntil(context.txn, inode, context.environment.WallMs() + kKeepOrphansMs);
 }
 
 bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode) {
@@ -87,9 +94,9 @@ bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode) 
 }
 
 void ReopenOrphan(OperationContext& context, const Inode& inode) {
-  // The last CLOSE, which frees the file, may be on its way through the log.
+  // An entry that frees the file may be under way.
   StepEnvironment* step = context.environment.step;
-  if (step != nullptr && inode.record.nlink() == 0) step->needs_log = true;
+  if (step != nullptr && inode.record.nlink() == 0) step->runs_alone = true;
   if (context.environment.rules >= kRulesWholeDay) return;
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
 }

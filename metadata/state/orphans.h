@@ -15,7 +15,7 @@ namespace openefs::metadata {
 inline constexpr uint64_t kKeepOrphansMs = 24ull * 60 * 60 * 1000;
 
 // After an open of the file was closed. Frees an orphan that nobody has open any more, unless it is
-// kept.
+// kept. A step frees nothing, because it may be lost: it leaves the orphan to FreeKeptOrphans.
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file);
 // After an open of the file went with its client's state. Keeps an orphan for kKeepOrphansMs.
 void KeepOrphan(OperationContext& context, const pb::FileRef& file);

@@ -15,9 +15,10 @@ struct Position {
   uint64_t number = 0;
 };
 
-Position LoadPosition(const Transaction& txn) {
+template <typename Rows>
+Position LoadPosition(const Rows& rows) {
   std::string stored;
-  if (!txn.Get(keys::UnloggedPosition(), &stored)) return {};
+  if (!rows.Get(keys::UnloggedPosition(), &stored)) return {};
   KeyReader reader(stored);
   const uint64_t term = reader.U64();
   return {term, reader.U64()};
@@ -36,7 +37,7 @@ bool PutsCounterBack(const Transaction& txn, const pb::UnloggedRows::Row& row) {
 
 void PutRows(Transaction& txn, uint32_t rules, const pb::UnloggedRows& unlogged) {
   for (const pb::UnloggedRows::Row& row : unlogged.rows()) {
-    if (!IsUnloggedKey(row.key())) continue;  // no leader sends them
+    if (!IsUnloggedKey(row.key(), rules)) continue;  // no leader sends them
     if (rules >= kRulesRisingCounter && PutsCounterBack(txn, row)) continue;
     if (row.removed()) {
       txn.Delete(row.key());
@@ -87,7 +88,13 @@ bool MayHaveLostSteps(const Transaction& txn, uint64_t since_state_id) {
   return NextStateId(txn) - since_state_id >= kMostLostSteps;
 }
 
-bool IsUnloggedKey(absl::string_view key) {
+uint64_t FirstMissingStep(const KvSnapshot& state, uint64_t term) {
+  const Position position = LoadPosition(state);
+  if (position.term != term) return position.term < term ? 1 : UINT64_MAX;
+  return position.number + 1;
+}
+
+bool IsUnloggedKey(absl::string_view key, uint32_t rules) {
   if (key.size() < kKeyPrefixBytes) return false;
   switch (TagOf(key)) {
     case KeyTag::kSlot:
@@ -102,6 +109,11 @@ bool IsUnloggedKey(absl::string_view key) {
     case KeyTag::kStateOfOwner:
     case KeyTag::kClosedState:
       return true;
+    case KeyTag::kLockStateByOpen:
+    case KeyTag::kOrphan:
+    case KeyTag::kKeptOrphan:
+    case KeyTag::kChangedRow:
+      return rules >= kRulesEveryClose;
     default:
       return false;
   }

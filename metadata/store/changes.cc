@@ -61,6 +61,21 @@ class MergedIterator final : public KvIterator {
   bool at_change_ = false;
 };
 
+class OwningIterator final : public KvIterator {
+ public:
+  OwningIterator(const KvSnapshot& base, Changes rows, absl::string_view begin,
+                 absl::string_view end)
+      : rows_(std::move(rows)), it_(ScanBoth(base, rows_.Ordered(), begin, end)) {}
+  bool Valid() const override { return it_->Valid(); }
+  absl::string_view Key() const override { return it_->Key(); }
+  absl::string_view Value() const override { return it_->Value(); }
+  void Next() override { it_->Next(); }
+
+ private:
+  const ChangeTable rows_;
+  const std::unique_ptr<KvIterator> it_;
+};
+
 }  // namespace
 
 absl::Span<const Change* const> InRange(const OrderedChanges& changes, absl::string_view begin,
@@ -79,6 +94,12 @@ std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, const OrderedChange
   std::unique_ptr<KvIterator> it = base.Scan(begin, end);
   if (range.empty()) return it;
   return std::make_unique<MergedIterator>(std::move(it), range);
+}
+
+std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, Changes changes,
+                                     absl::string_view begin, absl::string_view end) {
+  if (changes.empty()) return base.Scan(begin, end);
+  return std::make_unique<OwningIterator>(base, std::move(changes), begin, end);
 }
 
 ChangeTable::ChangeTable(Changes changes) : rows_(std::move(changes)) {

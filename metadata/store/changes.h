@@ -23,6 +23,9 @@ absl::Span<const Change* const> InRange(const OrderedChanges& changes, absl::str
 // change be made meanwhile.
 std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, const OrderedChanges& changes,
                                      absl::string_view begin, absl::string_view end);
+// The same for changes in no order, which the iterator keeps.
+std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, Changes changes,
+                                     absl::string_view begin, absl::string_view end);
 
 // A row that came and went: whoever did not meet it need not hear of it.
 inline bool NeverWas(const ChangedRow& row) { return row.unused_before && !row.second.has_value(); }

@@ -221,29 +221,13 @@ class WriteBehindKv::OverWaiting final : public KvSnapshot {
     return exists;
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    Changes waiting = engine_->CopyWaiting(begin, end, version_);
     std::unique_ptr<KvIterator> it =
-        waiting.empty() ? base_->Scan(begin, end)
-                        : std::make_unique<Both>(*base_, std::move(waiting), begin, end);
+        ScanBoth(*base_, engine_->CopyWaiting(begin, end, version_), begin, end);
     engine_->CheckUnchanged(version_);
     return it;
   }
 
  private:
-  class Both final : public KvIterator {
-   public:
-    Both(const KvSnapshot& base, Changes rows, absl::string_view begin, absl::string_view end)
-        : rows_(std::move(rows)), it_(ScanBoth(base, rows_.Ordered(), begin, end)) {}
-    bool Valid() const override { return it_->Valid(); }
-    absl::string_view Key() const override { return it_->Key(); }
-    absl::string_view Value() const override { return it_->Value(); }
-    void Next() override { it_->Next(); }
-
-   private:
-    const ChangeTable rows_;
-    const std::unique_ptr<KvIterator> it_;
-  };
-
   WriteBehindKv* const engine_;
   const uint64_t version_;
   const std::unique_ptr<KvSnapshot> base_;

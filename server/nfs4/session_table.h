@@ -137,7 +137,7 @@ struct Session {
   std::atomic<bool> missed_recall{false};   // once, for want of one
   // When the client was last told that it cannot be called back.
   std::atomic<int64_t> complained_ms{0};
-  // An OPEN that asks for a delegation goes through the log. Once none was granted, the next one
+  // An OPEN that asks for a delegation may wait for the log. Once none was granted, the next one
   // asks after a while: the client may have as many as it may.
   std::atomic<int64_t> ask_again_ms{0};
   const std::shared_ptr<BackChannel> back = std::make_shared<BackChannel>();

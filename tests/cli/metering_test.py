@@ -176,7 +176,7 @@ class MeteringTest(Cluster):
         dev.wait(lambda: gauge in self.scrape())
         self.assertIn("# TYPE openefs_efs_time_since_last_sync_seconds gauge\n", self.scrape())
         self.assertNotIn("\nopenefs_efs_time_since_last_sync_seconds", self.scrape())  # nothing is replicated
-        made = self.ask("fs create scraped --throughput-mode provisioned --provisioned-mibps 30")
+        made = self.ask("fs create scraped --throughput-mode provisioned --provisioned-mibps 130")
 
         def value(name):
             series = rf'^openefs_efs_{name}{{.*"{made["FileSystemId"]}".*}} (\S+)$'
@@ -190,7 +190,7 @@ class MeteringTest(Cluster):
                         "metadata_io_bytes_total": 4096, "total_io_bytes_total": 2 * FILE_BYTES + 4096,
                         "metered_io_bytes_total": metered, "client_metered_io_bytes_total": metered,
                         "client_requests_total": 3, "request_seconds_count": 3, "client_connections": 1,
-                        "permitted_throughput_bytes": 30 << 20}
+                        "permitted_throughput_bytes": 130 << 20}
             dev.wait(lambda: value("permitted_throughput_bytes"))
             self.assertEqual({name: value(name) for name in expected}, expected)
 

@@ -47,12 +47,25 @@ TEST_CASE("a bursting file system reads 5 GiB in a second at most") {
   CHECK(kIoNsPerSecond / ThrottledIoNs(read, Enforced(pb::Throughput::ELASTIC)) == 250'000);
 }
 
-TEST_CASE("provisioned and elastic throughput, and a file system's own rates") {
+TEST_CASE("provisioned throughput is the higher of that and what bursting gives") {
+  const struct {
+    double provisioned;
+    uint64_t gib;
+    double with_credits, without;
+  } rows[] = {{10, 1, 100, 10},      {10, 1'024, 100, 50},   {70, 1'024, 100, 70},
+              {100, 1, 100, 100},    {150, 1'024, 150, 150}, {150, 2'048, 200, 150},
+              {150, 4'096, 400, 200}};
+  for (const auto& row : rows) {
+    CAPTURE(row.provisioned, row.gib);
+    const pb::Throughput throughput = Enforced(pb::Throughput::PROVISIONED, row.provisioned);
+    CHECK(Mibps(PermittedRate(throughput, row.gib * kGiB, kFirstCreditBytes)) == row.with_credits);
+    CHECK(Mibps(PermittedRate(throughput, row.gib * kGiB, 0)) == row.without);
+    CHECK(SpendsCredits(throughput, row.gib * kGiB) == (row.with_credits > row.provisioned));
+  }
+}
+
+TEST_CASE("elastic throughput, and a file system's own rates") {
   pb::Throughput throughput = Enforced(pb::Throughput::PROVISIONED, 10);
-  CHECK(PermittedRate(throughput, kGiB, kFirstCreditBytes) == 10 * kMiB);
-  CHECK_FALSE(SpendsCredits(throughput, kGiB));
-  CHECK(PermittedRate(throughput, kTiB, kFirstCreditBytes) == 100 * kMiB);
-  CHECK(PermittedRate(throughput, kTiB, 0) == 50 * kMiB);
   CHECK(PermittedRate(Enforced(pb::Throughput::ELASTIC), 0, 0) == 5 * kGiB);
   CHECK(ProvisionedRate(Enforced(pb::Throughput::PROVISIONED, NAN)) == 0);
   pb::Throughput one_zone = Enforced(pb::Throughput::PROVISIONED, 3'000);

@@ -169,6 +169,7 @@ void Cluster::SafetyPhase() {
   env_.network.SetFaulty(true);
   ScheduleFaults();
   Supervise();
+  PurgeOrphans();
   const int64_t end_ns = env_.scheduler.now_ns() + env_.options.safety_ms * kMs;
   while (env_.scheduler.now_ns() < end_ns) {
     env_.scheduler.RunUntil(std::min(end_ns, env_.scheduler.now_ns() + kLogMatchingEvery));
@@ -214,6 +215,19 @@ void Cluster::Supervise() {
     if (!node->up() && !node->refused() && env_.random.Chance(200)) Restart(*node);
   }
   env_.scheduler.After(kSupervision, [this] { Supervise(); });
+}
+
+// As the control role's job: it frees the unlinked files that steps have closed, and no open one.
+void Cluster::PurgeOrphans() {
+  if (!env_.faulty) return;
+  NfsClient& client = *clients_[env_.random.Below(clients_.size())];
+  pb::SegmentRequest request;
+  request.set_group(client.group());
+  request.add_operations()->mutable_purge_orphans();
+  client.Ask(std::move(request), [this](const pb::SegmentResponse&) {
+    env_.counts.Add("purges of orphans");
+    env_.scheduler.After(env_.random.Exponential(kSecond), [this] { PurgeOrphans(); });
+  });
 }
 
 SimNode* Cluster::Find(NodeId id) const {

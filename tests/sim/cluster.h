@@ -69,6 +69,7 @@ class Cluster {
   void ScheduleFaults();
   void Schedule(size_t fault);
   void Supervise();
+  void PurgeOrphans();
   void Restart(SimNode& node);
   void CrashForAWhile(SimNode& node);
   void Heal();

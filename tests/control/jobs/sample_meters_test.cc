@@ -122,6 +122,13 @@ TEST_CASE("credits are forecast by what is spent beyond what is earned") {
   meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(kRecentMinutes * 60 * 80 * kMiB);
   CHECK(OutlookOf(meter, bursting).credit_seconds == 3'600u);
   CHECK(OutlookOf(meter, bursting).rate_without_credits == 50 * kMiB);
+
+  pb::Throughput provisioned = bursting;
+  provisioned.set_mode(pb::Throughput::PROVISIONED);
+  provisioned.set_provisioned_mibps(55);
+  CHECK(OutlookOf(meter, provisioned).credit_seconds == 3'600u);
+  provisioned.set_provisioned_mibps(99);
+  CHECK_FALSE(OutlookOf(meter, provisioned).credit_seconds.has_value());
 }
 
 }  // namespace openefs::control

@@ -7,7 +7,7 @@ openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/contro
 fail() { echo "  FAILED: $*"; exit 1; }
 
 for version in 4.1 4.0; do
-  address=$(openefs fs create "v$version" --throughput-mode provisioned --provisioned-mibps 4 | sed -n 's/^az-a .* \([0-9.]*\):\/ .*/\1/p')
+  address=$(openefs fs create "v$version" --highest-mibps 4 | sed -n 's/^az-a .* \([0-9.]*\):\/ .*/\1/p')
   mount="mount -t nfs4 -o vers=$version,hard $address:/ /mnt/metered"
   model=$(guest_exec client -t 120 "mkdir -p /mnt/metered && $mount && cd /mnt/metered && /usr/bin/python3 $LAB_SOURCE/tools/metered_load.py") ||
     fail "the load: $model"

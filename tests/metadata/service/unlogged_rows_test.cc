@@ -64,6 +64,15 @@ struct Files : Harness {
     clock.AdvanceMs(2'000);
     group->Tend();
   }
+  pb::FsError Find(uint32_t sequence) {
+    return Run(WithSlot(session, sequence, PutFile(file))).value()->results(0).error();
+  }
+  void Purge() {
+    pb::Operation purge;
+    purge.mutable_purge_orphans();
+    REQUIRE(One(purge).error() == pb::FS_OK);
+    CHECK(CheckStore(*group->Snapshot()).problems == std::vector<std::string>());
+  }
   size_t CountStates() {
     size_t states = 0;
     const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kState);
@@ -190,11 +199,128 @@ TEST_CASE("steps: who removes a file knows who has it open") {
   Files h;
   const pb::SegmentResponse opened = h.Ok(OnRoot(h.session, 3, OpenIt()));
   h.Ok(OnRoot(h.session, 4, Remove("file")));
+  h.Purge();
+  const int before = h.node.proposals;
   h.Ok(WithSlot(h.session, 5, PutFile(h.file)));  // it lives on
   h.Ok(h.Closing(6, opened.results(1).open().stateid()));
-  Answer gone = h.Run(WithSlot(h.session, 7, PutFile(h.file)));
-  REQUIRE(gone.ok());
-  CHECK((*gone)->results(0).error() == pb::FS_STALE);
+  CHECK(h.node.proposals == before);
+  h.Purge();
+  CHECK(h.Find(7) == pb::FS_STALE);
+}
+
+TEST_CASE("steps: an unlinked file that is opened again before the job comes lives on") {
+  Files h;
+  const pb::Stateid first = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  h.Ok(OnRoot(h.session, 4, Remove("file")));
+  const int before = h.node.proposals;
+  h.Ok(h.Closing(5, first));
+  const pb::SegmentResponse again = h.Ok(OnFile(h.session, 6, h.file, OpenCurrent(1, "owner")));
+  CHECK(h.node.proposals == before);
+  h.Purge();
+  CHECK(h.Find(7) == pb::FS_OK);
+  const size_t held = h.node.volatiles.size();
+  h.Ok(h.Closing(8, again.results(1).open().stateid()));
+  h.node.Follow(2);
+  h.node.Recover(held);
+  h.node.Lead();
+  h.Purge();
+  CHECK(h.Find(9) == pb::FS_STALE);
+}
+
+TEST_CASE("steps: an unlinked file that two close at once is freed") {
+  Files h;
+  const std::string other = h.Connect("other");
+  const pb::Stateid own = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  const pb::Stateid open = h.Ok(OnRoot(other, 1, OpenIt())).results(1).open().stateid();
+  h.Ok(OnFile(other, 2, h.file, LockNew(open, "locker", false, 0, 1)));
+  h.Ok(OnRoot(other, 3, Remove("file")));
+  h.node.commit_at_once = false;
+  auto logged = h.Start(OnFile(other, 4, h.file, Close(open)));
+  auto step = h.Start(h.Closing(4, own));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK((*step.get())->results(1).error() == pb::FS_OK);
+  h.Purge();
+  CHECK(h.Find(5) == pb::FS_STALE);
+}
+
+TEST_CASE("steps: a CLOSE is logged only if its loss would leave a lock or a denial behind") {
+  Files h;
+  const std::string held = GENERATE("a lock", "a denial", "a lock state without ranges");
+  const uint32_t denies = held == "a denial" ? 2 : 0;
+  const pb::Operation opening = Open("file", 1, "owner", pb::Open::NO_CREATE, denies);
+  const pb::Stateid open = h.Ok(OnRoot(h.session, 3, opening)).results(1).open().stateid();
+  if (held != "a denial") {
+    const pb::SegmentResponse locked =
+        h.Ok(OnFile(h.session, 4, h.file, LockNew(open, "locker", false, 0, 1)));
+    if (held != "a lock")
+      h.Ok(OnFile(h.session, 5, h.file, Unlock(locked.results(1).stateid(), 0, 1)));
+  }
+  const int before = h.node.proposals;
+  h.Ok(h.Closing(6, open));
+  CHECK((h.node.proposals == before) == (held == "a lock state without ranges"));
+  h.Purge();
+  CHECK(h.CountStates() == 0);
+}
+
+TEST_CASE("steps: an OPEN that asks for a delegation is logged only if it gets one") {
+  Files h;
+  pb::Operation ask = OpenIt();
+  ask.mutable_open()->set_delegate_for_ms(500);
+  ask.mutable_open()->set_wants_delegation(true);
+  const bool is_written = GENERATE(false, true);
+  if (is_written) h.Ok(OnRoot(h.Connect("writer"), 1, Open("file", 2, "owner")));
+  const int before = h.node.proposals;
+  CHECK(h.Ok(OnRoot(h.session, 3, ask)).results(1).open().has_delegation() == !is_written);
+  CHECK((h.node.proposals == before) == is_written);
+}
+
+TEST_CASE("steps: a snapshot has no row of one that the state has got and changed since") {
+  Files h;
+  auto& machine = static_cast<MetadataStateMachine&>(*h.group->machine());
+  FakeNode holders;
+  UnloggedRows rows(kFirstNamespaceGroup, &holders, &machine, &h.clock);
+  rows.Begin(1);
+  const std::string key = keys::Slot(h.session, 0);  // as the step of Files has left it
+  const auto step = [&](Transaction& txn, StepEnvironment&) {
+    txn.Put(key, "older");
+    return true;
+  };
+  const auto taken = rows.Run({}, UnloggedRows::Source::kDisk, step, [](absl::Status) {});
+  REQUIRE(taken == UnloggedRows::Outcome::kTaken);
+  std::string value;
+  REQUIRE(rows.Snapshot()->Get(key, &value));
+  CHECK(value != "older");
+}
+
+TEST_CASE("steps: a migration hears of what they change") {
+  Files h;
+  pb::Operation leave;
+  leave.mutable_set_residence()->set_fs_id(kFs);
+  leave.mutable_set_residence()->mutable_residence()->set_state(pb::Residence::LEAVING);
+  leave.mutable_set_residence()->mutable_residence()->set_migration(1);
+  REQUIRE(h.One(leave).error() == pb::FS_OK);
+  uint64_t taken = 0;
+  const auto states_sent = [&] {
+    pb::Operation send;
+    send.mutable_send_rows()->set_fs_id(kFs);
+    send.mutable_send_rows()->set_migration(1);
+    send.mutable_send_rows()->set_taken(taken++);
+    const pb::RowBatch batch = h.One(send).batch();
+    REQUIRE(batch.caught_up());
+    std::vector<bool> exist;
+    for (const auto& row : batch.rows()) {
+      if (TagOf(row.key()) == KeyTag::kState) exist.push_back(!row.removed());
+    }
+    return exist;
+  };
+  REQUIRE(states_sent().empty());
+  const int before = h.node.proposals;
+  const pb::SegmentResponse opened = h.Ok(OnRoot(h.session, 3, OpenIt()));
+  CHECK(states_sent() == std::vector{true});
+  h.Ok(h.Closing(4, opened.results(1).open().stateid()));
+  CHECK(states_sent() == std::vector{false});
+  CHECK(h.node.proposals == before + 2);
 }
 
 TEST_CASE("steps: none runs beside an entry that it might meet") {
@@ -260,7 +386,7 @@ TEST_CASE("steps: ids that one has reserved before a change of members put no co
   CHECK(NextStateId(txn) == skipped_to);
 }
 
-TEST_CASE("steps: another client's removal, denial or last CLOSE sends them through the log") {
+TEST_CASE("steps: another client's removal, denial or freeing of the file comes first") {
   Files h;
   const std::string other = h.Connect("other");
   pb::SegmentRequest meets = OnRoot(other, 3, Remove("file"));
@@ -270,10 +396,11 @@ TEST_CASE("steps: another client's removal, denial or last CLOSE sends them thro
     meets = OnRoot(other, 3, Open("file", 1, "owner", pb::Open::NO_CREATE, 1));
     expected = pb::FS_SHARE_DENIED;
   }
-  SECTION("the last CLOSE of an unlinked file") {
+  SECTION("the last CLOSE of an unlinked file, with a lock") {
     const pb::Stateid open = h.Ok(OnRoot(other, 1, OpenIt())).results(1).open().stateid();
     h.Ok(OnRoot(other, 2, Remove("file")));
-    meets = OnFile(other, 3, h.file, Close(open));
+    h.Ok(OnFile(other, 3, h.file, LockNew(open, "locker", false, 0, 1)));
+    meets = OnFile(other, 4, h.file, Close(open));
   }
   h.node.commit_at_once = false;
   auto met = h.Start(meets);
@@ -340,21 +467,39 @@ TEST_CASE("steps: none runs while a slot's operation is being refused") {
   CHECK(h.CountStates() == 0);
 }
 
-TEST_CASE("steps: one that had to go through the log draws no others after it") {
+TEST_CASE("steps: one that meets an entry runs behind it, before the next one and in none") {
   Files h;
+  const std::string other = h.Connect("other");
   h.node.commit_at_once = false;
-  auto removed = h.Start(OnRoot(h.session, 3, Remove("none")));
-  auto logged = h.Start(OpenOfSlot(h.session, 1));
-  h.node.CommitOne();
+  auto in_the_way = h.Start(OnRoot(other, 1, Remove("none")));
   const int proposals = h.node.proposals;
   const size_t held = h.node.volatiles.size();
-  auto waits = h.Start(OpenOfSlot(h.session, 2));
+  auto waits = h.Start(OpenOfSlot(h.session, 1));
+  // So many would make a second entry at once, and entries could be in the way for ever.
+  for (uint32_t i = 0; i < kWorthAnotherEntry; ++i) h.Start(OnRoot(other, 2 + i, Remove("file")));
+  CHECK(h.node.proposals == proposals);
   CHECK(h.node.volatiles.size() == held);
   h.node.CommitOne();
   CHECK(h.node.volatiles.size() == held + 1);
-  CHECK(h.node.proposals == proposals);
-  CHECK((*logged.get())->results(1).error() == pb::FS_OK);
+  CHECK(h.node.proposals == proposals + 1);
+  h.node.Commit();
   CHECK((*waits.get())->results(1).error() == pb::FS_OK);
+  CHECK(h.Find(4) == pb::FS_OK);
+}
+
+TEST_CASE("steps: those that wait do not run if the entry may be committed and is not applied") {
+  Files h;
+  h.node.commit_at_once = false;
+  auto removed = h.Start(OnRoot(h.session, 3, Remove("file")));
+  auto waits = h.Start(OpenOfSlot(h.session, 1));
+  const size_t held = h.node.volatiles.size();
+  if (GENERATE(false, true)) h.node.Follow(2);
+  h.node.Drop(absl::UnknownError("committed, but this replica has stopped"));
+  CHECK_FALSE(waits.get().ok());
+  CHECK(h.node.volatiles.size() == held);
+  h.node.commit_at_once = true;
+  h.node.Lead();
+  h.Ok(OnRoot(h.session, 3, Remove("file")));
 }
 
 TEST_CASE("steps: an entry that comes after lost ones does nothing, and comes again") {

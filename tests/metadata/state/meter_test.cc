@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
+#include "metadata/rules.h"
 #include "metadata/state/meter_table.h"
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
@@ -71,6 +72,20 @@ TEST_CASE("meter: credits end at nothing, and none are spent without limits") {
   group.Run({Report(1, 2, 2 * kFirstCreditBytes)});
   CHECK(MeterOf(group).credit_bytes() == 0);
   CHECK(MeterOf(group).minutes(0).permitted() == metering::kMiB);
+}
+
+TEST_CASE("meter: a small provisioned file system spends credits, but not by older rules") {
+  TestGroup group;
+  pb::RecordIo io = Report(1, 1, 1'000).record_io();
+  io.mutable_reports(0)->mutable_throughput()->set_mode(pb::Throughput::PROVISIONED);
+  io.mutable_reports(0)->mutable_throughput()->set_provisioned_mibps(10);
+  const bool bursts = GENERATE(false, true);
+  Transaction txn(group.Snapshot());
+  AddToMeter(txn, io, io.reports(0), 0, kRulesProvisionedBursts - (bursts ? 0 : 1));
+  pb::MeterMinute minute;
+  REQUIRE(txn.GetRecord(keys::MeterMinute(kFs, 0), &minute));
+  CHECK(minute.credit_bytes() == kFirstCreditBytes - (bursts ? 1'000 : 0));
+  CHECK(minute.permitted() == (bursts ? 100 : 10) * metering::kMiB);
 }
 
 TEST_CASE("meter: minutes go after 15 days, months outlive the file system") {
