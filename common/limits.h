@@ -11,10 +11,6 @@ inline constexpr uint32_t kMaxIoBytes = 1u << 20;
 // Writes up to here travel inside the Raft entry: one round trip, one fsync, three AZs.
 inline constexpr uint32_t kInlineBytes = 16u << 10;
 
-// A segment that reads no more of directories and files than this may run on any thread of the
-// metadata, and with OPEN or CLOSE beside the log.
-inline constexpr uint32_t kSmallReadBytes = 64u << 10;
-
 inline constexpr uint32_t kMaxNameBytes = 255;                 // as EFS and POSIX NAME_MAX
 inline constexpr uint32_t kMaxSymlinkBytes = 4080;             // as EFS
 inline constexpr uint32_t kMaxLinks = 65'000;                  // EFS stops at 177

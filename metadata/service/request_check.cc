@@ -1,6 +1,7 @@
 #include "metadata/service/request_check.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/front_ends.h"
@@ -32,7 +33,9 @@ bool TellsTooMuch(const pb::Operation& operation) {
          self.ByteSizeLong() > kMaxFrontEndBytes;
 }
 
-constexpr uint64_t kTooMuch = kSmallReadBytes + 1;
+// What IsSmallRead allows for all pages of directories and plans of READs in a segment.
+constexpr uint64_t kLittleBytes = 64 << 10;
+constexpr uint64_t kTooMuch = kLittleBytes + 1;
 
 // Bytes that an operation may answer with, where that says how long it takes; kTooMuch where it is
 // not known.
@@ -112,7 +115,7 @@ bool IsAboutFrontEnds(const pb::SegmentRequest& request) {
 bool IsSmallRead(const pb::SegmentRequest& request) {
   uint64_t bytes = 0;  // 64 operations of 32 bits each do not overflow it
   for (const pb::Operation& operation : request.operations()) bytes += BytesToRead(operation);
-  return bytes <= kSmallReadBytes;
+  return bytes <= kLittleBytes;
 }
 
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
@@ -120,11 +123,14 @@ bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
   const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;
   if (!request.has_slot() || rules < since) return false;
   uint64_t bytes = 0;
+  bool has_read = false;
   for (const pb::Operation& operation : request.operations()) {
     if (operation.has_open() && !OnlyFinds(operation.open())) return false;
+    // Front-ends send one READ in a segment. It looks at kMaxExtentsPerRead rows at most.
+    if (operation.has_read_plan() && !std::exchange(has_read, true)) continue;
     if (!operation.has_open() && !operation.has_close()) bytes += BytesToRead(operation);
   }
-  return bytes <= kSmallReadBytes;
+  return bytes <= kLittleBytes;
 }
 
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {

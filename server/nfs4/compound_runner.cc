@@ -214,8 +214,7 @@ void CompoundRunner::RefuseInTurn(pb::Operation* planned) {
 
 bool CompoundRunner::NeedsOwnRun(const Operation& operation, OperationKind kind) const {
   if (kind == OperationKind::kMetadataAlone) return true;
-  // A long read would draw an OPEN before it into the log.
-  if (!operation.info().mutating) return run_mutates_ && operation.ReplyBytes() > kSmallReadBytes;
+  if (!operation.info().mutating) return false;
   // Nothing changes behind an operation that might still fail, for its data or for want of room.
   return run_may_fail_late_ || operation.ReplyBytes() > Remaining(run_reply_bytes_);
 }

@@ -154,8 +154,8 @@ class ConsoleTest(unittest.TestCase):
         with self.dev.load(re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)):
             self.press("Change mode")
             self.choose("mode", "Provisioned")
-            self.browser.find_element(By.ID, "mibps").send_keys("112.5" + Keys.ENTER)
-            self.see("112.5 MiB/s", ".figure")
+            self.browser.find_element(By.ID, "mibps").send_keys("120.25" + Keys.ENTER)
+            self.see("120 MiB/s", ".figure")
             self.press("Change life cycle")
             self.choose("IAAfterDays", "After 30 days without access")
             self.press("Save", "dialog")

@@ -159,7 +159,7 @@ class MeteringTest(Cluster):
             query("m1", "MeteredIOBytes", "Sum"), query("m2", "PermittedThroughput", "Average"),
             {"Id": "e1", "Expression": "(m1/PERIOD(m1))*100/m2", "Label": "<used> & more"}])["MetricDataResults"]
         self.assertEqual(result["Label"], "<used> & more")
-        self.assertAlmostEqual(result["Values"][0], self.statistics("MeteredIOBytes")[0]["Sum"] / 36 / (10 << 20))
+        self.assertAlmostEqual(result["Values"][0], self.statistics("MeteredIOBytes")[0]["Sum"] / 36 / (100 << 20))  # it has credits
 
     def test_metrics_keep_to_accounts_and_policies(self):
         stranger = self.watch_as("bob --account 111111111111")

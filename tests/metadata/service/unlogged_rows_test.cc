@@ -99,7 +99,7 @@ TEST_CASE("steps: a file is opened and closed without an entry") {
   CHECK(h.CountStates() == 0);
 }
 
-TEST_CASE("steps: a small READ between OPEN and CLOSE needs no entry") {
+TEST_CASE("steps: a READ between OPEN and CLOSE needs no entry") {
   Files h;
   pb::Stateid current;
   current.set_seqid(1);
@@ -112,7 +112,7 @@ TEST_CASE("steps: a small READ between OPEN and CLOSE needs no entry") {
   *request.add_operations() = Close(current);
   const int before = h.node.proposals;
   h.Ok(request);
-  CHECK((h.node.proposals == before) == (count == 4'096));
+  CHECK(h.node.proposals == before);
 }
 
 TEST_CASE("a recall begins anew under a new leader, and only once") {

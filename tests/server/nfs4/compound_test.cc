@@ -362,16 +362,18 @@ TEST_CASE("a read that finds no leader is delayed, and its slot goes on") {
   CHECK(m.client.Run(m.client.InSession().PutRootFh()).status == NFS4_OK);
 }
 
-TEST_CASE("a long READ does not share the segment of the OPEN before it") {
-  Mounted m;
-  const uint32_t count = GENERATE(4'096, 1 << 20);
+TEST_CASE("a retry of OPEN, a long READ and CLOSE is not refused for the stateid that it closed") {
+  LocalServer server(2);
+  NfsClient client(server.port(0));
+  client.Mount();
   const std::string current = std::string("\0\0\0\1", 4) + std::string(12, '\0');
-  const CompoundReply reply = m.client.Run(m.client.InSession(0, false)
-                                               .PutRootFh()
-                                               .OpenCreate(m.client.client_id, "o", "f")
-                                               .Read(current, 0, count));
-  CHECK(reply.status == NFS4_OK);
-  CHECK(m.Segments() == (count == 4'096 ? 1 : 2));
+  const auto run = [&](Compound compound) {
+    compound.PutRootFh().OpenCreate(client.client_id, "o", "f");
+    return client.Run(compound.Read(current, 0, 1 << 20).Close(current)).status;
+  };
+  REQUIRE(run(client.InSession(0, false)) == NFS4_OK);
+  client.Reconnect(server.port(1));
+  CHECK(run(client.Again(0, false)) == NFS4_OK);
 }
 
 TEST_CASE("a large WRITE whose outcome is open is sent again with the same blob") {
