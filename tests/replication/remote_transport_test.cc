@@ -7,6 +7,7 @@
 #include "common/calls/channel.h"
 #include "node_cluster.h"
 #include "replication/node/links.h"
+#include "tests/common/free_port.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -17,14 +18,7 @@ class SocketCluster {
     std::string pattern =
         (std::filesystem::temp_directory_path() / "openefs-calls-XXXXXX").string();
     base_ = mkdtemp(pattern.data());
-    // Ports are known only after Start, and handlers must be there before: two rounds.
-    std::vector<int> ports;
-    for (int i = 0; i < 3; ++i) {
-      auto probe = calls::MakeServer();
-      REQUIRE(probe->Start("127.0.0.1:0").ok());
-      ports.push_back(probe->port());
-      probe->Stop();
-    }
+    const int ports[] = {FreePort(), FreePort(), FreePort()};
     for (NodeId id = 1; id <= 3; ++id) {
       std::map<NodeId, std::string> peers;
       for (NodeId peer = 1; peer <= 3; ++peer) {
@@ -225,12 +219,6 @@ class End {
   std::unique_ptr<calls::Server> server_ = calls::MakeServer();
   std::unique_ptr<Transport> transport_;
 };
-
-int FreePort() {
-  auto probe = calls::MakeServer();
-  REQUIRE(probe->Start("127.0.0.1:0").ok());
-  return probe->port();
-}
 
 class TwoEnds {
  public:

@@ -20,6 +20,7 @@
 #include "control/system_client.h"
 #include "metadata/client/cluster_authority.h"
 #include "proto/enrolment_keys.h"
+#include "tests/common/free_port.h"
 #include "tests/common/temp_dir.h"
 #include "tests/control/api/system_group.h"
 
@@ -41,12 +42,6 @@ class Connection final : public metadata::MetadataClient {
  private:
   SystemGroup* const group_;
 };
-
-int FreePort() {
-  const auto probe = calls::MakeServer();
-  REQUIRE(probe->Start("127.0.0.1:0").ok());
-  return probe->port();
-}
 
 // Metadata node 1, alone.
 class Cluster {
