@@ -38,11 +38,30 @@ double LastPercentIoLimit(const pb::MeterResult& meter) {
   return 0;
 }
 
-// A file system without credits spends exactly what it earns. Its balance then stays below what one
+// A file system without credits spends all that it earns. Its balance then stays below what one
 // second of bursting takes.
+bool AreUsedUp(uint64_t credit_bytes, uint64_t standard_bytes) {
+  return credit_bytes < metering::BurstRate(standard_bytes);
+}
+
+uint64_t RateOfBusiestMinute(const pb::MeterResult& meter) {
+  uint64_t bytes = 0;
+  for (const pb::MeterMinute& minute : meter.minutes()) {
+    bytes = std::max(bytes, minute.io().metered().sum());
+  }
+  return bytes * 1'000 / kMinuteMs;
+}
+
+// Whether the load wants more than the rate that is left without credits. Limits hold within 5 %.
+// Once the credits are gone the throttle hides what clients want, so reaching that rate counts.
+bool NeedsCredits(const pb::MeterResult& meter, uint64_t standard_bytes, uint64_t rate_without) {
+  const uint64_t percent = AreUsedUp(meter.credit_bytes(), standard_bytes) ? 90 : 105;
+  return RateOfBusiestMinute(meter) > rate_without / 100 * percent;
+}
+
 std::optional<uint64_t> CreditSeconds(uint64_t credit_bytes, uint64_t standard_bytes,
                                       uint64_t rate) {
-  if (credit_bytes < metering::BurstRate(standard_bytes)) return 0;
+  if (AreUsedUp(credit_bytes, standard_bytes)) return 0;
   const uint64_t earned = metering::EarningRate(standard_bytes);
   if (rate <= earned) return std::nullopt;
   return credit_bytes / (rate - earned);
@@ -80,10 +99,11 @@ ThroughputOutlook OutlookOf(const pb::MeterResult& meter, const pb::Throughput& 
   if (permitted != 0) outlook.permitted_rate = permitted;
   if (!metering::SpendsCredits(effective, standard_bytes)) return outlook;
   outlook.credit_bytes = meter.credit_bytes();
-  outlook.rate_without_credits = metering::PermittedRate(effective, standard_bytes, 0);
-  // A load that stays at what is provisioned does not notice the end of credits.
-  const uint64_t provisioned = metering::ProvisionedRate(effective);
-  if (provisioned != 0 && outlook.recent_rate <= provisioned + provisioned / 20) return outlook;
+  const uint64_t rate_without = metering::PermittedRate(effective, standard_bytes, 0);
+  outlook.rate_without_credits = rate_without;
+  // With a provisioned or guaranteed rate, credits may end without anybody being slowed.
+  const bool has_floor = rate_without > metering::BaselineRate(standard_bytes);
+  if (has_floor && !NeedsCredits(meter, standard_bytes, rate_without)) return outlook;
   outlook.credit_seconds = CreditSeconds(meter.credit_bytes(), standard_bytes, outlook.recent_rate);
   return outlook;
 }

@@ -31,7 +31,8 @@ struct ThroughputOutlook {
   std::optional<uint64_t> permitted_rate;  // none: there is no limit
   std::optional<uint64_t> credit_bytes;    // none: credits do not decide the rate
   std::optional<uint64_t> rate_without_credits;
-  std::optional<uint64_t> credit_seconds;  // until credits end at the recent rate; none: never
+  // Until credits end at the recent rate. None: they do not, or this load does not need them.
+  std::optional<uint64_t> credit_seconds;
 };
 // `meter` was read with kRecentMinutes.
 ThroughputOutlook OutlookOf(const pb::MeterResult& meter, const pb::Throughput& effective);

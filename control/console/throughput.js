@@ -53,10 +53,11 @@ function ModeDialog({ api, id, fileSystem, meter, reload, close }) {
     mibps: fileSystem.ProvisionedThroughputInMibps ?? '',
   });
   const submit = () => api.updateFileSystem(id, modeMembers(choice)).then(reload);
+  const turnsLimitsOn = !meter.Settings.Enforced && meter.Settings.Limits === 'default';
   return html`
     <${FormDialog} title="Change the throughput mode" action="Save" submit=${submit} close=${close}>
       <${ModeFields} choice=${choice} change=${setChoice} />
-      ${!meter.Settings.Enforced && html`<p>Saving turns the limits of the mode on.</p>`}
+      ${turnsLimitsOn && html`<p>Saving turns the limits of the mode on.</p>`}
     <//>
   `;
 }
@@ -66,7 +67,8 @@ export function CreditWarning({ meter }) {
   if (seconds > WARN_SECONDS) return null;
   const when = seconds === 0 ? 'are used up' : `end in ${duration(seconds)} at the present load`;
   const after = rate(meter.Throughput.ThroughputWithoutCredits);
-  const message = `Burst credits ${when}. Without them clients get ${after}. Elastic needs none.`;
+  const advice = 'Provision more, or choose elastic.';
+  const message = `Burst credits ${when}. Without them clients get ${after}. ${advice}`;
   return html`<${Problem} error=${{ message }} />`;
 }
 
@@ -86,8 +88,9 @@ function ratesText({ GuaranteedMibps: guaranteed, HighestMibps: highest }) {
   return parts.filter(Boolean).join(', ');
 }
 
-function credits({ BurstCreditBalance: balance, CreditSecondsLeft: seconds = Infinity }) {
+function credits({ BurstCreditBalance: balance, CreditSecondsLeft: seconds }) {
   if (balance === undefined) return ['–', 'not needed'];
+  if (seconds === undefined) return [bytes(balance), 'no shortage at this load'];
   const lasts = seconds > 7 * 86400 ? 'more than a week' : duration(seconds);
   return [bytes(balance), `for ${lasts} at this load`];
 }

@@ -133,7 +133,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The burst credits of {{ $labels.file_system }} end in {{ $value | humanizeDuration }}"
-          what_to_do: "Give it another mode: openefs fs update --throughput-mode elastic"
+          what_to_do: "Provision more, or give it another mode: openefs fs update --throughput-mode elastic"
 
       - alert: OpenefsThroughputAtLimit
         expr: >-

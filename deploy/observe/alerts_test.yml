@@ -236,7 +236,7 @@ tests:
           - exp_labels: {severity: ticket, file_system: fs-1}
             exp_annotations:
               summary: "The burst credits of fs-1 end in 2h 0m 0s"
-              what_to_do: "Give it another mode: openefs fs update --throughput-mode elastic"
+              what_to_do: "Provision more, or give it another mode: openefs fs update --throughput-mode elastic"
       - {eval_time: 8m, alertname: OpenefsThroughputAtLimit, exp_alerts: []}
       - eval_time: 25m
         alertname: OpenefsThroughputAtLimit

@@ -1,4 +1,6 @@
+#include <array>
 #include <catch2/catch.hpp>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "common/metering/throughput.h"
@@ -122,13 +124,37 @@ TEST_CASE("credits are forecast by what is spent beyond what is earned") {
   meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(kRecentMinutes * 60 * 80 * kMiB);
   CHECK(OutlookOf(meter, bursting).credit_seconds == 3'600u);
   CHECK(OutlookOf(meter, bursting).rate_without_credits == 50 * kMiB);
+}
 
-  pb::Throughput provisioned = bursting;
-  provisioned.set_mode(pb::Throughput::PROVISIONED);
-  provisioned.set_provisioned_mibps(55);
-  CHECK(OutlookOf(meter, provisioned).credit_seconds == 3'600u);
-  provisioned.set_provisioned_mibps(99);
-  CHECK_FALSE(OutlookOf(meter, provisioned).credit_seconds.has_value());
+TEST_CASE("a provisioned or guaranteed rate is warned of the end of credits that its load needs") {
+  struct Case {
+    const char* what;
+    uint64_t credit_mib;
+    std::array<uint64_t, kRecentMinutes> mibps;
+    std::optional<uint64_t> seconds;
+  };
+  const Case test = GENERATE(values<Case>({
+      {"a load above the rate", 80'000, {80, 80, 80, 80, 80}, 1'000},
+      {"a load at the rate", 80'000, {50, 51, 49, 50, 50}, std::nullopt},
+      {"peaks, with a mean below the rate", 80'000, {0, 0, 100, 0, 0}, 4'000},
+      {"held to the rate for want of credits", 0, {50, 49, 50, 50, 49}, 0},
+      {"no credits, and no need of them", 0, {30, 30, 30, 30, 30}, std::nullopt},
+  }));
+  INFO(test.what);
+  pb::Throughput throughput;
+  throughput.set_limits(pb::Throughput::ENFORCED);
+  if (GENERATE(true, false)) {
+    throughput.set_mode(pb::Throughput::PROVISIONED);
+    throughput.set_provisioned_mibps(50);
+  } else {
+    throughput.mutable_rates()->set_guaranteed(50 * kMiB);
+  }
+  pb::MeterResult meter;  // of an empty file system, which earns nothing
+  meter.set_credit_bytes(test.credit_mib * kMiB);
+  for (const uint64_t mibps : test.mibps) {
+    meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(60 * mibps * kMiB);
+  }
+  CHECK(OutlookOf(meter, throughput).credit_seconds == test.seconds);
 }
 
 }  // namespace openefs::control
