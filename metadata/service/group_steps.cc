@@ -1,8 +1,10 @@
 // OPEN and CLOSE of one group, which need no log (unlogged_rows.h).
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <utility>
 
+#include "common/limits.h"
 #include "common/metrics/metrics.h"
 #include "metadata/ops/segment.h"
 #include "metadata/service/group.h"
@@ -14,6 +16,19 @@ namespace {
 // The applier may write, and rows may leave the cache, before every try. The next one uses the
 // disk.
 constexpr int kMostMisses = 6;
+
+// What a step without a READ touches as a rule.
+constexpr uint64_t kRowsOfStep = 32;
+// Smaller pieces of a file are joined when they are written.
+constexpr uint64_t kBytesPerExtent = 4'096;
+
+uint64_t ExpectedRows(const pb::SegmentRequest& request) {
+  uint64_t rows = kRowsOfStep;
+  for (const pb::Operation& operation : request.operations()) {
+    rows += std::min(operation.read_plan().count(), kMaxIoBytes) / kBytesPerExtent;
+  }
+  return rows;
+}
 
 using Outcome = UnloggedRows::Outcome;
 using Source = UnloggedRows::Source;
@@ -42,11 +57,13 @@ void Group::TryStep(PendingStep step, SegmentCallback done) {
       return;
     case Outcome::kLog:
       return Mutate(std::move(step.request), step.bytes, std::move(done));
-    case Outcome::kWait:
+    case Outcome::kWait: {
+      const uint64_t rows = ExpectedRows(*step.request);
       return unlogged_.AfterEntries(
-          [this, step = std::move(step), done = std::move(done)]() mutable {
+          rows, [this, step = std::move(step), done = std::move(done)]() mutable {
             TryStep(std::move(step), std::move(done));
           });
+    }
     case Outcome::kOvertaken:
     case Outcome::kOnDisk:
       ++step.misses;

@@ -19,8 +19,9 @@ constexpr int64_t kMaxWaitMs = 1'000;
 constexpr size_t kMaxHeldBytes = size_t{1} << 20;
 // Beyond it the log has to catch up first.
 constexpr size_t kMostHeldBytes = 4 * kMaxHeldBytes;
-// One thread runs all that have waited. Further ones take their turns in the log's queue.
-constexpr size_t kMostWaitingSteps = 4 * kMaxSegmentsPerEntry;
+// One thread runs all that have waited, and they shall be no more work than an entry is. Further
+// ones take their turns in the log's queue.
+constexpr uint64_t kMostWaitingRows = kEntryRows;
 
 // Ends a step that scans opens while an entry is under way. What it would find lies outside its
 // scopes, and need not fit together.
@@ -66,8 +67,7 @@ class UnloggedRows::StepView final : public KvSnapshot {
     if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
     if (!is_alone_) throw MustRunAlone();
     if (++scans_ > kMostScans) throw ScansTooOften();
-    MutexLock lock(rows_->rows_mu_);
-    return UnloggedRows::Scan(rows_->rows_, *base_, begin, end);
+    return ScanBoth(*base_, rows_->CopyWithin(begin, end), begin, end);
   }
 
  private:
@@ -114,7 +114,7 @@ class UnloggedRows::FrozenView final : public KvSnapshot {
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
     if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
-    return UnloggedRows::Scan(rows_, *base_, begin, end);
+    return ScanBoth(*base_, Within(rows_, begin, end), begin, end);
   }
 
  private:
@@ -135,11 +135,12 @@ void UnloggedRows::Begin(uint64_t term) {
   environment_ = {};
 }
 
-void UnloggedRows::AfterEntries(absl::AnyInvocable<void()> retry) {
+void UnloggedRows::AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry) {
   {
     MutexLock lock(mu_);
     if (entries_ != 0) {
       ++waiting_steps_;
+      waiting_rows_ += rows;
       return waiting_.push_back(std::move(retry));
     }
   }
@@ -154,7 +155,7 @@ bool UnloggedRows::MeetsEntry(const Scopes& scopes) const {
 }
 
 UnloggedRows::Outcome UnloggedRows::WaitOrLog() const {
-  return waiting_.size() < kMostWaitingSteps ? Outcome::kWait : Outcome::kLog;
+  return waiting_rows_ < kMostWaitingRows ? Outcome::kWait : Outcome::kLog;
 }
 
 UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Source source, Step apply,
@@ -245,13 +246,17 @@ bool UnloggedRows::Find(absl::string_view key, std::string* value, bool* exists)
 }
 
 // Few steps scan, so the rows are in no order. kMostHeldBytes bounds the search.
-std::unique_ptr<KvIterator> UnloggedRows::Scan(const Rows& rows, const KvSnapshot& base,
-                                               absl::string_view begin, absl::string_view end) {
+Changes UnloggedRows::Within(const Rows& rows, absl::string_view begin, absl::string_view end) {
   Changes within;
   for (const auto& [key, row] : rows) {
     if (key >= begin && key < end) within.emplace_back(key, row.value);
   }
-  return ScanBoth(base, std::move(within), begin, end);
+  return within;
+}
+
+Changes UnloggedRows::CopyWithin(absl::string_view begin, absl::string_view end) const {
+  MutexLock lock(rows_mu_);
+  return Within(rows_, begin, end);
 }
 
 // The view first: what goes from here after that ends it.
@@ -316,7 +321,10 @@ void UnloggedRows::EndEntry(const EntryUnderWay& entry, const absl::Status& outc
     for (const Scope& scope : entry.scopes) {
       if (--scopes_.at(scope) == 0) scopes_.erase(scope);
     }
-    if (--entries_ == 0) retries.swap(waiting_);
+    if (--entries_ == 0) {
+      retries.swap(waiting_);
+      waiting_rows_ = 0;
+    }
   }
   const Turn turn;  // the steps share a message to each replica
   for (auto& retry : retries) retry();

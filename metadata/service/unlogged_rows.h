@@ -66,8 +66,9 @@ class UnloggedRows {
   // `held` may also hear what ReplicaNode::AppendVolatile says.
   Outcome Run(const Scopes& scopes, Source source, Step apply,
               absl::AnyInvocable<void(absl::Status)> held);
-  // Calls `retry` when no entry is under way: at once, or inside EndEntry.
-  void AfterEntries(absl::AnyInvocable<void()> retry);
+  // Calls `retry` when no entry is under way: at once, or inside EndEntry. It is expected to
+  // touch so many `rows`.
+  void AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry);
   // Then no entry should be proposed. It turns false only inside EndEntry.
   bool HasWaitingSteps() const { return waiting_steps_.load() != 0; }
 
@@ -115,9 +116,10 @@ class UnloggedRows {
   // False: there is no such row here.
   bool Find(absl::string_view key, std::string* value, bool* exists) const;
 
-  // The keys in [begin, end) of `base`, with `rows` over them.
-  static std::unique_ptr<KvIterator> Scan(const Rows& rows, const KvSnapshot& base,
-                                          absl::string_view begin, absl::string_view end);
+  // Those with keys in [begin, end).
+  static Changes Within(const Rows& rows, absl::string_view begin, absl::string_view end);
+  // The same of rows_, whose lock must not be held while the store is scanned.
+  Changes CopyWithin(absl::string_view begin, absl::string_view end) const;
 
   const GroupId group_;
   replication::ReplicaNode* const node_;
@@ -143,6 +145,7 @@ class UnloggedRows {
   int entries_ ABSL_GUARDED_BY(mu_) = 0;              // under way
   absl::flat_hash_map<Scope, int> scopes_ ABSL_GUARDED_BY(mu_);  // how often those name each
   std::vector<absl::AnyInvocable<void()>> waiting_ ABSL_GUARDED_BY(mu_);  // for those to end
+  uint64_t waiting_rows_ ABSL_GUARDED_BY(mu_) = 0;                        // that they will touch
 };
 
 }  // namespace openefs::metadata

@@ -335,6 +335,25 @@ TEST_CASE("steps: none runs beside an entry that it might meet") {
   CHECK((*opened.get())->results(1).error() == pb::FS_NOENT);
 }
 
+TEST_CASE("steps: those that wait for an entry are no more work than an entry") {
+  Files h;
+  const uint32_t count = GENERATE(4'096, 1 << 20);
+  const std::string readers[] = {h.Connect("one"), h.Connect("two")};
+  h.node.commit_at_once = false;
+  auto removed = h.Start(OnRoot(h.session, 3, Remove("other")));
+  const size_t held = h.node.volatiles.size();
+  std::vector<std::future<Answer>> answers;
+  for (uint32_t i = 0; i < 128; ++i) {
+    pb::SegmentRequest request = OpenOfSlot(readers[i % 2], i / 2);
+    request.add_operations()->mutable_read_plan()->set_count(count);
+    answers.push_back(h.Start(request));
+  }
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  for (auto& answer : answers) CHECK((*answer.get())->results(2).error() == pb::FS_OK);
+  CHECK(h.node.volatiles.size() - held == (count == 4'096 ? 128 : 114));
+}
+
 TEST_CASE(
     "steps: they run beside other clients' creations and locks, with state ids of their own") {
   Files h;
