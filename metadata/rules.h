@@ -131,7 +131,10 @@ inline constexpr uint32_t kRulesProvisionedBursts = 18;
 // Steps close unlinked files, end lock states without ranges, and leave notes for a migration.
 inline constexpr uint32_t kRulesEveryClose = 18;
 
+// A READ that runs again in a retry is not refused for a stateid that its own request has ended.
+inline constexpr uint32_t kRulesRepeatedReads = 19;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesEveryClose;
+inline constexpr uint32_t kNewestRules = kRulesRepeatedReads;
 
 }  // namespace openefs::metadata

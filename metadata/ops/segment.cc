@@ -22,6 +22,7 @@
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/stateid.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
 #include "proto/records.pb.h"
@@ -62,19 +63,53 @@ void RunOne(OperationContext& context, uint32_t group, const pb::Operation& oper
   ApplyOperation(context, operation, result);
 }
 
-// Whether a mutation of the slot's request behind the segment has a result, and not only a refusal
-// because no copy of the request had come to it (refuse_write.h).
-bool Overtaken(const pb::SlotRecord& record, const pb::SegmentRequest& request) {
-  const pb::SlotRef& slot = request.slot();
-  if (!request.tell_overtaken() || record.sequence_id() != slot.sequence_id() ||
-      record.checksum() != slot.checksum()) {
+// Whether an operation of the slot's request, at `index` or behind it, has a result, and not only a
+// refusal because no copy of the request had come to it (refuse_write.h).
+bool HasReached(const pb::SlotRecord& record, const pb::SlotRef& slot, uint32_t index) {
+  if (record.sequence_id() != slot.sequence_id() || record.checksum() != slot.checksum()) {
     return false;
   }
+  return std::any_of(record.done().begin(), record.done().end(), [index](const auto& done) {
+    return done.operation_index() >= index && done.result().error() != pb::FS_NOT_SAME;
+  });
+}
+
+// Whether a copy of the request has come beyond the segment.
+bool Overtaken(const pb::SlotRecord& record, const pb::SegmentRequest& request) {
   const uint32_t behind =
       request.first_operation_index() + static_cast<uint32_t>(request.operations_size());
-  return std::any_of(record.done().begin(), record.done().end(), [behind](const auto& done) {
-    return done.operation_index() >= behind && done.result().error() != pb::FS_NOT_SAME;
-  });
+  return request.tell_overtaken() && HasReached(record, request.slot(), behind);
+}
+
+// Whether an earlier copy of the request went on behind the operation, which so had succeeded.
+bool WasPassed(const OperationContext& context, const pb::SegmentRequest& request, uint32_t index) {
+  if (!request.has_slot()) return false;
+  const auto passed = [&](const pb::SlotRecord& record) {
+    return HasReached(record, request.slot(), index + 1);
+  };
+  if (IsReplayKey(request.slot())) {
+    return std::ranges::any_of(
+        RecordsOfReplaySlot(context.txn, request.slot(), context.environment.rules), passed);
+  }
+  pb::SlotRecord record;
+  const std::string key = keys::Slot(request.slot().session_id(), request.slot().slot());
+  return context.txn.GetRecord(key, &record) && passed(record);
+}
+
+// The answer of a long READ is not kept, so a retry reads again, perhaps after its own CLOSE has
+// ended the stateid. It then reads by the bypass stateid, as far as the file's mode lets anybody.
+void RunUnkept(OperationContext& context, const pb::SegmentRequest& request, uint32_t index,
+               const pb::Operation& operation, pb::OperationResult* result) {
+  RunOne(context, request.group(), operation, result);
+  const bool lost_state =
+      result->error() == pb::FS_BAD_STATEID || result->error() == pb::FS_OLD_STATEID;
+  if (!lost_state || !operation.has_read_plan()) return;
+  if (context.environment.rules < kRulesRepeatedReads || !WasPassed(context, request, index))
+    return;
+  pb::Operation again = operation;
+  *again.mutable_read_plan()->mutable_stateid() = BypassStateid();
+  result->Clear();
+  RunOne(context, request.group(), again, result);
 }
 
 bool OvertakenInAnyRow(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules) {
@@ -281,10 +316,10 @@ void RunOnce(OperationContext& context, uint32_t group, uint32_t index,
 }
 
 // Runs a read, or answers it as it was answered when the mutation beside it ran.
-void RunRead(OperationContext& context, uint32_t group, uint32_t index,
+void RunRead(OperationContext& context, const pb::SegmentRequest& request, uint32_t index,
              const pb::Operation& operation, SlotReplay* replay, pb::OperationResult* result) {
   if (replay->Answer(index, operation, result, &context.registers)) return;
-  RunOne(context, group, operation, result);
+  RunUnkept(context, request, index, operation, result);
   replay->Remember(index, operation, *result, context.registers);
 }
 
@@ -331,7 +366,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
     if (request.has_slot() && IsMutating(operation)) {
       RunOnce(context, request.group(), index, operation, &replay, result);
     } else {
-      RunRead(context, request.group(), index, operation, &replay, result);
+      RunRead(context, request, index, operation, &replay, result);
       if (request.has_slot() && result->error() != pb::FS_OK)
         replay.StoreFailure(index, context.registers);
     }
@@ -415,10 +450,11 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   OperationContext context{txn, environment, request.credentials(), *response->mutable_registers(),
                            session.client_id()};
   context.counts_owners = counts_owners;
+  uint32_t index = request.first_operation_index();
   for (const pb::Operation& operation : request.operations()) {
     pb::OperationResult* result = response->add_results();
     if (IsMutating(operation)) return result->set_error(pb::FS_SERVERFAULT);
-    RunOne(context, request.group(), operation, result);
+    RunUnkept(context, request, index++, operation, result);
     if (counts_owners) response->set_client_id(context.client_id);
     if (result->error() != pb::FS_OK) return;
   }

@@ -100,6 +100,13 @@ uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t shard) {
   return (named | reader.U8()) == shard ? reader.U64() : 0;
 }
 
+pb::Stateid BypassStateid() {
+  pb::Stateid stateid;
+  stateid.set_seqid(kSpecialSeqid);
+  stateid.set_other(std::string(kStateidOtherBytes, '\xff'));
+  return stateid;
+}
+
 pb::Stateid InvalidStateid() {
   pb::Stateid stateid;
   stateid.set_seqid(kSpecialSeqid);

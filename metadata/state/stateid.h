@@ -43,6 +43,8 @@ uint64_t ParseDelegationStateid(const pb::Stateid& stateid, uint32_t shard);
 
 // The special stateid of kind kInvalid.
 pb::Stateid InvalidStateid();
+// That of kind kBypass.
+pb::Stateid BypassStateid();
 
 // The seqid after `seqid`: it wraps around past 0, which means "the latest" (RFC 8881 8.2.2).
 constexpr uint32_t NextSeqid(uint32_t seqid) { return seqid + 1 == 0 ? 1 : seqid + 1; }

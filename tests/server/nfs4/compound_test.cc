@@ -367,13 +367,33 @@ TEST_CASE("a retry of OPEN, a long READ and CLOSE is not refused for the stateid
   NfsClient client(server.port(0));
   client.Mount();
   const std::string current = std::string("\0\0\0\1", 4) + std::string(12, '\0');
+  const std::string data(GENERATE(1, 8'192), 'x');  // the slot keeps the shorter answer
+  const int reads = GENERATE(1, 3);                 // the second of three has a segment of its own
+  Compound fill = client.InSession();
+  fill.PutRootFh().OpenCreate(client.client_id, "o", "f").Write(current, 0, data).Close(current);
+  REQUIRE(client.Run(fill).status == NFS4_OK);
   const auto run = [&](Compound compound) {
     compound.PutRootFh().OpenCreate(client.client_id, "o", "f");
-    return client.Run(compound.Read(current, 0, 1 << 20).Close(current)).status;
+    for (int i = 0; i < reads; ++i) compound.Read(current, 0, 128 << 10);
+    return client.Run(compound.Close(current)).status;
   };
   REQUIRE(run(client.InSession(0, false)) == NFS4_OK);
   client.Reconnect(server.port(1));
   CHECK(run(client.Again(0, false)) == NFS4_OK);
+}
+
+TEST_CASE("a READ behind its request's CLOSE is refused, in a retry too") {
+  LocalServer server(2);
+  NfsClient client(server.port(0));
+  client.Mount();
+  const std::string current = std::string("\0\0\0\1", 4) + std::string(12, '\0');
+  const auto run = [&](Compound compound) {
+    compound.PutRootFh().OpenCreate(client.client_id, "o", "f").Close(current);
+    return client.Run(compound.Read(current, 0, 4'096).Remove("f")).status;
+  };
+  REQUIRE(run(client.InSession(0, false)) == NFS4ERR_BAD_STATEID);
+  client.Reconnect(server.port(1));
+  CHECK(run(client.Again(0, false)) == NFS4ERR_BAD_STATEID);
 }
 
 TEST_CASE("a large WRITE whose outcome is open is sent again with the same blob") {
