@@ -121,9 +121,18 @@ TEST_CASE("credits are forecast by what is spent beyond what is earned") {
   meter.mutable_usage()->set_bytes(metering::kTiB);  // earns 50 MiB/s
   meter.set_credit_bytes(3'600 * 30 * kMiB);
   CHECK_FALSE(OutlookOf(meter, bursting).credit_seconds.has_value());
-  meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(kRecentMinutes * 60 * 80 * kMiB);
+  for (uint32_t minute = 0; minute < kRecentMinutes; ++minute) {
+    meter.add_minutes()->mutable_io()->mutable_metered()->set_sum(60 * 80 * kMiB);
+  }
   CHECK(OutlookOf(meter, bursting).credit_seconds == 3'600u);
   CHECK(OutlookOf(meter, bursting).rate_without_credits == 50 * kMiB);
+
+  pb::Throughput provisioned = bursting;
+  provisioned.set_mode(pb::Throughput::PROVISIONED);
+  provisioned.set_provisioned_mibps(55);
+  CHECK(OutlookOf(meter, provisioned).credit_seconds == 3'600u);
+  provisioned.set_provisioned_mibps(99);
+  CHECK_FALSE(OutlookOf(meter, provisioned).credit_seconds.has_value());
 }
 
 TEST_CASE("a provisioned or guaranteed rate is warned of the end of credits that its load needs") {

@@ -374,7 +374,7 @@ TEST_CASE("a retry of OPEN, a long READ and CLOSE is not refused for the stateid
   REQUIRE(client.Run(fill).status == NFS4_OK);
   const auto run = [&](Compound compound) {
     compound.PutRootFh().OpenCreate(client.client_id, "o", "f");
-    for (int i = 0; i < reads; ++i) compound.Read(current, 0, 128 << 10);
+    for (int i = 0; i < reads; ++i) compound.Read(current, 0, (1 << 20) / reads);
     return client.Run(compound.Close(current)).status;
   };
   REQUIRE(run(client.InSession(0, false)) == NFS4_OK);
