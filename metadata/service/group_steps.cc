@@ -9,6 +9,7 @@
 #include "metadata/ops/segment.h"
 #include "metadata/service/group.h"
 #include "metadata/state/unlogged_table.h"
+#include "metadata/store/extents.h"
 
 namespace openefs::metadata {
 namespace {
@@ -19,13 +20,12 @@ constexpr int kMostMisses = 6;
 
 // What a step without a READ touches as a rule.
 constexpr uint64_t kRowsOfStep = 32;
-// Smaller pieces of a file are joined when they are written.
-constexpr uint64_t kBytesPerExtent = 4'096;
 
+// An estimate: a file of small pieces between holes has more extents, up to kMaxExtentsPerRead.
 uint64_t ExpectedRows(const pb::SegmentRequest& request) {
   uint64_t rows = kRowsOfStep;
   for (const pb::Operation& operation : request.operations()) {
-    rows += std::min(operation.read_plan().count(), kMaxIoBytes) / kBytesPerExtent;
+    rows += std::min(operation.read_plan().count(), kMaxIoBytes) / kExtentPageBytes;
   }
   return rows;
 }

@@ -149,10 +149,6 @@ void Carve(const FileData& data, const Extent& extent, uint64_t begin, uint64_t 
   }
 }
 
-// What is joined: whole pages stay as they were written, for each time one of them is written again
-// all that it was joined with would be written with it. Two pieces are joined if one is smaller.
-constexpr size_t kPageBytes = 4096;
-
 // One scan sees what touches the range too, if that is asked for.
 Room MakeRoom(const FileData& data, uint64_t begin, uint64_t end, bool with_neighbours,
               uint64_t max_extents) {
@@ -188,7 +184,7 @@ bool Joins(const std::optional<Extent>& neighbour, const Extent& fresh) {
   if (!neighbour.has_value() || !neighbour->record.has_inline_data()) return false;
   const size_t bytes = fresh.record.inline_data().size();
   const size_t others = neighbour->record.inline_data().size();
-  return std::min(bytes, others) < kPageBytes && bytes + others <= kInlineBytes;
+  return std::min(bytes, others) < kExtentPageBytes && bytes + others <= kInlineBytes;
 }
 
 // Joins `fresh` with inline neighbours while the whole stays small.
@@ -272,7 +268,7 @@ uint64_t WriteInlineExtent(FileData data, uint64_t offset, absl::string_view byt
                            uint64_t max_extents) {
   OPENEFS_CHECK(!bytes.empty() && bytes.size() <= kInlineBytes);
   NextGeneration(data);
-  const bool small = bytes.size() < kPageBytes;
+  const bool small = bytes.size() < kExtentPageBytes;
   const Room room = MakeRoom(data, offset, offset + bytes.size(), small, max_extents);
   const uint64_t written = room.end - offset;
   Extent fresh{offset, room.end, {}};

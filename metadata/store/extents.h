@@ -23,6 +23,9 @@ namespace openefs::metadata {
 
 // Freed within one operation; about 10 ms of work. Keeps the applier answering.
 inline constexpr size_t kMaxExtentsPerEntry = 1'000;
+// What is joined: whole pages stay as they were written, for each time one of them is written again
+// all that it was joined with would be written with it. Two pieces are joined if one is smaller.
+inline constexpr size_t kExtentPageBytes = 4'096;
 // Looked at by one READ, which is answered with fewer bytes then than it asked for. A file that was
 // written in blocks of 4 KiB has a quarter of them in the largest READ.
 inline constexpr size_t kMaxExtentsPerRead = 1'024;

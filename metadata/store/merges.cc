@@ -4,13 +4,12 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
+#include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
-
-constexpr uint64_t kPageBytes = 4096;
 
 // Runs end at multiples of this, so that looking at a merged file again finds one blob in each.
 constexpr uint64_t kWindowBytes = kMaxIoBytes;
@@ -24,7 +23,7 @@ bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& p
 // What is in Standard already stays out of a run that goes back there, because a client may be
 // writing it all the time.
 bool EndsRun(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece, bool is_first) {
-  if (piece.hole()) return piece.length() >= kPageBytes || is_first;
+  if (piece.hole()) return piece.length() >= kExtentPageBytes || is_first;
   return IsOnItsWayBack(file) && !IsMisplaced(file, piece);
 }
 
