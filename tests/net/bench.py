@@ -25,7 +25,7 @@ OPENEFS = ""
 START_SECONDS = 60
 RUN_SECONDS = 120
 
-WORKLOADS = """getattr lookup access readdir create unlink rename small-write small-read
+WORKLOADS = """getattr lookup access readdir create unlink rename rename-across small-write small-read
     sequential-write sequential-read random-write random-read lock
     web-serving home-directories software-build analytics-scan container-start""".split()
 MIXES = WORKLOADS[-5:]

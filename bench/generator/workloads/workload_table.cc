@@ -18,6 +18,7 @@ constexpr WorkloadInfo kWorkloads[] = {
     {"create", "new empty files", {.files = 64}, &MakeCreate},
     {"unlink", "removal of files, until there are none left", {.files = 8192}, &MakeUnlink, true},
     {"rename", "new names for files", {.files = 64}, &MakeRename},
+    {"rename-across", "files that move between two directories", {.files = 64}, &MakeRenameAcross},
     {"small-write", "create, write, close", {.io_bytes = 4 * kKiB, .files = 64}, &MakeSmallWrite},
     {"small-read", "open, read, close", {.io_bytes = 4 * kKiB, .files = 1024}, &MakeSmallRead},
     {"sequential-write",

@@ -19,6 +19,7 @@ std::unique_ptr<Workload> MakeRandomRead(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeRandomWrite(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeReaddir(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeRename(const WorkloadOptions& options);
+std::unique_ptr<Workload> MakeRenameAcross(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSequentialRead(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSequentialWrite(const WorkloadOptions& options);
 std::unique_ptr<Workload> MakeSmallRead(const WorkloadOptions& options);
