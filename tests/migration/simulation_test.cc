@@ -4,16 +4,9 @@
 #include <cstdlib>
 
 #include "common/log.h"
+#include "tests/common/environment.h"
 
 namespace openefs::migration {
-namespace {
-
-uint64_t NumberFromEnvironment(const char* name, uint64_t otherwise) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? otherwise : std::strtoull(value, nullptr, 10);
-}
-
-}  // namespace
 
 // More seeds: OPENEFS_SEEDS=100000 OPENEFS_FROM=1 migration_test "[seeds]"
 TEST_CASE("file systems migrate under faults, and stay as their twins are", "[seeds]") {

@@ -101,6 +101,7 @@ World::World(uint64_t seed) : random_(seed) {
     pb::Operation put;
     put.mutable_put_metadata_group()->mutable_group()->set_id(group);
     put.mutable_put_metadata_group()->mutable_group()->add_nodes(1);
+    put.mutable_put_metadata_group()->mutable_group()->set_replicas(3);
     put.mutable_put_metadata_group()->mutable_group()->set_ready(true);
     OPENEFS_CHECK(!IsPlacedGroup(group) || Run(kSystemGroup, put).error() == pb::FS_OK);
   }
