@@ -133,8 +133,12 @@ inline constexpr uint32_t kRulesEveryClose = 18;
 
 // A READ that runs again in a retry is not refused for a stateid that its own request has ended.
 inline constexpr uint32_t kRulesRepeatedReads = 19;
+// Max I/O file systems (common/shards.h).
+inline constexpr uint32_t kRulesShards = 20;
+// A recall begins anew only after an outage, and not under every new leader.
+inline constexpr uint32_t kRulesStandingRecalls = 20;
 
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesRepeatedReads;
+inline constexpr uint32_t kNewestRules = kRulesShards;
 
 }  // namespace openefs::metadata

@@ -51,6 +51,7 @@ uint64_t TotalIoBytes(const RequestIo& io) {
 
 uint64_t IoNs(const RequestIo& io, const pb::Throughput& effective) {
   const OperationsPerSecond limit = LimitOf(effective);
+  if (effective.max_io()) return 0;
   return io.changes > 0 ? io.changes * kIoNsPerSecond / limit.writes : kIoNsPerSecond / limit.reads;
 }
 

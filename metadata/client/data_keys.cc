@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/shards.h"
 #include "metadata/client/data_key.h"
 #include "metadata/client/find_record.h"
 
@@ -29,7 +30,8 @@ absl::StatusOr<DataHome> DataKeys::Find(FileSystemId file_system) const {
   if (!records_.complete() || records_.IsSilentFor(kFreshMs)) {
     return absl::UnavailableError("the records of file systems are not known");
   }
-  const auto record = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(file_system));
+  const auto record =
+      FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(WholeFileSystem(file_system)));
   if (!record) return DataHome();
   absl::StatusOr<DataKey> key = OpenDataKey(own_kms_.get(), outside_kms_.get(), *record);
   if (!key.ok()) return key.status();

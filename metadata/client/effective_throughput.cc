@@ -8,6 +8,7 @@ pb::Throughput EffectiveThroughput(const pb::EfsFileSystem& file_system, uint64_
                                    const Record& settings) {
   pb::Throughput effective = file_system.throughput();
   effective.set_one_zone(!file_system.zone().empty());
+  effective.set_max_io(file_system.shards() != 0);
   effective.set_revision(std::max(revision, settings.revision));
   if (effective.limits() != pb::Throughput::CLUSTER_DEFAULT) return effective;
   pb::EfsSettings cluster;

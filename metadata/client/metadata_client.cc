@@ -64,6 +64,7 @@ struct Call {
   std::list<std::shared_ptr<Call>>::iterator place_in_slot;
 };
 using CallPtr = std::shared_ptr<Call>;
+using Sleepers = std::multimap<int64_t, absl::AnyInvocable<void()>>;  // by when
 
 // A question to a node: does it lead, or who?
 struct Inquiry {
@@ -142,6 +143,7 @@ class LeaderClient final : public GrowingMetadataClient {
       MutexLock lock(mu_);
       left.swap(outstanding_);
     }
+    WakeSleepers(INT64_MAX);
     for (const CallPtr& call : left) {
       std::exchange(call->done, nullptr)(absl::CancelledError("the metadata client goes away"));
     }
@@ -183,6 +185,12 @@ class LeaderClient final : public GrowingMetadataClient {
   }
 
   void FollowMigrations(GroupFinder find) override { find_group_ = std::move(find); }
+
+  void After(int64_t ms, absl::AnyInvocable<void()> wake) override {
+    MutexLock lock(mu_);
+    sleepers_.emplace(NowMs() + ms, std::move(wake));
+    wake_.Signal();
+  }
 
  private:
   static int64_t NowMs() { return SystemClock::Get()->MonotonicMs(); }
@@ -433,11 +441,23 @@ class LeaderClient final : public GrowingMetadataClient {
       for (Completion& completion : over) std::move(completion).Run();
       for (const CallPtr& call : due) Resume(call);
       for (const Inquiry& inquiry : doubts) Inquire(inquiry);
+      WakeSleepers(NowMs());
     }
   }
 
+  void WakeSleepers(int64_t until_ms) ABSL_LOCKS_EXCLUDED(mu_) {
+    Sleepers due;
+    {
+      MutexLock lock(mu_);
+      while (!sleepers_.empty() && sleepers_.begin()->first <= until_ms)
+        due.insert(sleepers_.extract(sleepers_.begin()));
+    }
+    for (auto& [ms, wake] : due) wake();
+  }
+
   int64_t NextWakeMs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return retries_.empty() ? next_scan_ms_ : std::min(next_scan_ms_, retries_.begin()->first);
+    return std::min({next_scan_ms_, retries_.empty() ? INT64_MAX : retries_.begin()->first,
+                     sleepers_.empty() ? INT64_MAX : sleepers_.begin()->first});
   }
 
   std::vector<CallPtr> TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -489,6 +509,7 @@ class LeaderClient final : public GrowingMetadataClient {
   absl::flat_hash_map<ReplaySlot, std::list<CallPtr>> slots_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<GroupId, NodeId> leaders_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<GroupId, NodeId> last_asked_ ABSL_GUARDED_BY(mu_);
+  Sleepers sleepers_ ABSL_GUARDED_BY(mu_);
   int64_t next_scan_ms_ ABSL_GUARDED_BY(mu_) = 0;
 
   std::thread scheduler_;  // last: it uses all of the above

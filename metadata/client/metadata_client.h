@@ -80,6 +80,9 @@ class GrowingMetadataClient : public MetadataClient {
   // A segment for a file system that hears FS_MOVED then waits, and goes to the group that
   // `find` names. Before the first segment.
   virtual void FollowMigrations(GroupFinder) {}
+
+  // Calls `wake`, which must not block, when `ms` are over or the client goes away.
+  virtual void After(int64_t /*ms*/, absl::AnyInvocable<void()> wake) { wake(); }
 };
 
 struct MetadataClientOptions {

@@ -8,6 +8,7 @@ namespace {
 bool IsRareOperation(const pb::Operation& operation) {
   switch (operation.kind_case()) {
     case pb::Operation::kCreateFileSystem:
+    case pb::Operation::kCreateShards:
     case pb::Operation::kFormatFileSystem:
     case pb::Operation::kRemoveFileSystem:
     case pb::Operation::kFormatCluster:

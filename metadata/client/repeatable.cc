@@ -41,6 +41,12 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kSendRows:  // the number of the batch finds the repeat
     case pb::Operation::kTakeRows:
     case pb::Operation::kDropRows:
+    case pb::Operation::kCreateShards:
+    case pb::Operation::kFenceLeg:
+    case pb::Operation::kEndLeg:
+    case pb::Operation::kAdmitGuest:
+    case pb::Operation::kDismissGuests:
+    case pb::Operation::kNoteUsage:
       return true;
     case pb::Operation::kCreateFileSystem:  // a second one of the same name is refused
       return !operation.create_file_system().name().empty();

@@ -5,6 +5,9 @@
 #include <vector>
 #include "absl/container/flat_hash_map.h"
 #include "common/mutex.h"
+#include "common/shards.h"
+#include "metadata/client/shards/shard_client.h"
+#include "metadata/state/shard_choice.h"
 
 namespace openefs::metadata {
 namespace {
@@ -15,7 +18,7 @@ using GroupFound = GrowingMetadataClient::GroupFound;
 // Outlives the client while answers are under way.
 class Router : public std::enable_shared_from_this<Router> {
  public:
-  explicit Router(MetadataClient* client) : client_(client) {}
+  explicit Router(GrowingMetadataClient* client) : client_(client) {}
 
   std::optional<GroupId> Find(FileSystemId fs_id) const {
     MutexLock lock(mu_);
@@ -58,6 +61,18 @@ class Router : public std::enable_shared_from_this<Router> {
       request->set_group(group.value_or(kFirstNamespaceGroup));
       Send(std::move(request), std::move(done));
     });
+  }
+
+  // For callers that may outlive the client.
+  void RouteAndSend(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+    if (!Route(*request)) return SendLater(std::move(request), std::move(done));
+    Send(std::move(request), std::move(done));
+  }
+
+  void After(int64_t ms, absl::AnyInvocable<void()> wake) {
+    if (!BeginSending()) return wake();
+    client_->After(ms, std::move(wake));
+    EndSending();
   }
 
   // The client is not called after this.
@@ -111,6 +126,10 @@ class Router : public std::enable_shared_from_this<Router> {
   void Send(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
     if (!BeginSending()) return done(absl::CancelledError("the metadata client goes away"));
     client_->Execute(std::move(request), std::move(done));
+    EndSending();
+  }
+
+  void EndSending() {
     MutexLock lock(mu_);
     if (--sending_ == 0) sent_.SignalAll();
   }
@@ -121,7 +140,7 @@ class Router : public std::enable_shared_from_this<Router> {
     return !closed_;
   }
 
-  MetadataClient* const client_;
+  GrowingMetadataClient* const client_;
 
   mutable Mutex mu_;
   CondVar sent_;
@@ -144,6 +163,7 @@ class RoutingClient final : public GrowingMetadataClient {
   ~RoutingClient() override { router_->Close(); }
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+    if (IsShardVisit(*request)) return shards_->Execute(std::move(*request), std::move(done));
     if (!router_->Route(*request)) return router_->SendLater(std::move(request), std::move(done));
     if (request->operations_size() == 1 && request->operations(0).has_get_cluster_state()) {
       done = router_->Learning(std::move(done));
@@ -151,11 +171,15 @@ class RoutingClient final : public GrowingMetadataClient {
     sender_.Execute(std::move(request), std::move(done));
   }
   std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
+    if (IsSharded(request.fs_id())) return nullptr;
     auto response = router_->Route(request) ? sender_.TryRead(request) : nullptr;
     return response != nullptr && HasMoved(request, *response) ? nullptr : std::move(response);
   }
   GroupId GroupOf(FileSystemId fs_id) const override {
     return router_->Find(fs_id).value_or(kFirstNamespaceGroup);
+  }
+  void After(int64_t ms, absl::AnyInvocable<void()> wake) override {
+    router_->After(ms, std::move(wake));
   }
   void AddEndpoint(NodeId node, std::unique_ptr<MetadataEndpoint> endpoint) override {
     sender_.AddEndpoint(node, std::move(endpoint));
@@ -163,11 +187,21 @@ class RoutingClient final : public GrowingMetadataClient {
 
  private:
   const std::shared_ptr<Router> router_;
+  const std::shared_ptr<ShardClient> shards_ = std::make_shared<ShardClient>(
+      ShardClient::Transport{.send = std::bind_front(&Router::RouteAndSend, router_),
+                             .after = std::bind_front(&Router::After, router_),
+                             .clock = SystemClock::Get()});
   const std::unique_ptr<GrowingMetadataClient> client_;
   GrowingMetadataClient& sender_ = *client_;  // callbacks that its end cancels may call again
 };
 
 }  // namespace
+
+FileSystemId FirstShardOf(FileSystemId fs_id, const pb::SegmentRequest& request) {
+  if (!IsSharded(fs_id)) return fs_id;
+  const auto shard = ShardOfOperation(fs_id, request.operations(0), request.registers());
+  return shard.has_value() ? ShardId(fs_id, *shard) : fs_id;
+}
 
 std::unique_ptr<GrowingMetadataClient> WithRouting(std::unique_ptr<GrowingMetadataClient> client) {
   return std::make_unique<RoutingClient>(std::move(client));

@@ -13,6 +13,10 @@ inline void RouteToFileSystem(FileSystemId fs_id, pb::SegmentRequest* request) {
   request->set_group(kFirstNamespaceGroup);
 }
 
+// The shard in which a segment begins: that of its first handle or stateid. A file system that is
+// not sharded is its only shard.
+FileSystemId FirstShardOf(FileSystemId fs_id, const pb::SegmentRequest& request);
+
 // Whether such a segment has to go to another group, now or in a moment.
 inline bool HasMoved(const pb::SegmentRequest& request, const pb::SegmentResponse& response) {
   return request.fs_id() != 0 && !response.results().empty() &&

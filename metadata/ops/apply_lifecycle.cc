@@ -1,6 +1,7 @@
 #include "metadata/ops/apply_lifecycle.h"
 
 #include "metadata/state/inode.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
 
@@ -37,7 +38,7 @@ pb::FsError ApplyLifecycleOp::Apply(OperationContext& context, const Request& re
                                     pb::OperationResult*) {
   const FileSystemId fs = request.fs_id();
   if (request.inodes_size() > kMaxLifecycleFiles) return pb::FS_INVAL;
-  if (!context.txn.Contains(keys::Inode(fs, kRootInode))) return pb::FS_STALE;
+  if (!IsFormatted(context.txn, fs)) return pb::FS_STALE;
   pb::LifecycleRecord lifecycle = LifecycleOf(context.txn, fs);
   if (request.policy().version() > lifecycle.policy().version()) {
     *lifecycle.mutable_policy() = request.policy();

@@ -5,13 +5,12 @@
 
 #include "absl/strings/str_format.h"
 #include "common/config/api_limits.h"
+#include "common/shards.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {
-
-constexpr int kMaxShards = 1'024;
 
 // Names are ids of the API, and stand in paths and keys.
 bool ValidName(const std::string& name) {
@@ -22,14 +21,14 @@ bool ValidName(const std::string& name) {
 }
 
 bool ValidGroups(const pb::CreateFileSystem& request) {
-  if (request.groups_size() < 1 || request.groups_size() > kMaxShards) return false;
+  if (request.groups_size() < 1 || request.groups_size() > int{kMaxShards}) return false;
   return std::none_of(request.groups().begin(), request.groups().end(),
                       [](uint32_t group) { return group == kSystemGroup || group > UINT16_MAX; });
 }
 
 uint64_t UnusedFsId(OperationContext& context) {
   uint64_t id = kPseudoFileSystem;
-  while (id == kPseudoFileSystem || context.txn.Contains(keys::FileSystem(id))) {
+  while (id == kPseudoFileSystem || IsSharded(id) || context.txn.Contains(keys::FileSystem(id))) {
     id = context.environment.NextRandom();  // ends: at most kMaxFileSystems of 2^64 are taken
   }
   return id;
@@ -37,8 +36,8 @@ uint64_t UnusedFsId(OperationContext& context) {
 
 }  // namespace
 
-pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& request,
-                                      pb::OperationResult* result) {
+pb::FsError CheckNewFileSystem(OperationContext& context, const pb::CreateFileSystem& request,
+                               size_t rows, pb::OperationResult* result) {
   if (ClusterEpoch(context.txn) == 0) return pb::FS_NOENT;
   if (!ValidGroups(request)) return pb::FS_INVAL;
   if (!request.name().empty() && !ValidName(request.name())) return pb::FS_BADNAME;
@@ -47,7 +46,13 @@ pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& 
     *result->mutable_file_system() = *std::move(existing.found);
     return pb::FS_EXIST;
   }
-  if (existing.count >= kMaxFileSystems) return pb::FS_DQUOT;
+  return existing.count + rows > kMaxFileSystems ? pb::FS_DQUOT : pb::FS_OK;
+}
+
+pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& request,
+                                      pb::OperationResult* result) {
+  if (pb::FsError error = CheckNewFileSystem(context, request, 1, result); error != pb::FS_OK)
+    return error;
   pb::FileSystem* fs = result->mutable_file_system();
   fs->set_fs_id(UnusedFsId(context));
   // 68 bits, as EFS names have: the id and four more.

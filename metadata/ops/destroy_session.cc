@@ -16,6 +16,8 @@ pb::FsError DestroySessionOp::Apply(OperationContext& context, const Request& re
   // 0: the request came outside any session, which RFC 8881 18.37.3 allows.
   if (context.client_id != 0 && context.client_id != client_id) return pb::FS_BADSESSION;
   RemoveSession(context.txn, session_id);
+  if (IsShardedClient(client_id))
+    NoteEnd(context.txn, *FindClient(context.txn, client_id), session_id);
   return pb::FS_OK;
 }
 

@@ -2,9 +2,12 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "common/shards.h"
 #include "metadata/ops/attributes.h"
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
+#include "metadata/state/parts.h"
+#include "metadata/state/shard_visit.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -47,12 +50,41 @@ void InheritSetGid(const Inode& directory, Inode* child) {
 
 void PlaceDirectory(const Inode& parent, absl::string_view name, Inode* child) {
   child->record.set_nlink(2);  // its name and its "."
-  child->record.set_parent(parent.id);
-  child->record.set_name_in_parent(std::string(name));
+  SetParent(parent, name, child);
   child->record.set_next_cookie(kFirstCookie);
 }
 
+// Null: the loan does not cover the name.
+pb::Loan::Name* FindLentName(const Inode& directory, absl::string_view name) {
+  for (pb::Loan::Name& lent : *directory.loan->mutable_names()) {
+    if (lent.name() == name) return &lent;
+  }
+  return nullptr;
+}
+
+void SetLentName(const Inode& directory, absl::string_view name, std::string entry) {
+  if (pb::Loan::Name* lent = FindLentName(directory, name)) lent->set_entry(std::move(entry));
+}
+
+// The directories above lie in other shards. A move has climbed through them on its way here.
+pb::FsError CheckPlaceInShard(const pb::Climb& climb, const Inode& parent, InodeId moved) {
+  if (climb.found()) return pb::FS_INVAL;
+  return (moved == 0 ? parent.record.depth() : climb.steps()) > kMaxDepth ? pb::FS_NAMETOOLONG
+                                                                          : pb::FS_OK;
+}
+
 }  // namespace
+
+void SetParent(const Inode& parent, absl::string_view name, Inode* directory) {
+  directory->record.set_parent(WholeDirectory(parent.id));
+  directory->record.set_name_in_parent(std::string(name));
+  if (IsSharded(parent.fs)) directory->record.set_depth(parent.record.depth() + 1);
+}
+
+bool HasEntries(const OperationContext& context, const Inode& directory) {
+  return directory.record.entries() > 0 ||
+         (directory.record.spread() && context.visit->crossing.parts_have_entries());
+}
 
 pb::FsError CheckName(absl::string_view name) {
   if (name.empty()) return pb::FS_INVAL;
@@ -64,12 +96,16 @@ pb::FsError CheckName(absl::string_view name) {
 
 bool FindEntry(const Transaction& txn, const Inode& directory, absl::string_view name,
                pb::DirentRecord* entry) {
+  if (directory.loan != nullptr) {
+    const pb::Loan::Name* lent = FindLentName(directory, name);
+    return lent != nullptr && !lent->entry().empty() && ParseRecord(lent->entry(), entry);
+  }
   return txn.GetRecord(keys::DirentByName(directory.fs, directory.id, name), entry);
 }
 
 pb::FileRef EntryRef(const Inode& directory, const pb::DirentRecord& entry) {
   pb::FileRef file;
-  file.set_fs_id(directory.fs);
+  file.set_fs_id(ShardIdOfInode(directory.fs, entry.inode()));
   file.set_inode(entry.inode());
   file.set_generation(entry.generation());
   return file;
@@ -81,8 +117,7 @@ pb::FsError FindNamed(const OperationContext& context, const Inode& directory,
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayExecute);
   if (allowed != pb::FS_OK) return allowed;
   if (!FindEntry(context.txn, directory, name, &found->entry)) return pb::FS_NOENT;
-  found->inode = MustLoad(context.txn, directory.fs, found->entry.inode());
-  return pb::FS_OK;
+  return LoadLinked(context, directory.fs, found->entry.inode(), &found->inode);
 }
 
 void AddEntry(OperationContext& context, Inode* directory, absl::string_view name,
@@ -92,22 +127,31 @@ void AddEntry(OperationContext& context, Inode* directory, absl::string_view nam
   entry.set_generation(child.record.generation());
   entry.set_type(child.record.type());
   entry.set_cookie(cookie != 0 ? cookie : NextCookie(directory));
+  PutEntry(context, directory, name, std::move(entry));
+}
+
+void PutEntry(OperationContext& context, Inode* directory, absl::string_view name,
+              pb::DirentRecord entry) {
+  TouchContents(context.environment, directory);
+  if (directory->loan != nullptr) return SetLentName(*directory, name, entry.SerializeAsString());
   context.txn.PutRecord(keys::DirentByName(directory->fs, directory->id, name), entry);
   entry.set_name(std::string(name));
   context.txn.PutRecord(keys::DirentByCookie(directory->fs, directory->id, entry.cookie()), entry);
   Grow(directory, name, entry);
-  TouchContents(context.environment, directory);
 }
 
 void RemoveEntry(OperationContext& context, Inode* directory, absl::string_view name,
                  const pb::DirentRecord& entry) {
+  TouchContents(context.environment, directory);
+  if (directory->loan != nullptr) return SetLentName(*directory, name, "");
   context.txn.Delete(keys::DirentByName(directory->fs, directory->id, name));
   context.txn.Delete(keys::DirentByCookie(directory->fs, directory->id, entry.cookie()));
   Shrink(directory, name, entry);
-  TouchContents(context.environment, directory);
 }
 
 pb::FsError CheckPlace(const OperationContext& context, const Inode& parent, InodeId moved) {
+  if (context.visit != nullptr)
+    return CheckPlaceInShard(context.visit->crossing.climb(), parent, moved);
   const bool shallow = context.environment.rules >= kRulesShallowRenames;
   const int max_depth = shallow ? kMaxDepth : kMaxDepthBefore;
   InodeId above = parent.id;
@@ -128,12 +172,12 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   if (type == pb::DIRECTORY && context.environment.rules >= kRulesShallowDirectories) {
     if (pb::FsError error = CheckPlace(context, *directory, 0); error != pb::FS_OK) return error;
   }
-  *child = NewInode(context, directory->fs, directory->id, type);
+  *child = NewInode(context, directory->loan != nullptr ? context.fs_id : directory->fs, type);
   child->record.set_nlink(1);
   if (type == pb::DIRECTORY) {
     PlaceDirectory(*directory, name, child);
   } else if (context.environment.rules >= kRulesMetering) {
-    child->record.set_named_in(directory->id);
+    child->record.set_named_in(WholeDirectory(directory->id));
   }
   SetOwner(context, *directory, child);
   pb::FsError error = InitializeAttributes(context, attributes, child);
@@ -141,6 +185,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   InheritSetGid(*directory, child);
   StoreInode(context.txn, child);
   AddEntry(context, directory, name, *child);
+  if (context.visit != nullptr) WatchGrowth(context, directory);
   StoreInode(context.txn, directory);
   return pb::FS_OK;
 }

@@ -31,6 +31,16 @@ struct NamedFile {
 // it takes the place of, so that a READDIR under way does not meet the name twice.
 void AddEntry(OperationContext& context, Inode* directory, absl::string_view name,
               const Inode& child, uint64_t cookie = 0);
+// The same for an entry that has its cookie.
+void PutEntry(OperationContext& context, Inode* directory, absl::string_view name,
+              pb::DirentRecord entry);
+
+// Of a directory that is to be removed, with its parts if it is spread.
+bool HasEntries(const OperationContext& context, const Inode& directory);
+
+// Notes in a directory's record where it stands.
+void SetParent(const Inode& parent, absl::string_view name, Inode* directory);
+
 // The name must be there.
 void RemoveEntry(OperationContext& context, Inode* directory, absl::string_view name,
                  const pb::DirentRecord& entry);

@@ -1,7 +1,9 @@
 #include "metadata/ops/format_file_system.h"
 
 #include "common/check.h"
+#include "common/shards.h"
 #include "metadata/ops/directory.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -15,8 +17,10 @@ pb::FsError FormatFileSystemOp::Apply(OperationContext& context, const Request& 
                                       pb::OperationResult*) {
   const FileSystemId fs = request.fs_id();
   if (fs == kPseudoFileSystem) return pb::FS_INVAL;
-  if (context.txn.Contains(keys::Inode(fs, kRootInode))) return pb::FS_EXIST;
-  Inode root = NewInode(context, fs, kRootInode, pb::DIRECTORY);
+  if (IsFormatted(context.txn, fs)) return IsSharded(fs) ? pb::FS_OK : pb::FS_EXIST;
+  if (IsSharded(fs)) StoreShard(context.txn, fs, {});
+  if (ShardNumber(fs) != 0) return pb::FS_OK;
+  Inode root = NewInode(context, fs, pb::DIRECTORY);
   OPENEFS_CHECK(root.id == kRootInode);
   root.record.set_mode(kRootMode);
   root.record.set_nlink(2);

@@ -1,4 +1,5 @@
 // Makes the root directory of a new file system. FS_EXIST: it is there. FS_INVAL: fs_id 0.
+// A shard gets its own record too, and only shard 0 a root. A shard that is there is no error.
 #pragma once
 
 #include "metadata/ops/operation.h"

@@ -1,6 +1,7 @@
 #include "metadata/ops/link.h"
 
 #include "common/limits.h"
+#include "common/shards.h"
 #include "metadata/ops/directory.h"
 #include "metadata/ops/permission.h"
 #include "metadata/state/delegations.h"
@@ -9,7 +10,7 @@ namespace openefs::metadata {
 namespace {
 
 pb::FsError CheckSource(const Inode& file, const Inode& directory) {
-  if (file.fs != directory.fs) return pb::FS_XDEV;
+  if (WholeFileSystem(file.fs) != WholeFileSystem(directory.fs)) return pb::FS_XDEV;
   if (file.IsDirectory()) return pb::FS_ISDIR;
   if (file.record.nlink() == 0) return pb::FS_NOENT;
   return file.record.nlink() >= kMaxLinks ? pb::FS_MLINK : pb::FS_OK;

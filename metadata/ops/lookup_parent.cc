@@ -4,6 +4,7 @@
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
 #include "metadata/state/inode.h"
+#include "metadata/state/shard_visit.h"
 
 namespace openefs::metadata {
 namespace {
@@ -11,6 +12,7 @@ namespace {
 // Somebody who sees all of the file system may have moved the directory out of the export; what is
 // above it then is none of the export's business.
 bool LeadsOut(const OperationContext& context, const Inode& directory, const pb::FileRef& root) {
+  if (context.visit != nullptr) return !context.visit->crossing.climb().found();
   InodeId above = directory.record.parent();
   for (int depth = 0; depth <= kMaxDepth; ++depth) {
     if (above == root.inode()) return false;
@@ -34,8 +36,10 @@ pb::FsError LookupParentOp::Apply(OperationContext& context, const Request& requ
                        request.root().inode() != kRootInode;
   if (bounded && directory.id == request.root().inode()) return pb::FS_NOENT;
   if (bounded && LeadsOut(context, directory, request.root())) return pb::FS_NOENT;
-  SetCurrent(context, MustLoad(context.txn, directory.fs, directory.record.parent()).Ref());
-  return pb::FS_OK;
+  Inode parent;
+  const pb::FsError error = LoadLinked(context, directory.fs, directory.record.parent(), &parent);
+  if (error == pb::FS_OK) SetCurrent(context, parent.Ref());
+  return error;
 }
 
 }  // namespace openefs::metadata

@@ -1,7 +1,10 @@
 #include "metadata/ops/named_file_system.h"
 
+#include <algorithm>
+#include "common/shards.h"
 #include "metadata/client/merge_key.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/shard_choice.h"
 
 namespace openefs::metadata {
 namespace {
@@ -36,10 +39,21 @@ FileSystemId NamedBy(const pb::Operation& operation) {
   }
 }
 
+// Only a visit can follow such a file's links, which may lead to other shards.
+bool NamesShardedFile(const pb::SegmentRequest& request) {
+  const pb::Registers& registers = request.registers();
+  return IsSharded(registers.current().fs_id()) || IsSharded(registers.saved().fs_id()) ||
+         std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
+           return IsOfClients(operation) && IsSharded(NamedBy(operation));
+         });
+}
+
 }  // namespace
 
 bool ServesSegment(const Transaction& txn, const ApplyEnvironment& environment,
                    const pb::SegmentRequest& request) {
+  if (IsShardVisit(request)) return Serves(txn, environment, request.fs_id());
+  if (NamesShardedFile(request)) return false;
   FileSystemId served = 0;
   const auto serves = [&](FileSystemId fs) {
     if (fs == 0 || fs == served) return true;

@@ -74,15 +74,15 @@ pb::FsError FindOrCreate(OperationContext& context, const pb::Open& request, Tar
   if (error != pb::FS_OK) return error;
   error = CheckMode(context.credentials, directory.record, kMayExecute);
   if (error != pb::FS_OK) return error;
-  target->change.set_before(directory.record.change());
+  const uint64_t before = directory.record.change();
   pb::DirentRecord entry;
   if (FindEntry(context.txn, directory, request.name(), &entry)) {
-    target->file = MustLoad(context.txn, directory.fs, entry.inode());
-    error = MeetExisting(request, target);
+    error = LoadLinked(context, directory.fs, entry.inode(), &target->file);
+    if (error == pb::FS_OK) error = MeetExisting(request, target);
   } else {
     error = CreateFile(context, request, &directory, target);
   }
-  target->change.set_after(directory.record.change());
+  SetChange(before, directory, &target->change);
   return error;
 }
 

@@ -1,12 +1,16 @@
 #include "metadata/ops/purge_file_system.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
+#include "common/shards.h"
 #include "metadata/ops/directory.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/guest_table.h"
 #include "metadata/state/meter_table.h"
 #include "metadata/state/orphans.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/state/state_table.h"
 #include "metadata/store/keys.h"
 
@@ -124,10 +128,57 @@ bool EndMetering(OperationContext& context, FileSystemId fs) {
 void RemoveRoot(Transaction& txn, FileSystemId fs) {
   txn.Delete(keys::Inode(fs, kRootInode));
   txn.Delete(keys::Usage(fs));
+  if (IsSharded(fs)) txn.Delete(keys::Shard(fs));
   txn.Delete(keys::PurgeCursor(fs, kRootInode));
   const std::string prefix = keys::Prefix(fs, KeyTag::kInodeCounter);
   std::vector<std::string> counters = KeysUnder(txn, prefix);
   for (std::string& counter : counters) txn.Delete(std::move(counter));
+}
+
+// True: `visit` has seen every row with that tag, in this entry or an earlier one.
+bool VisitRows(OperationContext& context, FileSystemId fs, KeyTag tag, pb::ShardRecord* shard,
+               absl::FunctionRef<void(const std::string&)> visit) {
+  constexpr size_t kKeysRead = 256;
+  const std::string prefix = keys::Prefix(fs, tag);
+  while (true) {  // ends: every turn passes rows
+    const std::string begin =
+        shard->purged_to().starts_with(prefix) ? shard->purged_to() + '\0' : prefix;
+    const std::vector<std::string> rows =
+        FirstKeys(context.txn, begin, PrefixEnd(prefix), kKeysRead);
+    if (rows.empty()) return true;
+    for (const std::string& row : rows) {
+      if (MustPause(context)) return false;
+      visit(row);
+      shard->set_purged_to(row);
+    }
+  }
+}
+
+// Its names may be in other shards, which remove them by themselves.
+void DropAllLinks(OperationContext& context, FileSystemId fs, const std::string& key) {
+  Inode inode = MustLoad(context.txn, fs, DecodeU64(key.substr(kKeyPrefixBytes)));
+  if (inode.record.nlink() == 0) return;
+  inode.record.set_nlink(1);
+  inode.record.clear_entries();
+  DropLink(context, &inode);
+}
+
+// A shard holds pieces of the tree, so it is emptied in the order of its keys. It serves no client
+// from the first entry on. True: only files without a name are left.
+bool EmptyShard(OperationContext& context, FileSystemId fs) {
+  pb::ShardRecord shard = LoadShard(context.txn, fs);
+  shard.set_purging(true);
+  const auto remove = [&](const std::string& key) {
+    TagOf(key) == KeyTag::kInode ? DropAllLinks(context, fs, key) : context.txn.Delete(key);
+  };
+  constexpr KeyTag kTags[] = {KeyTag::kInode, KeyTag::kDirentByName, KeyTag::kDirentByCookie,
+                              KeyTag::kLeg,   KeyTag::kFence,        KeyTag::kEnded};
+  const bool done = std::ranges::all_of(kTags, [&](KeyTag tag) {
+    return shard.purged_to() >= PrefixEnd(keys::Prefix(fs, tag)) ||
+           VisitRows(context, fs, tag, &shard, remove);
+  });
+  StoreShard(context.txn, fs, shard);
+  return done && RemoveGuests(context, fs);
 }
 
 }  // namespace
@@ -135,17 +186,19 @@ void RemoveRoot(Transaction& txn, FileSystemId fs) {
 pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& request,
                                      pb::OperationResult* result) {
   Inode root;
-  if (!FindInode(context.txn, request.fs_id(), kRootInode, &root)) {
+  const FileSystemId fs = request.fs_id();
+  if (!(IsSharded(fs) ? IsFormatted(context.txn, fs)
+                      : FindInode(context.txn, fs, kRootInode, &root))) {
     result->mutable_purge()->set_more(false);
     return pb::FS_OK;
   }
   if (context.environment.rules >= kRulesFreePurge) {
-    EndMeter(context.txn, root.fs, context.environment.WallMs());
+    EndMeter(context.txn, fs, context.environment.WallMs());
   }
-  const bool done = RemoveNames(context, root) && CloseOrphans(context, root.fs) &&
-                    FreeKeptOrphansOf(context, root.fs) &&
-                    !HasExtentsToFree(context.txn, root.fs) && EndMetering(context, root.fs);
-  if (done) RemoveRoot(context.txn, root.fs);
+  const bool done = (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
+                    CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
+                    !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs);
+  if (done) RemoveRoot(context.txn, fs);
   result->mutable_purge()->set_more(!done);
   return pb::FS_OK;
 }

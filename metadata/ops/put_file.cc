@@ -7,7 +7,7 @@ namespace openefs::metadata {
 pb::FsError PutFileOp::Apply(OperationContext& context, const Request& request,
                              pb::OperationResult*) {
   Inode inode;
-  if (pb::FsError error = LoadFile(context.txn, request.file(), &inode); error != pb::FS_OK)
+  if (pb::FsError error = LoadFile(context, request.file(), &inode); error != pb::FS_OK)
     return error;
   SetCurrent(context, request.file());
   return pb::FS_OK;

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "common/check.h"
+#include "common/shards.h"
 #include "metadata/ops/directory.h"
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
+#include "metadata/state/parts.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -46,20 +49,40 @@ bool MaySeeFiles(const OperationContext& context, const Inode& directory) {
          CheckMode(context.credentials, directory.record, kMayExecute) == pb::FS_OK;
 }
 
+// The metadata client asks for what takes other shards, or waits for a transaction.
+void AddAttributes(const Transaction& txn, const Inode& directory,
+                   pb::ReadDirResult::Entry* entry) {
+  const pb::FileRef& named = entry->file();
+  Inode file;
+  const bool is_here =
+      named.fs_id() == directory.fs && FindInode(txn, directory.fs, named.inode(), &file);
+  OPENEFS_CHECK(is_here || IsSharded(directory.fs));
+  entry->set_lacks_attributes(!is_here || file.record.spread() || file.record.has_intent());
+  if (!entry->lacks_attributes()) FillAttributes(file, entry->mutable_attributes());
+}
+
+// The names of a spread directory are listed first, then those of its parts.
+void EndPage(const Inode& directory, pb::ReadDirResult* result) {
+  const uint16_t next = IsPart(directory.id) ? ShardOf(directory.id) + 1 : 0;
+  const bool has_parts = directory.record.spread() || IsPart(directory.id);
+  result->set_end(!has_parts || next == ShardCount(directory.fs));
+  if (!result->end()) result->set_next_part(CookieOfPart(next));
+}
+
 void AddToPage(const Transaction& txn, const Inode& directory, const pb::ReadDir& request,
                uint64_t fs_bytes_used, const pb::DirentRecord& entry, pb::ReadDirResult* result) {
   pb::ReadDirResult::Entry* added = result->add_entries();
   added->set_cookie(entry.cookie());
   added->set_name(entry.name());
   *added->mutable_file() = EntryRef(directory, entry);
-  if (request.want_attributes())
-    FillAttributes(MustLoad(txn, directory.fs, entry.inode()), added->mutable_attributes());
+  if (request.want_attributes()) AddAttributes(txn, directory, added);
   if (request.want_usage()) added->mutable_attributes()->set_fs_bytes_used(fs_bytes_used);
 }
 
 void ReadEntries(const Transaction& txn, const Inode& directory, const pb::ReadDir& request,
                  pb::ReadDirResult* result) {
   Page page(request, result);
+  if (IsSharded(directory.fs)) *result->mutable_directory() = WholeRef(directory.Ref());
   const uint64_t fs_bytes_used =
       request.want_usage() ? MeteredFileSystemBytes(txn, directory.fs) : 0;
   const uint64_t after = std::max(request.cookie(), kFirstCookie - 1);
@@ -71,7 +94,7 @@ void ReadEntries(const Transaction& txn, const Inode& directory, const pb::ReadD
     if (!page.Fits(entry)) return;
     AddToPage(txn, directory, request, fs_bytes_used, entry, result);
   }
-  result->set_end(true);
+  EndPage(directory, result);
 }
 
 }  // namespace

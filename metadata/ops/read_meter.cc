@@ -32,7 +32,7 @@ void AddMinutes(const Transaction& txn, const pb::ReadMeter& request, pb::MeterR
 pb::FsError ReadMeterOp::Apply(OperationContext& context, const Request& request,
                                pb::OperationResult* result) {
   const FileSystemId fs = request.fs_id();
-  const pb::UsageRecord usage = UsageOf(context.txn, fs);
+  const pb::UsageRecord usage = WholeUsageOf(context.txn, fs);
   if (usage.inodes() == 0) return pb::FS_STALE;
   pb::MeterResult* meter = result->mutable_meter();
   meter->set_time_ms(context.environment.WallMs());

@@ -16,7 +16,7 @@ pb::FsError RemoveOp::Apply(OperationContext& context, const Request& request,
   if (error != pb::FS_OK) return error;
   error = CheckMayUnlink(context.credentials, directory.record, victim.inode.record);
   if (error != pb::FS_OK) return error;
-  if (victim.inode.IsDirectory() && victim.inode.record.entries() > 0) return pb::FS_NOTEMPTY;
+  if (HasEntries(context, victim.inode)) return pb::FS_NOTEMPTY;
   error = YieldName(context, &victim.inode);
   if (error != pb::FS_OK) return error;
   const uint64_t before = directory.record.change();

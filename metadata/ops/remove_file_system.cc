@@ -1,5 +1,6 @@
 #include "metadata/ops/remove_file_system.h"
 
+#include "common/shards.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/store/keys.h"
 
@@ -7,10 +8,13 @@ namespace openefs::metadata {
 
 pb::FsError RemoveFileSystemOp::Apply(OperationContext& context, const Request& request,
                                       pb::OperationResult*) {
-  pb::FileSystem fs;
-  if (!context.txn.GetRecord(keys::FileSystem(request.fs_id()), &fs)) return pb::FS_OK;
-  if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
-  DeleteFileSystem(context, fs);
+  for (uint32_t shard = 0; shard < ShardCount(request.fs_id()); ++shard) {
+    pb::FileSystem fs;
+    if (!context.txn.GetRecord(keys::FileSystem(ShardId(request.fs_id(), shard)), &fs))
+      return pb::FS_OK;
+    if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
+    DeleteFileSystem(context, fs);
+  }
   BumpEpoch(context.txn);
   return pb::FS_OK;
 }

@@ -1,5 +1,6 @@
 #include "metadata/ops/rename.h"
 
+#include "common/shards.h"
 #include "metadata/ops/directory.h"
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
@@ -26,7 +27,9 @@ class Renaming {
   pb::FsError LoadFiles();
   pb::FsError CheckReplace() const;
   pb::FsError CheckNewParent() const;
-  bool ChangesParent() const { return &source_ != target_ && moved_.inode.IsDirectory(); }
+  bool ChangesParent() const {
+    return WholeDirectory(source_.id) != WholeDirectory(target_->id) && moved_.inode.IsDirectory();
+  }
 
   OperationContext& context_;
   const pb::Rename& request_;
@@ -43,7 +46,7 @@ class Renaming {
 pb::FsError Renaming::LoadDirectories() {
   if (pb::FsError error = LoadSavedDirectory(context_, &source_); error != pb::FS_OK) return error;
   if (pb::FsError error = LoadCurrentDirectory(context_, &other_); error != pb::FS_OK) return error;
-  if (source_.fs != other_.fs) return pb::FS_XDEV;
+  if (WholeFileSystem(source_.fs) != WholeFileSystem(other_.fs)) return pb::FS_XDEV;
   if (source_.id != other_.id) target_ = &other_;
   source_before_ = source_.record.change();
   target_before_ = target_->record.change();
@@ -79,7 +82,7 @@ pb::FsError Renaming::CheckReplace() const {
   if (error != pb::FS_OK) return error;
   if (moved_.inode.IsDirectory() && !old_.inode.IsDirectory()) return pb::FS_NOTDIR;
   if (!moved_.inode.IsDirectory() && old_.inode.IsDirectory()) return pb::FS_EXIST;
-  return old_.inode.record.entries() > 0 ? pb::FS_NOTEMPTY : pb::FS_OK;
+  return HasEntries(context_, old_.inode) ? pb::FS_NOTEMPTY : pb::FS_OK;
 }
 
 // A directory must not end up below itself; and its ".." changes, which is a write to it.
@@ -106,10 +109,9 @@ void Renaming::Move() {
   RemoveEntry(context_, &source_, request_.old_name(), moved_.entry);
   AddEntry(context_, target_, request_.new_name(), moved_.inode, cookie);
   if (moved_.inode.IsDirectory()) {
-    moved_.inode.record.set_parent(target_->id);
-    moved_.inode.record.set_name_in_parent(request_.new_name());
+    SetParent(*target_, request_.new_name(), &moved_.inode);
   } else if (context_.environment.rules >= kRulesMetering) {
-    moved_.inode.record.set_named_in(target_->id);
+    moved_.inode.record.set_named_in(WholeDirectory(target_->id));
   }
   TouchStatus(context_.environment, &moved_.inode);
   StoreInode(context_.txn, &moved_.inode);

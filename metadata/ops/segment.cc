@@ -14,6 +14,8 @@
 #include "metadata/ops/fingerprint.h"
 #include "metadata/ops/named_file_system.h"
 #include "metadata/ops/owner_sequence.h"
+#include "metadata/ops/shards/notes.h"
+#include "metadata/ops/shards/visit.h"
 #include "metadata/ops/slot_row.h"
 #include "metadata/ops/table.h"
 #include "metadata/rules.h"
@@ -22,6 +24,8 @@
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/shard_choice.h"
+#include "metadata/state/shard_visit.h"
 #include "metadata/state/stateid.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
@@ -35,6 +39,8 @@ using google::protobuf::Arena;
 // What LOOKUPs and GETATTRs beside a mutation answer takes a few hundred bytes; a slot's
 // record is written with every mutation and shall not carry directories.
 constexpr size_t kMaxKeptReadBytes = 4096;
+// A failed LOCKT names an owner, and has to fit.
+constexpr size_t kMaxShortReadBytes = kMaxOwnerBytes + 128;
 
 constexpr int64_t kNsPerMs = 1'000'000;
 
@@ -59,6 +65,7 @@ void RunOne(OperationContext& context, uint32_t group, const pb::Operation& oper
             pb::OperationResult* result) {
   if (Misplaced(FindOperation(operation), group)) return result->set_error(pb::FS_NOTSUPP);
   if (IsFull(context.txn, context.environment)) return result->set_error(pb::FS_DELAY);
+  if (context.visit != nullptr) return ApplyInShard(context, operation, result);
   if (context.counts_owners) return ApplyForOwner(context, operation, result);
   ApplyOperation(context, operation, result);
 }
@@ -69,6 +76,7 @@ bool HasReached(const pb::SlotRecord& record, const pb::SlotRef& slot, uint32_t 
   if (record.sequence_id() != slot.sequence_id() || record.checksum() != slot.checksum()) {
     return false;
   }
+  if (HasLeftWith(record, index)) return true;
   return std::any_of(record.done().begin(), record.done().end(), [index](const auto& done) {
     return done.operation_index() >= index && done.result().error() != pb::FS_NOT_SAME;
   });
@@ -211,6 +219,24 @@ class SlotReplay {
     changed_ = true;
   }
 
+  // Runs what has no stored answer by `run`, or sends it where an earlier copy went. In a shard
+  // each short answer is kept at once and with its registers, because the segment may leave before
+  // its mutation.
+  void RunInShard(OperationContext& context, uint32_t index, const pb::Operation& operation,
+                  absl::FunctionRef<void()> run, pb::OperationResult* result) {
+    if (Answer(index, operation, result, &context.registers)) return;
+    SlotNotes notes(context, &record_);
+    if (notes.Follow(result)) return;
+    if (Full()) return result->set_error(pb::FS_RESOURCE);
+    run();
+    if (result->error() == pb::FS_DETOUR) {
+      changed_ |= notes.Keep(result);
+    } else if (!context.unfinished &&
+               (IsMutating(operation) || result->ByteSizeLong() <= kMaxShortReadBytes)) {
+      Store(index, operation, *result, context.registers);
+    }
+  }
+
   // Puts the record beside the effects, unless the session went with this very segment.
   void Save(Transaction& txn) {
     if (!changed_ || !KeepsResults(txn, *slot_)) return;
@@ -260,11 +286,13 @@ class SlotReplay {
     return pb::FS_OK;
   }
 
-  // RFC 8881 2.10.6.1: sequence ids wrap around, so their distance decides.
+  // RFC 8881 2.10.6.1: sequence ids wrap around, so their distance decides. A guest's slot may have
+  // made billions of requests in other shards, so there only a short distance is one backwards.
   pb::FsError Advance(uint32_t sequence_id) {
     const int32_t distance = static_cast<int32_t>(sequence_id - record_.sequence_id());
-    if (distance < 0) return pb::FS_SEQ_MISORDERED;
-    if (distance > 0) {
+    const bool was_away = IsGuest(client_id_) && distance < -kFarthestLateCopy;
+    if (distance < 0 && !was_away) return pb::FS_SEQ_MISORDERED;
+    if (distance != 0) {
       record_.Clear();
       record_.set_sequence_id(sequence_id);
     }
@@ -288,6 +316,8 @@ class SlotReplay {
     done->set_fingerprint(Fingerprint(*credentials_, *read.operation));
     if (read.registers.has_value()) *done->mutable_registers() = *read.registers;
   }
+
+  static constexpr int32_t kFarthestLateCopy = 1 << 24;  // in requests of its slot
 
   // What most requests need, so that their records take no memory from the heap.
   static constexpr size_t kArenaBytes = 4096;
@@ -323,6 +353,21 @@ void RunRead(OperationContext& context, const pb::SegmentRequest& request, uint3
   replay->Remember(index, operation, *result, context.registers);
 }
 
+// Runs or replays one operation of a segment in an entry.
+void RunAt(OperationContext& context, const pb::SegmentRequest& request, int position,
+           SlotReplay* replay, pb::OperationResult* result) {
+  const pb::Operation& operation = request.operations(position);
+  const uint32_t index = request.first_operation_index() + static_cast<uint32_t>(position);
+  const auto run = [&] { RunUnkept(context, request, index, operation, result); };
+  if (context.visit != nullptr) context.visit->BeginOperation(position);
+  if (!request.has_slot()) return run();
+  if (context.visit != nullptr) return replay->RunInShard(context, index, operation, run, result);
+  if (IsMutating(operation))
+    return RunOnce(context, request.group(), index, operation, replay, result);
+  RunRead(context, request, index, operation, replay, result);
+  if (result->error() != pb::FS_OK) replay->StoreFailure(index, context.registers);
+}
+
 // Of a request whose results are kept nowhere (NFSv4.0, from an address that no client has), the
 // next entry cannot know what ran. If there was no room for it behind others, it begins anew as the
 // first. Otherwise it ends here. False: it must not run again.
@@ -353,6 +398,8 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
                            replay.reclaim_until_ms()};
   context.counts_owners = IsReplayKey(request.slot());
   context.fs_id = request.fs_id();
+  std::optional<ShardVisit> visit;
+  if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, false});
   const size_t mark = txn.Mark();
   bool may_run_again = true;
   for (int i = 0; i < request.operations_size(); ++i) {
@@ -362,16 +409,12 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
     if (context.unfinished) break;
     const pb::Operation& operation = request.operations(i);
     pb::OperationResult* result = response->add_results();
-    const uint32_t index = request.first_operation_index() + static_cast<uint32_t>(i);
-    if (request.has_slot() && IsMutating(operation)) {
-      RunOnce(context, request.group(), index, operation, &replay, result);
-    } else {
-      RunRead(context, request, index, operation, &replay, result);
-      if (request.has_slot() && result->error() != pb::FS_OK)
-        replay.StoreFailure(index, context.registers);
-    }
+    RunAt(context, request, i, &replay, result);
     // Another request than the slot's: nothing of it may happen, for the client sends it anew.
-    if (result->error() == pb::FS_SEQ_FALSE_RETRY) return txn.RollbackTo(mark);
+    if (result->error() == pb::FS_SEQ_FALSE_RETRY) {
+      response->clear_decided();
+      return txn.RollbackTo(mark);
+    }
     if (result->error() != pb::FS_OK) break;
     if (!request.has_slot() && IsMutating(operation)) may_run_again = false;
   }
@@ -388,9 +431,15 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
 // the slot has answered stays its answer, and neither sequence ids nor sessions come back; so later
 // copies of the request fare no better. Only who sees that in the log knows it: the front-end that
 // stored the blob may have had an earlier copy committed without hearing of it.
+//
+// A shard knows that only of a commit whose result it keeps. Any other may belong to another shard.
 void CollectLeftBlobs(Transaction& txn, const ApplyEnvironment& environment,
-                      const pb::SegmentRequest& request) {
-  for (const pb::Operation& operation : request.operations()) {
+                      const pb::SegmentRequest& request, const pb::SegmentResponse& response) {
+  for (int i = 0; i < request.operations_size(); ++i) {
+    const pb::Operation& operation = request.operations(i);
+    if (IsSharded(request.fs_id()) &&
+        (i >= response.results_size() || !response.results(i).has_write()))
+      continue;
     if (!operation.has_write_commit() || !operation.write_commit().has_blob()) continue;
     CollectIfUnknown(txn, operation.write_commit().blob(),
                      static_cast<uint64_t>(environment.wall_time_ns / kNsPerMs));
@@ -420,12 +469,13 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
     response->set_brings_garbage(BringsGarbage(txn, request));
     return Fail(pb::FS_MOVED, response);
   }
+  if (IsShardVisit(request) && !EnterShard(txn, request, response)) return;
   const size_t mark = txn.Mark();
   RunSegment(txn, environment, request, response);
   const bool has_ended = response->results_size() != 0;
   // Without a slot a commit may come again and succeed; in the system group none ever does.
   if (has_ended && request.has_slot() && request.group() != kSystemGroup) {
-    CollectLeftBlobs(txn, environment, request);
+    CollectLeftBlobs(txn, environment, request, *response);
   }
   if (const FileSystemId leaving = LeavingFileSystem(txn, environment)) {
     NoteChangedRows(txn, environment.rules, leaving, mark);
@@ -435,6 +485,7 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
 void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::SegmentRequest& request,
                  pb::SegmentResponse* response) {
   if (!ServesSegment(txn, environment, request)) return Fail(pb::FS_MOVED, response);
+  if (IsShardVisit(request) && !EnterShard(txn, request, response)) return;
   const bool counts_owners = IsReplayKey(request.slot());
   pb::SessionRecord session;
   if (request.has_slot() && !counts_owners &&
@@ -450,10 +501,14 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   OperationContext context{txn, environment, request.credentials(), *response->mutable_registers(),
                            session.client_id()};
   context.counts_owners = counts_owners;
+  context.fs_id = request.fs_id();
+  std::optional<ShardVisit> visit;
+  if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, true});
   uint32_t index = request.first_operation_index();
   for (const pb::Operation& operation : request.operations()) {
     pb::OperationResult* result = response->add_results();
     if (IsMutating(operation)) return result->set_error(pb::FS_SERVERFAULT);
+    if (visit) visit->BeginOperation(response->results_size() - 1);
     RunUnkept(context, request, index++, operation, result);
     if (counts_owners) response->set_client_id(context.client_id);
     if (result->error() != pb::FS_OK) return;

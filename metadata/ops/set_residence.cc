@@ -3,6 +3,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/state/state_table.h"
 #include "metadata/store/keys.h"
 
@@ -17,7 +18,7 @@ bool MayJoin(const Transaction& txn, FileSystemId fs, const Residence& now, Resi
     return now.state() == Residence::SERVING;
   }
   if (next != Residence::ARRIVING && next != Residence::GONE) return false;
-  const bool never_had_it = now.migration() == 0 && !txn.Contains(keys::Inode(fs, kRootInode));
+  const bool never_had_it = now.migration() == 0 && !IsFormatted(txn, fs);
   return never_had_it || (now.state() == Residence::GONE && !txn.Contains(keys::Transfer(fs)));
 }
 

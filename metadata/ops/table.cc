@@ -9,6 +9,7 @@
 // Sorted: one include and one line of the list for each operation.
 #include "metadata/ops/access.h"
 #include "metadata/ops/acquire_job_lease.h"
+#include "metadata/ops/admit_guest.h"
 #include "metadata/ops/advance_migration.h"
 #include "metadata/ops/advance_moves.h"
 #include "metadata/ops/apply_lifecycle.h"
@@ -24,16 +25,21 @@
 #include "metadata/ops/create.h"
 #include "metadata/ops/create_file_system.h"
 #include "metadata/ops/create_session.h"
+#include "metadata/ops/create_shards.h"
 #include "metadata/ops/define_placement_group.h"
 #include "metadata/ops/deleg_return.h"
 #include "metadata/ops/destroy_client_id.h"
 #include "metadata/ops/destroy_session.h"
+#include "metadata/ops/dismiss_guests.h"
 #include "metadata/ops/drain_data_node.h"
 #include "metadata/ops/drop_rows.h"
+#include "metadata/ops/end_leg.h"
 #include "metadata/ops/exchange_id.h"
 #include "metadata/ops/expire_client.h"
+#include "metadata/ops/fence_leg.h"
 #include "metadata/ops/fence_placement_groups.h"
 #include "metadata/ops/find_directories.h"
+#include "metadata/ops/find_leg.h"
 #include "metadata/ops/finish_collect.h"
 #include "metadata/ops/finish_repair.h"
 #include "metadata/ops/format_cluster.h"
@@ -58,6 +64,7 @@
 #include "metadata/ops/lookup.h"
 #include "metadata/ops/lookup_parent.h"
 #include "metadata/ops/note_access.h"
+#include "metadata/ops/note_usage.h"
 #include "metadata/ops/open.h"
 #include "metadata/ops/open_confirm.h"
 #include "metadata/ops/open_downgrade.h"
@@ -73,6 +80,7 @@
 #include "metadata/ops/read_meter.h"
 #include "metadata/ops/read_plan.h"
 #include "metadata/ops/read_records.h"
+#include "metadata/ops/read_shard.h"
 #include "metadata/ops/reclaim_complete.h"
 #include "metadata/ops/record_io.h"
 #include "metadata/ops/refuse_write.h"
@@ -90,6 +98,7 @@
 #include "metadata/ops/set_rebuild_time.h"
 #include "metadata/ops/set_residence.h"
 #include "metadata/ops/share_session.h"
+#include "metadata/ops/spread_directory.h"
 #include "metadata/ops/take_rows.h"
 #include "metadata/ops/test_stateid.h"
 #include "metadata/ops/unlock.h"
@@ -108,6 +117,7 @@ struct OperationList {};
 using AllOperations = OperationList<
     AccessOp,
     AcquireJobLeaseOp,
+    AdmitGuestOp,
     AdvanceMigrationOp,
     AdvanceMovesOp,
     ApplyLifecycleOp,
@@ -123,16 +133,21 @@ using AllOperations = OperationList<
     CreateOp,
     CreateFileSystemOp,
     CreateSessionOp,
+    CreateShardsOp,
     DefinePlacementGroupOp,
     DelegReturnOp,
     DestroyClientIdOp,
     DestroySessionOp,
+    DismissGuestsOp,
     DrainDataNodeOp,
     DropRowsOp,
+    EndLegOp,
     ExchangeIdOp,
     ExpireClientOp,
+    FenceLegOp,
     FencePlacementGroupsOp,
     FindDirectoriesOp,
+    FindLegOp,
     FinishCollectOp,
     FinishRepairOp,
     FormatClusterOp,
@@ -157,6 +172,7 @@ using AllOperations = OperationList<
     LookupOp,
     LookupParentOp,
     NoteAccessOp,
+    NoteUsageOp,
     OpenOp,
     OpenConfirmOp,
     OpenDowngradeOp,
@@ -172,6 +188,7 @@ using AllOperations = OperationList<
     ReadMeterOp,
     ReadPlanOp,
     ReadRecordsOp,
+    ReadShardOp,
     ReclaimCompleteOp,
     RecordIoOp,
     RefuseWriteOp,
@@ -189,6 +206,7 @@ using AllOperations = OperationList<
     SetRebuildTimeOp,
     SetResidenceOp,
     ShareSessionOp,
+    SpreadDirectoryOp,
     TakeRowsOp,
     TestStateidOp,
     UnlockOp,

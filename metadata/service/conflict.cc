@@ -32,6 +32,9 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
     case pb::Operation::kApplyLifecycle:
+    case pb::Operation::kFenceLeg:
+    case pb::Operation::kAdmitGuest:
+    case pb::Operation::kNoteUsage:
     // No step changes the rows of clients that they touch. The notes that a step writes come after
     // those that they remove (metadata/migration/changed_rows.h).
     case pb::Operation::kSendRows:
@@ -53,6 +56,7 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     // Which file loses a name is known only when they are applied.
     case pb::Operation::kRemove:
     case pb::Operation::kRename:
+    case pb::Operation::kEndLeg:
       return ScopeKind::kFileSystem;
     default:
       return IsMutating(operation) ? ScopeKind::kGroup : ScopeKind::kSlot;
@@ -69,6 +73,7 @@ ScopeKind ReachOf(const pb::SegmentRequest& request) {
 
 // Nothing: the request names several, or none.
 std::optional<Scope> FileSystemScopeOf(const pb::SegmentRequest& request) {
+  if (IsSharded(request.fs_id())) return Scope{ScopeKind::kFileSystem, request.fs_id()};
   absl::InlinedVector<uint64_t, 4> named;
   const pb::Registers& registers = request.registers();
   if (registers.has_current()) named.push_back(registers.current().fs_id());
@@ -96,6 +101,8 @@ Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
     if (!request.has_slot() || IsReplayKey(request.slot())) return {};
     return {SlotScopeOf(request.slot())};
   }
+  if (reach == ScopeKind::kFileSystem && IsSharded(request.fs_id()))
+    return {*FileSystemScopeOf(request)};
   if (reach == ScopeKind::kGroup || !request.has_slot()) return {kWholeGroup};
   if (reach == ScopeKind::kClient) return {ClientScopeOf(request)};
   return {ClientScopeOf(request), FileSystemScopeOf(request).value_or(kWholeGroup)};

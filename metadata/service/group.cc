@@ -124,6 +124,7 @@ void Group::GrantLeases(const KvSnapshot& state, std::optional<FileSystemId> fs)
   for (auto it = state.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
     if (!ParseRecord(it->Value(), &client)) CorruptRecord(it->Key());
     if (fs.has_value() && client.fs_id() != *fs && client.fs_id() != 0) continue;
+    if (IsGuest(client.client_id())) continue;
     leases_.Grant(client.client_id(), NowMs());
     if (client.confirmed()) leases_.Renew(client.client_id(), NowMs());
   }
@@ -160,6 +161,7 @@ void Group::OnDifference(const StateVerdict& verdict) {
 bool Group::TooNew(const pb::SegmentRequest& request) const {
   const uint32_t rules = machine_.rules();
   if (IsReplayKey(request.slot()) && rules < kRulesMinorZero) return true;
+  if (IsSharded(request.fs_id()) && rules < kRulesShards) return true;
   return std::any_of(
       request.operations().begin(), request.operations().end(),
       [rules](const pb::Operation& operation) { return SinceRules(operation) > rules; });
@@ -362,7 +364,7 @@ std::unique_ptr<pb::SegmentResponse> Group::ShareThroughput(const pb::ShareThrou
   std::optional<Transaction> state;
   const auto read_balance = [&](FileSystemId fs) {
     if (!state.has_value()) state.emplace(machine_.Snapshot());
-    return ThroughputTable::Balance{metering::StandardBytes(UsageOf(*state, fs)),
+    return ThroughputTable::Balance{metering::StandardBytes(WholeUsageOf(*state, fs)),
                                     CreditsOf(*state, fs, static_cast<uint64_t>(clock_.WallMs()))};
   };
   auto response = std::make_unique<pb::SegmentResponse>();

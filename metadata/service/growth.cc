@@ -6,6 +6,7 @@
 #include "metadata/ops/segment.h"
 #include "metadata/ops/slot_row.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/state/shard_choice.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
 #include "proto/records.pb.h"
@@ -76,6 +77,7 @@ bool MayGrow(const pb::SegmentRequest& request) {
 }
 
 void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
+  if (IsShardVisit(*request)) return request->mutable_travel()->set_lacks_room(true);
   Transaction txn(std::move(state));
   for (int i = 0; i < request->operations_size(); ++i) {
     if (!MayAdd(request->operations(i))) continue;

@@ -13,7 +13,7 @@ namespace {
 // A retried WRITE that comes with a blob of its own is no copy here, although the state machine
 // will answer it as one: the state machine has to see every blob, or nobody collects it.
 uint64_t Likeness(const pb::SegmentRequest& request) {
-  uint64_t likeness = 0;
+  uint64_t likeness = request.has_travel() ? Crc64(request.travel().SerializeAsString()) : 0;
   for (const pb::Operation& operation : request.operations()) {
     likeness = Crc64(Fingerprint(request.credentials(), operation), likeness);
     const pb::BlobId& blob = operation.write_commit().blob().id();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/shards.h"
+
 namespace openefs::metadata {
 
 void LeaseTable::Clear() {
@@ -63,13 +65,18 @@ LeaseTable::Overdue LeaseTable::FindOverdue(int64_t now_ms, size_t max_silent,
       continue;
     }
     if (now_ms - lease.heard_ms <= lease_ms_) continue;
+    if (IsShardedClient(lease.client)) {
+      overdue.silent.push_back(lease.client);
+      if (overdue.silent.size() >= max_silent) return overdue;
+      continue;
+    }
     courteous.push_back(lease.client);
     if (now_ms - lease.heard_ms > kMaxCourtesyMs) ++silent;
   }
   const size_t too_many =
       courteous.size() > kMaxLapsedClients ? courteous.size() - kMaxLapsedClients : 0;
-  courteous.resize(std::min(std::max(too_many, silent), max_silent));
-  overdue.silent = std::move(courteous);
+  courteous.resize(std::min(std::max(too_many, silent), max_silent - overdue.silent.size()));
+  overdue.silent.insert(overdue.silent.end(), courteous.begin(), courteous.end());
   return overdue;
 }
 

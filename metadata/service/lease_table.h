@@ -40,7 +40,9 @@ class LeaseTable {
 
   // Clients to expire although nobody wants what they hold.
   struct Overdue {
-    // Silent for kMaxCourtesyMs, or more than kMaxLapsedClients in number.
+    // Silent for kMaxCourtesyMs, or more than kMaxLapsedClients in number. A client of a Max I/O
+    // file system is overdue as soon as it has lapsed, because what it holds may be wanted in
+    // another group.
     std::vector<uint64_t> silent;
     // Never did anything after they were made: there is nothing to be courteous about.
     std::vector<uint64_t> idle;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/random.h"
+#include "metadata/state/shard_choice.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -79,14 +80,17 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kShareThroughput:
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
+    case pb::Operation::kFindLeg:
+    case pb::Operation::kFenceLeg:
+    case pb::Operation::kEndLeg:
+    case pb::Operation::kAdmitGuest:
       return true;
     case pb::Operation::kChangeRecords:
       return SaysAvailable(operation.change_records());
     case pb::Operation::kExpireClient:  // only the leader knows that a lease has run out
       return false;
     default:
-      // Those of files, opens, clients and sessions have the numbers below it.
-      return operation.kind_case() < pb::Operation::kCreateFileSystem;
+      return IsOfClients(operation);
   }
 }
 

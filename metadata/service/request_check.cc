@@ -54,6 +54,7 @@ uint64_t BytesToRead(const pb::Operation& operation) {
     case pb::Operation::kGetSession:
     case pb::Operation::kCheckClient:
     case pb::Operation::kListRecalls:
+    case pb::Operation::kFindLeg:
       return 0;
     case pb::Operation::kReadDir:
       return operation.read_dir().max_bytes();
@@ -170,6 +171,8 @@ absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
 Requester RequesterOf(const pb::SegmentRequest& request) {
   const uint64_t client =
       request.host() != 0 ? request.host() : ClientOfSession(request.slot().session_id());
+  if (IsSharded(request.fs_id()))
+    return {WholeFileSystem(request.fs_id()), ClientInShard(client, 0)};
   for (const pb::Operation& operation : request.operations()) {
     if (operation.has_put_file()) return {operation.put_file().file().fs_id(), client};
     if (operation.has_put_root()) return {operation.put_root().fs_id(), client};

@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "common/check.h"
+#include "common/shards.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -29,6 +30,12 @@ inline std::string MakeSessionId(uint64_t client_id, uint64_t random) {
 // 0 for what cannot be a session id.
 inline uint64_t ClientOfSession(absl::string_view session_id) {
   return session_id.size() == kSessionIdBytes ? KeyReader(session_id).U64() : 0;
+}
+
+// The id of a session in another shard of its Max I/O file system.
+inline std::string SessionInShard(std::string session_id, uint32_t shard) {
+  const std::string client = EncodeU64(ClientInShard(ClientOfSession(session_id), shard));
+  return session_id.replace(0, client.size(), client);
 }
 
 }  // namespace openefs::metadata

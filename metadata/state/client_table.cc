@@ -11,6 +11,7 @@
 #include "metadata/state/lock_table.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
 #include "metadata/store/keys.h"
@@ -31,7 +32,9 @@ uint64_t NextClientId(OperationContext& context) {
   if (counter == 0) counter = (context.environment.NextRandom() & (kCounterMask >> 1)) + 1;
   OPENEFS_CHECK(counter < kCounterMask);
   context.txn.Put(keys::ClientCounter(), EncodeU64(counter + 1));
-  return static_cast<uint64_t>(context.environment.group) << kClientCounterBits | counter;
+  const uint64_t group = uint64_t{context.environment.group} << kClientCounterBits;
+  if (!IsSharded(context.fs_id)) return group | counter;
+  return kShardedClientBit | group | (counter << kShardBits & kCounterMask);
 }
 
 // Makes room among the lapsed. The smallest id goes: all replicas must choose the same one.
@@ -126,6 +129,14 @@ std::optional<pb::ClientRecord> FindMinorZeroClient(const Transaction& txn, uint
   return client.has_value() && !client->replay_address().empty() ? client : std::nullopt;
 }
 
+uint64_t CountClients(const Transaction& txn) { return ReadNumber(txn, keys::ClientCount()); }
+
+void NoteEnd(Transaction& txn, const pb::ClientRecord& client, const std::string& id) {
+  const bool may_have_guests = IsSharded(client.fs_id()) && !IsGuest(client.client_id());
+  if (may_have_guests && IsShardInUse(txn, client.fs_id()))
+    txn.Put(keys::Ended(client.fs_id(), id), "");
+}
+
 void PutClient(Transaction& txn, const pb::ClientRecord& client) {
   txn.PutRecord(keys::Client(client.client_id()), client);
 }
@@ -145,10 +156,10 @@ void PutOwner(Transaction& txn, const std::string& owner_id, const pb::ClientOwn
 }
 
 pb::FsError InsertClient(OperationContext& context, pb::ClientRecord* client) {
-  if (ReadNumber(context.txn, keys::ClientCount()) >= kMaxClients && !EvictLapsed(context)) {
+  if (CountClients(context.txn) >= kMaxClients && !EvictLapsed(context)) {
     return pb::FS_DELAY;
   }
-  const uint64_t count = ReadNumber(context.txn, keys::ClientCount());
+  const uint64_t count = CountClients(context.txn);
   context.txn.Put(keys::ClientCount(), EncodeU64(count + 1));
   client->set_client_id(NextClientId(context));
   if (context.environment.rules >= kRulesMigration) client->set_fs_id(context.fs_id);
@@ -220,7 +231,7 @@ pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& clien
   RemoveClient(context, rival(FindOwner(txn, client.owner_id())));
   pb::ClientOwnerRecord owner = FindOwner(txn, client.owner_id());
   if (rival(owner) != 0 || txn.Contains(keys::Client(client.client_id()))) return pb::FS_EXIST;
-  const uint64_t count = ReadNumber(txn, keys::ClientCount());
+  const uint64_t count = CountClients(txn);
   if (count >= kMaxClients) return pb::FS_DQUOT;
   txn.Put(keys::ClientCount(), EncodeU64(count + 1));
   if (client.confirmed()) {
@@ -241,7 +252,7 @@ void ForgetClient(OperationContext& context, const pb::ClientRecord& client) {
     DropClientOfAddress(txn, client.replay_address(), context.environment.rules);
   txn.Delete(keys::Client(client.client_id()));
   context.environment.removed_clients.push_back(client.client_id());
-  const uint64_t count = ReadNumber(txn, keys::ClientCount());
+  const uint64_t count = CountClients(txn);
   OPENEFS_CHECK(count > 0);
   txn.Put(keys::ClientCount(), EncodeU64(count - 1));
 }
@@ -262,6 +273,7 @@ void RemoveClient(OperationContext& context, uint64_t client_id, RangeRemover* r
     RemoveSession(txn, key.substr(prefix.size()));
   }
   ForgetClient(context, *client);
+  if (client->confirmed()) NoteEnd(txn, *client, EncodeU64(client_id));
   if (RemoveStatesOfClient(context, client_id, ranges)) {
     txn.Delete(keys::ClientUsage(client_id));
   } else {

@@ -18,6 +18,12 @@ void PutClient(Transaction& txn, const pb::ClientRecord& client);
 std::optional<pb::ClientRecord> FindSessionsClient(const Transaction& txn, uint64_t client_id);
 std::optional<pb::ClientRecord> FindMinorZeroClient(const Transaction& txn, uint64_t client_id);
 
+uint64_t CountClients(const Transaction& txn);
+
+// Max I/O: notes for the other shards that the client has ended, or one of its sessions. `id` is
+// of whichever it is.
+void NoteEnd(Transaction& txn, const pb::ClientRecord& client, const std::string& id);
+
 // The incarnations of an owner; all zero for a new one.
 pb::ClientOwnerRecord FindOwner(const Transaction& txn, const std::string& owner_id);
 // Writes them back, or removes the row once there is none.

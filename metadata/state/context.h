@@ -50,6 +50,8 @@ struct ApplyEnvironment {
   StepEnvironment* step = nullptr;   // null in entries and reads
 };
 
+struct ShardVisit;  // metadata/state/shard_visit.h
+
 // What one segment gives to its operations.
 struct OperationContext {
   Transaction& txn;
@@ -69,7 +71,8 @@ struct OperationContext {
   // For long work, see metadata/state/budget.h.
   uint64_t pause_at = UINT64_MAX;
   bool unfinished = false;
-  FileSystemId fs_id = 0;  // to which the segment was addressed; 0: to the group
+  FileSystemId fs_id = 0;       // to which the segment was addressed; 0: to the group
+  ShardVisit* visit = nullptr;  // null: that is no shard of a Max I/O file system
 };
 
 }  // namespace openefs::metadata

@@ -16,6 +16,9 @@ namespace openefs::metadata {
 namespace {
 
 constexpr uint64_t kMsPerSecond = 1'000;
+constexpr uint32_t kSharesOfRecall = 3;
+// A leader that has served for this share of a lease has told the front-ends of its recalls.
+constexpr uint32_t kSharesToBeHeard = 30;
 
 void CountOneLess(Inode* inode) {
   OPENEFS_CHECK(inode->record.delegations() > 0);
@@ -52,7 +55,8 @@ bool HasRoom(const OperationContext& context, const Inode& inode) {
 
 bool MayDelegate(const OperationContext& context, const pb::Open& request, const Inode& inode) {
   const bool asked = context.environment.rules >= kRulesDelegations &&
-                     request.delegate_for_ms() != 0 && !context.counts_owners;
+                     request.delegate_for_ms() != 0 && !context.counts_owners &&
+                     context.visit == nullptr;
   if (!asked || request.share_access() != kShareRead || request.share_deny() != 0) return false;
   const bool recalled = inode.record.delegations() > 0 && inode.record.recall_until_ms() != 0;
   return !recalled && inode.record.nlink() > 0 && IsQuiet(context, request, inode) &&
@@ -60,13 +64,29 @@ bool MayDelegate(const OperationContext& context, const pb::Open& request, const
 }
 
 // While the group had no leader, no front-end heard of the recall, and nothing could be given back.
+// A new leader that leaves the holders a third of their time has interrupted nothing.
 bool WasRecallInterrupted(const OperationContext& context, const Inode& inode) {
-  if (context.environment.rules < kRulesWholeRecalls) return false;
+  const ApplyEnvironment& environment = context.environment;
+  if (environment.rules < kRulesWholeRecalls || inode.record.recall_stands()) return false;
+  const uint32_t shares = environment.rules >= kRulesStandingRecalls ? kSharesOfRecall : 1;
   return std::ranges::any_of(DelegationsOfFile(context.txn, inode.Ref()),
                              [&](const Delegation& one) {
                                return one.record.recall_until_ms() <
-                                      context.environment.leading_since_ms + one.record.lease_ms();
+                                      environment.leading_since_ms + one.record.lease_ms() / shares;
                              });
+}
+
+// The group still serves after a third of the holders' time, so they could be called. Whatever
+// happens to leaders from now on, the recall ends when it was to end.
+bool ComesToStand(const OperationContext& context, const Inode& inode) {
+  const pb::InodeRecord& record = inode.record;
+  if (context.environment.rules < kRulesStandingRecalls || record.recall_stands()) return false;
+  const bool is_recalled = record.delegations() > 0 && record.recall_until_ms() != 0;
+  if (!is_recalled || WasRecallInterrupted(context, inode)) return false;
+  const uint32_t lease_ms = DelegationsOfFile(context.txn, inode.Ref()).front().record.lease_ms();
+  return context.environment.WallMs() >=
+         std::max(record.recall_until_ms() - lease_ms + lease_ms / kSharesOfRecall,
+                  context.environment.leading_since_ms + lease_ms / kSharesToBeHeard);
 }
 
 pb::FsError Yield(OperationContext& context, Inode* inode, bool spares_own) {
@@ -75,7 +95,10 @@ pb::FsError Yield(OperationContext& context, Inode* inode, bool spares_own) {
     context.recalled_files.push_back(inode->Ref());
     return pb::FS_DELAY;
   }
-  if (context.environment.WallMs() < record.recall_until_ms()) return pb::FS_DELAY;
+  if (context.environment.WallMs() < record.recall_until_ms()) {
+    if (ComesToStand(context, *inode)) context.recalled_files.push_back(inode->Ref());
+    return pb::FS_DELAY;
+  }
   for (const Delegation& delegation : DelegationsOfFile(context.txn, inode->Ref())) {
     const bool own = delegation.record.client_id() == context.client_id;
     if (!own || !spares_own) Revoke(context, delegation, inode);
@@ -103,6 +126,10 @@ pb::FsError YieldName(OperationContext& context, Inode* inode) {
 // recalled, or none.
 void RecallDelegations(OperationContext& context, const pb::FileRef& file) {
   Inode inode = MustLoad(context.txn, file.fs_id(), file.inode());
+  if (ComesToStand(context, inode)) {
+    inode.record.set_recall_stands(true);
+    return StoreInode(context.txn, &inode);
+  }
   uint64_t last_ms = 0;
   for (const Delegation& delegation : DelegationsOfFile(context.txn, file)) {
     const uint64_t holder = delegation.record.client_id();
@@ -130,6 +157,7 @@ void OfferDelegation(OperationContext& context, const pb::Open& request, Inode* 
   InsertDelegation(context, &delegation);
   inode->record.set_delegations(inode->record.delegations() + 1);
   inode->record.clear_recall_until_ms();
+  inode->record.clear_recall_stands();
   StoreInode(context.txn, inode);
   *answer->mutable_delegation() = MakeDelegationStateid(kOnlyShardTag, delegation.id);
 }

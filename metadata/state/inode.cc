@@ -4,10 +4,13 @@
 
 #include "common/check.h"
 #include "common/metering/storage.h"
+#include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
+#include "metadata/state/shard_table.h"
+#include "metadata/state/shard_visit.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
@@ -65,7 +68,18 @@ InodeId NextInodeId(Transaction& txn, FileSystemId fs, uint16_t shard) {
 
 pb::FsError LoadRegister(const OperationContext& context, bool set, const pb::FileRef& file,
                          pb::FsError if_unset, Inode* inode) {
-  return set ? LoadFile(context.txn, file, inode) : if_unset;
+  return set ? LoadFile(context, file, inode) : if_unset;
+}
+
+bool FindLoan(const OperationContext& context, InodeId id, Inode* inode) {
+  for (pb::Loan& loan : *context.visit->crossing.mutable_loans()) {
+    if (loan.inode() != id) continue;
+    inode->fs = ShardIdOfInode(context.fs_id, id);
+    inode->id = id;
+    inode->loan = &loan;
+    return ParseRecord(loan.record(), &inode->record);
+  }
+  return false;
 }
 
 }  // namespace
@@ -91,6 +105,25 @@ pb::FsError LoadFile(const Transaction& txn, const pb::FileRef& file, Inode* ino
   if (file.fs_id() == kPseudoFileSystem) return pb::FS_STALE;
   if (!FindInode(txn, file.fs_id(), file.inode(), inode)) return pb::FS_STALE;
   return inode->record.generation() == file.generation() ? pb::FS_OK : pb::FS_STALE;
+}
+
+pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id, Inode* inode) {
+  if (context.visit == nullptr) {
+    *inode = MustLoad(context.txn, fs, id);
+    return pb::FS_OK;
+  }
+  if (FindLoan(context, id, inode)) return pb::FS_OK;
+  if (!FindInode(context.txn, context.fs_id, id, inode)) return pb::FS_STALE;
+  if (inode->record.has_intent()) context.visit->met.push_back(inode->record.intent());
+  return pb::FS_OK;
+}
+
+pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file, Inode* inode) {
+  if (context.visit == nullptr) return LoadFile(context.txn, file, inode);
+  if (LoadLinked(context, file.fs_id(), file.inode(), inode) != pb::FS_OK) return pb::FS_STALE;
+  const bool is_meant =
+      inode->fs == file.fs_id() && inode->record.generation() == file.generation();
+  return is_meant ? pb::FS_OK : pb::FS_STALE;
 }
 
 pb::FsError LoadCurrent(const OperationContext& context, Inode* inode) {
@@ -144,10 +177,10 @@ Inode MustLoad(const Transaction& txn, FileSystemId fs, InodeId id) {
   return inode;
 }
 
-Inode NewInode(OperationContext& context, FileSystemId fs, InodeId near, pb::FileType type) {
+Inode NewInode(OperationContext& context, FileSystemId fs, pb::FileType type) {
   Inode inode;
   inode.fs = fs;
-  inode.id = NextInodeId(context.txn, fs, ShardOf(near));
+  inode.id = NextInodeId(context.txn, fs, ShardNumber(fs));
   pb::InodeRecord& record = inode.record;
   record.set_type(type);
   record.set_generation(static_cast<uint32_t>(context.environment.NextRandom()));
@@ -176,6 +209,10 @@ void TouchContents(const ApplyEnvironment& environment, Inode* inode) {
 }
 
 void StoreInode(Transaction& txn, Inode* inode) {
+  if (inode->loan != nullptr) {
+    inode->loan->set_changed(true);
+    return inode->loan->set_record(inode->record.SerializeAsString());
+  }
   inode->record.set_space_used(MeteredBytes(inode->record));
   Count(txn, UsageOfInode(inode->record), inode);
   SetIdleKey(txn, IdleKeyOf(inode->fs, inode->id, inode->record), inode);
@@ -194,6 +231,7 @@ void DeleteInode(OperationContext& context, Inode* inode) {
 }
 
 void DropLink(OperationContext& context, Inode* inode) {
+  if (inode->loan != nullptr) return inode->loan->set_unlinked(true);
   OPENEFS_CHECK(inode->record.nlink() > 0);
   if (inode->IsDirectory()) {
     OPENEFS_CHECK(inode->record.entries() == 0);
@@ -225,8 +263,14 @@ pb::UsageRecord UsageOf(const Transaction& txn, FileSystemId fs) {
   return usage;
 }
 
+pb::UsageRecord WholeUsageOf(const Transaction& txn, FileSystemId fs) {
+  pb::UsageRecord usage = UsageOf(txn, fs);
+  if (IsSharded(fs)) metering::AddUsage(LoadShard(txn, fs).usage_of_others(), 1, &usage);
+  return usage;
+}
+
 uint64_t MeteredFileSystemBytes(const Transaction& txn, FileSystemId fs) {
-  return metering::TotalBytes(UsageOf(txn, fs));
+  return metering::TotalBytes(WholeUsageOf(txn, fs));
 }
 
 void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
@@ -246,11 +290,13 @@ void FillAttributes(const Inode& inode, pb::Attributes* attributes) {
   *attributes->mutable_ctime() = record.ctime();
   *attributes->mutable_btime() = record.btime();
   attributes->set_change(record.change());
+  attributes->set_lacks_parts(record.spread());
   if (record.has_device()) *attributes->mutable_device() = record.device();
 }
 
 void SetChange(uint64_t before, const Inode& directory, pb::ChangeInfo* info) {
   info->set_before(before);
+  info->set_partial(directory.record.spread() || IsPart(directory.id));
   info->set_after(directory.record.change());
 }
 

@@ -19,6 +19,8 @@ struct Inode {
   // As it was loaded or last stored: its share of the usage, and its row in the life cycle's index.
   pb::UsageRecord counted;
   std::string idle_key;
+  // Not null: another leg of the operation has lent the inode, and changes go into the loan.
+  pb::Loan* loan = nullptr;
 
   pb::FileRef Ref() const;
   bool IsDirectory() const { return record.type() == pb::DIRECTORY; }
@@ -43,6 +45,16 @@ struct Inode {
 // Makes `file` current; the current stateid belongs to the file before (RFC 8881 16.2.3.1.2).
 void SetCurrent(OperationContext& context, const pb::FileRef& file);
 
+// As LoadFile, for an operation of a client. In a shard the file may be a loan, and a lock on it is
+// noted in the visit.
+[[nodiscard]] pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file,
+                                   Inode* inode);
+
+// The same for an inode that a record of the file system `fs` refers to. Outside shards it must be
+// there.
+[[nodiscard]] pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id,
+                                     Inode* inode);
+
 // Without a generation to compare. False: not there.
 bool FindInode(const Transaction& txn, FileSystemId fs, InodeId id, Inode* inode);
 // An inode that must be there because a directory entry names it; the store is corrupt otherwise.
@@ -50,9 +62,9 @@ Inode MustLoad(const Transaction& txn, FileSystemId fs, InodeId id);
 
 // ---- changing
 
-// Takes the next inode number of the shard of `near` (0: the first shard). The record has its
+// Takes the next inode number of a file system or a shard. The record has its
 // generation, change and all times set; nothing is stored yet.
-Inode NewInode(OperationContext& context, FileSystemId fs, InodeId near, pb::FileType type);
+Inode NewInode(OperationContext& context, FileSystemId fs, pb::FileType type);
 
 pb::Timestamp Now(const ApplyEnvironment& environment);
 
@@ -79,6 +91,9 @@ FileData DataOf(OperationContext& context, Inode* inode);
 
 // Without inodes: there is no such file system.
 pb::UsageRecord UsageOf(const Transaction& txn, FileSystemId fs);
+
+// The same with the other shards of a Max I/O file system, as they were some seconds ago.
+pb::UsageRecord WholeUsageOf(const Transaction& txn, FileSystemId fs);
 
 // What a file system's use is by EFS's metering: data in units of 4 KiB and 2 KiB of metadata for
 // each object.

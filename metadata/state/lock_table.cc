@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/shards.h"
 #include "metadata/state/limits.h"
 #include "metadata/store/keys.h"
 
@@ -169,7 +170,7 @@ const HeldRange* NextConflict(absl::Span<const HeldRange>* left, ByteRange range
 void DescribeConflict(const HeldRange& held, pb::LockConflict* conflict) {
   *conflict->mutable_range() = ToLockRange(held.range);
   conflict->set_exclusive(held.exclusive);
-  conflict->mutable_owner()->set_client_id(held.client_id);
+  conflict->mutable_owner()->set_client_id(ClientInShard(held.client_id, 0));
   conflict->mutable_owner()->set_owner(held.owner);
 }
 

@@ -211,7 +211,7 @@ uint64_t CreditsOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms) {
 
 void AddToMeter(Transaction& txn, const pb::RecordIo& from, const pb::RecordIo::Report& report,
                 uint64_t now_ms, uint32_t rules) {
-  const pb::UsageRecord usage = UsageOf(txn, report.fs_id());
+  const pb::UsageRecord usage = WholeUsageOf(txn, report.fs_id());
   if (usage.inodes() == 0) return;
   Meter meter(txn, report.fs_id(), LoadMeter(txn, report.fs_id(), now_ms), now_ms);
   if (meter.has_ended()) return;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
@@ -18,6 +19,8 @@ namespace openefs::metadata {
 namespace {
 
 constexpr uint64_t kCounterStartMask = (uint64_t{1} << 62) - 1;
+
+uint32_t ShardTagOf(uint64_t client_id) { return kOnlyShardTag + ShardOfClient(client_id); }
 
 std::string OwnersKeyOf(const pb::StateRecord& record) {
   return keys::StateByOwner(record.client_id(), record.kind(), record.file().fs_id(),
@@ -177,7 +180,7 @@ pb::FsError FindState(const OperationContext& context, const pb::Stateid& statei
       context.registers.has_current_stateid()) {
     parsed = ParseStateid(context.registers.current_stateid());
   }
-  if (parsed.kind != StateidClass::kOrdinary || parsed.shard != kOnlyShardTag) {
+  if (parsed.kind != StateidClass::kOrdinary || parsed.shard != ShardTagOf(context.client_id)) {
     return pb::FS_BAD_STATEID;
   }
   state->id = parsed.state;
@@ -213,8 +216,8 @@ bool SameFile(const pb::FileRef& a, const pb::FileRef& b) {
 }
 
 pb::Stateid StateidOf(const HeldState& state) {
-  pb::Stateid stateid =
-      MakeStateid(state.record.kind(), kOnlyShardTag, state.id, state.record.seqid());
+  pb::Stateid stateid = MakeStateid(state.record.kind(), ShardTagOf(state.record.client_id()),
+                                    state.id, state.record.seqid());
   if (state.record.counted()) {
     stateid.set_client_tag(static_cast<uint16_t>(state.record.client_id()));
   }

@@ -31,6 +31,10 @@ enum class KeyTag : uint8_t {
   kIdleFile = 0x1E,          // IdleQueue, minute, inode     -> empty
   kMeter = 0x1F,             //                              -> MeterRecord
   kMeterMinute = 0x20,       // minute                       -> MeterMinute
+  kShard = 0x21,             //                              -> ShardRecord
+  kLeg = 0x22,               // transaction, number          -> Leg
+  kFence = 0x23,             // shard of the first legs      -> FenceRecord
+  kEnded = 0x24,             // client or session id         -> empty: see state/guest_table.h
   // Cluster-wide: data.
   kBlob = 0x30,              // blob                          -> BlobRecord
   kCollectQueue = 0x31,      // Unix ms when queued, blob     -> empty
@@ -86,6 +90,7 @@ enum class KeyTag : uint8_t {
   kMetadataGroup = 0x69,    // group                        -> MetadataGroup
   kFileSystemName = 0x6A,   // name                         -> file system, 8 bytes big-endian
   kFileSystemCount = 0x6B,  //                              -> 8 bytes big-endian
+  kShardedSerial = 0x6C,    //                              -> 8 bytes big-endian
   // Cluster-wide: file systems that migrate.
   kResidence = 0x70,   // file system                      -> Residence
   kDeparture = 0x71,   //                                  -> the file system that leaves, 8 bytes
@@ -226,6 +231,16 @@ inline std::string IdleFile(FileSystemId fs, uint8_t queue, uint64_t minute, Ino
 inline std::string Meter(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kMeter); }
 inline std::string MeterMinute(FileSystemId fs, uint64_t minute) {
   return KeyBuilder(fs, KeyTag::kMeterMinute).U64(minute);
+}
+inline std::string Shard(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kShard); }
+inline std::string Leg(FileSystemId fs, uint64_t transaction, uint32_t number) {
+  return KeyBuilder(fs, KeyTag::kLeg).U64(transaction).U32(number);
+}
+inline std::string Fence(FileSystemId fs, uint16_t shard) {
+  return KeyBuilder(fs, KeyTag::kFence).U32(shard);
+}
+inline std::string Ended(FileSystemId fs, absl::string_view id) {
+  return KeyBuilder(fs, KeyTag::kEnded).Bytes(id);
 }
 
 // ---- cluster-wide: data
@@ -409,6 +424,7 @@ inline std::string FileSystemName(absl::string_view name) {
   return KeyBuilder(kClusterWide, KeyTag::kFileSystemName).Bytes(name);
 }
 inline std::string FileSystemCount() { return KeyBuilder(kClusterWide, KeyTag::kFileSystemCount); }
+inline std::string ShardedSerial() { return KeyBuilder(kClusterWide, KeyTag::kShardedSerial); }
 inline std::string MetadataGroup(GroupId id) {
   return KeyBuilder(kClusterWide, KeyTag::kMetadataGroup).U32(id);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "common/metering/storage.h"
+#include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/store/keys.h"
 
@@ -83,7 +84,8 @@ bool IsOnItsWayBack(const pb::InodeRecord& record) {
 
 pb::LifecycleRecord LifecycleOf(const Transaction& txn, FileSystemId fs) {
   pb::LifecycleRecord lifecycle;
-  (void)txn.GetRecord(keys::Lifecycle(fs), &lifecycle);
+  if (!txn.GetRecord(keys::Lifecycle(fs), &lifecycle))
+    lifecycle.set_next_inode(MakeInodeId(ShardNumber(fs), 0));
   return lifecycle;
 }
 
@@ -100,8 +102,9 @@ bool MovesFiles(const pb::LifecyclePolicy& policy) {
 uint64_t UnindexedInodes(const Transaction& txn, FileSystemId fs,
                          const pb::LifecycleRecord& lifecycle) {
   std::string next;
-  if (!MovesFiles(lifecycle.policy()) || !txn.Get(keys::InodeCounter(fs, 0), &next)) return 0;
-  return DecodeU64(next) - lifecycle.next_inode();
+  if (!MovesFiles(lifecycle.policy()) || !txn.Get(keys::InodeCounter(fs, ShardNumber(fs)), &next))
+    return 0;
+  return MakeInodeId(ShardNumber(fs), DecodeU64(next)) - lifecycle.next_inode();
 }
 
 uint64_t DueBefore(const pb::LifecyclePolicy& policy, IdleQueue queue, uint64_t now_ms) {

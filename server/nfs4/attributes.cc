@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/ids.h"
 #include "common/limits.h"
+#include "common/shards.h"
 #include "server/nfs4/file_handle.h"
 
 namespace openefs::nfs4 {
@@ -113,7 +114,7 @@ void EncodeType(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(WireType(source.attributes.type()));
 }
 void EncodeFsid(const AttributeSource& source, xdr::Writer& writer) {
-  writer.U64(source.attributes.file().fs_id());
+  writer.U64(WholeFileSystem(source.attributes.file().fs_id()));
   writer.U64(0);
 }
 void EncodeLeaseTime(const AttributeSource& source, xdr::Writer& writer) {

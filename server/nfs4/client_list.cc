@@ -10,7 +10,7 @@ namespace openefs::nfs4 {
 void ClientList::Put(const void* connection, const Arrival& arrival, const Export& exported) {
   pb::ConnectedClient client;
   client.set_address(arrival.peer);
-  client.set_fs_id(exported.root.fs_id());
+  client.set_fs_id(exported.fs_id());
   client.set_mount_target(exported.mount_target);
   client.set_access_point(arrival.access_point);
   client.set_principal(arrival.principal);

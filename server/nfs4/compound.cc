@@ -209,7 +209,9 @@ awaitable<ReplyBody> RunInSession(CompoundContext context, DecodedCompound compo
 awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   std::optional<DecodedCompound> compound = DecodeCompound(std::move(call.arguments));
   if (!compound.has_value()) co_return CompoundAnswer{};
-  if (compound->minor_version > 1) {
+  // NFSv4.0 counts an owner's requests over all its files, which no shard could check.
+  const bool needs_sessions = IsSharded(call.exported->fs_id());
+  if (compound->minor_version > 1 || (compound->minor_version == 0 && needs_sessions)) {
     co_return CompoundAnswer{CompoundReply(compound->tag).Finish(NFS4ERR_MINOR_VERS_MISMATCH, 0)};
   }
   if (compound->operations.empty()) {

@@ -93,7 +93,7 @@ void CountStoredBytes(uint64_t offered_bytes, CompoundContext* context) {
 boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
   const uint64_t client =
       context_.session != nullptr ? context_.client_id : context_.exported->HostNumber();
-  context_.requester = {context_.exported->root.fs_id(), client};
+  context_.requester = {context_.exported->fs_id(), client};
   if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
   if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
   const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
@@ -256,7 +256,9 @@ boost::asio::awaitable<CompoundRunner::SegmentAnswer> CompoundRunner::Ask() {
 }
 
 void CompoundRunner::FillRequest() {
-  metadata::RouteToFileSystem(context_.exported->root.fs_id(), request_.get());
+  if (first_shard_ == 0)
+    first_shard_ = metadata::FirstShardOf(context_.exported->fs_id(), *request_);
+  metadata::RouteToFileSystem(first_shard_, request_.get());
   const bool claims = context_.minor_version == 0 && !run_has_slot_;
   *request_->mutable_credentials() = claims ? context_.claimed : context_.credentials;
   if (context_.session == nullptr) request_->set_host(context_.requester.client);

@@ -93,6 +93,7 @@ class CompoundRunner {
   nfsstat4 refused_in_turn_ = NFS4_OK;
   int64_t run_began_ns_ = 0;
 
+  FileSystemId first_shard_ = 0;  // to which all runs are addressed; 0: there was none yet
   bool stopped_ = false;
   // The last result is an error that the metadata did not keep for the slot, and that a copy of the
   // request at another front-end need not come to.

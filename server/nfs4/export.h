@@ -11,6 +11,7 @@
 
 #include "common/crypto/stream_cipher.h"
 #include "common/ids.h"
+#include "common/shards.h"
 #include "proto/cluster.pb.h"
 #include "proto/common.pb.h"
 #include "proto/nfs4.h"
@@ -55,6 +56,9 @@ struct Export {
   std::string data_reason;                      // of that
   ExportScope scope;                            // also server owner and server scope on the wire
   HandleRealm handle_realm = kWholeFileSystem;  // of the handles that its clients get
+
+  // The root of an access point may lie in any shard.
+  FileSystemId fs_id() const { return WholeFileSystem(root.fs_id()); }
 
   // Stands for the client where requests take turns and no session tells whose they are.
   uint64_t HostNumber() const;

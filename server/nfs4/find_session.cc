@@ -55,7 +55,7 @@ awaitable<FoundSession> FindSession(const CompoundContext& context, std::string_
     if (known->scope != exported.scope) co_return FoundSession{NFS4ERR_BADSESSION};
     co_return FoundSession{NFS4_OK, std::move(known)};
   }
-  const FileSystemId fs_id = exported.root.fs_id();
+  const FileSystemId fs_id = exported.fs_id();
   const std::optional<pb::OperationResult> result =
       co_await AskAbout(services, fs_id, id, exported.HostNumber());
   if (!result.has_value()) co_return FoundSession{NFS4ERR_DELAY};

@@ -40,7 +40,7 @@ void MountLog::KeyChanged(const Arrival& arrival, const Export& exported) {
       served ? "server.data_is_back" : "server.data_waits_for_key",
       {{"address", arrival.address},
        {"client", arrival.peer},
-       {"file_system", exported.root.fs_id()},
+       {"file_system", exported.fs_id()},
        {"reason", exported.data_reason},
        {"left_out", *left_out}});
 }

@@ -7,6 +7,7 @@
 #include "common/blob_ids.h"
 #include "common/ids.h"
 #include "common/limits.h"
+#include "common/shards.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
@@ -77,7 +78,8 @@ void ReadAhead::OnRead(const pb::Credentials& credentials, uint64_t client_id,
     if (!range) return;
     ++calls_;
   }
-  Fetch(RequestFor(credentials, file, *range), std::move(key), {file.fs_id(), client_id});
+  Fetch(RequestFor(credentials, file, *range), std::move(key),
+        {WholeFileSystem(file.fs_id()), client_id});
 }
 
 void ReadAhead::Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key,

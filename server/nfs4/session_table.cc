@@ -22,7 +22,7 @@ Session::Session(std::string session_id, const Export& exported, uint64_t client
     : id(std::move(session_id)),
       scope(exported.scope),
       handle_realm(exported.handle_realm),
-      fs_id(exported.root.fs_id()),
+      fs_id(exported.fs_id()),
       client_id(client),
       max_request_bytes(fore.max_request_bytes()),
       max_response_bytes(fore.max_response_bytes()),

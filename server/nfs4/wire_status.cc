@@ -70,6 +70,7 @@ constexpr PlainStatus kPlain[] = {
     {pb::FS_ENCR_ALG_UNSUPP, NFS4ERR_ENCR_ALG_UNSUPP},
     {pb::FS_DELAY, NFS4ERR_DELAY},
     {pb::FS_MOVED, NFS4ERR_DELAY},
+    {pb::FS_DETOUR, NFS4ERR_DELAY},
     {pb::FS_SERVERFAULT, NFS4ERR_SERVERFAULT},
 };
 

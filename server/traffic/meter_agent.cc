@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 #include "common/limits.h"
+#include "common/shards.h"
 
 namespace openefs::traffic {
 namespace {
@@ -13,6 +14,8 @@ constexpr int kRoundsOfReports = 4;
 // Connections without requests are told at least once in every minute.
 constexpr int kRoundsOfIdleReports = 10 * kRoundsOfReports;
 constexpr int64_t kPatienceMs = 500;
+// Notes for the shards of a group that is away. The files of further ones may turn cold early.
+constexpr size_t kMostUnsent = 4'096;
 
 }  // namespace
 
@@ -32,8 +35,9 @@ MeterAgent::~MeterAgent() {
 void MeterAgent::Run() {
   for (uint64_t round = 1; signal_->Sleep(kRoundMs); ++round) {
     calls_.TakeAnswers(0);
-    for (const auto& [group, flows] : FlowsByGroup()) {
-      if (!unsent_[group].empty()) continue;
+    std::map<GroupId, Flows> ready = FlowsByGroup();
+    std::erase_if(ready, [this](const auto& one) { return !unsent_[one.first].empty(); });
+    for (const auto& [group, flows] : ready) {
       const uint64_t last = std::exchange(gathered_round_[group], round);
       const auto is_due = [&](uint64_t every) { return round / every > last / every; };
       if (is_due(kRoundsOfReports)) GatherReports(group, flows, is_due(kRoundsOfIdleReports));
@@ -68,10 +72,16 @@ void MeterAgent::GatherReads(GroupId group, const Flows& flows) {
   for (const std::shared_ptr<Flow>& flow : flows) {
     std::vector<InodeId> reads = flow->TakeReads();
     std::sort(reads.begin(), reads.end());  // as they lie in the store
-    for (size_t i = 0; i < reads.size(); ++i) {
-      if (i % kMaxLifecycleFiles == 0)
-        unsent_[group].emplace_back().mutable_note_access()->set_fs_id(flow->fs_id());
-      unsent_[group].back().mutable_note_access()->add_inodes(reads[i]);
+    pb::NoteAccess* note = nullptr;
+    for (const InodeId inode : reads) {
+      const FileSystemId shard = ShardIdOfInode(flow->fs_id(), inode);
+      if (note == nullptr || note->fs_id() != shard || note->inodes_size() == kMaxLifecycleFiles) {
+        const GroupId holder = IsSharded(shard) ? client_->GroupOf(shard) : group;
+        if (holder != group && unsent_[holder].size() >= kMostUnsent) continue;
+        note = unsent_[holder].emplace_back().mutable_note_access();
+        note->set_fs_id(shard);
+      }
+      note->add_inodes(inode);
     }
   }
 }

@@ -74,7 +74,7 @@ void ClientCheck::CheckSlots() {
       Problem(ClientOfSession(session), "a slot of a session that is not there");
     }
     pb::SlotRecord slot;
-    if (ParseRecord(value, &slot) && slot.done_size() == 0) {
+    if (ParseRecord(value, &slot) && slot.done_size() == 0 && slot.notes().empty()) {
       Problem(ClientOfSession(session), "a slot without results");
     }
   });
@@ -86,7 +86,7 @@ void ClientCheck::CheckClientRecords() {
   ForEach(KeyTag::kClient, [&](KeyReader key, absl::string_view value) {
     ++count;
     const uint64_t id = key.U64();
-    last_counter = std::max(last_counter, id & kCounterMask);
+    if (!IsShardedClient(id)) last_counter = std::max(last_counter, id & kCounterMask);
     pb::ClientRecord client;
     if (!ParseRecord(value, &client)) return;
     if (client.client_id() != id) Problem(id, "its record says ", absl::Hex(client.client_id()));
@@ -105,7 +105,7 @@ void ClientCheck::CheckClientRecords() {
   const uint64_t said = FindNumber(snapshot_, keys::ClientCount());
   if (said != count) reporter_.Problem("there are ", count, " clients, the counter says ", said);
   if (reporter_.has_migrations) return;
-  if (count > 0 && FindNumber(snapshot_, keys::ClientCounter()) <= last_counter) {
+  if (last_counter > 0 && FindNumber(snapshot_, keys::ClientCounter()) <= last_counter) {
     reporter_.Problem("a client is not below the counter of client ids");
   }
 }

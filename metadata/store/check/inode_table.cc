@@ -48,7 +48,10 @@ InodeTable::Mark InodeTable::Walk(size_t from) {
     }
     path.push_back(at);
     marks_[at] = Mark::kOnPath;
-    if (directories_[at].inode != kRootInode) continue;
+    // The way up may go on in another shard, which this store cannot tell of.
+    const Directory& directory = directories_[at];
+    if (directory.inode != kRootInode && ShardOf(directory.parent) == ShardOf(directory.inode))
+      continue;
     end = Mark::kReached;
     break;
   }

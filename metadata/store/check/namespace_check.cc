@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "common/limits.h"
 #include "common/metering/storage.h"
+#include "common/shards.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/check/inode_table.h"
 #include "metadata/store/check/row_form.h"
@@ -74,6 +75,11 @@ uint64_t EntryHash(absl::string_view name, const pb::DirentRecord& entry) {
                       static_cast<int>(entry.type()));
 }
 
+bool IsPurged(const KvSnapshot& snapshot, FileSystemId fs) {
+  pb::ShardRecord shard;
+  return FindRecord(snapshot, keys::Shard(fs), &shard) && shard.purging();
+}
+
 class NamespaceCheck {
  public:
   NamespaceCheck(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blobs, Reporter* reporter)
@@ -100,16 +106,19 @@ class NamespaceCheck {
     }
     if (reporter_.ended()) return;  // nothing is counted to its end
     CheckLinks();
-    inodes_.VisitLostDirectories(
-        [this](InodeId inode) { Problem(inode, "directory does not hang below the root"); });
+    if (!has_legs_)
+      inodes_.VisitLostDirectories(
+          [this](InodeId inode) { Problem(inode, "directory does not hang below the root"); });
     CheckCounters();
     CheckIdleFiles();
   }
 
  private:
+  // The purge of a shard goes by the order of keys, so what is left of its tree does not fit
+  // together.
   template <typename... Parts>
   void Problem(InodeId inode, const Parts&... parts) {
-    reporter_.FileProblem(fs_, inode, parts...);
+    if (!is_purged_) reporter_.FileProblem(fs_, inode, parts...);
   }
 
   void LoadInodes();
@@ -137,6 +146,8 @@ class NamespaceCheck {
   const FileSystemId fs_;
   BlobTable& blobs_;
   Reporter& reporter_;
+  const bool has_legs_ = SoundRows(snapshot_, fs_, KeyTag::kLeg).Valid();
+  const bool is_purged_ = IsPurged(snapshot_, fs_);
   InodeTable inodes_;
   pb::UsageRecord usage_;
   uint64_t idle_files_ = 0;  // rows of the life cycle's index that inodes account for
@@ -174,6 +185,10 @@ void NamespaceCheck::CheckOne(InodeId inode) {
   delegations_.ForEach(inode, &reporter_, [&] { ++counted.delegations; });
   if (reporter_.ended()) return;
   if (known == nullptr) return CheckNothing(inode, uses, counted);
+  const pb::LegId& intent = record->intent();
+  if (record->has_intent() &&
+      !HasKey(snapshot_, keys::Leg(fs_, intent.transaction(), intent.number())))
+    Problem(inode, "is locked by a transaction that has no leg here");
   if (record->delegations() != counted.delegations) {
     Problem(inode, "has ", counted.delegations, " delegations, its record says ",
             record->delegations());
@@ -212,8 +227,10 @@ void NamespaceCheck::ReadName(InodeId directory, Counted* counted) {
   counted->name_bytes += name.size();
   counted->names_sum += EntryHash(name, entry);
   if (entry.type() == pb::DIRECTORY) ++counted->subdirectories;
+  if (ShardIdOfInode(fs_, entry.inode()) != fs_) return;
   InodeTable::Entry* child = inodes_.Find(entry.inode());
   if (child == nullptr) {
+    if (has_legs_) return;  // a transaction may be about to remove the name
     return Problem(directory, "entry ", absl::CHexEscape(name), " of inode ", entry.inode(),
                    ", which is not there");
   }
@@ -320,6 +337,11 @@ void NamespaceCheck::CheckDirectory(InodeId inode, const pb::InodeRecord& record
 
 // The entry that a directory says it stands in.
 void NamespaceCheck::CheckPlace(InodeId directory, const pb::InodeRecord& record) {
+  if (IsSharded(fs_)) {  // the entry may be in another shard, or on its way
+    pb::InodeRecord parent;
+    const bool is_here = FindRecord(snapshot_, keys::Inode(fs_, record.parent()), &parent);
+    if (!is_here || parent.spread() || parent.has_intent() || record.has_intent()) return;
+  }
   pb::DirentRecord entry;
   const bool found = FindRecord(
       snapshot_, keys::DirentByName(fs_, record.parent(), record.name_in_parent()), &entry);
@@ -393,6 +415,8 @@ void NamespaceCheck::CheckIdleFiles() {
 void NamespaceCheck::CheckLinks() {
   for (const InodeTable::Entry& entry : inodes_.entries()) {
     if (entry.links == entry.nlink) continue;
+    // Other shards may have further names of it, and a transaction may be about to count one.
+    if (IsSharded(fs_) && (entry.links < entry.nlink || has_legs_)) continue;
     if (entry.type == pb::DIRECTORY) {
       Problem(entry.inode, "directory stands in ", entry.links, " directories");
     } else {
@@ -411,14 +435,16 @@ void NamespaceCheck::CheckCounters() {
     reporter_.Problem("fs ", absl::Hex(fs_), ": usage by class says ", said.ShortDebugString(),
                       ", counted ", usage_.ShortDebugString());
   }
-  if (inodes_.Find(kRootInode) == nullptr) {
+  if (ShardNumber(fs_) == 0 && !is_purged_ && inodes_.Find(kRootInode) == nullptr) {
     reporter_.Problem("fs ", absl::Hex(fs_), ": no root directory");
   }
   // The last inode of each shard must be below the shard's counter.
   const auto& entries = inodes_.entries();
   for (size_t i = 0; i < entries.size(); ++i) {
     const uint16_t shard = ShardOf(entries[i].inode);
-    if (i + 1 < entries.size() && ShardOf(entries[i + 1].inode) == shard) continue;
+    const bool has_next = i + 1 < entries.size() && ShardOf(entries[i + 1].inode) == shard &&
+                          !IsPart(entries[i + 1].inode);
+    if (has_next || IsPart(entries[i].inode)) continue;
     const uint64_t counter = FindNumber(snapshot_, keys::InodeCounter(fs_, shard));
     if (entries[i].inode >= MakeInodeId(shard, counter)) {
       Problem(entries[i].inode, "is not below its shard's inode counter");
@@ -430,7 +456,7 @@ void NamespaceCheck::CheckCounters() {
 
 void CheckNamespace(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blobs,
                     Reporter* reporter) {
-  ++reporter->report.file_systems;
+  if (ShardNumber(fs) == 0) ++reporter->report.file_systems;
   NamespaceCheck(snapshot, fs, blobs, reporter).Run();
 }
 

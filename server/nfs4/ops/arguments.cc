@@ -83,7 +83,7 @@ nfsstat4 FirstError(std::initializer_list<nfsstat4> statuses) {
 }
 
 void EncodeChangeInfo(const pb::ChangeInfo& change, xdr::Writer& writer) {
-  writer.Bool(true);  // before and after come from one apply
+  writer.Bool(!change.partial());  // atomic
   writer.U64(change.before());
   writer.U64(change.after());
 }

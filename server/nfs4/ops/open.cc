@@ -201,6 +201,7 @@ bool Open::AsksForDelegation(CompoundContext& context) {
   if (context.session == nullptr || !only_reads || !context.services->read_delegations()) {
     return false;
   }
+  if (IsSharded(context.exported->fs_id())) return false;
   const bool may_be_called = context.session->back->up();
   if (wanted != 0 && !may_be_called) return false;
   if (wanted == kWantReadDelegation || wanted == kWantAnyDelegation) return true;

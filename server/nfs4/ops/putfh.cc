@@ -42,7 +42,7 @@ nfsstat4 PutFh::Check(CompoundContext& context) {
   const nfsstat4 status =
       context.services->handles().Decode(handle_, exported.handle_realm, &file_);
   if (status != NFS4_OK) return status;
-  return file_.fs_id() == exported.root.fs_id() ? NFS4_OK : NFS4ERR_STALE;
+  return WholeFileSystem(file_.fs_id()) == exported.fs_id() ? NFS4_OK : NFS4ERR_STALE;
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/shards.h"
+
 namespace openefs::metadata {
 namespace {
 
@@ -14,6 +16,13 @@ static void BeginTerm(LeaseTable& leases, const std::vector<uint64_t>& clients, 
     leases.Grant(client, now_ms);
     leases.Renew(client, now_ms);
   }
+}
+
+TEST_CASE("a client of a Max I/O file system is overdue as soon as it has lapsed") {
+  LeaseTable leases(1000, 1000);
+  BeginTerm(leases, {1, kShardedClientBit}, 0);
+  CHECK(leases.FindOverdue(1000, 16, 16).silent == Ids{});
+  CHECK(leases.FindOverdue(1001, 16, 16).silent == Ids{kShardedClientBit});
 }
 
 TEST_CASE("a lease runs out when its client is silent for longer than it") {

@@ -115,7 +115,7 @@ TEST_CASE("steps: a READ between OPEN and CLOSE needs no entry") {
   CHECK(h.node.proposals == before);
 }
 
-TEST_CASE("a recall begins anew under a new leader, and only once") {
+TEST_CASE("a recall lasts a lease under any number of leaders, and begins anew after an outage") {
   constexpr uint32_t kLeaseMs = 500;
   Files h;
   pb::Operation ask = OpenIt();
@@ -128,6 +128,20 @@ TEST_CASE("a recall begins anew under a new leader, and only once") {
     return h.Run(OnRoot(writer, ++sequence, Open("file", 2, "o"))).value()->results(1).error();
   };
   REQUIRE(write() == pb::FS_DELAY);
+  if (GENERATE(false, true)) {
+    for (int tenth = 1; tenth <= 10; ++tenth) {
+      h.node.Follow(2);
+      h.node.Lead();
+      CHECK(write() == pb::FS_DELAY);
+      h.clock.AdvanceMs(kLeaseMs / 10);
+      CHECK(write() == (tenth < 10 ? pb::FS_DELAY : pb::FS_OK));
+    }
+    return;
+  }
+  h.node.Follow(2);
+  h.clock.AdvanceMs(kLeaseMs / 2);
+  h.node.Lead();  // too briefly for anybody to be called
+  CHECK(write() == pb::FS_DELAY);
   h.node.Follow(2);
   h.clock.AdvanceMs(10 * kLeaseMs);
   h.node.Lead();

@@ -4,6 +4,7 @@
 #include <future>
 
 #include "common/clock.h"
+#include "common/shards.h"
 
 namespace openefs::traffic {
 namespace {
@@ -38,6 +39,33 @@ TEST_CASE("a report that missed its round behind notes of reads is the next to g
   SlowGroup group(flow.get());
   MeterAgent agent(1, &flows, &group);
   CHECK(group.next.get_future().get().has_record_io());
+}
+
+// The group of shard 1 does not answer.
+class HalfAway final : public metadata::MetadataClient {
+ public:
+  GroupId GroupOf(FileSystemId fs) const override { return 1 + ShardNumber(fs) % 2; }
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    if (ShardNumber(request->fs_id()) == 1) return done(absl::UnavailableError("no leader"));
+    notes += request->operations(0).has_note_access();
+    auto response = std::make_unique<pb::SegmentResponse>();
+    response->add_results();
+    done(std::move(response));
+  }
+
+  std::atomic<int> notes = 0;
+};
+
+TEST_CASE("notes of reads in a shard that is away hold up no others") {
+  FlowTable flows(SystemClock::Get());
+  const std::shared_ptr<Flow> flow = flows.Join({.fs_id = MakeShardedId(1, 4)});
+  flow->NoteRead(MakeInodeId(1, 100));
+  flow->NoteRead(MakeInodeId(2, 100));
+  HalfAway groups;
+  { MeterAgent agent(1, &flows, &groups); }
+  CHECK(groups.notes == 1);
 }
 
 }  // namespace

@@ -1,0 +1,30 @@
+// What the operations of a segment share while it runs in one shard of a Max I/O file system.
+#pragma once
+
+#include <vector>
+
+#include "proto/metadata.pb.h"
+
+namespace openefs::metadata {
+
+struct ShardVisit {
+  const pb::SegmentRequest& request;
+  pb::SegmentResponse& response;
+  // The segment reads past locks, and its sender finds out whether that was right.
+  const bool only_reads;
+
+  // Of the operation that runs.
+  int position = 0;       // in the segment
+  bool may_leave = true;  // false: the slot's record has no room for another note
+  pb::Crossing crossing = {};
+  std::vector<pb::LegId> met = {};  // the holders of locked inodes that it has looked at
+
+  // The segment's crossing is that of its first operation.
+  void BeginOperation(int at) {
+    position = at;
+    crossing = at == 0 ? request.travel().crossing() : pb::Crossing::default_instance();
+    met.clear();
+  }
+};
+
+}  // namespace openefs::metadata
