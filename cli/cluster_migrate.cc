@@ -105,7 +105,10 @@ void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code) {
   CLI::App* migrate = cluster.add_subcommand(
       "migrate", "Moves a file system to another metadata group while clients use it");
   AddClusterLocationOptions(*migrate, &options->location);
-  migrate->add_option("file-system", options->file_system, "Its id: fs-...")->required();
+  migrate
+      ->add_option("file-system", options->file_system,
+                   "Its id: fs-..., or fs-.../7 for shard 7 of Max I/O")
+      ->required();
   CLI::Option_group* what = migrate->add_option_group("what");
   what->add_option("--group", options->group, "The group that shall have it");
   what->add_flag("--cancel", options->cancel, "It shall stay where it is after all");

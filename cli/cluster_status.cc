@@ -22,6 +22,7 @@
 #include "cli/roles/report.h"
 #include "common/clock.h"
 #include "common/config/storage_classes.h"
+#include "common/shards.h"
 #include "control/fragment_places.h"
 #include "control/groups/migration.h"
 #include "control/name_clashes.h"
@@ -308,6 +309,28 @@ absl::StatusOr<SharedState> ReadSharedState(const MetadataNodes& metadata,
                      *std::move(root_key)};
 }
 
+void PrintFileSystems(const MetadataNodes& metadata, const pb::ClusterState& cluster) {
+  std::printf("file systems\n");
+  const auto led = metadata.LeadersViews();
+  const auto trouble = [&led](GroupId group) {
+    return led.contains(group) ? "" : ", WHICH HAS NO LEADER";
+  };
+  std::map<std::pair<std::string, GroupId>, std::vector<uint32_t>> shards;
+  for (const pb::FileSystem& fs : cluster.file_systems()) {
+    if (IsSharded(fs.fs_id()) && !fs.has_migration()) {
+      shards[{fs.name().substr(0, fs.name().find('/')), fs.groups(0)}].push_back(
+          ShardNumber(fs.fs_id()));
+      continue;
+    }
+    std::printf("  %s  in group %u%s%s%s\n", fs.name().c_str(), fs.groups(0), trouble(fs.groups(0)),
+                fs.has_migration() ? "; it " : "", control::DescribeMigration(fs).c_str());
+  }
+  for (const auto& [place, numbers] : shards) {
+    std::printf("  %s  in group %u%s: shards %s\n", place.first.c_str(), place.second,
+                trouble(place.second), absl::StrJoin(numbers, " ").c_str());
+  }
+}
+
 absl::Status PrintStatus(const MetadataNodes& metadata, ClusterConnection& cluster) {
   if (!PrintMetadata(metadata)) {
     return absl::UnavailableError(
@@ -318,13 +341,7 @@ absl::Status PrintStatus(const MetadataNodes& metadata, ClusterConnection& clust
   PrintDataNodes(state->cluster.map());
   PrintPlacementGroups(state->cluster.map(), state->cluster.time_ms());
   PrintRepairs(state->backlog, state->cluster.map());
-  std::printf("file systems\n");
-  const auto led = metadata.LeadersViews();
-  for (const pb::FileSystem& fs : state->cluster.file_systems()) {
-    std::printf("  %s  in group %u%s%s%s\n", fs.name().c_str(), fs.groups(0),
-                led.contains(fs.groups(0)) ? "" : ", WHICH HAS NO LEADER",
-                fs.has_migration() ? "; it " : "", control::DescribeMigration(fs).c_str());
-  }
+  PrintFileSystems(metadata, state->cluster);
   PrintRootKey(state->root_key);
   PrintNameClashes(state->clashes);
   return absl::OkStatus();

@@ -25,6 +25,8 @@ struct NewFsOptions : EfsOptions {
   std::string kms_key;
   std::string zone;
   std::string metadata_replicas;
+  bool max_io = false;
+  std::string shards;
   FsSettings settings;
 };
 
@@ -37,6 +39,9 @@ json::object Request(const NewFsOptions& options) {
   if (!options.metadata_replicas.empty()) {
     tags.push_back({{"Key", control::kReplicasTag}, {"Value", options.metadata_replicas}});
   }
+  if (options.max_io) request["PerformanceMode"] = "maxIO";
+  if (!options.shards.empty())
+    tags.push_back({{"Key", control::kShardsTag}, {"Value", options.shards}});
   if (!tags.empty()) request["Tags"] = std::move(tags);
   if (options.no_encryption) request["Encrypted"] = false;
   if (!options.kms_key.empty()) {
@@ -117,6 +122,13 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->add_option("--metadata-replicas", options->metadata_replicas,
                    "6: its names outlast the loss of a zone and one more node")
       ->check(CLI::IsMember({"3", "6"}));
+  CLI::Option* max_io = create->add_flag(
+      "--max-io", options->max_io,
+      "Spread its metadata over all groups: more operations, each a little slower");
+  create
+      ->add_option("--shards", options->shards,
+                   "The most groups that it can ever use: a power of two up to 1024 (64)")
+      ->needs(max_io);
   AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {

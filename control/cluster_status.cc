@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "common/config/storage_classes.h"
+#include "common/shards.h"
 #include "control/fragment_places.h"
 #include "control/groups/group_plan.h"
 #include "control/placement_plan.h"
@@ -214,7 +215,9 @@ json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterSta
   DescribeMoves(*state, status);
   DescribeRepairs(*backlog, status);
   json::array file_systems;
-  for (const pb::FileSystem& fs : state->file_systems()) file_systems.emplace_back(fs.name());
+  for (const pb::FileSystem& fs : state->file_systems()) {
+    if (ShardNumber(fs.fs_id()) == 0) file_systems.emplace_back(fs.name());
+  }
   status["file_systems"] = std::move(file_systems);
   json::object& group_of = status["group_of_file_system"].emplace_object();
   for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);

@@ -27,6 +27,8 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
   jobs.push_back(MakeRewrapDataKeysJob(root_key));
   jobs.push_back(MakeMigrateFileSystemsJob());
+  jobs.push_back(MakeTendShardsJob());
+  jobs.push_back(MakeBalanceShardsJob());
   jobs.push_back(MakeSettleFileSystemsJob());
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "common/shards.h"
+#include "control/groups/shard_plan.h"
 #include "control/system_client.h"
 #include "metadata/client/execute_one.h"
 #include "metadata/client/record_store.h"
+#include "metadata/client/shards/settlement.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control {
@@ -12,7 +15,8 @@ namespace {
 
 // Entries of one file system's purge in a round. Each removes a thousand files or so; others that
 // wait have their turn after them.
-constexpr int kPurgesInRound = 16;
+constexpr uint32_t kPurgesInRound = 16;
+constexpr int64_t kFormatPatienceMs = 20'000;
 
 }  // namespace
 
@@ -25,8 +29,8 @@ absl::StatusOr<pb::OperationResult> Namespaces::Ask(GroupId group, pb::Operation
 }
 
 // True: nothing is left of it.
-absl::StatusOr<bool> Namespaces::Purge(const pb::FileSystem& file_system) {
-  for (int i = 0; i < kPurgesInRound; ++i) {
+absl::StatusOr<bool> Namespaces::Purge(const pb::FileSystem& file_system, uint32_t entries) {
+  for (uint32_t i = 0; i < entries; ++i) {
     pb::Operation purge;
     purge.mutable_purge_file_system()->set_fs_id(file_system.fs_id());
     const auto purged = Ask(file_system.groups(0), std::move(purge));
@@ -43,9 +47,15 @@ absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.name() == id; });
   if (found == all.end()) return true;
-  if (found->has_migration()) return false;  // a later round finds it in one group
-  const auto purged = Purge(*found);
-  if (!purged.ok() || !*purged) return purged;
+  bool is_empty = true;
+  for (const pb::FileSystem& shard : all) {
+    if (WholeFileSystem(shard.fs_id()) != found->fs_id()) continue;
+    if (shard.has_migration()) return false;  // a later round finds it in one group
+    const auto purged = Purge(shard, is_empty ? kPurgesInRound : 1);
+    if (!purged.ok()) return purged;
+    is_empty &= *purged;
+  }
+  if (!is_empty) return false;
   pb::Operation remove;
   remove.mutable_remove_file_system()->set_fs_id(found->fs_id());
   const auto removed = Ask(kSystemGroup, std::move(remove));
@@ -66,8 +76,34 @@ absl::StatusOr<GroupId> Namespaces::ChooseGroup(uint32_t replicas) {
   return choice_->Take(replicas);
 }
 
+absl::StatusOr<pb::FileSystem> Namespaces::MakeShards(const std::string& id, uint32_t replicas,
+                                                      uint32_t shards) {
+  const auto state = GetClusterState(*client_, signal_);
+  if (!state.ok()) return state.status();
+  const auto groups = PlaceShards(*state, shards, replicas);
+  if (!groups.ok()) return groups.status();
+  pb::Operation operation;
+  operation.mutable_create_shards()->set_name(id);
+  operation.mutable_create_shards()->mutable_groups()->Assign(groups->begin(), groups->end());
+  const auto created = Ask(kSystemGroup, operation);
+  if (!created.ok()) return created.status();
+  std::vector<pb::SegmentRequest> formats;
+  for (uint32_t number = 0; number < shards; ++number) {
+    const FileSystemId shard = ShardId(created->file_system().fs_id(), number);
+    operation.mutable_format_file_system()->set_fs_id(shard);
+    formats.push_back(metadata::SegmentFor(shard, operation));
+  }
+  for (const auto& formatted :
+       ExecuteEachWithin(kFormatPatienceMs, *client_, std::move(formats), signal_)) {
+    if (!formatted.ok()) return formatted.status();
+  }
+  return created->file_system();
+}
+
 // Both steps find what an earlier try has made.
-absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t replicas) {
+absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t replicas,
+                                                uint32_t shards) {
+  if (shards > 1) return MakeShards(id, replicas, shards);
   const absl::StatusOr<GroupId> group = ChooseGroup(replicas);
   if (!group.ok()) return group.status();
   pb::Operation create;
@@ -84,8 +120,8 @@ absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t 
 }
 
 absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, const std::string& id,
-                                                    uint32_t replicas) {
-  const auto made = Make(id, replicas);
+                                                    uint32_t replicas, uint32_t shards) {
+  const auto made = Make(id, replicas, shards);
   if (!made.ok()) return made.status();
   metadata::RecordStore records(client_, signal_);
   while (true) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/limits.h"
+#include "common/shards.h"
 #include "control/system_client.h"
 #include "metadata/client/routing.h"
 
@@ -14,9 +15,15 @@ namespace openefs::control {
 namespace {
 
 // One list makes at most so many calls for paths. The samples beyond them have no known directory.
-constexpr size_t kMaxLookups = 64;
+constexpr size_t kMaxLookups = 256;
+// A path that changes shards more often begins with "...".
+constexpr int kMostShardsOfPath = 4;
 
 using Paths = std::map<std::pair<FileSystemId, InodeId>, std::string>;
+
+Paths::key_type KeyOf(FileSystemId fs_id, InodeId inode) {
+  return {ShardIdOfInode(fs_id, inode), inode};
+}
 
 class Ranking {
  public:
@@ -54,16 +61,16 @@ std::set<Paths::key_type> SampledInodes(const std::vector<pb::Activity>& activit
   std::set<Paths::key_type> inodes;
   for (const pb::Activity& activity : activities) {
     for (const pb::Activity::Sample& sample : activity.samples()) {
-      if (sample.inode() != 0) inodes.emplace(activity.fs_id(), sample.inode());
+      if (sample.inode() != 0) inodes.insert(KeyOf(activity.fs_id(), sample.inode()));
     }
   }
   return inodes;
 }
 
-std::vector<pb::SegmentRequest> PlanLookups(const std::vector<pb::Activity>& activities) {
+std::vector<pb::SegmentRequest> PlanLookups(const std::set<Paths::key_type>& inodes) {
   std::vector<pb::SegmentRequest> lookups;
   pb::FindDirectories* last = nullptr;
-  for (const auto& [fs_id, inode] : SampledInodes(activities)) {
+  for (const auto& [fs_id, inode] : inodes) {
     if (last == nullptr || last->fs_id() != fs_id || last->inodes_size() == kMaxFoundDirectories) {
       if (lookups.size() == kMaxLookups) break;
       metadata::RouteToFileSystem(fs_id, &lookups.emplace_back());
@@ -75,17 +82,33 @@ std::vector<pb::SegmentRequest> PlanLookups(const std::vector<pb::Activity>& act
   return lookups;
 }
 
+std::string Join(const std::string& top, const std::string& rest) {
+  if (rest.empty()) return top;
+  return top == "/" ? rest : (top.empty() ? "..." : top) + rest;
+}
+
 // A lookup that fails leaves its paths unknown.
-Paths FindPaths(metadata::MetadataClient& client, const std::vector<pb::SegmentRequest>& lookups) {
+Paths FindPaths(metadata::MetadataClient& client, const std::set<Paths::key_type>& inodes,
+                int shards_left) {
+  if (inodes.empty() || shards_left == 0) return {};
+  const std::vector<pb::SegmentRequest> lookups = PlanLookups(inodes);
   const auto results = ExecuteEachWithin(kApiPatienceMs, client, lookups);
   Paths paths;
+  std::map<Paths::key_type, Paths::key_type> below;
+  std::set<Paths::key_type> tops;
   for (size_t i = 0; i < lookups.size(); ++i) {
     const pb::FindDirectories& asked = lookups[i].operations(0).find_directories();
     if (!results[i].ok() || results[i]->directories().paths_size() != asked.inodes_size()) continue;
     for (int k = 0; k < asked.inodes_size(); ++k) {
-      paths[{asked.fs_id(), asked.inodes(k)}] = results[i]->directories().paths(k);
+      const pb::DirectoriesResult& found = results[i]->directories();
+      const Paths::key_type key = {asked.fs_id(), asked.inodes(k)};
+      paths[key] = found.paths(k);
+      if (k < found.below_size() && found.below(k) != 0)
+        tops.insert(below[key] = KeyOf(asked.fs_id(), found.below(k)));
     }
   }
+  Paths above = FindPaths(client, tops, shards_left - 1);
+  for (const auto& [key, top] : below) paths[key] = Join(above[top], paths[key]);
   return paths;
 }
 
@@ -104,12 +127,13 @@ std::vector<TopRow> TopClients(const std::vector<pb::Activity>& activities) {
 
 std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
                                    const std::vector<pb::Activity>& activities) {
-  Paths paths = FindPaths(client, PlanLookups(activities));
+  Paths paths = FindPaths(client, SampledInodes(activities), kMostShardsOfPath);
   Ranking ranking;
   for (const pb::Activity& activity : activities) {
     for (const pb::Activity::Sample& sample : activity.samples()) {
       const double requests = activity.requests() / SecondsOf(activity) / activity.samples_size();
-      TopRow& row = ranking.Row(activity.fs_id(), paths[{activity.fs_id(), sample.inode()}], "");
+      TopRow& row =
+          ranking.Row(activity.fs_id(), paths[KeyOf(activity.fs_id(), sample.inode())], "");
       row.requests += requests;
       row.metered_bytes += requests * sample.metered_bytes();
     }

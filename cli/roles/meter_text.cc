@@ -85,6 +85,7 @@ std::string ProgressText(const json::value& storage) {
 }
 
 void PrintSettings(const json::value& file_system, const json::value& settings) {
+  if (TextOf(file_system, "PerformanceMode") == "maxIO") PrintLine("performance", "Max I/O");
   PrintLine("zone", TextOf(file_system, "AvailabilityZoneName"));
   PrintLine("mode", ModeText(file_system, settings));
   PrintLine("rates", RatesText(settings));

@@ -1,5 +1,7 @@
 #include "control/api/file_system_count.h"
 
+#include <algorithm>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "proto/efs_keys.h"
@@ -44,8 +46,8 @@ uint32_t CountAllFileSystems(Draft& draft) {
   return known.empty() ? SumOfAccounts(draft) : Number(known);
 }
 
-void ChangeFileSystemCount(Draft& draft, const std::string& account, int by) {
-  const int64_t all = int64_t{CountAllFileSystems(draft)} + by;
+void ChangeFileSystemCount(Draft& draft, const std::string& account, int by, uint32_t shards) {
+  const int64_t all = int64_t{CountAllFileSystems(draft)} + by * std::max<int64_t>(shards, 1);
   const int64_t of_account = int64_t{CountFileSystems(draft, account)} + by;
   Store(draft, efs_keys::AllFileSystemsCount(), all);
   Store(draft, efs_keys::FileSystemCount(account), of_account);

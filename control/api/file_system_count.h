@@ -15,7 +15,8 @@ namespace openefs::control {
 uint32_t CountFileSystems(Draft& draft, const std::string& account);
 uint32_t CountAllFileSystems(Draft& draft);
 
-// One more (1) or fewer (-1), with the other changes of `draft`.
-void ChangeFileSystemCount(Draft& draft, const std::string& account, int by);
+// One more (1) or fewer (-1), with the other changes of `draft`. Among all file systems, one of
+// Max I/O counts as its `shards`, for each takes a row of the cluster state.
+void ChangeFileSystemCount(Draft& draft, const std::string& account, int by, uint32_t shards = 0);
 
 }  // namespace openefs::control

@@ -59,6 +59,7 @@ function Facts({ fileSystem }) {
       <${Copyable} text=${fileSystem.FileSystemId} what="the id" className="inline" />
       ${size.Timestamp && html`<span>${bytes(size.Value)}</span>`}
       <span>${zone ? `One Zone, in ${zone}` : 'Regional'}</span>
+      ${fileSystem.PerformanceMode === 'maxIO' && html`<span>Max I/O</span>`}
       <span>created ${day(fileSystem.CreationTime)}</span>
       <span title=${fileSystem.KmsKeyId}>${fileSystem.Encrypted ? 'encrypted' : 'in clear'}</span>
     </div>

@@ -24,13 +24,24 @@ function ZoneField({ caller, zone, change }) {
   return html`<${Select} label="Zones" id="zone" value=${zone} ...${{ change, options, hint }} />`;
 }
 
+function PerformanceField({ value, change }) {
+  const options = [
+    ['generalPurpose', 'General Purpose'],
+    ['maxIO', 'Max I/O'],
+  ];
+  const hint = 'Max I/O grows with the metadata nodes, at a little more latency. It needs NFSv4.1.';
+  return html`<${Select} label="Performance" id="performance" ...${{ value, change, options, hint }} />`;
+}
+
 function CreateDialog({ api, caller, close }) {
   const [zone, setZone] = useState('');
+  const [performance, setPerformance] = useState('generalPurpose');
   const [choice, setChoice] = useState({ mode: '', mibps: '' });
   const [name, setName] = useState('');
   const [token] = useState(newToken);
   const submit = async () => {
     const members = { ...modeMembers(choice), AvailabilityZoneName: zone || undefined };
+    if (!zone) members.PerformanceMode = performance;
     const { FileSystemId: id } = await api.createFileSystem(name.trim(), token, members);
     awaitsAddresses.add(id);
     location.hash = `#/file-systems/${id}`;
@@ -48,6 +59,7 @@ function CreateDialog({ api, caller, close }) {
         autofocus
       />
       <${ZoneField} caller=${caller} zone=${zone} change=${setZone} />
+      ${!zone && html`<${PerformanceField} value=${performance} change=${setPerformance} />`}
       <${ModeFields} choice=${choice} change=${setChoice} withDefault />
     <//>
   `;

@@ -4,13 +4,30 @@
 #include <tuple>
 #include <utility>
 #include "absl/strings/str_cat.h"
+#include "common/shards.h"
 
 namespace openefs::control {
 
+uint32_t ReplicasOf(const pb::ClusterState& state, GroupId id) {
+  for (const pb::MetadataGroup& group : state.metadata_groups()) {
+    if (group.id() == id) return group.replicas();
+  }
+  return id == kFirstNamespaceGroup ? kUsualReplicas : 0;
+}
+
+bool TakesFileSystems(const pb::MetadataGroup& group, uint32_t replicas) {
+  return group.ready() && group.replicas() == replicas &&
+         std::cmp_equal(group.nodes_size(), replicas);
+}
+
 std::map<GroupId, int64_t> CountFileSystems(const pb::ClusterState& state) {
   std::map<GroupId, int64_t> counts;
+  std::set<std::pair<GroupId, FileSystemId>> counted;
   for (const pb::FileSystem& fs : state.file_systems()) {
-    for (const GroupId group : fs.groups()) ++counts[group];
+    for (const GroupId group : fs.groups()) {
+      if (!IsSharded(fs.fs_id()) || counted.emplace(group, WholeFileSystem(fs.fs_id())).second)
+        ++counts[group];
+    }
   }
   return counts;
 }
@@ -18,8 +35,7 @@ std::map<GroupId, int64_t> CountFileSystems(const pb::ClusterState& state) {
 absl::StatusOr<GroupId> GroupChoice::Take(uint32_t replicas) {
   std::set<std::tuple<bool, int64_t, GroupId>> ranked;
   for (const pb::MetadataGroup& group : groups_) {
-    const bool is_whole = std::cmp_equal(group.nodes_size(), replicas);
-    if (group.ready() && group.replicas() == replicas && is_whole) {
+    if (TakesFileSystems(group, replicas)) {
       ranked.emplace(group.crowded(), file_systems_[group.id()], group.id());
     }
   }

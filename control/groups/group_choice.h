@@ -11,7 +11,16 @@ namespace openefs::control {
 inline constexpr uint32_t kUsualReplicas = 3;
 // A file system that is created with this tag, and the value 6, gets a group of six replicas.
 inline constexpr char kReplicasTag[] = "openefs:metadata-replicas";
+// A Max I/O file system that is created with this tag gets so many shards.
+inline constexpr char kShardsTag[] = "openefs:shards";
 
+// 0: there is no such group.
+uint32_t ReplicasOf(const pb::ClusterState& state, GroupId id);
+
+// Whether a placed group is ready and whole, with so many replicas.
+bool TakesFileSystems(const pb::MetadataGroup& group, uint32_t replicas);
+
+// Shards of one file system count once in a group.
 std::map<GroupId, int64_t> CountFileSystems(const pb::ClusterState& state);
 
 class GroupChoice {

@@ -104,14 +104,6 @@ absl::StatusOr<uint64_t> NumberOf(const pb::OperationResult& begun, GroupId to) 
   }
 }
 
-// 0: there is no such group.
-uint32_t ReplicasOf(const pb::ClusterState& state, GroupId id) {
-  for (const pb::MetadataGroup& group : state.metadata_groups()) {
-    if (group.id() == id) return group.replicas();
-  }
-  return id == kFirstNamespaceGroup ? kUsualReplicas : 0;
-}
-
 }  // namespace
 
 absl::Status CheckDestination(const pb::ClusterState& state, const pb::FileSystem& fs, GroupId to,

@@ -84,6 +84,8 @@ class ReplicaAdmin;
 using ConnectReplicas = std::function<std::unique_ptr<ReplicaAdmin>(std::shared_ptr<StopSignal>)>;
 std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect);
 std::unique_ptr<Job> MakeMigrateFileSystemsJob();
+std::unique_ptr<Job> MakeTendShardsJob();
+std::unique_ptr<Job> MakeBalanceShardsJob();
 std::unique_ptr<Job> MakeSettleFileSystemsJob();
 std::unique_ptr<Job> MakeReleaseAddressesJob();
 std::unique_ptr<Job> MakeRemoveMasterKeysJob();

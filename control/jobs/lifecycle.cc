@@ -7,6 +7,7 @@
 #include <string>
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/shards.h"
 #include "control/bootstrap.h"
 #include "control/follow_records.h"
 #include "control/jobs/job.h"
@@ -85,7 +86,10 @@ void LifecycleJob::Note(const metadata::Record& record) {
     return Log(LogLevel::kError, "control.lifecycle.damaged_record", {{"key", record.key}});
   }
   if (fs.lifecycle().version() == 0 || fs.state() == pb::EFS_DELETING) {
-    if (const auto gone = policies_.extract(record.key)) open_.erase(gone.mapped().fs);
+    if (const auto gone = policies_.extract(record.key)) {
+      const FileSystemId first = gone.mapped().fs;
+      open_.erase(open_.lower_bound(first), open_.upper_bound(first + ShardCount(first) - 1));
+    }
     return;
   }
   Policy& known = policies_[record.key];
@@ -101,8 +105,10 @@ void LifecycleJob::OpenDue(const JobContext& context) {
   for (auto& [key, policy] : policies_) {
     if (policy.due_ms > read_ms_ || !known.contains(policy.fs)) continue;
     policy.due_ms = read_ms_ + std::ssize(policies_) * kIntervalOfEachMs;
-    Open& open = open_[policy.fs];
-    open = {policy, open.after};
+    for (uint32_t shard = 0; shard < ShardCount(policy.fs); ++shard) {
+      Open& open = open_[ShardId(policy.fs, shard)];
+      open = {policy, open.after};
+    }
   }
 }
 
@@ -170,8 +176,10 @@ absl::StatusOr<RoundEnd> LifecycleJob::Step(JobContext& context, FileSystemId fs
 void LifecycleJob::PutOff(const JobContext& context, GroupId group) {
   Log(LogLevel::kWarning, "control.lifecycle.group_away", {{"group", group}});
   for (auto& [key, policy] : policies_) {
-    if (context.metadata.GroupOf(policy.fs) == group && open_.erase(policy.fs) > 0)
-      policy.due_ms = 0;
+    for (uint32_t shard = 0; shard < ShardCount(policy.fs); ++shard) {
+      const FileSystemId fs = ShardId(policy.fs, shard);
+      if (context.metadata.GroupOf(fs) == group && open_.erase(fs) > 0) policy.due_ms = 0;
+    }
   }
 }
 

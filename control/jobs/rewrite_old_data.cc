@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/log.h"
+#include "common/shards.h"
 #include "control/jobs/background_window.h"
 #include "control/jobs/job.h"
 #include "control/jobs/rewrite_run.h"
@@ -43,11 +44,13 @@ class RewriteOldDataJob final : public Job {
   BackgroundWindow window_;
 };
 
-const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id) {
-  for (const pb::FileSystem& each : cluster.file_systems()) {
-    if (each.name() == id) return &each;
-  }
-  return nullptr;
+const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id,
+                                     uint32_t shard) {
+  const auto& all = cluster.file_systems();
+  auto found = std::ranges::find(all, id, &pb::FileSystem::name);
+  if (found != all.end())
+    found = std::ranges::find(all, ShardId(found->fs_id(), shard), &pb::FileSystem::fs_id);
+  return found == all.end() ? nullptr : &*found;
 }
 
 absl::Status RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
@@ -84,7 +87,7 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   pb::EfsKeyChange change;
   if (!change.ParseFromString(record.value)) return absl::DataLossError(record.key);
   const std::string id = record.key.substr(efs_keys::KeyChanges().size());
-  const pb::FileSystem* const file_system = FindFileSystem(*context.cluster, id);
+  const pb::FileSystem* const file_system = FindFileSystem(*context.cluster, id, change.shard());
   if (change.done_ms() != 0 || file_system == nullptr) return RoundEnd::kIdle;
   const absl::StatusOr<metadata::DataHome> home = home_of_(file_system->fs_id());
   // The data waits for its key (server.data_waits_for_key), or the new version is not known here.
@@ -106,7 +109,9 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   const absl::Status written =
       RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change);
   if (!written.ok()) return written;
-  const bool ended = change.after().empty();
+  if (change.after().empty())
+    change.set_shard((change.shard() + 1) % ShardCount(file_system->fs_id()));
+  const bool ended = change.after().empty() && change.shard() == 0;
   if (ended) {
     if (auto status = EndPass(context, id, &change); !status.ok()) return status;
   }

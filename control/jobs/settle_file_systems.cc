@@ -113,7 +113,7 @@ absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
     draft.Remove(key);
     draft.Remove(efs_keys::KeyChange(file_system.id()));
     draft.Remove(efs_keys::CreationToken(file_system.account(), file_system.creation_token()));
-    ChangeFileSystemCount(draft, file_system.account(), -1);
+    ChangeFileSystemCount(draft, file_system.account(), -1, file_system.shards());
     return true;
   });
   if (!removed.ok()) return removed;
@@ -183,7 +183,8 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context, Namespace
   if (done.ok())
     done = namespaces
                .Complete(key, file_system.id(),
-                         std::max(file_system.metadata_replicas(), kUsualReplicas))
+                         std::max(file_system.metadata_replicas(), kUsualReplicas),
+                         std::max(file_system.shards(), 1u))
                .status();
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();

@@ -37,7 +37,7 @@ REQUIRED = {
 # Features that are not there and settings that cannot be, with the error that says so.
 NOT_OFFERED = [
     ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "Backup": True}),
-    ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "PerformanceMode": "maxIO"}),
+    ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "PerformanceMode": "maxIO", "ThroughputMode": "elastic"}),
     ("ThroughputLimitExceeded", "CreateFileSystem",
      {"CreationToken": "n", "ThroughputMode": "provisioned", "ProvisionedThroughputInMibps": 5000.0}),
     ("BadRequest", "CreateFileSystem", {"CreationToken": "n", "ProvisionedThroughputInMibps": 10.0}),

@@ -3,8 +3,10 @@
 #include <utility>
 
 #include <algorithm>
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/config/api_limits.h"
+#include "common/shards.h"
 #include "control/api/efs/actions.h"
 #include "control/api/efs/describe.h"
 #include "control/api/efs/encryption.h"
@@ -24,9 +26,6 @@ namespace openefs::control::efs {
 namespace {
 
 std::optional<ApiError> CheckOffered(const Input& input) {
-  if (input.Text("PerformanceMode") == "maxIO") {
-    return BadRequest("PerformanceMode maxIO is not offered; use generalPurpose.");
-  }
   if (input.Flag("Backup")) {
     return BadRequest("Automatic backups are not offered; set Backup to false.");
   }
@@ -73,6 +72,33 @@ ApiError LimitExceeded(std::string message) {
   return {403, "FileSystemLimitExceeded", std::move(message), {}};
 }
 
+// Each shard takes the room of a file system in the cluster state.
+std::optional<ApiError> CheckRoomForShards(const Call& call, uint32_t shards) {
+  if (CountAllFileSystems(call.records) + shards <= kMaxFileSystems) return std::nullopt;
+  return LimitExceeded(absl::StrCat("This cluster has no room for ", shards,
+                                    " more shards: it holds ", kMaxFileSystems,
+                                    " file systems and shards at most."));
+}
+
+std::optional<ApiError> SetShards(const Call& call, pb::EfsFileSystem* file_system) {
+  const auto tag = std::ranges::find(file_system->tags(), kShardsTag, &pb::EfsTag::key);
+  const bool has_tag = tag != file_system->tags().end();
+  if (call.input.Text("PerformanceMode") != "maxIO") {
+    if (has_tag)
+      return BadRequest(absl::StrCat("The tag ", kShardsTag, " needs PerformanceMode maxIO."));
+    return std::nullopt;
+  }
+  if (!file_system->zone().empty())
+    return BadRequest("PerformanceMode maxIO is not supported with One Zone file systems.");
+  uint32_t shards = kUsualShards;
+  if (has_tag && (!absl::SimpleAtoi(tag->value(), &shards) || !IsShardCount(shards))) {
+    return BadRequest(absl::StrCat("The tag ", kShardsTag, " must be a power of two from 2 to ",
+                                   kMaxShards, "."));
+  }
+  file_system->set_shards(shards);
+  return CheckRoomForShards(call, shards);
+}
+
 std::optional<ApiError> CheckNew(const Call& call, const std::string& token_key) {
   if (const std::string id = call.records.FindText(token_key); !id.empty()) {
     return ApiError{409,
@@ -87,8 +113,8 @@ std::optional<ApiError> CheckNew(const Call& call, const std::string& token_key)
   }
   if (CountAllFileSystems(call.records) >= kMaxFileSystems) {
     return LimitExceeded(absl::StrCat("This cluster has ", kMaxFileSystems,
-                                      " file systems already, of all accounts together; it cannot "
-                                      "have more until one is deleted."));
+                                      " file systems and shards already, of all accounts together; "
+                                      "it cannot have more until one is deleted."));
   }
   return std::nullopt;
 }
@@ -119,14 +145,15 @@ ApiResult CreateFileSystem(const Call& call) {
   file_system.set_creation_token(token);
   file_system.set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
   if (auto error = SetZone(call, &file_system)) return *error;
-  if (auto error = SetThroughput(call.input, &file_system)) return *error;
   if (auto error = AddTags(call, file_system.mutable_tags())) return *error;
+  if (auto error = SetShards(call, &file_system)) return *error;
+  if (auto error = SetThroughput(call.input, &file_system)) return *error;
   if (auto error = SetReplicas(call, &file_system)) return *error;
   if (auto error = AddEncryption(call, &file_system)) return *error;
 
   call.records.Create(efs_keys::FileSystem(account, file_system.id()), file_system);
   call.records.PutText(token_key, file_system.id());
-  ChangeFileSystemCount(call.records, account, 1);
+  ChangeFileSystemCount(call.records, account, 1, file_system.shards());
   return Reply(201, Describe(call, WithWarning(file_system)));
 }
 

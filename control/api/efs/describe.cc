@@ -77,17 +77,18 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
                                 const pb::UsageRecord* usage) {
   const std::string arn =
       policy::FileSystemArn(call.services.network.region, file_system.account(), file_system.id());
-  json::object description = {{"CreationTime", Seconds(file_system.created_ms())},
-                              {"CreationToken", file_system.creation_token()},
-                              {"Encrypted", !file_system.master_key().empty()},
-                              {"FileSystemArn", arn},
-                              {"FileSystemId", file_system.id()},
-                              {"FileSystemProtection", DescribeProtection(file_system)},
-                              {"LifeCycleState", LifeCycleState(file_system.state())},
-                              {"NumberOfMountTargets", file_system.mount_targets()},
-                              {"OwnerId", file_system.account()},
-                              {"PerformanceMode", "generalPurpose"},
-                              {"SizeInBytes", DescribeSize(call, usage)}};
+  json::object description = {
+      {"CreationTime", Seconds(file_system.created_ms())},
+      {"CreationToken", file_system.creation_token()},
+      {"Encrypted", !file_system.master_key().empty()},
+      {"FileSystemArn", arn},
+      {"FileSystemId", file_system.id()},
+      {"FileSystemProtection", DescribeProtection(file_system)},
+      {"LifeCycleState", LifeCycleState(file_system.state())},
+      {"NumberOfMountTargets", file_system.mount_targets()},
+      {"OwnerId", file_system.account()},
+      {"PerformanceMode", file_system.shards() != 0 ? "maxIO" : "generalPurpose"},
+      {"SizeInBytes", DescribeSize(call, usage)}};
   AddThroughput(file_system.throughput(), &description);
   AddZone(call, file_system.zone(), &description);
   if (!file_system.master_key().empty()) {

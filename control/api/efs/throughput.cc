@@ -44,6 +44,9 @@ std::optional<ApiError> SetThroughput(const Input& input, pb::EfsFileSystem* fil
   if (input.Has("ThroughputMode")) throughput->set_mode(ModeOf(input.Text("ThroughputMode")));
   if (throughput->mode() != pb::Throughput::PROVISIONED) throughput->clear_provisioned_mibps();
   if (input.Has(kAmount)) throughput->set_provisioned_mibps(input.Real(kAmount));
+  if (throughput->mode() == pb::Throughput::ELASTIC && file_system->shards() != 0) {
+    return BadRequest("ThroughputMode elastic is not supported with PerformanceMode maxIO.");
+  }
   return CheckAmount(*throughput, !file_system->zone().empty());
 }
 

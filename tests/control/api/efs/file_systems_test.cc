@@ -66,7 +66,9 @@ TEST_CASE("what file systems do not have here is refused by name") {
     const char* names;
   };
   const Refused refused[] = {
-      {{{"PerformanceMode", "maxIO"}}, "BadRequest", "PerformanceMode"},
+      {{{"PerformanceMode", "maxIO"}, {"ThroughputMode", "elastic"}},
+       "BadRequest",
+       "PerformanceMode"},
       {{{"Encrypted", true}}, "BadRequest", "Encrypted"},
       {{{"KmsKeyId", "alias/a"}}, "BadRequest", "KmsKeyId"},
       {{{"ThroughputMode", "provisioned"}}, "BadRequest", "ThroughputMode"},
@@ -123,6 +125,21 @@ TEST_CASE("a cluster has room for a number of file systems, whoever they belong 
   CHECK(error.code == "FileSystemLimitExceeded");
   CHECK_THAT(error.message, Catch::Contains("cluster"));
   CHECK(efs.Count("file-system/") == 2);
+}
+
+TEST_CASE("shards count among the file systems of the cluster") {
+  EfsFixture efs;
+  for (int left = kMaxFileSystems; left > 0;) {
+    const int shards = static_cast<int>(std::bit_floor<uint32_t>(std::min(left, 1024)));
+    const json::object tag{{"Key", "openefs:shards"}, {"Value", std::to_string(shards)}};
+    efs.Ok("CreateFileSystem",
+           {{"CreationToken", std::to_string(left)},
+            {"PerformanceMode", "maxIO"},
+            {"Tags", json::array{tag}}},
+           201);
+    left -= shards;
+  }
+  CHECK(efs.ErrorCode("CreateFileSystem", {{"CreationToken", "t"}}) == "FileSystemLimitExceeded");
 }
 
 TEST_CASE("two who create at once do not pass the limit") {
