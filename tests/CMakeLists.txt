@@ -77,8 +77,9 @@ catch_discover_tests(sim_test TEST_SPEC "~[seeds]" TEST_PREFIX "sim: " DISCOVERY
 catch_discover_tests(sim_test TEST_SPEC "[seeds]" TEST_PREFIX "sim: " DISCOVERY_MODE PRE_TEST
   PROPERTIES TIMEOUT 900 LABELS sim)
 
-# Production jobs in a simulated cluster: places on their way between data nodes, and file systems between groups.
-foreach(folder moves migration)
+# Production jobs in a simulated cluster: places on their way between data nodes, file systems between groups,
+# and Max I/O.
+foreach(folder moves migration shards)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
   add_executable(${folder}_test ${sources} metadata/state/test_group.cc)
   target_include_directories(${folder}_test PRIVATE ${PROJECT_SOURCE_DIR})
@@ -88,6 +89,10 @@ foreach(folder moves migration)
   catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
     PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
+target_sources(shards_test PRIVATE migration/store.cc migration/world.cc sim/kernel/scheduler.cc)
+if(NOT OPENEFS_SANITIZE)
+  target_link_libraries(shards_test PRIVATE PkgConfig::JEMALLOC)
+endif()
 
 # The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium. The cost makes
 # the long ones begin first, so that the short tests run while they wait.
@@ -111,6 +116,7 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(join_test 900)
   openefs_cli_test(keys_test 600)
   openefs_cli_test(kms_test 600)
+  openefs_cli_test(max_io_test 600)
   openefs_cli_test(metering_test 600)
   openefs_cli_test(outside_kms_test 600)
   openefs_cli_test(replicas_test 900)

@@ -64,18 +64,26 @@ class Client:
         owner = self.client[:8] + opaque(b"owner")
         return u32(18, 0, 3, 0) + owner + u32(1, 0, 0, 0) + u32(0) + opaque(name)
 
+    def mkdir(self, name):
+        return self.call(u32(24), u32(6, 2) + opaque(name) + u32(0, 0))[0]
+
+    def reach(self, path):
+        """From the root to the open file."""
+        *directories, name = path.split(b"/")
+        return u32(24), *(u32(15) + opaque(each) for each in directories), self.open(name)
+
     def look(self):
         """The status of reaching the root."""
         return self.call(u32(24))[0]
 
     def write(self, name, data):
         write = u32(38) + CURRENT + struct.pack(">QI", 0, 2) + opaque(data)
-        return self.call(u32(24), self.open(name), write, u32(4, 0) + CURRENT)[0]
+        return self.call(*self.reach(name), write, u32(4, 0) + CURRENT)[0]
 
     def read(self, name, count):
         """The first `count` bytes, a multiple of 4; the status if there are none to be had."""
         read = u32(25) + CURRENT + struct.pack(">QI", 0, count)
-        status, results = self.call(u32(24), self.open(name), read, u32(4, 0) + CURRENT)
+        status, results = self.call(*self.reach(name), read, u32(4, 0) + CURRENT)
         return results[-24 - count:-24] if status == OK else status  # before the result of CLOSE
 
 
