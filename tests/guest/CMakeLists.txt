@@ -17,4 +17,5 @@ if(TARGET openefs AND NOT OPENEFS_SANITIZE)
   # One client and one server take turns, and leave a processor to other tests.
   openefs_guest_test(dev COST 2000)
   openefs_guest_test(cluster RUN_SERIAL TRUE)
+  openefs_guest_test(max_io RUN_SERIAL TRUE)
 endif()

@@ -1,5 +1,6 @@
 # NFSv4.0, as macOS and old clients speak it: files, names, locks and unlinked files through opens that owners count.
 # quick: dev
+# targets: dev cluster ganesha
 # limit: 180
 readonly BEFORE=$NFS_OPTIONS
 NFS_OPTIONS=${NFS_OPTIONS/vers=4.1/vers=4.0}

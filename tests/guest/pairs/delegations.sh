@@ -1,4 +1,5 @@
 # Two clients: one opens a file again and again and asks nobody any more; the other writes, and the first sees the new bytes.
+# targets: dev cluster ganesha
 need_guest client 0 || exit
 need_guest other $(( ${#TARGET_ADDRESSES[@]} > 1 )) || exit
 readonly READS=200

@@ -6,7 +6,8 @@ TARGET_EXPORT=/
 
 cluster() { local command=$1; shift; "$LAB_SOURCE/../../deploy/local/cluster" "$command" "$LAB_DIR/cluster" "$@"; }
 
-target_start() {
+target_start() { cluster_start; }
+cluster_start() {
   cluster up --openefs "$OPENEFS" --lease-seconds "$LEASE_SECONDS" >"$LAB_DIR/cluster-up" || return
   ip netns delete "$LAB_NET"
   LAB_NET=$(sed -n 's/^NET=//p' "$LAB_DIR/cluster/settings")-hub

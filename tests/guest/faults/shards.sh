@@ -1,0 +1,37 @@
+# Two clients write, and move files and directories between the same shards, while front-ends die too: no error, nothing lost or doubled.
+# limit: 1500
+# quick: max_io
+# targets: max_io
+. "$LAB_SOURCE/faults.sh"
+rounds=${SHARD_ROUNDS:-12}
+is_short && rounds=2
+
+shuffle() { echo "/usr/bin/python3 \$SUITE/tools/shuffle.py $1 /mnt/nfs/shuffled $2 $LAB_DIR/shuffle-$2"; }
+
+load_start 0 1
+declare -A jobs
+for owner in client{,2}-{1,2}; do jobs[$owner]=$(guest_start "${owner%-*}" "$(shuffle run "$owner")"); done
+for ((round = 0; round < rounds; round++)); do
+  stall_mark churn
+  sleep 8
+  load_progress 5
+  (( KILL_EVERY_S )) || continue
+  stall_mark front-end
+  victim=frontend-$([[ $((round % 2)) == 0 ]] && echo a || echo b)
+  cluster kill "$victim" 2>/dev/null && cluster start "$victim"
+  load_progress 5
+done
+stall_report
+for owner in "${!jobs[@]}"; do
+  touch "$LAB_DIR/shuffle-$owner.stop"
+  guest_wait "${owner%-*}" "${jobs[$owner]}" "$RECOVERY_LIMIT_S" || fault_fail "$owner failed or hangs"
+  guest_flush "${owner%-*}" "$LAB_DIR/shuffle-$owner"
+done
+load_stop
+load_check checker 2
+for owner in "${!jobs[@]}"; do guest_exec checker "$(shuffle check "$owner")" || fault_fail "the names of $owner are wrong"; done
+churn_stop
+wait_whole "after the last kill"
+fsck_data >"$LAB_DIR/fsck" && openefs fsck >"$LAB_DIR/fsck" || fault_fail "fsck: $(cat "$LAB_DIR/fsck")"
+echo "  checked: everything acknowledged is there, once"
+churn_start
