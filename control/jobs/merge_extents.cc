@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "common/shards.h"
 #include "control/jobs/background_window.h"
 #include "control/jobs/group_turns.h"
 #include "control/jobs/job.h"
@@ -71,7 +72,7 @@ class Pass {
 
  private:
   static FileSystemId FileSystemOf(const std::string& key) {
-    return metadata::FileSystemOfMerge(key).value_or(0);
+    return WholeFileSystem(metadata::FileSystemOfMerge(key).value_or(0));
   }
 
   std::string after_;

@@ -1,5 +1,6 @@
 #include "metadata/client/merge_key.h"
 
+#include "common/shards.h"
 #include "metadata/store/keys.h"
 
 namespace openefs::metadata {
@@ -10,6 +11,8 @@ absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key) {
   return DecodeU64({key.data() + at, sizeof(FileSystemId)});
 }
 
-std::string BehindMergesOf(FileSystemId fs) { return keys::Merge(fs, UINT64_MAX); }
+std::string BehindMergesOf(FileSystemId fs) {
+  return keys::Merge(ShardId(fs, ShardCount(fs) - 1), UINT64_MAX);
+}
 
 }  // namespace openefs::metadata

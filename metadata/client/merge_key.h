@@ -12,7 +12,8 @@ namespace openefs::metadata {
 // The file system of the file that waits there to be merged. DATA_LOSS: it is no such key.
 absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key);
 
-// As pb::ListMerges.after: the list begins with the next file system.
+// As pb::ListMerges.after: the list begins with the next file system, behind all shards of this
+// one.
 std::string BehindMergesOf(FileSystemId fs);
 
 }  // namespace openefs::metadata

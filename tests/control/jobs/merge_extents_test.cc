@@ -2,6 +2,7 @@
 #include <functional>
 #include <set>
 
+#include "common/shards.h"
 #include "metadata/store/keys.h"
 #include "tests/control/fakes.h"
 
@@ -134,8 +135,10 @@ TEST_CASE("merge: the pieces' bytes are written anew, and the metadata hears of 
 }
 
 TEST_CASE("merge: a file system with a long queue does not keep the next one waiting") {
-  std::set<std::string> queue = {metadata::keys::Merge(8, 1)};
-  for (InodeId inode = 1; inode <= 100; ++inode) queue.insert(metadata::keys::Merge(7, inode));
+  const FileSystemId busy = GENERATE(FileSystemId{7}, MakeShardedId(1, 64));
+  const std::string other = metadata::keys::Merge(IsSharded(busy) ? MakeShardedId(2, 64) : 8, 1);
+  std::set<std::string> queue = {other};
+  for (uint32_t i = 1; i <= 100; ++i) queue.insert(metadata::keys::Merge(ShardId(busy, i), i));
   const auto one_by_one = [&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
     queue.erase(op.commit_merge().key());
     const auto next = queue.upper_bound(op.list_merges().after());
@@ -149,7 +152,7 @@ TEST_CASE("merge: a file system with a long queue does not keep the next one wai
   JobFixture job{MakeMergeExtentsJob(nullptr), Cluster({}), one_by_one};
   for (int round = 0; round < 6; ++round)
     REQUIRE(*job.job->RunRound(job.context) == RoundEnd::kMore);
-  CHECK_FALSE(queue.contains(metadata::keys::Merge(8, 1)));
+  CHECK_FALSE(queue.contains(other));
   while (*job.job->RunRound(job.context) == RoundEnd::kMore) {
   }
   CHECK(queue.empty());
