@@ -21,7 +21,7 @@ namespace {
 
 // Policies count in days, but people look whether theirs has begun to work.
 constexpr int64_t kIntervalMs = 10'000;
-// Where there are many policies, passes are rarer: ten thousand make one in a quarter of an hour.
+// Where many shards have a policy, passes are rarer: ten thousand make one in a quarter of an hour.
 constexpr int64_t kIntervalOfEachMs = 90;
 // While files wait until fewer are moving.
 constexpr int64_t kBusyIntervalMs = 1'000;
@@ -64,6 +64,7 @@ class LifecycleJob final : public Job {
   uint64_t revision_ = UINT64_MAX;
   std::map<FileSystemId, Open> open_;
   FileSystemId last_ = 0;  // that had its step
+  size_t waiting_ = 0;     // steps since the last one that got on, which found files still moving
   int64_t read_ms_ = 0;
   std::set<Pool> tried_;  // since then
 };
@@ -102,9 +103,11 @@ void LifecycleJob::OpenDue(const JobContext& context) {
   if (policies_.empty()) return;
   std::set<FileSystemId> known;
   for (const pb::FileSystem& each : context.cluster->file_systems()) known.insert(each.fs_id());
+  int64_t shards = 0;
+  for (const auto& [key, policy] : policies_) shards += ShardCount(policy.fs);
   for (auto& [key, policy] : policies_) {
     if (policy.due_ms > read_ms_ || !known.contains(policy.fs)) continue;
-    policy.due_ms = read_ms_ + std::ssize(policies_) * kIntervalOfEachMs;
+    policy.due_ms = read_ms_ + shards * kIntervalOfEachMs;
     for (uint32_t shard = 0; shard < ShardCount(policy.fs); ++shard) {
       Open& open = open_[ShardId(policy.fs, shard)];
       open = {policy, open.after};
@@ -195,7 +198,6 @@ absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
     if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // rules without records
     if (!followed.ok()) return followed;
   }
-  bool more = open_.size() > kStepsInRound;
   for (size_t steps = std::min(open_.size(), kStepsInRound); steps > 0 && !open_.empty(); --steps) {
     auto next = open_.upper_bound(last_);
     if (next == open_.end()) next = open_.begin();
@@ -207,10 +209,12 @@ absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
     }
     if (end.value_or(RoundEnd::kIdle) == RoundEnd::kIdle) open_.erase(next);
     if (!end.ok()) TellFailure(last_, end.status());
-    more |= end.ok() && *end == RoundEnd::kMore;
+    if (end.ok() && *end == RoundEnd::kDone) ++waiting_;
+    if (end.ok() && *end == RoundEnd::kMore) waiting_ = 0;
   }
-  if (open_.empty()) return RoundEnd::kIdle;
-  return more ? RoundEnd::kMore : RoundEnd::kDone;
+  if (waiting_ < open_.size()) return RoundEnd::kMore;
+  waiting_ = 0;
+  return open_.empty() ? RoundEnd::kIdle : RoundEnd::kDone;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "common/blob_ids.h"
 #include "common/limits.h"
 #include "common/random.h"
+#include "common/shards.h"
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
@@ -481,6 +482,48 @@ TEST_CASE("life cycle: a changed policy does not wait for the next pass over man
     CHECK(metadata::LifecycleOf(state, kFs).policy().version() == version);
     CHECK(world.on.job->idle_interval_ms() == 10'000);
   }
+}
+
+// Answers for shards that have nothing due, or whose files are all still moving.
+struct IdleShards final : metadata::MetadataClient {
+  explicit IdleShards(Groups* groups) : others(*groups) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    if (!request->operations(0).has_list_due_files())
+      return others.Execute(std::move(request), std::move(done));
+    ++lists;
+    auto response = std::make_unique<pb::SegmentResponse>();
+    pb::DueFilesResult* due = response->add_results()->mutable_due_files();
+    due->set_policy_version(1);
+    due->set_busy(busy);
+    done(std::move(response));
+  }
+
+  Groups& others;
+  bool busy = true;
+  int lists = 0;
+};
+
+TEST_CASE("life cycle: many shards are asked at a pace") {
+  JobOnGroups on(MakeLifecycleJob());
+  pb::EfsFileSystem fs;
+  fs.set_fs_id(MakeShardedId(1, 128));
+  fs.mutable_lifecycle()->set_version(1);
+  const std::string key = efs_keys::FileSystem("0", "fs");
+  REQUIRE(on.records.Change(metadata::RecordChange().Put(key, fs.SerializeAsString())).ok());
+  auto cluster = std::make_shared<pb::ClusterState>();
+  cluster->add_file_systems()->set_fs_id(fs.fs_id());
+  IdleShards shards(&on.groups);
+  JobContext context{shards, on.blobs, on.connect, on.clock, on.signal, cluster, on.items};
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kMore);
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kDone);
+  shards.busy = false;
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kMore);
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kIdle);
+  on.clock.AdvanceMs(10'000);
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kIdle);
+  CHECK(shards.lists == 2 * 128);
 }
 
 TEST_CASE("life cycle: moving files wait for a node that is down or full, and may be used") {
