@@ -36,12 +36,13 @@ void MeterAgent::Run() {
   for (uint64_t round = 1; signal_->Sleep(kRoundMs); ++round) {
     calls_.TakeAnswers(0);
     std::map<GroupId, Flows> ready = FlowsByGroup();
-    std::erase_if(ready, [this](const auto& one) { return !unsent_[one.first].empty(); });
+    std::erase_if(ready, [this](const auto& one) { return ahead_[one.first] > 0; });
     for (const auto& [group, flows] : ready) {
       const uint64_t last = std::exchange(gathered_round_[group], round);
       const auto is_due = [&](uint64_t every) { return round / every > last / every; };
       if (is_due(kRoundsOfReports)) GatherReports(group, flows, is_due(kRoundsOfIdleReports));
       GatherReads(group, flows);
+      ahead_[group] = unsent_[group].size();
     }
     SendAll();
   }
@@ -99,6 +100,7 @@ void MeterAgent::SendNext(GroupId group) {
         result.ok() ? result->error() == pb::FS_DELAY : !absl::IsInvalidArgument(result.status());
     if (later) return;  // the next round tries again
     unsent_[group].pop_front();
+    if (ahead_[group] > 0) --ahead_[group];
     SendNext(group);
   });
 }

@@ -34,10 +34,12 @@ class MeterAgent {
   metadata::MetadataClient* const client_;
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
-  // Of the thread. Nothing is gathered for a group that has something unsent: its flows go on
-  // adding up.
+  // Of the thread. Nothing is gathered for a group before the last gathering is sent: its flows go
+  // on adding up. Notes that other groups' flows have queued for its shards since then do not
+  // count.
   uint64_t sequence_ = 0;
   std::map<GroupId, std::deque<pb::Operation>> unsent_;
+  std::map<GroupId, size_t> ahead_;  // in `unsent_`, up to the end of the last gathering
   std::map<GroupId, uint64_t> gathered_round_;
   GroupCalls calls_{client_};
   std::thread thread_;  // last: it uses the rest

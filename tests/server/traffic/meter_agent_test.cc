@@ -68,5 +68,40 @@ TEST_CASE("notes of reads in a shard that is away hold up no others") {
   CHECK(groups.notes == 1);
 }
 
+// Group 2 has file system 1 and a shard, whose notes come as fast as it takes them.
+class NeverIdle final : public metadata::MetadataClient {
+ public:
+  explicit NeverIdle(Flow* sharded) : sharded_(sharded) {}
+  GroupId GroupOf(FileSystemId fs) const override { return fs == sharded_->fs_id() ? 1 : 2; }
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    auto response = std::make_unique<pb::SegmentResponse>();
+    response->add_results()->set_error(++calls_ % 2 == 1 ? pb::FS_DELAY : pb::FS_OK);
+    sharded_->NoteRead(MakeInodeId(1, calls_));
+    const bool is_report = request->operations(0).has_record_io();
+    if ((is_report || calls_ == 24) && !std::exchange(told_, true)) reported.set_value(is_report);
+    done(std::move(response));
+  }
+
+  std::promise<bool> reported;  // within twelve rounds
+
+ private:
+  Flow* const sharded_;
+  uint64_t calls_ = 0;
+  bool told_ = false;
+};
+
+TEST_CASE("notes for a shard do not keep the reports of its group from being gathered") {
+  FlowTable flows(SystemClock::Get());
+  const std::shared_ptr<Flow> sharded = flows.Join({.fs_id = MakeShardedId(1, 4)});
+  const std::shared_ptr<Flow> flow = flows.Join({.fs_id = 1});
+  flow->End({1, true, {}}, /*had_turn=*/false, "client", {}, 0);
+  sharded->NoteRead(MakeInodeId(1, 100));
+  NeverIdle groups(sharded.get());
+  MeterAgent agent(1, &flows, &groups);
+  CHECK(groups.reported.get_future().get());
+}
+
 }  // namespace
 }  // namespace openefs::traffic
