@@ -6,6 +6,9 @@ if(OPENEFS_SANITIZE MATCHES "thread")
   set(sanitizer_env "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp:halt_on_error=1:external_symbolizer_path=${OPENEFS_SYMBOLIZER}")
 endif()
 
+# Catch2 tells the line of a failure by itself, and line tables are a tenth of the time to compile a test.
+add_compile_options($<$<CONFIG:Release>:-g0>)
+
 set(test_headers_metadata <metadata/state_machine.h>)
 set(test_headers_control <tests/metadata/state/test_group.h>)
 
