@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_split.h"
 #include "common/metering/storage.h"
+#include "common/shards.h"
 #include "control/system_client.h"
 #include "metadata/client/routing.h"
 
@@ -96,6 +97,9 @@ class Walk {
     metering::AddUsage(
         metering::UsageOfObject(object.space_used(), object.ia_bytes(), object.archive_bytes()), 1,
         &usage_);
+    // A spread directory has an inode in every shard. Its attributes include their space.
+    if (object.lacks_parts())
+      usage_.set_inodes(usage_.inodes() + ShardCount(object.file().fs_id()));
   }
 
   // Returns whether this is the file's first name. The file is forgotten with its last one.

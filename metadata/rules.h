@@ -138,7 +138,12 @@ inline constexpr uint32_t kRulesShards = 20;
 // A recall begins anew only after an outage, and not under every new leader.
 inline constexpr uint32_t kRulesStandingRecalls = 20;
 
+// A client whose locks in a shard were waited for rests (metadata/state/rests.h).
+inline constexpr uint32_t kRulesRests = 21;
+// Shard 0 is told what the life cycle has still to do in the others.
+inline constexpr uint32_t kRulesSharedBacklog = 21;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesShards;
+inline constexpr uint32_t kNewestRules = kRulesRests;
 
 }  // namespace openefs::metadata

@@ -41,6 +41,11 @@ void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum)
   sum->set_returning_files(sum->returning_files() + factor * part.returning_files());
 }
 
+void AddBacklog(const pb::Backlog& part, pb::Backlog* sum) {
+  sum->set_unindexed_inodes(sum->unindexed_inodes() + part.unindexed_inodes());
+  sum->set_overdue_minutes(std::max(sum->overdue_minutes(), part.overdue_minutes()));
+}
+
 uint64_t TotalBytes(const pb::UsageRecord& usage) {
   return static_cast<uint64_t>(usage.bytes()) + static_cast<uint64_t>(usage.inodes()) * kInodeBytes;
 }

@@ -22,6 +22,9 @@ pb::UsageRecord UsageOfObject(uint64_t space_used, uint64_t ia_bytes, uint64_t a
 // Adds `part` to `sum`, or takes it away with a `factor` of -1.
 void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum);
 
+// The sum is as far behind as the part that is furthest.
+void AddBacklog(const pb::Backlog& part, pb::Backlog* sum);
+
 // SizeInBytes.Value, and what `df` calls used.
 uint64_t TotalBytes(const pb::UsageRecord& usage);
 // SizeInBytes.ValueInStandard.

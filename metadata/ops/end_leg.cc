@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/ops/directory.h"
+#include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
 
@@ -114,6 +115,7 @@ pb::FsError EndLegOp::Apply(OperationContext& context, const Request& request,
   }
   if (leg->part() != 0 && !ReleasePart(context, *leg, request.verdict())) return pb::FS_INVAL;
   if (leg->has_move_lock()) ReleaseMoveLock(context);
+  BeginRest(context, *leg);
   context.txn.Delete(keys::Leg(context.fs_id, id.transaction(), id.number()));
   if (id.number() > 0) Fence(context.txn, context.fs_id, id.transaction());  // against late copies
   return pb::FS_OK;

@@ -1,8 +1,12 @@
 #include "metadata/ops/read_meter.h"
 
 #include <algorithm>
+#include "common/metering/storage.h"
+#include "common/shards.h"
+#include "metadata/rules.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/meter_table.h"
+#include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
 
@@ -38,9 +42,11 @@ pb::FsError ReadMeterOp::Apply(OperationContext& context, const Request& request
   meter->set_time_ms(context.environment.WallMs());
   *meter->mutable_usage() = usage;
   meter->set_credit_bytes(CreditsOf(context.txn, fs, meter->time_ms()));
-  const pb::LifecycleRecord lifecycle = LifecycleOf(context.txn, fs);
-  meter->set_unindexed_inodes(UnindexedInodes(context.txn, fs, lifecycle));
-  meter->set_overdue_minutes(OverdueMinutes(context.txn, fs, lifecycle.policy(), meter->time_ms()));
+  pb::Backlog backlog = BacklogOf(context.txn, fs, meter->time_ms());
+  if (IsSharded(fs) && context.environment.rules >= kRulesSharedBacklog)
+    metering::AddBacklog(LoadShard(context.txn, fs).backlog_of_others(), &backlog);
+  meter->set_unindexed_inodes(backlog.unindexed_inodes());
+  meter->set_overdue_minutes(backlog.overdue_minutes());
   AddMinutes(context.txn, request, meter);
   return pb::FS_OK;
 }

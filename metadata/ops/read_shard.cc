@@ -1,9 +1,11 @@
 #include "metadata/ops/read_shard.h"
 
 #include "common/shards.h"
+#include "metadata/rules.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -32,7 +34,12 @@ pb::FsError ReadShardOp::Apply(OperationContext& context, const Request& request
   if (!IsShardInUse(context.txn, context.fs_id)) return pb::FS_STALE;
   pb::ShardResult* shard = result->mutable_shard();
   *shard->mutable_usage() = UsageOf(context.txn, context.fs_id);
-  *shard->mutable_usage_of_others() = LoadShard(context.txn, context.fs_id).usage_of_others();
+  const pb::ShardRecord record = LoadShard(context.txn, context.fs_id);
+  *shard->mutable_usage_of_others() = record.usage_of_others();
+  if (context.environment.rules >= kRulesSharedBacklog) {
+    *shard->mutable_backlog() = BacklogOf(context.txn, context.fs_id, context.environment.WallMs());
+    *shard->mutable_backlog_of_others() = record.backlog_of_others();
+  }
   AddOldLegs(context, shard);
   const std::string begin = keys::Ended(context.fs_id, request.ended_after() + '\0');
   for (const std::string& key :

@@ -49,6 +49,11 @@ std::optional<pb::Leg> FindLeg(const Transaction& txn, FileSystemId shard, const
   return leg;
 }
 
+void StoreLeg(Transaction& txn, FileSystemId shard, const pb::Leg& leg) {
+  const auto number = static_cast<uint32_t>(leg.route_size() - 1);
+  txn.PutRecord(keys::Leg(shard, leg.transaction(), number), leg);
+}
+
 void Fence(Transaction& txn, FileSystemId shard, uint64_t transaction) {
   pb::FenceRecord fence = LoadFence(txn, shard, transaction);
   if (Stops(fence, transaction)) return;

@@ -23,6 +23,7 @@ bool IsFormatted(const Transaction& txn, FileSystemId fs);
 bool IsShardInUse(const Transaction& txn, FileSystemId shard);
 
 std::optional<pb::Leg> FindLeg(const Transaction& txn, FileSystemId shard, const pb::LegId& id);
+void StoreLeg(Transaction& txn, FileSystemId shard, const pb::Leg& leg);
 
 inline pb::LegId MakeLegId(uint64_t transaction, int number) {
   pb::LegId id;

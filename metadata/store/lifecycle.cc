@@ -115,11 +115,12 @@ uint64_t DueBefore(const pb::LifecyclePolicy& policy, IdleQueue queue, uint64_t 
   return std::max(archive, MinuteBefore(policy.ia_after_days(), now_ms));
 }
 
-uint64_t OverdueMinutes(const Transaction& txn, FileSystemId fs, const pb::LifecyclePolicy& policy,
-                        uint64_t now_ms) {
-  uint64_t most = 0;
+pb::Backlog BacklogOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms) {
+  const pb::LifecycleRecord lifecycle = LifecycleOf(txn, fs);
+  pb::Backlog backlog;
+  backlog.set_unindexed_inodes(UnindexedInodes(txn, fs, lifecycle));
   for (const IdleQueue queue : {kMixedFiles, kStandardFiles, kInfrequentFiles}) {
-    const uint64_t before = DueBefore(policy, queue, now_ms);
+    const uint64_t before = DueBefore(lifecycle.policy(), queue, now_ms);
     if (before == 0) continue;
     const auto first =
         txn.Scan(keys::IdleFile(fs, queue, 0, 0), keys::IdleFile(fs, queue, before, 0));
@@ -127,9 +128,9 @@ uint64_t OverdueMinutes(const Transaction& txn, FileSystemId fs, const pb::Lifec
     KeyReader key(first->Key());
     key.SkipPrefix();
     (void)key.U8();  // the queue
-    most = std::max(most, before - key.U64());
+    backlog.set_overdue_minutes(std::max(backlog.overdue_minutes(), before - key.U64()));
   }
-  return most;
+  return backlog;
 }
 
 bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& record,

@@ -45,9 +45,8 @@ uint64_t UnindexedInodes(const Transaction& txn, FileSystemId fs,
                          const pb::LifecycleRecord& lifecycle);
 // Files of `queue` that are idle since before this minute are due. 0: none is.
 uint64_t DueBefore(const pb::LifecyclePolicy& policy, IdleQueue queue, uint64_t now_ms);
-// For how long the file that waits longest has been due. 0: none waits.
-uint64_t OverdueMinutes(const Transaction& txn, FileSystemId fs, const pb::LifecyclePolicy& policy,
-                        uint64_t now_ms);
+// The inodes that the index lacks, and for how long the file that waits longest has been due.
+pb::Backlog BacklogOf(const Transaction& txn, FileSystemId fs, uint64_t now_ms);
 
 // Where the file has to go now. Nothing: it is not due.
 std::optional<StorageClass> DueClass(const pb::InodeRecord& record,

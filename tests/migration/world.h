@@ -80,6 +80,9 @@ class Wire final : public metadata::MetadataClient {
   explicit Wire(World* world) : world_(*world) {}
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override;
+  GroupId GroupOf(FileSystemId fs) const override { return group_of(fs); }
+
+  std::function<GroupId(FileSystemId)> group_of = [](auto) { return kFirstNamespaceGroup; };
 
   // False: the request, or the answer, is lost. Both may change what they are given.
   std::function<bool(pb::SegmentRequest&)> before = [](auto&) { return true; };

@@ -123,9 +123,11 @@ absl::StatusOr<pb::SegmentResponse> Cluster::Await(size_t front_end, pb::Segment
 
 migration::Wire Cluster::ControlWire() {
   migration::Wire wire(&world_);
+  wire.group_of = std::bind_front(&Cluster::GroupOf, this);
   wire.before = [this](pb::SegmentRequest& request) {
     RunForMs(1);
     if (request.fs_id() != 0) request.set_group(GroupOf(request.fs_id()));
+    if (request.fs_id() == stuck) return false;
     return (away == 0 || request.group() != away) && !world_.Chance(loss / 4);
   };
   wire.after = [this](auto&) { return !world_.Chance(loss / 4); };

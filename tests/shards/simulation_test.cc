@@ -103,6 +103,7 @@ class Simulation {
         (response.has_decided() && request.travel().crossing().has_move_lock()))
       ++counts_["directory moves"];
     if (detour.has_blocker()) ++counts_["locks met"];
+    if (detour.has_rest()) ++counts_["rests"];
     if (detour.has_dead_end()) ++counts_["aborts"];
     if (!response.passed().empty()) ++counts_["reads past locks"];
   }
@@ -171,7 +172,7 @@ TEST_CASE("names are linearizable over shards under faults", "[seeds]") {
     if (!failure.empty()) FAIL("seed " << seed << ": " << failure);
   }
   WARN(seeds << " seeds: " << absl::StrJoin(counts, ", ", absl::PairFormatter(" ")));
-  CHECK(counts.size() == 8);  // everything that is counted has happened
+  CHECK(counts.size() == 9);  // everything that is counted has happened
 }
 
 TEST_CASE("mistakes that are planted between shards are found out") {

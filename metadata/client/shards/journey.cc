@@ -33,9 +33,9 @@ metrics::Counter* DetoursOfKind(const char* kind) {
 }
 
 void Count(const pb::Detour& detour) {
-  static const std::array<metrics::Counter*, 4> kCounters = {
+  static const std::array<metrics::Counter*, 5> kCounters = {
       DetoursOfKind("onward"), DetoursOfKind("locked"), DetoursOfKind("aborted"),
-      DetoursOfKind("new_session")};
+      DetoursOfKind("new_session"), DetoursOfKind("rest")};
   kCounters.at(detour.kind_case() - pb::Detour::kOnward)->Add();
 }
 
@@ -89,9 +89,12 @@ class Journey {
   Settlement OwnSettlement() const;
   Task<absl::Status> Follow(pb::Detour detour);
   void GoOn(pb::Onward onward);
+  Task<absl::Status> GiveUpLocks();
   Task<absl::Status> TurnBack();
   Task<absl::Status> WaitFor(pb::Leg blocker);
+  void NoteHolder(uint64_t client);
   bool MayAbort(const pb::Leg& blocker) const;
+  Task<absl::Status> SitOut(pb::Rest rest);
   Task<absl::Status> Admit(uint64_t dismissals);
   Task<bool> Pause();
 
@@ -118,6 +121,7 @@ class Journey {
   pb::Travel travel_;       // without the crossing
 
   uint64_t blocker_ = 0;
+  uint64_t blocker_client_ = 0;
   int blocker_legs_ = 0;
   int64_t blocked_since_ms_ = 0;
   int64_t pause_ms_ = 1;
@@ -204,6 +208,7 @@ pb::SegmentRequest Journey::NextSegment() const {
   segment.set_first_operation_index(request_.first_operation_index() + response_.results_size());
   *segment.mutable_registers() = response_.registers();
   *segment.mutable_travel() = travel_;
+  segment.mutable_travel()->set_can_rest(true);
   *segment.mutable_travel()->mutable_crossing() = stop_.crossing();
   if (!segment.has_slot() || stop_.shard() == 0) return segment;
   const std::string& session_id = request_.slot().session_id();
@@ -259,6 +264,7 @@ Task<absl::Status> Journey::Follow(pb::Detour detour) {
   Count(detour);
   if (detour.has_blocker()) co_return co_await WaitFor(detour.blocker());
   if (detour.has_dead_end()) co_return co_await TurnBack();
+  if (detour.has_rest()) co_return co_await SitOut(detour.rest());
   if (detour.has_dismissals()) co_return co_await Admit(detour.dismissals());
   GoOn(std::move(*detour.mutable_onward()));
   co_return absl::OkStatus();
@@ -278,12 +284,16 @@ void Journey::GoOn(pb::Onward onward) {
   stop_ = std::move(onward);
 }
 
+Task<absl::Status> Journey::GiveUpLocks() {
+  if (stop_.crossing().transaction() == 0) co_return absl::OkStatus();
+  const absl::StatusOr<bool> settled = co_await client_.Settle(OwnSettlement());
+  co_return settled.status();
+}
+
 // The operation keeps its age, so that it comes to be the oldest, which nobody aborts.
 Task<absl::Status> Journey::TurnBack() {
-  if (stop_.crossing().transaction() != 0) {
-    const absl::StatusOr<bool> settled = co_await client_.Settle(OwnSettlement());
-    if (!settled.ok()) co_return settled.status();
-  }
+  const absl::Status given_up = co_await GiveUpLocks();
+  if (!given_up.ok()) co_return given_up;
   travel_.set_dead_end(departure_);
   travel_.set_since_ms(stop_.crossing().since_ms());
   stop_ = origin_;
@@ -296,6 +306,7 @@ Task<absl::Status> Journey::WaitFor(pb::Leg blocker) {
   const bool is_new = std::exchange(blocker_, blocker.transaction()) != blocker.transaction();
   const int legs = client_.Furthest({fs_, blocker, IfUndecided::kLeave}).known_legs();
   if (std::exchange(blocker_legs_, legs) < legs || is_new) blocked_since_ms_ = client_.NowMs();
+  if (is_new && blocker.client() != 0) NoteHolder(ClientInShard(blocker.client(), 0));
   const bool aborts = MayAbort(blocker);
   if (aborts || !is_new) {
     const auto is_undecided = co_await client_.Settle(
@@ -304,6 +315,12 @@ Task<absl::Status> Journey::WaitFor(pb::Leg blocker) {
   }
   co_await Pause();
   co_return absl::OkStatus();
+}
+
+// Another client that is in the way twice in a row has rested meanwhile, so the pause was too long.
+void Journey::NoteHolder(uint64_t client) {
+  const bool is_own = client == ClientOfSession(request_.slot().session_id());
+  if (std::exchange(blocker_client_, client) == client && !is_own) pause_ms_ = 1;
 }
 
 // Wound-wait (Rosenkrantz, Stearns and Lewis, 1978): whoever holds a lock waits only for older
@@ -315,6 +332,16 @@ bool Journey::MayAbort(const pb::Leg& blocker) const {
                                     std::pair(blocker.since_ms(), blocker.transaction());
   const int64_t orphaned_ms = blocker.is_long() ? kLongOrphanedMs : kOrphanedMs;
   return is_older || client_.NowMs() - blocked_since_ms_ >= orphaned_ms;
+}
+
+// Another copy of the request may commit before the abort, so only the next hop can tell whether
+// the operation begins anew.
+Task<absl::Status> Journey::SitOut(pb::Rest rest) {
+  const absl::Status given_up = co_await GiveUpLocks();
+  if (!given_up.ok()) co_return given_up;
+  travel_.set_rested_until_ms(rest.until_ms());
+  co_await client_.Sleep(rest.left_ms());
+  co_return absl::OkStatus();
 }
 
 // Whatever the shard answers, the next hop finds out whether it knows the session.

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "common/shards.h"
+#include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
 #include "metadata/store/keys.h"
@@ -48,6 +49,7 @@ pb::Leg BeginLeg(OperationContext& context, const Needs& needs) {
   leg.set_transaction(crossing.transaction());
   leg.set_since_ms(crossing.since_ms());
   *leg.mutable_route() = crossing.route();
+  if (CanRest(context)) leg.set_client(context.client_id);
   leg.set_is_long(needs.whole != 0);
   leg.set_made_ms(context.environment.WallMs());
   if (needs.part) {
@@ -65,10 +67,6 @@ pb::Leg BeginLeg(OperationContext& context, const Needs& needs) {
   return leg;
 }
 
-void StoreLeg(OperationContext& context, const pb::Leg& leg) {
-  context.txn.PutRecord(keys::Leg(context.fs_id, leg.transaction(), IdOf(leg).number()), leg);
-}
-
 void LockAll(OperationContext& context, const Needs& needs) {
   pb::Leg leg = BeginLeg(context, needs);
   leg.set_next(*needs.next);
@@ -76,7 +74,7 @@ void LockAll(OperationContext& context, const Needs& needs) {
     leg.add_inodes(loan.inode());
     Lock(context.txn, leg, MustLoad(context.txn, context.fs_id, loan.inode()));
   }
-  StoreLeg(context, leg);
+  StoreLeg(context.txn, context.fs_id, leg);
 }
 
 // No operation on names looks at what is left out, which may be long.
@@ -116,7 +114,7 @@ void Decide(OperationContext& context, const pb::Operation& operation, Needs nee
   *leg.mutable_verdict() = outcome == pb::FS_OK
                                ? VerdictOf(context.visit->crossing, operation, needs.whole)
                                : pb::Verdict();
-  StoreLeg(context, leg);
+  StoreLeg(context.txn, context.fs_id, leg);
   *context.visit->response.mutable_decided() = std::move(leg);
 }
 

@@ -9,6 +9,7 @@
 #include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
 
@@ -81,6 +82,8 @@ class Attempt {
     Needs needs = FindNeeds(context_, operation_);
     if (IsBlocked()) return Block();
     if (needs.is_dead_end) return TakeBack()->set_dead_end(true);
+    if (const auto rest = TakesLocks(needs) ? DueRest(context_) : std::nullopt)
+      return TakeBack()->mutable_rest()->CopyFrom(*rest);
     if (needs.next && needs.error == pb::FS_OK) needs.error = CheckDeparture();
     if (needs.next && needs.error == pb::FS_OK) return Leave(std::move(needs));
     needs.error == pb::FS_OK ? Apply() : result_.set_error(needs.error);
@@ -93,6 +96,13 @@ class Attempt {
  private:
   bool IsBlocked() const { return !visit_.only_reads && !visit_.met.empty(); }
 
+  // The last leg locks no inode but a part.
+  bool TakesLocks(const Needs& needs) const {
+    if (!needs.locks || needs.error != pb::FS_OK) return false;
+    if (needs.next && !needs.loans.empty()) return true;
+    return visit_.crossing.transaction() != 0 && (needs.part || needs.move_lock);
+  }
+
   pb::Detour* TakeBack() {
     context_.txn.RollbackTo(mark_);
     context_.registers = registers_;
@@ -103,6 +113,7 @@ class Attempt {
   void Block() {
     pb::Detour* detour = TakeBack();
     *detour->mutable_blocker() = HolderOf(context_, visit_.met.front());
+    NoteWaiter(context_, detour->blocker());
   }
 
   pb::FsError CheckDeparture() const {
