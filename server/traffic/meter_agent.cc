@@ -35,17 +35,21 @@ MeterAgent::~MeterAgent() {
 void MeterAgent::Run() {
   for (uint64_t round = 1; signal_->Sleep(kRoundMs); ++round) {
     calls_.TakeAnswers(0);
-    std::map<GroupId, Flows> ready = FlowsByGroup();
-    std::erase_if(ready, [this](const auto& one) { return ahead_[one.first] > 0; });
-    for (const auto& [group, flows] : ready) {
-      const uint64_t last = std::exchange(gathered_round_[group], round);
-      const auto is_due = [&](uint64_t every) { return round / every > last / every; };
-      if (is_due(kRoundsOfReports)) GatherReports(group, flows, is_due(kRoundsOfIdleReports));
-      GatherReads(group, flows);
-      ahead_[group] = unsent_[group].size();
-    }
+    for (const auto& [group, flows] : FlowsByGroup()) Gather(group, flows, round);
     SendAll();
   }
+}
+
+void MeterAgent::Gather(GroupId group, const Flows& flows, uint64_t round) {
+  Unsent& unsent = unsent_[group];
+  if (unsent.reports.empty()) {
+    const uint64_t last = std::exchange(unsent.reported_round, round);
+    const auto is_due = [&](uint64_t every) { return round / every > last / every; };
+    if (is_due(kRoundsOfReports)) GatherReports(group, flows, is_due(kRoundsOfIdleReports));
+  }
+  if (unsent.own_notes > 0) return;
+  GatherReads(group, flows);
+  unsent.own_notes = unsent.notes.size();
 }
 
 std::map<GroupId, MeterAgent::Flows> MeterAgent::FlowsByGroup() const {
@@ -61,7 +65,7 @@ void MeterAgent::GatherReports(GroupId group, const Flows& flows, bool with_idle
   for (auto& [fs_id, report] : reports) {
     if (!report.has_io() && !with_idle) continue;
     if (record == nullptr || record->reports_size() == kMaxIoReports) {
-      record = unsent_[group].emplace_back().mutable_record_io();
+      record = unsent_[group].reports.emplace_back().mutable_record_io();
       record->set_reporter(front_end_);
       record->set_sequence(++sequence_);
     }
@@ -78,8 +82,8 @@ void MeterAgent::GatherReads(GroupId group, const Flows& flows) {
       const FileSystemId shard = ShardIdOfInode(flow->fs_id(), inode);
       if (note == nullptr || note->fs_id() != shard || note->inodes_size() == kMaxLifecycleFiles) {
         const GroupId holder = IsSharded(shard) ? client_->GroupOf(shard) : group;
-        if (holder != group && unsent_[holder].size() >= kMostUnsent) continue;
-        note = unsent_[holder].emplace_back().mutable_note_access();
+        if (holder != group && unsent_[holder].notes.size() >= kMostUnsent) continue;
+        note = unsent_[holder].notes.emplace_back().mutable_note_access();
         note->set_fs_id(shard);
       }
       note->add_inodes(inode);
@@ -88,21 +92,24 @@ void MeterAgent::GatherReads(GroupId group, const Flows& flows) {
 }
 
 void MeterAgent::SendAll() {
-  for (const auto& [group, operations] : unsent_) SendNext(group);
+  for (const auto& [group, unsent] : unsent_) SendNext(group);
   calls_.TakeAnswers(kPatienceMs);
 }
 
 // A group whose program or rules are older than meters refuses for good, and has no use for it.
 void MeterAgent::SendNext(GroupId group) {
-  if (unsent_[group].empty() || calls_.Awaits(group)) return;
-  calls_.Start(group, unsent_[group].front(), [this, group](const GroupCalls::Result& result) {
-    const bool later =
-        result.ok() ? result->error() == pb::FS_DELAY : !absl::IsInvalidArgument(result.status());
-    if (later) return;  // the next round tries again
-    unsent_[group].pop_front();
-    if (ahead_[group] > 0) --ahead_[group];
-    SendNext(group);
-  });
+  Unsent& unsent = unsent_[group];
+  std::deque<pb::Operation>& queue = unsent.reports.empty() ? unsent.notes : unsent.reports;
+  if (queue.empty() || calls_.Awaits(group)) return;
+  calls_.Start(group, queue.front(),
+               [this, group, &unsent, &queue](const GroupCalls::Result& result) {
+                 const bool later = result.ok() ? result->error() == pb::FS_DELAY
+                                                : !absl::IsInvalidArgument(result.status());
+                 if (later) return;  // the next round tries again
+                 queue.pop_front();
+                 if (&queue == &unsent.notes && unsent.own_notes > 0) --unsent.own_notes;
+                 SendNext(group);
+               });
 }
 
 }  // namespace openefs::traffic

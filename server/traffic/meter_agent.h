@@ -24,6 +24,7 @@ class MeterAgent {
   void Run();
   using Flows = std::vector<std::shared_ptr<Flow>>;
   std::map<GroupId, Flows> FlowsByGroup() const;
+  void Gather(GroupId group, const Flows& flows, uint64_t round);
   void GatherReports(GroupId group, const Flows& flows, bool with_idle);
   void GatherReads(GroupId group, const Flows& flows);
   void SendAll();
@@ -34,13 +35,20 @@ class MeterAgent {
   metadata::MetadataClient* const client_;
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
-  // Of the thread. Nothing is gathered for a group before the last gathering is sent: its flows go
-  // on adding up. Notes that other groups' flows have queued for its shards since then do not
-  // count.
+  // What waits for one group. Neither reports nor notes are gathered before the last gathering of
+  // their kind is sent: the flows go on adding up. Reports go first, because there may be a note
+  // for each of a thousand shards.
+  struct Unsent {
+    std::deque<pb::Operation> reports;
+    uint64_t reported_round = 0;
+    std::deque<pb::Operation> notes;
+    // Up to the end of the last gathering. The rest is from other groups' flows, for its shards.
+    size_t own_notes = 0;
+  };
+
+  // Of the thread.
   uint64_t sequence_ = 0;
-  std::map<GroupId, std::deque<pb::Operation>> unsent_;
-  std::map<GroupId, size_t> ahead_;  // in `unsent_`, up to the end of the last gathering
-  std::map<GroupId, uint64_t> gathered_round_;
+  std::map<GroupId, Unsent> unsent_;
   GroupCalls calls_{client_};
   std::thread thread_;  // last: it uses the rest
 };

@@ -19,18 +19,18 @@ class SlowGroup final : public metadata::MetadataClient {
     auto response = std::make_unique<pb::SegmentResponse>();
     response->add_results()->set_error(++calls_ <= 4 ? pb::FS_DELAY : pb::FS_OK);
     if (calls_ <= 4) flow_->NoteRead(calls_);
-    if (calls_ == 6) next.set_value(request->operations(0));
+    if (calls_ == 5) next.set_value(request->operations(0));
     done(std::move(response));
   }
 
-  std::promise<pb::Operation> next;  // after that note
+  std::promise<pb::Operation> next;  // after those rounds
 
  private:
   Flow* const flow_;
   uint64_t calls_ = 0;
 };
 
-TEST_CASE("a report that missed its round behind notes of reads is the next to go") {
+TEST_CASE("a report goes ahead of a note of reads that is put off") {
   FlowTable flows(SystemClock::Get());
   const std::shared_ptr<Flow> flow = flows.Join({.fs_id = 1});
   const Request request{1, true, {}};
@@ -101,6 +101,35 @@ TEST_CASE("notes for a shard do not keep the reports of its group from being gat
   NeverIdle groups(sharded.get());
   MeterAgent agent(1, &flows, &groups);
   CHECK(groups.reported.get_future().get());
+}
+
+// Takes two notes in a round.
+class SlowShards final : public metadata::MetadataClient {
+ public:
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    auto response = std::make_unique<pb::SegmentResponse>();
+    response->add_results()->set_error(++calls_ % 3 == 0 ? pb::FS_DELAY : pb::FS_OK);
+    const bool is_report = request->operations(0).has_record_io();
+    if ((is_report || calls_ == 24) && !std::exchange(told_, true)) reported.set_value(is_report);
+    done(std::move(response));
+  }
+
+  std::promise<bool> reported;  // within eight rounds
+
+ private:
+  uint64_t calls_ = 0;
+  bool told_ = false;
+};
+
+TEST_CASE("a report does not wait for the notes of many shards of its own group") {
+  FlowTable flows(SystemClock::Get());
+  const std::shared_ptr<Flow> flow = flows.Join({.fs_id = MakeShardedId(1, 64)});
+  flow->End({1, true, {}}, /*had_turn=*/false, "client", {}, 0);
+  for (uint16_t shard = 0; shard < 64; ++shard) flow->NoteRead(MakeInodeId(shard, 100));
+  SlowShards group;
+  MeterAgent agent(1, &flows, &group);
+  CHECK(group.reported.get_future().get());
 }
 
 }  // namespace
