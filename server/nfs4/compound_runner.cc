@@ -97,7 +97,19 @@ boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
   if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
   if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
   const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
-  return expected.has_value() ? RunInTurn(first, *expected) : RunFree(first);
+  if (!expected.has_value()) return RunFree(first);
+  return expected->HasData() ? RunWithData(first, *expected) : RunInTurn(first, *expected);
+}
+
+// A request that was refused only after a long wait has been slowed enough.
+boost::asio::awaitable<void> CompoundRunner::RunWithData(size_t first,
+                                                         metering::RequestIo expected) {
+  constexpr int64_t kAtOnceNs = 1'000'000'000;
+  co_await RunInTurn(first, expected);
+  if (status_ == NFS4_OK && sequence_status_ == NFS4_OK) context_.traffic->NoteServed();
+  if (status_ != NFS4ERR_DELAY) co_return;
+  if (context_.services->clock().MonotonicNs() - run_began_ns_ < kAtOnceNs)
+    co_await context_.traffic->HoldRefusal(expected.message_bytes);
 }
 
 // What makes and keeps clients and sessions costs nothing, but a flood of it delays others too.

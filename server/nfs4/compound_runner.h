@@ -50,6 +50,7 @@ class CompoundRunner {
   using SegmentAnswer = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   enum class Planned { kGoOn, kEndRun, kNotInThisRun };
 
+  boost::asio::awaitable<void> RunWithData(size_t first, metering::RequestIo expected);
   boost::asio::awaitable<void> RunInTurn(size_t first, metering::RequestIo expected);
   boost::asio::awaitable<void> RunFree(size_t first);
   boost::asio::awaitable<void> RunAll(size_t first);

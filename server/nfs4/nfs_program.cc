@@ -39,6 +39,8 @@ class Mount final : public rpc::ConnectionState {
     if (traffic_.has_value()) traffic_->End();
   }
 
+  bool CrowdsWaiters() const override { return traffic_->flow().HasParkedMuch(); }
+
   bool MayGoOn() override {
     // What it gets is not decided before the first request: it may be about to begin with TLS.
     if (exported_ == nullptr) return !ended_ && exports_->Accept(arrival_).ok();

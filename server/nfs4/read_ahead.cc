@@ -88,6 +88,7 @@ void ReadAhead::Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key,
     MutexLock lock(mu_);
     if (--calls_ == 0) idle_.SignalAll();
   };
+  request->set_host(requester.client);
   if (const auto at_once = metadata_->TryRead(*request)) {
     Take(*at_once, key, requester);
     return ended();

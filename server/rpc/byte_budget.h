@@ -26,7 +26,8 @@ class ByteBudget {
   }
 
   // Of what is held: requests that wait for their turn. They have room of their own, as much again.
-  // Beyond that a connection that has one reads no more, and beyond four times they count as held.
+  // Beyond that a connection that crowds it (program.h) reads no more, and beyond four times they
+  // count as held.
   void ChangeParked(int64_t bytes) { parked_.fetch_add(bytes, std::memory_order_relaxed); }
   bool HasParkedEnough() const { return Parked() >= max_; }
 

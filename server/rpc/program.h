@@ -56,6 +56,8 @@ class ConnectionState {
   // Set by the connection. The program says by it that a request of so many bytes begins or ends to
   // wait for its turn, which may take long: such a request leaves the server's budget to others.
   std::function<void(bool waits, size_t record_bytes)> on_park;
+  // False: its requests that wait are not what makes their room scarce, so it is read on.
+  virtual bool CrowdsWaiters() const { return true; }
 };
 
 struct Call {

@@ -14,6 +14,10 @@ namespace {
 constexpr size_t kMostReads = 1 << 18;
 // A timer is not taken back when the rate grows, so none is set for longer.
 constexpr int64_t kLongestTimerMs = 20;
+// All slots of two clients, or eight large WRITEs.
+constexpr int64_t kOwnParkedBytes = 8 << 20;
+// What the front-end sets aside for any request.
+constexpr size_t kLeastParkedBytes = 64 << 10;
 
 void CountFairness(const pb::ShareThroughput::Demand& demand) {
   static metrics::Counter& quiet = metrics::GetCounter("openefs_efs_quiet_requests_total",
@@ -62,6 +66,15 @@ void Flow::AddConnections(int change) {
   MutexLock lock(mu_);
   connections_ += change;
   most_connections_ = std::max(most_connections_, connections_);
+}
+
+void Flow::AddParked(int change, size_t record_bytes) {
+  const auto bytes = static_cast<int64_t>(std::max(record_bytes, kLeastParkedBytes));
+  parked_bytes_.fetch_add(change * bytes, std::memory_order_relaxed);
+}
+
+bool Flow::HasParkedMuch() const {
+  return parked_bytes_.load(std::memory_order_relaxed) > kOwnParkedBytes;
 }
 
 Cost Flow::CostOf(const metering::RequestIo& io) const {

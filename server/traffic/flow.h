@@ -1,6 +1,7 @@
 // All requests for one file system and access point at this front-end: throttled and counted.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,10 @@ class Flow : public std::enable_shared_from_this<Flow> {
   // Settings that are older than the flow's are ignored.
   void Update(const FlowSettings& settings);
   void AddConnections(int change);
+  // A request begins (1) or ends (-1) to wait.
+  void AddParked(int change, size_t record_bytes);
+  // Whether those that wait hold more memory than is left to every flow.
+  bool HasParkedMuch() const;
 
   // As Throttle's. TryBegin sets the request's cost from `expected`.
   bool TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request);
@@ -64,6 +69,7 @@ class Flow : public std::enable_shared_from_this<Flow> {
 
   const FileSystemId fs_id_;
   const Clock* const clock_;
+  std::atomic<int64_t> parked_bytes_{0};
 
   Mutex mu_;
   FlowSettings settings_ ABSL_GUARDED_BY(mu_);

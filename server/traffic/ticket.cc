@@ -19,6 +19,21 @@ Connection::Connection(std::shared_ptr<Flow> flow, const FlowSettings& settings,
 
 void Connection::End() {
   if (waiting_ > 0) flow_->Dismiss(this);
+  refusals_.ReleaseAll();
+}
+
+void Connection::Park(bool waits, size_t record_bytes) {
+  const int change = waits ? 1 : -1;
+  waiting_ += change;
+  flow_->AddParked(change, record_bytes);
+  state_->on_park(waits, record_bytes);
+}
+
+boost::asio::awaitable<void> Connection::HoldRefusal(size_t record_bytes) {
+  if (state_->ending) co_return;
+  Park(true, record_bytes);
+  co_await refusals_.Wait();
+  Park(false, record_bytes);
 }
 
 Ticket::Ticket(Connection& connection, uint64_t client, const Clock& clock)
@@ -68,13 +83,11 @@ boost::asio::awaitable<void> Ticket::WaitAfterwards() {
 boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {
   if (connection_.state_->ending) co_return false;
   const int64_t since_ns = clock_.MonotonicNs();
-  ++connection_.waiting_;
-  connection_.state_->on_park(true, record_bytes_);
+  connection_.Park(true, record_bytes_);
   began_ = co_await rpc::Await<bool>([&](auto go) {
     connection_.flow_->Wait({request_, &connection_, std::move(go), std::move(still_waits)});
   });
-  connection_.state_->on_park(false, record_bytes_);
-  --connection_.waiting_;
+  connection_.Park(false, record_bytes_);
   outcome_.waited_ns = clock_.MonotonicNs() - since_ns;
   co_return began_;
 }

@@ -8,6 +8,7 @@
 #include "server/rpc/program.h"
 #include "server/traffic/connection_metrics.h"
 #include "server/traffic/flow.h"
+#include "server/traffic/refusal_pace.h"
 
 namespace openefs::traffic {
 
@@ -18,17 +19,26 @@ class Connection {
              rpc::ConnectionState* state);
   ~Connection() { flow_->AddConnections(-1); }
 
-  Flow& flow() { return *flow_; }
+  Flow& flow() const { return *flow_; }
   // The connection is ending: its requests that wait do not run.
   void End();
 
+  // For a READ or WRITE that has ended, and whose ticket is gone. One that is refused for now waits
+  // with its reply; one that is served ends all such waits.
+  boost::asio::awaitable<void> HoldRefusal(size_t record_bytes);
+  void NoteServed() { refusals_.ReleaseAll(); }
+
  private:
   friend class Ticket;
+
+  // As ConnectionState::on_park.
+  void Park(bool waits, size_t record_bytes);
 
   const std::shared_ptr<Flow> flow_;
   const std::string address_;
   rpc::ConnectionState* const state_;
   ConnectionMetrics metrics_;
+  RefusalPace refusals_;
   int waiting_ = 0;
   bool has_met_debt_ = false;
 };

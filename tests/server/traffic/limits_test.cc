@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include "metadata/service/request_check.h"
+#include "server/traffic/refusal_pace.h"
 #include "tests/server/support/efs_zone.h"
 #include "tests/server/support/file_client.h"
 
@@ -29,6 +30,18 @@ struct LimitedZone : EfsZone {
     client.Mount();
     REQUIRE(client.Run(client.InSession().PutRootFh()).status == NFS4_OK);
     return client;
+  }
+
+  // With WRITEs that wait: more than the budget of 256 MiB.
+  std::vector<NfsClient> FillMemory() const {
+    std::vector<NfsClient> clients;
+    const std::string data(900 << 10, 'x');
+    for (int i = 0; i < 320; ++i) {
+      NfsClient& client = clients.emplace_back(port(), kFirst);
+      client.Mount(std::to_string(i));
+      client.Send(client.InSession().PutRootFh().Write(std::string(16, '\0'), 0, data));
+    }
+    return clients;
   }
 
   auto Count(pb::Operation::KindCase last) const {
@@ -68,14 +81,34 @@ TEST_CASE("above the limit a request waits and keeps its lease, while others go 
 
 TEST_CASE("requests that wait leave the front-end's memory to other file systems") {
   LimitedZone zone;
-  std::vector<NfsClient> clients;
-  const std::string data(900 << 10, 'x');
-  for (int i = 0; i < 320; ++i) {  // more than the budget of 256 MiB
-    NfsClient& client = clients.emplace_back(zone.port(), kFirst);
-    client.Mount(std::to_string(i));
-    client.Send(client.InSession().PutRootFh().Write(std::string(16, '\0'), 0, data));
-  }
+  const std::vector<NfsClient> crowd = zone.FillMemory();
   CHECK(FileClient(zone.Mount(kSecond)).MakeDirectory("d") == NFS4_OK);
+}
+
+TEST_CASE("requests that wait in one file system do not stop the connections of another") {
+  LimitedZone zone;
+  zone.Edit<pb::EfsFileSystem>(efs_keys::FileSystem(kAccount, "fs-2"), [](pb::EfsFileSystem& fs) {
+    fs.mutable_throughput()->mutable_rates()->set_highest(1);
+  });
+  const std::vector<NfsClient> crowd = zone.FillMemory();
+  NfsClient client = zone.Mount(kSecond);
+  client.Send(client.InSession().PutRootFh().MakeDirectory("waits"));
+  for (int i = 0; i < 3; ++i) CHECK(client.Run(client.InSession(1)).count == 1);
+}
+
+TEST_CASE("WRITEs whose data nodes are away are refused one after the other") {
+  constexpr uint32_t kWrites = 4;
+  LimitedZone zone;
+  zone.Limit(0);
+  NfsClient client = zone.Mount(kFirst);
+  zone.blobs.FailWrites(absl::UnavailableError("too many wait for the data nodes"));
+  const auto began = std::chrono::steady_clock::now();
+  for (uint32_t slot = 0; slot < kWrites; ++slot)
+    client.Send(client.InSession(slot).PutRootFh().Write(std::string(16, '\0'), 0,
+                                                         std::string(100'000, 'x')));
+  for (uint32_t slot = 0; slot < kWrites; ++slot) CHECK(client.Receive().status == NFS4ERR_DELAY);
+  // No machine can make timers shorter.
+  CHECK(std::chrono::steady_clock::now() - began >= kWrites * traffic::RefusalPace::kInterval);
 }
 
 TEST_CASE("a request that waits when its front-end stops runs once, at the next one") {

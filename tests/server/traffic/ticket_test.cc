@@ -39,6 +39,26 @@ TEST_CASE("replies to requests that ran beyond their window take their turns one
   CHECK(SystemClock::Get()->MonotonicMs() - began_ms >= kRequests * kRanMs);
 }
 
+TEST_CASE("refusals that are held go out when a request is served, or the connection ends") {
+  constexpr int kRefusals = 10'000;  // would take far longer than the test may
+  ManualClock clock;
+  const FlowSettings settings{.fs_id = 1};
+  rpc::ConnectionState state;
+  int parked = 0;
+  state.on_park = [&parked](bool waits, size_t) { parked += waits ? 1 : -1; };
+  Connection connection(std::make_shared<Flow>(settings, &clock), settings, "client", &state);
+  boost::asio::io_context thread;
+  for (int i = 0; i < kRefusals; ++i)
+    boost::asio::co_spawn(thread, connection.HoldRefusal(100), [](const std::exception_ptr&) {});
+  thread.poll();
+  CHECK(connection.flow().HasParkedMuch());
+  SECTION("served") { connection.NoteServed(); }
+  SECTION("ended") { connection.End(); }
+  thread.run();
+  CHECK(parked == 0);
+  CHECK_FALSE(connection.flow().HasParkedMuch());
+}
+
 TEST_CASE("requests that name no file have a window of their own, and count only as a flood") {
   ManualClock clock;
   const FlowSettings settings{.fs_id = 1};
