@@ -197,15 +197,17 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
 }
 
 // The vault or an outside KMS is asked for a key when the first client needs it. That one would
-// hear NFS4ERR_DELAY, and wait for longer than the answer takes.
+// hear NFS4ERR_DELAY, upon which Linux waits up to 15 s. So the wait here outlasts an election: a
+// front-end often starts while the metadata's leader is being replaced too.
 boost::asio::awaitable<void> ExportTable::AwaitDataKey(const pb::EfsFileSystem& file_system) const {
-  constexpr auto kPause = std::chrono::milliseconds(2);
-  constexpr int kPauses = 250;
+  constexpr int kPatienceMs = 5'000;
   boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
-  for (int i = 0; i < kPauses && !stopping_; ++i) {
+  for (int waited_ms = 0; waited_ms < kPatienceMs && !stopping_;) {
     const auto key = metadata::OpenDataKey(&own_keys_, outside_kms_.get(), file_system);
     if (!absl::IsUnavailable(key.status())) co_return;
-    timer.expires_after(kPause);
+    const int pause_ms = 2 + waited_ms / 32;
+    waited_ms += pause_ms;
+    timer.expires_after(std::chrono::milliseconds(pause_ms));
     co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
   }
 }

@@ -99,6 +99,25 @@ TEST_CASE("clients wait while the vault does not answer, and go on when it does"
   Await([&] { return Root(client) == NFS4_OK; });
 }
 
+TEST_CASE("the first client waits for its key through an election, and hears of no delay") {
+  using Fate = LocalMetadata::Fate;
+  EncryptedZone zone;
+  zone.metadata->SetFate(
+      [](const auto& request) {
+        return request.operations(0).has_read_records() ? Fate::kHold : Fate::kServe;
+      },
+      /*of_all=*/true);
+  auto root = std::async(std::launch::async, [&] {
+    NfsClient client(zone.port(), kFirst);
+    client.Mount();
+    return Root(client);
+  });
+  root.wait_for(std::chrono::seconds(1));
+  zone.metadata->SetFate(nullptr);
+  zone.metadata->Release();
+  CHECK(root.get() == NFS4_OK);
+}
+
 TEST_CASE("data is written and read with the file system's key") {
   EncryptedZone zone;
   NfsClient client(zone.port(), kFirst);
