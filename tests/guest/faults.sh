@@ -69,7 +69,7 @@ load_check() {
   each_load compare "$1"
 }
 compare() {  # GUEST DIR LOG JOB CHECKER
-  guest_exec "$5" -t 600 "\$TOOLS/load check $2 $3 $LOAD_PROCESSES" || fault_fail "something acknowledged is missing or wrong"
+  guest_exec "$5" -t $((600 * ${TARGET_SLOWDOWN:-1})) "\$TOOLS/load check $2 $3 $LOAD_PROCESSES" || fault_fail "something acknowledged is missing or wrong"
 }
 
 # wait_whole WHEN [SECONDS]: all nodes are up, nothing moves, and what was written without one of them is complete again. Until then
