@@ -9,6 +9,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "common/shards.h"
 #include "control/groups/migration.h"
 
 namespace openefs::cli {
@@ -25,8 +26,16 @@ struct MigrateOptions {
   bool cancel = false;
 };
 
+// The record of shard 0 has the name of the whole file system. Here it is called as the others are.
 absl::StatusOr<pb::FileSystem> FindIn(const pb::ClusterState& state, const std::string& id) {
-  for (const pb::FileSystem& fs : state.file_systems()) {
+  for (pb::FileSystem fs : state.file_systems()) {
+    const bool is_first_shard = IsSharded(fs.fs_id()) && ShardNumber(fs.fs_id()) == 0;
+    if (is_first_shard && fs.name() == id) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(id, " is Max I/O and lies in many groups: name one of its shards, ", id,
+                       "/0 to ", id, "/", ShardCount(fs.fs_id()) - 1));
+    }
+    if (is_first_shard) fs.mutable_name()->append("/0");
     if (fs.name() == id) return fs;
   }
   return absl::NotFoundError(

@@ -143,7 +143,16 @@ inline constexpr uint32_t kRulesRests = 21;
 // Shard 0 is told what the life cycle has still to do in the others.
 inline constexpr uint32_t kRulesSharedBacklog = 21;
 
+// New client ids name their file system instead of the group that makes them.
+inline constexpr uint32_t kRulesClientsOfFileSystems = 22;
+// New directories go to no shard of a crowded group, and the first group can be called crowded.
+inline constexpr uint32_t kRulesCrowdedShards = 22;
+// A client of Max I/O that has a session may hold state in other shards.
+inline constexpr uint32_t kRulesStateOfGuests = 22;
+// A SETATTR that changes nothing locks no part of a spread directory.
+inline constexpr uint32_t kRulesEmptySetAttr = 22;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesRests;
+inline constexpr uint32_t kNewestRules = kRulesEmptySetAttr;
 
 }  // namespace openefs::metadata

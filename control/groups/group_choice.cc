@@ -40,7 +40,7 @@ absl::StatusOr<GroupId> GroupChoice::Take(uint32_t replicas) {
     }
   }
   if (replicas == kUsualReplicas && (ranked.empty() || file_systems_[kFirstNamespaceGroup] == 0)) {
-    ranked.emplace(false, 0, kFirstNamespaceGroup);
+    ranked.emplace(is_first_crowded_, 0, kFirstNamespaceGroup);
   }
   if (ranked.empty()) {
     return absl::InternalError(

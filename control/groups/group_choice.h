@@ -26,7 +26,9 @@ std::map<GroupId, int64_t> CountFileSystems(const pb::ClusterState& state);
 class GroupChoice {
  public:
   explicit GroupChoice(const pb::ClusterState& state)
-      : groups_(state.metadata_groups()), file_systems_(CountFileSystems(state)) {}
+      : groups_(state.metadata_groups()),
+        is_first_crowded_(state.first_group_crowded()),
+        file_systems_(CountFileSystems(state)) {}
 
   // Chooses the whole placed group with the fewest file systems, if possible one that is not
   // crowded, and counts the new one. The first group cannot move, so it gets only a file system
@@ -35,6 +37,7 @@ class GroupChoice {
 
  private:
   google::protobuf::RepeatedPtrField<pb::MetadataGroup> groups_;
+  bool is_first_crowded_;
   std::map<GroupId, int64_t> file_systems_;
 };
 

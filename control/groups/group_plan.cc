@@ -141,21 +141,24 @@ class Planner {
     }
   }
 
-  // Beyond three nodes there is a group for each to lead. The first group has room only for as long
-  // as it is the only one (group_choice.h).
+  // Beyond three nodes there is a group for each to lead, and beyond six also one of six replicas
+  // if shards would use it. The first group has room only for as long as it is the only one
+  // (group_choice.h).
   bool LacksGroup(uint32_t replicas) const {
     size_t groups = 0;
     int64_t room = 0;
+    bool grows = replicas == kZones;
     for (const auto& [id, group] : layout_.groups) {
       if (group.record.replicas() != replicas) continue;
       ++groups;
+      grows |= group.has_shards;
       const bool takes =
           !group.record.crowded() && (IsPlacedGroup(id) || layout_.groups.size() == 1);
       if (takes) room += kFileSystemsOfGroup - group.file_systems;
     }
     const size_t nodes = absl::c_count_if(
         layout_.nodes, [](const auto& node) { return node.second.state == State::kUp; });
-    return room < kSpareRoom || (replicas == kZones && nodes > kZones && groups < nodes);
+    return room < kSpareRoom || (grows && nodes > replicas && groups < nodes);
   }
 
   void MakeGroup(uint32_t replicas) {
@@ -211,6 +214,18 @@ std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout) {
     if (leaders.size() == kTransfersAtOnce) break;
   }
   return leaders;
+}
+
+// A leader serves only when it has applied its whole log. A node that has just started has the log
+// at once, but takes seconds to apply what its store had not flushed. The views are of different
+// moments, and followers apply in batches, so in a busy group they always seem a little behind.
+bool MayTakeOver(const pb::MetadataNodeStatus::Group& leader,
+                 const pb::MetadataNodeStatus::Group& replica) {
+  constexpr uint64_t kMostLag = 256;
+  constexpr uint64_t kMostUnapplied = 64;
+  return replica.leader() == leader.leader() &&
+         replica.commit_index() + kMostLag >= leader.last_index() &&
+         replica.applied_index() + kMostUnapplied >= replica.commit_index();
 }
 
 bool IsAsRecorded(const pb::MetadataGroup& record, const pb::MetadataNodeStatus::Group& view) {

@@ -34,6 +34,7 @@ struct GroupLayout {
     int64_t file_systems = 0;
     uint64_t store_bytes = 0;
     std::set<NodeId> voters = {};  // as its leader has them
+    bool has_shards = false;       // of Max I/O file systems
   };
 
   std::map<NodeId, Node> nodes;     // the members of the system group
@@ -45,6 +46,10 @@ std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout);
 
 // The new leaders of some groups, by group.
 std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout);
+
+// Whether a replica, by its own view, would serve at once as the successor of `leader`.
+bool MayTakeOver(const pb::MetadataNodeStatus::Group& leader,
+                 const pb::MetadataNodeStatus::Group& replica);
 
 // Whether the group, as its leader sees it, has the voters of its record and nobody else.
 bool IsAsRecorded(const pb::MetadataGroup& record, const pb::MetadataNodeStatus::Group& view);

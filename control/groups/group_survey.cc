@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "absl/algorithm/container.h"
+#include "common/shards.h"
 #include "control/groups/group_choice.h"
 #include "control/placement_plan.h"
 
@@ -87,9 +88,14 @@ GroupLayout GroupSurvey::Take(const MetadataNodes& nodes, const pb::ClusterState
   pb::MetadataGroup& first = layout.groups[kFirstNamespaceGroup].record;
   first.set_id(kFirstNamespaceGroup);
   first.set_replicas(kUsualReplicas);
+  first.set_crowded(state.first_group_crowded());
   *first.mutable_nodes() = system.voters();
   for (const pb::MetadataGroup& record : state.metadata_groups())
     layout.groups[record.id()] = {record};
+  for (const pb::FileSystem& fs : state.file_systems()) {
+    const auto group = layout.groups.find(fs.groups(0));
+    if (IsSharded(fs.fs_id()) && group != layout.groups.end()) group->second.has_shards = true;
+  }
   std::map<GroupId, int64_t> file_systems = CountFileSystems(state);
   for (auto& [id, group] : layout.groups) {
     group.file_systems = file_systems[id];

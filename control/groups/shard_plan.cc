@@ -1,6 +1,7 @@
 #include "control/groups/shard_plan.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "common/shards.h"
@@ -15,13 +16,15 @@ std::vector<GroupId> TakersOf(const pb::ClusterState& state, uint32_t replicas) 
   for (const pb::MetadataGroup& group : state.metadata_groups()) {
     if (TakesFileSystems(group, replicas) && !group.crowded()) takers.push_back(group.id());
   }
-  if (replicas == kUsualReplicas) takers.push_back(kFirstNamespaceGroup);
+  if (replicas == kUsualReplicas && !state.first_group_crowded())
+    takers.push_back(kFirstNamespaceGroup);
   std::map<GroupId, int64_t> counts = CountFileSystems(state);
   std::ranges::stable_sort(takers, {}, [&counts](GroupId group) { return counts[group]; });
   return takers;
 }
 
-using ShardsByGroup = std::map<GroupId, std::vector<FileSystemId>>;
+// The last shard of a group is the first to leave it.
+using ShardsByGroup = std::map<GroupId, std::deque<FileSystemId>>;
 
 std::optional<ShardMove> EvenOut(ShardsByGroup shards, const std::vector<GroupId>& takers,
                                  GroupId from) {
@@ -45,12 +48,14 @@ absl::StatusOr<std::vector<GroupId>> PlaceShards(const pb::ClusterState& state, 
   return groups;
 }
 
-std::optional<ShardMove> PlanShardMove(const pb::ClusterState& state) {
+std::optional<ShardMove> PlanShardMove(const pb::ClusterState& state,
+                                       const std::set<GroupId>& avoided) {
   std::map<FileSystemId, ShardsByGroup> file_systems;
   for (const pb::FileSystem& fs : state.file_systems()) {
     if (fs.has_migration()) return std::nullopt;
-    if (IsSharded(fs.fs_id()))
-      file_systems[WholeFileSystem(fs.fs_id())][fs.groups(0)].push_back(fs.fs_id());
+    if (!IsSharded(fs.fs_id())) continue;
+    auto& shards = file_systems[WholeFileSystem(fs.fs_id())][fs.groups(0)];
+    shards.insert(fs.migration_failure().empty() ? shards.end() : shards.begin(), fs.fs_id());
   }
   std::map<uint32_t, std::vector<GroupId>> takers;  // by the number of replicas
   for (const auto& [fs, shards] : file_systems) {
@@ -58,7 +63,10 @@ std::optional<ShardMove> PlanShardMove(const pb::ClusterState& state) {
                               return group.second.size();
                             })->first;
     const uint32_t replicas = ReplicasOf(state, fullest);
-    if (!takers.contains(replicas)) takers[replicas] = TakersOf(state, replicas);
+    if (!takers.contains(replicas)) {
+      takers[replicas] = TakersOf(state, replicas);
+      std::erase_if(takers[replicas], [&](GroupId group) { return avoided.contains(group); });
+    }
     if (const auto move = EvenOut(shards, takers[replicas], fullest)) return move;
   }
   return std::nullopt;

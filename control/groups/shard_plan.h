@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -20,7 +21,9 @@ struct ShardMove {
   GroupId to = 0;
 };
 
-// A move that brings a file system nearer to that. Nothing: none does, or something migrates.
-std::optional<ShardMove> PlanShardMove(const pb::ClusterState& state);
+// A move that brings a file system nearer to that, to no group in `avoided`, and if possible of a
+// shard whose last migration did not fail. Nothing: none does, or something migrates.
+std::optional<ShardMove> PlanShardMove(const pb::ClusterState& state,
+                                       const std::set<GroupId>& avoided = {});
 
 }  // namespace openefs::control

@@ -1,5 +1,8 @@
 // Balancing: begins migrations of shards, one at a time, until each Max I/O file system lies evenly
 // in the groups (control/groups/shard_plan.h). So it gets the use of metadata nodes that are added.
+#include <map>
+#include <set>
+
 #include "common/shards.h"
 #include "control/groups/migration.h"
 #include "control/groups/shard_plan.h"
@@ -12,15 +15,16 @@ namespace {
 
 constexpr int64_t kIntervalMs = 1'000;
 constexpr int64_t kPatienceMs = 2'000;
-// After a migration that was given up or cancelled.
+// A group gets no shard for so long after a migration to it was given up or cancelled.
 constexpr int64_t kRestMs = 10 * 60'000;
 
 // File systems that are being made or deleted are left alone. Their shard 0 tells.
-absl::StatusOr<std::optional<ShardMove>> FindMove(JobContext& context) {
+absl::StatusOr<std::optional<ShardMove>> FindMove(JobContext& context,
+                                                  const std::set<GroupId>& avoided) {
   pb::ClusterState state = *context.cluster;
   pb::Operation read;
   read.mutable_read_shard();
-  while (const std::optional<ShardMove> move = PlanShardMove(state)) {
+  while (const std::optional<ShardMove> move = PlanShardMove(state, avoided)) {
     const FileSystemId whole = WholeFileSystem(move->shard);
     const auto results = ExecuteEachWithin(kPatienceMs, context.metadata,
                                            {metadata::SegmentFor(whole, read)}, context.signal);
@@ -43,29 +47,37 @@ class BalanceShardsJob final : public Job {
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
-  bool HasLastFailed(const pb::ClusterState& cluster) const;
+  std::set<GroupId> FindRestingGroups(const JobContext& context);
 
-  FileSystemId last_ = 0;
-  int64_t last_ms_ = 0;
+  std::optional<ShardMove> last_;  // until it has ended
+  std::map<GroupId, int64_t> rests_until_ms_;
 };
 
-bool BalanceShardsJob::HasLastFailed(const pb::ClusterState& cluster) const {
-  const auto last = std::ranges::find(cluster.file_systems(), last_, &pb::FileSystem::fs_id);
-  return last != cluster.file_systems().end() && !last->migration_failure().empty();
+// Either the shard or the group may have been the reason of a failure, so the next move has another
+// of both.
+std::set<GroupId> BalanceShardsJob::FindRestingGroups(const JobContext& context) {
+  const int64_t now_ms = context.clock.MonotonicMs();
+  for (const pb::FileSystem& fs : context.cluster->file_systems()) {
+    if (!last_ || fs.fs_id() != last_->shard || fs.has_migration()) continue;
+    if (!fs.migration_failure().empty()) rests_until_ms_[last_->to] = now_ms + kRestMs;
+    last_.reset();
+  }
+  std::set<GroupId> resting;
+  for (const auto& [group, until_ms] : rests_until_ms_) {
+    if (now_ms < until_ms) resting.insert(group);
+  }
+  return resting;
 }
 
 absl::StatusOr<RoundEnd> BalanceShardsJob::RunRound(JobContext& context) {
   if (const auto taken = TakeNewestState(context); !taken.ok()) return taken.status();
-  const int64_t now_ms = context.clock.MonotonicMs();
-  const auto found = FindMove(context);
+  const auto found = FindMove(context, FindRestingGroups(context));
   if (!found.ok()) return found.status();
   const std::optional<ShardMove>& move = *found;
-  if (!move || (HasLastFailed(*context.cluster) && now_ms < last_ms_ + kRestMs))
-    return RoundEnd::kIdle;
+  if (!move) return RoundEnd::kIdle;
   const auto begun = BeginMigration(context.metadata, move->shard, move->to);
   if (!begun.ok()) return begun.status();
-  last_ = move->shard;
-  last_ms_ = now_ms;
+  last_ = move;
   context.items.Add();
   return RoundEnd::kDone;
 }

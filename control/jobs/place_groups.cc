@@ -67,6 +67,7 @@ class PlaceGroupsJob final : public Job {
   absl::StatusOr<RoundEnd> Place(JobContext& context, GroupLayout layout);
   void Advance(JobContext& context, const GroupLayout& layout, const View& view,
                pb::MetadataGroup* record);
+  const View* FindReplica(NodeId id, GroupId group) const;
   bool Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const;
   void Ask(NodeId leader, const pb::MetadataAdminRequest& request);
   void MoveLeaders(const GroupLayout& layout);
@@ -105,6 +106,13 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
     if (views_.contains(record.id())) Advance(context, layout, views_[record.id()], &record);
     if (record.SerializeAsString() != stored.SerializeAsString()) changed[record.id()] = record;
   }
+  pb::MetadataGroup first;
+  first.set_id(kFirstNamespaceGroup);
+  first.set_crowded(layout.groups.at(first.id()).record.crowded());
+  if (first.crowded() != context.cluster->first_group_crowded() &&
+      metadata::MarksFirstGroup(views_.at(kSystemGroup).rules())) {
+    changed[first.id()] = first;
+  }
   for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;
   for (const auto& [id, record] : changed) {
     if (absl::Status put = Put(context, record); !put.ok()) return put;
@@ -126,15 +134,19 @@ void PlaceGroupsJob::Advance(JobContext& context, const GroupLayout& layout, con
   Ask(view.leader(), *change);
 }
 
+// Null: the node is silent, or has no replica of the group.
+const PlaceGroupsJob::View* PlaceGroupsJob::FindReplica(NodeId id, GroupId group) const {
+  const auto node = nodes_->nodes().find(id);
+  if (node == nodes_->nodes().end()) return nullptr;
+  const auto replica = std::ranges::find(node->second.groups(), group, &View::group);
+  return replica == node->second.groups().end() ? nullptr : &*replica;
+}
+
 // False: the node has no replica of the group yet.
 bool PlaceGroupsJob::Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const {
-  const auto node = nodes_->nodes().find(add->node_id());
-  if (node == nodes_->nodes().end()) return false;
-  const auto& replicas = node->second.groups();
-  const auto replica =
-      absl::c_find_if(replicas, [group](const View& one) { return one.group() == group; });
-  if (replica == replicas.end()) return false;
-  add->set_incarnation(node->second.incarnation());
+  const View* replica = FindReplica(add->node_id(), group);
+  if (replica == nullptr) return false;
+  add->set_incarnation(nodes_->nodes().at(add->node_id()).incarnation());
   add->set_life(replica->life());
   return true;
 }
@@ -148,13 +160,11 @@ void PlaceGroupsJob::Ask(NodeId leader, const pb::MetadataAdminRequest& request)
       {{"group", request.group()}, {"why", asked.ToString()}});
 }
 
-// A leader takes no change while it waits for a successor that lags.
 void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
-  constexpr uint64_t kMostLag = 256;
   for (const auto& [group, to] : PlanLeaders(layout)) {
     const View& view = views_.at(group);
-    const auto match = view.match_index().find(to);
-    if (match == view.match_index().end() || match->second + kMostLag < view.last_index()) continue;
+    const View* successor = FindReplica(to, group);
+    if (successor == nullptr || !MayTakeOver(view, *successor)) continue;
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_transfer()->set_to(to);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "common/mutex.h"
 #include "common/shards.h"
 #include "metadata/client/shards/shard_client.h"
@@ -15,6 +16,15 @@ namespace {
 using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 using GroupFound = GrowingMetadataClient::GroupFound;
 
+absl::flat_hash_set<GroupId> CrowdedGroups(const pb::ClusterState& state) {
+  absl::flat_hash_set<GroupId> crowded;
+  if (state.first_group_crowded()) crowded.insert(kFirstNamespaceGroup);
+  for (const pb::MetadataGroup& group : state.metadata_groups()) {
+    if (group.crowded()) crowded.insert(group.id());
+  }
+  return crowded;
+}
+
 // Outlives the client while answers are under way.
 class Router : public std::enable_shared_from_this<Router> {
  public:
@@ -24,6 +34,16 @@ class Router : public std::enable_shared_from_this<Router> {
     MutexLock lock(mu_);
     const auto found = groups_.find(fs_id);
     return found == groups_.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  std::vector<uint32_t> CrowdedShards(FileSystemId fs_id) const {
+    std::vector<uint32_t> shards;
+    MutexLock lock(mu_);
+    for (uint32_t shard = 0; !crowded_.empty() && shard < ShardCount(fs_id); ++shard) {
+      const auto found = groups_.find(ShardId(fs_id, shard));
+      if (found != groups_.end() && crowded_.contains(found->second)) shards.push_back(shard);
+    }
+    return shards;
   }
 
   // False: the request's file system is not known.
@@ -94,6 +114,7 @@ class Router : public std::enable_shared_from_this<Router> {
     if (state.map().epoch() <= epoch_) return;
     epoch_ = state.map().epoch();
     groups_.swap(groups);
+    crowded_ = CrowdedGroups(state);
   }
 
   void AskForWaiting() {
@@ -146,6 +167,7 @@ class Router : public std::enable_shared_from_this<Router> {
   CondVar sent_;
   uint64_t epoch_ ABSL_GUARDED_BY(mu_) = 0;
   absl::flat_hash_map<FileSystemId, GroupId> groups_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<GroupId> crowded_ ABSL_GUARDED_BY(mu_);
   Waiting waiting_ ABSL_GUARDED_BY(mu_);
   bool asks_ ABSL_GUARDED_BY(mu_) = false;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
@@ -190,6 +212,7 @@ class RoutingClient final : public GrowingMetadataClient {
   const std::shared_ptr<ShardClient> shards_ = std::make_shared<ShardClient>(
       ShardClient::Transport{.send = std::bind_front(&Router::RouteAndSend, router_),
                              .after = std::bind_front(&Router::After, router_),
+                             .crowded_shards = std::bind_front(&Router::CrowdedShards, router_),
                              .clock = SystemClock::Get()});
   const std::unique_ptr<GrowingMetadataClient> client_;
   GrowingMetadataClient& sender_ = *client_;  // callbacks that its end cancels may call again

@@ -79,16 +79,16 @@ void SetTimes(const ApplyEnvironment& environment, const pb::AttributeChange& ch
   if (change.has_mtime()) *record->mutable_mtime() = pick(change.mtime());
 }
 
-bool ChangesAnything(const pb::AttributeChange& change) {
-  return change.has_mode() || change.has_uid() || change.has_gid() || change.has_atime() ||
-         change.has_mtime();
-}
-
 uint32_t DefaultMode(pb::FileType type) {
   return type == pb::DIRECTORY ? kDefaultDirectoryMode : kDefaultFileMode;
 }
 
 }  // namespace
+
+bool ChangesAnything(const pb::AttributeChange& change) {
+  return change.has_mode() || change.has_uid() || change.has_gid() || change.has_atime() ||
+         change.has_mtime();
+}
 
 pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChange& change,
                              Inode* inode) {

@@ -29,7 +29,11 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
     *state->add_file_systems() = std::move(fs);
   }
   for (pb::MetadataGroup& group : AllMetadataGroups(txn)) {
-    *state->add_metadata_groups() = std::move(group);
+    if (IsPlacedGroup(group.id())) {
+      *state->add_metadata_groups() = std::move(group);
+    } else {
+      state->set_first_group_crowded(group.crowded());
+    }
   }
   OPENEFS_CHECK(txn.GetRecord(keys::Secrets(), state->mutable_secrets()));
   return pb::FS_OK;

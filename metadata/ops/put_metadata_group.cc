@@ -18,12 +18,22 @@ bool IsValid(const pb::MetadataGroup& group) {
          are_distinct && !hosts.contains(0) && hosts.size() <= kMaxHosts;
 }
 
+bool MarksFirstGroup(const OperationContext& context, const pb::MetadataGroup& group) {
+  return context.environment.rules >= kRulesCrowdedShards && group.id() == kFirstNamespaceGroup &&
+         group.nodes().empty();
+}
+
 }  // namespace
 
 pb::FsError PutMetadataGroupOp::Apply(OperationContext& context, const Request& request,
                                       pb::OperationResult*) {
   pb::MetadataGroup group = request.group();
   if (ClusterEpoch(context.txn) == 0) return pb::FS_NOENT;
+  if (MarksFirstGroup(context, group)) {
+    context.txn.PutRecord(keys::MetadataGroup(group.id()), group);
+    BumpEpoch(context.txn);
+    return pb::FS_OK;
+  }
   if (!IsValid(group)) return pb::FS_INVAL;
   pb::MetadataGroup before;
   const bool exists = context.txn.GetRecord(keys::MetadataGroup(group.id()), &before);

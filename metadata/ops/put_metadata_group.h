@@ -1,5 +1,6 @@
 // Makes or changes the record of a placed group. FS_NOT_SAME: the record has another revision than
 // the request names (0: there is none). FS_INVAL: no group can be so. FS_NOENT: not formatted yet.
+// The first group is not placed: its record has no nodes and no revision, and says `crowded` alone.
 #pragma once
 
 #include "metadata/ops/operation.h"

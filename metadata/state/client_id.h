@@ -1,6 +1,5 @@
-// What client and session ids mean. The group in them is the one that made the id. It keeps ids
-// unique in the cluster, so they stay good when their file system migrates; nothing is routed by
-// it.
+// What client and session ids mean. They are unique in the cluster, so they stay good when their
+// file system migrates.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +13,18 @@ namespace openefs::metadata {
 
 inline constexpr size_t kSessionIdBytes = 16;  // NFS4_SESSIONID_SIZE
 
-// clientid4: group (16 bits), then a counter (48 bits) that begins at a random number, so that ids
-// of a cluster that was formatted anew do not meet those of the old one.
+// clientid4: a prefix (16 bits), then a counter (48 bits). Each group's counter begins at a random
+// number, so that its ids meet neither those of other groups nor those of a cluster that was
+// formatted before. Before kRulesClientsOfFileSystems the prefix was the group that made the id.
 inline constexpr int kClientCounterBits = 48;
 
-constexpr uint32_t GroupOfClient(uint64_t client_id) {
+constexpr uint32_t PrefixOfClient(uint64_t client_id) {
   return static_cast<uint32_t>(client_id >> kClientCounterBits);
+}
+
+// A hash of 14 bits (Fibonacci hashing), which leaves kShardedClientBit free.
+constexpr uint32_t ClientPrefixOf(FileSystemId fs) {
+  return static_cast<uint32_t>(fs * 0x9e3779b97f4a7c15 >> 50);
 }
 
 // sessionid4: client id, then 64 random bits.

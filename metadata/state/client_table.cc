@@ -26,15 +26,31 @@ uint64_t ReadNumber(const Transaction& txn, const std::string& key) {
   return txn.Get(key, &value) ? DecodeU64(value) : 0;
 }
 
-// The counter begins at a random number in the lower half and so never wraps in practice.
+bool NamesFileSystem(const OperationContext& context) {
+  return context.environment.rules >= kRulesClientsOfFileSystems;
+}
+
+uint32_t PrefixOfNewClients(const OperationContext& context) {
+  return NamesFileSystem(context) ? ClientPrefixOf(context.fs_id) : context.environment.group;
+}
+
+uint64_t MakeClientId(const OperationContext& context, uint64_t counter) {
+  const uint64_t prefix = uint64_t{PrefixOfNewClients(context)} << kClientCounterBits;
+  if (!IsSharded(context.fs_id)) return prefix | counter;
+  return kShardedClientBit | prefix | (counter << kShardBits & kCounterMask);
+}
+
+// The counter begins at a random number in the lower half and so never wraps in practice. By a very
+// small chance it meets the ids that a file system has brought from another group, and leaps.
 uint64_t NextClientId(OperationContext& context) {
+  constexpr uint64_t kLeap = uint64_t{1} << 24;
   uint64_t counter = ReadNumber(context.txn, keys::ClientCounter());
   if (counter == 0) counter = (context.environment.NextRandom() & (kCounterMask >> 1)) + 1;
+  while (NamesFileSystem(context) && !IsGone(context.txn, MakeClientId(context, counter)))
+    counter += kLeap;
   OPENEFS_CHECK(counter < kCounterMask);
   context.txn.Put(keys::ClientCounter(), EncodeU64(counter + 1));
-  const uint64_t group = uint64_t{context.environment.group} << kClientCounterBits;
-  if (!IsSharded(context.fs_id)) return group | counter;
-  return kShardedClientBit | group | (counter << kShardBits & kCounterMask);
+  return MakeClientId(context, counter);
 }
 
 // Makes room among the lapsed. The smallest id goes: all replicas must choose the same one.
@@ -195,7 +211,11 @@ std::optional<pb::NameClash> ConfirmIncarnation(OperationContext& context,
 }
 
 bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client) {
-  return !HoldsState(context, client.client_id()) || IsLapsed(context, client.client_id());
+  // Shard 0 does not know what the client's guests hold.
+  const bool may_hold_elsewhere = context.environment.rules >= kRulesStateOfGuests &&
+                                  IsShardedClient(client.client_id()) && client.sessions() > 0;
+  const bool holds = may_hold_elsewhere || HoldsState(context, client.client_id());
+  return !holds || IsLapsed(context, client.client_id());
 }
 
 bool HoldsState(const OperationContext& context, uint64_t client_id) {
@@ -286,8 +306,11 @@ bool WasClient(const OperationContext& context, uint64_t client_id) {
   constexpr uint64_t kMostClients = uint64_t{1} << 32;
   const uint64_t next = ReadNumber(context.txn, keys::ClientCounter());
   const uint64_t counter = client_id & kCounterMask;
-  return GroupOfClient(client_id) == context.environment.group && counter < next &&
-         next - counter < kMostClients && !context.txn.Contains(keys::Client(client_id));
+  const uint32_t prefix = PrefixOfClient(client_id);
+  const bool is_of_here =
+      prefix == PrefixOfNewClients(context) || prefix == context.environment.group;
+  return is_of_here && counter < next && next - counter < kMostClients &&
+         !context.txn.Contains(keys::Client(client_id));
 }
 
 bool WasClientOfTag(const OperationContext& context, uint32_t tag) {
@@ -295,7 +318,11 @@ bool WasClientOfTag(const OperationContext& context, uint32_t tag) {
   if (next == 0) return false;
   const uint64_t last = next - 1;
   const uint64_t counter = last - ((last - tag) & UINT16_MAX);
-  return WasClient(context, uint64_t{context.environment.group} << kClientCounterBits | counter);
+  const auto was_with = [&](uint64_t prefix) {
+    return WasClient(context, prefix << kClientCounterBits | counter);
+  };
+  if (!was_with(context.environment.group)) return false;
+  return !NamesFileSystem(context) || was_with(PrefixOfNewClients(context));
 }
 
 bool IsGone(const Transaction& txn, uint64_t client_id) {

@@ -1,7 +1,10 @@
 // What the simulation does not show: costs, placement, opens and locks, data, and the end of it
 // all.
 #include "common/blob_ids.h"
+#include "control/groups/migration.h"
 #include "control/groups/shard_plan.h"
+#include "metadata/service/request_check.h"
+#include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"
 #include "tests/metadata/state/data_operations.h"
@@ -233,6 +236,74 @@ TEST_CASE("a full shard refuses what adds to it, and lets files be opened and re
   tree.Check();
 }
 
+TEST_CASE("new directories pass a group by that is full or away") {
+  Tree tree;
+  tree.cluster.crowded_shards = {1};
+  SECTION("full") {
+    tree.cluster.before = [](pb::SegmentRequest& request) {
+      request.mutable_travel()->set_lacks_room(ShardNumber(request.fs_id()) == 1);
+    };
+  }
+  SECTION("away") { tree.cluster.away = 2; }
+  std::multiset<int> shards;
+  for (int i = 0; i < 6; ++i)
+    shards.insert(ShardOf(tree.Must(Mkdir(tree.root, "d" + std::to_string(i))).inode()));
+  CHECK(shards == std::multiset{0, 0, 2, 2, 3, 3});
+}
+
+TEST_CASE("new directories go round all shards if all are crowded, or the rules are older") {
+  Tree tree;
+  SECTION("all") { tree.cluster.crowded_shards = {0, 1, 2, 3}; }
+  SECTION("older") {
+    tree.cluster.crowded_shards = {1};
+    tree.cluster.world().rules[1] = metadata::kRulesCrowdedShards - 1;
+  }
+  std::set<FileSystemId> shards;
+  for (const char* name : {"a", "b", "c", "d"})
+    shards.insert(tree.Must(Mkdir(tree.root, name)).fs_id());
+  CHECK(shards.size() == Tree::kShards);
+}
+
+TEST_CASE("a client's id names its file system, whichever group has made it") {
+  Tree tree;
+  tree.cluster.Migrate(0, 3);
+  const uint64_t before = metadata::ClientOfSession(tree.slot.session_id);
+  const uint64_t after = metadata::ClientOfSession(tree.cluster.Mount("other", 1));
+  CHECK(metadata::PrefixOfClient(before) == metadata::PrefixOfClient(after));
+}
+
+TEST_CASE("another user does not take the name of a client whose opens are in other shards") {
+  Tree tree;
+  (void)OpenIn(tree, 1, "f");
+  auto request = metadata::SegmentFor(tree.cluster.fs(), ops::ExchangeId("host", 2));
+  request.mutable_credentials()->set_uid(kUser);
+  CHECK(Last(tree.Send(request)).error() == pb::FS_CLID_INUSE);
+  tree.cluster.world().lapsed.insert(metadata::ClientOfSession(tree.slot.session_id));
+  CHECK(Last(tree.Send(request)).error() == pb::FS_OK);
+}
+
+TEST_CASE("a SETATTR that changes nothing locks no part of a spread directory") {
+  Tree tree;
+  tree.Must(Spread(tree.in[1]));
+  Compound empty = Chmod(tree.in[1], kWritable);
+  empty[1].mutable_set_attr()->clear_change();
+  int legs = 0;
+  tree.cluster.before = [&](auto& request) { legs += request.operations(0).has_end_leg(); };
+  tree.Must(empty);
+  CHECK(legs == 0);
+}
+
+TEST_CASE("the parts of a spread directory are asked in the turn of the client that waits") {
+  Tree tree;
+  tree.Must(Spread(tree.in[1]));
+  std::set<uint64_t> clients;
+  tree.cluster.before = [&](auto& request) {
+    clients.insert(metadata::RequesterOf(request).client);
+  };
+  (void)tree.Stat(tree.in[1]);
+  CHECK(clients == std::set{metadata::ClientOfSession(tree.slot.session_id)});
+}
+
 TEST_CASE("LOOKUPP ends at the root of an export, across shards") {
   Tree tree;
   tree.Must(Rename(tree.root, "2", tree.in[1], "2"));
@@ -392,6 +463,40 @@ TEST_CASE("shards move until they lie evenly in the groups") {
   }
   CHECK(moves[2] + moves[3] == (is_crowded ? 4 : 5));
   CHECK((moves[3] == 0) == is_crowded);
+}
+
+TEST_CASE("the first group gets no shards while it is crowded") {
+  Cluster cluster(1, 8);
+  for (uint32_t shard = 0; shard < 8; ++shard) cluster.Migrate(shard, 2);
+  pb::ClusterState state = cluster.world().State();
+  state.mutable_metadata_groups(0)->mutable_nodes()->Resize(3, 1);
+  REQUIRE(control::PlanShardMove(state).has_value());
+  state.set_first_group_crowded(true);
+  CHECK_FALSE(control::PlanShardMove(state).has_value());
+  CHECK(control::PlaceShards(state, 2, 3).value() == std::vector<GroupId>{2, 2});
+}
+
+TEST_CASE("after a move that failed, another shard goes to another group") {
+  Cluster cluster(1, 8);
+  for (uint32_t shard = 0; shard < 8; ++shard) cluster.Migrate(shard, 2);
+  pb::Operation put;
+  pb::MetadataGroup& whole = *put.mutable_put_metadata_group()->mutable_group();
+  whole = cluster.world().State().metadata_groups(1);
+  for (const NodeId node : {2, 3}) whole.add_nodes(node);
+  REQUIRE(cluster.world().Run(kSystemGroup, put).error() == pb::FS_OK);
+  const auto record = [&](uint32_t shard) {
+    return cluster.world().RecordOf(ShardId(cluster.fs(), shard));
+  };
+  const auto job = control::MakeBalanceShardsJob();
+  cluster.RunJob(*job);
+  REQUIRE(record(7).has_migration());
+  const GroupId failed = record(7).migration().to();
+  migration::Wire wire(&cluster.world());
+  REQUIRE(control::GiveUpMigration(wire, record(7), "a test").ok());
+  cluster.EndMigrations();
+  cluster.RunJob(*job);
+  REQUIRE(record(6).has_migration());
+  CHECK(record(6).migration().to() != failed);
 }
 
 }  // namespace openefs::shards

@@ -50,6 +50,7 @@ size_t Cluster::AddFrontEnd() {
   ShardClient::Transport transport = {
       .send = std::bind_front(&Cluster::Send, this, &front_end),
       .after = [this](int64_t ms, auto wake) { After(ms * kMs, std::move(wake)); },
+      .crowded_shards = [this](FileSystemId) { return crowded_shards; },
       .clock = &world_.clock()};
   front_end.client = std::make_shared<ShardClient>(std::move(transport), /*detours_to_learn=*/1);
   return front_ends_.size() - 1;

@@ -54,9 +54,10 @@ class Cluster {
   // The chance of a call to be lost, and as much to be late, to arrive twice, or to lose its
   // answer.
   double loss = 0;
-  int64_t least_delay_ms = 0;         // of a call, and of its answer
-  GroupId away = 0;                   // a group without a leader
-  std::optional<FileSystemId> stuck;  // a shard that does not answer the control node
+  int64_t least_delay_ms = 0;            // of a call, and of its answer
+  GroupId away = 0;                      // a group without a leader
+  std::optional<FileSystemId> stuck;     // a shard that does not answer the control node
+  std::vector<uint32_t> crowded_shards;  // as front-ends believe
   // Around each call of a front-end, when it arrives.
   std::function<void(pb::SegmentRequest&)> before = [](auto&) {};
   std::function<void(const pb::SegmentRequest&, pb::SegmentResponse&)> after = [](auto&, auto&) {};

@@ -4,6 +4,7 @@
 
 #include "common/shards.h"
 #include "metadata/client/shards/journey.h"
+#include "metadata/state/client_id.h"
 #include "metadata/state/shard_choice.h"
 
 namespace openefs::metadata {
@@ -104,7 +105,8 @@ Task<absl::Status> Complete(ShardClient& client, const pb::SegmentRequest& reque
   for (int i = 0; status.ok() && i < response->results_size(); ++i) {
     pb::OperationResult* result = response->mutable_results(i);
     if (result->attributes().lacks_parts()) {
-      status = co_await client.spread().AddParts(result->mutable_attributes());
+      status = co_await client.spread().AddParts(ClientOfSession(request.slot().session_id()),
+                                                 result->mutable_attributes());
     } else if (result->has_read_dir()) {
       status = co_await CompletePage(client, request, request.operations(i), result);
     } else if (result->has_test_stateid()) {

@@ -48,6 +48,10 @@ bool NeedsSession(const pb::SegmentRequest& request) {
          std::ranges::any_of(request.operations(), names_state);
 }
 
+bool MakesDirectory(const pb::Operation& operation) {
+  return operation.create().type() == pb::DIRECTORY;
+}
+
 // The name, if the COMPOUND begins with a directory's handle and an operation on one of its names.
 const std::string* FirstNameOf(const pb::SegmentRequest& request) {
   if (request.registers().has_current() || request.tell_overtaken() ||
@@ -210,6 +214,10 @@ pb::SegmentRequest Journey::NextSegment() const {
   *segment.mutable_travel() = travel_;
   segment.mutable_travel()->set_can_rest(true);
   *segment.mutable_travel()->mutable_crossing() = stop_.crossing();
+  if (std::ranges::any_of(segment.operations(), MakesDirectory)) {
+    for (const uint32_t shard : client_.CrowdedShards(fs_))
+      segment.mutable_travel()->add_crowded_shards(shard);
+  }
   if (!segment.has_slot() || stop_.shard() == 0) return segment;
   const std::string& session_id = request_.slot().session_id();
   if (NeedsSession(segment)) {

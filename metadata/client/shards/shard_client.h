@@ -25,6 +25,8 @@ class ShardClient : public std::enable_shared_from_this<ShardClient> {
     // To the group of the shard that the segment is addressed to, as MetadataClient::Execute.
     std::function<void(std::unique_ptr<pb::SegmentRequest>, SegmentCallback)> send;
     std::function<void(int64_t ms, absl::AnyInvocable<void()>)> after;
+    // The shards of a file system whose groups are crowded (MetadataGroup.crowded).
+    std::function<std::vector<uint32_t>(FileSystemId)> crowded_shards;
     const Clock* clock = nullptr;
   };
 
@@ -54,6 +56,9 @@ class ShardClient : public std::enable_shared_from_this<ShardClient> {
 
   Task<bool> Sleep(int64_t ms);
   int64_t NowMs() const { return transport_.clock->MonotonicMs(); }
+  std::vector<uint32_t> CrowdedShards(FileSystemId fs) const {
+    return transport_.crowded_shards(fs);
+  }
   SpreadDirectories& spread() { return spread_; }
 
  private:

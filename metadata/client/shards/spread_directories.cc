@@ -55,12 +55,13 @@ void Add(const pb::Attributes& part, pb::Attributes* sum) {
 }
 
 // Parts that are gone were empty: the directory has just been removed.
-Task<absl::StatusOr<pb::Attributes>> SumParts(ShardClient& client, pb::FileRef directory) {
+Task<absl::StatusOr<pb::Attributes>> SumParts(ShardClient& client, pb::FileRef directory,
+                                              uint64_t host) {
   pb::Operation get;
   get.mutable_get_attr();
   std::vector<pb::SegmentRequest> questions;
   for (uint32_t shard = 0; shard < ShardCount(directory.fs_id()); ++shard)
-    questions.push_back(SegmentAt(PartRef(directory, shard), get));
+    questions.emplace_back(SegmentAt(PartRef(directory, shard), get)).set_host(host);
   const auto results = co_await client.ExecuteAll(std::move(questions));
   if (!results.ok()) co_return results.status();
   pb::Attributes sum;
@@ -124,16 +125,17 @@ void SpreadDirectories::Keep(const Key& key, absl::StatusOr<std::vector<uint32_t
   known->second.shortcut = std::make_shared<Shortcut>(*std::move(old_names));
 }
 
-Task<absl::Status> SpreadDirectories::AddParts(pb::Attributes* attributes) {
+Task<absl::Status> SpreadDirectories::AddParts(uint64_t client, pb::Attributes* attributes) {
   Awaited<Sum> answer;
-  if (Enqueue(KeyOf(attributes->file()), answer.Callback())) SumForWaiters(attributes->file());
+  if (Enqueue(KeyOf(attributes->file()), {client, answer.Callback()}))
+    SumForWaiters(attributes->file());
   const Sum sum = co_await answer;
   if (sum.ok() && sum->type() == pb::DIRECTORY) Add(*sum, attributes);
   co_return sum.status();
 }
 
 // True: nobody is asking the parts yet.
-bool SpreadDirectories::Enqueue(const Key& key, Waiters::value_type waiter) {
+bool SpreadDirectories::Enqueue(const Key& key, Waiter waiter) {
   MutexLock lock(mu_);
   const auto [waiting, is_first] = waiters_.try_emplace(key);
   waiting->second.push_back(std::move(waiter));
@@ -150,8 +152,8 @@ SpreadDirectories::Waiters SpreadDirectories::TakeWaiters(const Key& key) {
 Background SpreadDirectories::SumForWaiters(pb::FileRef directory) {
   const auto alive = client_.shared_from_this();
   for (Waiters waiting; !(waiting = TakeWaiters(KeyOf(directory))).empty();) {
-    const Sum sum = co_await SumParts(client_, directory);
-    for (auto& waiter : waiting) waiter(sum);
+    const Sum sum = co_await SumParts(client_, directory, waiting.front().client);
+    for (Waiter& waiter : waiting) waiter.done(sum);
   }
 }
 

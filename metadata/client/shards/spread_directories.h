@@ -56,13 +56,18 @@ class SpreadDirectories {
   // A request went to a part by way of the directory. After some of them a shortcut is made.
   void NoteDetour(const pb::FileRef& directory);
 
-  // Asks every part. Callers that come meanwhile share the next round of questions.
-  Task<absl::Status> AddParts(pb::Attributes* attributes);
+  // Asks every part. Callers that come meanwhile share the next round of questions, which waits in
+  // the turn of the first of them (SegmentRequest.host).
+  Task<absl::Status> AddParts(uint64_t client, pb::Attributes* attributes);
 
  private:
   using Key = std::pair<FileSystemId, InodeId>;
   using Sum = absl::StatusOr<pb::Attributes>;
-  using Waiters = std::vector<absl::AnyInvocable<void(Sum)>>;
+  struct Waiter {
+    uint64_t client = 0;
+    absl::AnyInvocable<void(Sum)> done;
+  };
+  using Waiters = std::vector<Waiter>;
 
   struct Known {
     uint64_t detours = 0;
@@ -73,7 +78,7 @@ class SpreadDirectories {
   bool CountDetour(const Key& key);
   Background Learn(pb::FileRef directory);
   void Keep(const Key& key, absl::StatusOr<std::vector<uint32_t>> old_names);
-  bool Enqueue(const Key& key, Waiters::value_type waiter);
+  bool Enqueue(const Key& key, Waiter waiter);
   Waiters TakeWaiters(const Key& key);
   Background SumForWaiters(pb::FileRef directory);
 

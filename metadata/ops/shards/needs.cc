@@ -1,10 +1,12 @@
 #include "metadata/ops/shards/needs.h"
 
 #include <algorithm>
+#include <bitset>
 
 #include "common/shards.h"
 #include "metadata/ops/attributes.h"
 #include "metadata/ops/directory.h"
+#include "metadata/rules.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
@@ -25,12 +27,28 @@ bool IsFullerThanOthers(const Transaction& txn, FileSystemId shard) {
   return own > kFewInodes && own > 2 * others / (ShardCount(shard) - 1);
 }
 
+// A mkdir that fails does not advance its parent's turn, so one group that is full or away would
+// stop every further mkdir there. If all shards are crowded, none is better than another.
+std::vector<uint16_t> ShardsForDirectories(const OperationContext& context) {
+  const uint32_t count = ShardCount(context.fs_id);
+  std::bitset<kMaxShards> crowded;
+  for (const uint32_t shard : context.visit->request.travel().crowded_shards())
+    crowded.set(shard % count);
+  if (context.environment.rules < kRulesCrowdedShards || crowded.count() == count) crowded.reset();
+  std::vector<uint16_t> shards;
+  for (uint16_t shard = 0; shard < count; ++shard) {
+    if (!crowded[shard]) shards.push_back(shard);
+  }
+  return shards;
+}
+
 // Directories of one parent go round the shards. Those in a part are spread already.
-uint16_t ShardOfNewDirectory(const Transaction& txn, const Inode& parent) {
+uint16_t ShardOfNewDirectory(const OperationContext& context, const Inode& parent) {
   const bool scatters =
-      parent.record.depth() < kScatteredLevels || IsFullerThanOthers(txn, parent.fs);
+      parent.record.depth() < kScatteredLevels || IsFullerThanOthers(context.txn, parent.fs);
   if (!scatters || IsPart(parent.id)) return ShardNumber(parent.fs);
-  return (parent.record.generation() + parent.record.nlink()) % ShardCount(parent.fs);
+  const std::vector<uint16_t> shards = ShardsForDirectories(context);
+  return shards[(parent.record.generation() + parent.record.nlink()) % shards.size()];
 }
 
 class NeedFinder {
@@ -131,7 +149,7 @@ void NeedFinder::WantForCreate(const pb::Create& create) {
   const Name name = WantCurrentName(create.name());
   const bool may_choose = name.directory && name.directory->loan == nullptr && name.file == 0;
   if (may_choose && create.type() == pb::DIRECTORY)
-    (void)Reach(ShardOfNewDirectory(context_.txn, *name.directory));
+    (void)Reach(ShardOfNewDirectory(context_, *name.directory));
 }
 
 void NeedFinder::WantForRemove(const pb::Remove& remove) {
@@ -167,9 +185,10 @@ void NeedFinder::WantForRename(const pb::Rename& rename) {
 void NeedFinder::WantForSetAttr(const pb::SetAttr& set_attr) {
   needs_.locks = true;
   Found file = WantFile(registers_.current());
-  if (file && file->record.spread() &&
-      ChangeAttributes(context_, set_attr.change(), &*file) == pb::FS_OK)
-    WantParts(*file);
+  if (!file || !file->record.spread()) return;
+  if (context_.environment.rules >= kRulesEmptySetAttr && !ChangesAnything(set_attr.change()))
+    return;
+  if (ChangeAttributes(context_, set_attr.change(), &*file) == pb::FS_OK) WantParts(*file);
 }
 
 void NeedFinder::WantForSpreading() {

@@ -125,6 +125,30 @@ TEST_CASE("new nodes get their share of replicas and leaders by few moves") {
   CHECK(world.moves < 500);  // half of all replicas are 456
 }
 
+TEST_CASE("groups of six replicas grow with the nodes if shards would use them") {
+  World world(12);
+  world.Settle();
+  const auto has_six = [](const auto& group) { return group.second.record.replicas() == 6; };
+  REQUIRE(std::ranges::count_if(world.layout.groups, has_six) == 1);
+  std::ranges::find_if(world.layout.groups, has_six)->second.has_shards = true;
+  world.Settle();
+  CHECK(std::ranges::count_if(world.layout.groups, has_six) == 12);
+}
+
+TEST_CASE("a replica takes over only when it has the log and has applied it") {
+  View leader;
+  leader.set_leader(1);
+  leader.set_last_index(5'000);
+  View replica = leader;
+  replica.set_commit_index(4'990);
+  replica.set_applied_index(4'985);
+  CHECK(MayTakeOver(leader, replica));
+  SECTION("it has just started") { replica.set_applied_index(4'900); }
+  SECTION("it lags") { leader.set_last_index(6'000); }
+  SECTION("it does not hear the leader") { replica.set_leader(0); }
+  CHECK_FALSE(MayTakeOver(leader, replica));
+}
+
 TEST_CASE("a heavy group gets its nodes to itself") {
   World world(9);
   world.Settle();

@@ -2,6 +2,8 @@
 # migrate one after the other, and the leader of a group is killed every KILL_EVERY_S seconds (0: never).
 . "$LAB_SOURCE/targets/cluster.sh"
 : "${KILL_EVERY_S:=10}"
+# Migrations and elections take most of a small machine, so every case gets so many times its limit.
+readonly TARGET_SLOWDOWN=3
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 
@@ -21,7 +23,7 @@ keep_migrating() {
   local shard
   while [[ -e $LAB_DIR/churns ]]; do
     shard=$(head -n 1 "$LAB_DIR/max-io")/$((RANDOM % 8))
-    openefs cluster migrate "${shard%/0}" --group $((RANDOM % 4 + 1))
+    openefs cluster migrate "$shard" --group $((RANDOM % 4 + 1))
     sleep 0.5
   done
 }

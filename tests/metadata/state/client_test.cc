@@ -22,13 +22,20 @@ pb::Operation GetSession(const std::string& session_id) {
   return operation;
 }
 
+TEST_CASE("a counter that meets the id of a client from another group passes it") {
+  TestGroup group;
+  const uint64_t first = group.Run({ExchangeId("first", 1)}).exchange_id().client_id();
+  group.Damage(keys::ClientCounter(), EncodeU64(first % (uint64_t{1} << kClientCounterBits)));
+  CHECK(group.Run({ExchangeId("second", 1)}).exchange_id().client_id() > first);
+}
+
 TEST_CASE("a new owner gets a client id that a session confirms") {
   TestGroup group;
   const pb::OperationResult made = group.Run({ExchangeId("owner", 1)});
   REQUIRE(made.error() == pb::FS_OK);
   CHECK_FALSE(made.exchange_id().confirmed());
   const uint64_t id = made.exchange_id().client_id();
-  CHECK(GroupOfClient(id) == group.group());
+  CHECK(PrefixOfClient(id) == ClientPrefixOf(0));
 
   // Not confirmed yet: asking again gives another id, and the first is forgotten (case 4).
   const pb::OperationResult other = group.Run({ExchangeId("owner", 1)});

@@ -129,6 +129,21 @@ TEST_CASE("a group's record changes by its revision, and keeps older builds from
   CHECK(cluster.Run({acquire}).error() == pb::FS_OK);
 }
 
+TEST_CASE("the first group is called crowded without becoming a placed one") {
+  Cluster cluster;
+  pb::Operation put;
+  put.mutable_put_metadata_group()->mutable_group()->set_id(kFirstNamespaceGroup);
+  uint64_t epoch = cluster.Run({GetState()}).cluster_state().map().epoch();
+  for (const bool crowded : {true, false}) {
+    put.mutable_put_metadata_group()->mutable_group()->set_crowded(crowded);
+    REQUIRE(cluster.Run({put}).error() == pb::FS_OK);
+    const pb::ClusterState state = cluster.Run({GetState()}).cluster_state();
+    CHECK(state.first_group_crowded() == crowded);
+    CHECK(state.metadata_groups().empty());
+    CHECK(state.map().epoch() == ++epoch);
+  }
+}
+
 TEST_CASE("a cluster is formatted once") {
   TestGroup group(kSystemGroup);
   CHECK(group.Run({GetState()}).error() == pb::FS_NOENT);
