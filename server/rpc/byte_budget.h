@@ -26,10 +26,10 @@ class ByteBudget {
   }
 
   // Of what is held: requests that wait for their turn. They have room of their own, as much again.
-  // Beyond that a connection that crowds it (program.h) reads no more, and beyond four times they
-  // count as held.
+  // Beyond that a connection that crowds it (program.h) reads no more, beyond twice that no
+  // connection that has such a request, and beyond four times they count as held.
   void ChangeParked(int64_t bytes) { parked_.fetch_add(bytes, std::memory_order_relaxed); }
-  bool HasParkedEnough() const { return Parked() >= max_; }
+  bool HasParkedEnough(bool by_crowd) const { return Parked() >= (by_crowd ? 1 : 2) * max_; }
 
  private:
   int64_t Parked() const { return parked_.load(std::memory_order_relaxed); }

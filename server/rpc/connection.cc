@@ -514,7 +514,7 @@ void Connection::EndRequest(size_t record_bytes) {
 }
 
 bool Connection::Full() const {
-  if (parked_bytes_ > 0 && environment_.budget->HasParkedEnough() && state_->CrowdsWaiters())
+  if (parked_bytes_ > 0 && environment_.budget->HasParkedEnough(state_->CrowdsWaiters()))
     return true;
   return requests_ >= environment_.limits.max_requests ||
          request_bytes_ >= environment_.limits.max_request_bytes;

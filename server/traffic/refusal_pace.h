@@ -13,11 +13,14 @@ namespace openefs::traffic {
 // On the connection's thread. It outlives those who wait.
 class RefusalPace {
  public:
-  // The last of a client's 64 slots is answered after 16 s, and one of them is free that often.
-  static constexpr std::chrono::milliseconds kInterval{250};
+  // A client whose slots are all taken has one free so often, or once a second if it writes MiBs.
+  static constexpr std::chrono::milliseconds kLeastInterval{250};
+  // The slots of a session. A client of NFSv4.0 may send more, and its connection has to be read
+  // on.
+  static constexpr size_t kMostWaits = 64;
 
-  // Ends an interval after the wait before it, or with ReleaseAll.
-  boost::asio::awaitable<void> Wait();
+  // Ends an interval after the wait before it, or with ReleaseAll; at once beyond kMostWaits.
+  boost::asio::awaitable<void> Wait(size_t record_bytes);
   void ReleaseAll();
 
  private:

@@ -32,7 +32,7 @@ void Connection::Park(bool waits, size_t record_bytes) {
 boost::asio::awaitable<void> Connection::HoldRefusal(size_t record_bytes) {
   if (state_->ending) co_return;
   Park(true, record_bytes);
-  co_await refusals_.Wait();
+  co_await refusals_.Wait(record_bytes);
   Park(false, record_bytes);
 }
 

@@ -108,7 +108,7 @@ TEST_CASE("WRITEs whose data nodes are away are refused one after the other") {
                                                          std::string(100'000, 'x')));
   for (uint32_t slot = 0; slot < kWrites; ++slot) CHECK(client.Receive().status == NFS4ERR_DELAY);
   // No machine can make timers shorter.
-  CHECK(std::chrono::steady_clock::now() - began >= kWrites * traffic::RefusalPace::kInterval);
+  CHECK(std::chrono::steady_clock::now() - began >= kWrites * traffic::RefusalPace::kLeastInterval);
 }
 
 TEST_CASE("a request that waits when its front-end stops runs once, at the next one") {

@@ -40,7 +40,7 @@ TEST_CASE("replies to requests that ran beyond their window take their turns one
 }
 
 TEST_CASE("refusals that are held go out when a request is served, or the connection ends") {
-  constexpr int kRefusals = 10'000;  // would take far longer than the test may
+  constexpr size_t kRecordBytes = 1 << 30;  // each would wait for longer than the test may
   ManualClock clock;
   const FlowSettings settings{.fs_id = 1};
   rpc::ConnectionState state;
@@ -48,9 +48,11 @@ TEST_CASE("refusals that are held go out when a request is served, or the connec
   state.on_park = [&parked](bool waits, size_t) { parked += waits ? 1 : -1; };
   Connection connection(std::make_shared<Flow>(settings, &clock), settings, "client", &state);
   boost::asio::io_context thread;
-  for (int i = 0; i < kRefusals; ++i)
-    boost::asio::co_spawn(thread, connection.HoldRefusal(100), [](const std::exception_ptr&) {});
+  for (int i = 0; i < 100; ++i)
+    boost::asio::co_spawn(thread, connection.HoldRefusal(kRecordBytes),
+                          [](const std::exception_ptr&) {});
   thread.poll();
+  CHECK(parked == RefusalPace::kMostWaits);
   CHECK(connection.flow().HasParkedMuch());
   SECTION("served") { connection.NoteServed(); }
   SECTION("ended") { connection.End(); }
