@@ -245,12 +245,9 @@ TEST_CASE("policies of the file system reach those who have mounted it") {
   SecureZone zone;
   FileClient client = zone.Clear();
   REQUIRE(client.MakeDirectory("d") == NFS4_OK);
+  int tries = 0;  // each has a name of its own: the policy may come before one could be removed
   const auto becomes = [&](nfsstat4 status) {
-    Await([&] {
-      const nfsstat4 made = client.MakeDirectory("new");
-      if (made == NFS4_OK) REQUIRE(client.Remove("new") == NFS4_OK);
-      return made == status;
-    });
+    Await([&] { return client.MakeDirectory(std::to_string(++tries)) == status; });
   };
   zone.SetPolicy("fs-1", Allow(kMount));
   becomes(NFS4ERR_ROFS);
