@@ -102,7 +102,8 @@ endif()
 function(openefs_cli_test name timeout)
   add_test(NAME "cli: ${name}"
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/${name}.py $<TARGET_FILE:openefs>)
-  set_tests_properties("cli: ${name}" PROPERTIES TIMEOUT ${timeout} COST ${timeout} LABELS unit SKIP_RETURN_CODE 77)
+  set_tests_properties("cli: ${name}" PROPERTIES TIMEOUT ${timeout} COST ${timeout} LABELS unit SKIP_RETURN_CODE 77
+    DEPENDS "guest: cluster")
 endfunction()
 if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(aws_test 600)
@@ -125,6 +126,8 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(replicas_test 900)
   openefs_cli_test(stop_test 300)
   openefs_cli_test(terraform_test 600)
+  # Its six hosts do not join in time while other clusters starve them.
+  set_tests_properties("cli: join_test" PROPERTIES RUN_SERIAL TRUE)
 endif()
 
 # tests/<folder>/*_fuzz.cc: one libFuzzer program each, with tests/<folder>/support if there is one.

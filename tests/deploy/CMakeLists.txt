@@ -9,7 +9,8 @@ option(OPENEFS_HOSTS_TEST "Run the test of the package with six hosts, too (labe
 if(TARGET openefs AND NOT OPENEFS_SANITIZE)
   set(package_test python3 ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py ${PROJECT_BINARY_DIR} $<TARGET_FILE:openefs>)
   add_test(NAME "deploy: package" COMMAND ${package_test} 3)
-  set_tests_properties("deploy: package" PROPERTIES LABELS unit SKIP_RETURN_CODE 77 TIMEOUT 900 COST 1000)
+  set_tests_properties("deploy: package" PROPERTIES LABELS unit SKIP_RETURN_CODE 77 TIMEOUT 900 COST 1000
+    DEPENDS "guest: cluster")
   if(OPENEFS_HOSTS_TEST)
     add_test(NAME "hosts: six" COMMAND ${package_test} 6)
     set_tests_properties("hosts: six" PROPERTIES LABELS hosts SKIP_RETURN_CODE 77 TIMEOUT 1800 RUN_SERIAL TRUE)

@@ -15,7 +15,9 @@ set_tests_properties("guest: efs_certificate" PROPERTIES LABELS unit TIMEOUT 60)
 
 if(TARGET openefs AND NOT OPENEFS_SANITIZE)
   # One client and one server take turns, and leave a processor to other tests.
-  openefs_guest_test(dev COST 2000)
-  openefs_guest_test(cluster RUN_SERIAL TRUE)
+  openefs_guest_test(dev COST 2000 DEPENDS "guest: cluster")
+  # It often waits for elections and leases, so unit tests run beside it. Tests with servers of their own
+  # would starve its repairs, and come after it.
+  openefs_guest_test(cluster COST 3000 PROCESSORS 2)
   openefs_guest_test(max_io RUN_SERIAL TRUE)
 endif()
