@@ -2,8 +2,8 @@
 # migrate one after the other, and the leader of a group is killed every KILL_EVERY_S seconds (0: never).
 . "$LAB_SOURCE/targets/cluster.sh"
 : "${KILL_EVERY_S:=10}"
-# Migrations and elections take most of a small machine, so every case gets so many times its limit.
-readonly TARGET_SLOWDOWN=3
+# Migrations and elections take most of a small machine, so the long cases get so many times their limits.
+[[ $SET == quick ]] || readonly TARGET_SLOWDOWN=3
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 
