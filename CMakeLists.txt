@@ -5,10 +5,13 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(Toolchain)
 include(Dependencies)
 include(Precompile)
+include(Unity)
 include(Folders)
 
 add_subdirectory(proto)
 openefs_library(common DEPS openefs_proto ${OPENEFS_COMMON_DEPS})
+# Each of these is a whole library of Boost.
+set_source_files_properties(common/asio.cc common/json.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 openefs_library(replication DEPS openefs_common ${OPENEFS_REPLICATION_DEPS})
 openefs_library(metadata DEPS openefs_replication ${OPENEFS_METADATA_DEPS})
 openefs_library(datastore DEPS openefs_common ${OPENEFS_DATASTORE_DEPS})

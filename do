@@ -82,6 +82,7 @@ case $command in
   unit) unit "$@" ;;
   test)
     install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}"
+    cmake --preset release >/dev/null  # files get the batches that a clean checkout would have (cmake/Unity.cmake)
     build release
     # One more than there are processors, because many tests wait for leases and elections.
     ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure

@@ -5,6 +5,7 @@ target_include_directories(openefs_bench PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_options(openefs_bench PRIVATE -Wall -Wextra -Werror -Wthread-safety)
 target_link_libraries(openefs_bench PUBLIC openefs_server)
 openefs_precompile(openefs_bench <bench/generator/client.h>)
+openefs_unity(openefs_bench ${OPENEFS_BATCH_BYTES})
 
 # bench/*_bench.cc: one program each, run by hand.
 # What a program links, where that is less than everything.

@@ -348,7 +348,7 @@ absl::Status PrintStatus(const MetadataNodes& metadata, ClusterConnection& clust
 }
 
 // The error is told on standard error besides, as by the other form.
-absl::Status PrintJson(const MetadataNodes& metadata, ClusterConnection& cluster) {
+absl::Status PrintStatusJson(const MetadataNodes& metadata, ClusterConnection& cluster) {
   const absl::StatusOr<SharedState> state = ReadSharedState(metadata, cluster);
   boost::json::object status =
       state.ok()
@@ -365,7 +365,7 @@ int RunClusterStatus(const StatusOptions& options) {
   const absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return ReportError(admin.status());
   const absl::Status status =
-      options.json ? PrintJson(*admin, *cluster) : PrintStatus(*admin, *cluster);
+      options.json ? PrintStatusJson(*admin, *cluster) : PrintStatus(*admin, *cluster);
   return status.ok() ? 0 : ReportError(status);
 }
 

@@ -15,7 +15,8 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -gline-tables-only")
+# NDEBUG concerns the assertions of libraries, which the other presets keep. OPENEFS_CHECK is always on.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -gline-tables-only")
 
 add_compile_options(-fno-omit-frame-pointer -march=x86-64-v2)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)

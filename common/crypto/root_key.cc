@@ -22,7 +22,7 @@ namespace openefs {
 namespace {
 
 constexpr size_t kDigits = 2 * SealingKey::kBytes;
-constexpr size_t kMaxFileBytes = 4 << 10;
+constexpr size_t kMaxKeyFileBytes = 4 << 10;
 
 absl::Status Wrong(const std::string& path, const std::string& why) {
   return absl::FailedPreconditionError(absl::StrCat("root key ", path, ": ", why));
@@ -51,7 +51,7 @@ absl::StatusOr<SealingKey> ReadRootKey(const std::string& path) {
                                     "was saved"));
   }
   if ((info.st_mode & S_IRWXO) != 0) return Wrong(path, "everybody may read it; chmod 600");
-  const absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxFileBytes);
+  const absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxKeyFileBytes);
   if (!text.ok()) return Wrong(path, std::string(text.status().message()));
   absl::StatusOr<SealingKey> key = ParseRootKey(*text);
   if (!key.ok()) return Wrong(path, std::string(key.status().message()));

@@ -11,7 +11,6 @@
 namespace openefs::control {
 namespace {
 
-using policy::Kind;
 using policy::Policy;
 
 // Whoever has a key without a policy owns the account. He must be able to undo what locks out
@@ -71,12 +70,12 @@ absl::StatusOr<Subject> SubjectOf(const ApiRequest& request, const boost::json::
 }
 
 // One that can't be read allows nothing.
-Policy ParseOr(const Policy& none, Kind kind, const std::string& document) {
+Policy ParseOr(const Policy& none, policy::Kind kind, const std::string& document) {
   return document.empty() ? none : Policy::Parse(kind, document).value_or(Policy());
 }
 
-Permission Decide(const Caller& caller, std::string action, std::string resource,
-                  const std::string& key_policy, const std::string& resource_policy) {
+Permission DecideByPolicies(const Caller& caller, std::string action, std::string resource,
+                            const std::string& key_policy, const std::string& resource_policy) {
   Permission permission;
   permission.asked.action = std::move(action);
   permission.asked.resource = std::move(resource);
@@ -85,8 +84,9 @@ Permission Decide(const Caller& caller, std::string action, std::string resource
   // What policies say about TLS is meant for mounts: AWS's own API has nothing else.
   permission.asked.secure_transport = true;
   permission.decision = policy::Decide(
-      permission.asked, ParseOr(Policy::Default(Kind::kIdentity), Kind::kIdentity, key_policy),
-      ParseOr(Policy(), Kind::kFileSystem, resource_policy));
+      permission.asked,
+      ParseOr(Policy::Default(policy::Kind::kIdentity), policy::Kind::kIdentity, key_policy),
+      ParseOr(Policy(), policy::Kind::kFileSystem, resource_policy));
   return permission;
 }
 
@@ -105,12 +105,12 @@ absl::StatusOr<Permission> DecideAction(const ApiRequest& request,
     resource_policy = file_system->policy();
   }
   if (action == kWayBack && key_policy.empty()) resource_policy.clear();
-  return Decide(request.caller, action, subject->arn, key_policy, resource_policy);
+  return DecideByPolicies(request.caller, action, subject->arn, key_policy, resource_policy);
 }
 
 Permission DecideQuery(const Caller& caller, const std::string& action, const std::string& resource,
                        const std::string& key_policy) {
-  return Decide(caller, action, resource, key_policy, "");
+  return DecideByPolicies(caller, action, resource, key_policy, "");
 }
 
 }  // namespace openefs::control

@@ -24,7 +24,7 @@ constexpr char kTerminator[] = "aws4_request";
 // is known about who has sent it.
 constexpr size_t kMaxSignedHeaders = 100;
 
-using Kind = SignatureError::Kind;
+using Fault = SignatureError::Kind;
 
 // ---- What the Authorization field says
 
@@ -65,20 +65,20 @@ std::string FormatTime(int64_t unix_seconds) {
 std::optional<SignatureError> CheckTime(const std::string& time, int64_t now_ms) {
   const std::optional<int64_t> signed_s = ParseTime(time);
   if (!signed_s) {
-    return SignatureError{Kind::kIncomplete,
+    return SignatureError{Fault::kIncomplete,
                           "Date must be in ISO-8601 'basic format'. Got '" + time + "'."};
   }
   const int64_t now_s = now_ms / 1000;
   const int64_t skew_s = kMaxSkewMs / 1000;
   if (*signed_s < now_s - skew_s) {
     return SignatureError{
-        Kind::kExpired,
+        Fault::kExpired,
         absl::StrCat("Signature expired: ", time, " is now earlier than ",
                      FormatTime(now_s - skew_s), " (", FormatTime(now_s), " - 15 min.)")};
   }
   if (*signed_s > now_s + skew_s) {
     return SignatureError{
-        Kind::kExpired,
+        Fault::kExpired,
         absl::StrCat("Signature not yet current: ", time, " is still later than ",
                      FormatTime(now_s + skew_s), " (", FormatTime(now_s), " + 15 min.)")};
   }
@@ -109,7 +109,7 @@ std::optional<SignatureError> FindMissing(const std::map<std::string, std::strin
     missing.emplace_back("Authorization header requires existence of a 'X-Amz-Date' header.");
   }
   if (missing.empty()) return std::nullopt;
-  return SignatureError{Kind::kIncomplete, absl::StrJoin(missing, " ")};
+  return SignatureError{Fault::kIncomplete, absl::StrJoin(missing, " ")};
 }
 
 // "AKIDEXAMPLE/20150830/us-east-1/service/aws4_request"
@@ -172,7 +172,7 @@ std::string CanonicalRequest(const HttpRequest& request, const std::string& quer
 }
 
 SignatureError Mismatch() {
-  return {Kind::kMismatch,
+  return {Fault::kMismatch,
           "The request signature we calculated does not match the signature you provided. Check "
           "your AWS Secret Access Key and signing method. Consult the service documentation for "
           "details."};
@@ -183,10 +183,10 @@ SignatureError Mismatch() {
 std::variant<Authorization, SignatureError> ReadAuthorization(const HttpRequest& request,
                                                               int64_t now_ms) {
   const std::string* field = request.Header("authorization");
-  if (field == nullptr) return SignatureError{Kind::kMissing, "Missing Authentication Token"};
+  if (field == nullptr) return SignatureError{Fault::kMissing, "Missing Authentication Token"};
   const size_t blank = std::min(field->find(' '), field->size());
   if (field->substr(0, blank) != kAlgorithm) {
-    return SignatureError{Kind::kIncomplete,
+    return SignatureError{Fault::kIncomplete,
                           absl::StrCat("Unsupported AWS 'algorithm'. Sign with ", kAlgorithm, ".")};
   }
   const auto parameters = ParseParameters(std::string_view(*field).substr(blank));
@@ -197,16 +197,17 @@ std::variant<Authorization, SignatureError> ReadAuthorization(const HttpRequest&
   authorization.signature = parameters.at("Signature");
   authorization.signed_headers = absl::StrSplit(parameters.at("SignedHeaders"), ';');
   if (!ReadCredential(parameters.at("Credential"), authorization)) {
-    return SignatureError{Kind::kIncomplete,
+    return SignatureError{Fault::kIncomplete,
                           "Credential must have exactly 5 slash-delimited elements, e.g. "
                           "keyid/date/region/service/aws4_request."};
   }
   if (!SignsHost(authorization) || authorization.signed_headers.size() > kMaxSignedHeaders) {
-    return SignatureError{Kind::kIncomplete, "'Host' must be one of at most 100 'SignedHeaders'."};
+    return SignatureError{Fault::kIncomplete, "'Host' must be one of at most 100 'SignedHeaders'."};
   }
   if (auto error = CheckTime(authorization.time, now_ms)) return *error;
   if (authorization.date != authorization.time.substr(0, 8)) {
-    return SignatureError{Kind::kMismatch, "Date in Credential scope does not match 'X-Amz-Date'."};
+    return SignatureError{Fault::kMismatch,
+                          "Date in Credential scope does not match 'X-Amz-Date'."};
   }
   return authorization;
 }
@@ -246,7 +247,7 @@ std::optional<SignatureError> CheckSignature(const HttpRequest& request,
                                              const std::string& secret) {
   const std::string* said_hash = request.Header("x-amz-content-sha256");
   if (said_hash != nullptr && *said_hash != Sha256Hex(request.body)) {
-    return SignatureError{Kind::kMismatch,
+    return SignatureError{Fault::kMismatch,
                           "The value of 'x-amz-content-sha256' does not match the body."};
   }
   const std::optional<std::string> expected = SignatureOf(request, authorization, secret);
@@ -255,7 +256,7 @@ std::optional<SignatureError> CheckSignature(const HttpRequest& request,
 }
 
 SignatureError UnknownKey() {
-  return {Kind::kUnknownKey, "The security token included in the request is invalid."};
+  return {Fault::kUnknownKey, "The security token included in the request is invalid."};
 }
 
 }  // namespace openefs::control

@@ -10,13 +10,13 @@
 namespace openefs::datastore {
 namespace {
 
-constexpr size_t kMaxFileBytes = size_t{4} << 20;  // 65,536 groups of some 20 bytes
+constexpr size_t kMaxPlacesBytes = size_t{4} << 20;  // 65,536 groups of some 20 bytes
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<AdoptedPlaces>> AdoptedPlaces::Open(std::string path) {
   std::unique_ptr<AdoptedPlaces> places(new AdoptedPlaces(std::move(path)));
-  const absl::StatusOr<std::string> bytes = ReadDurableFile(places->path_, kMaxFileBytes);
+  const absl::StatusOr<std::string> bytes = ReadDurableFile(places->path_, kMaxPlacesBytes);
   if (absl::IsNotFound(bytes.status())) return places;
   if (!bytes.ok()) return bytes.status();
   pb::AdoptPlacesRequest known;

@@ -18,7 +18,7 @@ bool IsValid(const pb::MetadataGroup& group) {
          are_distinct && !hosts.contains(0) && hosts.size() <= kMaxHosts;
 }
 
-bool MarksFirstGroup(const OperationContext& context, const pb::MetadataGroup& group) {
+bool IsMarkOfFirstGroup(const OperationContext& context, const pb::MetadataGroup& group) {
   return context.environment.rules >= kRulesCrowdedShards && group.id() == kFirstNamespaceGroup &&
          group.nodes().empty();
 }
@@ -29,7 +29,7 @@ pb::FsError PutMetadataGroupOp::Apply(OperationContext& context, const Request& 
                                       pb::OperationResult*) {
   pb::MetadataGroup group = request.group();
   if (ClusterEpoch(context.txn) == 0) return pb::FS_NOENT;
-  if (MarksFirstGroup(context, group)) {
+  if (IsMarkOfFirstGroup(context, group)) {
     context.txn.PutRecord(keys::MetadataGroup(group.id()), group);
     BumpEpoch(context.txn);
     return pb::FS_OK;

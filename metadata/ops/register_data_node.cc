@@ -10,7 +10,7 @@ namespace openefs::metadata {
 namespace {
 
 constexpr size_t kMaxAzBytes = 64;
-constexpr size_t kMaxAddressBytes = 256;
+constexpr size_t kMaxNodeAddressBytes = 256;
 
 bool SameRecord(const pb::DataNode& a, const pb::DataNode& b) {
   return google::protobuf::util::MessageDifferencer::Equals(a, b);
@@ -18,8 +18,8 @@ bool SameRecord(const pb::DataNode& a, const pb::DataNode& b) {
 
 bool Valid(const pb::DataNode& node) {
   return node.node_id() != 0 && node.store_id().size() == kStoreIdBytes && !node.az().empty() &&
-         node.az().size() <= kMaxAzBytes && node.address().size() <= kMaxAddressBytes &&
-         node.host().size() <= kMaxAddressBytes;
+         node.az().size() <= kMaxAzBytes && node.address().size() <= kMaxNodeAddressBytes &&
+         node.host().size() <= kMaxNodeAddressBytes;
 }
 
 pb::FsError CheckNew(const Transaction& txn, const pb::DataNode& node) {

@@ -7,7 +7,7 @@ namespace openefs::metadata {
 namespace {
 
 // So few new rows are put into their places one by one; more are sorted and merged with the others.
-constexpr size_t kFewRows = 8;
+constexpr size_t kFewNewRows = 8;
 
 bool KeyBelow(const Change* a, const Change* b) { return a->first < b->first; }
 
@@ -123,7 +123,7 @@ void ChangeTable::RemoveLast() {
 const OrderedChanges& ChangeTable::Ordered() const {
   const size_t known = ordered_.size();
   if (known == rows_.size()) return ordered_;
-  const bool few = rows_.size() - known <= kFewRows;
+  const bool few = rows_.size() - known <= kFewNewRows;
   for (size_t place = known; place < rows_.size(); ++place) {
     const Change* row = &rows_[place];
     ordered_.insert(few ? FirstAtOrAfter(ordered_, row->first) : ordered_.end(), row);

@@ -14,8 +14,8 @@ constexpr char kFileName[] = "IDENTITY";
 constexpr size_t kChecksumBytes = sizeof(uint32_t);
 // What is written must be readable at the next start: kMaxMembers as large as any may be, with what
 // else there is.
-constexpr size_t kMaxFileBytes = size_t{8} << 20;
-static_assert(kMaxFileBytes > kMaxMembers * (kMaxMemberBytes + 16));
+constexpr size_t kMaxIdentityBytes = size_t{8} << 20;
+static_assert(kMaxIdentityBytes > kMaxMembers * (kMaxMemberBytes + 16));
 
 }  // namespace
 
@@ -40,7 +40,7 @@ bool Identity::Exists(const std::string& directory) {
 }
 
 absl::Status Identity::Read() {
-  absl::StatusOr<std::string> bytes = ReadDurableFile(path_, kMaxFileBytes, files_);
+  absl::StatusOr<std::string> bytes = ReadDurableFile(path_, kMaxIdentityBytes, files_);
   if (!bytes.ok()) return bytes.status();
   const absl::Status damaged = absl::DataLossError(absl::StrCat(path_, " is damaged"));
   if (bytes->size() < kChecksumBytes) return damaged;
@@ -71,7 +71,7 @@ absl::Status Identity::Write() const {
   std::string bytes = identity.SerializeAsString();
   const uint32_t checksum = Crc32c(bytes);
   bytes.append(reinterpret_cast<const char*>(&checksum), kChecksumBytes);
-  if (bytes.size() > kMaxFileBytes) return absl::ResourceExhaustedError("too much on record");
+  if (bytes.size() > kMaxIdentityBytes) return absl::ResourceExhaustedError("too much on record");
   return WriteFileDurably(path_, bytes, files_);
 }
 

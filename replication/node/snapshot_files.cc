@@ -21,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t kReadBytes = size_t{1} << 20;
-constexpr size_t kMaxNameBytes = 255;
+constexpr size_t kMaxFileNameBytes = 255;
 constexpr char kTrash[] = "trash-";
 
 absl::Status Failed(absl::string_view doing, const std::string& path, absl::string_view why) {
@@ -32,7 +32,7 @@ bool GoodName(const std::string& name) {
   const auto alnum = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
   };
-  if (name.empty() || name.size() > kMaxNameBytes || !alnum(name[0])) return false;
+  if (name.empty() || name.size() > kMaxFileNameBytes || !alnum(name[0])) return false;
   return std::all_of(name.begin(), name.end(),
                      [&](char c) { return alnum(c) || c == '.' || c == '_' || c == '-'; });
 }

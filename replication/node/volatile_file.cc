@@ -12,14 +12,14 @@ namespace openefs::replication {
 namespace {
 
 // Ten times what is held at most, so that little is written twice.
-constexpr uint64_t kMaxFileBytes = uint64_t{16} << 20;
+constexpr uint64_t kMaxSavedBytes = uint64_t{16} << 20;
 
 std::string ReadAll(FileSystem* files, const std::string& path) {
   const auto file = files->OpenExisting(path);
   if (!file.ok()) return "";
   const auto size = (*file)->Size();
   if (!size.ok()) return "";
-  std::string bytes(std::min(*size, 2 * kMaxFileBytes), '\0');
+  std::string bytes(std::min(*size, 2 * kMaxSavedBytes), '\0');
   const auto read = (*file)->ReadAt(0, bytes.data(), bytes.size());
   bytes.resize(read.ok() ? *read : 0);
   return bytes;
@@ -91,7 +91,7 @@ void VolatileFile::Keep(const raft::VolatileLog& log) {
 }
 
 absl::Status VolatileFile::Write(const raft::VolatileLog& log) {
-  const bool follows = file_ != nullptr && term_ == log.term() && size_ < kMaxFileBytes;
+  const bool follows = file_ != nullptr && term_ == log.term() && size_ < kMaxSavedBytes;
   uint64_t first = std::max(last_ + 1, log.first());
   if (!follows) {
     if (absl::Status begun = BeginFile(); !begun.ok()) return begun;

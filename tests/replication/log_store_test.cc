@@ -17,16 +17,16 @@ namespace fs = std::filesystem;
 
 // In memory where that is possible: crashes are made here by copying and damaging files, so that
 // thousands of real syncs would only cost time.
-class TempDir {
+class LogDirectory {
  public:
-  TempDir() {
+  LogDirectory() {
     const fs::path memory = "/dev/shm";
     const bool usable = ::access(memory.c_str(), W_OK) == 0;
     const fs::path base = usable ? memory : fs::temp_directory_path();
     std::string pattern = (base / "openefs-log-XXXXXX").string();
     path_ = mkdtemp(pattern.data());
   }
-  ~TempDir() { fs::remove_all(path_); }
+  ~LogDirectory() { fs::remove_all(path_); }
   std::string path(const std::string& name) const { return path_ + "/" + name; }
 
  private:
@@ -98,7 +98,7 @@ void WriteFile(const std::string& path, const std::string& bytes) {
 }
 
 TEST_CASE("what was written is there after reopening, for every group") {
-  TempDir dir;
+  LogDirectory dir;
   {
     auto store = MustOpen(Options(dir.path("log")));
     GroupWrite first = Entries(1, 1, 3, 1);
@@ -126,7 +126,7 @@ NodeKeyPtr Key(char byte) {
 
 TEST_CASE("a root key: no entry stands in the log's files, and a log that was plain goes on") {
   const bool was_plain = GENERATE(false, true);
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   if (!was_plain) options.node_key = Key('a');
   REQUIRE(WriteOne(*MustOpen(options), Entries(1, 1, 3, 1)).ok());
@@ -141,7 +141,7 @@ TEST_CASE("a root key: no entry stands in the log's files, and a log that was pl
 }
 
 TEST_CASE("another root key, or none, is no damage: the log waits for its own") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.node_key = Key('a');
   REQUIRE(WriteOne(*MustOpen(options), Entries(1, 1, 3, 1)).ok());
@@ -160,7 +160,7 @@ TEST_CASE("another root key, or none, is no damage: the log waits for its own") 
 }
 
 TEST_CASE("after a change of the root key nothing in the log needs the old one any more") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.node_key = Key('a');
   options.segment_bytes = 16384;
@@ -179,7 +179,7 @@ TEST_CASE("after a change of the root key nothing in the log needs the old one a
 }
 
 TEST_CASE("zeros that were written ahead are no damage, in any segment") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.zero_ahead_bytes = 4096;
   options.segment_bytes = 16384;
@@ -200,7 +200,7 @@ TEST_CASE("zeros that were written ahead are no damage, in any segment") {
 }
 
 TEST_CASE("an entry takes the place of one at its index and of all after it") {
-  TempDir dir;
+  LogDirectory dir;
   {
     auto store = MustOpen(Options(dir.path("log")));
     REQUIRE(WriteOne(*store, Entries(1, 1, 5, 1)).ok());
@@ -213,7 +213,7 @@ TEST_CASE("an entry takes the place of one at its index and of all after it") {
 }
 
 TEST_CASE("a write torn at any byte is cut, and all before it is kept") {
-  TempDir dir;
+  LogDirectory dir;
   std::string whole;
   std::string file;
   size_t before = 0;
@@ -246,7 +246,7 @@ TEST_CASE("a write torn at any byte is cut, and all before it is kept") {
 }
 
 TEST_CASE("a flipped bit before acknowledged data is refused, wherever it is") {
-  TempDir dir;
+  LogDirectory dir;
   std::string file;
   size_t begin = 0;
   size_t end = 0;
@@ -282,7 +282,7 @@ TEST_CASE("a flipped bit before acknowledged data is refused, wherever it is") {
 }
 
 TEST_CASE("damage in a segment that is not the last is refused, also at its end") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 4096 + 300;
   {
@@ -304,7 +304,7 @@ TEST_CASE("damage in a segment that is not the last is refused, also at its end"
 }
 
 TEST_CASE("the front is cut by whole segments and votes are carried forward") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 8192;
   {
@@ -360,7 +360,7 @@ GroupWrite Cut(GroupId group, uint64_t to, uint64_t previous_term) {
 }
 
 TEST_CASE("the front's configuration survives what is cut and overwritten") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 4096 + 300;
   const raft::Configuration first{{1, 2, 3}, {}, {}};
@@ -397,7 +397,7 @@ TEST_CASE("the front's configuration survives what is cut and overwritten") {
 }
 
 TEST_CASE("a snapshot takes the place of the log") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 4096 + 300;
   const raft::Configuration first{{1, 2, 3}, {}, {}};
@@ -442,7 +442,7 @@ TEST_CASE("a snapshot takes the place of the log") {
 }
 
 TEST_CASE("a segment without entries keeps nothing, and does not hide who keeps the next one") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 8192;
   auto store = MustOpen(options);
@@ -457,7 +457,7 @@ TEST_CASE("a segment without entries keeps nothing, and does not hide who keeps 
 }
 
 TEST_CASE("the log knows its bytes by group, and where to cut it by size") {
-  TempDir dir;
+  LogDirectory dir;
   LogStoreOptions options = Options(dir.path("log"));
   options.segment_bytes = 8192;
   auto store = MustOpen(options);
@@ -484,7 +484,7 @@ TEST_CASE("the log knows its bytes by group, and where to cut it by size") {
 }
 
 TEST_CASE("reads obey their limits and give at least one entry") {
-  TempDir dir;
+  LogDirectory dir;
   auto store = MustOpen(Options(dir.path("log")));
   REQUIRE(WriteOne(*store, Entries(1, 1, 9, 1)).ok());
   CHECK(store->Read(1, 2, 3, 1 << 20)->size() == 3);
@@ -493,7 +493,7 @@ TEST_CASE("reads obey their limits and give at least one entry") {
 }
 
 TEST_CASE("after a failed write or sync nothing is acknowledged any more") {
-  TempDir dir;
+  LogDirectory dir;
   MemoryFileSystem files;
   LogStoreOptions options = Options(dir.path("log"));
   options.files = &files;
@@ -516,7 +516,7 @@ TEST_CASE("after a failed write or sync nothing is acknowledged any more") {
 }
 
 TEST_CASE("a log of another node or in use is refused") {
-  TempDir dir;
+  LogDirectory dir;
   auto store = MustOpen(Options(dir.path("log")));
   CHECK(LogStore::Open(Options(dir.path("log"))).status().code() ==
         absl::StatusCode::kAlreadyExists);

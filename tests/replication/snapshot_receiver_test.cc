@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr GroupId kGroup = 7;
+constexpr GroupId kReceivedGroup = 7;
 constexpr char kCluster[] = "0123456789abcdef";
 const std::string kFiles = "/log/snapshots/7/incoming/files/";
 
@@ -27,7 +27,7 @@ class Receiver {
     SnapshotReceiver::Options options;
     options.cluster_id = kCluster;
     options.log_directory = dir_.path() + "/log";
-    options.groups = {kGroup};
+    options.groups = {kReceivedGroup};
     options.reserve_bytes = reserve_bytes;
     options.fault = std::move(fault);
     receiver_ = std::make_unique<SnapshotReceiver>(std::move(options), &inbox_, SystemClock::Get());
@@ -38,7 +38,7 @@ class Receiver {
                                         const std::string& bytes = "") {
     std::promise<absl::StatusOr<pb::SnapshotReply>> answer;
     SnapshotArrival arrival;
-    request.set_group(kGroup);
+    request.set_group(kReceivedGroup);
     if (request.leader_term() == 0) request.set_leader_term(3);
     arrival.request = std::move(request);
     if (!bytes.empty()) arrival.bytes = {Buffer::Copy(bytes)};
@@ -101,7 +101,7 @@ pb::SnapshotManifest Manifest(const std::vector<std::pair<std::string, std::stri
                               uint64_t index = 50) {
   pb::SnapshotManifest manifest;
   manifest.set_cluster_id(kCluster);
-  manifest.set_group(kGroup);
+  manifest.set_group(kReceivedGroup);
   manifest.set_index(index);
   manifest.set_term(2);
   for (const uint32_t voter : {1u, 2u, 3u}) manifest.mutable_configuration()->add_voters(voter);
@@ -135,7 +135,7 @@ TEST_CASE("a snapshot comes in parts and is offered when it is whole") {
   CHECK(receiver.Begin(Manifest({{"a", "other"}}, 60)).status().code() ==
         absl::StatusCode::kUnavailable);
   CHECK(receiver.Part(0, 11, "x").code() == absl::StatusCode::kAborted);
-  (*receiver).Release(kGroup);
+  (*receiver).Release(kReceivedGroup);
   CHECK(receiver.Begin(Manifest({{"a", "other"}}, 60)).ok());
   CHECK(receiver.Stored("a") == "none");
 }

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <regex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,18 @@ std::string At(const SourceFile& file, size_t index) {
   return file.path + ":" + std::to_string(index + 1);
 }
 
+// Those at namespace scope.
+std::set<std::string> ConstantsOf(const SourceFile& file) {
+  static const std::regex kName(R"( (k[A-Z]\w*) =)");
+  std::set<std::string> names;
+  for (const std::string_view line : Lines(file.code)) {
+    if (!line.starts_with("const") && !line.starts_with("inline const")) continue;
+    std::cmatch match;
+    if (std::regex_search(line.begin(), line.end(), match, kName)) names.insert(match[1]);
+  }
+  return names;
+}
+
 }  // namespace
 
 TEST_CASE("every header begins with a comment and #pragma once") {
@@ -108,6 +121,24 @@ TEST_CASE("banned calls are not made") {
         if (!std::regex_search(lines[i].begin(), lines[i].end(), match, pattern)) continue;
         FAIL_CHECK(At(file, i) << " has \"" << match.str() << "\": " << ban.instead);
       }
+    }
+  }
+}
+
+// Neighbouring files are compiled together (cmake/Unity.cmake), so the next one would get the
+// wrong value without an error.
+TEST_CASE("no constant of a source file hides one of common/") {
+  std::set<std::string> shared;
+  for (const SourceFile& file : Sources()) {
+    if (file.IsHeader() && file.code.find("namespace openefs {") != std::string::npos) {
+      shared.merge(ConstantsOf(file));
+    }
+  }
+  REQUIRE(shared.contains("kMaxFileBytes"));
+  for (const SourceFile& file : Sources()) {
+    if (file.IsHeader()) continue;
+    for (const std::string& name : ConstantsOf(file)) {
+      if (shared.contains(name)) FAIL_CHECK(file.path << " hides " << name);
     }
   }
 }

@@ -12,7 +12,7 @@
 namespace openefs::control::cloudwatch {
 namespace {
 
-using Kind = Operand::Kind;
+using OperandKind = Operand::Kind;
 
 struct Invocation {
   const std::string& name;
@@ -58,7 +58,8 @@ double ReduceOverTime(const std::string& name, const Series& series) {
 
 Value Reduced(const Invocation& call) {
   const std::vector<Series>& all = call.first().series;
-  if (call.first().kind == Kind::kSeries) return Operand::Scalar(ReduceOverTime(call.name, all[0]));
+  if (call.first().kind == OperandKind::kSeries)
+    return Operand::Scalar(ReduceOverTime(call.name, all[0]));
   Series result;
   absl::btree_map<int64_t, std::vector<double>> columns;
   for (const Series& series : all) {
@@ -112,7 +113,8 @@ Value Mapped(const Invocation& call) {
 // if it does not.
 Value If(const Invocation& call) {
   if (call.arguments.size() == 2) call.arguments.push_back(Operand::Of({}));
-  if (call.first().kind == Kind::kScalar) return call.arguments[call.first().scalar != 0 ? 1 : 2];
+  if (call.first().kind == OperandKind::kScalar)
+    return call.arguments[call.first().scalar != 0 ? 1 : 2];
   Series& series = call.first().series[0];
   for (const auto& [second, holds] : std::exchange(series.points, {})) {
     series.Put(second,
@@ -136,7 +138,7 @@ Value OnGrid(Operand operand, MathSource& source, ValueAt value_at) {
 }
 
 double Filler(const Operand& how, const Series& series, int64_t second) {
-  if (how.kind != Kind::kText) return how.At(second, NAN);
+  if (how.kind != OperandKind::kText) return how.At(second, NAN);
   const auto next = series.points.upper_bound(second);
   if (next == series.points.begin()) return NAN;
   const auto [from_s, from] = *std::prev(next);
@@ -149,7 +151,7 @@ double Filler(const Operand& how, const Series& series, int64_t second) {
 
 Value Fill(const Invocation& call) {
   const Operand& how = call.arguments[1];
-  if (how.kind == Kind::kText && !IsAmong(how.text, "REPEAT LINEAR"))
+  if (how.kind == OperandKind::kText && !IsAmong(how.text, "REPEAT LINEAR"))
     return call.Needs("a value, REPEAT or LINEAR");
   return OnGrid(std::move(call.first()), call.source,
                 [&](const Series& series, int64_t second) { return Filler(how, series, second); });

@@ -11,7 +11,7 @@
 namespace openefs::control::cloudwatch {
 namespace {
 
-using Kind = Operand::Kind;
+using OperandKind = Operand::Kind;
 
 struct Operator {
   const char* sign;
@@ -79,7 +79,7 @@ class Evaluator {
   Value Compute(const Operator& operation, const Operand& left, const Value& right) {
     if (!right.ok()) return right;
     const auto [narrower, wider] = std::minmax(left.kind, right->kind);
-    if (wider == Kind::kText || narrower == Kind::kArray) {
+    if (wider == OperandKind::kText || narrower == OperandKind::kArray) {
       return text_.Expected("numbers or time series, and at most one array, as operands");
     }
     const absl::Status spent =
@@ -94,7 +94,8 @@ class Evaluator {
     if (text_.Take("-")) return Compute(kMinus, Operand::Scalar(0), Expression(kPower, depth + 1));
     if (text_.Take("(")) return Closed(Expression(0, depth + 1));
     if (text_.Take("[")) return Array(depth + 1);
-    if (auto quoted = text_.TakeQuoted()) return Operand{.kind = Kind::kText, .text = *quoted};
+    if (auto quoted = text_.TakeQuoted())
+      return Operand{.kind = OperandKind::kText, .text = *quoted};
     if (auto number = text_.TakeNumber()) return Operand::Scalar(*number);
     if (absl::ascii_islower(text_.Peek())) return source_.Find(text_.TakeWord());
     if (absl::ascii_isupper(text_.Peek())) return FunctionOrWord(depth + 1);
@@ -103,7 +104,7 @@ class Evaluator {
 
   Value FunctionOrWord(int depth) {
     const std::string name = text_.TakeWord();
-    if (!text_.Take("(")) return Operand{.kind = Kind::kText, .text = name};
+    if (!text_.Take("(")) return Operand{.kind = OperandKind::kText, .text = name};
     auto arguments = List(")", depth);
     if (!arguments.ok()) return arguments.status();
     return CallFunction(name, *std::move(arguments), source_);
@@ -114,7 +115,7 @@ class Evaluator {
     if (!parts.ok()) return parts.status();
     Operand array = Operand::Array({});
     for (Operand& part : *parts) {
-      if (part.kind != Kind::kSeries && part.kind != Kind::kArray)
+      if (part.kind != OperandKind::kSeries && part.kind != OperandKind::kArray)
         return text_.Expected("only time series in the array");
       for (Series& series : part.series) array.series.push_back(std::move(series));
     }

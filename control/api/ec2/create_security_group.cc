@@ -15,7 +15,7 @@
 namespace openefs::control::ec2 {
 namespace {
 
-constexpr uint32_t kMaxGroups = 2'500;  // of an account: EC2's quota
+constexpr uint32_t kMaxSecurityGroups = 2'500;  // of an account: EC2's quota
 constexpr size_t kMaxText = 255;
 
 ApiError Invalid(const std::string& message) { return {400, "InvalidParameterValue", message, {}}; }
@@ -50,12 +50,12 @@ std::optional<ApiError> CheckNew(const QueryCall& call, const std::string& name)
                         call.services.network.vpc + "'",
                     {}};
   }
-  if (call.records.HasFewer(efs_keys::SecurityGroupNames(account), kMaxGroups)) {
+  if (call.records.HasFewer(efs_keys::SecurityGroupNames(account), kMaxSecurityGroups)) {
     return std::nullopt;
   }
   return ApiError{400,
                   "SecurityGroupLimitExceeded",
-                  absl::StrCat("An account has at most ", kMaxGroups, " security groups"),
+                  absl::StrCat("An account has at most ", kMaxSecurityGroups, " security groups"),
                   {}};
 }
 

@@ -22,7 +22,7 @@ const char* NameOf(pb::Throughput::Limits limits) {
 
 json::object DescribeSettings(const pb::EfsFileSystem& file_system,
                               const pb::Throughput& effective) {
-  json::object settings = Describe(effective.rates());
+  json::object settings = DescribeRates(effective.rates());
   settings["Limits"] = NameOf(file_system.throughput().limits());
   settings["Enforced"] = effective.limits() == pb::Throughput::ENFORCED;
   settings["IAAfterDays"] = file_system.lifecycle().ia_after_days();
@@ -30,7 +30,7 @@ json::object DescribeSettings(const pb::EfsFileSystem& file_system,
   settings["BackAfterAccess"] = file_system.lifecycle().back_after_access();
   json::object& access_points = settings["AccessPoints"].emplace_object();
   for (const auto& entry : file_system.access_point_rates()) {
-    access_points[entry.first] = Describe(entry.second);
+    access_points[entry.first] = DescribeRates(entry.second);
   }
   return settings;
 }

@@ -30,7 +30,7 @@ std::optional<ApiError> SetRates(const efs::Input& input, pb::Rates* rates) {
   return efs::BadRequest("GuaranteedMibps must not be more than HighestMibps.");
 }
 
-boost::json::object Describe(const pb::Rates& rates) {
+boost::json::object DescribeRates(const pb::Rates& rates) {
   return {{kGuaranteed, MibpsOf(rates.guaranteed())}, {kHighest, MibpsOf(rates.highest())}};
 }
 

@@ -12,6 +12,6 @@ namespace openefs::control::api {
 std::optional<ApiError> SetRates(const efs::Input& input, pb::Rates* rates);
 
 // The same two members.
-boost::json::object Describe(const pb::Rates& rates);
+boost::json::object DescribeRates(const pb::Rates& rates);
 
 }  // namespace openefs::control::api

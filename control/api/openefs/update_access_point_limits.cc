@@ -34,7 +34,7 @@ ApiResult UpdateAccessPointLimits(const efs::Call& call) {
   if (rates.guaranteed() == 0 && rates.highest() == 0) all.erase(id);
   if (auto error = CheckCount(*file_system)) return *error;
   efs::Store(call, *file_system);
-  return efs::Reply(200, Describe(rates));
+  return efs::Reply(200, DescribeRates(rates));
 }
 
 }  // namespace openefs::control::api

@@ -28,7 +28,7 @@ ApiResult UpdateFileSystemLimits(const efs::Call& call) {
   if (input.Has("Limits")) throughput->set_limits(LimitsOf(input.Text("Limits")));
   if (auto error = SetRates(input, throughput->mutable_rates())) return *error;
   efs::Store(call, *file_system);
-  return efs::Reply(200, Describe(throughput->rates()));
+  return efs::Reply(200, DescribeRates(throughput->rates()));
 }
 
 }  // namespace openefs::control::api

@@ -29,9 +29,9 @@ metadata_nodes:
     address: "[fd00::2]:7000"
 )";
 
-class File {
+class ConfigFile {
  public:
-  explicit File(const std::string& text) { std::ofstream(path()) << text; }
+  explicit ConfigFile(const std::string& text) { std::ofstream(path()) << text; }
   std::string path() const { return temp_ / "role.yaml"; }
   // The error's text behind "FILE:", or "" if there is none.
   std::string Error(Role role) const {
@@ -52,13 +52,13 @@ class File {
 std::string ErrorWith(const std::string& part, const std::string& by, Role role = Role::kMetadata) {
   const std::string text = absl::StrReplaceAll(kWhole, {{part, by}});
   REQUIRE(text != kWhole);
-  return File(text).Error(role);
+  return ConfigFile(text).Error(role);
 }
 
 }  // namespace
 
 TEST_CASE("every key is read") {
-  const File file(kWhole);
+  const ConfigFile file(kWhole);
   const auto config = LoadRoleConfig(Role::kMetadata, file.path());
   REQUIRE(config.ok());
   CHECK(config->role == Role::kMetadata);
@@ -85,10 +85,10 @@ TEST_CASE("the optional keys of a role may be left out") {
   const std::string common =
       "cluster_id: 00112233445566778899aabbccddeeff\naz: a\n"
       "metadata_nodes: [{id: 1, az: a, address: \"h:1\"}]\n";
-  CHECK(File(common).Error(Role::kControl) == "");
+  CHECK(ConfigFile(common).Error(Role::kControl) == "");
   const std::string api = common + "api_listen: 10.0.0.1:2999\n";
-  CHECK(File(api).Error(Role::kControl) == "");
-  const File subnets(api + "region: eu-west-1\nsubnets: {a: 10.0.1.0/24, b: 10.0.2.0/24}\n");
+  CHECK(ConfigFile(api).Error(Role::kControl) == "");
+  const ConfigFile subnets(api + "region: eu-west-1\nsubnets: {a: 10.0.1.0/24, b: 10.0.2.0/24}\n");
   const auto control = LoadRoleConfig(Role::kControl, subnets.path());
   REQUIRE(control.ok());
   CHECK(control->api_listen == "10.0.0.1:2999");
@@ -96,40 +96,40 @@ TEST_CASE("the optional keys of a role may be left out") {
   REQUIRE(control->subnets.size() == 2);
   CHECK(control->subnets[1].az == "b");
   CHECK(control->subnets[1].cidr == "10.0.2.0/24");
-  CHECK(File(api + "subnets: {a: 10.0.1}\n").Error(Role::kControl) != "");
+  CHECK(ConfigFile(api + "subnets: {a: 10.0.1}\n").Error(Role::kControl) != "");
   CHECK(control->api_limits.file_systems == 1'000);
-  const File limits(api + "api_limits: {file_systems: 10000}\n");
+  const ConfigFile limits(api + "api_limits: {file_systems: 10000}\n");
   const auto limited = LoadRoleConfig(Role::kControl, limits.path());
   REQUIRE(limited.ok());
   CHECK(limited->api_limits.file_systems == 10'000);
   CHECK(limited->api_limits.access_points == 10'000);
-  CHECK(File(api + "api_limits: {files: 1}\n").Error(Role::kControl) != "");
-  CHECK(File(api + "api_limits: {tags: many}\n").Error(Role::kControl) != "");
-  CHECK(File(api + "subnets: [a]\n").Error(Role::kControl) != "");
+  CHECK(ConfigFile(api + "api_limits: {files: 1}\n").Error(Role::kControl) != "");
+  CHECK(ConfigFile(api + "api_limits: {tags: many}\n").Error(Role::kControl) != "");
+  CHECK(ConfigFile(api + "subnets: [a]\n").Error(Role::kControl) != "");
   const std::string nfs = common + "nfs_listen: [127.0.0.1]\n";
-  CHECK(File(nfs).Error(Role::kFrontend) == "");
-  CHECK(LoadRoleConfig(Role::kFrontend, File(nfs).path())->nfs_port == 2049);
-  CHECK(File(nfs + "read_cache_bytes: 0\n").Error(Role::kFrontend) == "");
-  CHECK(File(nfs + "proxy_protocol_from: [10.0.0.0/24, \"fd00::7\"]\n").Error(Role::kFrontend) ==
-        "");
-  CHECK(File(nfs + "proxy_protocol_from: [10.0.0.0/24, balancer]\n").Error(Role::kFrontend) ==
+  CHECK(ConfigFile(nfs).Error(Role::kFrontend) == "");
+  CHECK(LoadRoleConfig(Role::kFrontend, ConfigFile(nfs).path())->nfs_port == 2049);
+  CHECK(ConfigFile(nfs + "read_cache_bytes: 0\n").Error(Role::kFrontend) == "");
+  CHECK(ConfigFile(nfs + "proxy_protocol_from: [10.0.0.0/24, \"fd00::7\"]\n")
+            .Error(Role::kFrontend) == "");
+  CHECK(ConfigFile(nfs + "proxy_protocol_from: [10.0.0.0/24, balancer]\n").Error(Role::kFrontend) ==
         "5: proxy_protocol_from: is no range of addresses such as 10.0.1.0/24");
-  CHECK(File(nfs + "proxy_protocol_from: 10.0.0.0/24\n").Error(Role::kFrontend) ==
+  CHECK(ConfigFile(nfs + "proxy_protocol_from: 10.0.0.0/24\n").Error(Role::kFrontend) ==
         "5: proxy_protocol_from: must be a list of 1 to 64 ranges of addresses");
-  CHECK(LoadRoleConfig(Role::kFrontend, File(nfs).path())->tcp_congestion_control == "cubic");
-  CHECK(File(nfs + "tcp_congestion_control: bbr\n").Error(Role::kFrontend) == "");
-  CHECK(LoadRoleConfig(Role::kFrontend, File(nfs).path())->read_delegations);
-  const File without(nfs + "read_delegations: false\n");
+  CHECK(LoadRoleConfig(Role::kFrontend, ConfigFile(nfs).path())->tcp_congestion_control == "cubic");
+  CHECK(ConfigFile(nfs + "tcp_congestion_control: bbr\n").Error(Role::kFrontend) == "");
+  CHECK(LoadRoleConfig(Role::kFrontend, ConfigFile(nfs).path())->read_delegations);
+  const ConfigFile without(nfs + "read_delegations: false\n");
   CHECK_FALSE(LoadRoleConfig(Role::kFrontend, without.path())->read_delegations);
   const std::string store = common + "node_id: 1\ndata_dir: /d\ncalls_listen: h:1\n";
-  CHECK(File(store).Error(Role::kMetadata) == "");
-  CHECK(File(store).Error(Role::kDataNode) == "");
-  CHECK(File(store + "class: ia\n").Error(Role::kDataNode) == "");
-  CHECK(File(store + "class: [ia, cold]\n").Error(Role::kDataNode) != "");
-  CHECK(File(store + "class: []\n").Error(Role::kDataNode) != "");
-  CHECK(File(store + "metadata_cache_bytes: 8388608\n").Error(Role::kMetadata) == "");
-  CHECK(File(store + "metadata_cache_bytes: 8388607\n").Error(Role::kMetadata) != "");
-  CHECK(File(store + "segment_bytes: 8388608\nreserve_bytes: 0\ncalls_advertise: x:2\n")
+  CHECK(ConfigFile(store).Error(Role::kMetadata) == "");
+  CHECK(ConfigFile(store).Error(Role::kDataNode) == "");
+  CHECK(ConfigFile(store + "class: ia\n").Error(Role::kDataNode) == "");
+  CHECK(ConfigFile(store + "class: [ia, cold]\n").Error(Role::kDataNode) != "");
+  CHECK(ConfigFile(store + "class: []\n").Error(Role::kDataNode) != "");
+  CHECK(ConfigFile(store + "metadata_cache_bytes: 8388608\n").Error(Role::kMetadata) == "");
+  CHECK(ConfigFile(store + "metadata_cache_bytes: 8388607\n").Error(Role::kMetadata) != "");
+  CHECK(ConfigFile(store + "segment_bytes: 8388608\nreserve_bytes: 0\ncalls_advertise: x:2\n")
             .Error(Role::kDataNode) == "");
 }
 
@@ -138,7 +138,7 @@ TEST_CASE("a certificate and whom to trust belong together") {
       "cluster_id: 00112233445566778899aabbccddeeff\naz: a\n"
       "metadata_nodes: [{id: 1, az: a, address: \"h:1\"}]\n";
   const auto error = [&](const std::string& keys) {
-    return File(control + keys).Error(Role::kControl);
+    return ConfigFile(control + keys).Error(Role::kControl);
   };
   CHECK(error("certificate: /c.pem\ncluster_ca: /ca.pem\n") == "");
   CHECK(error("certificate: /c.pem\ncluster_ca: /ca.pem\ncertificate_key: /k.pem\n") == "");
@@ -155,7 +155,7 @@ TEST_CASE("a data node's host is the one that others reach, unless it is told") 
       "cluster_id: 00112233445566778899aabbccddeeff\naz: a\nnode_id: 1\ndata_dir: /d\n"
       "metadata_nodes: [{id: 1, az: a, address: \"h:1\"}]\n";
   const auto host = [&common](const std::string& keys) {
-    const File file(common + keys);
+    const ConfigFile file(common + keys);
     return LoadRoleConfig(Role::kDataNode, file.path())->host;
   };
   CHECK(host("calls_listen: 10.0.0.1:7002\n") == "10.0.0.1");
@@ -214,12 +214,13 @@ TEST_CASE("what is wrong is told with line and key") {
 }
 
 TEST_CASE("what is not YAML, or not a map, is told with its line") {
-  CHECK(File("az: [unclosed\n\n").Error(Role::kControl).find("not YAML") != std::string::npos);
-  CHECK(File("").Error(Role::kControl).find("must be a map") != std::string::npos);
-  CHECK(File("- a\n- b\n").Error(Role::kControl) == "1: must be a map of keys");
-  CHECK(File("? [a, b]\n: c\n").Error(Role::kControl) == "1: unknown key \"\"");
-  CHECK(File(std::string("az: \0\x01\xff", 7)).Error(Role::kControl) != "");
-  CHECK(File(std::string(100'000, '[')).Error(Role::kControl).find("not YAML") !=
+  CHECK(ConfigFile("az: [unclosed\n\n").Error(Role::kControl).find("not YAML") !=
+        std::string::npos);
+  CHECK(ConfigFile("").Error(Role::kControl).find("must be a map") != std::string::npos);
+  CHECK(ConfigFile("- a\n- b\n").Error(Role::kControl) == "1: must be a map of keys");
+  CHECK(ConfigFile("? [a, b]\n: c\n").Error(Role::kControl) == "1: unknown key \"\"");
+  CHECK(ConfigFile(std::string("az: \0\x01\xff", 7)).Error(Role::kControl) != "");
+  CHECK(ConfigFile(std::string(100'000, '[')).Error(Role::kControl).find("not YAML") !=
         std::string::npos);
 }
 

@@ -14,7 +14,7 @@ namespace {
 constexpr uint64_t kLittle = uint64_t{1} << 20;
 constexpr uint64_t kMuch = uint64_t{1} << 40;
 
-pb::Operation Write(const pb::Stateid& stateid, const std::string& bytes) {
+pb::Operation WriteInline(const pb::Stateid& stateid, const std::string& bytes) {
   pb::Operation operation;
   pb::WriteCommit* write = operation.mutable_write_commit();
   *write->mutable_stateid() = stateid;
@@ -108,7 +108,7 @@ TEST_CASE("with too little free on a majority nothing is added, and everything e
   Client client(&cluster);
   const pb::Stateid stateid =
       client.Run({Open("file", 3, "o", pb::Open::UNCHECKED)}).open().stateid();
-  REQUIRE(client.Run({Lookup("file"), Write(stateid, "bytes")}).error() == pb::FS_OK);
+  REQUIRE(client.Run({Lookup("file"), WriteInline(stateid, "bytes")}).error() == pb::FS_OK);
   REQUIRE(client.Run({MakeDirectory("done")}).error() == pb::FS_OK);
 
   cluster.free_bytes[1] = kLittle;  // one of three is no reason
@@ -120,7 +120,7 @@ TEST_CASE("with too little free on a majority nothing is added, and everything e
   CHECK(client.Run({MakeDirectory("two")}).error() == pb::FS_NOSPC);
   CHECK(client.Run({Open("new", 3, "o", pb::Open::UNCHECKED)}).error() == pb::FS_NOSPC);
   CHECK(client.Run({Lookup("file"), SaveFile(), PutRoot(), Link("more")}).error() == pb::FS_NOSPC);
-  CHECK(client.Run({Lookup("file"), Write(stateid, "other")}).error() == pb::FS_NOSPC);
+  CHECK(client.Run({Lookup("file"), WriteInline(stateid, "other")}).error() == pb::FS_NOSPC);
 
   // `> file` is how people make room.
   pb::Operation truncate = Open("file", 3, "o", pb::Open::UNCHECKED);

@@ -70,8 +70,8 @@ class FakeAddresses final : public HostAddresses {
   const Clock* const clock_;
 };
 
-struct FrontEnd {
-  FrontEnd(uint64_t id, Network* network, const Clock* clock)
+struct Member {
+  Member(uint64_t id, Network* network, const Clock* clock)
       : host{.id = id},
         keeper(
             id, std::make_unique<FakeAddresses>(&host, network, clock),
@@ -92,7 +92,7 @@ struct Zone {
     Run(5'000);
   }
 
-  FrontEnd& Join(uint64_t id) {
+  Member& Join(uint64_t id) {
     return front_ends.try_emplace(id, id, &network, &clock).first->second;
   }
 
@@ -141,7 +141,7 @@ struct Zone {
   Addresses addresses = ZoneAddresses();
   metadata::FrontEndTable table;
   Network network;
-  std::map<uint64_t, FrontEnd> front_ends;
+  std::map<uint64_t, Member> front_ends;
 };
 
 TEST_CASE("the front-ends of a zone divide its addresses") {
@@ -178,7 +178,7 @@ TEST_CASE("who has no link to clients, but to the metadata, leaves its addresses
 TEST_CASE("a front-end that was cut off takes back its part, and ends what came to the rest") {
   Zone zone(2);
   const size_t before = zone.Reached(1);
-  FrontEnd& cut_off = zone.front_ends.at(1);
+  Member& cut_off = zone.front_ends.at(1);
   cut_off.reaches_metadata = false;
   zone.Run(10'000);
   CHECK(zone.Reached(1) == 0);
@@ -258,7 +258,7 @@ TEST_CASE("who says that it stops is relieved at the next heartbeat") {
 
 TEST_CASE("an address that somebody else has put there is neither renewed nor taken away") {
   Zone zone(1);
-  FrontEnd& front_end = zone.Join(2);
+  Member& front_end = zone.Join(2);
   front_end.host.others = {zone.addresses.begin(), zone.addresses.end()};
   zone.Run(5'000);
   CHECK(front_end.host.until_ms.empty());

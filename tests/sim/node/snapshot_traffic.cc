@@ -16,7 +16,8 @@ using replication::SnapshotNews;
 using replication::SnapshotPaths;
 
 constexpr char kClusterId[] = "simulatedcluster";
-constexpr size_t kMaxFileBytes = size_t{64} << 20;  // a simulated store has some hundred kilobytes
+constexpr size_t kMaxSnapshotFileBytes = size_t{64}
+                                         << 20;  // a simulated store has some hundred kilobytes
 
 absl::StatusOr<SnapshotParcelPtr> Pack(const SnapshotJob& job) {
   auto manifest = replication::MakeManifest(job.directory, kClusterId, job.group, job.meta,
@@ -24,7 +25,7 @@ absl::StatusOr<SnapshotParcelPtr> Pack(const SnapshotJob& job) {
   if (!manifest.ok()) return manifest.status();
   auto parcel = std::make_shared<SnapshotParcel>();
   for (const pb::SnapshotFile& file : manifest->files()) {
-    auto bytes = ReadSmallFile(job.directory + "/" + file.name(), kMaxFileBytes);
+    auto bytes = ReadSmallFile(job.directory + "/" + file.name(), kMaxSnapshotFileBytes);
     if (!bytes.ok()) return bytes.status();
     parcel->files.push_back(*std::move(bytes));
   }
