@@ -9,10 +9,10 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 from ports import free_port
+from waiting import wait_for
 
 PATIENCE_S = 60
 SKIPPED = 77  # what ctest takes for a test that was skipped
@@ -42,14 +42,7 @@ def nfs_null(host, port):
 
 
 def wait(look):
-    """Returns what `look` finds, as soon as that is something."""
-    deadline = time.monotonic() + PATIENCE_S
-    while time.monotonic() < deadline:
-        found = look()
-        if found:
-            return found
-        time.sleep(0.1)
-    raise AssertionError("it took too long")
+    return wait_for(look, "what the test waits for", PATIENCE_S)
 
 
 class Dev:

@@ -18,25 +18,16 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 import nfs
 from ports import free_port
+from waiting import wait_for
 
 OPENEFS = ""
 LIMIT_SECONDS = 120
 ZONES = ("az-a", "az-b", "az-c")
 NFS_PORT = 12049
-
-
-def wait_for(condition, what):
-    """Waits for what must come true; gives up only where the test would hang otherwise."""
-    end = time.monotonic() + LIMIT_SECONDS
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError("never: " + what)
-        time.sleep(0.05)
 
 
 def nfs_null(host):

@@ -20,20 +20,12 @@ import time
 import unittest
 
 from ports import free_port
+from waiting import wait_for
 
 OPENEFS = ""
 LIMIT_SECONDS = 120
 CLUSTER_ID = "5f0c2e7a9b1d4c3e8f60718293a4b5c6"
 ZONES = ["az-a", "az-b", "az-c", "az-c"]
-
-
-def wait_for(condition, what):
-    """Waits for what must come true; gives up only where the test would hang otherwise."""
-    end = time.monotonic() + LIMIT_SECONDS
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError("never: " + what)
-        time.sleep(0.05)
 
 
 class Cluster:

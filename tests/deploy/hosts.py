@@ -59,7 +59,7 @@ def wait_for(condition, what, patience_s=PATIENCE_S):
             return found
         if time.monotonic() > end:
             raise AssertionError("never: " + what)
-        time.sleep(0.1)
+        time.sleep(0.5)  # every look starts programs
 
 
 def cgroup_root():

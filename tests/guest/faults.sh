@@ -79,7 +79,7 @@ wait_whole() {
   deadline=$((SECONDS + limit))
   until cluster whole; do
     (( SECONDS < deadline )) || { cluster status; fault_fail "not whole after $limit s: $1"; }
-    sleep 0.2
+    sleep 1
   done
 }
 

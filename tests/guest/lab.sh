@@ -31,6 +31,8 @@ readonly GUEST_BOOT_LIMIT_S=90
 
 lab_say() { echo "lab: $*" >&2; }
 lab_skip() { echo "skipped: $*" >&2; exit "$LAB_SKIPPED"; }
+# As sleep, but without a process: nobody writes to the pipe.
+lab_pause() { read -r -t "$1" _ <>"$LAB_DIR/never" || true; }
 in_net() { local net=$1; shift; nsenter --net="/run/netns/$net" -- "$@"; }
 
 # Runs the calling script again as root of a user namespace of its own when the user is not root.
@@ -43,7 +45,7 @@ lab_become_root() {
 
 lab_require() {
   local tool
-  for tool in linux.uml ip nsenter mount.nfs4 modprobe setsid; do
+  for tool in linux.uml ip nsenter mount.nfs4 modprobe setsid taskset; do
     command -v "$tool" >/dev/null || PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
       lab_skip "$tool is not installed (apt-get install user-mode-linux nfs-common iproute2 kmod util-linux)"
   done
@@ -67,6 +69,7 @@ lab_open() {
   echo 0 >"$LAB_DIR/guest-count"
   mkdir -p "$LAB_DIR"/{guests,modules/lib/modules,fixtures,bin}
   chmod 755 "$LAB_DIR"
+  mkfifo "$LAB_DIR/never"
   ln -s /usr/lib/uml/modules/* "$LAB_DIR/modules/lib/modules/"
   # Without their set-user-id bit: as seen from a guest of a user who is not root, they belong to nobody.
   install -m 755 "$(command -v mount)" "$(command -v umount)" "$(command -v mount.nfs4)" "$LAB_DIR/bin"
@@ -100,10 +103,11 @@ lab_close() {
 # A pid may have been given to another program since it was written down; the start time tells.
 process_stamp() { cut -d' ' -f22 "/proc/$1/stat" 2>/dev/null; }
 process_record() { echo "$1 $(process_stamp "$1")" >"$2"; }
+# Loops ask this twenty times a second, so it starts no process.
 process_alive() {
-  local pid stamp
-  read -r pid stamp 2>/dev/null <"$1" && [[ -n $stamp && $(process_stamp "$pid") == "$stamp" ]] &&
-    [[ $(cut -d' ' -f3 "/proc/$pid/stat" 2>/dev/null) != Z ]]
+  local pid stamp fields
+  read -r pid stamp 2>/dev/null <"$1" && read -r -a fields 2>/dev/null <"/proc/$pid/stat" &&
+    [[ ${fields[21]} == "$stamp" && ${fields[2]} != Z ]]
 }
 process_signal() {  # FILE SIGNAL: the whole process group
   local pid _
@@ -113,7 +117,7 @@ process_signal() {  # FILE SIGNAL: the whole process group
 }
 process_wait_end() {  # FILE SECONDS
   local deadline=$((SECONDS + $2))
-  while process_alive "$1"; do (( SECONDS < deadline )) || return 1; sleep 0.05; done
+  while process_alive "$1"; do (( SECONDS < deadline )) || return 1; lab_pause 0.05; done
 }
 process_end() {  # FILE SECONDS: asks, then insists
   process_signal "$1" TERM
@@ -145,6 +149,16 @@ TARGET=${TARGET:-address}
 CONFIG
 }
 
+# A guest's kernel and its programs are processes that take turns at every system call. On one processor they need not wake
+# another one for that.
+guest_processor() {  # INDEX
+  local range allowed=()
+  for range in $(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status | tr , ' '); do
+    mapfile -t -O "${#allowed[@]}" allowed < <(seq "${range%-*}" "${range#*-}")
+  done
+  echo "${allowed[($$ + $1) % ${#allowed[@]}]}"
+}
+
 guest_boot() {
   local name=$1 dir index tap
   dir=$(guest_dir "$name")
@@ -155,7 +169,7 @@ guest_boot() {
   echo "$tap" >"$dir/tap"
   guest_tap "$tap" || { lab_say "cannot make $tap in $LAB_NET"; return 1; }
   TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- \
-    linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
+    taskset -c "$(guest_processor "$index")" linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
     "init=$LAB_SOURCE/agent" "GUEST_DIR=$dir" "uml_dir=$dir" umid=uml \
     "vec0:transport=tap,ifname=$tap,depth=256,gro=1,mtu=9000" con=null con0=null,fd:1 ssl=null quiet loglevel=3 \
     </dev/null >"$dir/console" 2>&1 &
@@ -170,11 +184,11 @@ guest_wait_ready() {
   until [[ -e $dir/ready ]]; do
     process_alive "$dir/pid" || { lab_say "guest $1 ended while booting:"; tail -5 "$dir/console" >&2; return 1; }
     (( SECONDS < deadline )) || { lab_say "guest $1 did not boot in $GUEST_BOOT_LIMIT_S s"; guest_kill "$1"; return 1; }
-    sleep 0.05
+    lab_pause 0.05
   done
 }
 
-guest_alive() { process_alive "$(guest_dir "$1")/pid"; }
+guest_alive() { process_alive "$LAB_DIR/guests/$1/pid"; }
 guest_kill() {
   process_signal "$(guest_dir "$1")/pid" KILL
   process_wait_end "$(guest_dir "$1")/pid" 10
@@ -212,7 +226,7 @@ guest_wait() {
       guest_flush "$1" "$job.out"; cat "$job.out" 2>/dev/null
       echo "guest $1: no result after $3 s"; return 124
     fi
-    sleep 0.05
+    lab_pause 0.05
   done
   cat "$job.out"
   return "$(cat "$job.rc")"
@@ -225,7 +239,7 @@ guest_flush() {  # NAME FILE
   local request deadline=$((SECONDS + 5))
   request=$(guest_dir "$1")/flush/$(date +%s%N)
   echo "$2" >"$LAB_DIR/flush-request" && mv "$LAB_DIR/flush-request" "$request"
-  while [[ -e $request ]] && (( SECONDS < deadline )); do sleep 0.05; done
+  while [[ -e $request ]] && (( SECONDS < deadline )); do lab_pause 0.05; done
   rm -f "$request"
 }
 
