@@ -35,10 +35,12 @@ constexpr int kHandshakeMs = 10'000;
 constexpr int kUnusedMs = 10'000;
 // A role has one stream and a few unary calls under way. Further calls wait at the caller.
 constexpr int kCallsOfConnection = 64;
-// How far a sender may be ahead of the receiver: a few blobs, and 4 GB/s at a round trip of 1 ms.
-// gRPC's own estimate of what a connection takes is off: its windows grew far beyond that, and a
-// MiB cost a third to a half more processor time (bench/calls_bench).
+// How far a stream's sender may be ahead of its receiver at first: a few blobs.
 constexpr int kLookAheadBytes = 4 << 20;
+// Only gRPC's estimate of the bandwidth widens the window of a whole connection, which is 64 KiB
+// without it. Every fragment would then wait for a round trip after its first 64 KiB, and a polling
+// thread would have to encrypt the rest.
+constexpr int kEstimateBandwidth = 1;
 // A frame of HTTP/2: a blob in one, where 16 KiB, which is what a peer may send unless told
 // otherwise, makes 64 of it.
 constexpr int kHttp2FrameBytes = 1 << 20;
@@ -82,7 +84,7 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const
   args.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kMaxBatchBytes);
   args.SetInt(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kMaxBatchBytes);
   args.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookAheadBytes);
-  args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, kEstimateBandwidth);
   args.SetInt(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kHttp2FrameBytes);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // roles speak to each other directly
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);     // callers decide what may be repeated
@@ -106,7 +108,7 @@ void ConfigureServer(grpc::ServerBuilder& builder) {
                              kKeepaliveMs / 4);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookAheadBytes);
-  builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, kEstimateBandwidth);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kHttp2FrameBytes);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsOfConnection);
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);

@@ -293,4 +293,24 @@ TEST_CASE("a server is there again after the process had no file descriptor left
   for (const int stranger : strangers) ::close(stranger);
 }
 
+// RFC 9113 3.4, 4.1 and 6.9.
+TEST_CASE("a new connection may carry a whole blob without waiting for its receiver") {
+  constexpr uint8_t kWindowUpdate = 8;
+  constexpr char kPrefaceAndSettings[] =
+      "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+      "\0\0\0\4\0\0\0\0\0";
+  const std::unique_ptr<Server> server = MakeServer();
+  REQUIRE(server->Start("127.0.0.1:0").ok());
+  const int socket = ConnectFrom(INADDR_LOOPBACK, server->port());
+  REQUIRE(::write(socket, kPrefaceAndSettings, sizeof kPrefaceAndSettings - 1) > 0);
+  uint32_t window = 0;
+  for (uint8_t head[9] = {}; window == 0 && ::recv(socket, head, 9, MSG_WAITALL) == 9;) {
+    uint32_t payload[64] = {};
+    if (head[2] > 0) REQUIRE(::recv(socket, payload, head[2], MSG_WAITALL) == head[2]);
+    if (head[3] == kWindowUpdate) window = ntohl(payload[0]);
+  }
+  ::close(socket);
+  CHECK(window >= 1 << 20);
+}
+
 }  // namespace openefs::calls
