@@ -1,12 +1,27 @@
 #include "common/worker_pool.h"
 
+#include <sched.h>
+#include <unistd.h>
+
 #include <utility>
 #include "common/thread_name.h"
 
 namespace openefs {
+namespace {
 
-WorkerPool::WorkerPool(int threads, size_t max_queued) : max_queued_(max_queued) {
-  for (int i = 0; i < threads; ++i) threads_.emplace_back([this] { Run(); });
+// On Linux both calls concern the calling thread alone. Where they are refused it stays as it is.
+void LowerPriority() {
+  constexpr int kNicer = 7;
+  const sched_param none{};
+  (void)::sched_setscheduler(0, SCHED_BATCH, &none);
+  (void)::nice(kNicer);
+}
+
+}  // namespace
+
+WorkerPool::WorkerPool(int threads, size_t max_queued, Priority priority)
+    : max_queued_(max_queued) {
+  for (int i = 0; i < threads; ++i) threads_.emplace_back([this, priority] { Run(priority); });
 }
 
 bool WorkerPool::Submit(Job& job, const Requester& requester) {
@@ -45,8 +60,9 @@ size_t WorkerPool::queued() const {
   return queue_.size();
 }
 
-void WorkerPool::Run() {
+void WorkerPool::Run(Priority priority) {
   NameThread("worker");
+  if (priority == Priority::kBulk) LowerPriority();
   while (true) {
     Job job;
     {

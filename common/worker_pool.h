@@ -1,4 +1,4 @@
-// A few threads for work that may wait for the disk.
+// A few threads for work that may wait for the disk, or that computes for long.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,12 @@ class WorkerPool {
   // so that whatever waits for the job hears of it.
   using Job = absl::AnyInvocable<void(bool run)>;
 
-  WorkerPool(int threads, size_t max_queued);
+  enum class Priority {
+    kNormal,
+    kBulk,  // its threads interrupt no other thread, and weigh a fifth of one with the scheduler
+  };
+
+  WorkerPool(int threads, size_t max_queued, Priority priority = Priority::kNormal);
   ~WorkerPool() { Stop(); }
 
   // False: the queue is full, or the pool has stopped; the job was not taken. Any thread.
@@ -34,7 +39,7 @@ class WorkerPool {
   size_t queued() const;
 
  private:
-  void Run();
+  void Run(Priority priority);
 
   const size_t max_queued_;
 

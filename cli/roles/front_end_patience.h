@@ -1,6 +1,9 @@
 // How long a front-end waits for the services behind it before its client hears NFS4ERR_DELAY.
 #pragma once
 
+#include <algorithm>
+#include <thread>
+
 #include "datastore/client/blob_client.h"
 #include "metadata/client/metadata_client.h"
 
@@ -15,6 +18,9 @@ inline constexpr int64_t kFrontEndPatienceMs = 40'000;
 // then (MetadataServiceOptions::data_node_timeout_ms).
 inline constexpr int64_t kCrowdPatienceMs = 4'000;
 
+// As many as gRPC may have polling threads.
+inline constexpr unsigned kMaxCoderThreads = 16;
+
 inline metadata::MetadataClientOptions FrontEndMetadataOptions() {
   metadata::MetadataClientOptions options;
   options.patience_ms = kFrontEndPatienceMs;
@@ -25,6 +31,7 @@ inline datastore::BlobClientOptions FrontEndBlobOptions() {
   datastore::BlobClientOptions options;
   options.patience_ms = kFrontEndPatienceMs;
   options.crowd_patience_ms = kCrowdPatienceMs;
+  options.coder_threads = std::clamp(std::thread::hardware_concurrency(), 1u, kMaxCoderThreads);
   return options;
 }
 

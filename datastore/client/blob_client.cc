@@ -8,6 +8,8 @@
 #include "common/log.h"
 #include "common/log_gate.h"
 #include "common/random.h"
+#include "common/timers.h"
+#include "common/worker_pool.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/delete_blobs.h"
 #include "datastore/client/operation.h"
@@ -21,6 +23,11 @@ namespace {
 
 // Of one Delete: what a collector's batch may be.
 constexpr size_t kMaxDeletes = 65'536;
+
+// A smaller blob takes about as long to send as a coder thread takes to wake.
+constexpr size_t kLeastBytesForCoder = 128 << 10;
+// More than a front-end has memory for. A further blob is the work of its caller's thread.
+constexpr size_t kMaxQueuedForCoders = 16'384;
 
 absl::Status NoGroup(const BlobId& id) {
   return absl::UnavailableError(
@@ -94,9 +101,13 @@ class StripedBlobClient final : public BlobClient {
   StripedBlobClient(Placement::Connect connect, BlobClientOptions options, const Clock* clock)
       : context_(std::make_shared<ClientContext>(options)),
         clock_(clock),
-        connect_(std::move(connect)) {}
+        connect_(std::move(connect)),
+        coders_(options.coder_threads, kMaxQueuedForCoders, WorkerPool::Priority::kBulk) {
+    (void)Timers::Get();  // its thread would inherit the priority of a coder that started it
+  }
 
   ~StripedBlobClient() override {
+    coders_.Stop();
     Placement::Connections last;
     {
       MutexLock lock(map_mu_);
@@ -152,6 +163,8 @@ class StripedBlobClient final : public BlobClient {
 
   Mutex map_mu_;
   Placement::Connections connections_ ABSL_GUARDED_BY(map_mu_);
+
+  WorkerPool coders_;
 };
 
 void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
@@ -165,7 +178,13 @@ void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
     CountWrite(started_ns, blob);
     done(std::move(blob));
   };
-  WriteSomewhere(std::move(bytes), std::move(target), context_->DeadlineMs(), std::move(counted));
+  const Requester requester = target.requester;
+  WorkerPool::Job write = [this, bytes = std::move(bytes), target = std::move(target),
+                           counted = std::move(counted)](bool) mutable {
+    WriteSomewhere(std::move(bytes), std::move(target), context_->DeadlineMs(), std::move(counted));
+  };
+  const bool is_for_coder = context_->options.coder_threads > 0 && length >= kLeastBytesForCoder;
+  if (!is_for_coder || !coders_.Submit(write, requester)) write(false);
 }
 
 // A group that turns out to be full is no reason to fail while another one has room. Each try makes

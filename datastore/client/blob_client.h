@@ -101,6 +101,9 @@ struct BlobClientOptions {
   // clients their slots, without which they cannot even ask for attributes.
   int64_t crowd_patience_ms = INT64_MAX;
   int64_t hedge_ms = 200;
+  // They encrypt, encode and send large blobs, which takes milliseconds. 0: the caller's thread
+  // does that.
+  int coder_threads = 0;
 };
 
 // `connect` gives the client of a node in the map; called once per node, address and store. New
