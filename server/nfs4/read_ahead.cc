@@ -49,14 +49,19 @@ std::optional<ReadStreams::Range> ReadStreams::OnRead(uint64_t reader, uint64_t 
   const bool near = stream.reader == reader && offset <= stream.next + kWindowBytes &&
                     stream.next <= offset + kWindowBytes;
   if (!near) {
-    stream = {reader, end, end, 0};
+    stream = {.reader = reader, .next = end, .asked = end};
     return std::nullopt;
   }
   if (offset == stream.next) ++stream.run;
   stream.next = std::max(stream.next, end);
   stream.asked = std::max(stream.asked, stream.next);
+  stream.credit = std::min(stream.credit + count * kAheadPerByte, kWindowBytes);
   if (stream.run < kRunBefore || stream.asked - stream.next > kWindowBytes / 2) return std::nullopt;
-  return Range{std::exchange(stream.asked, stream.next + kWindowBytes), stream.next + kWindowBytes};
+  const Range range{stream.asked, stream.next + kWindowBytes};
+  if (range.end - range.begin > stream.credit) return std::nullopt;
+  stream.credit -= range.end - range.begin;
+  stream.asked = range.end;
+  return range;
 }
 
 ReadAhead::ReadAhead(metadata::MetadataClient* metadata, datastore::BlobClient* blobs)

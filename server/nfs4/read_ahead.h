@@ -39,15 +39,19 @@ class ReadStreams {
 
   // How far ahead of a reader: what a disk gives in the time of a few round trips.
   static constexpr uint64_t kWindowBytes = uint64_t{4} << 20;
+  // Limits and fairness count only what clients read. So no more than this many bytes are fetched
+  // ahead for each byte that was read.
+  static constexpr uint64_t kAheadPerByte = 4;
 
  private:
   static constexpr size_t kStreams = 4096;   // that read at the same time; 32 bytes each
   static constexpr uint32_t kRunBefore = 2;  // READs that follow each other before it is a habit
   struct Stream {
     uint64_t reader = 0;
-    uint64_t next = 0;   // where the next READ begins, if it follows
-    uint64_t asked = 0;  // up to where it was fetched ahead
-    uint32_t run = 0;    // READs that followed their predecessor
+    uint64_t next = 0;    // where the next READ begins, if it follows
+    uint64_t asked = 0;   // up to where it was fetched ahead
+    uint32_t run = 0;     // READs that followed their predecessor
+    uint32_t credit = 0;  // bytes that may be fetched ahead, up to kWindowBytes
   };
   std::vector<Stream> streams_;
 };

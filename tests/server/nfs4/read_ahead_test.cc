@@ -91,6 +91,19 @@ TEST_CASE("only reads that follow each other are read ahead of, each byte once")
   CHECK(streams.OnRead(7, 302 * uint64_t{kMiB}, kMiB));
 }
 
+TEST_CASE("what is fetched ahead is in proportion to what is read") {
+  constexpr uint64_t kPage = 4096, kReads = 1'000;
+  const uint64_t stride = GENERATE(4096, kMiB);
+  ReadStreams streams;
+  uint64_t fetched = 0;
+  for (uint64_t i = 0; i < kReads; ++i) {
+    const auto [begin, end] = Ends(streams.OnRead(7, i * (i < 3 ? kPage : stride), kPage));
+    fetched += end - begin;
+  }
+  CHECK(fetched >= kReads * kPage);
+  CHECK(fetched <= kReads * kPage * ReadStreams::kAheadPerByte);
+}
+
 TEST_CASE("reads that overtake each other still count as one stream") {
   ReadStreams streams;
   uint64_t fetched = 0;
