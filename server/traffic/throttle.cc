@@ -264,6 +264,7 @@ void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   usual_of_hurried_.Tick(demand);
   *demand->mutable_bytes() = TakeUse(bytes_, now_ns);
   *demand->mutable_io_ns() = TakeUse(io_ns_, now_ns);
+  is_overdrawn_ = RatesWaitNs(now_ns) > 0;
 }
 
 }  // namespace openefs::traffic

@@ -73,7 +73,9 @@ class Throttle {
 
   // Every 100 ms, after TakeDue. Fills in all that is counted.
   void Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand);
-  bool idle() const { return lanes_.empty(); }
+  // A throttle that pays for an earlier request still uses its rate, so the leader must not give
+  // that to others.
+  bool idle() const { return lanes_.empty() && !is_overdrawn_; }
 
  private:
   using LaneId = std::pair<uint64_t, bool>;  // client, has_data
@@ -120,8 +122,9 @@ class Throttle {
 
   Pacer bytes_;
   Pacer io_ns_;
-  uint32_t window_ = 0;      // 0: no limit
-  double flood_window_ = 0;  // 0: no limit
+  bool is_overdrawn_ = false;  // one of the two, at the last tick
+  uint32_t window_ = 0;        // 0: no limit
+  double flood_window_ = 0;    // 0: no limit
   bool has_deep_flood_ = false;
   UsualLatency usual_;
   UsualLatency usual_of_hurried_;  // which only a deep flood disturbs

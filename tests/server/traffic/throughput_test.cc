@@ -111,6 +111,7 @@ class World {
   }
 
   void Share(uint64_t front_end, const std::string& access_point, Throttle& throttle) {
+    if (throttle.idle()) return;
     pb::ShareThroughput share;
     share.set_front_end(front_end);
     share.set_elapsed_ms(100);
@@ -232,6 +233,16 @@ TEST_CASE("access points get what is guaranteed, and no more than their highest 
   world.Provision(0);
   CHECK(world.Measure() > 1'000);
   CHECK(capped.mibps == About(2));
+}
+
+TEST_CASE("an access point's highest rate holds for rare requests through many front-ends") {
+  World world(0);
+  world.rates["capped"].set_highest(kMiB);
+  for (uint64_t i = 0; i < 10; ++i) {
+    world.Add({.front_end = i, .access_point = "capped", .think_ms = 5'000});
+    world.Measure(1, 0);
+  }
+  CHECK(world.Measure(200, 20) == About(1));
 }
 
 TEST_CASE("an access point gets what is guaranteed also where only the machines set a limit") {
