@@ -60,7 +60,7 @@ MinuteRange RangeOfRow(const pb::MeterResult& meter, int row) {
 void Samples::Add(const Samples& more) {
   if (more.count == 0) return;
   min = count == 0 ? more.min : std::min(min, more.min);
-  max = std::max(max, more.max);
+  max = count == 0 ? more.max : std::max(max, more.max);
   count += more.count;
   sum += more.sum;
 }

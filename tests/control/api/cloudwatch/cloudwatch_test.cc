@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/metering/request_cost.h"
+#include "control/api/cloudwatch/metrics.h"
 #include "control/api/protocol.h"
 #include "tests/control/api/efs/efs_fixture.h"
 
@@ -252,6 +253,12 @@ TEST_CASE_METHOD(Watched, "CloudWatch lists at most 500 metrics at a time") {
   CHECK(first.at("Metrics").as_array().size() == 29 * 17);
   CHECK(second.at("Metrics").as_array().size() == 11 * 17);
   CHECK_FALSE(second.contains("NextToken"));
+}
+
+TEST_CASE("the maximum of negative samples is negative") {
+  cloudwatch::Samples samples;
+  for (const double value : {-5, -2, -9}) samples.Add({1, value, value, value});
+  CHECK(samples.Statistic("Maximum") == -2);
 }
 
 TEST_CASE_METHOD(Watched, "CloudWatch does not take a silent meter for an idle one") {
