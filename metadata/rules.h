@@ -152,7 +152,12 @@ inline constexpr uint32_t kRulesStateOfGuests = 22;
 // A SETATTR that changes nothing locks no part of a spread directory.
 inline constexpr uint32_t kRulesEmptySetAttr = 22;
 
+// A file whose last cold byte is purged is a Standard file again.
+inline constexpr uint32_t kRulesPurgedColdData = 23;
+// A file that goes back to Standard stays in the merge queue until all its data is there.
+inline constexpr uint32_t kRulesWholeWayBack = 23;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesEmptySetAttr;
+inline constexpr uint32_t kNewestRules = kRulesWholeWayBack;
 
 }  // namespace openefs::metadata

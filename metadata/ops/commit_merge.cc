@@ -99,7 +99,9 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     if (!is_there || old_data) return pb::FS_OK;
     const bool goes_back =
         context.environment.rules >= kRulesUnchangedRuns && IsOnItsWayBack(inode.record);
-    if (goes_back && (!unchanged || IsSettled(inode.record))) {
+    // A repeated commit looks like a pass that has found nothing.
+    const bool stays = context.environment.rules >= kRulesWholeWayBack;
+    if (goes_back && (stays || !unchanged || IsSettled(inode.record))) {
       EndPassBack(txn, request.key(), &merge, &inode);
     } else if (unchanged) {
       EndPass(txn, request.key(), &merge, &inode);

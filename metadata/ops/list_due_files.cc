@@ -40,14 +40,22 @@ void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& req
   inodes.erase(std::remove_if(inodes.begin(), inodes.end(), waits), inodes.end());
 }
 
+// Files that go back do not count: they may wait for the room in Standard that others would make.
+bool HasRoomForList(const Transaction& txn, FileSystemId fs, int64_t most_moving) {
+  const pb::UsageRecord usage = UsageOf(txn, fs);
+  return usage.moving_files() - usage.returning_files() + kMaxLifecycleFiles <= most_moving;
+}
+
 // A whole window of files may be waiting for a class that has closed. They must not keep others
-// from the open one. Files that go back do not count: they may wait for the room in Standard that
-// others would make.
+// from the open one.
 bool IsBusy(const Transaction& txn, const pb::ListDueFiles& request) {
   const bool has_closed = request.closed().ia() || request.closed().archive();
-  const pb::UsageRecord usage = UsageOf(txn, request.fs_id());
-  return usage.moving_files() - usage.returning_files() + kMaxLifecycleFiles >
-         (has_closed ? 2 : 1) * kMaxMovingFiles;
+  return !HasRoomForList(txn, request.fs_id(), (has_closed ? 2 : 1) * kMaxMovingFiles);
+}
+
+// A closed class may be unreadable, so the files that leave it get the first window only.
+bool MayLeaveInfrequent(const Transaction& txn, const pb::ListDueFiles& request) {
+  return !request.closed().ia() || HasRoomForList(txn, request.fs_id(), kMaxMovingFiles);
 }
 
 }  // namespace
@@ -65,6 +73,7 @@ pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& requ
   }
   const pb::LifecyclePolicy policy = WithoutClosed(lifecycle.policy(), request.closed());
   for (const IdleQueue queue : {kMixedFiles, kStandardFiles, kInfrequentFiles}) {
+    if (queue == kInfrequentFiles && !MayLeaveInfrequent(context.txn, request)) break;
     const uint64_t before = DueBefore(policy, queue, context.environment.WallMs());
     if (!AddDue(context.txn, request, queue, before, list)) break;
   }

@@ -8,6 +8,7 @@
 #include "metadata/state/residence.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {
@@ -39,6 +40,7 @@ bool PurgeFile(OperationContext& context, const Queued& queued, size_t* budget) 
     return PurgeExtents(context.txn, queued.fs, queued.inode, nullptr, now_ms, budget);
   const bool done =
       PurgeExtents(context.txn, queued.fs, queued.inode, &inode.record, now_ms, budget);
+  if (done) NoteDataPurged(DataOf(context, &inode));
   StoreInode(context.txn, &inode);
   return done;
 }

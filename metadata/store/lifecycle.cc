@@ -154,6 +154,11 @@ void NoteDataChanged(const FileData& data) {
   data.record.set_moving(false);
 }
 
+void NoteDataPurged(const FileData& data) {
+  if (data.rules < kRulesPurgedColdData || ClassOf(data.record) == StorageClass::kStandard) return;
+  if (!HasColdData(data.record)) SetClass(data, StorageClass::kStandard);
+}
+
 std::optional<StorageClass> DueClass(const pb::InodeRecord& record,
                                      const pb::LifecyclePolicy& policy, uint64_t now_ms) {
   const std::optional<IdleQueue> queue = QueueOf(record);

@@ -63,6 +63,8 @@ bool ReadIsNews(const Transaction& txn, FileSystemId fs, const pb::InodeRecord& 
 bool NoteDataRead(const FileData& data);
 // After a write or a truncation.
 void NoteDataChanged(const FileData& data);
+// After the extents that a large truncation left behind were freed.
+void NoteDataPurged(const FileData& data);
 // False: the file is not due, and nothing was changed.
 bool MoveIfDue(const FileData& data, const pb::LifecyclePolicy& policy);
 

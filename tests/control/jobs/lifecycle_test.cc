@@ -3,7 +3,6 @@
 #include "metadata/store/lifecycle.h"
 #include <catch2/catch.hpp>
 #include <cstdlib>
-#include "common/blob_ids.h"
 #include "common/limits.h"
 #include "common/random.h"
 #include "common/shards.h"
@@ -13,166 +12,10 @@
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "proto/records.pb.h"
-#include "tests/control/jobs/job_on_groups.h"
+#include "tests/control/jobs/lifecycle_world.h"
 
-namespace openefs::control {
+namespace openefs::control::life_cycle {
 namespace {
-
-namespace nfs = metadata::testing;
-using enum StorageClass;
-using nfs::kFs;
-constexpr int64_t kHourMs = 3'600'000;
-
-class Blobs final : public datastore::BlobClient {
- public:
-  void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, datastore::BlobTarget target,
-             absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
-    if (on_write) on_write();
-    done(Store(std::string(bytes.at(0).view()), target.pool.storage_class));
-  }
-  void Read(datastore::BlobRange range,
-            absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
-    done(BufferList{Buffer::Copy(stored.at(range.id.low).substr(range.offset, range.length))});
-  }
-  void Delete(std::vector<BlobId>, absl::AnyInvocable<void(absl::Status)>) override { FAIL(); }
-  void Repair(BlobId, uint32_t, uint32_t,
-              absl::AnyInvocable<void(absl::StatusOr<uint32_t>)>) override {
-    FAIL();
-  }
-
-  datastore::WrittenBlob Store(const std::string& bytes, StorageClass in) {
-    stored.push_back(bytes);
-    return {BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, stored.size() - 1),
-            static_cast<uint32_t>(bytes.size())};
-  }
-
-  uint64_t now_ms = 1'700'000'000'000;
-  std::vector<std::string> stored;
-  std::function<void()> on_write;
-};
-
-struct World {
-  World() {
-    for (uint32_t id = 1; id <= 6; ++id) {
-      pb::Operation operation;
-      operation.mutable_register_data_node()->set_cluster_id(std::string(16, 'c'));
-      pb::DataNode* node = operation.mutable_register_data_node()->mutable_node();
-      node->set_node_id(id);
-      node->set_az(std::to_string(id % 3));
-      node->set_store_id(std::string(16, static_cast<char>(id)));
-      REQUIRE(on.groups.system.Run({operation}).error() == pb::FS_OK);
-    }
-  }
-
-  void SetPolicy(uint32_t ia_days, uint32_t archive_days, bool back, int most_rounds = INT32_MAX) {
-    policy.set_version(policy.version() + 1);
-    policy.set_ia_after_days(ia_days);
-    policy.set_archive_after_days(archive_days);
-    policy.set_back_after_access(back);
-    pb::EfsFileSystem fs;
-    fs.set_fs_id(kFs);
-    *fs.mutable_lifecycle() = policy;
-    REQUIRE(on.records
-                .Change(metadata::RecordChange().Put(efs_keys::FileSystem("0", "fs"),
-                                                     fs.SerializeAsString()))
-                .ok());
-    Settle(most_rounds);
-  }
-
-  void Pass(int64_t hours) {
-    names.AdvanceMs(hours * kHourMs);
-    blobs.now_ms += static_cast<uint64_t>(hours * kHourMs);
-    Settle();
-  }
-
-  // With new jobs, as after a crash.
-  void Settle(int most_rounds = INT32_MAX) {
-    const auto lifecycle = MakeLifecycleJob();
-    const auto merge = MakeMergeExtentsJob([](FileSystemId) { return metadata::DataHome(); });
-    for (bool more = true; more && most_rounds-- > 0;) {
-      auto cluster = std::make_shared<pb::ClusterState>(*on.groups.State());
-      cluster->add_file_systems()->set_fs_id(kFs);
-      cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
-      change_map(*cluster->mutable_map());
-      JobContext context{on.groups, blobs, on.connect, on.clock, on.signal, cluster, on.items};
-      more = lifecycle->RunRound(context).value() != RoundEnd::kIdle;
-      change_node_for_moves(*cluster->mutable_map()->mutable_data_nodes(0));
-      while (merge->RunRound(context).value() == RoundEnd::kMore) {
-      }
-    }
-  }
-
-  pb::FileRef Make(const std::string& bytes) {
-    const auto made = client.Run(
-        {nfs::Open(std::to_string(made_files++), 3, "o", pb::Open::GUARDED), nfs::GetFile()});
-    const pb::FileRef file = made.results(2).file();
-    client.Run({nfs::PutFile(file), nfs::Close(made.results(1).open().stateid())});
-    for (size_t at = 0; at < bytes.size(); at += kMaxIoBytes)
-      Write(file, at, bytes.substr(at, kMaxIoBytes));
-    return file;
-  }
-
-  void Write(const pb::FileRef& file, uint64_t offset, const std::string& bytes) {
-    pb::Operation operation;
-    pb::WriteCommit* write = operation.mutable_write_commit();
-    write->mutable_stateid()->set_other(std::string(12, '\0'));
-    write->set_offset(offset);
-    write->set_length(static_cast<uint32_t>(bytes.size()));
-    write->set_inline_data(bytes);
-    if (bytes.size() > kInlineBytes) {
-      *write->mutable_blob()->mutable_id() = ToProto(blobs.Store(bytes, kStandard).id);
-      write->mutable_blob()->set_length(write->length());
-    }
-    REQUIRE(names.Run({nfs::PutFile(file), operation}).error() == pb::FS_OK);
-  }
-
-  // `noted`: as a front-end does it.
-  std::string Read(const pb::FileRef& file, bool noted = true) {
-    std::string bytes;
-    for (pb::ReadPlanResult plan; !plan.end_of_file();) {
-      pb::Operation read, note;
-      read.mutable_read_plan()->mutable_stateid()->set_other(std::string(12, '\0'));
-      read.mutable_read_plan()->set_offset(bytes.size());
-      read.mutable_read_plan()->set_count(kMaxIoBytes);
-      const pb::OperationResult result = names.Run({nfs::PutFile(file), read});
-      REQUIRE(result.error() == pb::FS_OK);
-      plan = result.read_plan();
-      for (const auto& piece : plan.pieces()) {
-        bytes += piece.hole() ? std::string(piece.length(), '\0') : piece.inline_data();
-        if (piece.has_blob())
-          bytes.append(blobs.stored.at(piece.blob().id().low()), piece.blob().blob_offset(),
-                       piece.length());
-      }
-      if (!noted || plan.note_access() == 0) continue;
-      note.mutable_note_access()->set_fs_id(kFs);
-      note.mutable_note_access()->add_inodes(plan.note_access());
-      REQUIRE(names.Run({note}).error() == pb::FS_OK);
-      ++notes;
-    }
-    return bytes;
-  }
-
-  pb::UsageRecord Usage() {
-    pb::Operation read;
-    read.mutable_read_meter()->set_fs_id(kFs);
-    return names.Run({read}).meter().usage();
-  }
-
-  void CheckStore() {
-    REQUIRE(metadata::CheckStore(*names.Snapshot()).problems == std::vector<std::string>());
-  }
-
-  JobOnGroups on{nullptr};
-  nfs::TestGroup& names = on.groups.namespaces;
-  nfs::TestClient client{&names, "client"};
-  Blobs blobs;
-  pb::LifecyclePolicy policy;
-  std::function<void(pb::ClusterMap&)> change_map = [](auto&) {};
-  std::function<void(pb::DataNode&)> change_node_for_moves = [](auto&) {};
-  int made_files = 0;
-  int notes = 0;
-};
 
 // What the EFS User Guide says of a file.
 struct ModelFile {
@@ -387,9 +230,7 @@ TEST_CASE("life cycle: files that wait for room in Standard do not keep others f
     standard->set_code(pb::RS_3_3);
   };
   for (const pb::FileRef& file : cold) world.Read(file);
-  world.names.AdvanceMs(26 * kHourMs);
-  world.blobs.now_ms += 26 * kHourMs;
-  world.Settle(/*most_rounds=*/5);
+  world.Pass(26, /*most_rounds=*/5);
   CHECK(world.Usage().moving_files() == 4'200);
   CHECK(world.Usage().ia_files() == 4'201);
   world.CheckStore();
@@ -420,9 +261,7 @@ TEST_CASE("life cycle: nor do thousands of files that wait for such a class") {
   for (int i = 0; i < 4'200; ++i) world.Make("a");
   world.change_node_for_moves = [](pb::DataNode& node) { node.set_full(true); };
   world.SetPolicy(0, 1, false);
-  world.names.AdvanceMs(25 * kHourMs);
-  world.blobs.now_ms += 25 * kHourMs;
-  world.Settle(/*most_rounds=*/20);
+  world.Pass(25, /*most_rounds=*/20);
   const int64_t stuck = world.Usage().moving_files();
   REQUIRE(stuck > 4'000);
   world.change_node_for_moves = [](auto&) {};
@@ -433,6 +272,63 @@ TEST_CASE("life cycle: nor do thousands of files that wait for such a class") {
   };
   world.SetPolicy(1, 0, false, /*most_rounds=*/20);
   CHECK(world.Usage().ia_files() == 4'200 - stuck);
+}
+
+TEST_CASE("life cycle: nor do thousands of files that cannot be read from it") {
+  World world;
+  for (int i = 0; i < 2 * metadata::kMaxMovingFiles; ++i) world.Make("a");
+  world.SetPolicy(1, 7, false);
+  world.Pass(26);
+  world.change_map = [](pb::ClusterMap& map) {
+    for (pb::PlacementGroup& group : *map.mutable_placement_groups()) {
+      if (Pool::Of(group).storage_class != kInfrequentAccess) continue;
+      std::ranges::fill(*group.mutable_node_ids(), 99);  // nobody
+    }
+  };
+  world.Pass(200, /*most_rounds=*/20);
+  world.Make("b");
+  world.Pass(200, /*most_rounds=*/2);
+  CHECK(world.Usage().archive_files() == 1);
+}
+
+TEST_CASE("life cycle: a cold file of many extents that is replaced is a Standard file again") {
+  World world;
+  const pb::FileRef file = world.Make("a");
+  for (uint64_t i = 1; i <= metadata::kMaxExtentsPerEntry; ++i) world.Write(file, i << 22, "a");
+  world.SetPolicy(7, 0, false);
+  world.Pass(200);
+  pb::Operation truncate, purge;
+  truncate.mutable_set_attr()->mutable_stateid()->set_other(std::string(12, '\0'));
+  truncate.mutable_set_attr()->mutable_change()->set_size(0);
+  REQUIRE(world.names.Run({nfs::PutFile(file), truncate}).error() == pb::FS_OK);
+  world.Write(file, 0, "new");
+  purge.mutable_purge_orphans()->set_max_extents(100);
+  REQUIRE(world.names.Run({purge}).purge().more());
+  while (world.names.Run({purge}).purge().more()) {
+  }
+  world.Pass(48);
+  CHECK(world.Usage().ia_files() == 0);
+  world.CheckStore();
+  world.Pass(150);
+  CHECK(world.Usage().ia_files() == 1);
+}
+
+TEST_CASE("life cycle: the repeated end of a pass does not end the way back to Standard") {
+  World world;
+  const pb::FileRef file = world.Make("a");
+  world.SetPolicy(1, 0, true);
+  world.Pass(26);
+  world.Read(file);
+  pb::Operation list, end;
+  list.mutable_list_merges();
+  const pb::MergesResult listed = world.names.Run({list}).merges();
+  REQUIRE(listed.merges_size() == 1);
+  end.mutable_commit_merge()->set_key(listed.merges(0).key());
+  end.mutable_commit_merge()->set_data_generation(listed.merges(0).data_generation());
+  REQUIRE(world.names.Run({end}).error() == pb::FS_OK);
+  world.Settle();
+  CHECK(world.Usage().ia_files() == 0);
+  CHECK(world.Usage().moving_files() == 0);
 }
 
 TEST_CASE("life cycle: what was written to a file in a closed class does not begin to move") {
@@ -551,4 +447,4 @@ TEST_CASE("life cycle: moving files wait for a node that is down or full, and ma
 
 }  // namespace
 
-}  // namespace openefs::control
+}  // namespace openefs::control::life_cycle
