@@ -1,31 +1,35 @@
 # A small file costs far more for the templates that it instantiates than for its own code, and its
 # neighbours instantiate the same ones. So neighbours are compiled together, in batches.
 #
-# Files that define the same name go into different batches. That is decided when CMake runs: after
-# an error about a redefinition in another file, run `cmake --preset` again. A private name that
-# collides with a header of a neighbour has to be changed.
+# A file would see the private names of those before it, so it joins no batch of which it mentions one.
+# That is decided when CMake runs, as it does in `./do test`. After an error about a name of another
+# file run `cmake --preset` again; if the error stays, change that name.
 
-# Bytes of source in a batch. The slowest batches then take some 15 s.
+# Bytes of source in a batch. They bound what a change to one file compiles again.
 set(OPENEFS_BATCH_BYTES 40000)
 set(OPENEFS_UNOPTIMIZED_BATCH_BYTES 100000)
 
-# Sets `result` to the names that `file` declares at namespace scope, which the format puts in column 1.
-function(openefs_declared_names file result)
-  file(STRINGS ${file} lines REGEX "^[a-zA-Z]")
+# Sets `result` to the names that `file` declares in unnamed namespaces. The format puts those in column 1.
+function(openefs_private_names file result)
+  file(STRINGS ${file} lines REGEX "^([a-zA-Z]|}  // namespace$)")
   string(REGEX REPLACE "[][\\]" "(" lines "${lines}")  # these would join the elements of a list
   set(names)
+  set(is_private FALSE)
   foreach(line IN LISTS lines)
-    if(line MATCHES "^(struct|class|enum class|enum) ([A-Za-z0-9_]+)")
+    if(line MATCHES "^(namespace {|})")
+      string(COMPARE EQUAL "${line}" "namespace {" is_private)
+    elseif(NOT is_private OR line MATCHES "^(namespace|template)")
+      continue()
+    elseif(line MATCHES "^(struct|class|enum class|enum) ([A-Za-z0-9_]+)")
       list(APPEND names ${CMAKE_MATCH_2})
-    elseif(NOT line MATCHES "^(namespace|template)" AND line MATCHES "^[a-zA-Z][^(={]* ([A-Za-z0-9_]+)([({]| =)")
+    elseif(line MATCHES "^[^(={]* ([A-Za-z0-9_]+)([({]| =)")
       list(APPEND names ${CMAKE_MATCH_1})
     endif()
   endforeach()
   set(${result} ${names} PARENT_SCOPE)
 endfunction()
 
-# openefs_unity(target batch_bytes): each source joins the first batch of its directory that has room
-# and none of its names. `batch_bytes` of source bound what a change to one file compiles again.
+# openefs_unity(target batch_bytes): each source joins the first batch of its directory that fits.
 function(openefs_unity target batch_bytes)
   get_target_property(sources ${target} SOURCES)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${OPENEFS_PRECOMPILE} UNITY_BUILD_MODE GROUP)
@@ -34,21 +38,24 @@ function(openefs_unity target batch_bytes)
     cmake_path(GET source PARENT_PATH directory)
     file(RELATIVE_PATH directory ${PROJECT_SOURCE_DIR} ${directory})
     file(SIZE ${source} bytes)
-    openefs_declared_names(${source} names)
-    list(JOIN names "|" any_name)
+    file(READ ${source} code)
+    string(REGEX REPLACE "// [^\n]*|(\\.|->|::)[A-Za-z0-9_]+" " " code "${code}")  # comments and members
     set(number 0)
     while(TRUE)
       math(EXPR number "${number} + 1")
       string(MAKE_C_IDENTIFIER ${directory}_${number} batch)
       math(EXPR total "0${${batch}_bytes} + ${bytes}")
-      if(total EQUAL bytes OR (total LESS_EQUAL batch_bytes AND NOT "${${batch}_names}" MATCHES "<(${any_name})>"))
+      if(total GREATER batch_bytes AND total GREATER bytes)
+        continue()
+      endif()
+      list(JOIN ${batch}_names "|" any_name)
+      if(any_name STREQUAL "" OR NOT code MATCHES "[^A-Za-z0-9_](${any_name})[^A-Za-z0-9_]")
         break()
       endif()
     endwhile()
     set(${batch}_bytes ${total})
-    foreach(name ${names})
-      string(APPEND ${batch}_names "<${name}>")
-    endforeach()
+    openefs_private_names(${source} names)
+    list(APPEND ${batch}_names ${names})
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${batch})
   endforeach()
 endfunction()

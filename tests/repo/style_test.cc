@@ -125,8 +125,8 @@ TEST_CASE("banned calls are not made") {
   }
 }
 
-// Neighbouring files are compiled together (cmake/Unity.cmake), so the next one would get the
-// wrong value without an error.
+// Neighbouring files are compiled together (cmake/Unity.cmake), so a header of the next one
+// would get the wrong value without an error.
 TEST_CASE("no constant of a source file hides one of common/") {
   std::set<std::string> shared;
   for (const SourceFile& file : Sources()) {
