@@ -45,7 +45,7 @@ lab_become_root() {
 
 lab_require() {
   local tool
-  for tool in linux.uml ip nsenter mount.nfs4 modprobe setsid taskset; do
+  for tool in linux.uml ip nsenter mount.nfs4 modprobe setsid; do
     command -v "$tool" >/dev/null || PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
       lab_skip "$tool is not installed (apt-get install user-mode-linux nfs-common iproute2 kmod util-linux)"
   done
@@ -149,14 +149,12 @@ TARGET=${TARGET:-address}
 CONFIG
 }
 
-# A guest's kernel and its programs are processes that take turns at every system call. On one processor they need not wake
-# another one for that.
-guest_processor() {  # INDEX
-  local range allowed=()
-  for range in $(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status | tr , ' '); do
-    mapfile -t -O "${#allowed[@]}" allowed < <(seq "${range%-*}" "${range#*-}")
-  done
-  echo "${allowed[($$ + $1) % ${#allowed[@]}]}"
+# User-mode Linux 6.1 can lose the signal of its timer. Its kernel then spins idle, and no timer in it ever ends. One signal too
+# many does no harm, and makes it set the timer again.
+guest_keep_ticking() {  # NAME
+  local pid _
+  read -r pid _ <"$LAB_DIR/guests/$1/pid"
+  while lab_pause 2 && guest_alive "$1" && kill -ALRM "$pid"; do :; done
 }
 
 guest_boot() {
@@ -169,13 +167,15 @@ guest_boot() {
   echo "$tap" >"$dir/tap"
   guest_tap "$tap" || { lab_say "cannot make $tap in $LAB_NET"; return 1; }
   TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- \
-    taskset -c "$(guest_processor "$index")" linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
+    linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
     "init=$LAB_SOURCE/agent" "GUEST_DIR=$dir" "uml_dir=$dir" umid=uml \
     "vec0:transport=tap,ifname=$tap,depth=256,gro=1,mtu=9000" con=null con0=null,fd:1 ssl=null quiet loglevel=3 \
     </dev/null >"$dir/console" 2>&1 &
   process_record $! "$dir/pid"
   disown
-  guest_wait_ready "$name"
+  guest_wait_ready "$name" || return
+  ( trap - EXIT INT TERM; guest_keep_ticking "$name" ) </dev/null >/dev/null 2>&1 &
+  disown
 }
 
 guest_wait_ready() {
