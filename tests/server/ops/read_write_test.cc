@@ -126,32 +126,33 @@ TEST_CASE("READ: a plan that contradicts itself is never sent on as data") {
 }
 
 TEST_CASE("READ: of a file that is read from front to back what follows is fetched") {
+  constexpr uint32_t kBytes = 512 << 10;  // two such READs earn what is fetched ahead
   Fixture fixture;
-  fixture.blobs.blobs[{1, 1}] = "0123456789";
+  fixture.blobs.blobs[{1, 1}] = std::string(kBytes, 'a');
   fixture.metadata.handler = [](const pb::SegmentRequest& request) {
     CHECK(request.operations(0).has_read_plan());
     pb::SegmentResponse response;
-    AddBlob(response.add_results(), {1, 2}, 10, 0, 10);
+    AddBlob(response.add_results(), {1, 2}, kBytes, 0, kBytes);
     return response;
   };
   pb::OperationResult result;
-  AddBlob(&result, {1, 1}, 10, 0, 10);
+  AddBlob(&result, {1, 1}, kBytes, 0, kBytes);
   const auto read = [&](uint64_t offset) {
-    CHECK(fixture.Run(kReadEntry, ReadArguments(offset, 10), result).status == NFS4_OK);
+    CHECK(fixture.Run(kReadEntry, ReadArguments(offset, kBytes), result).status == NFS4_OK);
   };
   SECTION("and it goes on") {
-    for (uint64_t i = 0; i < 3; ++i) read(i * 10);
+    for (uint64_t i = 0; i < 3; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched == std::vector<BlobId>{{1, 2}});
   }
   SECTION("and it ends") {
     result.mutable_read_plan()->set_end_of_file(true);
-    for (uint64_t i = 0; i < 5; ++i) read(i * 10);
+    for (uint64_t i = 0; i < 5; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched.empty());
   }
   SECTION("and it is in many small pieces") {
     for (int i = 0; i < 9; ++i) AddHole(&result, 0);
-    AddBlob(&result, {1, 1}, 10, 0, 0);
-    for (uint64_t i = 0; i < 5; ++i) read(i * 10);
+    AddBlob(&result, {1, 1}, kBytes, 0, 0);
+    for (uint64_t i = 0; i < 5; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched.empty());
   }
 }
