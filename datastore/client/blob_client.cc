@@ -180,8 +180,9 @@ void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
   };
   const Requester requester = target.requester;
   WorkerPool::Job write = [this, bytes = std::move(bytes), target = std::move(target),
-                           counted = std::move(counted)](bool) mutable {
-    WriteSomewhere(std::move(bytes), std::move(target), context_->DeadlineMs(), std::move(counted));
+                           counted = std::move(counted), came_ms = NowMs()](bool) mutable {
+    const int64_t deadline_ms = context_->DeadlineMs() - (NowMs() - came_ms);
+    WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(counted));
   };
   const bool is_for_coder = context_->options.coder_threads > 0 && length >= kLeastBytesForCoder;
   if (!is_for_coder || !coders_.Submit(write, requester)) write(false);
