@@ -24,22 +24,6 @@ bool AddDue(const Transaction& txn, const pb::ListDueFiles& request, IdleQueue q
   return true;
 }
 
-// What was written to a file follows it into its class, whatever the policy says. Where that class
-// is closed, such files would fill the window and never leave it.
-void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& request,
-                    const pb::LifecyclePolicy& policy, pb::DueFilesResult* list) {
-  const pb::ClosedClasses& closed = request.closed();
-  if (!closed.ia() && !closed.archive()) return;
-  const auto waits = [&](InodeId id) {
-    const std::optional<StorageClass> due = DueClass(
-        MustLoad(context.txn, request.fs_id(), id).record, policy, context.environment.WallMs());
-    return (due == StorageClass::kInfrequentAccess && closed.ia()) ||
-           (due == StorageClass::kArchive && closed.archive());
-  };
-  auto& inodes = *list->mutable_inodes();
-  inodes.erase(std::remove_if(inodes.begin(), inodes.end(), waits), inodes.end());
-}
-
 // Files that go back do not count: they may wait for the room in Standard that others would make.
 bool HasRoomForList(const Transaction& txn, FileSystemId fs, int64_t most_moving) {
   const pb::UsageRecord usage = UsageOf(txn, fs);
@@ -53,9 +37,28 @@ bool IsBusy(const Transaction& txn, const pb::ListDueFiles& request) {
   return !HasRoomForList(txn, request.fs_id(), (has_closed ? 2 : 1) * kMaxMovingFiles);
 }
 
-// A closed class may be unreadable, so the files that leave it get the first window only.
+// A closed class may be full, and then files should leave it. It may be unreadable, and then they
+// cannot. So they get half of the second window.
 bool MayLeaveInfrequent(const Transaction& txn, const pb::ListDueFiles& request) {
-  return !request.closed().ia() || HasRoomForList(txn, request.fs_id(), kMaxMovingFiles);
+  return !request.closed().ia() || HasRoomForList(txn, request.fs_id(), kMaxMovingFiles * 3 / 2);
+}
+
+// What was written to a file follows it into its class, whatever the policy says. Where that class
+// is closed, such files would fill the window and never leave it.
+void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& request,
+                    const pb::LifecyclePolicy& policy, pb::DueFilesResult* list) {
+  const pb::ClosedClasses& closed = request.closed();
+  if (!closed.ia() && !closed.archive()) return;
+  const bool may_leave = MayLeaveInfrequent(context.txn, request);
+  const auto waits = [&](InodeId id) {
+    const pb::InodeRecord file = MustLoad(context.txn, request.fs_id(), id).record;
+    if (file.ia_bytes() > 0 && !may_leave) return true;
+    const std::optional<StorageClass> due = DueClass(file, policy, context.environment.WallMs());
+    return (due == StorageClass::kInfrequentAccess && closed.ia()) ||
+           (due == StorageClass::kArchive && closed.archive());
+  };
+  auto& inodes = *list->mutable_inodes();
+  inodes.erase(std::remove_if(inodes.begin(), inodes.end(), waits), inodes.end());
 }
 
 }  // namespace

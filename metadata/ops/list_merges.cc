@@ -35,6 +35,11 @@ std::optional<Place> ParsePlace(const std::string& after) {
   return Place{after.substr(0, key_bytes), DecodeU64(after.substr(key_bytes))};
 }
 
+// What a large truncation has left behind counts as cold until it is purged, and has no run.
+bool WaitsForPurge(const pb::InodeRecord& file) {
+  return IsOnItsWayBack(file) && !IsSettled(file) && file.cuts_size() > 0;
+}
+
 class Lister {
  public:
   Lister(const OperationContext& context, uint32_t limit, pb::MergesResult* list)
@@ -81,6 +86,7 @@ class Lister {
     const bool is_back = IsOnItsWayBack(inode.record) && IsSettled(inode.record);
     if (is_back) from = UINT64_MAX;
     if (is_back || !AddRun(queue_key, inode, &from)) {
+      if (from == UINT64_MAX && WaitsForPurge(inode.record)) return false;
       Add(from == UINT64_MAX ? queue_key : queue_key + EncodeU64(from), inode, from);
       return true;
     }

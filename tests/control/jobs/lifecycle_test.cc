@@ -291,17 +291,38 @@ TEST_CASE("life cycle: nor do thousands of files that cannot be read from it") {
   CHECK(world.Usage().archive_files() == 1);
 }
 
+TEST_CASE("life cycle: files leave a closed class while thousands wait to get into it") {
+  World world;
+  world.Make("old");
+  world.SetPolicy(1, 7, false);
+  world.Pass(100);
+  for (int i = 0; i < 4'200; ++i) world.Make("a");
+  world.change_node_for_moves = [](pb::DataNode& node) { node.set_full(true); };
+  world.Pass(26, /*most_rounds=*/20);
+  REQUIRE(world.Usage().moving_files() > 4'000);
+  world.change_node_for_moves = [](auto&) {};
+  world.change_map = [](pb::ClusterMap& map) {
+    for (pb::PlacementGroup& group : *map.mutable_placement_groups()) {
+      if (Pool::Of(group).storage_class == kInfrequentAccess) group.set_node_ids(0, 99);  // nobody
+    }
+  };
+  world.Pass(50, /*most_rounds=*/2);
+  CHECK(world.Usage().archive_files() == 1);
+}
+
 TEST_CASE("life cycle: a cold file of many extents that is replaced is a Standard file again") {
   World world;
   const pb::FileRef file = world.Make("a");
   for (uint64_t i = 1; i <= metadata::kMaxExtentsPerEntry; ++i) world.Write(file, i << 22, "a");
-  world.SetPolicy(7, 0, false);
+  world.SetPolicy(7, 0, /*back=*/GENERATE(false, true));
   world.Pass(200);
-  pb::Operation truncate, purge;
+  pb::Operation truncate, purge, list;
   truncate.mutable_set_attr()->mutable_stateid()->set_other(std::string(12, '\0'));
   truncate.mutable_set_attr()->mutable_change()->set_size(0);
   REQUIRE(world.names.Run({nfs::PutFile(file), truncate}).error() == pb::FS_OK);
   world.Write(file, 0, "new");
+  list.mutable_list_merges();
+  CHECK(world.names.Run({list}).merges().merges().empty());
   purge.mutable_purge_orphans()->set_max_extents(100);
   REQUIRE(world.names.Run({purge}).purge().more());
   while (world.names.Run({purge}).purge().more()) {
