@@ -103,11 +103,14 @@ lab_close() {
 # A pid may have been given to another program since it was written down; the start time tells.
 process_stamp() { cut -d' ' -f22 "/proc/$1/stat" 2>/dev/null; }
 process_record() { echo "$1 $(process_stamp "$1")" >"$2"; }
-# Loops ask this twenty times a second, so it starts no process.
-process_alive() {
-  local pid stamp fields
-  read -r pid stamp 2>/dev/null <"$1" && read -r -a fields 2>/dev/null <"/proc/$pid/stat" &&
-    [[ ${fields[21]} == "$stamp" && ${fields[2]} != Z ]]
+# Loops ask these twenty times a second, so they start no process.
+process_runs() {  # PID STAMP
+  local fields
+  read -r -a fields 2>/dev/null <"/proc/$1/stat" && [[ ${fields[21]} == "$2" && ${fields[2]} != Z ]]
+}
+process_alive() {  # FILE
+  local pid stamp
+  read -r pid stamp 2>/dev/null <"$1" && process_runs "$pid" "$stamp"
 }
 process_signal() {  # FILE SIGNAL: the whole process group
   local pid _
@@ -152,9 +155,9 @@ CONFIG
 # User-mode Linux 6.1 can lose the signal of its timer. Its kernel then spins idle, and no timer in it ever ends. One signal too
 # many does no harm, and makes it set the timer again.
 guest_keep_ticking() {  # NAME
-  local pid _
-  read -r pid _ <"$LAB_DIR/guests/$1/pid"
-  while lab_pause 2 && guest_alive "$1" && kill -ALRM "$pid"; do :; done
+  local pid stamp
+  read -r pid stamp <"$LAB_DIR/guests/$1/pid"
+  while lab_pause 2 && process_runs "$pid" "$stamp" && kill -ALRM "$pid"; do :; done
 }
 
 guest_boot() {
