@@ -5,11 +5,15 @@ Needs root, overlayfs, a cgroup hierarchy of version 2 and systemd's program; ca
 """
 
 import contextlib
+import functools
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
-import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "cli"))
+import waiting  # noqa: E402
 
 SYSTEMD = "/lib/systemd/systemd"
 PATIENCE_S = 180
@@ -50,16 +54,7 @@ def run(*command, check=True, timeout=PATIENCE_S, **options):
     return finished
 
 
-def wait_for(condition, what, patience_s=PATIENCE_S):
-    """Waits for what must come true; gives up only where the test would hang otherwise."""
-    end = time.monotonic() + patience_s
-    while True:
-        found = condition()
-        if found:
-            return found
-        if time.monotonic() > end:
-            raise AssertionError("never: " + what)
-        time.sleep(0.5)  # every look starts programs
+wait_for = functools.partial(waiting.wait_for, limit_s=PATIENCE_S)
 
 
 def cgroup_root():
@@ -153,10 +148,10 @@ class Host:
         if getattr(self, "process", None) is not None:
             self.process.kill()
             self.process.wait()
-        wait_for(lambda: not self.processes(), self.name + " has ended", 20)
+        wait_for(lambda: not self.processes(), self.name + " has ended", limit_s=20)
         run("umount", "-l", self.root, check=False)
         for directory, _, _ in os.walk(self.cgroup, topdown=False):
-            wait_for(lambda: self.removed(directory), directory + " is empty", 20)
+            wait_for(lambda: self.removed(directory), directory + " is empty", limit_s=20)
         run("ip", "netns", "delete", self.net, check=False)
 
     @staticmethod
