@@ -13,13 +13,17 @@ set(OPENEFS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 # NDEBUG concerns the assertions of libraries, which the other presets keep. OPENEFS_CHECK is always on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -gline-tables-only")
 
 add_compile_options(-fno-omit-frame-pointer -march=x86-64-v2)
-add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
+# A small request allocates some hundred objects and calls shared libraries as often. jemalloc frees an object
+# faster when it is told the size, and it keeps more coroutine frames at hand than Asio's cache of two.
+add_compile_options(-fPIE -fno-plt -fsized-deallocation)
+add_link_options(-pie)
+add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
+  BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)
 
 if(OPENEFS_SANITIZE)
   add_compile_options(-O1 -fsanitize=${OPENEFS_SANITIZE} -fno-sanitize-recover=all)
