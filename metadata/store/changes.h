@@ -57,6 +57,9 @@ class ChangeTable {
   // The row's place; it was added, without a value, if there was none.
   std::pair<size_t, bool> Add(std::string key);
 
+  // Makes room to find so many rows in all.
+  void Reserve(size_t rows) { index_.reserve(rows); }
+
   // The one added last goes.
   void RemoveLast();
 

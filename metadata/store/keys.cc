@@ -4,6 +4,17 @@
 
 namespace openefs::metadata {
 
+KeyBuilder::KeyBuilder(FileSystemId fs, KeyTag tag) {
+  constexpr size_t kUsualBytes = 47;  // with the string's terminator, one of the allocator's sizes
+  key_.reserve(kUsualBytes);
+  U64(fs).U8(static_cast<uint8_t>(tag));
+}
+
+KeyBuilder& KeyBuilder::BigEndian(uint64_t value, size_t bytes) {
+  const std::string whole = EncodeU64(value);
+  return Bytes(absl::string_view(whole).substr(whole.size() - bytes));
+}
+
 uint64_t KeyReader::BigEndian(size_t bytes) {
   OPENEFS_CHECK(rest_.size() >= bytes);
   uint64_t value = 0;
@@ -21,9 +32,9 @@ std::string PrefixEnd(absl::string_view prefix) {
 }
 
 std::string EncodeU64(uint64_t value) {
-  std::string bytes(8, '\0');
+  char bytes[8];
   for (int i = 7; i >= 0; --i, value >>= 8) bytes[i] = static_cast<char>(value);
-  return bytes;
+  return std::string(bytes, sizeof(bytes));
 }
 
 uint64_t DecodeU64(absl::string_view value) {

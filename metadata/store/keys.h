@@ -108,10 +108,7 @@ inline KeyTag TagOf(absl::string_view key) {
 // Builds a key piece by piece. Variable-length pieces come last, so none needs an escape.
 class KeyBuilder {
  public:
-  KeyBuilder(FileSystemId fs, KeyTag tag) {
-    key_.reserve(48);
-    U64(fs).U8(static_cast<uint8_t>(tag));
-  }
+  KeyBuilder(FileSystemId fs, KeyTag tag);
   KeyBuilder& U8(uint8_t value) { return BigEndian(value, 1); }
   KeyBuilder& U32(uint32_t value) { return BigEndian(value, 4); }
   KeyBuilder& U64(uint64_t value) { return BigEndian(value, 8); }
@@ -124,11 +121,7 @@ class KeyBuilder {
   operator std::string() & { return std::move(key_); }
 
  private:
-  KeyBuilder& BigEndian(uint64_t value, int bytes) {
-    for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8)
-      key_.push_back(static_cast<char>(value >> shift));
-    return *this;
-  }
+  KeyBuilder& BigEndian(uint64_t value, size_t bytes);
   std::string key_;
 };
 

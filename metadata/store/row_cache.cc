@@ -18,7 +18,11 @@ bool IsOfDenials(absl::string_view key) {
   return key.size() >= kDenialsPrefixBytes && TagOf(key) == KeyTag::kDenyByFile;
 }
 
-constexpr size_t kMaxFilesWithoutDenials = 1'024;  // of one shard
+// The prefix of all denials in the file system of `key`.
+absl::string_view AllDenials(absl::string_view key) { return key.substr(0, kKeyPrefixBytes); }
+
+// Of one shard. Together they have room for all file systems of a cluster.
+constexpr size_t kMaxKnownFileSystems = 1'024;
 
 class NoRows final : public KvIterator {
  public:
@@ -47,17 +51,25 @@ class RowCache::View final : public KvSnapshot {
 
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
     const bool of_denials = IsOfDenials(begin) && begin.size() == kDenialsPrefixBytes;
-    if (of_denials && rows_->HasNoDenials(begin)) {
-      rows_->CheckUnchanged(version_);
-      return std::make_unique<NoRows>();
-    }
-    std::unique_ptr<KvIterator> it = base_->Scan(begin, end);
-    if (of_denials && !it->Valid()) rows_->RememberNoDenials(begin, version_);
+    std::unique_ptr<KvIterator> it = of_denials && !MayHaveDenials(AllDenials(begin))
+                                         ? std::make_unique<NoRows>()
+                                         : base_->Scan(begin, end);
     rows_->CheckUnchanged(version_);
     return it;
   }
 
  private:
+  bool MayHaveDenials(absl::string_view prefix) const {
+    if (const std::optional<bool> known = rows_->FindDenials(prefix)) return *known;
+    try {
+      const bool has_some = base_->Scan(prefix, PrefixEnd(prefix))->Valid();
+      rows_->RememberDenials(prefix, has_some, version_);
+      return has_some;
+    } catch (const NotInMemory&) {
+      return true;  // the rows of the one file may be in memory all the same
+    }
+  }
+
   RowCache* const rows_;
   const uint64_t version_;
   const std::unique_ptr<KvSnapshot> base_;
@@ -85,7 +97,7 @@ void RowCache::BeginWrite(const Changes& changes) {
   const uint64_t before = version_.load(std::memory_order_relaxed);
   if (before % 2 == 0) version_.store(before + 1, std::memory_order_seq_cst);
   for (const Change& change : changes) {
-    if (IsOfDenials(change.first)) ForgetNoDenials(change.first);
+    if (IsOfDenials(change.first)) RememberDenials(AllDenials(change.first), true, before | 1);
     Shard& shard = ShardOf(change.first);
     MutexLock lock(shard.mu);
     shard.rows.Update(change.first, change.second);
@@ -96,7 +108,7 @@ void RowCache::EndReplacement() {
   for (const auto& shard : shards_) {
     MutexLock lock(shard->mu);
     shard->rows.Clear();
-    shard->without_denials.clear();
+    shard->may_have_denials.clear();
   }
   EndWrite();
 }
@@ -136,26 +148,20 @@ void RowCache::Remember(absl::string_view key, const std::string* value, uint64_
   shard.rows.Remember(key, value != nullptr ? RowShard::Value(*value) : std::nullopt);
 }
 
-bool RowCache::HasNoDenials(absl::string_view prefix) {
+std::optional<bool> RowCache::FindDenials(absl::string_view prefix) {
   Shard& shard = ShardOf(prefix);
   MutexLock lock(shard.mu);
-  return shard.without_denials.contains(prefix);
+  const auto found = shard.may_have_denials.find(prefix);
+  return found == shard.may_have_denials.end() ? std::nullopt : std::optional(found->second);
 }
 
 // As Remember.
-void RowCache::RememberNoDenials(absl::string_view prefix, uint64_t version) {
+void RowCache::RememberDenials(absl::string_view prefix, bool may_have, uint64_t version) {
   Shard& shard = ShardOf(prefix);
   MutexLock lock(shard.mu);
   if (version_.load(std::memory_order_seq_cst) != version) return;
-  if (shard.without_denials.size() >= kMaxFilesWithoutDenials) shard.without_denials.clear();
-  shard.without_denials.emplace(prefix);
-}
-
-void RowCache::ForgetNoDenials(absl::string_view key) {
-  const absl::string_view prefix = key.substr(0, kDenialsPrefixBytes);
-  Shard& shard = ShardOf(prefix);
-  MutexLock lock(shard.mu);
-  shard.without_denials.erase(prefix);
+  if (shard.may_have_denials.size() >= kMaxKnownFileSystems) shard.may_have_denials.clear();
+  shard.may_have_denials[prefix] = may_have;
 }
 
 }  // namespace openefs::metadata

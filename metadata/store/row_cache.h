@@ -6,9 +6,10 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "common/mutex.h"
 #include "metadata/store/kv.h"
 #include "metadata/store/row_shard.h"
@@ -49,18 +50,19 @@ class RowCache {
     explicit Shard(size_t max_bytes) : rows(max_bytes) {}
     Mutex mu;
     RowShard rows ABSL_GUARDED_BY(mu);
-    // Files whose opens deny nothing, by the prefix of the rows that would say so. Every OPEN asks,
-    // and a scan costs more than all rows that it looks for.
-    absl::flat_hash_set<std::string> without_denials ABSL_GUARDED_BY(mu);
+    // For each file system, by the prefix of its denials. Every OPEN scans for those of its file,
+    // which costs more than all its other rows, and Linux clients never deny anything. True stays
+    // true, so that no scan of a whole file system passes the rows of deleted denials twice.
+    absl::flat_hash_map<std::string, bool> may_have_denials ABSL_GUARDED_BY(mu);
   };
 
   Shard& ShardOf(absl::string_view key);
   // Throws unless the version is still that.
   void CheckUnchanged(uint64_t version) const;
   bool Find(absl::string_view key, std::string* value, bool* exists);
-  bool HasNoDenials(absl::string_view prefix);
-  void RememberNoDenials(absl::string_view prefix, uint64_t version);
-  void ForgetNoDenials(absl::string_view key);
+  // Unset: not known.
+  std::optional<bool> FindDenials(absl::string_view prefix);
+  void RememberDenials(absl::string_view prefix, bool may_have, uint64_t version);
   void Remember(absl::string_view key, const std::string* value, uint64_t version);
 
   std::array<std::unique_ptr<Shard>, kShards> shards_;  // constant

@@ -9,6 +9,9 @@
 namespace openefs::metadata {
 namespace {
 
+// An OPEN or a small write changes no more rows than this. Reads change none, and reserve nothing.
+constexpr size_t kUsualChanges = 12;
+
 class MeteredIterator final : public KvIterator {
  public:
   MeteredIterator(std::unique_ptr<KvIterator> it, RowMeter* meter)
@@ -52,6 +55,11 @@ void Transaction::Delete(std::string key) { Set(std::move(key), std::nullopt); }
 bool Transaction::Set(std::string key, std::optional<std::string> value) {
   meter_.Touch();
   const size_t place = undo_.size();
+  if (place == 0) {
+    changes_.Reserve(kUsualChanges);
+    last_change_.reserve(kUsualChanges);
+    undo_.reserve(kUsualChanges);
+  }
   const auto [row, added] = changes_.Add(std::move(key));
   if (added) last_change_.push_back(place);
   std::optional<std::string>& current = changes_.at(row).second;

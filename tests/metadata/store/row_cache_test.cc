@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <thread>
 
+#include "metadata/store/keys.h"
 #include "tests/metadata/engines.h"
 
 namespace openefs::metadata {
@@ -76,6 +77,32 @@ TEST_CASE("readers find what the applier has read, but nobody finds a write that
   rows.BeginWrite({ChangedRow("a", "2")});
   CHECK(Read(*rows.WriterView(*engine), "a") == "1");
   CHECK(Read(*rows.Over(*engine), "a") == "1");
+}
+
+bool IsDenied(const KvSnapshot& view, FileSystemId fs, InodeId file) {
+  const std::string prefix = keys::DeniesOfFile(fs, file);
+  return view.Scan(prefix, PrefixEnd(prefix))->Valid();
+}
+
+TEST_CASE("a file system without denials is scanned for them once, until one is written") {
+  const std::unique_ptr<KvEngine> engine = MakeMemoryKv();
+  RowCache rows;
+  REQUIRE(engine->Write({{keys::DenyByFile(2, 7, 1), ""}}).ok());
+  CHECK_FALSE(IsDenied(*rows.Over(*engine), 1, 5));
+  CHECK_FALSE(IsDenied(*rows.Over(*engine), 2, 5));
+  CHECK(IsDenied(*rows.Over(*engine), 2, 7));
+
+  // The cache does not hear of this row, and does not look for it.
+  const std::unique_ptr<KvEngine> other = MakeMemoryKv();
+  REQUIRE(other->Write({{keys::DenyByFile(1, 6, 1), ""}}).ok());
+  CHECK_FALSE(IsDenied(*rows.Over(*other), 1, 6));
+
+  Write(*engine, rows, {{keys::DenyByFile(1, 6, 1), ""}});
+  CHECK(IsDenied(*rows.Over(*engine), 1, 6));
+  CHECK(IsDenied(*rows.WriterView(*engine), 1, 6));
+  CHECK_FALSE(IsDenied(*rows.Over(*engine), 1, 5));
+  Write(*engine, rows, {{keys::DenyByFile(1, 6, 1), std::nullopt}});
+  CHECK_FALSE(IsDenied(*rows.Over(*engine), 1, 6));
 }
 
 TEST_CASE("rows that were given up are read again") {
