@@ -61,7 +61,7 @@ nfsstat4 CheckSessionless(const DecodedCompound& compound) {
   return compound.declared_operations == 1 ? NFS4_OK : NFS4ERR_NOT_ONLY_OP;
 }
 
-awaitable<ReplyBody> RunSessionless(CompoundContext context, DecodedCompound compound) {
+awaitable<ReplyBody> RunSessionless(CompoundContext& context, DecodedCompound& compound) {
   const nfsstat4 refused = CheckSessionless(compound);
   if (refused != NFS4_OK) co_return FirstFailed(compound, refused);
   CompoundReply reply(compound.tag);
@@ -155,7 +155,7 @@ nfsstat4 CheckSlots(const Session& session, const SequenceArguments& sequence) {
   return sequence.highest_slot >= session.slots ? NFS4ERR_BAD_HIGH_SLOT : NFS4_OK;
 }
 
-awaitable<ReplyBody> ExecuteInSlot(CompoundContext context, DecodedCompound& compound,
+awaitable<ReplyBody> ExecuteInSlot(CompoundContext& context, DecodedCompound& compound,
                                    const SequenceArguments& sequence, SlotRun run) {
   RunningSlot running(context.session, run, EncodeFirstFailed(compound, NFS4ERR_DELAY));
   SlotEnd end;
@@ -166,7 +166,7 @@ awaitable<ReplyBody> ExecuteInSlot(CompoundContext context, DecodedCompound& com
   co_return reply;
 }
 
-awaitable<ReplyBody> RunInSession(CompoundContext context, DecodedCompound compound,
+awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& compound,
                                   uint64_t connection_id, size_t record_bytes) {
   const SequenceArguments sequence = SequenceArgumentsOf(*compound.operations.front().operation);
   FoundSession found = co_await FindSession(context, sequence.session_id);
@@ -188,7 +188,7 @@ awaitable<ReplyBody> RunInSession(CompoundContext context, DecodedCompound compo
     switch (verdict.kind) {
       case SlotVerdict::Kind::kExecute:
         context.earlier_blobs = std::move(verdict.blobs);
-        co_return co_await ExecuteInSlot(std::move(context), compound, sequence, verdict.run);
+        co_return co_await ExecuteInSlot(context, compound, sequence, verdict.run);
       case SlotVerdict::Kind::kReplay:
         co_return std::move(verdict.reply);
       case SlotVerdict::Kind::kError:
@@ -229,16 +229,16 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   if (compound->minor_version == 0) {
     context.claimed = std::move(call.credentials);
     context.slot = ReplayKeyOf(context, *compound, {call.xid, std::move(call.peer)});
-    co_return co_await RunMinorZero(std::move(context), std::move(*compound));
+    co_return co_await RunMinorZero(context, *compound);
   }
   if (first.opcode == OP_SEQUENCE && first.status == NFS4_OK) {
     context.credentials = context.exported->CredentialsFor(std::move(call.credentials));
-    co_return CompoundAnswer{co_await RunInSession(std::move(context), std::move(*compound),
-                                                   call.connection_id, call.record_bytes)};
+    co_return CompoundAnswer{
+        co_await RunInSession(context, *compound, call.connection_id, call.record_bytes)};
   }
   // Clients and sessions are who they say they are, also when a policy changes as whom they act.
   context.credentials = std::move(call.credentials);
-  co_return CompoundAnswer{co_await RunSessionless(std::move(context), std::move(*compound))};
+  co_return CompoundAnswer{co_await RunSessionless(context, *compound)};
 }
 
 }  // namespace openefs::nfs4

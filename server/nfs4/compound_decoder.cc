@@ -41,6 +41,7 @@ std::optional<DecodedCompound> DecodeCompound(Buffer arguments) {
   if (compound.minor_version > 1) return compound;
   const size_t begin = reader.position();
   const uint32_t count = std::min(compound.declared_operations, kMaxOperations);
+  compound.operations.reserve(count);
   for (uint32_t i = 0; i < count; ++i) {
     compound.operations.push_back(DecodeOperation(reader, compound.minor_version));
     if (i == 0) {

@@ -26,8 +26,8 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
   return key;
 }
 
-boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext context,
-                                                    DecodedCompound compound) {
+boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext& context,
+                                                    DecodedCompound& compound) {
   context.minor_version = 0;
   context.credentials = context.exported->CredentialsFor(context.claimed);
   CompoundReply reply(compound.tag);

@@ -23,7 +23,7 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
                         const RequestName& name);
 
 // `compound` has at least one operation. `context` has a replay key and the claimed credentials.
-boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext context,
-                                                    DecodedCompound compound);
+boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext& context,
+                                                    DecodedCompound& compound);
 
 }  // namespace openefs::nfs4

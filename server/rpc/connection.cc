@@ -408,8 +408,10 @@ void Connection::Send(Reply reply) {
     return Close();
   }
   if (writing_) return;
-  // Requests that end in the same turn of the thread go out in one write.
   writing_ = true;
+  // Replies that come about in the same turn of the thread go out in one write. A lone reply does
+  // not wait for that, because Asio asks the kernel for events before it runs what is posted.
+  if (requests_ == 1 && !assembler_.in_record()) return Write();
   write_began_ms_ = environment_.now_ms();
   boost::asio::post(socket_.get_executor(), [self = shared_from_this()] { self->Write(); });
 }
@@ -434,7 +436,8 @@ void Connection::Write() {
 
 void Connection::Written(const boost::system::error_code& error, size_t bytes) {
   Metrics().sent.Add(bytes);
-  Forget(std::exchange(sending_, {}));
+  for (const Reply& reply : sending_) Forget(reply);
+  sending_.clear();
   if (closed_) return;
   if (error) return Close();
   writing_ = !replies_.empty();
@@ -442,12 +445,10 @@ void Connection::Written(const boost::system::error_code& error, size_t bytes) {
   CloseIfDrained();
 }
 
-// They are sent, or never will be.
-void Connection::Forget(const std::deque<Reply>& replies) {
-  for (const Reply& reply : replies) {
-    reply_bytes_ -= reply.bytes;
-    if (!reply.is_call) EndRequest(reply.record_bytes);
-  }
+// It is sent, or never will be.
+void Connection::Forget(const Reply& reply) {
+  reply_bytes_ -= reply.bytes;
+  if (!reply.is_call) EndRequest(reply.record_bytes);
 }
 
 void Connection::CallBack(Callback call, Done done) {
@@ -545,7 +546,7 @@ void Connection::Close() {
   draining_ = true;
   if (state_ != nullptr) state_->End();
   EndCallbacks();
-  Forget(std::exchange(replies_, {}));
+  for (const Reply& reply : std::exchange(replies_, {})) Forget(reply);
   room_.cancel();
   if (tls_ != nullptr) tls_->Finish();
   boost::system::error_code ignored;  // there is nothing else that could be done with it

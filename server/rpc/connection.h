@@ -131,7 +131,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
     bool is_call = false;     // no reply, but a call of ours
   };
   void Send(Reply reply);
-  void Forget(const std::deque<Reply>& replies);
+  void Forget(const Reply& reply);
 
   struct PendingCallback {
     Done done;  // null: the client was too slow
