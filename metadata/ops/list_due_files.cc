@@ -46,10 +46,9 @@ bool MayLeaveInfrequent(const Transaction& txn, const pb::ListDueFiles& request)
 // What was written to a file follows it into its class, whatever the policy says. Where that class
 // is closed, such files would fill the window and never leave it.
 void LeaveOutClosed(const OperationContext& context, const pb::ListDueFiles& request,
-                    const pb::LifecyclePolicy& policy, pb::DueFilesResult* list) {
+                    const pb::LifecyclePolicy& policy, bool may_leave, pb::DueFilesResult* list) {
   const pb::ClosedClasses& closed = request.closed();
   if (!closed.ia() && !closed.archive()) return;
-  const bool may_leave = MayLeaveInfrequent(context.txn, request);
   const auto waits = [&](InodeId id) {
     const pb::InodeRecord file = MustLoad(context.txn, request.fs_id(), id).record;
     if (file.ia_bytes() > 0 && !may_leave) return true;
@@ -75,12 +74,13 @@ pb::FsError ListDueFilesOp::Apply(OperationContext& context, const Request& requ
     return pb::FS_OK;
   }
   const pb::LifecyclePolicy policy = WithoutClosed(lifecycle.policy(), request.closed());
+  const bool may_leave = MayLeaveInfrequent(context.txn, request);
   for (const IdleQueue queue : {kMixedFiles, kStandardFiles, kInfrequentFiles}) {
-    if (queue == kInfrequentFiles && !MayLeaveInfrequent(context.txn, request)) break;
+    if (queue == kInfrequentFiles && !may_leave) break;
     const uint64_t before = DueBefore(policy, queue, context.environment.WallMs());
     if (!AddDue(context.txn, request, queue, before, list)) break;
   }
-  LeaveOutClosed(context, request, policy, list);
+  LeaveOutClosed(context, request, policy, may_leave, list);
   return pb::FS_OK;
 }
 
