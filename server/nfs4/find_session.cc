@@ -76,6 +76,13 @@ void NoteSession(Services& services, const std::shared_ptr<Session>& session,
   session->back->Configure(info.back_channel(), false);
   const bool is_called = services.read_delegations() && info.delegations() > 0;
   services.sessions().NoteDelegations(session, is_called, info.revoked_delegations() > 0);
+  // The front-end that could call the client may have died. A recall must not have to wait for the
+  // client's next request, so the client is asked for a path now, once.
+  if (session->back->up()) {
+    session->asked_for_path = false;
+  } else if (is_called && !session->asked_for_path.exchange(true)) {
+    session->misses_path = true;
+  }
 }
 
 awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session) {

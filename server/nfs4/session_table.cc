@@ -15,6 +15,10 @@ int32_t StepsAhead(uint32_t sequence_id, uint32_t last) {
   return static_cast<int32_t>(sequence_id - last);
 }
 
+bool IsCallable(const Session& session) {
+  return !session.gone.load(std::memory_order_relaxed) && session.back->up();
+}
+
 }  // namespace
 
 Session::Session(std::string session_id, const Export& exported, uint64_t client,
@@ -214,12 +218,14 @@ void SessionTable::SetHolder(const std::shared_ptr<Session>& session, bool holds
   if (session->has_delegations.load(std::memory_order_relaxed) == holds && !holds) return;
   MutexLock lock(mu_);
   session->has_delegations.store(holds, std::memory_order_relaxed);
-  const auto it = holders_.find(session->client_id);
+  std::vector<std::weak_ptr<Session>>& sessions = holders_[session->client_id];
+  std::erase_if(sessions,
+                [&](const auto& each) { return each.expired() || each.lock() == session; });
   if (holds) {
-    holders_[session->client_id] = session;
+    sessions.push_back(session);
     held_file_systems_.insert(session->fs_id);
-  } else if (it != holders_.end() && it->second.lock() == session) {
-    holders_.erase(it);
+  } else if (sessions.empty()) {
+    holders_.erase(session->client_id);
   }
 }
 
@@ -230,7 +236,14 @@ void SessionTable::Succeed(const std::shared_ptr<Session>& session) {
 std::shared_ptr<Session> SessionTable::FindHolder(uint64_t client_id) const {
   MutexLock lock(mu_);
   const auto it = holders_.find(client_id);
-  return it == holders_.end() ? nullptr : it->second.lock();
+  if (it == holders_.end()) return nullptr;
+  std::shared_ptr<Session> best;
+  for (const std::weak_ptr<Session>& each : it->second) {
+    std::shared_ptr<Session> session = each.lock();
+    if (session != nullptr && (best == nullptr || IsCallable(*session) || !IsCallable(*best)))
+      best = std::move(session);
+  }
+  return best;
 }
 
 absl::flat_hash_set<FileSystemId> SessionTable::FileSystemsOfHolders() const {
@@ -255,11 +268,14 @@ void SessionTable::EvictIdle(int64_t idle_ms) {
     const bool idle = entry.second->last_used_ms.load(std::memory_order_relaxed) < oldest;
     return idle && entry.second.use_count() == 1;
   });
-  absl::erase_if(holders_, [](const auto& entry) { return entry.second.expired(); });
   held_file_systems_.clear();
-  for (const auto& [client, holder] : holders_) {
-    if (const auto session = holder.lock()) held_file_systems_.insert(session->fs_id);
+  for (auto& [client, holders] : holders_) {
+    std::erase_if(holders, [](const auto& holder) { return holder.expired(); });
+    for (const std::weak_ptr<Session>& holder : holders) {
+      if (const auto session = holder.lock()) held_file_systems_.insert(session->fs_id);
+    }
   }
+  absl::erase_if(holders_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 size_t SessionTable::size() const {

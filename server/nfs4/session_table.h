@@ -133,7 +133,7 @@ struct Session {
   std::atomic<bool> has_revoked{false};
   // Set when this front-end needs a way to call the client and has none, until the client is told.
   std::atomic<bool> misses_path{false};
-  std::atomic<bool> asked_for_path{false};  // because of an OPEN, since it had one
+  std::atomic<bool> asked_for_path{false};  // since it last had one
   std::atomic<bool> missed_recall{false};   // once, for want of one
   // When the client was last told that it cannot be called back.
   std::atomic<int64_t> complained_ms{0};
@@ -206,8 +206,8 @@ class SessionTable {
   void NoteGrant(const std::shared_ptr<Session>& session) ABSL_LOCKS_EXCLUDED(mu_);
   // A client has made another session: what was known of its delegations holds for this one.
   void Succeed(const std::shared_ptr<Session>& session) ABSL_LOCKS_EXCLUDED(mu_);
-  // By which session a client is to be told of its delegations. Null: it holds none, or does not
-  // come here.
+  // By which session a client is to be told of its delegations: the latest that can be called, or
+  // else the latest. Null: it holds none, or does not come here.
   std::shared_ptr<Session> FindHolder(uint64_t client_id) const ABSL_LOCKS_EXCLUDED(mu_);
   absl::flat_hash_set<FileSystemId> FileSystemsOfHolders() const ABSL_LOCKS_EXCLUDED(mu_);
 
@@ -235,7 +235,8 @@ class SessionTable {
   absl::flat_hash_map<std::string, std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mu_);
   // Of the holders, and until the next EvictIdle of some that were.
   absl::flat_hash_set<FileSystemId> held_file_systems_ ABSL_GUARDED_BY(mu_);
-  absl::flat_hash_map<uint64_t, std::weak_ptr<Session>> holders_ ABSL_GUARDED_BY(mu_);  // by client
+  // By client, each of its sessions once, and the one that was noted last at the end.
+  absl::flat_hash_map<uint64_t, std::vector<std::weak_ptr<Session>>> holders_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::nfs4

@@ -277,8 +277,8 @@ TEST_CASE("delegations: a client that comes through another front-end is called 
   Holder holder(server.port(0));
   const Opened opened = holder.MustGet("f");
   holder.nfs.Reconnect(server.port(1));
-  REQUIRE(holder.nfs.Run(holder.nfs.InSession().PutRootFh()).status == NFS4_OK);
-  // It is told once that it has to bind its connection.
+  CHECK(holder.StatusFlags() == SEQ4_STATUS_CB_PATH_DOWN_SESSION);
+  CHECK(holder.StatusFlags() == 0);  // another front-end may be the one that calls it
   holder.BindBackChannel();
   CHECK(holder.StatusFlags() == 0);
   REQUIRE(writer.Truncate("f", 0) == NFS4ERR_DELAY);
@@ -289,6 +289,18 @@ TEST_CASE("delegations: a client that comes through another front-end is called 
   holder.nfs.AnswerCallback(call);
   CHECK(holder.Return(opened) == NFS4_OK);
   CHECK(writer.Truncate("f", 0) == NFS4_OK);
+}
+
+TEST_CASE("delegations: a later session that cannot be called does not take the recalls") {
+  LocalServer server;
+  FileClient writer(server.port(), "writer");
+  MakeFile(writer, "f");
+  Holder holder(server.port());
+  const Opened opened = holder.MustGet("f");
+  holder.nfs.session_flags = 0;
+  REQUIRE(holder.nfs.Run(holder.nfs.CreateSession()).status == NFS4_OK);
+  REQUIRE(writer.Truncate("f", 0) == NFS4ERR_DELAY);
+  CHECK(Recall(holder.nfs.ReceiveCallback()).stateid == opened.delegation);
 }
 
 TEST_CASE("delegations: a client whose connection broke is told that it cannot be called") {
