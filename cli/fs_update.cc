@@ -39,16 +39,17 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const st
   return absl::OkStatus();
 }
 
-// Archive needs the mode elastic, so that mode comes before the life cycle and goes after it. The
-// rates come first, because a mode may bind for 24 hours and must not stay behind when they are
-// refused. The limits come last, because a mode turns them on.
+// The rates come first, because a mode may bind for 24 hours and must not stay behind when they are
+// refused. The life cycle follows the mode, because no later change brings back the files that it
+// moves. Only an end of Archive comes before, as Archive needs the mode elastic. The limits come
+// last, because a mode turns them on.
 absl::Status ChangeSettings(EfsCalls& calls, const UpdateFsOptions& options,
                             const std::string& id) {
   FsSettings rates;
   rates.rates = options.settings.rates;
   if (absl::Status done = ApplyLimits(calls, id, rates, options.owner); !done.ok()) return done;
-  std::array steps = {ApplyLifecycle, ApplyMode};
-  if (options.settings.mode == "elastic") std::swap(steps[0], steps[1]);
+  std::array steps = {ApplyMode, ApplyLifecycle};
+  if (options.settings.archive_after_days == 0) std::swap(steps[0], steps[1]);
   for (const auto step : steps) {
     if (absl::Status done = step(calls, id, options.settings); !done.ok()) return done;
   }

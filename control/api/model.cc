@@ -63,6 +63,7 @@ Fault CheckNumber(const json::value& value, const Shape& shape) {
   const double number = value.is_number() ? value.to_number<double>(error) : 0;
   if (!value.is_number() || error) return "must be a number";
   if (shape.kind == Kind::kWhole && std::floor(number) != number) return "must be a whole number";
+  if (shape.max == kAny && number > kAny) return absl::StrCat("must be at most ", kAny);
   return IsWithin(number, shape) ? "" : "must be " + Range(shape, "");
 }
 

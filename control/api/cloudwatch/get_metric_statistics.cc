@@ -33,7 +33,7 @@ std::optional<ApiError> CheckCombination(const efs::Input& input) {
 json::array Describe(const efs::Input& input, const Periods& periods) {
   json::array points;
   if (periods.empty() || !input.Has("Statistics")) return points;
-  const std::string& unit = FindMetric(input)->unit;
+  const std::string unit = input.Has("Unit") ? input.Text("Unit") : FindMetric(input)->unit;
   for (const auto& [second, samples] : periods) {
     json::object point = {{"Timestamp", second}, {"Unit", unit}};
     for (const std::string& name : input.Texts("Statistics")) {

@@ -25,6 +25,14 @@ absl::Status CheckTimes(const efs::Input& request, int64_t period_s) {
   return absl::InvalidArgumentError("Period must be 1, 5, 10, 20, 30 or a multiple of 60.");
 }
 
+// The number of samples may also be asked for as a Count, as EFS's guide has it.
+bool HasUnit(const Metric& metric, const efs::Input& options) {
+  if (!options.Has("Unit") || options.Text("Unit") == metric.unit) return true;
+  const bool only_counts = options.Text("Stat") == "SampleCount" ||
+                           options.Texts("Statistics") == std::vector<std::string>{"SampleCount"};
+  return only_counts && options.Text("Unit") == "Count";
+}
+
 }  // namespace
 
 std::string DimensionOf(const efs::Input& name, const char* dimension) {
@@ -58,9 +66,7 @@ History::History(const efs::Call& call)
 
 absl::StatusOr<Periods> History::Read(const efs::Input& name, const efs::Input& options) {
   const Metric* metric = FindMetric(name);
-  if (metric != nullptr && options.Has("Unit") && options.Text("Unit") != metric->unit) {
-    metric = nullptr;
-  }
+  if (metric != nullptr && !HasUnit(*metric, options)) metric = nullptr;
   return Read(metric, DimensionOf(name, "FileSystemId"), options.Number("Period"));
 }
 

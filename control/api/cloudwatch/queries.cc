@@ -27,16 +27,20 @@ absl::Status Invalid(const std::string& id, const char* fault) {
   return absl::InvalidArgumentError(absl::StrCat("The query '", id, "' ", fault, "."));
 }
 
-bool IsStatistic(const std::string& name) {
-  if (double rank = 0; name.starts_with('p')) return absl::SimpleAtod(name.substr(1), &rank);
+bool IsPlainStatistic(const std::string& name) {
   return !absl::StrContains(name, "|") &&
          absl::StrContains(absl::StrCat("|", kStatistics, "|"), absl::StrCat("|", name, "|"));
 }
 
-// The meter keeps no single samples, so percentiles have no data points.
+bool IsStatistic(const std::string& name) {
+  if (double rank = 0; name.starts_with('p')) return absl::SimpleAtod(name.substr(1), &rank);
+  return IsPlainStatistic(name);
+}
+
+// The meter keeps no single samples, so percentiles and their like have no data points.
 Series SeriesOf(const Periods& periods, const std::string& statistic, int64_t period_s) {
   Series series{.period_s = period_s};
-  if (statistic.starts_with('p')) return series;
+  if (!IsPlainStatistic(statistic)) return series;
   for (const auto& [second, samples] : periods) series.Put(second, samples.Statistic(statistic));
   return series;
 }

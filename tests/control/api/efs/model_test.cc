@@ -41,6 +41,7 @@ TEST_CASE("an error names the member and the rule") {
   CHECK(Check("PerformanceMode", R"({"PerformanceMode": "fast"})") ==
         "PerformanceMode must be generalPurpose or maxIO.");
   CHECK(Check("MaxItems", R"({"MaxItems": 0})") == "MaxItems must be at least 1.");
+  CHECK(Check("MaxItems", R"({"MaxItems": 1e18})") == "MaxItems must be at most 2147483647.");
   CHECK(Check("MaxItems", R"({"MaxItems": 1.5})") == "MaxItems must be a whole number.");
   CHECK(Check("SubnetId", R"({"SubnetId": "subnet-x2345678"})") ==
         "SubnetId must be the id of a subnet.");
