@@ -28,6 +28,7 @@ void AddMonth(const pb::MeterMonth& part, pb::MeterMonth* sum) {
     sum->set_file_system(part.file_system());
     sum->set_account(part.account());
   }
+  if (part.one_zone()) sum->set_one_zone(true);
   metering::AddStatistics(part.io(), sum->mutable_io());
   sum->set_standard_kib_minutes(sum->standard_kib_minutes() + part.standard_kib_minutes());
   sum->set_ia_kib_minutes(sum->ia_kib_minutes() + part.ia_kib_minutes());
@@ -87,7 +88,10 @@ boost::json::object DescribeMonth(const pb::MeterMonth& month) {
           {"MeteredIOBytes", io.metered().sum()},
           {"TotalIOBytes", io.total().sum()},
           {"IAReadBytes", io.ia_read_bytes()},
-          {"ArchiveReadBytes", io.archive_read_bytes()}};
+          {"ArchiveReadBytes", io.archive_read_bytes()},
+          {"ElasticReadBytes", io.elastic_read_bytes()},
+          {"ElasticWriteBytes", io.elastic_write_bytes()},
+          {"FileSystemType", month.one_zone() ? "OneZone" : "Regional"}};
 }
 
 }  // namespace openefs::control

@@ -157,7 +157,16 @@ inline constexpr uint32_t kRulesPurgedColdData = 23;
 // A file that goes back to Standard stays in the merge queue until all its data is there.
 inline constexpr uint32_t kRulesWholeWayBack = 23;
 
+// A month of the usage report tells One Zone from Regional, and has the bytes of the mode elastic.
+inline constexpr uint32_t kRulesElasticUsage = 24;
+// The verifier of an exclusive creation gives rights to the file's owner alone.
+inline constexpr uint32_t kRulesOwnersVerifier = 24;
+// A READ under an open for writing alone honours others' denials.
+inline constexpr uint32_t kRulesDeniedReads = 24;
+// A file that has lock states is not delegated.
+inline constexpr uint32_t kRulesNoDelegationBesideLocks = 24;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesWholeWayBack;
+inline constexpr uint32_t kNewestRules = kRulesNoDelegationBesideLocks;
 
 }  // namespace openefs::metadata

@@ -37,6 +37,14 @@ void Add(uint64_t count, uint64_t bytes, uint64_t min, uint64_t max, pb::ByteSta
 
 void AddSample(uint64_t bytes, pb::ByteStatistic* sum) { Add(1, bytes, bytes, bytes, sum); }
 
+void AddElastic(const RequestIo& io, pb::IoStatistics* sum) {
+  if (io.changes > 0) {
+    sum->set_elastic_write_bytes(sum->elastic_write_bytes() + TotalIoBytes(io));
+  } else {
+    sum->set_elastic_read_bytes(sum->elastic_read_bytes() + TotalIoBytes(io));
+  }
+}
+
 }  // namespace
 
 uint64_t MeteredBytes(const RequestIo& io) {
@@ -70,6 +78,7 @@ void AddRequest(const RequestIo& io, const pb::Throughput& effective, pb::IoStat
     AddSample(TotalIoBytes(io),
               io.changes > 0 ? sum->mutable_metadata_write() : sum->mutable_metadata_read());
   }
+  if (effective.mode() == pb::Throughput::ELASTIC) AddElastic(io, sum);
   sum->set_io_ns(sum->io_ns() + IoNs(io, effective));
   sum->set_ia_read_bytes(sum->ia_read_bytes() + RoundUp(io.ia_read_bytes, kColdUnitBytes));
   sum->set_archive_read_bytes(sum->archive_read_bytes() +
@@ -90,6 +99,8 @@ void AddStatistics(const pb::IoStatistics& part, pb::IoStatistics* sum) {
   sum->set_io_ns(sum->io_ns() + part.io_ns());
   sum->set_ia_read_bytes(sum->ia_read_bytes() + part.ia_read_bytes());
   sum->set_archive_read_bytes(sum->archive_read_bytes() + part.archive_read_bytes());
+  sum->set_elastic_read_bytes(sum->elastic_read_bytes() + part.elastic_read_bytes());
+  sum->set_elastic_write_bytes(sum->elastic_write_bytes() + part.elastic_write_bytes());
 }
 
 }  // namespace openefs::metering

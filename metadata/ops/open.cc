@@ -110,11 +110,18 @@ bool Disturbs(const pb::Open& request) {
          Truncates(request);
 }
 
+// Who repeats an exclusive creation may use the file whatever its mode is. Another user could have
+// guessed the verifier.
+bool IsCreator(const OperationContext& context, const Target& target) {
+  return target.own_exclusive && (context.environment.rules < kRulesOwnersVerifier ||
+                                  context.credentials.uid() == target.file.record.uid());
+}
+
 // By a delegation that is recalled a client opens what it has open already: whatever the mode has
 // become.
 pb::FsError CheckAccess(const OperationContext& context, const pb::Open& request,
                         const Target& target) {
-  if (target.own_exclusive) return pb::FS_OK;
+  if (IsCreator(context, target)) return pb::FS_OK;
   const bool claims = request.has_delegation() && context.environment.rules >= kRulesDelegations;
   if (!claims) return CheckPermission(context, request, target.file);
   Delegation delegation;

@@ -1,6 +1,7 @@
 #include "metadata/state/access_check.h"
 
 #include "common/check.h"
+#include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/share.h"
@@ -57,10 +58,14 @@ pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
   if (!SameFile(state.record.file(), file)) return pb::FS_BAD_STATEID;
   const uint32_t needed = write ? kShareWrite : kShareRead;
   // RFC 8881 9.1.2: READ may be done under an open for writing alone; we let it, as clients read
-  // what they write only in part. The mode bits are then checked by the caller.
+  // what they write only in part. Denials then count, and the caller checks the mode bits.
   const pb::StateRecord open = OpenOf(context.txn, state);
   const bool granted = (open.share_access() & needed) != 0;
   if (!granted && write) return pb::FS_OPENMODE;
+  if (!granted && context.environment.rules >= kRulesDeniedReads &&
+      FindDenial(context, file, kShareRead, &open)) {
+    return pb::FS_SHARE_DENIED;
+  }
   // In NFSv4.0 a stateid is all that names a client, and grants nothing to whoever did not open the
   // file (RFC 7530 16.16.6).
   const bool is_his = !open.counted() || open.opened_by() == context.credentials.uid();

@@ -80,6 +80,14 @@ bool SpendsCredits(const pb::Throughput& throughput, uint64_t standard_bytes, ui
           metering::BaselineRate(standard_bytes) > metering::ProvisionedRate(throughput));
 }
 
+// An older replica would not add up what it does not know.
+pb::IoStatistics KnownUnder(uint32_t rules, pb::IoStatistics io) {
+  if (rules >= kRulesElasticUsage) return io;
+  io.clear_elastic_read_bytes();
+  io.clear_elastic_write_bytes();
+  return io;
+}
+
 void Meter::ForgetSilentReporters() {
   auto& reporters = *record_.mutable_reporters();
   while (!reporters.empty() && (reporters.size() > kMaxReporters ||
@@ -114,6 +122,7 @@ void Meter::Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage
     record_.set_file_system(report.file_system());
     record_.set_account(report.account());
   }
+  if (rules >= kRulesElasticUsage && report.throughput().one_zone()) record_.set_one_zone(true);
   BillStorage();
   if (report.throughput().revision() >= record_.throughput().revision()) {
     *record_.mutable_throughput() = report.throughput();
@@ -124,10 +133,9 @@ void Meter::Add(const pb::RecordIo::Report& report, const pb::UsageRecord& usage
   record_.set_time_ms(now_ms_);
   *record_.mutable_usage() = usage;
   const uint64_t credits = spends ? record_.credit_bytes() : 0;
-  AddToMinute(report.io(), connections,
-              metering::PermittedRate(record_.throughput(), standard, credits));
-  ChangeMonth(Minute(),
-              [&](auto& month) { metering::AddStatistics(report.io(), month.mutable_io()); });
+  const pb::IoStatistics io = KnownUnder(rules, report.io());
+  AddToMinute(io, connections, metering::PermittedRate(record_.throughput(), standard, credits));
+  ChangeMonth(Minute(), [&](auto& month) { metering::AddStatistics(io, month.mutable_io()); });
 }
 
 void Meter::AddToMinute(const pb::IoStatistics& io, uint32_t connections, uint64_t permitted) {
@@ -166,6 +174,7 @@ void Meter::ChangeMonth(uint64_t minute, absl::FunctionRef<void(pb::MeterMonth&)
   month.set_fs_id(fs_);
   month.set_file_system(record_.file_system());
   month.set_account(record_.account());
+  month.set_one_zone(record_.one_zone());
   change(month);
   txn_.PutRecord(keys::MeterMonth(number, fs_), month);
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
@@ -47,8 +48,11 @@ Opens Candidates(const OperationContext& context, const pb::FileRef& file, uint3
 
 }  // namespace
 
-bool FindDenial(const OperationContext& context, const pb::FileRef& file, uint32_t access) {
+bool FindDenial(const OperationContext& context, const pb::FileRef& file, uint32_t access,
+                const pb::StateRecord* own) {
   for (const pb::StateRecord& open : Denying(context.txn, file).records) {
+    if (own != nullptr && open.client_id() == own->client_id() && open.owner() == own->owner())
+      continue;
     if ((open.share_deny() & access) == 0 || IsLapsed(context, open.client_id())) continue;
     if (!IsGone(context.txn, open.client_id())) return true;
   }
@@ -80,7 +84,11 @@ bool IsOnlyRead(const OperationContext& context, const pb::FileRef& file) {
                                  kMaxOpensBesideDenial);
   return opens.all &&
          std::all_of(opens.records.begin(), opens.records.end(), [&](const auto& open) {
-           const bool only_reads = open.share_access() == kShareRead && open.share_deny() == 0;
+           // A lock for writing outlasts a downgrade of its open.
+           const bool may_lock =
+               open.lock_states() > 0 && context.environment.rules >= kRulesNoDelegationBesideLocks;
+           const bool only_reads =
+               open.share_access() == kShareRead && open.share_deny() == 0 && !may_lock;
            return only_reads || IsGone(context.txn, open.client_id());
          });
 }

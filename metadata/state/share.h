@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "metadata/state/context.h"
+#include "proto/records.pb.h"
 
 namespace openefs::metadata {
 
@@ -14,8 +15,9 @@ inline constexpr uint32_t kShareWrite = 2;
 inline constexpr uint32_t kShareBoth = 3;
 
 // Whether an open denies `access` (kShare bits) to those who have none. Lapsed clients deny
-// nothing.
-bool FindDenial(const OperationContext& context, const pb::FileRef& file, uint32_t access);
+// nothing, and neither does `own`, the caller's open.
+bool FindDenial(const OperationContext& context, const pb::FileRef& file, uint32_t access,
+                const pb::StateRecord* own = nullptr);
 
 // FS_SHARE_DENIED: another owner's open stands in the way of one with these shares, or there are
 // too many opens to deny them anything. What a lapsed client holds yields: the client is expired

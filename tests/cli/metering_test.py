@@ -101,6 +101,9 @@ class MeteringTest(Cluster):
         self.assertIn("to IA after 30 d, to Archive after 90 d, back after one access", self.say("fs describe cold"))
         self.say("fs update cold --archive-after 0 --throughput-mode bursting --no-back-after-access")
         self.assertRegex(self.say("fs describe cold"), r"(?s)to IA after 30 d\n.*credits 2.1 TiB")
+        self.say("fs update cold --throughput-mode provisioned --provisioned-mibps 9")
+        self.refused("fs update cold --ia-after 7 --provisioned-mibps 4", "TooManyRequests")
+        self.assertIn("to IA after 30 d", self.say("fs describe cold"))
         self.refused("fs create wrong --archive-after 90", "elastic")
         dev.wait(lambda: "wrong" not in self.say("fs list"))
 
@@ -111,6 +114,16 @@ class MeteringTest(Cluster):
         target, = made["MountTargets"]
         self.assertEqual((made["AvailabilityZoneName"], made["AvailabilityZoneId"]), ("az-c", target["AvailabilityZoneId"]))
         self.assertIn("for standard in az-c: whole", self.say("cluster status"))
+
+    def test_the_usage_report_has_what_decides_a_price(self):
+        made = self.ask("fs create priced --zone az-c --throughput-mode elastic")
+        with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+            dev.wait(lambda: client.write(b"file", b"x") == nfs.OK)
+        month, *_ = dev.wait(lambda: [month for month in self.ask("fs usage priced") if month["DataWriteIOBytes"]])
+        self.assertEqual(month["FileSystemType"], "OneZone")
+        self.assertGreaterEqual(month["ElasticWriteBytes"], 32 << 10)
+        month = self.ask("fs usage filled")[0]
+        self.assertEqual((month["FileSystemType"], month["ElasticWriteBytes"]), ("Regional", 0))
 
     def test_access_points_have_rates_and_a_size(self):
         point = self.ask("access-point create filled")["AccessPointId"]
@@ -146,6 +159,8 @@ class MeteringTest(Cluster):
         self.assertEqual((written["Sum"], written["Maximum"], written["Unit"]), (FILES * FILE_BYTES, FILE_BYTES, "Bytes"))
         self.assertEqual(self.statistics("TimeSinceLastSync"), [])
         self.assertEqual(self.statistics("DataWriteIOBytes", Unit="Seconds"), [])
+        counted, = self.statistics("DataWriteIOBytes", Unit="Count", Statistics=["SampleCount"])
+        self.assertEqual((counted["SampleCount"], counted["Unit"]), (FILES, "Count"))
         self.assertEqual(self.statistics("DataWriteIOBytes", Dimensions=[]), [])
         for code, change in [("Value", {"Period": 90}), ("Value", {"EndTime": 0}), ("Value", {"Statistics": ["Median"]}),
                              ("Combination", {"StartTime": 0})]:
@@ -160,6 +175,12 @@ class MeteringTest(Cluster):
             {"Id": "e1", "Expression": "(m1/PERIOD(m1))*100/m2", "Label": "<used> & more"}])["MetricDataResults"]
         self.assertEqual(result["Label"], "<used> & more")
         self.assertAlmostEqual(result["Values"][0], self.statistics("MeteredIOBytes")[0]["Sum"] / 36 / (100 << 20))  # it has credits
+
+    def test_statistics_of_single_samples_have_no_points(self):
+        queries = [{"Id": f"m{i}", "MetricStat": {"Metric": self.metric("TotalIOBytes"), "Period": 3600, "Stat": stat}}
+                   for i, stat in enumerate(["Sum", "p99", "tm99", "TM(10%:90%)", "IQM"])]
+        results = self.watch.get_metric_data(**self.this_hour(), MetricDataQueries=queries)["MetricDataResults"]
+        self.assertEqual([len(result["Values"]) for result in results], [1, 0, 0, 0, 0])
 
     def test_metrics_keep_to_accounts_and_policies(self):
         stranger = self.watch_as("bob --account 111111111111")

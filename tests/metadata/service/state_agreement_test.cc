@@ -34,6 +34,13 @@ pb::Operation Mkdir(const std::string& name) {
   return operation;
 }
 
+void Succeed(MetadataClient& client, std::vector<pb::Operation> operations) {
+  const Answer answer = Run(client, Plain(std::move(operations)));
+  REQUIRE(answer.ok());
+  for (const pb::OperationResult& result : (*answer)->results())
+    REQUIRE(result.error() == pb::FS_OK);
+}
+
 // As a bad disk or a bug would: a number from which the next clients get their ids, in a store that
 // is not in use.
 void Tamper(const std::string& store) {
@@ -66,8 +73,8 @@ std::string CurrentStore(const std::string& store) {
 TEST_CASE("a replica whose store was tampered with is rebuilt, while the others go on") {
   TestCluster cluster;
   auto client = cluster.MakeClient();
-  REQUIRE(Run(*client, Plain({Format()})).ok());
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("a")})).ok());
+  Succeed(*client, {Format()});
+  Succeed(*client, {PutRoot(), Mkdir("a")});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
 
   // Nothing is wrong as long as nobody reads the row.
@@ -77,16 +84,16 @@ TEST_CASE("a replica whose store was tampered with is rebuilt, while the others 
   cluster.Kill(odd);
   Tamper(store);
   cluster.Start(odd);
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("b")})).ok());
+  Succeed(*client, {PutRoot(), Mkdir("b")});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
 
-  REQUIRE(Run(*client, Plain({ExchangeId("c", 1)})).ok());
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("c")})).ok());
+  Succeed(*client, {ExchangeId("c", 1)});
+  Succeed(*client, {PutRoot(), Mkdir("c")});
   while (CurrentStore(store) == before) std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("d")})).ok());
+  Succeed(*client, {PutRoot(), Mkdir("d")});
   WaitForVoters(cluster, odd);
   // What it has now, it has from them: all three are equal, and it is trusted again.
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("e")})).ok());
+  Succeed(*client, {PutRoot(), Mkdir("e")});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
   CHECK(CheckNotCondemned(store).ok());
   // It counts again: without another one, it is what makes the majority.
@@ -94,14 +101,14 @@ TEST_CASE("a replica whose store was tampered with is rebuilt, while the others 
   NodeId spare = odd % TestCluster::kNodes + 1;
   if (spare == leader) spare = spare % TestCluster::kNodes + 1;
   cluster.Kill(spare);
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("f")})).ok());
+  Succeed(*client, {PutRoot(), Mkdir("f")});
 }
 
 TEST_CASE("a store that was condemned before the start is rebuilt") {
   TestCluster cluster;
   auto client = cluster.MakeClient();
-  REQUIRE(Run(*client, Plain({Format()})).ok());
-  REQUIRE(Run(*client, Plain({PutRoot(), Mkdir("a")})).ok());
+  Succeed(*client, {Format()});
+  Succeed(*client, {PutRoot(), Mkdir("a")});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
   const std::string store = cluster.DirectoryOf(2) + "/group-1";
   cluster.Kill(2);
@@ -110,7 +117,7 @@ TEST_CASE("a store that was condemned before the start is rebuilt") {
   REQUIRE(cluster.TryStart(2).ok());
   while (!CheckNotCondemned(store).ok()) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   WaitForVoters(cluster, 2);
-  REQUIRE(Run(*client, Plain({ExchangeId("c", 1)})).ok());
+  Succeed(*client, {ExchangeId("c", 1)});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
   CHECK(CheckNotCondemned(store).ok());
 }

@@ -145,6 +145,15 @@ TEST_CASE("an OPEN that comes again has the same delegation, a lost DELEGRETURN 
   CHECK(f.holder.Last({PutFile(f.file), Return(stateid)}).error() == pb::FS_BAD_STATEID);
 }
 
+TEST_CASE("nobody gets a delegation of a file that is locked under an open for reading") {
+  Fixture f;
+  f.other.MustOpen("f", kRead);
+  const pb::Stateid both = f.other.MustOpen("f", kRead | kWrite);
+  REQUIRE(f.other.Last({PutFile(f.file), LockNew(both, "p", true, 0, 1)}).error() == pb::FS_OK);
+  REQUIRE(f.other.Last({PutFile(f.file), Downgrade(both, kRead)}).error() == pb::FS_OK);
+  CHECK_FALSE(f.Opened(f.holder, Ask("f")).has_delegation());
+}
+
 TEST_CASE("nobody gets a delegation of a file that somebody writes, or that was just changed") {
   Fixture f;
   const auto gets = [&](pb::Operation open) {

@@ -1,4 +1,5 @@
 #include <catch2/catch.hpp>
+#include "common/metering/request_cost.h"
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
 #include "metadata/rules.h"
@@ -113,6 +114,28 @@ TEST_CASE("meter: minutes go after 15 days, months outlive the file system") {
   CHECK(months[1].standard_kib_minutes() == 6 * (20 * 1'440 - kInNovember));
   CHECK(months[1].file_system() == "fs-1");
   CHECK(months[0].io().metered().sum() + months[1].io().metered().sum() == 20 * 144);
+}
+
+TEST_CASE(
+    "meter: a month has the bytes of the mode elastic and One Zone, but not under old rules") {
+  const uint32_t rules = GENERATE(kRulesElasticUsage - 1, kRulesElasticUsage);
+  TestGroup group;
+  pb::RecordIo io = Report(1, 1, 1).record_io();
+  pb::RecordIo::Report* report = io.mutable_reports(0);
+  pb::Throughput* throughput = report->mutable_throughput();
+  throughput->set_one_zone(true);
+  metering::AddRequest({.read_bytes = 1 << 20}, *throughput, report->mutable_io());
+  throughput->set_mode(pb::Throughput::ELASTIC);
+  metering::AddRequest({.read_bytes = 1}, *throughput, report->mutable_io());
+  metering::AddRequest({.changes = 1}, *throughput, report->mutable_io());
+  Transaction txn(group.Snapshot());
+  AddToMeter(txn, io, *report, 0, rules);
+  pb::MeterMonth month;
+  REQUIRE(txn.GetRecord(keys::MeterMonth(197001, kFs), &month));
+  const bool is_new = rules == kRulesElasticUsage;
+  CHECK(month.one_zone() == is_new);
+  CHECK(month.io().elastic_read_bytes() == (is_new ? 32 << 10 : 0));
+  CHECK(month.io().elastic_write_bytes() == (is_new ? 4 << 10 : 0));
 }
 
 TEST_CASE("meter: a file system costs nothing while it is purged") {

@@ -77,6 +77,17 @@ TEST_CASE("the ways to create") {
   CHECK(client.Last({Exclusive("f", 0)}).error() == pb::FS_EXIST);  // no verifier matches none
 }
 
+TEST_CASE("the verifier of an exclusive creation gives rights to the file's owner alone") {
+  TestGroup group;
+  TestClient creator(&group, "creator", 1, 1000);
+  TestClient other(&group, "other", 1, 2000);
+  pb::Operation create = Exclusive("e", 5);
+  create.mutable_open()->mutable_attributes()->set_mode(0400);
+  REQUIRE(creator.Last({create}).error() == pb::FS_OK);
+  CHECK(creator.Last({create}).error() == pb::FS_OK);
+  CHECK(other.Last({create}).error() == pb::FS_ACCESS);
+}
+
 TEST_CASE("an existing file is emptied only by UNCHECKED with size 0") {
   TestGroup group;
   TestClient client(&group, "c");
@@ -289,6 +300,18 @@ TEST_CASE("an open for writing alone may read if the mode bits let it") {
   CHECK(client.Last({Lookup("f"), Read(stateid)}).error() == pb::FS_OK);
   const pb::Stateid reading = client.MustOpen("g", kRead);
   CHECK(client.Last({Lookup("g"), Write(reading, "x")}).error() == pb::FS_OPENMODE);
+}
+
+TEST_CASE("an open for writing alone does not read past another's denial") {
+  TestGroup group;
+  TestClient denier(&group, "denier");
+  TestClient writer(&group, "writer");
+  const pb::Stateid denying = denier.MustOpen("f", kWrite, "o", kRead);
+  const pb::Stateid writing = writer.MustOpen("f", kWrite);
+  CHECK(writer.Last({Lookup("f"), Read(writing)}).error() == pb::FS_SHARE_DENIED);
+  CHECK(denier.Last({Lookup("f"), Read(denying)}).error() == pb::FS_OK);
+  REQUIRE(denier.Last({Lookup("f"), Close(denying)}).error() == pb::FS_OK);
+  CHECK(writer.Last({Lookup("f"), Read(writing)}).error() == pb::FS_OK);
 }
 
 TEST_CASE("a file that is unlinked while open lives until its last close") {
