@@ -24,7 +24,7 @@ namespace {
 // Of one Delete: what a collector's batch may be.
 constexpr size_t kMaxDeletes = 65'536;
 
-// A smaller blob takes about as long to send as a coder thread takes to wake.
+// Smaller blobs are not worth a change of threads. The size is a choice, and not a measured limit.
 constexpr size_t kLeastBytesForCoder = 128 << 10;
 // More than a front-end has memory for. A further blob is the work of its caller's thread.
 constexpr size_t kMaxQueuedForCoders = 16'384;

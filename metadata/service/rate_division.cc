@@ -22,11 +22,24 @@ struct Claim {
   double wanted = 0;
   double floor = 0;
   double ceiling = kNoLimit;
+  double modest_clients = 0;  // of the clients
+  double modest_rate = 0;
 
+  // Modest clients get what they want, and no more on behalf of their busy neighbours. Where all
+  // are modest, there is room for one to grow.
   double ShareAt(double per_client) const {
-    return std::min(std::max(per_client * clients, floor), ceiling);
+    const double busy = std::max(clients - modest_clients, 1.0);
+    const double share = std::min(per_client * clients, modest_rate + per_client * busy);
+    return std::min(std::max(share, floor), ceiling);
   }
 };
+
+Claim ClaimOf(const RateDivision::Heard& heard) {
+  return {.clients = static_cast<double>(heard.clients),
+          .wanted = heard.exhausted ? kNoLimit : heard.used,
+          .modest_clients = static_cast<double>(heard.modest_clients),
+          .modest_rate = heard.modest_rate};
+}
 
 // The rate for each client at which the claims take `total`, or `total` if they want less.
 double PerClient(const std::vector<Claim>& claims, double total) {
@@ -58,6 +71,8 @@ Claim Together(const std::vector<Claim>& front_ends, const pb::Rates& rates) {
   for (const Claim& claim : front_ends) {
     all.clients += claim.clients;
     all.wanted += claim.wanted;
+    all.modest_clients += claim.modest_clients;
+    all.modest_rate += claim.modest_rate;
   }
   return all;
 }
@@ -73,7 +88,8 @@ double RateDivision::Grant(const Flow& flow, double total, int64_t now_ms) {
     total_ = total;
   }
   const AccessPoint& point = points_.at(flow.access_point);
-  return std::min(point.share, point.per_client * std::max(flow.clients, 1u));
+  const Claim claim = ClaimOf(point.front_ends.at(flow.front_end));
+  return std::min(point.share, claim.ShareAt(point.per_client));
 }
 
 bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
@@ -89,7 +105,9 @@ bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
            heard.used + weight * (used * 1'000 / elapsed_ms - heard.used),
            flow.use.exhausted(),
            std::min(flow.floods, flow.clients),
-           flow.held_by_other_rate};
+           flow.held_by_other_rate,
+           flow.use.modest_clients(),
+           static_cast<double>(flow.use.modest_rate())};
   debt_ += used;
   return is_new;
 }
@@ -122,8 +140,7 @@ void RateDivision::Divide(double total) {
   for (auto& [id, point] : points_) {
     std::vector<Claim>& claims = of_front_ends.emplace_back();
     for (const auto& [front_end, heard] : point.front_ends) {
-      claims.push_back(
-          {static_cast<double>(heard.clients), heard.exhausted ? kNoLimit : heard.used});
+      claims.push_back(ClaimOf(heard));
       used_ += heard.used;
       clients_ += heard.clients;
       floods_ += heard.floods;

@@ -30,6 +30,18 @@ class RateDivision {
     bool held_by_other_rate = false;
   };
 
+  // What is remembered of a flow.
+  struct Heard {
+    int64_t at_ms = 0;
+    uint32_t clients = 0;
+    double used = 0;  // smoothed
+    bool exhausted = false;
+    uint32_t floods = 0;
+    bool held_by_other_rate = false;
+    uint32_t modest_clients = 0;
+    double modest_rate = 0;
+  };
+
   // The rate that `flow` may use from now on, of `total`; either may be kNoLimit. A flow that wants
   // less than its share is granted all of it, so that it need not ask before it grows, while the
   // others get what it leaves.
@@ -46,14 +58,6 @@ class RateDivision {
   bool Starves(const std::string& access_point) const { return points_.at(access_point).starves; }
 
  private:
-  struct Heard {
-    int64_t at_ms = 0;
-    uint32_t clients = 0;
-    double used = 0;  // smoothed
-    bool exhausted = false;
-    uint32_t floods = 0;
-    bool held_by_other_rate = false;
-  };
   struct AccessPoint {
     pb::Rates rates;
     std::map<uint64_t, Heard> front_ends;

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
+#include "server/nfs4/expected_io.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/services.h"
@@ -41,20 +42,6 @@ bool Counts(const Operation& operation, nfsstat4 status) {
 
 bool MayFailLate(const Operation& operation) {
   return operation.info().opcode == OP_READ;  // its data may be unreachable
-}
-
-// Nothing: the COMPOUND names no file.
-std::optional<metering::RequestIo> ExpectedIo(std::span<const DecodedOperation> operations,
-                                              metering::RequestIo io) {
-  bool names_file = false;
-  for (const auto& [opcode, status, operation] : operations) {
-    if (status != NFS4_OK) break;
-    names_file |= opcode == OP_PUTFH || opcode == OP_PUTROOTFH || opcode == OP_PUTPUBFH;
-    if (operation->ChangesFiles()) ++io.changes;
-    if (opcode == OP_READ) io.read_bytes = operation->ReplyBytes();
-    if (opcode == OP_WRITE) io.written_bytes = io.message_bytes;
-  }
-  return names_file ? std::optional(io) : std::nullopt;
 }
 
 // A client whose slots all wait here cannot renew its lease.
@@ -105,11 +92,12 @@ boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
 boost::asio::awaitable<void> CompoundRunner::RunWithData(size_t first,
                                                          metering::RequestIo expected) {
   constexpr int64_t kAtOnceNs = 1'000'000'000;
+  const size_t record_bytes = context_.io.message_bytes;
   co_await RunInTurn(first, expected);
   if (status_ == NFS4_OK && sequence_status_ == NFS4_OK) context_.traffic->NoteServed();
   if (status_ != NFS4ERR_DELAY) co_return;
   if (context_.services->clock().MonotonicNs() - run_began_ns_ < kAtOnceNs)
-    co_await context_.traffic->HoldRefusal(expected.message_bytes);
+    co_await context_.traffic->HoldRefusal(record_bytes);
 }
 
 // What makes and keeps clients and sessions costs nothing, but a flood of it delays others too.
@@ -135,7 +123,7 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   const bool has_session = context_.session != nullptr;
   traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
   const bool must_be_fresh = !has_session && FirstChangeBehind(first) < operations_.size();
-  const bool waits = !ticket.TryBegin(expected);
+  const bool waits = !ticket.TryBegin(expected, context_.io.message_bytes);
   const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
   if (waits && !runs_first) {
     const bool may_run = co_await AwaitTurn(ticket, context_);

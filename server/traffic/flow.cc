@@ -12,7 +12,8 @@ namespace {
 // Several seconds of the fastest reading of files that were not read for long. A file beyond it is
 // noted when it is read again.
 constexpr size_t kMostReads = 1 << 18;
-// A timer is not taken back when the rate grows, so none is set for longer.
+constexpr int64_t kNsPerMs = 1'000'000;
+// A timer that an earlier one replaces is not taken back, so none is set for longer.
 constexpr int64_t kLongestTimerMs = 20;
 // All slots of two clients, or eight large WRITEs.
 constexpr int64_t kOwnParkedBytes = 8 << 20;
@@ -131,16 +132,23 @@ void Flow::Dispatch(int64_t now_ns) {
     const int64_t own_ns = throttle->DueInNs(now_ns);
     if (own_ns != 0 && (due_in_ns == 0 || own_ns < due_in_ns)) due_in_ns = own_ns;
   }
-  if (due_in_ns == 0 || std::exchange(has_timer_, true)) return;
-  Timers::Get().RunAfter(std::min(due_in_ns / 1'000'000 + 1, kLongestTimerMs),
-                         [weak = weak_from_this()] {
-                           if (const std::shared_ptr<Flow> flow = weak.lock()) flow->OnTimer();
-                         });
+  if (due_in_ns != 0)
+    SetTimer(now_ns / kNsPerMs, std::min(due_in_ns / kNsPerMs + 1, kLongestTimerMs));
 }
 
-void Flow::OnTimer() {
+// A request that has cost less than it was charged makes the next turn come sooner.
+void Flow::SetTimer(int64_t now_ms, int64_t after_ms) {
+  if (now_ms + after_ms >= timer_ms_) return;
+  timer_ms_ = now_ms + after_ms;
+  Timers::Get().RunAfter(after_ms, [weak = weak_from_this(), due_ms = timer_ms_] {
+    if (const std::shared_ptr<Flow> flow = weak.lock()) flow->OnTimer(due_ms);
+  });
+}
+
+void Flow::OnTimer(int64_t due_ms) {
   MutexLock lock(mu_);
-  has_timer_ = false;
+  if (due_ms != timer_ms_) return;  // an earlier timer has taken its place
+  timer_ms_ = INT64_MAX;
   if (connections_ > 0) Dispatch(clock_->MonotonicNs());  // otherwise the clock may be gone
 }
 

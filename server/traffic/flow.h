@@ -65,7 +65,8 @@ class Flow : public std::enable_shared_from_this<Flow> {
   }
   // Lets those go whose turn has come, and sets a timer for the next.
   void Dispatch(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void OnTimer();
+  void SetTimer(int64_t now_ms, int64_t after_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OnTimer(int64_t due_ms);
 
   const FileSystemId fs_id_;
   const Clock* const clock_;
@@ -77,7 +78,7 @@ class Flow : public std::enable_shared_from_this<Flow> {
   // Has windows and no rates. Leases must not wait behind a client's files.
   Throttle free_ ABSL_GUARDED_BY(mu_);
   bool has_grant_ ABSL_GUARDED_BY(mu_) = false;
-  bool has_timer_ ABSL_GUARDED_BY(mu_) = false;
+  int64_t timer_ms_ ABSL_GUARDED_BY(mu_) = INT64_MAX;  // when the timer that counts is due
   Activity activity_ ABSL_GUARDED_BY(mu_);
   pb::IoStatistics io_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<InodeId> reads_ ABSL_GUARDED_BY(mu_);

@@ -7,6 +7,8 @@ namespace {
 
 // A client that has been silent for so long is not at work.
 constexpr int64_t kIdleNs = 1'000'000'000;
+// More clients than one front-end serves of a file system. A further one comes back as a new lane.
+constexpr size_t kMostIdleTags = 16'384;
 // Requests that take so long wait for something that is away, and put no load on anything.
 constexpr int64_t kStalledNs = 1'000'000'000;
 // A client floods when it has so many requests under way, running or waiting, at tick after tick.
@@ -16,6 +18,12 @@ constexpr int kFloodTicks = 2;
 constexpr int kLimitedTicks = 30;
 // Metered bytes of a request that keeps disks and processors busy for long by itself.
 constexpr double kLargeBytes = 128 << 10;
+// What most requests without data cost.
+constexpr double kSmallBytes = 4 << 10;
+// How far a client may be behind its share and make up for it: two of the largest requests.
+constexpr double kMostLagBytes = 2 << 20;
+// Small requests overtake only while the rate is overdrawn by less than that.
+constexpr double kMostDebtBytes = kMostLagBytes;
 // A debt is paid in parts, so that others have their turns between them.
 constexpr double kInstalmentBytes = 256 << 10;
 constexpr double kTickNs = 100e6;
@@ -30,6 +38,16 @@ pb::ShareThroughput::Use TakeUse(Pacer& pacer, int64_t now_ns) {
   use.set_exhausted(pacer.WaitNs(now_ns) > 0);
   use.set_used(static_cast<uint64_t>(pacer.TakePaid(now_ns)));
   return use;
+}
+
+// In metered bytes. READs and WRITEs are mostly as large as they may be. A listing seldom is, so
+// requests without data go by what one of them has cost.
+double SizeOf(const Request& request, double known_bytes) {
+  return request.has_data ? request.cost.bytes : known_bytes;
+}
+
+Cost LikelyCost(const Request& request) {
+  return {SizeOf(request, kSmallBytes), request.cost.io_ns};
 }
 
 void CountTick(bool holds, int* ticks) {
@@ -55,6 +73,16 @@ void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   window_ = grant.window();
   flood_window_ = grant.flood_window();
   for (auto& [id, lane] : lanes_) Place(id, lane);
+}
+
+Throttle::Lane& Throttle::FindOrAdd(const LaneId& id) {
+  const auto [found, is_added] = lanes_.try_emplace(id);
+  Lane& lane = found->second;
+  if (!is_added) return lane;
+  const auto remembered = idle_tags_.extract(id);
+  lane.is_new = remembered.empty();
+  lane.tag = lane.is_new ? virtual_time_ : remembered.mapped();
+  return lane;
 }
 
 int64_t Throttle::RatesWaitNs(int64_t now_ns) {
@@ -89,7 +117,12 @@ double Throttle::WeightOf(const Cost& cost) const {
 
 void Throttle::Charge(Lane& lane, const Cost& cost, int64_t now_ns) {
   virtual_time_ = std::max(virtual_time_, lane.tag);
-  lane.tag = virtual_time_ + WeightOf(cost);
+  lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes) + WeightOf(cost);
+  // New lanes begin at the virtual time. Unless they advance it too, a stream of them would keep
+  // all others from their turns.
+  if (std::exchange(lane.is_new, false) && !ready_.empty()) {
+    lane.advances = 1 / static_cast<double>(std::max(ready_.size() + 1, contenders_));
+  }
   lane.moved_ns = now_ns;
   bytes_.Take(cost.bytes);
   io_ns_.Take(cost.io_ns);
@@ -107,25 +140,44 @@ void Throttle::Repay(Lane& lane, int64_t now_ns) {
 }
 
 void Throttle::Place(const LaneId& id, Lane& lane) {
-  ready_.erase({lane.tag, id});
+  ready_.erase({lane.finish, id});
   const bool waits = !lane.waiters.empty();
   lane.held_back = lane.held_back || (waits && !HasRoom(lane));
-  if (lane.owed.bytes > 0 || (waits && HasRoom(lane))) ready_.insert({lane.tag, id});
+  if (lane.owed.bytes > 0) {
+    lane.finish = lane.tag + std::min(lane.owed.bytes, kInstalmentBytes);
+  } else if (waits && HasRoom(lane)) {
+    lane.finish = lane.tag + WeightOf(LikelyCost(lane.waiters.front().request));
+  } else {
+    return;
+  }
+  ready_.insert({lane.finish, id});
+}
+
+// Otherwise a client with one small request at a time would get one turn for each large request of
+// the others, however small a part of its share that is.
+bool Throttle::MayOvertake(const Lane& lane, const Request& request, int64_t now_ns) {
+  const Cost cost = LikelyCost(request);
+  const double debt_bytes = static_cast<double>(bytes_.WaitNs(now_ns)) / 1e9 * bytes_.rate();
+  return lane.waiters.empty() && lane.owed.bytes == 0 && cost.bytes < kLargeBytes &&
+         lane.tag + WeightOf(cost) <= virtual_time_ && debt_bytes < kMostDebtBytes &&
+         io_ns_.WaitNs(now_ns) == 0;
 }
 
 bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
-  Lane& lane = lanes_[LaneOf(request)];
+  Lane& lane = FindOrAdd(LaneOf(request));
   const bool was_idle = lane.running + lane.waiters.size() == 0;
-  lane.hurries =
-      request.cost.bytes >= kLargeBytes && (!was_idle || now_ns - lane.moved_ns < lane.last_ran_ns);
-  if (!ready_.empty() || !HasRoom(lane) || RatesWaitNs(now_ns) > 0) return false;
+  lane.hurries = SizeOf(request, lane.last_bytes) >= kLargeBytes &&
+                 (!was_idle || now_ns - lane.moved_ns < lane.last_ran_ns);
+  if (!HasRoom(lane)) return false;
+  const bool others_wait = !ready_.empty() || RatesWaitNs(now_ns) > 0;
+  if (others_wait && !MayOvertake(lane, request, now_ns)) return false;
   Begin(lane, request.cost, now_ns);
   return true;
 }
 
 void Throttle::Owe(uint64_t client, const Cost& cost) {
   const LaneId id = {client, true};
-  Lane& lane = lanes_[id];
+  Lane& lane = FindOrAdd(id);
   lane.owed = {lane.owed.bytes + cost.bytes, lane.owed.io_ns + cost.io_ns};
   Place(id, lane);
 }
@@ -137,7 +189,7 @@ bool Throttle::Owes(uint64_t client) const {
 
 void Throttle::Wait(Waiter waiter) {
   const LaneId id = LaneOf(waiter.request);
-  Lane& lane = lanes_[id];
+  Lane& lane = FindOrAdd(id);
   lane.waiters.push_back(std::move(waiter));
   Place(id, lane);
 }
@@ -145,8 +197,10 @@ void Throttle::Wait(Waiter waiter) {
 void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns) {
   const LaneId id = LaneOf(request);
   Lane& lane = lanes_.at(id);
-  ready_.erase({lane.tag, id});
   lane.tag += WeightOf(actual) - WeightOf(request.cost);
+  virtual_time_ += WeightOf(actual) * std::exchange(lane.advances, 0);
+  lane.wanted.Spend(actual);
+  lane.last_bytes = actual.bytes;
   bytes_.Take(actual.bytes - request.cost.bytes);
   io_ns_.Take(actual.io_ns - request.cost.io_ns);
   --lane.running;
@@ -155,7 +209,7 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   lane.last_ran_ns = now_ns - began_ns;
   lane.spare.Observe(now_ns - began_ns);
   lane.ran_ns += static_cast<double>(now_ns - began_ns);
-  const auto least_ns = static_cast<int64_t>(request.cost.bytes * kLeastNsPerByte);
+  const auto least_ns = static_cast<int64_t>(SizeOf(request, actual.bytes) * kLeastNsPerByte);
   if (Floods(lane)) Pause(id, lane, std::max(now_ns - began_ns, least_ns), now_ns);
   Observe(id, lane, request.kind, now_ns - began_ns);
   Place(id, lane);
@@ -232,8 +286,9 @@ void Throttle::TickLimit(Lane& lane, bool waits_for_rates) const {
 
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   const size_t depth = lane.running + lane.waiters.size();
-  const bool waits_for_rates = ready_.contains({lane.tag, id}) && RatesWaitNs(now_ns) > 0;
+  const bool waits_for_rates = ready_.contains({lane.finish, id}) && RatesWaitNs(now_ns) > 0;
   TickLimit(lane, waits_for_rates);
+  lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
   CountTick(depth >= kFloodDepth, &lane.deep_ticks);
   CountTick(depth > 0 && lane.hurries && !waits_for_rates, &lane.hurried_ticks);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
@@ -243,12 +298,53 @@ void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   Place(id, lane);
 }
 
-void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
-  absl::erase_if(lanes_, [now_ns](const auto& each) {
-    const Lane& lane = each.second;
-    return lane.running == 0 && lane.waiters.empty() && !lane.pauses && lane.owed.bytes == 0 &&
-           now_ns - lane.moved_ns >= kIdleNs;
+Cost Throttle::WantedBy(const Lane& lane) {
+  Cost waiting = lane.owed;
+  if (!lane.waiters.empty()) {
+    const Cost each = LikelyCost(lane.waiters.front().request);
+    const auto count = static_cast<double>(lane.waiters.size());
+    waiting.bytes += count * each.bytes;
+    waiting.io_ns += count * each.io_ns;
+  }
+  return lane.wanted.PerSecond(waiting);
+}
+
+void Throttle::TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
+  *demand->mutable_bytes() = TakeUse(bytes_, now_ns);
+  *demand->mutable_io_ns() = TakeUse(io_ns_, now_ns);
+  if (bytes_.rate() == 0 && io_ns_.rate() == 0) return;
+  absl::flat_hash_map<uint64_t, size_t> places;  // by client
+  std::vector<double> bytes;
+  std::vector<double> io_ns;
+  for (const auto& [id, lane] : lanes_) {
+    const size_t place = places.try_emplace(id.first, places.size()).first->second;
+    bytes.resize(places.size());
+    io_ns.resize(places.size());
+    const Cost wanted = WantedBy(lane);
+    bytes[place] += wanted.bytes;
+    io_ns[place] += wanted.io_ns;
+  }
+  TellModestClients(std::move(bytes), bytes_.rate(), demand->mutable_bytes());
+  TellModestClients(std::move(io_ns), io_ns_.rate(), demand->mutable_io_ns());
+}
+
+void Throttle::RemoveIdleLanes(int64_t now_ns) {
+  absl::erase_if(lanes_, [&](const auto& each) {
+    const auto& [id, lane] = each;
+    const bool is_idle = lane.running == 0 && lane.waiters.empty() && !lane.pauses &&
+                         lane.owed.bytes == 0 && now_ns - lane.moved_ns >= kIdleNs;
+    if (is_idle && idle_tags_.size() < kMostIdleTags) idle_tags_[id] = lane.tag;
+    return is_idle;
   });
+  if (ready_.empty() && RatesWaitNs(now_ns) == 0) idle_tags_.clear();
+  absl::erase_if(idle_tags_, [this](const auto& each) { return each.second <= virtual_time_; });
+  contenders_ = idle_tags_.size();
+  for (const auto& [id, lane] : lanes_)
+    contenders_ += lane.tag > virtual_time_ || !lane.waiters.empty();
+}
+
+void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
+  RemoveIdleLanes(now_ns);
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
   uint32_t clients = 0;
   uint32_t floods = 0;
@@ -262,8 +358,7 @@ void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   demand->set_floods(floods);
   usual_.Tick(demand);
   usual_of_hurried_.Tick(demand);
-  *demand->mutable_bytes() = TakeUse(bytes_, now_ns);
-  *demand->mutable_io_ns() = TakeUse(io_ns_, now_ns);
+  TellUse(now_ns, demand);
   is_overdrawn_ = RatesWaitNs(now_ns) > 0;
 }
 

@@ -1,6 +1,7 @@
 // Decides when each request of one file system and access point may run at this front-end: within
 // the granted rates, with at most a window of each client's requests at a time, and in the order of
-// start-time fair queueing (Goyal, Vin and Cheng, 1996). No request is ever refused.
+// fair queueing: the request that would end first in virtual time goes first (Demers, Keshav and
+// Shenker, 1989). No request is ever refused.
 //
 // A client floods when it keeps many requests under way (a deep flood). While nobody in the cluster
 // does that, one that sends large requests back to back floods too. Beside a deep flood such a
@@ -14,19 +15,16 @@
 #include <set>
 #include <utility>
 #include <vector>
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "common/pacer.h"
 #include "proto/meter.pb.h"
 #include "server/traffic/spare_window.h"
 #include "server/traffic/usual_latency.h"
+#include "server/traffic/wanted_rate.h"
 
 namespace openefs::traffic {
-
-struct Cost {
-  double bytes = 0;  // metered
-  double io_ns = 0;
-};
 
 // A client's READs and WRITEs wait apart from its other requests, so that a `stat` does not stand
 // behind 64 MiB.
@@ -83,7 +81,13 @@ class Throttle {
   struct Lane {
     std::list<Waiter> waiters;
     uint32_t running = 0;
-    double tag = 0;  // virtual time at which its next request starts
+    double tag = 0;       // virtual time at which its next request starts
+    double finish = 0;    // and at which that request ends, while the lane is in `ready_`
+    bool is_new = false;  // it was not remembered, and has had no turn since
+    double advances =
+        0;  // the part of its first request's cost by which that moves the virtual time
+    WantedRate wanted;
+    double last_bytes = 0;  // metered, of the request that ended last
     SpareWindow spare;
     bool held_back = false;  // by its window, since the last tick
     bool stalled = false;
@@ -102,16 +106,22 @@ class Throttle {
   };
 
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
+  Lane& FindOrAdd(const LaneId& id);
+  void RemoveIdleLanes(int64_t now_ns);
   int64_t RatesWaitNs(int64_t now_ns);
   static bool IsDeepFlood(const Lane& lane);
   bool Floods(const Lane& lane) const;
   bool OtherLaneFloods(const LaneId& id) const;
   bool HasRoom(const Lane& lane) const;
+  // Whether a small request of a lane that is behind its share runs while others wait.
+  bool MayOvertake(const Lane& lane, const Request& request, int64_t now_ns);
   // A window of less than one request is a pause after each.
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
   void TickLimit(Lane& lane, bool waits_for_rates) const;
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
+  static Cost WantedBy(const Lane& lane);
+  void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, int64_t now_ns);
   void Repay(Lane& lane, int64_t now_ns);
@@ -129,8 +139,12 @@ class Throttle {
   UsualLatency usual_;
   UsualLatency usual_of_hurried_;  // which only a deep flood disturbs
   double virtual_time_ = 0;
+  size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
   absl::node_hash_map<LaneId, Lane> lanes_;
-  std::set<std::pair<double, LaneId>> ready_;     // lanes that wait for the rates alone, by tag
+  // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
+  // anybody back. Without them a client would get rid of its last request's cost by a pause.
+  absl::flat_hash_map<LaneId, double> idle_tags_;
+  std::set<std::pair<double, LaneId>> ready_;     // lanes that wait for the rates alone
   std::set<std::pair<int64_t, LaneId>> pausing_;  // by the end of the pause
 };
 

@@ -50,8 +50,8 @@ Ticket::~Ticket() {
   if (!request_.is_free) connection_.metrics_.Add(outcome_, now_ns);
 }
 
-bool Ticket::TryBegin(const metering::RequestIo& expected) {
-  record_bytes_ = expected.message_bytes;
+bool Ticket::TryBegin(const metering::RequestIo& expected, size_t record_bytes) {
+  record_bytes_ = record_bytes;
   request_.has_data = expected.HasData();
   began_ = connection_.flow_->TryBegin(expected, outcome_.came_ns, &request_);
   return began_;
@@ -59,7 +59,7 @@ bool Ticket::TryBegin(const metering::RequestIo& expected) {
 
 bool Ticket::TryBeginFree(size_t record_bytes) {
   request_.is_free = true;
-  return TryBegin({.message_bytes = record_bytes});
+  return TryBegin({}, record_bytes);
 }
 
 bool Ticket::QueueBehindDebt() {

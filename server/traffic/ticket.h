@@ -52,8 +52,8 @@ class Ticket {
   Ticket(const Ticket&) = delete;
   Ticket& operator=(const Ticket&) = delete;
 
-  // False: the request has to Wait.
-  bool TryBegin(const metering::RequestIo& expected);
+  // False: the request has to Wait, and holds `record_bytes` of memory meanwhile.
+  bool TryBegin(const metering::RequestIo& expected, size_t record_bytes);
   // The same for a request that names no file. It waits only while its client has too many of them.
   bool TryBeginFree(size_t record_bytes);
   // False: the connection has ended. `still_waits`: as Waiter's.

@@ -22,8 +22,9 @@ struct Client {
   int depth = 1;  // requests that it has under way
   Cost cost = {kMiB, 0};
   int64_t think_ms = 0;
-  int64_t blocks_ms = 0;  // each of its requests holds up the whole queue for so long
-  bool scatters = false;  // its requests take long now and then, whatever the queue holds
+  int64_t blocks_ms = 0;     // each of its requests holds up the whole queue for so long
+  bool scatters = false;     // its requests take long now and then, whatever the queue holds
+  double listing_bytes = 0;  // not 0: its requests have no data, and are charged so much in advance
 
   double mibps = 0;  // of the last measurement
   int64_t longest_ms = 0;
@@ -83,8 +84,14 @@ class World {
     return flow->second;
   }
 
+  Request RequestOf(uint64_t id) const {
+    const Client& client = clients_[id];
+    if (client.listing_bytes == 0) return {id, true, client.cost};
+    return {id, false, {client.listing_bytes, 0}};
+  }
+
   void Send(uint64_t id) {
-    const Request request{id, true, clients_[id].cost};
+    const Request request = RequestOf(id);
     const auto go = [this, id, came_ms = now_ms_](bool) {
       running_.push_back({id, came_ms, now_ms_});
     };
@@ -101,8 +108,7 @@ class World {
   void End(const Running& ended) {
     Client& client = clients_[ended.client];
     const int64_t began_ns = ended.began_ms * kMs - (client.scatters ? ScatterNs() : 0);
-    ThrottleOf(ended.client)
-        .End({ended.client, true, client.cost}, client.cost, began_ns, now_ms_ * kMs);
+    ThrottleOf(ended.client).End(RequestOf(ended.client), client.cost, began_ns, now_ms_ * kMs);
     client.mibps += client.cost.bytes / kMiB;
     unreported_bytes_ += static_cast<uint64_t>(client.cost.bytes);
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
@@ -218,6 +224,96 @@ TEST_CASE("clients get equal shares however they ask, and what one leaves goes t
   CHECK(world.Measure() == About(100));
   CHECK(modest.longest_ms == 1);
   for (const Client* client : {&deep, &small, &elsewhere}) CHECK(client->mibps == About(30));
+}
+
+TEST_CASE("clients that pause between their requests get no more than their share") {
+  const auto [count, bytes] = GENERATE(table<int, double>({{16, kMiB}, {400, 64 << 10}}));
+  CAPTURE(count);
+  World world(10);
+  const Client& steady = world.Add({.depth = 2, .cost = {4 << 10, 0}});
+  std::vector<const Client*> pausing;
+  for (int i = 0; i < count; ++i) {
+    pausing.push_back(&world.Add({.cost = {bytes, 0}, .think_ms = 1'200}));
+  }
+  CHECK(world.Measure(60, 10) == About(10));
+  const double share = 10.0 / (count + 1);
+  CHECK(steady.mibps > 0.85 * share);  // it also gets what the others leave while they pause
+  for (const Client* client : pausing) CHECK(client->mibps == Approx(share).epsilon(0.15));
+}
+
+TEST_CASE("small requests do not wait for a turn of every large writer") {
+  const int writers = GENERATE(1, 64);
+  CAPTURE(writers);
+  World world(20);
+  for (int i = 0; i < writers; ++i) world.Add({.depth = 4});
+  const Client& small = world.Add({.cost = {4 << 10, 0}, .think_ms = 19});
+  CHECK(world.Measure(40, 10) == About(20));
+  CHECK(small.mibps == About(50 * 4.0 / 1'024));  // all that it asks for
+  CHECK(small.longest_ms <= 100);
+}
+
+TEST_CASE("listings that cost less than they were charged do not change the others' shares") {
+  World world(1);
+  const Client& small = world.Add({.depth = 2, .cost = {16 << 10, 0}});
+  const Client& large = world.Add({.cost = {512 << 10, 0}});
+  for (int i = 0; i < 30; ++i) {
+    world.Add({.cost = {4 << 10, 0}, .think_ms = 1'300, .listing_bytes = 341 << 10});
+  }
+  CHECK(world.Measure(120, 10) == About(1));
+  CHECK(small.mibps == Approx(large.mibps).epsilon(0.15));
+}
+
+TEST_CASE("a client that lists small directories back to back is no flood") {
+  Throttle throttle;
+  const Request listing{1, false, {341 << 10, 0}};
+  pb::ShareThroughput::Demand demand;
+  for (int64_t now_ms = 1; now_ms <= 1'000; ++now_ms) {
+    REQUIRE(throttle.TryBegin(listing, now_ms * kMs));
+    if (now_ms % 100 == 0) throttle.Tick(now_ms * kMs, &demand);
+    throttle.End(listing, {4 << 10, 0}, now_ms * kMs, (now_ms + 1) * kMs);
+  }
+  CHECK(demand.floods() == 0);
+}
+
+TEST_CASE("a busy client gets no more for the quiet ones of its front-end or access point") {
+  const bool by_access_point = GENERATE(false, true);
+  const auto [bytes, pollers] =
+      GENERATE(table<double, int>({{64 << 10, 20}, {kMiB, 20}, {64 << 10, 250}}));
+  CAPTURE(by_access_point, bytes, pollers);
+  World world(2);
+  const std::string point = by_access_point ? "web" : "";
+  const Client& beside = world.Add({.access_point = point, .cost = {bytes, 0}});
+  const Client& apart = world.Add({.front_end = by_access_point ? 0u : 1u, .cost = {bytes, 0}});
+  for (int i = 0; i < pollers; ++i) {
+    world.Add({.access_point = point, .cost = {4 << 10, 0}, .think_ms = 800 + i});
+  }
+  CHECK(world.Measure(120, 10) == About(2));
+  CHECK(beside.mibps == Approx(apart.mibps).epsilon(0.15));
+}
+
+TEST_CASE("a stream of new clients keeps no other one from its turns") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB);
+  throttle.SetRates(grant, 0);
+  const auto ask = [&](uint64_t client) {
+    throttle.Wait({{client, false, {4 << 10, 0}}, nullptr, nullptr});
+  };
+  constexpr uint64_t kSteady = UINT64_MAX;
+  uint64_t newest = 0;
+  while (newest < 10) ask(++newest);
+  ask(kSteady);
+  int turns = 0;
+  for (int64_t now_ns = 0; now_ns < 10'000 * kMs; now_ns += kMs) {
+    for (const Waiter& waiter : throttle.TakeDue(now_ns)) {
+      throttle.End(waiter.request, waiter.request.cost, now_ns, now_ns);
+      turns += waiter.request.client == kSteady;
+      ask(waiter.request.client == kSteady ? kSteady : ++newest);
+    }
+    pb::ShareThroughput::Demand demand;
+    if (now_ns % (100 * kMs) == 0) throttle.Tick(now_ns, &demand);
+  }
+  CHECK(turns > 25);  // each of the others has had one
 }
 
 TEST_CASE("access points get what is guaranteed, and no more than their highest rate") {

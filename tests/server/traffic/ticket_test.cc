@@ -22,7 +22,7 @@ TEST_CASE("replies to requests that ran beyond their window take their turns one
   Connection connection(flow, settings, "client", &state);
   std::list<Ticket> tickets;
   for (int i = 0; i <= kRequests; ++i) {
-    REQUIRE(tickets.emplace_back(connection, 1, clock).TryBegin({}) == (i == 0));
+    REQUIRE(tickets.emplace_back(connection, 1, clock).TryBegin({}, 0) == (i == 0));
   }
   clock.AdvanceMs(kRanMs);
   tickets.pop_front();
@@ -87,7 +87,7 @@ TEST_CASE("requests that name no file have a window of their own, and count only
   flow->SetWindows(grant);
   CHECK_FALSE(begin(1));
   CHECK(begin(2));
-  CHECK(Ticket(connection, 1, clock).TryBegin({}));
+  CHECK(Ticket(connection, 1, clock).TryBegin({}, 0));
   tickets.clear();
   pb::RecordIo::Report report;
   flow->TakeReport(&report);
