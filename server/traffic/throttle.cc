@@ -20,7 +20,8 @@ constexpr int kLimitedTicks = 30;
 constexpr double kLargeBytes = 128 << 10;
 // What most requests without data cost.
 constexpr double kSmallBytes = 4 << 10;
-// How far a client may be behind its share and make up for it: two of the largest requests.
+// How much of the shares that they have left unused all clients together may make up for, while the
+// others wait: two of the largest requests.
 constexpr double kMostLagBytes = 2 << 20;
 // Small requests overtake only while the rate is overdrawn by less than that.
 constexpr double kMostDebtBytes = kMostLagBytes;
@@ -115,9 +116,10 @@ double Throttle::WeightOf(const Cost& cost) const {
   return std::max(cost.bytes, io_ns_.SecondsOf(cost.io_ns) * bytes_.rate());
 }
 
-void Throttle::Charge(Lane& lane, const Cost& cost, int64_t now_ns) {
+// The rates pay `cost`, and the lane's tag what it is `likely` to come to.
+void Throttle::Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns) {
   virtual_time_ = std::max(virtual_time_, lane.tag);
-  lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes) + WeightOf(cost);
+  lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes) + WeightOf(likely);
   // New lanes begin at the virtual time. Unless they advance it too, a stream of them would keep
   // all others from their turns.
   if (std::exchange(lane.is_new, false) && !ready_.empty()) {
@@ -128,14 +130,15 @@ void Throttle::Charge(Lane& lane, const Cost& cost, int64_t now_ns) {
   io_ns_.Take(cost.io_ns);
 }
 
-void Throttle::Begin(Lane& lane, const Cost& cost, int64_t now_ns) {
-  Charge(lane, cost, now_ns);
+void Throttle::Begin(Lane& lane, const Request& request, int64_t now_ns) {
+  Charge(lane, request.cost, LikelyCost(request), now_ns);
   ++lane.running;
 }
 
 void Throttle::Repay(Lane& lane, int64_t now_ns) {
   const double part = std::min(kInstalmentBytes / lane.owed.bytes, 1.0);
-  Charge(lane, {lane.owed.bytes * part, lane.owed.io_ns * part}, now_ns);
+  const Cost instalment = {lane.owed.bytes * part, lane.owed.io_ns * part};
+  Charge(lane, instalment, instalment, now_ns);
   lane.owed = {lane.owed.bytes * (1 - part), lane.owed.io_ns * (1 - part)};
 }
 
@@ -168,10 +171,13 @@ bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
   const bool was_idle = lane.running + lane.waiters.size() == 0;
   lane.hurries = SizeOf(request, lane.last_bytes) >= kLargeBytes &&
                  (!was_idle || now_ns - lane.moved_ns < lane.last_ran_ns);
+  if (lane.waiters.empty()) {
+    lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes / static_cast<double>(laggards_));
+  }
   if (!HasRoom(lane)) return false;
   const bool others_wait = !ready_.empty() || RatesWaitNs(now_ns) > 0;
   if (others_wait && !MayOvertake(lane, request, now_ns)) return false;
-  Begin(lane, request.cost, now_ns);
+  Begin(lane, request, now_ns);
   return true;
 }
 
@@ -197,7 +203,7 @@ void Throttle::Wait(Waiter waiter) {
 void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns) {
   const LaneId id = LaneOf(request);
   Lane& lane = lanes_.at(id);
-  lane.tag += WeightOf(actual) - WeightOf(request.cost);
+  lane.tag += WeightOf(actual) - WeightOf(LikelyCost(request));
   virtual_time_ += WeightOf(actual) * std::exchange(lane.advances, 0);
   lane.wanted.Spend(actual);
   lane.last_bytes = actual.bytes;
@@ -256,7 +262,7 @@ std::vector<Waiter> Throttle::TakeDue(int64_t now_ns) {
     } else {
       due.push_back(std::move(lane.waiters.front()));
       lane.waiters.pop_front();
-      Begin(lane, due.back().request.cost, now_ns);
+      Begin(lane, due.back().request, now_ns);
     }
     Place(id, lane);
   }
@@ -338,13 +344,20 @@ void Throttle::RemoveIdleLanes(int64_t now_ns) {
   });
   if (ready_.empty() && RatesWaitNs(now_ns) == 0) idle_tags_.clear();
   absl::erase_if(idle_tags_, [this](const auto& each) { return each.second <= virtual_time_; });
+}
+
+void Throttle::CountLanes() {
   contenders_ = idle_tags_.size();
-  for (const auto& [id, lane] : lanes_)
-    contenders_ += lane.tag > virtual_time_ || !lane.waiters.empty();
+  size_t laggards = 0;
+  for (const auto& [id, lane] : lanes_) {
+    ++(lane.tag > virtual_time_ || !lane.waiters.empty() ? contenders_ : laggards);
+  }
+  laggards_ = std::max<size_t>(laggards, 1);
 }
 
 void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   RemoveIdleLanes(now_ns);
+  CountLanes();
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
   uint32_t clients = 0;
   uint32_t floods = 0;

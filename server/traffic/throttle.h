@@ -108,6 +108,7 @@ class Throttle {
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
   Lane& FindOrAdd(const LaneId& id);
   void RemoveIdleLanes(int64_t now_ns);
+  void CountLanes();
   int64_t RatesWaitNs(int64_t now_ns);
   static bool IsDeepFlood(const Lane& lane);
   bool Floods(const Lane& lane) const;
@@ -123,10 +124,10 @@ class Throttle {
   static Cost WantedBy(const Lane& lane);
   void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
-  void Charge(Lane& lane, const Cost& cost, int64_t now_ns);
+  void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
   void Repay(Lane& lane, int64_t now_ns);
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
-  void Begin(Lane& lane, const Cost& cost, int64_t now_ns);
+  void Begin(Lane& lane, const Request& request, int64_t now_ns);
   // Puts the lane into `ready_` or takes it out, as it stands now.
   void Place(const LaneId& id, Lane& lane);
 
@@ -140,6 +141,7 @@ class Throttle {
   UsualLatency usual_of_hurried_;  // which only a deep flood disturbs
   double virtual_time_ = 0;
   size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
+  size_t laggards_ = 1;    // the other lanes then, and at least one
   absl::node_hash_map<LaneId, Lane> lanes_;
   // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
   // anybody back. Without them a client would get rid of its last request's cost by a pause.

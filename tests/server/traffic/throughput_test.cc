@@ -252,6 +252,19 @@ TEST_CASE("small requests do not wait for a turn of every large writer") {
   CHECK(small.longest_ms <= 100);
 }
 
+TEST_CASE("clients that have used little and then turn busy do not stop the others") {
+  World world(1);
+  const Client& steady = world.Add({.cost = {16 << 10, 0}});
+  std::vector<Client*> workers;
+  for (int i = 0; i < 20; ++i)
+    workers.push_back(&world.Add({.cost = {4 << 10, 0}, .think_ms = 700}));
+  world.Measure(10);
+  for (Client* worker : workers) worker->think_ms = 0;
+  CHECK(world.Measure(60, 0) == About(1));
+  CHECK(steady.mibps == Approx(1.0 / 21).epsilon(0.15));
+  CHECK(steady.longest_ms < 4'000);  // with 2 MiB for each of them it would be 40 s
+}
+
 TEST_CASE("listings that cost less than they were charged do not change the others' shares") {
   World world(1);
   const Client& small = world.Add({.depth = 2, .cost = {16 << 10, 0}});
