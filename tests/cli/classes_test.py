@@ -215,6 +215,7 @@ class NodesOfAClass(unittest.TestCase):
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
         self.id = re.search(r"fs-\w+", self.openefs("cluster", "format", "--data-nodes", "12"))[0]
+        dev.wait(lambda: self.cluster.run("fs", "list").returncode == 0)  # the control node may describe the network later
         self.openefs("fs", "update", self.id, "--ia-after", "30")
 
     def openefs(self, *command):
