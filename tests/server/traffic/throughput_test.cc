@@ -1,172 +1,10 @@
-// Front-ends' throttles and the leader's table together, in virtual time.
-#include "common/metering/throughput.h"
+// Rates in sum, and floods that give way.
 #include <catch2/catch.hpp>
-#include <cmath>
-#include <deque>
-#include <map>
-#include <optional>
-#include "common/random.h"
-#include "metadata/service/throughput_table.h"
-#include "server/traffic/throttle.h"
 
-namespace openefs::traffic {
+#include "tests/server/traffic/throttle_world.h"
+
+namespace openefs::traffic::simulated {
 namespace {
-
-using metering::kMiB;
-constexpr int64_t kMs = 1'000'000;
-constexpr int64_t kReportMs = 4'000;  // front-ends report what they have metered
-
-struct Client {
-  uint64_t front_end = 0;
-  std::string access_point = {};
-  int depth = 1;  // requests that it has under way
-  Cost cost = {kMiB, 0};
-  int64_t think_ms = 0;
-  int64_t blocks_ms = 0;     // each of its requests holds up the whole queue for so long
-  bool scatters = false;     // its requests take long now and then, whatever the queue holds
-  double listing_bytes = 0;  // not 0: its requests have no data, and are charged so much in advance
-
-  double mibps = 0;  // of the last measurement
-  int64_t longest_ms = 0;
-  int delayed = 0;  // requests that took more than a millisecond
-};
-
-// Behind the front-ends stands one queue, of which `served_per_ms` requests end in a millisecond.
-class World {
- public:
-  explicit World(double provisioned_mibps) { Provision(provisioned_mibps); }
-
-  void Provision(double mibps) {
-    throughput_.set_mode(pb::Throughput::PROVISIONED);
-    throughput_.set_provisioned_mibps(mibps);
-    throughput_.set_limits(mibps > 0 ? pb::Throughput::ENFORCED : pb::Throughput::NOT_ENFORCED);
-  }
-
-  void Burst(uint64_t standard_bytes, uint64_t credit_bytes) {
-    throughput_.set_mode(pb::Throughput::BURSTING);
-    balance_ = {.standard_bytes = standard_bytes, .credit_bytes = credit_bytes};
-  }
-
-  Client& Add(Client client) {
-    for (int i = 0; i < client.depth; ++i)
-      arrivals_.emplace(now_ms_ + clients_.size() * 7, clients_.size());
-    return clients_.emplace_back(std::move(client));
-  }
-
-  // MiB/s of all clients, after they have settled.
-  double Measure(int seconds = 20, int settle_seconds = 3) {
-    for (int i = 0; i < settle_seconds * 1'000; ++i) Step();
-    for (Client& client : clients_) client.mibps = client.longest_ms = client.delayed = 0;
-    for (int i = 0; i < seconds * 1'000; ++i) Step();
-    double sum = 0;
-    for (Client& client : clients_) sum += client.mibps /= seconds;
-    return sum;
-  }
-
-  void Elect() { leader.emplace().Reset(now_ms_); }
-
-  std::optional<metadata::ThroughputTable> leader{std::in_place};
-  std::map<std::string, pb::Rates> rates;
-  size_t served_per_ms = 64;
-
- private:
-  struct Running {
-    uint64_t client;
-    int64_t came_ms, began_ms;
-  };
-
-  Throttle& ThrottleOf(uint64_t id) {
-    const auto [flow, is_new] =
-        flows_.try_emplace({clients_[id].front_end, clients_[id].access_point});
-    pb::GrantsResult::Grant first;
-    first.set_bytes_per_second(metering::PermittedRate(throughput_, 0, 0));
-    if (is_new) flow->second.SetRates(first, now_ms_ * kMs);
-    return flow->second;
-  }
-
-  Request RequestOf(uint64_t id) const {
-    const Client& client = clients_[id];
-    if (client.listing_bytes == 0) return {id, true, client.cost};
-    return {id, false, {client.listing_bytes, 0}};
-  }
-
-  void Send(uint64_t id) {
-    const Request request = RequestOf(id);
-    const auto go = [this, id, came_ms = now_ms_](bool) {
-      running_.push_back({id, came_ms, now_ms_});
-    };
-    if (ThrottleOf(id).TryBegin(request, now_ms_ * kMs)) return go(true);
-    ThrottleOf(id).Wait({request, nullptr, go});
-  }
-
-  // Pareto's distribution: the 99th percentile is 9 ms, as on a host that others share.
-  int64_t ScatterNs() {
-    const double chance = static_cast<double>(random_.Next64() % 100'000 + 1) / 100'000;
-    return std::llround((1 / std::sqrt(chance) - 1) * kMs);
-  }
-
-  void End(const Running& ended) {
-    Client& client = clients_[ended.client];
-    const int64_t began_ns = ended.began_ms * kMs - (client.scatters ? ScatterNs() : 0);
-    ThrottleOf(ended.client).End(RequestOf(ended.client), client.cost, began_ns, now_ms_ * kMs);
-    client.mibps += client.cost.bytes / kMiB;
-    unreported_bytes_ += static_cast<uint64_t>(client.cost.bytes);
-    client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
-    client.delayed += now_ms_ - ended.came_ms > 1;
-    arrivals_.emplace(now_ms_ + client.think_ms, ended.client);
-  }
-
-  void Share(uint64_t front_end, const std::string& access_point, Throttle& throttle) {
-    if (throttle.idle()) return;
-    pb::ShareThroughput share;
-    share.set_front_end(front_end);
-    share.set_elapsed_ms(100);
-    pb::ShareThroughput::Demand* demand = share.add_demands();
-    demand->set_access_point(access_point);
-    *demand->mutable_throughput() = throughput_;
-    *demand->mutable_access_point_rates() = rates[access_point];
-    throttle.Tick(now_ms_ * kMs, demand);
-    if (!leader.has_value()) return;
-    const auto answer = leader->Share(
-        share, [this](FileSystemId) { return balance_; }, now_ms_);
-    for (const auto& grant : answer.grants()) {
-      throttle.SetRates(grant, now_ms_ * kMs);
-      throttle.SetWindows(grant);
-    }
-  }
-
-  void Step() {
-    if (++now_ms_ % kReportMs == 0) {
-      balance_.credit_bytes =
-          metering::CreditsAfter(balance_.credit_bytes, balance_.standard_bytes, kReportMs,
-                                 std::exchange(unreported_bytes_, 0));
-    }
-    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front()) {
-      if (blocked_ms_++ < clients_[running_.front().client].blocks_ms) break;
-      blocked_ms_ = 0;
-      End(running_.front());
-    }
-    while (!arrivals_.empty() && arrivals_.begin()->first <= now_ms_)
-      Send(arrivals_.extract(arrivals_.begin()).mapped());
-    for (auto& [key, throttle] : flows_) {
-      for (Waiter& waiter : throttle.TakeDue(now_ms_ * kMs)) waiter.go(true);
-      if ((now_ms_ + key.first * 37) % 100 == 0) Share(key.first, key.second, throttle);
-    }
-  }
-
-  int64_t now_ms_ = 1'000;
-  int64_t blocked_ms_ = 0;
-  SeededRandom random_{1};
-  pb::Throughput throughput_;
-  metadata::ThroughputTable::Balance balance_;
-  uint64_t unreported_bytes_ = 0;
-  std::deque<Client> clients_;
-  std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
-  std::multimap<int64_t, uint64_t> arrivals_;
-  std::deque<Running> running_;
-};
-
-Approx About(double value) { return Approx(value).epsilon(0.05); }
 
 TEST_CASE("a file system gets its rate in sum, from any number of sessions and front-ends") {
   const uint64_t sessions = GENERATE(1, 3, 16, 64);
@@ -215,120 +53,6 @@ TEST_CASE("the rate holds while there is no leader, and under the next one") {
   CHECK(world.Measure(1, 0) == About(60));
 }
 
-TEST_CASE("clients get equal shares however they ask, and what one leaves goes to the others") {
-  World world(100);
-  const Client& deep = world.Add({.depth = 64});
-  const Client& small = world.Add({.depth = 16, .cost = {64 << 10, 0}});
-  const Client& elsewhere = world.Add({.front_end = 1});
-  const Client& modest = world.Add({.front_end = 2, .think_ms = 99});
-  CHECK(world.Measure() == About(100));
-  CHECK(modest.longest_ms == 1);
-  for (const Client* client : {&deep, &small, &elsewhere}) CHECK(client->mibps == About(30));
-}
-
-TEST_CASE("clients that pause between their requests get no more than their share") {
-  const auto [count, bytes] = GENERATE(table<int, double>({{16, kMiB}, {400, 64 << 10}}));
-  CAPTURE(count);
-  World world(10);
-  const Client& steady = world.Add({.depth = 2, .cost = {4 << 10, 0}});
-  std::vector<const Client*> pausing;
-  for (int i = 0; i < count; ++i) {
-    pausing.push_back(&world.Add({.cost = {bytes, 0}, .think_ms = 1'200}));
-  }
-  CHECK(world.Measure(60, 10) == About(10));
-  const double share = 10.0 / (count + 1);
-  CHECK(steady.mibps > 0.85 * share);  // it also gets what the others leave while they pause
-  for (const Client* client : pausing) CHECK(client->mibps == Approx(share).epsilon(0.15));
-}
-
-TEST_CASE("small requests do not wait for a turn of every large writer") {
-  const int writers = GENERATE(1, 64);
-  CAPTURE(writers);
-  World world(20);
-  for (int i = 0; i < writers; ++i) world.Add({.depth = 4});
-  const Client& small = world.Add({.cost = {4 << 10, 0}, .think_ms = 19});
-  CHECK(world.Measure(40, 10) == About(20));
-  CHECK(small.mibps == About(50 * 4.0 / 1'024));  // all that it asks for
-  CHECK(small.longest_ms <= 100);
-}
-
-TEST_CASE("clients that have used little and then turn busy do not stop the others") {
-  World world(1);
-  const Client& steady = world.Add({.cost = {16 << 10, 0}});
-  std::vector<Client*> workers;
-  for (int i = 0; i < 20; ++i)
-    workers.push_back(&world.Add({.cost = {4 << 10, 0}, .think_ms = 700}));
-  world.Measure(10);
-  for (Client* worker : workers) worker->think_ms = 0;
-  CHECK(world.Measure(60, 0) == About(1));
-  CHECK(steady.mibps == Approx(1.0 / 21).epsilon(0.15));
-  CHECK(steady.longest_ms < 4'000);  // with 2 MiB for each of them it would be 40 s
-}
-
-TEST_CASE("listings that cost less than they were charged do not change the others' shares") {
-  World world(1);
-  const Client& small = world.Add({.depth = 2, .cost = {16 << 10, 0}});
-  const Client& large = world.Add({.cost = {512 << 10, 0}});
-  for (int i = 0; i < 30; ++i) {
-    world.Add({.cost = {4 << 10, 0}, .think_ms = 1'300, .listing_bytes = 341 << 10});
-  }
-  CHECK(world.Measure(120, 10) == About(1));
-  CHECK(small.mibps == Approx(large.mibps).epsilon(0.15));
-}
-
-TEST_CASE("a client that lists small directories back to back is no flood") {
-  Throttle throttle;
-  const Request listing{1, false, {341 << 10, 0}};
-  pb::ShareThroughput::Demand demand;
-  for (int64_t now_ms = 1; now_ms <= 1'000; ++now_ms) {
-    REQUIRE(throttle.TryBegin(listing, now_ms * kMs));
-    if (now_ms % 100 == 0) throttle.Tick(now_ms * kMs, &demand);
-    throttle.End(listing, {4 << 10, 0}, now_ms * kMs, (now_ms + 1) * kMs);
-  }
-  CHECK(demand.floods() == 0);
-}
-
-TEST_CASE("a busy client gets no more for the quiet ones of its front-end or access point") {
-  const bool by_access_point = GENERATE(false, true);
-  const auto [bytes, pollers] =
-      GENERATE(table<double, int>({{64 << 10, 20}, {kMiB, 20}, {64 << 10, 250}}));
-  CAPTURE(by_access_point, bytes, pollers);
-  World world(2);
-  const std::string point = by_access_point ? "web" : "";
-  const Client& beside = world.Add({.access_point = point, .cost = {bytes, 0}});
-  const Client& apart = world.Add({.front_end = by_access_point ? 0u : 1u, .cost = {bytes, 0}});
-  for (int i = 0; i < pollers; ++i) {
-    world.Add({.access_point = point, .cost = {4 << 10, 0}, .think_ms = 800 + i});
-  }
-  CHECK(world.Measure(120, 10) == About(2));
-  CHECK(beside.mibps == Approx(apart.mibps).epsilon(0.15));
-}
-
-TEST_CASE("a stream of new clients keeps no other one from its turns") {
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_bytes_per_second(kMiB);
-  throttle.SetRates(grant, 0);
-  const auto ask = [&](uint64_t client) {
-    throttle.Wait({{client, false, {4 << 10, 0}}, nullptr, nullptr});
-  };
-  constexpr uint64_t kSteady = UINT64_MAX;
-  uint64_t newest = 0;
-  while (newest < 10) ask(++newest);
-  ask(kSteady);
-  int turns = 0;
-  for (int64_t now_ns = 0; now_ns < 10'000 * kMs; now_ns += kMs) {
-    for (const Waiter& waiter : throttle.TakeDue(now_ns)) {
-      throttle.End(waiter.request, waiter.request.cost, now_ns, now_ns);
-      turns += waiter.request.client == kSteady;
-      ask(waiter.request.client == kSteady ? kSteady : ++newest);
-    }
-    pb::ShareThroughput::Demand demand;
-    if (now_ns % (100 * kMs) == 0) throttle.Tick(now_ns, &demand);
-  }
-  CHECK(turns > 25);  // each of the others has had one
-}
-
 TEST_CASE("access points get what is guaranteed, and no more than their highest rate") {
   World world(100);
   world.rates["sure"].set_guaranteed(70 * kMiB);
@@ -371,6 +95,18 @@ TEST_CASE("operations have a limit of their own") {
   for (uint64_t i = 0; i < 2; ++i)
     world.Add({.front_end = i, .depth = 16, .cost = {4096, 1e9 / 7'000}});
   CHECK(world.Measure(3) * kMiB / 4096 == About(7'000));
+}
+
+TEST_CASE("a client that lists small directories back to back is no flood") {
+  Throttle throttle;
+  const Request listing{1, false, {341 << 10, 0}};
+  pb::ShareThroughput::Demand demand;
+  for (int64_t now_ms = 1; now_ms <= 1'000; ++now_ms) {
+    REQUIRE(throttle.TryBegin(listing, now_ms * kMs));
+    if (now_ms % 100 == 0) throttle.Tick(now_ms * kMs, &demand);
+    throttle.End(listing, {4 << 10, 0}, now_ms * kMs, (now_ms + 1) * kMs);
+  }
+  CHECK(demand.floods() == 0);
 }
 
 TEST_CASE("a flood through one front-end keeps the queue short for the clients of others") {
@@ -468,27 +204,6 @@ TEST_CASE("a flood that cannot reach its limit gives way as if it had none") {
   int delayed = 0;
   for (const Client* client : quiet) delayed += client->delayed;
   CHECK(delayed < 6'000 / 25);
-}
-
-TEST_CASE("what a client owes is paid from its own share") {
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_bytes_per_second(kMiB);
-  throttle.SetRates(grant, 0);
-  const Request write{1, true, {kMiB, 0}};
-  const Request others{2, false, {4096, 0}};
-  for (int i = 0; i < 64; ++i) throttle.Owe(write.client, write.cost);
-  REQUIRE(throttle.TakeDue(0).empty());
-  throttle.Wait({write, nullptr, nullptr});
-  throttle.Wait({others, nullptr, nullptr});
-  std::map<uint64_t, double> began_s;
-  pb::ShareThroughput::Demand demand;
-  for (int64_t ms = 0; ms < 70'000; ms += 100) {
-    for (const Waiter& due : throttle.TakeDue(ms * kMs)) began_s[due.request.client] = ms / 1e3;
-    throttle.Tick(ms * kMs, &demand);
-  }
-  CHECK(began_s.at(others.client) < 0.5);
-  CHECK(began_s.at(write.client) == About(64));
 }
 
 TEST_CASE("a flood of large requests that are refused at once pauses for receiving them") {
@@ -618,5 +333,4 @@ TEST_CASE("waiters keep their leases, pass requests that hang, and go with their
 }
 
 }  // namespace
-
-}  // namespace openefs::traffic
+}  // namespace openefs::traffic::simulated

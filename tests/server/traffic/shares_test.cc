@@ -1,0 +1,133 @@
+// How clients share a rate.
+#include <catch2/catch.hpp>
+
+#include "tests/server/traffic/throttle_world.h"
+
+namespace openefs::traffic::simulated {
+namespace {
+
+TEST_CASE("clients get equal shares however they ask, and what one leaves goes to the others") {
+  World world(100);
+  const Client& deep = world.Add({.depth = 64});
+  const Client& small = world.Add({.depth = 16, .cost = {64 << 10, 0}});
+  const Client& elsewhere = world.Add({.front_end = 1});
+  const Client& modest = world.Add({.front_end = 2, .think_ms = 99});
+  CHECK(world.Measure() == About(100));
+  CHECK(modest.longest_ms == 1);
+  for (const Client* client : {&deep, &small, &elsewhere}) CHECK(client->mibps == About(30));
+}
+
+TEST_CASE("clients that pause between their requests get no more than their share") {
+  const auto [count, bytes] = GENERATE(table<int, double>({{16, kMiB}, {400, 64 << 10}}));
+  CAPTURE(count);
+  World world(10);
+  const Client& steady = world.Add({.depth = 2, .cost = {4 << 10, 0}});
+  std::vector<const Client*> pausing;
+  for (int i = 0; i < count; ++i) {
+    pausing.push_back(&world.Add({.cost = {bytes, 0}, .think_ms = 1'200}));
+  }
+  CHECK(world.Measure(60, 10) == About(10));
+  const double share = 10.0 / (count + 1);
+  CHECK(steady.mibps > 0.85 * share);  // it also gets what the others leave while they pause
+  for (const Client* client : pausing) CHECK(client->mibps == Approx(share).epsilon(0.15));
+}
+
+TEST_CASE("small requests do not wait for a turn of every large writer") {
+  const int writers = GENERATE(1, 64);
+  CAPTURE(writers);
+  World world(20);
+  for (int i = 0; i < writers; ++i) world.Add({.depth = 4});
+  const Client& small = world.Add({.cost = {4 << 10, 0}, .think_ms = 19});
+  CHECK(world.Measure(40, 10) == About(20));
+  CHECK(small.mibps == About(50 * 4.0 / 1'024));  // all that it asks for
+  CHECK(small.longest_ms <= 100);
+}
+
+TEST_CASE("clients that have used little and then turn busy do not stop the others") {
+  World world(1);
+  const Client& steady = world.Add({.cost = {16 << 10, 0}});
+  std::vector<Client*> workers;
+  for (int i = 0; i < 20; ++i)
+    workers.push_back(&world.Add({.cost = {4 << 10, 0}, .think_ms = 700}));
+  world.Measure(10);
+  for (Client* worker : workers) worker->think_ms = 0;
+  CHECK(world.Measure(60, 0) == About(1));
+  CHECK(steady.mibps == Approx(1.0 / 21).epsilon(0.15));
+  CHECK(steady.longest_ms < 4'000);  // with 2 MiB for each of them it would be 40 s
+}
+
+TEST_CASE("listings that cost less than they were charged do not change the others' shares") {
+  World world(1);
+  const Client& small = world.Add({.depth = 2, .cost = {16 << 10, 0}});
+  const Client& large = world.Add({.cost = {512 << 10, 0}});
+  for (int i = 0; i < 30; ++i) {
+    world.Add({.cost = {4 << 10, 0}, .think_ms = 1'300, .listing_bytes = 341 << 10});
+  }
+  CHECK(world.Measure(120, 10) == About(1));
+  CHECK(small.mibps == Approx(large.mibps).epsilon(0.15));
+}
+
+TEST_CASE("a busy client gets no more for the quiet ones of its front-end or access point") {
+  const bool by_access_point = GENERATE(false, true);
+  const auto [bytes, pollers] =
+      GENERATE(table<double, int>({{64 << 10, 20}, {kMiB, 20}, {64 << 10, 250}}));
+  CAPTURE(by_access_point, bytes, pollers);
+  World world(2);
+  const std::string point = by_access_point ? "web" : "";
+  const Client& beside = world.Add({.access_point = point, .cost = {bytes, 0}});
+  const Client& apart = world.Add({.front_end = by_access_point ? 0u : 1u, .cost = {bytes, 0}});
+  for (int i = 0; i < pollers; ++i) {
+    world.Add({.access_point = point, .cost = {4 << 10, 0}, .think_ms = 800 + i});
+  }
+  CHECK(world.Measure(120, 10) == About(2));
+  CHECK(beside.mibps == Approx(apart.mibps).epsilon(0.15));
+}
+
+TEST_CASE("a stream of new clients keeps no other one from its turns") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB);
+  throttle.SetRates(grant, 0);
+  const auto ask = [&](uint64_t client) {
+    throttle.Wait({{client, false, {4 << 10, 0}}, nullptr, nullptr});
+  };
+  constexpr uint64_t kSteady = UINT64_MAX;
+  uint64_t newest = 0;
+  while (newest < 10) ask(++newest);
+  ask(kSteady);
+  int turns = 0;
+  for (int64_t now_ns = 0; now_ns < 10'000 * kMs; now_ns += kMs) {
+    for (const Waiter& waiter : throttle.TakeDue(now_ns)) {
+      throttle.End(waiter.request, waiter.request.cost, now_ns, now_ns);
+      turns += waiter.request.client == kSteady;
+      ask(waiter.request.client == kSteady ? kSteady : ++newest);
+    }
+    pb::ShareThroughput::Demand demand;
+    if (now_ns % (100 * kMs) == 0) throttle.Tick(now_ns, &demand);
+  }
+  CHECK(turns > 25);  // each of the others has had one
+}
+
+TEST_CASE("what a client owes is paid from its own share") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB);
+  throttle.SetRates(grant, 0);
+  const Request write{1, true, {kMiB, 0}};
+  const Request others{2, false, {4096, 0}};
+  for (int i = 0; i < 64; ++i) throttle.Owe(write.client, write.cost);
+  REQUIRE(throttle.TakeDue(0).empty());
+  throttle.Wait({write, nullptr, nullptr});
+  throttle.Wait({others, nullptr, nullptr});
+  std::map<uint64_t, double> began_s;
+  pb::ShareThroughput::Demand demand;
+  for (int64_t ms = 0; ms < 70'000; ms += 100) {
+    for (const Waiter& due : throttle.TakeDue(ms * kMs)) began_s[due.request.client] = ms / 1e3;
+    throttle.Tick(ms * kMs, &demand);
+  }
+  CHECK(began_s.at(others.client) < 0.5);
+  CHECK(began_s.at(write.client) == About(64));
+}
+
+}  // namespace
+}  // namespace openefs::traffic::simulated
