@@ -94,6 +94,11 @@ bool Flow::Owes(uint64_t client) {
   return throttle_.Owes(client);
 }
 
+bool Flow::GivesWay(uint64_t client) {
+  MutexLock lock(mu_);
+  return throttle_.GivesWay(client);
+}
+
 void Flow::Wait(Waiter waiter) {
   MutexLock lock(mu_);
   Throttle& throttle = ThrottleOf(waiter.request);

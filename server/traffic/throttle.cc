@@ -193,6 +193,11 @@ bool Throttle::Owes(uint64_t client) const {
   return lane != lanes_.end() && lane->second.owed.bytes > 0;
 }
 
+bool Throttle::GivesWay(uint64_t client) const {
+  const auto lane = lanes_.find({client, true});
+  return flood_window_ > 0 && lane != lanes_.end() && Floods(lane->second);
+}
+
 void Throttle::Wait(Waiter waiter) {
   const LaneId id = LaneOf(waiter.request);
   Lane& lane = FindOrAdd(id);

@@ -60,6 +60,8 @@ class Throttle {
   // the next turns of its requests that have data.
   void Owe(uint64_t client, const Cost& cost);
   bool Owes(uint64_t client) const;
+  // Whether the client floods with READs or WRITEs, and is held back for others.
+  bool GivesWay(uint64_t client) const;
 
   // The waiters that run now, until End. To be asked after each other call that changes something,
   // and when DueInNs has passed.

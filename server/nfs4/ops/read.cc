@@ -178,6 +178,11 @@ bool GoesOn(const pb::ReadPlanResult& plan) {
   return in_blobs && plan.pieces_size() <= kMaxPieces && !plan.end_of_file();
 }
 
+// What is fetched ahead comes in bursts of several MiB, and no window or pause holds it back.
+bool GivesWay(const CompoundContext& context) {
+  return context.traffic != nullptr && context.traffic->flow().GivesWay(context.requester.client);
+}
+
 void Meter(CompoundContext& context, const pb::ReadPlanResult& plan) {
   for (const Piece& piece : plan.pieces()) {
     context.io.read_bytes += piece.length();
@@ -201,7 +206,7 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
   const bool is_old = context.services->clock().MonotonicMs() - planned_ms_ > kOldPlanMs;
   if (status == NFS4ERR_IO && is_old) status = NFS4ERR_DELAY;
   if (status != NFS4_OK) co_return status;
-  if (GoesOn(plan)) {
+  if (GoesOn(plan) && !GivesWay(context)) {
     context.services->read_ahead().OnRead(context.credentials, context.requester.client,
                                           context.registers.current(), offset_, count_,
                                           context.exported->data_key);

@@ -206,6 +206,20 @@ TEST_CASE("a flood that cannot reach its limit gives way as if it had none") {
   CHECK(delayed < 6'000 / 25);
 }
 
+TEST_CASE("only a flood gives way, and only while floods have a window") {
+  Throttle throttle;
+  for (int i = 0; i < 8; ++i) REQUIRE(throttle.TryBegin({1, true, {kMiB, 0}}, 0));
+  REQUIRE(throttle.TryBegin({2, true, {4 << 10, 0}}, 0));
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 1; tick < 5; ++tick) throttle.Tick(tick * 100 * kMs, &demand);
+  CHECK_FALSE(throttle.GivesWay(1));
+  pb::GrantsResult::Grant grant;
+  grant.set_flood_window(0.5);
+  throttle.SetWindows(grant);
+  CHECK(throttle.GivesWay(1));
+  CHECK_FALSE(throttle.GivesWay(2));
+}
+
 TEST_CASE("a flood of large requests that are refused at once pauses for receiving them") {
   Throttle throttle;
   pb::GrantsResult::Grant grant;
