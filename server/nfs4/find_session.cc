@@ -80,9 +80,13 @@ void NoteSession(Services& services, const std::shared_ptr<Session>& session,
   // client's next request, so the client is asked for a path now, once.
   if (session->back->up()) {
     session->asked_for_path = false;
-  } else if (is_called && !session->asked_for_path.exchange(true)) {
-    session->misses_path = true;
+  } else if (is_called) {
+    AskForPathOnce(*session);
   }
+}
+
+void AskForPathOnce(Session& session) {
+  if (!session.asked_for_path.exchange(true)) session.misses_path = true;
 }
 
 awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session) {

@@ -25,6 +25,10 @@ boost::asio::awaitable<FoundSession> FindSession(const CompoundContext& context,
 void NoteSession(Services& services, const std::shared_ptr<Session>& session,
                  const pb::SessionInfo& info);
 
+// Has the next SEQUENCE tell the client to bind a back channel, unless it was told since it had
+// one.
+void AskForPathOnce(Session& session);
+
 // Asks the metadata whether a session that is known here has ended, and then forgets it. False too
 // if nobody answers.
 boost::asio::awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session);

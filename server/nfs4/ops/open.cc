@@ -1,6 +1,7 @@
 // OPEN (RFC 8881 18.16): all create modes, by name and by file handle. Delegations are for reading.
 #include "absl/hash/hash.h"
 #include "server/nfs4/attributes.h"
+#include "server/nfs4/find_session.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/arguments.h"
 #include "server/nfs4/ops/synchronous_operation.h"
@@ -210,8 +211,7 @@ bool Open::AsksForDelegation(CompoundContext& context) {
   const bool is_repeated = context.services->repeated_opens().Note(opened_);
   if (!may_be_called) {
     // Its connection may be another one since it made the session. It is asked once.
-    const bool asks = is_repeated && !context.session->asked_for_path.exchange(true);
-    if (asks) context.session->misses_path = true;
+    if (is_repeated) AskForPathOnce(*context.session);
     return false;
   }
   return is_repeated && context.services->clock().MonotonicMs() >= context.session->ask_again_ms;
