@@ -18,7 +18,7 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -gline-tables-only")
 
 add_compile_options(-fno-omit-frame-pointer -march=x86-64-v2)
-# A small request allocates some hundred objects and calls shared libraries as often. jemalloc frees an object
+# A small request allocates many objects and often calls shared libraries. jemalloc frees an object
 # faster when it is told the size, and it keeps more coroutine frames at hand than Asio's cache of two.
 add_compile_options(-fPIE -fno-plt -fsized-deallocation)
 add_link_options(-pie)
