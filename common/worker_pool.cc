@@ -1,23 +1,10 @@
 #include "common/worker_pool.h"
 
-#include <sched.h>
-#include <unistd.h>
-
 #include <utility>
 #include "common/thread_name.h"
+#include "common/thread_priority.h"
 
 namespace openefs {
-namespace {
-
-// On Linux both calls concern the calling thread alone. Where they are refused it stays as it is.
-void LowerPriority() {
-  constexpr int kNicer = 7;
-  const sched_param none{};
-  (void)::sched_setscheduler(0, SCHED_BATCH, &none);
-  (void)::nice(kNicer);
-}
-
-}  // namespace
 
 WorkerPool::WorkerPool(int threads, size_t max_queued, Priority priority)
     : max_queued_(max_queued) {
@@ -62,7 +49,7 @@ size_t WorkerPool::queued() const {
 
 void WorkerPool::Run(Priority priority) {
   NameThread("worker");
-  if (priority == Priority::kBulk) LowerPriority();
+  if (priority == Priority::kBulk) RunInBackground();
   while (true) {
     Job job;
     {

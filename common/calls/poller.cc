@@ -8,6 +8,7 @@
 #include "common/calls/grpc_options.h"
 #include "common/calls/polled_call.h"
 #include "common/thread_name.h"
+#include "common/thread_priority.h"
 
 namespace openefs::calls {
 namespace {
@@ -53,6 +54,7 @@ Poller::~Poller() {
 
 void Poller::Poll() {
   NameThread("poller");
+  RunPromptly();
   void* tag = nullptr;
   bool ok = false;
   while (queue_->Next(&tag, &ok)) PolledCall::Complete(tag, ok);

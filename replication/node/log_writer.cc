@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread_name.h"
+#include "common/thread_priority.h"
 
 namespace openefs::replication {
 namespace {
@@ -113,6 +114,7 @@ std::vector<WriteTask> LogWriter::Take() {
 
 void LogWriter::Run() {
   NameThread("log-writer");
+  RunPromptly();
   bool healthy = true;
   bool sealed = true;  // what this thread wrote: before its first write others may use the log
   while (true) {

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/random.h"
 #include "common/thread_name.h"
+#include "common/thread_priority.h"
 #include "common/turn.h"
 #include "replication/node/read_lease.h"
 
@@ -266,6 +267,7 @@ NodeState RaftNode::State() const {
 
 void RaftNode::Run() {
   NameThread("raft-loop");
+  RunPromptly();
   int64_t next_tick_ms = clock_->MonotonicMs() + options_.tick_ms;
   while (true) {
     const int64_t wait_ms = next_tick_ms - clock_->MonotonicMs();

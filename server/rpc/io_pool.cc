@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/thread_name.h"
+#include "common/thread_priority.h"
 #include "common/turn.h"
 
 namespace openefs::rpc {
@@ -48,6 +49,7 @@ IoPool::IoPool(size_t threads) : impl_(std::make_unique<Impl>()) {
     Impl::Worker& worker = impl_->workers.emplace_back();
     worker.thread = std::thread([&worker] {
       NameThread("nfs");
+      RunPromptly();
       while (RunTurn(worker.context)) {
       }
     });
