@@ -29,12 +29,16 @@ class FloodWindow {
 
  private:
   double TakeStep();
+  // These return the step that is taken, where late requests ask for `step`.
+  double Shrink(double step);
+  double Grow(double step, double calm);
 
   double quiet_ = 0;
   double late_ = 0;
   double requests_ = kOpen;
   bool has_shrunk_ = false;  // in the last period
-  int calm_periods_ = 0;     // in a row with fewer late requests than are allowed
+  double owed_ = 0;          // shrinking that was not done, and is taken from later growth
+  double calm_periods_ = 0;  // in a row with fewer late requests than are allowed
   int64_t wide_ms_ = 0;      // when it was last well above the least
   bool disturbs_ = false;
 };

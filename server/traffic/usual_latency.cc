@@ -12,6 +12,7 @@ constexpr uint32_t kTicksOfWaiting = 5;
 // A usual percentile is the median of those of several blocks, so that one burst does not
 // raise it.
 constexpr uint64_t kLeastBlockSamples = 100;
+constexpr size_t kLeastBlocks = 2;
 constexpr size_t kBlocks = 15;
 // A client does not notice so little beside the time on the network.
 constexpr int64_t kUnnoticedNs = 100'000;
@@ -62,10 +63,9 @@ void UsualLatency::Observe(uint32_t kind, int64_t latency_ns, bool may_be_late) 
   if (!may_be_late) return;
   ++of_tick_.requests;
   excused_ = std::min(excused_ + known.usually_late, kMostExcused);
-  if (known.late_ns == 0) {
-    ++unknown_;
-  } else if (latency_ns > known.late_ns ||
-             (latency_ns > known.slow_ns && ++slow_ % kSlowPerLate == 0)) {
+  if (known.blocks.size() < kLeastBlocks) ++unknown_;
+  if (known.blocks.empty()) return;
+  if (latency_ns > known.late_ns || (latency_ns > known.slow_ns && ++slow_ % kSlowPerLate == 0)) {
     CountLate();
   }
 }
@@ -82,7 +82,7 @@ void UsualLatency::CountLate() {
 
 // Clients that came after a flood have no usual latency. If they are busy enough for it to be
 // learnt soon, some of their requests count as late, so that the flood gives way for a few seconds
-// of a minute.
+// of a minute. One block is too little: the first requests of a client meet cold caches.
 uint32_t UsualLatency::Probe() {
   const uint32_t late = unknown_ / kUnknownPerLate;
   unknown_ = ticks_ % kTicksOfSecond == 0 ? 0 : unknown_ % kUnknownPerLate;

@@ -38,7 +38,7 @@ class UsualLatency {
     metering::LatencyBuckets waiting;
     metering::LatencyBuckets block;
     std::deque<metering::LatencyBuckets> blocks;  // the last ones, the oldest first
-    int64_t late_ns = 0;                          // by the 99th percentile; 0: too few are known
+    int64_t late_ns = 0;                          // by the 99th percentile, if there is a block
     int64_t slow_ns = 0;                          // by the 90th
     double usually_late = 0;                      // share of its requests
   };

@@ -116,7 +116,7 @@ TEST_CASE("a flood through one front-end keeps the queue short for the clients o
   const Client& flood = world.Add({.access_point = "own", .depth = 64});
   std::vector<const Client*> quiet;
   for (int i = 0; i < 20; ++i) quiet.push_back(&world.Add({.front_end = 1, .think_ms = 150}));
-  world.Measure(10, 8);  // at first the flood gives way, until the usual latency is known
+  world.Measure(10, 12);  // at first the flood gives way, until the usual latency is known
   for (const Client* client : quiet) CHECK(client->longest_ms <= 2);  // 8 behind all of the flood
   CHECK(flood.mibps > 0.8 * 8'000);
 }
@@ -141,8 +141,8 @@ TEST_CASE("a flood whose single requests delay others pauses, and only while the
   world.Measure(30);
   int delayed = 0;
   for (const Client* client : quiet) delayed += client->delayed;
-  CHECK(delayed < 6'000 / 25);  // without pauses all are
-  CHECK(flood->mibps > 200.0 / 64);
+  CHECK(delayed < 6'000 / 25);                 // without pauses all are
+  CHECK(flood->mibps > 0.95 * 1000 / 6 / 64);  // the least window, of requests that take 6 ms
   for (Client* client : quiet) client->think_ms = 1'000'000;
   world.Measure(1);
   CHECK(flood->mibps > 160);
@@ -318,6 +318,24 @@ TEST_CASE("neither a burst nor a flood changes what is usual") {
   CHECK(late_in(200, 20, 17) == 20);
   usual.SetDisturbed(false);
   CHECK(late_in(200, 20, 17) == 0);
+}
+
+TEST_CASE("a client's first requests alone do not say what is usual") {
+  UsualLatency usual;
+  pb::ShareThroughput::Demand demand;
+  for (int i = 0; i < 100; ++i) usual.Observe(0, 50 * kMs);
+  for (int tick = 0; tick < 10; ++tick) usual.Tick(&demand);
+  // As the leader does, a flood gives way only while requests count as late.
+  for (int tick = 0; tick < 50; ++tick) {
+    for (int i = 0; i < 20; ++i) usual.Observe(0, 10 * kMs);
+    demand.Clear();
+    usual.Tick(&demand);
+    usual.SetDisturbed(demand.late_requests() == 0);
+  }
+  REQUIRE(demand.late_requests() == 0);
+  for (int i = 0; i < 20; ++i) usual.Observe(0, 20 * kMs);
+  usual.Tick(&demand);
+  CHECK(demand.late_requests() > 10);
 }
 
 TEST_CASE("waiters keep their leases, pass requests that hang, and go with their connection") {

@@ -1,0 +1,63 @@
+#include "metadata/service/flood_window.h"
+
+#include <catch2/catch.hpp>
+#include <deque>
+#include "common/random.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr uint32_t kQuietOfPeriod = 20;
+constexpr double kLeast = 1.0 / 64;
+
+// A flood whose requests take 30 ms, and that hears of its window two periods later.
+struct HarmfulFlood {
+  // One in ten of its requests makes `heap` others late.
+  uint32_t LateInPeriod(double window, uint32_t heap) {
+    windows.push_back(window);
+    uint32_t late = 0;
+    for (due += std::min(windows.front(), 1.0) / 0.3; due >= 1; --due) {
+      if (random.Next64() % 10 == 0) late += heap;
+    }
+    windows.pop_front();
+    return late;
+  }
+
+  std::deque<double> windows{FloodWindow::kOpen, FloodWindow::kOpen};
+  double due = 0;
+  SeededRandom random{1};
+};
+
+}  // namespace
+
+TEST_CASE("fewer than one request in a hundred is late, also where they are late in heaps") {
+  const uint32_t heap = GENERATE(1, 2, 3);
+  CAPTURE(heap);
+  constexpr int kPeriods = 20'000;
+  FloodWindow window;
+  HarmfulFlood flood;
+  double share = 0;
+  for (int64_t period = 0; period < kPeriods; ++period) {
+    const uint32_t late = flood.LateInPeriod(window.requests(), heap);
+    share += static_cast<double>(late) / kQuietOfPeriod / kPeriods;
+    window.Hear(kQuietOfPeriod, late);
+    window.Adjust(kLeast, period * 100);
+  }
+  CHECK(share < 0.01);
+  CHECK(share > 0.005);  // the flood is held back no more than is needed
+}
+
+TEST_CASE("one stall halves the window, and five seconds later it is open again") {
+  FloodWindow window;
+  window.Hear(kQuietOfPeriod, 0);
+  window.Adjust(kLeast, 0);
+  window.Hear(kQuietOfPeriod, kQuietOfPeriod);
+  for (int64_t period = 1; period <= 50; ++period) {
+    window.Adjust(kLeast, period * 100);
+    REQUIRE(window.requests() >= FloodWindow::kOpen / 2);
+    window.Hear(kQuietOfPeriod, 0);
+  }
+  CHECK(window.requests() == FloodWindow::kOpen);
+}
+
+}  // namespace openefs::metadata
