@@ -1,8 +1,8 @@
 #include "control/api/cloudwatch/queries.h"
 
+#include <regex>
 #include <utility>
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "control/api/cloudwatch/labels.h"
 #include "control/api/cloudwatch/search.h"
@@ -33,8 +33,8 @@ bool IsPlainStatistic(const std::string& name) {
 }
 
 bool IsStatistic(const std::string& name) {
-  if (double rank = 0; name.starts_with('p')) return absl::SimpleAtod(name.substr(1), &rank);
-  return IsPlainStatistic(name);
+  static const auto* const pattern = new std::regex(kStat);
+  return name.size() <= kLongestStat && std::regex_match(name, *pattern);
 }
 
 // The meter keeps no single samples, so percentiles and their like have no data points.

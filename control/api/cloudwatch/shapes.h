@@ -10,6 +10,7 @@ inline constexpr int64_t kLastSecond = 253'402'300'799;  // of the year 9999
 
 inline constexpr char kStatistics[] = "SampleCount|Average|Sum|Minimum|Maximum";
 inline constexpr char kPercentile[] = R"(p(100|[0-9]{1,2}(\.[0-9]+)?))";
+inline constexpr int64_t kLongestStat = 32;
 // Percentiles, and trimmed and winsorized statistics, follow the five.
 inline constexpr char kStat[] = R"(SampleCount|Average|Sum|Minimum|Maximum|IQM|)"
                                 R"((p|tm|wm|tc|ts)(100|[0-9]{1,2}(\.[0-9]+)?)|)"
@@ -39,7 +40,8 @@ inline constexpr Shape kShapes[] = {
     Flag("ReturnData"),
     Choice("ScanBy", "TimestampDescending|TimestampAscending"),
     {"StartTime", Kind::kTime, 0, kLastSecond},
-    Text("Stat", 1, 32, kStat, "SampleCount, Average, Sum, Minimum, Maximum or one such as p99"),
+    Text("Stat", 1, kLongestStat, kStat,
+         "SampleCount, Average, Sum, Minimum, Maximum or one such as p99"),
     Choice("Statistic", kStatistics),
     List("Statistics", "Statistic", 1, 5),
     Text("Unit", 1, 32),

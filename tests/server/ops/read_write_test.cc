@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
+#include "server/traffic/ticket.h"
 #include "tests/server/ops/fixture.h"
 #include "tests/server/ops/wire.h"
 
@@ -143,6 +144,19 @@ TEST_CASE("READ: of a file that is read from front to back what follows is fetch
   SECTION("and it goes on") {
     for (uint64_t i = 0; i < 3; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched == std::vector<BlobId>{{1, 2}});
+  }
+  SECTION("and its reader is a flood that gives way") {
+    const auto flow = std::make_shared<traffic::Flow>(traffic::FlowSettings(), &fixture.clock);
+    traffic::Request request{fixture.context.requester.client, true, {}};
+    for (int i = 0; i < 8; ++i) REQUIRE(flow->TryBegin({}, 0, &request));
+    for (int tick = 0; tick < 2; ++tick) flow->Tick();
+    pb::GrantsResult::Grant grant;
+    grant.set_flood_window(1);
+    flow->SetWindows(grant);
+    traffic::Connection connection(flow, {}, "", nullptr);
+    fixture.context.traffic = &connection;
+    for (uint64_t i = 0; i < 5; ++i) read(i * kBytes);
+    CHECK(fixture.blobs.prefetched.empty());
   }
   SECTION("and it ends") {
     result.mutable_read_plan()->set_end_of_file(true);

@@ -237,6 +237,8 @@ TEST_CASE_METHOD(Watched, "CloudWatch's SEARCH") {
     CHECK(labels.size() == count);
   }
   // This is the form that Grafana sends for a variable with several values.
+  CHECK(Math("SEARCH('EFS', 'tm99')") != "ValidationError");
+  CHECK(Math("SEARCH('EFS', 'p-1')") == "ValidationError");
   const std::string search = R"(REMOVE_EMPTY(SEARCH('{"AWS/EFS","FileSystemId"} )"
                              R"(MetricName="DataWriteIOBytes" "FileSystemId"=("fs-1" OR ")" +
                              id + "\")', 'Sum', 60))";
