@@ -42,6 +42,9 @@ absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSys
   absl::StatusOr<pb::Attributes> found = AttributesAfter(client, std::move(root));
   for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
     if (!found.ok() || name == ".") continue;
+    if (name == ".." || found->type() == pb::SYMLINK) {
+      return absl::InvalidArgumentError("give a path that passes no `..` and no symbolic link");
+    }
     pb::SegmentRequest step = SegmentAt(found->file());
     step.add_operations()->mutable_lookup()->set_name(std::string(name));
     found = AttributesAfter(client, std::move(step));

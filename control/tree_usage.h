@@ -11,8 +11,8 @@ namespace openefs::control {
 
 // Counts the object at `path` and everything below it. A file with several names counts once, and
 // symbolic links are not followed. The result is no snapshot: an object that is renamed meanwhile
-// may be missed or counted twice. Blocks. NOT_FOUND: the path does not exist. CANCELLED: `stopped`
-// said so.
+// may be missed or counted twice. Blocks. NOT_FOUND: the path does not exist. INVALID_ARGUMENT: it
+// passes `..` or a symbolic link. CANCELLED: `stopped` said so.
 absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id,
                                             const std::string& path,
                                             absl::FunctionRef<bool()> stopped);

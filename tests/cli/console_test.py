@@ -164,13 +164,24 @@ class ConsoleTest(unittest.TestCase):
             self.see("bench", "[aria-labelledby=top] tbody th")
         self.assert_quiet()
 
-    def test_the_end_of_credits_is_told_hours_before(self):
-        """Spending them takes hours, so the page's part is given the numbers."""
-        def warning(seconds):
-            return self.browser.execute_async_script(CREDIT_WARNING, seconds)
-        self.assertEqual(warning(7 * 3600), "")
-        self.assertIn("end in 5 h at the present load. Without them clients get 1.0 MiB/s", warning(5 * 3600))
-        self.assertIn("used up", warning(0))
+    def test_the_end_of_credits_and_the_life_cycles_progress_are_told(self):
+        """Spending credits takes hours, so numbers of the server's answers are replaced on their way to the page."""
+        made = self.dev.run("fs", "create", "spending", "--throughput-mode", "bursting").stdout
+        self.addCleanup(self.dev.run, "fs", "delete", "spending", "--mounted")
+        self.sign_in()
+        self.see("spending", "tbody")
+        with self.dev.load(re.search(r"(\S+):/ ", made)[1]):
+            self.browser.execute_script(REPLACE_NUMBERS)
+            self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 5 * 3600, "MovingFiles": 3})
+            self.browser.find_element(By.LINK_TEXT, "spending").click()
+            self.see("end in 5 h at the present load. Without them clients get 1.0 MiB/s")
+        self.see("moving 3 files")
+        self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 0, "OverdueHours": 2, "UnindexedObjects": 9})
+        for text in "used up", "2 hours behind the policy", "up to 9 objects not looked at yet":
+            self.see(text)
+        self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 7 * 3600})
+        self.gone("Burst credits are")
+        self.gone("Burst credits end")
 
     def test_a_disabled_key_is_told(self):
         kms, efs = self.dev.client("kms"), self.dev.client("efs")
@@ -234,15 +245,12 @@ class ConsoleTest(unittest.TestCase):
         self.assertEqual([entry["message"] for entry in self.browser.get_log("browser")], [])
 
 
-CREDIT_WARNING = """
-const [seconds, done] = arguments;
-(async () => {
-  const { CreditWarning } = await import('/console/throughput.js');
-  const { render } = await import('/console/vendor/preact.js');
-  const place = document.createElement('div');
-  render(CreditWarning({ meter: { Throughput: { CreditSecondsLeft: seconds, ThroughputWithoutCredits: 2 ** 20 } } }), place);
-  done(place.textContent);
-})();
+# Only members that the server has sent get the values in `numbers`.
+REPLACE_NUMBERS = """
+window.numbers = {};
+Response.prototype.json = async function () {
+  return JSON.parse(await this.text(), (name, value) => window.numbers[name] ?? value);
+};
 """
 
 SIGNATURES = """

@@ -35,8 +35,8 @@ class Cluster(unittest.TestCase):
         cls.addClassCleanup(cls.dev.stop)
         cls.efs, cls.watch = cls.dev.client("efs"), cls.dev.client("cloudwatch")
         made = cls.ask("fs create filled --throughput-mode provisioned --provisioned-mibps 10 --ia-after 7")
-        cls.fs = made["FileSystemId"]
-        with nfs.Client(made["MountTargets"][0]["IpAddress"], cls.dev.nfs_port) as client:
+        cls.fs, cls.address = made["FileSystemId"], made["MountTargets"][0]["IpAddress"]
+        with nfs.Client(cls.address, cls.dev.nfs_port) as client:
             for i in range(FILES):
                 assert client.write(b"%d" % i, os.urandom(FILE_BYTES)) == nfs.OK
         dev.wait(lambda: [point for point in cls.statistics("DataWriteIOBytes") if point["SampleCount"] == FILES])
@@ -54,6 +54,10 @@ class Cluster(unittest.TestCase):
     @classmethod
     def metric(cls, name):
         return {"Namespace": "AWS/EFS", "MetricName": name, "Dimensions": [{"Name": "FileSystemId", "Value": cls.fs}]}
+
+    def scrape(self):
+        with urllib.request.urlopen(f"http://{self.dev.metrics}/metrics") as answer:
+            return answer.read().decode()
 
     @staticmethod
     def this_hour():
@@ -74,10 +78,6 @@ class MeteringTest(Cluster):
     def watch_as(self, user):
         identity, secret = (word.split("=", 1)[1] for word in self.say("access create " + user).split()[1:])
         return self.dev.client("cloudwatch", aws_access_key_id=identity, aws_secret_access_key=secret)
-
-    def scrape(self):
-        with urllib.request.urlopen(f"http://{self.dev.metrics}/metrics") as answer:
-            return answer.read().decode()
 
     def test_limits_follow_the_cluster_unless_they_are_set(self):
         self.say("fs create limited --no-mount-targets")
@@ -176,6 +176,24 @@ class MeteringTest(Cluster):
         self.assertEqual(result["Label"], "<used> & more")
         self.assertAlmostEqual(result["Values"][0], self.statistics("MeteredIOBytes")[0]["Sum"] / 36 / (100 << 20))  # it has credits
 
+    def test_a_long_label_is_cut_between_characters(self):
+        query = {"Id": "m", "Label": "a" + "é" * 600, "MetricStat": {"Metric": self.metric("TotalIOBytes"), "Period": 3600, "Stat": "Sum"}}
+        result, = self.watch.get_metric_data(**self.this_hour(), MetricDataQueries=[query])["MetricDataResults"]
+        self.assertEqual(result["Label"], "a" + "é" * 511)
+
+    def test_the_end_of_credits_is_foreseen(self):
+        """The file system earns next to nothing, so its credits last as long as its load takes to spend them."""
+        throughput = self.ask("fs describe filled")["Meter"]["Throughput"]
+        self.assertNotIn("CreditSecondsLeft", throughput)  # its load stays within what is provisioned
+        made = self.ask("fs create spending --throughput-mode bursting")
+        gauge = f'openefs_efs_burst_credit_left_seconds{{file_system="{made["FileSystemId"]}"}} '
+        with self.dev.load(made["MountTargets"][0]["IpAddress"]):
+            dev.wait(lambda: gauge in self.scrape())
+        throughput = self.ask("fs describe spending")["Meter"]["Throughput"]
+        self.assertEqual(throughput["ThroughputWithoutCredits"], 1 << 20)
+        spent = throughput["CreditSecondsLeft"] * throughput["MeteredBytesPerSecond"]
+        self.assertAlmostEqual(spent / throughput["BurstCreditBalance"], 1, delta=0.05)
+
     def test_statistics_of_single_samples_have_no_points(self):
         queries = [{"Id": f"m{i}", "MetricStat": {"Metric": self.metric("TotalIOBytes"), "Period": 3600, "Stat": stat}}
                    for i, stat in enumerate(["Sum", "p99", "tm99", "TM(10%:90%)", "IQM"])]
@@ -225,9 +243,26 @@ class MonthsLaterTest(Cluster):
     def size(self):
         return self.ask("fs describe filled")["SizeInBytes"]
 
-    def test_classes_and_the_usage_report(self):
-        self.dev.options = ("--days-ahead", "70")
+    def go_to_day(self, day):
+        self.dev.options = ("--days-ahead", str(day))
         self.dev.restart(lambda: None)
+
+    def total(self, column):
+        return sum(month[column] for month in self.ask("fs usage filled"))
+
+    def check_cold_bill(self, name, day):
+        """All files are in that class. A read of one byte, and a file, cost 128 KiB there."""
+        with nfs.mount(self.address, self.dev.nfs_port) as client:
+            client.read(b"0", 1)
+        dev.wait(lambda: self.total(f"{name}ReadBytes") == 128 << 10)
+        dev.wait(lambda: f'file_system="{self.fs}",storage_class="{name}SizeOverhead"}} {FILES * (32 << 10)}\n' in self.scrape())
+        months = len(self.ask("fs usage filled"))
+        self.go_to_day(day + 70)
+        dev.wait(lambda: len(self.ask("fs usage filled")) >= months + 2)
+        self.assertAlmostEqual(self.ask("fs usage filled")[months][f"{name}GiBMonths"], FILES * (128 << 10) / 2**30)
+
+    def test_classes_and_the_usage_report(self):
+        self.go_to_day(70)
         dev.wait(lambda: self.size()["ValueInIA"] == FILES * FILE_BYTES)
         self.assertEqual(self.size()["ValueInStandard"], STORED_BYTES - FILES * FILE_BYTES)
         self.assertEqual(self.ask("fs du filled")["Classes"][1],
@@ -239,6 +274,10 @@ class MonthsLaterTest(Cluster):
         self.assertAlmostEqual(float(whole["StandardGiBMonths"]), STORED_BYTES / 2**30)
         self.assertAlmostEqual(float(whole["ProvisionedMibpsMonths"]), 10, delta=0.01)
         self.assertIn(self.fs, self.say("fs usage"))
+        self.check_cold_bill("IA", 70)
+        self.say("fs update filled --throughput-mode elastic --archive-after 90")
+        dev.wait(lambda: self.size()["ValueInArchive"] == FILES * FILE_BYTES)
+        self.check_cold_bill("Archive", 140)
 
 
 if __name__ == "__main__":

@@ -41,6 +41,7 @@ TEST_CASE("a tree is measured page by page, and a file with two names counts onc
   CHECK(measure("wide/")->inodes() == 2'202);
   CHECK(measure("/wide/./7/f")->inodes() == 1);
   CHECK(absl::IsNotFound(measure("/none/below").status()));
+  CHECK(absl::IsInvalidArgument(measure("/wide/..").status()));
   CHECK(absl::IsCancelled(measure("/", true).status()));
 }
 

@@ -39,6 +39,15 @@ void AddFigures(const Series& series, Texts* texts) {
   texts->emplace_back("${DATAPOINT_COUNT}", absl::StrCat(series.points.size()));
 }
 
+// A part of a character would spoil the whole answer.
+std::string CutToLabel(std::string text) {
+  if (text.size() <= kMaxLabelBytes) return text;
+  size_t end = kMaxLabelBytes;
+  while (end > 0 && (text[end] & 0xc0) == 0x80) --end;  // UTF-8's continuation bytes
+  text.resize(end);
+  return text;
+}
+
 }  // namespace
 
 Samples PointsOf(const Series& series) {
@@ -49,7 +58,7 @@ Samples PointsOf(const Series& series) {
 
 void Label(const efs::Call& call, const efs::Input& query, Operand* value) {
   const bool is_array = value->kind == Operand::Kind::kArray;
-  std::string label = query.Text("Label").substr(0, kMaxLabelBytes);
+  std::string label = CutToLabel(query.Text("Label"));
   if (label.empty() && !is_array && query.Has("Expression")) label = query.Text("Id");
   if (label.empty()) return;
   const bool tells_apart =
@@ -58,7 +67,7 @@ void Label(const efs::Call& call, const efs::Input& query, Operand* value) {
   for (Series& series : value->series) {
     Texts texts = PropertiesOf(call, series);
     AddFigures(series, &texts);
-    series.label = absl::StrReplaceAll(label, texts).substr(0, kMaxLabelBytes);
+    series.label = CutToLabel(absl::StrReplaceAll(label, texts));
   }
 }
 

@@ -371,6 +371,18 @@ TEST_CASE("life cycle: what was written to a file in a closed class does not beg
   CHECK(world.Usage().archive_bytes() == 3 * 4096);
 }
 
+TEST_CASE("life cycle: a file keeps a class that the policy has lost, also with what is written") {
+  World world;
+  const pb::FileRef file = world.Make(std::string(8192, 'a'));
+  world.SetPolicy(1, 7, false);
+  world.Pass(200);
+  const bool moves_files = GENERATE(true, false);
+  world.SetPolicy(moves_files ? 30 : 0, 0, false);
+  world.Write(file, 8192, "more");
+  world.Pass(30);
+  CHECK(world.Usage().archive_bytes() == (moves_files ? 3 : 2) * 4096);
+}
+
 TEST_CASE("life cycle: a changed policy does not wait for the next pass over many others") {
   World world;
   pb::EfsFileSystem fs;
