@@ -10,6 +10,10 @@ namespace {
 constexpr double kFirstNs = 16'000;
 constexpr double kPerOctave = 4;
 
+double MiddleNs(size_t bucket) {
+  return kFirstNs * std::exp2((static_cast<double>(bucket) - 0.5) / kPerOctave);
+}
+
 }  // namespace
 
 void LatencyBuckets::Observe(int64_t ns) {
@@ -35,10 +39,15 @@ int64_t LatencyBuckets::PercentileNs(double share) const {
   double seen = 0;
   for (size_t i = 0; i < counts_.size(); ++i) {
     seen += counts_[i];
-    const double middle = static_cast<double>(i) - 0.5;
-    if (seen >= wanted) return std::llround(kFirstNs * std::exp2(middle / kPerOctave));
+    if (seen >= wanted) return std::llround(MiddleNs(i));
   }
   return 0;
+}
+
+int64_t LatencyBuckets::MeanNs() const {
+  double sum_ns = 0;
+  for (size_t i = 0; i < counts_.size(); ++i) sum_ns += counts_[i] * MiddleNs(i);
+  return std::llround(sum_ns / std::max(static_cast<double>(total()), 1.0));
 }
 
 // The latencies of a bucket are taken to be spread evenly over it.

@@ -23,6 +23,8 @@ class LatencyBuckets {
   uint64_t total() const;
   // The latency that `share` (0 to 1) of all do not exceed, within a tenth. 0: there are none.
   int64_t PercentileNs(double share) const;
+  // Within a tenth. 0: there are none.
+  int64_t MeanNs() const;
   // The share (0 to 1) of all that took longer than `ns`, which is more than 0.
   double ShareAbove(int64_t ns) const;
 

@@ -26,7 +26,7 @@ uint32_t BackgroundWindow::runs() const {
   return std::max(kLeastRuns, static_cast<uint32_t>(window_));
 }
 
-// A client that floods is never counted as late, so beside clients the job leaves half of the time.
+// The job outweighs no client that floods, so beside clients it leaves half of the time.
 int64_t BackgroundWindow::RestMs(int64_t work_ms) const {
   const double times = std::max(runs() / window_ - 1, clients_work_ ? 1.0 : 0.0);
   return std::min<int64_t>(std::llround(static_cast<double>(work_ms) * times), kLongestRestMs);

@@ -9,25 +9,36 @@ namespace {
 
 // With fewer than one in a hundred late, the 99th percentile is in time.
 constexpr double kLateShare = 0.006;
+// The heaviest flood delays a few requests even at its least window. Lighter ones do not pay for
+// that.
+constexpr double kLateShareOfLighter = 0.025;
 // One late request in a second is no reason to slow a client that has much to do.
 constexpr double kLatePerPeriod = 0.1;
 // Steps are powers of two. The window grows faster after five calm seconds, or after two in which
 // no quiet client has asked anything.
 constexpr double kMostGrowth = 0.2;
 constexpr double kFastGrowth = 0.5;
+constexpr double kGrowthOfCleared = 0.25;
 constexpr double kCalmPeriods = 50;
 constexpr double kCalmOfIdlePeriod = 2.5;
 constexpr double kFirstShrinking = -1;
 constexpr double kMostShrinking = -2;
 // A stall that has another cause keeps the window from growing for four seconds at most.
 constexpr double kMostOwed = 4;
+// Floods rest for five seconds of a minute at most, and up to five times as long for as many
+// probes.
+constexpr double kMostRested = 50;
+constexpr int kMostProbes = 5;
+// The window grows again from here after a rest, because nobody knows yet what it does to others.
+constexpr double kWindowOfRest = 1;
+constexpr int64_t kTurnMs = 3'000;
 constexpr int64_t kSettleMs = 1'000;
 
 }  // namespace
 
-double FloodWindow::TakeStep() {
+double FloodWindow::TakeStep(double late_share) {
   const double quiet = std::exchange(quiet_, 0);
-  const double allowed = std::max(quiet * kLateShare, kLatePerPeriod);
+  const double allowed = std::max(quiet * late_share, kLatePerPeriod);
   const double step = (allowed - std::exchange(late_, 0)) / std::max(allowed / kMostGrowth, 1.0);
   const double taken = step < 0 ? Shrink(step) : Grow(step, quiet > 0 ? 1 : kCalmOfIdlePeriod);
   has_shrunk_ = taken < 0;
@@ -51,10 +62,62 @@ double FloodWindow::Grow(double step, double calm) {
   return calm_periods_ == kCalmPeriods ? kFastGrowth : step - paid;
 }
 
-void FloodWindow::Adjust(double least, int64_t now_ms) {
-  requests_ = std::clamp(requests_ * std::exp2(TakeStep()), least, kOpen);
-  if (requests_ > 2 * least) wide_ms_ = now_ms;
-  disturbs_ = least < kOpen && now_ms - wide_ms_ < kSettleMs;
+// A front-end's period is not the leader's, so it may be missing from one.
+bool FloodWindow::TakeRest(int64_t now_ms) {
+  const int probes = std::max(probes_, probes_before_);
+  probes_before_ = std::exchange(probes_, 0);
+  if (std::exchange(minute_, now_ms / 60'000) != now_ms / 60'000) rested_ = 0;
+  if (probes == 0 || rested_ >= kMostRested) return false;
+  rested_ += 1.0 / std::min(probes, kMostProbes);
+  return true;
+}
+
+void FloodWindow::Move(double step, double least, double spread) {
+  const bool are_apart = AreApart();
+  const bool heaviest_can = step >= 0 || heaviest_ > least;
+  const bool lighter_can = step >= 0 || lighter_ > least / spread;
+  const bool moves_heaviest = heaviest_can && (!are_apart || tries_heaviest_ || !lighter_can);
+  // Lighter floods that had to shrink further are the likelier cause.
+  if (moves_heaviest && step > 0 && lighter_ < least) step = std::max(step, kGrowthOfCleared);
+  (moves_heaviest ? heaviest_ : lighter_) *= std::exp2(step);
+  heaviest_ = std::clamp(heaviest_, least, rests_ ? std::max(least, kWindowOfRest) : kOpen);
+  const bool follows =
+      spread == 1 || (moves_heaviest && !are_apart && (step < 0 || !tries_heaviest_));
+  lighter_ = follows ? heaviest_ : std::clamp(lighter_, least / spread, heaviest_);
+}
+
+// Requests that were late in one turn are not held against the next.
+void FloodWindow::TakeTurn(int64_t now_ms) {
+  const bool tries_heaviest = now_ms / kTurnMs % 2 == 0;
+  if (std::exchange(tries_heaviest_, tries_heaviest) == tries_heaviest || !AreApart()) return;
+  owed_ = 0;
+  has_shrunk_ = true;
+}
+
+void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
+  if (least >= kOpen) {  // there is no flood
+    heaviest_ = lighter_ = kOpen;
+    quiet_ = late_ = owed_ = probes_ = probes_before_ = 0;
+    rests_ = disturbs_ = false;
+    wide_ms_ = now_ms;
+    return;
+  }
+  rests_ = TakeRest(now_ms);
+  const bool concerns_lighter = lighter_ <= least && spread > 1;
+  Move(TakeStep(concerns_lighter ? kLateShareOfLighter : kLateShare), least, spread);
+  TakeTurn(now_ms);
+  const bool presses_lighter = lighter_ < least / 2 && lighter_ > 2 * least / spread;
+  if ((heaviest_ > 2 * least && !rests_) || presses_lighter) wide_ms_ = now_ms;
+  disturbs_ = now_ms - wide_ms_ < kSettleMs;
+}
+
+double FloodWindow::requests() const {
+  if (rests_) return 0;
+  return AreApart() && !tries_heaviest_ && heaviest_ < kOpen ? heaviest_ / 2 : heaviest_;
+}
+
+double FloodWindow::weighed() const {
+  return AreApart() && tries_heaviest_ ? lighter_ / 2 : lighter_;
 }
 
 }  // namespace openefs::metadata

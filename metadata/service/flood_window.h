@@ -1,5 +1,9 @@
 // How many requests a client that floods may have running, on average. The window shrinks while the
 // requests of quiet clients are late, wherever they are held up, and grows while they are not.
+//
+// Lighter floods have a multiple of a second window. Both shrink together at first, and the second
+// goes on alone where the least of the heaviest floods is not enough. Then the two are tried in
+// turns, each while the other is halved, so that only the one that does the harm stays small.
 #pragma once
 
 #include <cstdint>
@@ -18,28 +22,44 @@ class FloodWindow {
     quiet_ += quiet_requests;
     late_ += late_requests;
   }
+  // A front-end wants to learn what is usual.
+  void HearProbe() { ++probes_; }
   // Ends a period of some 100 ms. `least`: floods keep so much whatever happens; kOpen if there is
-  // none.
-  void Adjust(double least, int64_t now_ms);
+  // none. `spread`: the multiple that the lightest flood has.
+  void Adjust(double least, double spread, int64_t now_ms);
 
-  double requests() const { return requests_; }
-  // False: there is no flood, or floods have been down to their least for a while. What quiet
-  // clients meet then is usual.
+  // Of the heaviest floods; less than their least while they rest.
+  double requests() const;
+  // What lighter floods have a multiple of.
+  double weighed() const;
+  // False: there is no flood, or for a while either the heaviest or all have been just down to
+  // their least. What quiet clients meet then is usual.
   bool disturbs() const { return disturbs_; }
 
  private:
-  double TakeStep();
+  bool AreApart() const { return lighter_ < heaviest_; }
+  void Move(double step, double least, double spread);
+  void TakeTurn(int64_t now_ms);
+  bool TakeRest(int64_t now_ms);
+  double TakeStep(double late_share);
   // These return the step that is taken, where late requests ask for `step`.
   double Shrink(double step);
   double Grow(double step, double calm);
 
   double quiet_ = 0;
   double late_ = 0;
-  double requests_ = kOpen;
-  bool has_shrunk_ = false;  // in the last period
-  double owed_ = 0;          // shrinking that was not done, and is taken from later growth
-  double calm_periods_ = 0;  // in a row with fewer late requests than are allowed
-  int64_t wide_ms_ = 0;      // when it was last well above the least
+  double heaviest_ = kOpen;
+  double lighter_ = kOpen;       // never more
+  bool tries_heaviest_ = false;  // whose turn it is while they are apart
+  bool has_shrunk_ = false;      // in the last period
+  double owed_ = 0;              // shrinking that was not done, and is taken from later growth
+  double calm_periods_ = 0;      // in a row with fewer late requests than are allowed
+  int64_t wide_ms_ = 0;          // when floods were last well above their least
+  int probes_ = 0;               // in this period
+  int probes_before_ = 0;
+  double rested_ = 0;  // periods of this minute, divided by the probes that they served
+  int64_t minute_ = 0;
+  bool rests_ = false;
   bool disturbs_ = false;
 };
 

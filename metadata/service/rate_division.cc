@@ -1,6 +1,7 @@
 #include "metadata/service/rate_division.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace openefs::metadata {
@@ -13,9 +14,12 @@ constexpr double kSmoothingMs = 400;
 constexpr double kSlackSeconds = 1;
 constexpr double kRepaySeconds = 2;
 constexpr double kMostDebtSeconds = 10;
+constexpr double kMostCreditSeconds = 0.5;
 // Who repays a debt, or stands behind the guarantees of others, still gets on.
 constexpr double kLeastPartInDebt = 0.1;
 constexpr double kMostGuaranteedPart = 0.99;
+// Windows make a rate swing around their aim, and a guarantee is a lower bound.
+constexpr double kAimOfGuarantee = 1.08;
 
 struct Claim {
   double clients = 0;
@@ -82,7 +86,7 @@ Claim Together(const std::vector<Claim>& front_ends, const pb::Rates& rates) {
 double RateDivision::Grant(const Flow& flow, double total, int64_t now_ms) {
   if (Hear(flow, now_ms) || total != total_ || now_ms - divided_ms_ >= kDivideEveryMs) {
     ForgetSilent(now_ms);
-    Divide(Repay(total, now_ms));
+    Divide(total, now_ms);
     FindStarving();
     divided_ms_ = now_ms;
     total_ = total;
@@ -99,16 +103,18 @@ bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
   Heard& heard = place->second;
   const auto used = static_cast<double>(flow.use.used());
   const double elapsed_ms = std::max(flow.elapsed_ms, 1u);
-  const double weight = is_new ? 1 : std::min(1.0, elapsed_ms / kSmoothingMs);
+  const double weight = std::min(1.0, elapsed_ms / kSmoothingMs);
   heard = {now_ms,
            std::max(flow.clients, 1u),
            heard.used + weight * (used * 1'000 / elapsed_ms - heard.used),
            flow.use.exhausted(),
            std::min(flow.floods, flow.clients),
+           std::min({flow.lighter_floods, flow.floods, flow.clients}),
            flow.held_by_other_rate,
            flow.use.modest_clients(),
            static_cast<double>(flow.use.modest_rate())};
-  debt_ += used;
+  debt_.Add(used);
+  point.debt.Add(used);
   return is_new;
 }
 
@@ -120,23 +126,25 @@ void RateDivision::ForgetSilent(int64_t now_ms) {
   std::erase_if(points_, [](const auto& each) { return each.second.front_ends.empty(); });
 }
 
-// Returns what is left of `total` to be divided. What was used under a much higher limit is no
-// debt.
-double RateDivision::Repay(double total, int64_t now_ms) {
-  if (total == kNoLimit || total_ == 0 || total < total_ * 0.9) {
+// What was used under a much higher limit is no debt, and what nobody wanted is no credit.
+double RateDivision::Debt::Repay(double limit, bool wants_more, int64_t now_ms) {
+  const double before = std::exchange(limit_, limit);
+  const double seconds = static_cast<double>(now_ms - std::exchange(repaid_ms_, now_ms)) / 1'000;
+  if (limit == kNoLimit || before == 0 || limit < before * 0.9) {
     debt_ = 0;
-    return total;
+    return limit;
   }
-  debt_ -= total * static_cast<double>(now_ms - divided_ms_) / 1'000;
-  debt_ = std::clamp(debt_, 0.0, total * kMostDebtSeconds);
-  const double due = std::max(0.0, debt_ - total * kSlackSeconds);
-  return std::max(total - due / kRepaySeconds, total * kLeastPartInDebt);
+  const double most_credit = wants_more ? limit * kMostCreditSeconds : 0;
+  debt_ = std::clamp(debt_ - limit * seconds, -most_credit, limit * kMostDebtSeconds);
+  const double due = debt_ - std::clamp(debt_, 0.0, limit * kSlackSeconds);
+  return std::max(limit - due / kRepaySeconds, limit * kLeastPartInDebt);
 }
 
-void RateDivision::Divide(double total) {
+void RateDivision::Divide(double limit, int64_t now_ms) {
   std::vector<Claim> of_points;
   std::vector<std::vector<Claim>> of_front_ends;
-  used_ = clients_ = floods_ = 0;
+  used_ = clients_ = floods_ = lighter_floods_ = 0;
+  bool wants_more = false;
   for (auto& [id, point] : points_) {
     std::vector<Claim>& claims = of_front_ends.emplace_back();
     for (const auto& [front_end, heard] : point.front_ends) {
@@ -144,9 +152,13 @@ void RateDivision::Divide(double total) {
       used_ += heard.used;
       clients_ += heard.clients;
       floods_ += heard.floods;
+      lighter_floods_ += heard.lighter_floods;
     }
-    of_points.push_back(Together(claims, point.rates));
+    Claim& all = of_points.emplace_back(Together(claims, point.rates));
+    all.ceiling = point.debt.Repay(all.ceiling, all.wanted == kNoLimit, now_ms);
+    wants_more |= all.wanted == kNoLimit;
   }
+  const double total = debt_.Repay(limit, wants_more, now_ms);
   FitFloors(total, &of_points);
   const double per_client = PerClient(of_points, total);
   for (size_t i = 0; auto& [id, point] : points_) {
@@ -164,7 +176,8 @@ void RateDivision::FindStarving() {
       all.used += heard.used;
       if (!heard.exhausted && !heard.held_by_other_rate) all.floods += heard.floods;
     }
-    point.starves = all.floods > 0 && all.used < static_cast<double>(point.rates.guaranteed());
+    point.starves = all.floods > 0 &&
+                    all.used < kAimOfGuarantee * static_cast<double>(point.rates.guaranteed());
     if (point.starves) starving_clients_ += all.clients;
   }
 }

@@ -26,7 +26,8 @@ class RateDivision {
     uint32_t clients = 0;
     const pb::ShareThroughput::Use& use;
     uint32_t elapsed_ms = 0;
-    uint32_t floods = 0;  // of the clients
+    uint32_t floods = 0;          // of the clients
+    uint32_t lighter_floods = 0;  // of those
     bool held_by_other_rate = false;
   };
 
@@ -37,6 +38,7 @@ class RateDivision {
     double used = 0;  // smoothed
     bool exhausted = false;
     uint32_t floods = 0;
+    uint32_t lighter_floods = 0;
     bool held_by_other_rate = false;
     uint32_t modest_clients = 0;
     double modest_rate = 0;
@@ -51,6 +53,8 @@ class RateDivision {
   double used() const { return used_; }
   uint32_t clients() const { return clients_; }
   uint32_t floods() const { return floods_; }
+  // Those that no other flood outweighs.
+  uint32_t heavy_floods() const { return floods_ - lighter_floods_; }
 
   // An access point starves if it wants more and has less than is guaranteed, though no rate holds
   // it back. These are the clients of all that do.
@@ -58,8 +62,24 @@ class RateDivision {
   bool Starves(const std::string& access_point) const { return points_.at(access_point).starves; }
 
  private:
+  // Flows grow and shrink between two divisions, so they use more or less than a limit. Later
+  // divisions make up for that.
+  class Debt {
+   public:
+    void Add(double used) { debt_ += used; }
+    // Returns what is left of `limit` to be divided. `wants_more`: a flow is held back by its
+    // grant.
+    double Repay(double limit, bool wants_more, int64_t now_ms);
+
+   private:
+    double debt_ = 0;
+    double limit_ = 0;  // of the last time
+    int64_t repaid_ms_ = 0;
+  };
+
   struct AccessPoint {
     pb::Rates rates;
+    Debt debt;  // with its highest rate
     std::map<uint64_t, Heard> front_ends;
     double share = 0;
     double per_client = 0;
@@ -69,18 +89,17 @@ class RateDivision {
   // True: the flow is new.
   bool Hear(const Flow& flow, int64_t now_ms);
   void ForgetSilent(int64_t now_ms);
-  double Repay(double total, int64_t now_ms);
-  void Divide(double total);
+  void Divide(double limit, int64_t now_ms);
   void FindStarving();
 
   std::map<std::string, AccessPoint> points_;
   int64_t divided_ms_ = 0;
   double total_ = 0;  // then
-  // What was used above the total, because flows grew between two divisions.
-  double debt_ = 0;
+  Debt debt_;
   double used_ = 0;
   uint32_t clients_ = 0;
   uint32_t floods_ = 0;
+  uint32_t lighter_floods_ = 0;
   uint32_t starving_clients_ = 0;
 };
 

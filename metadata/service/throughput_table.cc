@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include "common/metering/flood_weight.h"
 #include "common/metering/request_cost.h"
 #include "common/metering/throughput.h"
 
@@ -13,9 +14,6 @@ constexpr int64_t kBalanceMs = 1'000;
 constexpr int64_t kSweepMs = 100;
 // A file system's debt is repaid by then.
 constexpr int64_t kKeepMs = 10'000;
-
-// However many clients there are, a flood goes on at a rate that is of some use.
-constexpr double kLeastFloodWindow = 1.0 / 64;
 
 uint64_t ToWire(double rate) {
   return rate == kNoLimit ? 0 : static_cast<uint64_t>(std::ceil(rate));
@@ -55,7 +53,10 @@ bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
   FileSystem& file_system = file_systems_[demand.fs_id()];
   file_system.heard_ms = now_ms;
   flood_window_.Hear(demand.quiet_requests(), demand.late_requests());
-  if (demand.has_deep_flood()) deep_flood_until_ms_ = now_ms + RateDivision::kForgetMs;
+  if (demand.probes()) flood_window_.HearProbe();
+  heaviest_.Hear(static_cast<double>(demand.heaviest_flood()));
+  if (demand.lightest_flood() > 0)
+    lightness_.Hear(1 / static_cast<double>(demand.lightest_flood()));
   if (demand.throughput().revision() >= file_system.throughput.revision()) {
     file_system.throughput = demand.throughput();
   }
@@ -73,6 +74,7 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
                               use,
                               request.elapsed_ms(),
                               demand.floods(),
+                              demand.lighter_floods(),
                               demand.io_ns().exhausted()};
   };
   const uint64_t permitted =
@@ -84,22 +86,22 @@ void ThroughputTable::Grant(const pb::ShareThroughput& request, const Demand& de
   grant->set_io_ns_per_second(ToWire(fs.io_ns.Grant(flow({}, demand.io_ns()), io_ns, now_ms)));
   grant->set_window(WindowOf(fs, demand.access_point()));
   grant->set_disturbed(flood_window_.disturbs());
-  grant->set_has_deep_flood(now_ms < deep_flood_until_ms_);
+  grant->set_heaviest_flood(static_cast<uint64_t>(heaviest_.value()));
   const double floods = std::max(flood_window_.requests(), LeastOfFloods(fs));
-  if (floods < FloodWindow::kOpen) grant->set_flood_window(floods);
+  if (std::min(floods, flood_window_.weighed()) >= FloodWindow::kOpen) return;
+  grant->set_flood_window(floods);
+  grant->set_weighed_window(flood_window_.weighed());
 }
 
-// Among a few clients a flood keeps its equal part of two requests. Among many it keeps less, since
-// their 99th percentile is spoilt by a flood that runs for more than about a hundredth of the time.
-// Where most clients flood, that is the load which the file system is there for.
+// The 99th percentile of others is spoilt by a flood that runs for more than about a hundredth of
+// the time. But where most clients flood, that is the load which the file system is there for.
 double ThroughputTable::LeastOfFloods(const FileSystem& file_system) const {
   const RateDivision& bytes = file_system.bytes;
   // Quiet clients suffer the same whether the flood is in their file system or in another.
-  const double parts = std::max(
-      {1.0, static_cast<double>(bytes.clients()) * at_work_, bytes.floods() + quiet_clients_});
-  const double share = std::min(bytes.floods() / parts, 1.0);
-  const double requests = 2 * parts <= kSharedWindow ? 2 : std::sqrt(share);
-  return std::max(requests * share, kLeastFloodWindow);
+  const double parts = std::max({1.0, static_cast<double>(bytes.clients()) * at_work_,
+                                 bytes.heavy_floods() + quiet_clients_});
+  const double share = std::clamp((bytes.heavy_floods() - 1.0) / parts, 0.0, 1.0);
+  return std::max(share * std::sqrt(share), metering::kLeastFloodWindow);
 }
 
 // A file system that gets less than is guaranteed need not hold back for others. Access points that
@@ -129,14 +131,20 @@ void ThroughputTable::Sweep(int64_t now_ms) {
   quiet_clients_ = 0;
   for (const auto& each : file_systems_) {
     const RateDivision& bytes = each.second.bytes;
-    if (is_at_work(each)) quiet_clients_ += static_cast<double>(bytes.clients()) - bytes.floods();
+    if (is_at_work(each))
+      quiet_clients_ += static_cast<double>(bytes.clients()) - bytes.heavy_floods();
   }
   double least = FloodWindow::kOpen;
   for (const auto& each : file_systems_) {
     if (!is_at_work(each) || each.second.bytes.floods() == 0) continue;
     least = std::min(least, LeastOfFloods(each.second));
   }
-  flood_window_.Adjust(least, now_ms);
+  const double lightest = lightness_.value() > 0 ? 1 / lightness_.value() : heaviest_.value();
+  flood_window_.Adjust(least, metering::WindowFactor(lightest, heaviest_.value()), now_ms);
+  if (now_ms - aged_ms_ < RateDivision::kForgetMs / 2) return;
+  aged_ms_ = now_ms;
+  heaviest_.Age();
+  lightness_.Age();
 }
 
 }  // namespace openefs::metadata

@@ -3,8 +3,10 @@
 // leader.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <utility>
 #include "absl/functional/function_ref.h"
 #include "common/ids.h"
 #include "common/mutex.h"
@@ -48,6 +50,18 @@ class ThroughputTable {
     RateDivision io_ns;
   };
 
+  // The largest value of those that front-ends have told lately; 0 if there is none.
+  class RecentMost {
+   public:
+    void Hear(double value) { newer_ = std::max(newer_, value); }
+    void Age() { older_ = std::exchange(newer_, 0); }
+    double value() const { return std::max(newer_, older_); }
+
+   private:
+    double newer_ = 0;
+    double older_ = 0;
+  };
+
   // True: the file system's balance has to be read.
   bool Hear(const Demand& demand, int64_t now_ms) ABSL_LOCKS_EXCLUDED(mu_);
   void Grant(const pb::ShareThroughput& request, const Demand& demand, int64_t now_ms,
@@ -60,7 +74,9 @@ class ThroughputTable {
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t swept_ms_ ABSL_GUARDED_BY(mu_) = 0;
-  int64_t deep_flood_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  int64_t aged_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  RecentMost heaviest_ ABSL_GUARDED_BY(mu_);       // of floods
+  RecentMost lightness_ ABSL_GUARDED_BY(mu_);      // 1 / the least weight
   uint32_t at_work_ ABSL_GUARDED_BY(mu_) = 0;      // file systems, then
   double quiet_clients_ ABSL_GUARDED_BY(mu_) = 0;  // of all those
   FloodWindow flood_window_ ABSL_GUARDED_BY(mu_);

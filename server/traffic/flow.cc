@@ -22,7 +22,7 @@ constexpr size_t kLeastParkedBytes = 64 << 10;
 
 void CountFairness(const pb::ShareThroughput::Demand& demand) {
   static metrics::Counter& quiet = metrics::GetCounter("openefs_efs_quiet_requests_total",
-                                                       "Requests of clients that do not flood");
+                                                       "Requests that were judged for lateness");
   static metrics::Counter& late = metrics::GetCounter(
       "openefs_efs_late_requests_total",
       "Those of them that took much longer than usual; floods are held back for them");
@@ -31,10 +31,12 @@ void CountFairness(const pb::ShareThroughput::Demand& demand) {
 }
 
 // Who only mounts, or renews a lease, is not a client at work and takes nobody's window.
-void AddFloods(const pb::ShareThroughput::Demand& of_free, pb::ShareThroughput::Demand* demand) {
-  demand->set_clients(demand->clients() + of_free.floods());
-  demand->set_floods(demand->floods() + of_free.floods());
-  if (of_free.has_deep_flood()) demand->set_has_deep_flood(true);
+void CopyFloods(const pb::ShareThroughput::Demand& of_free, pb::ShareThroughput::Demand* demand) {
+  demand->set_clients(of_free.floods());
+  demand->set_floods(of_free.floods());
+  demand->set_lighter_floods(of_free.lighter_floods());
+  demand->set_heaviest_flood(of_free.heaviest_flood());
+  demand->set_lightest_flood(of_free.lightest_flood());
 }
 
 }  // namespace
@@ -178,8 +180,8 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
   demand.set_access_point(settings_.access_point);
   *demand.mutable_throughput() = settings_.throughput;
   *demand.mutable_access_point_rates() = settings_.access_point_rates;
+  CopyFloods(of_free, &demand);
   throttle_.Tick(now_ns, &demand);
-  AddFloods(of_free, &demand);
   CountFairness(demand);
   Dispatch(now_ns);
   return demand;

@@ -12,19 +12,17 @@ class SpareWindow {
  public:
   uint32_t requests() const { return spare_; }
 
-  void Observe(int64_t latency_ns) {
-    sum_ns_ += latency_ns;
-    ++count_;
-  }
+  void Observe(int64_t latency_ns);
   // Ends a period of some 100 ms. `held_back`: the window has kept requests waiting in it.
   void Adjust(bool held_back);
 
  private:
   uint32_t spare_ = 0;
-  int periods_ = 0;       // since it began anew from 0
-  int64_t usual_ns_ = 0;  // a request's time in the fastest of them
-  int64_t sum_ns_ = 0;
-  int64_t count_ = 0;
+  int periods_ = 0;      // since the usual time was last measured anew
+  double usual_ns_ = 0;  // a request's time when it was shortest since then; 0: not known
+  double sum_ns_ = 0;    // of the requests that are not judged yet
+  double sum_of_squares_ = 0;
+  double count_ = 0;
 };
 
 }  // namespace openefs::traffic

@@ -1,6 +1,8 @@
 #include "server/traffic/throttle.h"
 
 #include <algorithm>
+#include "common/limits.h"
+#include "common/metering/flood_weight.h"
 
 namespace openefs::traffic {
 namespace {
@@ -11,9 +13,20 @@ constexpr int64_t kIdleNs = 1'000'000'000;
 constexpr size_t kMostIdleTags = 16'384;
 // Requests that take so long wait for something that is away, and put no load on anything.
 constexpr int64_t kStalledNs = 1'000'000'000;
-// A client floods when it has so many requests under way, running or waiting, at tick after tick.
-constexpr size_t kFloodDepth = 4;
-constexpr int kFloodTicks = 2;
+// A client floods when it has so many metered bytes under way at tick after tick: four small
+// requests, or one larger one after the other.
+constexpr double kFloodBytes = 16 << 10;
+// A tick sees one moment, so a lane's weight is its recent peak.
+constexpr double kWeightKeptPerTick = 0.9;
+// A client is busy if it has a request running for this part of the time.
+constexpr double kBusyPart = 0.5;
+// Requests follow each other if the gap is less than so many times what the first one took.
+constexpr int64_t kLongestGap = 3;
+// A tick at which that holds earns points, and any other costs one. So a client floods from its
+// second tick on, and goes on doing so through the gaps between bursts.
+constexpr int kPointsOfTick = 4;
+constexpr int kFloodPoints = 6;
+constexpr int kMostPoints = 20;
 // A client at its limit does not become a flood by an election or a slow sync.
 constexpr int kLimitedTicks = 30;
 // Metered bytes of a request that keeps disks and processors busy for long by itself.
@@ -51,10 +64,6 @@ Cost LikelyCost(const Request& request) {
   return {SizeOf(request, kSmallBytes), request.cost.io_ns};
 }
 
-void CountTick(bool holds, int* ticks) {
-  *ticks = std::clamp(*ticks + (holds ? 1 : -1), 0, 2 * kFloodTicks);
-}
-
 }  // namespace
 
 void Throttle::SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
@@ -63,16 +72,13 @@ void Throttle::SetRates(const pb::GrantsResult::Grant& grant, int64_t now_ns) {
 }
 
 void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
-  usual_.SetDisturbed(grant.disturbed());
+  disturbed_ = grant.disturbed();
+  heaviest_flood_ = static_cast<double>(grant.heaviest_flood());
   usual_.SetBesideFloods(grant.flood_window() > 0);
-  usual_of_hurried_.SetDisturbed(grant.disturbed() && grant.has_deep_flood());
-  if (window_ == grant.window() && flood_window_ == grant.flood_window() &&
-      has_deep_flood_ == grant.has_deep_flood()) {
-    return;
-  }
-  has_deep_flood_ = grant.has_deep_flood();
+  if (window_ == grant.window() && flood_window_ == 0 && grant.flood_window() == 0) return;
   window_ = grant.window();
   flood_window_ = grant.flood_window();
+  weighed_window_ = grant.weighed_window();
   for (auto& [id, lane] : lanes_) Place(id, lane);
 }
 
@@ -90,23 +96,28 @@ int64_t Throttle::RatesWaitNs(int64_t now_ns) {
   return std::max(bytes_.WaitNs(now_ns), io_ns_.WaitNs(now_ns));
 }
 
-bool Throttle::IsDeepFlood(const Lane& lane) {
-  return lane.deep_ticks >= kFloodTicks && lane.limited_ticks == 0;
+bool Throttle::Floods(const Lane& lane) {
+  return lane.points >= kFloodPoints && lane.limited_ticks == 0;
 }
 
-bool Throttle::Floods(const Lane& lane) const {
-  const bool hurries = lane.hurried_ticks >= kFloodTicks && lane.limited_ticks == 0;
-  return IsDeepFlood(lane) || (hurries && !has_deep_flood_);
+bool Throttle::IsOutweighed(const Lane& lane) const {
+  return metering::WindowFactor(lane.weight, heaviest_flood_) > 1;
 }
 
-bool Throttle::OtherLaneFloods(const LaneId& id) const {
+double Throttle::FloodWindowOf(const Lane& lane) const {
+  if (flood_window_ == 0 || !IsOutweighed(lane)) return flood_window_;
+  return std::max(metering::kLeastFloodWindow,
+                  weighed_window_ * metering::WindowFactor(lane.weight, heaviest_flood_));
+}
+
+bool Throttle::OtherLaneIsHeaviest(const LaneId& id) const {
   const auto other = lanes_.find({id.first, !id.second});
-  return other != lanes_.end() && Floods(other->second);
+  return other != lanes_.end() && Floods(other->second) && !IsOutweighed(other->second);
 }
 
 bool Throttle::HasRoom(const Lane& lane) const {
   if (window_ == 0 || lane.stalled) return true;
-  if (flood_window_ > 0 && Floods(lane) && lane.running >= flood_window_) return false;
+  if (flood_window_ > 0 && Floods(lane) && lane.running >= FloodWindowOf(lane)) return false;
   return !lane.pauses && lane.running < window_ + lane.spare.requests();
 }
 
@@ -133,6 +144,7 @@ void Throttle::Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t 
 void Throttle::Begin(Lane& lane, const Request& request, int64_t now_ns) {
   Charge(lane, request.cost, LikelyCost(request), now_ns);
   ++lane.running;
+  lane.begun_bytes = SizeOf(request, lane.last_bytes);
 }
 
 void Throttle::Repay(Lane& lane, int64_t now_ns) {
@@ -169,8 +181,7 @@ bool Throttle::MayOvertake(const Lane& lane, const Request& request, int64_t now
 bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
   Lane& lane = FindOrAdd(LaneOf(request));
   const bool was_idle = lane.running + lane.waiters.size() == 0;
-  lane.hurries = SizeOf(request, lane.last_bytes) >= kLargeBytes &&
-                 (!was_idle || now_ns - lane.moved_ns < lane.last_ran_ns);
+  lane.hurries = !was_idle || now_ns - lane.moved_ns < kLongestGap * lane.last_ran_ns;
   if (lane.waiters.empty()) {
     lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes / static_cast<double>(laggards_));
   }
@@ -195,7 +206,8 @@ bool Throttle::Owes(uint64_t client) const {
 
 bool Throttle::GivesWay(uint64_t client) const {
   const auto lane = lanes_.find({client, true});
-  return flood_window_ > 0 && lane != lanes_.end() && Floods(lane->second);
+  return flood_window_ > 0 && lane != lanes_.end() && Floods(lane->second) &&
+         FloodWindowOf(lane->second) < kMaxSlots;
 }
 
 void Throttle::Wait(Waiter waiter) {
@@ -226,16 +238,33 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   Place(id, lane);
 }
 
+// A flood's lateness must not take the window down to that flood itself. The heaviest flood's
+// window goes down no further than its least, but that of lighter ones may overshoot by several
+// steps.
+bool Throttle::IsProtected(const Lane& lane) const {
+  if (!IsOutweighed(lane)) return false;
+  if (flood_window_ == 0) return true;
+  const bool heaviest_shrinks =
+      flood_window_ > metering::kLeastFloodWindow && weighed_window_ >= flood_window_;
+  return FloodWindowOf(lane) >= (heaviest_shrinks ? 2 : 8) * lane.depth;
+}
+
 void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns) {
-  if (lane.deep_ticks > 0 || OtherLaneFloods(id)) return;
-  const bool gets_less = flood_window_ == 0 || lane.mean_running < flood_window_;
-  if (lane.hurried_ticks == 0) return usual_.Observe(kind, ran_ns, gets_less);
-  usual_of_hurried_.Observe(kind, ran_ns, gets_less && has_deep_flood_);
+  if (OtherLaneIsHeaviest(id)) return;  // it delays itself
+  const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
+  if (lane.points < kFloodPoints) {
+    usual_.Observe(kind, sample);
+  } else if (IsProtected(lane)) {
+    usual_.Observe(KindAtDepth(kind, lane.depth), sample);
+  } else if (flood_window_ == 0 || FloodWindowOf(lane) >= lane.depth) {
+    usual_.Note(KindAtDepth(kind, lane.depth), ran_ns);
+  }
 }
 
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
-  if (flood_window_ <= 0 || flood_window_ >= 1 || lane.running > 0 || lane.pauses) return;
-  lane.pause_ns += static_cast<double>(ran_ns) * (1 / flood_window_ - 1);
+  const double window = FloodWindowOf(lane);
+  if (window <= 0 || window >= 1 || lane.running > 0 || lane.pauses) return;
+  lane.pause_ns += static_cast<double>(ran_ns) * (1 / window - 1);
   if (lane.pause_ns < kShortestPauseNs) return;
   const double pause_ns = std::exchange(lane.pause_ns, 0);
   pausing_.insert({now_ns + static_cast<int64_t>(std::min(pause_ns, kLongestPauseNs)), id});
@@ -295,13 +324,24 @@ void Throttle::TickLimit(Lane& lane, bool waits_for_rates) const {
   lane.limited_ticks = waits_for_rates ? kLimitedTicks : left;
 }
 
+// A single request that waits for a rate says nothing of how soon the next one would come.
+void Throttle::Weigh(Lane& lane, bool waits_for_rates) {
+  const auto depth = static_cast<double>(lane.running + lane.waiters.size());
+  const double each = lane.waiters.empty() ? lane.begun_bytes
+                                           : SizeOf(lane.waiters.back().request, lane.last_bytes);
+  const double bytes = std::max(each, kSmallBytes);
+  lane.depth = std::max({depth, lane.depth * kWeightKeptPerTick, 1.0});
+  lane.weight = std::max(metering::WeightOfFlood(depth, bytes), lane.weight * kWeightKeptPerTick);
+  const bool keeps_on = depth > 1 || (lane.hurries && !waits_for_rates);
+  const int points = keeps_on && depth * bytes >= kFloodBytes ? kPointsOfTick : -1;
+  lane.points = std::clamp(lane.points + points, 0, kMostPoints);
+}
+
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
-  const size_t depth = lane.running + lane.waiters.size();
   const bool waits_for_rates = ready_.contains({lane.finish, id}) && RatesWaitNs(now_ns) > 0;
   TickLimit(lane, waits_for_rates);
   lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
-  CountTick(depth >= kFloodDepth, &lane.deep_ticks);
-  CountTick(depth > 0 && lane.hurries && !waits_for_rates, &lane.hurried_ticks);
+  Weigh(lane, waits_for_rates);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
   lane.spare.Adjust(std::exchange(lane.held_back, false));
   if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
@@ -360,22 +400,31 @@ void Throttle::CountLanes() {
   laggards_ = std::max<size_t>(laggards, 1);
 }
 
+// A client counts once, with the heavier of its two lanes.
+void Throttle::TellFloods(pb::ShareThroughput::Demand* demand) const {
+  const auto rank = [](const LaneId& id, const Lane& lane) {
+    return std::pair(Floods(lane) ? lane.weight : 0, id.second);
+  };
+  for (const auto& [id, lane] : lanes_) {
+    const auto other = lanes_.find({id.first, !id.second});
+    if (other != lanes_.end() && rank(other->first, other->second) > rank(id, lane)) continue;
+    demand->set_clients(demand->clients() + 1);
+    if (!Floods(lane)) continue;
+    const auto weight = static_cast<uint64_t>(lane.weight);
+    const bool is_first = demand->floods() == 0;
+    demand->set_floods(demand->floods() + 1);
+    demand->set_lighter_floods(demand->lighter_floods() + IsOutweighed(lane));
+    demand->set_heaviest_flood(std::max(demand->heaviest_flood(), weight));
+    demand->set_lightest_flood(is_first ? weight : std::min(demand->lightest_flood(), weight));
+  }
+}
+
 void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   RemoveIdleLanes(now_ns);
   CountLanes();
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
-  uint32_t clients = 0;
-  uint32_t floods = 0;
-  for (const auto& [id, lane] : lanes_) {
-    if (IsDeepFlood(lane)) demand->set_has_deep_flood(true);
-    if (id.second && lanes_.contains({id.first, false})) continue;
-    ++clients;
-    if (Floods(lane) || OtherLaneFloods(id)) ++floods;
-  }
-  demand->set_clients(clients);
-  demand->set_floods(floods);
+  TellFloods(demand);
   usual_.Tick(demand);
-  usual_of_hurried_.Tick(demand);
   TellUse(now_ns, demand);
   is_overdrawn_ = RatesWaitNs(now_ns) > 0;
 }

@@ -3,10 +3,10 @@
 // fair queueing: the request that would end first in virtual time goes first (Demers, Keshav and
 // Shenker, 1989). No request is ever refused.
 //
-// A client floods when it keeps many requests under way (a deep flood). While nobody in the cluster
-// does that, one that sends large requests back to back floods too. Beside a deep flood such a
-// client is protected as quiet ones are. A client that gets all that the rates permit does not
-// flood, or its file system would get less than it is promised.
+// A client floods when it keeps many metered bytes under way. The heaviest floods are
+// held back first, and a much lighter one is protected from them as quiet clients are. A client
+// that gets all that the rates permit does not flood, or its file system would get less than it is
+// promised.
 #pragma once
 
 #include <cstdint>
@@ -71,7 +71,7 @@ class Throttle {
   // The waiters of a connection that ends. They never run.
   std::vector<Waiter> TakeOf(const void* connection);
 
-  // Every 100 ms, after TakeDue. Fills in all that is counted.
+  // Every 100 ms, after TakeDue. Adds its clients and their requests to `demand`, and sets its use.
   void Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   // A throttle that pays for an earlier request still uses its rate, so the leader must not give
   // that to others.
@@ -89,13 +89,15 @@ class Throttle {
     double advances =
         0;  // the part of its first request's cost by which that moves the virtual time
     WantedRate wanted;
-    double last_bytes = 0;  // metered, of the request that ended last
     SpareWindow spare;
     bool held_back = false;  // by its window, since the last tick
     bool stalled = false;
-    int deep_ticks = 0;    // of the last few, at how many it had several requests under way
-    bool hurries = false;  // its last request was large, and came sooner than the one before took
-    int hurried_ticks = 0;
+    double last_bytes = 0;   // metered, of the request that ended last
+    double begun_bytes = 0;  // and of the one that began last
+    bool hurries = false;    // its last request came soon after the one before
+    double depth = 0;   // the most requests that it has lately had under way, running or waiting
+    double weight = 0;  // and what they weighed
+    int points = 0;     // towards being a flood
     int limited_ticks = 0;  // for how many more it counts as held back by the rates
     double limit = 0;       // bytes per second, when it last was
     int64_t last_ran_ns = 0;
@@ -112,9 +114,11 @@ class Throttle {
   void RemoveIdleLanes(int64_t now_ns);
   void CountLanes();
   int64_t RatesWaitNs(int64_t now_ns);
-  static bool IsDeepFlood(const Lane& lane);
-  bool Floods(const Lane& lane) const;
-  bool OtherLaneFloods(const LaneId& id) const;
+  static bool Floods(const Lane& lane);
+  bool IsOutweighed(const Lane& lane) const;
+  // Requests that the lane may have running on average if it floods. 0: no limit.
+  double FloodWindowOf(const Lane& lane) const;
+  bool OtherLaneIsHeaviest(const LaneId& id) const;
   bool HasRoom(const Lane& lane) const;
   // Whether a small request of a lane that is behind its share runs while others wait.
   bool MayOvertake(const Lane& lane, const Request& request, int64_t now_ns);
@@ -122,12 +126,15 @@ class Throttle {
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
   void TickLimit(Lane& lane, bool waits_for_rates) const;
+  static void Weigh(Lane& lane, bool waits_for_rates);
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
+  void TellFloods(pb::ShareThroughput::Demand* demand) const;
   static Cost WantedBy(const Lane& lane);
   void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
   void Repay(Lane& lane, int64_t now_ns);
+  bool IsProtected(const Lane& lane) const;
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
   void Begin(Lane& lane, const Request& request, int64_t now_ns);
   // Puts the lane into `ready_` or takes it out, as it stands now.
@@ -138,9 +145,10 @@ class Throttle {
   bool is_overdrawn_ = false;  // one of the two, at the last tick
   uint32_t window_ = 0;        // 0: no limit
   double flood_window_ = 0;    // 0: no limit
-  bool has_deep_flood_ = false;
+  double weighed_window_ = 0;
+  double heaviest_flood_ = 0;
+  bool disturbed_ = false;
   UsualLatency usual_;
-  UsualLatency usual_of_hurried_;  // which only a deep flood disturbs
   double virtual_time_ = 0;
   size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
   size_t laggards_ = 1;    // the other lanes then, and at least one

@@ -23,22 +23,37 @@ constexpr uint32_t kSlowPerLate = 8;
 constexpr double kMostUsuallyLate = 0.05;
 // Late requests come in small heaps by chance.
 constexpr double kMostExcused = 4;
+// Busy clients that lose a quarter of a tick beyond what is allowed count as one late request. They
+// add only one request to the others, or their thousands would hide the lateness of those.
+constexpr double kLatePerLostTick = 4;
 constexpr uint32_t kTicksOfSecond = 10;
 constexpr uint32_t kTicksOfMinute = 600;
-constexpr uint32_t kMostProbes = 50;
-constexpr uint32_t kUnknownPerLate = 5;
+constexpr uint32_t kLeastUnknownOfSecond = 5;
 // So many requests are judged together, and one of so many being late is many.
 constexpr uint32_t kJudged = 8;
+// A tick of busy clients stands for so many.
+constexpr uint32_t kJudgedOfTick = 2;
 // The beginning of a flood, of which the news has not come yet, can spoil two judgements.
 constexpr uint32_t kJudgementsToIgnore = 3;
 
 using Blocks = std::deque<metering::LatencyBuckets>;
 
-int64_t LimitOf(const Blocks& blocks, double percentile) {
+template <typename Figure>
+int64_t RankedOf(const Blocks& blocks, double rank, Figure figure) {
   std::vector<int64_t> all;
-  for (const auto& block : blocks) all.push_back(block.PercentileNs(percentile));
+  for (const auto& block : blocks) all.push_back(figure(block));
   std::sort(all.begin(), all.end());
-  return all[(all.size() - 1) / 2] * 6 / 5 + kUnnoticedNs;
+  return all[static_cast<size_t>(static_cast<double>(all.size() - 1) * rank)];
+}
+
+int64_t LimitOf(const Blocks& blocks, double percentile) {
+  const auto figure = [percentile](const auto& block) { return block.PercentileNs(percentile); };
+  return RankedOf(blocks, 0.5, figure) * 6 / 5 + kUnnoticedNs;
+}
+
+// The work of busy clients has phases, and their slower ones are usual too.
+int64_t LimitOfMean(const Blocks& blocks) {
+  return RankedOf(blocks, 0.8, [](const auto& block) { return block.MeanNs(); }) * 5 / 4;
 }
 
 double ShareOfLate(const Blocks& blocks, int64_t late_ns, int64_t slow_ns) {
@@ -57,36 +72,59 @@ uint32_t KindOf(const metering::RequestIo& io) {
   return size * 4 + (io.HasData() ? 2 : 0) + (io.changes > 0 ? 1 : 0);
 }
 
-void UsualLatency::Observe(uint32_t kind, int64_t latency_ns, bool may_be_late) {
+uint32_t KindAtDepth(uint32_t kind, double depth) {
+  const auto level = static_cast<uint32_t>(std::bit_width(static_cast<uint32_t>(depth * 1.5)));
+  return kind | level << 16;
+}
+
+void UsualLatency::Observe(uint32_t kind, const Sample& sample) {
   Kind& known = kinds_[kind];
-  known.newest.Observe(latency_ns);
-  if (!may_be_late) return;
-  ++of_tick_.requests;
-  excused_ = std::min(excused_ + known.usually_late, kMostExcused);
+  known.newest.Observe(sample.latency_ns);
+  known.is_disturbed |= sample.is_disturbed;
   if (known.blocks.size() < kLeastBlocks) ++unknown_;
   if (known.blocks.empty()) return;
-  if (latency_ns > known.late_ns || (latency_ns > known.slow_ns && ++slow_ % kSlowPerLate == 0)) {
-    CountLate();
-  }
+  unjudged_.was_disturbed |= sample.is_disturbed;
+  if (!sample.is_busy) return JudgeTail(known, sample.latency_ns);
+  busy_ns_ += sample.latency_ns;
+  saved_ns_ += known.allowed_ns - sample.latency_ns;
 }
 
 // Where latencies scatter, about one request in a hundred is late without any flood. That alone
 // would hold every flood at its least window.
-void UsualLatency::CountLate() {
+void UsualLatency::JudgeTail(const Kind& kind, int64_t latency_ns) {
+  ++requests_;
+  ++unjudged_.requests;
+  excused_ = std::min(excused_ + kind.usually_late, kMostExcused);
+  const bool is_late =
+      latency_ns > kind.late_ns || (latency_ns > kind.slow_ns && ++slow_ % kSlowPerLate == 0);
+  if (!is_late) return;
+  ++unjudged_.late;
   if (excused_ >= 1) {
     --excused_;
   } else {
-    ++of_tick_.late;
+    ++late_;
   }
 }
 
-// Clients that came after a flood have no usual latency. If they are busy enough for it to be
-// learnt soon, some of their requests count as late, so that the flood gives way for a few seconds
-// of a minute. One block is too little: the first requests of a client meet cold caches.
-uint32_t UsualLatency::Probe() {
-  const uint32_t late = unknown_ / kUnknownPerLate;
-  unknown_ = ticks_ % kTicksOfSecond == 0 ? 0 : unknown_ % kUnknownPerLate;
-  return late > 0 && probes_++ < kMostProbes ? late : 0;
+// A slow tick is paid from what others have saved, up to the time of one.
+void UsualLatency::JudgeMeans() {
+  const int64_t busy_ns = std::exchange(busy_ns_, 0);
+  if (busy_ns == 0) return;
+  const int64_t lost_ns = std::max<int64_t>(-saved_ns_, 0);
+  saved_ns_ = std::clamp<int64_t>(saved_ns_, 0, busy_ns);
+  ++requests_;
+  late_ += kLatePerLostTick * static_cast<double>(lost_ns) / static_cast<double>(busy_ns);
+  unjudged_.requests += kJudgedOfTick;
+  unjudged_.late += lost_ns > 0 ? kJudgedOfTick : 0;
+}
+
+// Clients that came after a flood have no usual latency. If they ask often enough for it to be
+// learnt soon, the flood is asked to rest. One block is too little: the first
+// requests of a client meet cold caches.
+bool UsualLatency::Probes() {
+  const bool wants = std::max(unknown_, unknown_before_) >= kLeastUnknownOfSecond;
+  if (ticks_ % kTicksOfSecond == 0) unknown_before_ = std::exchange(unknown_, 0);
+  return wants;
 }
 
 // Requests that are late without a flood have become harder. No flood is held back for them.
@@ -95,7 +133,7 @@ void UsualLatency::JudgeCause() {
   const Counts counts = std::exchange(unjudged_, {});
   if (counts.late * kJudged < counts.requests) {
     late_by_themselves_ = 0;
-  } else if (!disturbed_) {
+  } else if (!counts.was_disturbed) {
     ++late_by_themselves_;
   }
 }
@@ -108,21 +146,23 @@ void UsualLatency::Kind::Learn(double percentile) {
   blocks.push_back(std::exchange(block, {}));
   late_ns = LimitOf(blocks, percentile);
   slow_ns = LimitOf(blocks, 0.9);
+  allowed_ns = LimitOfMean(blocks);
   usually_late = ShareOfLate(blocks, late_ns, slow_ns);
 }
 
 void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
-  const Counts counts = std::exchange(of_tick_, {});
-  demand->set_quiet_requests(demand->quiet_requests() + counts.requests);
-  demand->set_late_requests(demand->late_requests() + Probe() +
-                            (late_by_themselves_ < kJudgementsToIgnore ? counts.late : 0));
-  unjudged_.requests += counts.requests;
-  unjudged_.late += counts.late;
-  if (++ticks_ % kTicksOfMinute == 0) probes_ = late_by_themselves_ = 0;
+  JudgeMeans();
+  const auto late = static_cast<uint32_t>(late_);
+  late_ -= late;
+  if (Probes()) demand->set_probes(true);
+  demand->set_quiet_requests(demand->quiet_requests() + std::exchange(requests_, 0));
+  demand->set_late_requests(demand->late_requests() +
+                            (late_by_themselves_ < kJudgementsToIgnore ? late : 0));
+  if (++ticks_ % kTicksOfMinute == 0) late_by_themselves_ = 0;
   const bool learns = ticks_ % kTicksOfWaiting == 0;
   if (learns) JudgeCause();
   for (auto& [id, kind] : kinds_) {
-    if (disturbed_) kind.newest = kind.waiting = {};
+    if (std::exchange(kind.is_disturbed, false)) kind.newest = kind.waiting = {};
     if (learns) kind.Learn(beside_floods_ ? 0.97 : 0.99);
   }
 }

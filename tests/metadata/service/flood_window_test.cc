@@ -41,7 +41,7 @@ TEST_CASE("fewer than one request in a hundred is late, also where they are late
     const uint32_t late = flood.LateInPeriod(window.requests(), heap);
     share += static_cast<double>(late) / kQuietOfPeriod / kPeriods;
     window.Hear(kQuietOfPeriod, late);
-    window.Adjust(kLeast, period * 100);
+    window.Adjust(kLeast, /*spread=*/1, period * 100);
   }
   CHECK(share < 0.01);
   CHECK(share > 0.005);  // the flood is held back no more than is needed
@@ -50,14 +50,27 @@ TEST_CASE("fewer than one request in a hundred is late, also where they are late
 TEST_CASE("one stall halves the window, and five seconds later it is open again") {
   FloodWindow window;
   window.Hear(kQuietOfPeriod, 0);
-  window.Adjust(kLeast, 0);
+  window.Adjust(kLeast, /*spread=*/1, 0);
   window.Hear(kQuietOfPeriod, kQuietOfPeriod);
   for (int64_t period = 1; period <= 50; ++period) {
-    window.Adjust(kLeast, period * 100);
+    window.Adjust(kLeast, /*spread=*/1, period * 100);
     REQUIRE(window.requests() >= FloodWindow::kOpen / 2);
     window.Hear(kQuietOfPeriod, 0);
   }
   CHECK(window.requests() == FloodWindow::kOpen);
+}
+
+TEST_CASE("floods rest for a bounded part of each minute, however many front-ends ask") {
+  const auto [probes, periods] = GENERATE(table<int, int>({{1, 50}, {3, 150}, {1'000, 250}}));
+  CAPTURE(probes);
+  FloodWindow window;
+  int rested = 0;
+  for (int64_t period = 0; period < 1'200; ++period) {
+    for (int i = 0; i < probes; ++i) window.HearProbe();
+    window.Adjust(kLeast, /*spread=*/1, period * 100);
+    rested += window.requests() == 0;
+  }
+  CHECK(rested == Approx(2 * periods).margin(2));
 }
 
 }  // namespace openefs::metadata

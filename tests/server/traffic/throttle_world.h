@@ -26,6 +26,8 @@ struct Client {
   int64_t blocks_ms = 0;     // each of its requests holds up the whole queue for so long
   bool scatters = false;     // its requests take long now and then, whatever the queue holds
   double listing_bytes = 0;  // not 0: its requests have no data, and are charged so much in advance
+  double apart_ms = 0;   // not 0: its requests stand in no queue, and take half to twice as long
+  int64_t works_ms = 0;  // not 0: it works for so long and then rests for five times as long
 
   double mibps = 0;  // of the last measurement
   int64_t longest_ms = 0;
@@ -87,15 +89,29 @@ class World {
 
   Request RequestOf(uint64_t id) const {
     const Client& client = clients_[id];
-    if (client.listing_bytes == 0) return {id, true, client.cost};
-    return {id, false, {client.listing_bytes, 0}};
+    if (client.listing_bytes != 0) return {id, false, {client.listing_bytes, 0}};
+    return {id, true, client.cost, client.cost.bytes > 4'096};
+  }
+
+  void Begin(const Running& request) {
+    const double apart_ms = clients_[request.client].apart_ms;
+    if (apart_ms == 0) return running_.push_back(request);
+    const double times = std::exp2(static_cast<double>(random_.Next64() % 201) / 100 - 1);
+    apart_.emplace(now_ms_ + std::llround(apart_ms * times), request);
+  }
+
+  // The clients of each front-end have their own time of rest.
+  int64_t NextRequestMs(const Client& client) const {
+    const int64_t at_ms = now_ms_ + client.think_ms;
+    if (client.works_ms == 0) return at_ms;
+    const int64_t phase_ms =
+        (at_ms + static_cast<int64_t>(client.front_end) * 560) % (6 * client.works_ms);
+    return phase_ms < client.works_ms ? at_ms : at_ms + 6 * client.works_ms - phase_ms;
   }
 
   void Send(uint64_t id) {
     const Request request = RequestOf(id);
-    const auto go = [this, id, came_ms = now_ms_](bool) {
-      running_.push_back({id, came_ms, now_ms_});
-    };
+    const auto go = [this, id, came_ms = now_ms_](bool) { Begin({id, came_ms, now_ms_}); };
     if (ThrottleOf(id).TryBegin(request, now_ms_ * kMs)) return go(true);
     ThrottleOf(id).Wait({request, nullptr, go});
   }
@@ -114,7 +130,7 @@ class World {
     unreported_bytes_ += static_cast<uint64_t>(client.cost.bytes);
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
     client.delayed += now_ms_ - ended.came_ms > 1;
-    arrivals_.emplace(now_ms_ + client.think_ms, ended.client);
+    arrivals_.emplace(NextRequestMs(client), ended.client);
   }
 
   void Share(uint64_t front_end, const std::string& access_point, Throttle& throttle) {
@@ -147,6 +163,8 @@ class World {
       blocked_ms_ = 0;
       End(running_.front());
     }
+    while (!apart_.empty() && apart_.begin()->first <= now_ms_)
+      End(apart_.extract(apart_.begin()).mapped());
     while (!arrivals_.empty() && arrivals_.begin()->first <= now_ms_)
       Send(arrivals_.extract(arrivals_.begin()).mapped());
     for (auto& [key, throttle] : flows_) {
@@ -165,6 +183,7 @@ class World {
   std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
   std::multimap<int64_t, uint64_t> arrivals_;
   std::deque<Running> running_;
+  std::multimap<int64_t, Running> apart_;  // by their end
 };
 
 inline Approx About(double value) { return Approx(value).epsilon(0.05); }
