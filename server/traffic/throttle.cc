@@ -22,8 +22,8 @@ constexpr double kWeightKeptPerTick = 0.9;
 constexpr double kBusyPart = 0.5;
 // Requests follow each other if the gap is less than so many times what the first one took.
 constexpr int64_t kLongestGap = 3;
-// A tick at which that holds earns points, and any other costs one. So a client floods from its
-// second tick on, and goes on doing so through the gaps between bursts.
+// A tick with kFloodBytes under way earns points, and any other costs one. So a client floods from
+// its second tick on, and goes on doing so through the gaps between bursts.
 constexpr int kPointsOfTick = 4;
 constexpr int kFloodPoints = 6;
 constexpr int kMostPoints = 20;
