@@ -41,6 +41,9 @@ class RepairOrder {
   // Looks at the runs anew. What was given out is not given out again before all of its run was.
   absl::Status Survey(JobContext& context);
 
+  // Whether the last survey found nothing that can be repaired now.
+  bool empty() const { return runs_.empty(); }
+
   // The next blob of a run that `passes`, as long as the runs of the last survey have any.
   absl::StatusOr<std::optional<Next>> Take(JobContext& context, const Passes& passes);
 

@@ -122,7 +122,8 @@ absl::Status RepairJob::SurveyIfDue(JobContext& context) {
   surveyed_ms_ = context.clock.MonotonicMs();
   next_survey_ms_ = surveyed_ms_ + std::min((surveyed_ms_ - now_ms) * kSurveyPart, kInVainMs);
   surveyed_epoch_ = epoch;
-  exhausted_ = false;
+  // Who asks for a window counts as a flood, and clients would share theirs with an idle job.
+  exhausted_ = order_.empty();
   finished_ = 0;
   return absl::OkStatus();
 }

@@ -110,9 +110,9 @@ double Throttle::FloodWindowOf(const Lane& lane) const {
                   weighed_window_ * metering::WindowFactor(lane.weight, heaviest_flood_));
 }
 
-bool Throttle::OtherLaneIsHeaviest(const LaneId& id) const {
+const Throttle::Lane* Throttle::OtherLane(const LaneId& id) const {
   const auto other = lanes_.find({id.first, !id.second});
-  return other != lanes_.end() && Floods(other->second) && !IsOutweighed(other->second);
+  return other == lanes_.end() ? nullptr : &other->second;
 }
 
 bool Throttle::HasRoom(const Lane& lane) const {
@@ -180,8 +180,7 @@ bool Throttle::MayOvertake(const Lane& lane, const Request& request, int64_t now
 
 bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
   Lane& lane = FindOrAdd(LaneOf(request));
-  const bool was_idle = lane.running + lane.waiters.size() == 0;
-  lane.hurries = !was_idle || now_ns - lane.moved_ns < kLongestGap * lane.last_ran_ns;
+  lane.hurries = lane.depth() > 0 || now_ns - lane.moved_ns < kLongestGap * lane.last_ran_ns;
   if (lane.waiters.empty()) {
     lane.tag = std::max(lane.tag, virtual_time_ - kMostLagBytes / static_cast<double>(laggards_));
   }
@@ -246,19 +245,23 @@ bool Throttle::IsProtected(const Lane& lane) const {
   if (flood_window_ == 0) return true;
   const bool heaviest_shrinks =
       flood_window_ > metering::kLeastFloodWindow && weighed_window_ >= flood_window_;
-  return FloodWindowOf(lane) >= (heaviest_shrinks ? 2 : 8) * lane.depth;
+  return FloodWindowOf(lane) >= (heaviest_shrinks ? 2 : 8) * lane.client_depth;
 }
 
+// The requests in a client's two lanes delay each other. So both are judged as a flood's where one
+// floods, and by the lane that is nearer to being held back.
 void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns) {
-  if (OtherLaneIsHeaviest(id)) return;  // it delays itself
-  const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
-  if (lane.points < kFloodPoints) {
-    usual_.Observe(kind, sample);
-  } else if (IsProtected(lane)) {
-    usual_.Observe(KindAtDepth(kind, lane.depth), sample);
-  } else if (flood_window_ == 0 || FloodWindowOf(lane) >= lane.depth) {
-    usual_.Note(KindAtDepth(kind, lane.depth), ran_ns);
+  const Lane* flood = lane.points >= kFloodPoints ? &lane : nullptr;
+  const Lane* other = OtherLane(id);
+  if (other != nullptr && Floods(*other) && (flood == nullptr || other->weight > lane.weight)) {
+    flood = other;
   }
+  const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
+  if (flood == nullptr) return usual_.Observe(kind, sample);
+  kind = KindAtDepth(kind, flood->client_depth);
+  if (IsProtected(*flood)) return usual_.Observe(kind, sample);
+  const bool is_held_back = flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth;
+  if (!is_held_back && !IsOutweighed(*flood)) usual_.Note(kind, ran_ns);
 }
 
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
@@ -325,12 +328,13 @@ void Throttle::TickLimit(Lane& lane, bool waits_for_rates) const {
 }
 
 // A single request that waits for a rate says nothing of how soon the next one would come.
-void Throttle::Weigh(Lane& lane, bool waits_for_rates) {
-  const auto depth = static_cast<double>(lane.running + lane.waiters.size());
+void Throttle::Weigh(Lane& lane, const Lane* other, bool waits_for_rates) {
+  const double depth = lane.depth();
+  const double of_client = depth + (other == nullptr ? 0 : other->depth());
   const double each = lane.waiters.empty() ? lane.begun_bytes
                                            : SizeOf(lane.waiters.back().request, lane.last_bytes);
   const double bytes = std::max(each, kSmallBytes);
-  lane.depth = std::max({depth, lane.depth * kWeightKeptPerTick, 1.0});
+  lane.client_depth = std::max({of_client, lane.client_depth * kWeightKeptPerTick, 1.0});
   lane.weight = std::max(metering::WeightOfFlood(depth, bytes), lane.weight * kWeightKeptPerTick);
   const bool keeps_on = depth > 1 || (lane.hurries && !waits_for_rates);
   const int points = keeps_on && depth * bytes >= kFloodBytes ? kPointsOfTick : -1;
@@ -341,7 +345,7 @@ void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   const bool waits_for_rates = ready_.contains({lane.finish, id}) && RatesWaitNs(now_ns) > 0;
   TickLimit(lane, waits_for_rates);
   lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
-  Weigh(lane, waits_for_rates);
+  Weigh(lane, OtherLane(id), waits_for_rates);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
   lane.spare.Adjust(std::exchange(lane.held_back, false));
   if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
@@ -402,12 +406,12 @@ void Throttle::CountLanes() {
 
 // A client counts once, with the heavier of its two lanes.
 void Throttle::TellFloods(pb::ShareThroughput::Demand* demand) const {
-  const auto rank = [](const LaneId& id, const Lane& lane) {
-    return std::pair(Floods(lane) ? lane.weight : 0, id.second);
+  const auto rank = [](bool has_data, const Lane& lane) {
+    return std::pair(Floods(lane) ? lane.weight : 0, has_data);
   };
   for (const auto& [id, lane] : lanes_) {
-    const auto other = lanes_.find({id.first, !id.second});
-    if (other != lanes_.end() && rank(other->first, other->second) > rank(id, lane)) continue;
+    const Lane* other = OtherLane(id);
+    if (other != nullptr && rank(!id.second, *other) > rank(id.second, lane)) continue;
     demand->set_clients(demand->clients() + 1);
     if (!Floods(lane)) continue;
     const auto weight = static_cast<uint64_t>(lane.weight);

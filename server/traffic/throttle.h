@@ -81,6 +81,9 @@ class Throttle {
   using LaneId = std::pair<uint64_t, bool>;  // client, has_data
 
   struct Lane {
+    // Its requests that run or wait.
+    double depth() const { return static_cast<double>(running + waiters.size()); }
+
     std::list<Waiter> waiters;
     uint32_t running = 0;
     double tag = 0;       // virtual time at which its next request starts
@@ -92,14 +95,14 @@ class Throttle {
     SpareWindow spare;
     bool held_back = false;  // by its window, since the last tick
     bool stalled = false;
-    double last_bytes = 0;   // metered, of the request that ended last
-    double begun_bytes = 0;  // and of the one that began last
-    bool hurries = false;    // its last request came soon after the one before
-    double depth = 0;   // the most requests that it has lately had under way, running or waiting
-    double weight = 0;  // and what they weighed
-    int points = 0;     // towards being a flood
-    int limited_ticks = 0;  // for how many more it counts as held back by the rates
-    double limit = 0;       // bytes per second, when it last was
+    double last_bytes = 0;    // metered, of the request that ended last
+    double begun_bytes = 0;   // and of the one that began last
+    bool hurries = false;     // its last request came soon after the one before
+    double client_depth = 0;  // the recent peak of the depth of both lanes of its client
+    double weight = 0;        // the recent peak of its own
+    int points = 0;           // towards being a flood
+    int limited_ticks = 0;    // for how many more it counts as held back by the rates
+    double limit = 0;         // bytes per second, when it last was
     int64_t last_ran_ns = 0;
     Cost owed;
     bool pauses = false;
@@ -118,7 +121,8 @@ class Throttle {
   bool IsOutweighed(const Lane& lane) const;
   // Requests that the lane may have running on average if it floods. 0: no limit.
   double FloodWindowOf(const Lane& lane) const;
-  bool OtherLaneIsHeaviest(const LaneId& id) const;
+  // Of the same client; null if it has none.
+  const Lane* OtherLane(const LaneId& id) const;
   bool HasRoom(const Lane& lane) const;
   // Whether a small request of a lane that is behind its share runs while others wait.
   bool MayOvertake(const Lane& lane, const Request& request, int64_t now_ns);
@@ -126,7 +130,7 @@ class Throttle {
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
   void TickLimit(Lane& lane, bool waits_for_rates) const;
-  static void Weigh(Lane& lane, bool waits_for_rates);
+  static void Weigh(Lane& lane, const Lane* other, bool waits_for_rates);
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
   void TellFloods(pb::ShareThroughput::Demand* demand) const;
   static Cost WantedBy(const Lane& lane);

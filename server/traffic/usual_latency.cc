@@ -51,9 +51,10 @@ int64_t LimitOf(const Blocks& blocks, double percentile) {
   return RankedOf(blocks, 0.5, figure) * 6 / 5 + kUnnoticedNs;
 }
 
-// The work of busy clients has phases, and their slower ones are usual too.
+// The work of busy clients has phases, and their slower ones are usual too. That rank is already
+// above the mean of all phases, so less is added to it than to a percentile.
 int64_t LimitOfMean(const Blocks& blocks) {
-  return RankedOf(blocks, 0.8, [](const auto& block) { return block.MeanNs(); }) * 5 / 4;
+  return RankedOf(blocks, 0.8, [](const auto& block) { return block.MeanNs(); }) * 23 / 20;
 }
 
 double ShareOfLate(const Blocks& blocks, int64_t late_ns, int64_t slow_ns) {

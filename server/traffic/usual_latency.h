@@ -19,7 +19,7 @@ uint32_t KindAtDepth(uint32_t kind, double depth);
 // A request is late if it takes a fifth longer than the usual 99th percentile of its kind. The
 // promise is a half, but the window swings around what it aims at, and a client also waits in
 // sockets. Only so many count as are late beyond the usual share. A busy client sends its next
-// request when the last has ended, so its speed goes by their mean, and that may grow by a quarter.
+// request when the last has ended, so its speed goes by their mean, and that may grow by 15 %.
 // One thread at a time.
 class UsualLatency {
  public:

@@ -21,6 +21,7 @@ struct Queue {
   };
   std::map<std::string, Entry> entries;
   int lists = 0;
+  int windows_asked = 0;
   pb::GrantsResult::Grant grant;  // what the leader says of windows
 
   void Add(BlobId id, uint32_t missing) {
@@ -55,6 +56,7 @@ struct Queue {
 
   absl::Status operator()(GroupId, const pb::Operation& op, pb::OperationResult& result) {
     if (op.has_list_repairs()) List(op.list_repairs(), result.mutable_repairs());
+    windows_asked += op.has_share_throughput();
     if (op.has_share_throughput()) *result.mutable_grants()->add_grants() = grant;
     if (op.has_finish_repair()) {
       const auto found = entries.find(op.finish_repair().key());
@@ -171,6 +173,14 @@ TEST_CASE(
     fixture.clock.AdvanceMs(100);
   }
   CHECK(fixture.blobs.held.size() == at_once);
+}
+
+TEST_CASE("repair: with nothing to do it takes no window from clients") {
+  Queue queue;
+  if (GENERATE(false, true)) queue.Add(1, 0b10);
+  JobFixture fixture(MakeRepairJob(), Cluster({kUp, kDown}), std::ref(queue));
+  CHECK(*fixture.Run() == RoundEnd::kIdle);
+  CHECK(queue.windows_asked == 0);
 }
 
 TEST_CASE("repair: a long queue that waits for a node costs two questions") {

@@ -6,6 +6,67 @@
 namespace openefs::traffic::simulated {
 namespace {
 
+// One throttle, whose clients keep requests under way for a tick of 100 ms at a time.
+struct Ticks {
+  struct Load {
+    uint64_t client;
+    bool has_data;
+    int depth;
+    int64_t takes_ms;
+  };
+
+  // Returns the late requests.
+  uint32_t Pass(int ticks, const std::vector<Load>& loads) {
+    uint32_t late = 0;
+    for (int tick = 0; tick < ticks; ++tick, now_ns += 100 * kMs) {
+      pb::ShareThroughput::Demand demand;
+      for (int64_t ms = 0; ms < 100; ++ms) {
+        for (const Load& load : loads) Move(load, ms);
+        if (ms == 50) throttle.Tick(now_ns + ms * kMs, &demand);
+      }
+      late += demand.late_requests();
+    }
+    return late;
+  }
+
+  void Move(const Load& load, int64_t ms) {
+    const Request request{load.client, load.has_data, {4'096, 0}, load.has_data ? 2u : 0u};
+    const int64_t at_ns = now_ns + ms * kMs;
+    for (int i = 0; i < load.depth; ++i) {
+      if (ms % load.takes_ms == 0) REQUIRE(throttle.TryBegin(request, at_ns));
+      if ((ms + 1) % load.takes_ms != 0) continue;
+      throttle.End(request, request.cost, at_ns - (load.takes_ms - 1) * kMs, at_ns + kMs);
+    }
+  }
+
+  void HearOfFlood(uint64_t weight) {
+    pb::GrantsResult::Grant grant;
+    grant.set_heaviest_flood(weight);
+    grant.set_disturbed(true);
+    throttle.SetWindows(grant);
+  }
+
+  Throttle throttle;
+  int64_t now_ns = 0;
+};
+
+TEST_CASE("threads that open and read learn their usual latency while they are the only flood") {
+  Ticks ticks;
+  ticks.HearOfFlood(6 * 4'096);
+  ticks.Pass(30, {{1, false, 6, 5}, {1, true, 6, 5}});
+  ticks.HearOfFlood(64 * kMiB);
+  CHECK(ticks.Pass(10, {{1, false, 6, 5}, {1, true, 6, 5}}) == 0);
+  CHECK(ticks.Pass(10, {{1, false, 6, 10}, {1, true, 6, 10}}) > 5);
+}
+
+TEST_CASE("the few reads of a client with many threads are not compared with a lone reader's") {
+  Ticks ticks;
+  ticks.Pass(30, {{1, true, 1, 2}});
+  ticks.HearOfFlood(64 * kMiB);
+  ticks.Pass(3, {{2, false, 6, 20}});
+  CHECK(ticks.Pass(10, {{2, false, 6, 20}, {2, true, 2, 20}}) == 0);
+}
+
 TEST_CASE("a client that lists small directories back to back is no flood") {
   Throttle throttle;
   const Request listing{1, false, {341 << 10, 0}};
