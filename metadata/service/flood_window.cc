@@ -72,11 +72,16 @@ bool FloodWindow::TakeRest(int64_t now_ms) {
   return true;
 }
 
-void FloodWindow::Move(double step, double least, double spread) {
-  const bool are_apart = AreApart();
+bool FloodWindow::MovesHeaviest(double step, double least, double spread) const {
+  if (late_of_floods_ > 0) return heaviest_ > least;
   const bool heaviest_can = step >= 0 || heaviest_ > least;
   const bool lighter_can = step >= 0 || lighter_ > least / spread;
-  const bool moves_heaviest = heaviest_can && (!are_apart || tries_heaviest_ || !lighter_can);
+  return heaviest_can && (!AreApart() || tries_heaviest_ || !lighter_can);
+}
+
+void FloodWindow::Move(double step, double least, double spread) {
+  const bool are_apart = AreApart();
+  const bool moves_heaviest = MovesHeaviest(step, least, spread);
   // Lighter floods that had to shrink further are the likelier cause.
   if (moves_heaviest && step > 0 && lighter_ < least) step = std::max(step, kGrowthOfCleared);
   (moves_heaviest ? heaviest_ : lighter_) *= std::exp2(step);
@@ -97,14 +102,21 @@ void FloodWindow::TakeTurn(int64_t now_ms) {
 void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
   if (least >= kOpen) {  // there is no flood
     heaviest_ = lighter_ = kOpen;
-    quiet_ = late_ = owed_ = probes_ = probes_before_ = 0;
+    quiet_ = late_ = late_of_floods_ = owed_ = probes_ = probes_before_ = 0;
     rests_ = disturbs_ = false;
     wide_ms_ = now_ms;
     return;
   }
   rests_ = TakeRest(now_ms);
   const bool concerns_lighter = lighter_ <= least && spread > 1;
+  // A lighter flood that is late by itself would otherwise shrink its own window. Then nobody is
+  // late any more, and the heaviest flood runs free.
+  if (late_of_floods_ > 0 && heaviest_ <= least) {
+    late_ -= late_of_floods_;
+    calm_periods_ = 0;
+  }
   Move(TakeStep(concerns_lighter ? kLateShareOfLighter : kLateShare), least, spread);
+  late_of_floods_ = 0;
   TakeTurn(now_ms);
   const bool presses_lighter = lighter_ < least / 2 && lighter_ > 2 * least / spread;
   if ((heaviest_ > 2 * least && !rests_) || presses_lighter) wide_ms_ = now_ms;

@@ -4,8 +4,10 @@
 // Lighter floods have a multiple of a second window. Both shrink together at first, and the second
 // goes on alone where the least of the heaviest floods is not enough. Then the two are tried in
 // turns, each while the other is halved, so that only the one that does the harm stays small.
+// The late requests of lighter floods count against the heaviest alone.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "common/limits.h"
@@ -18,9 +20,11 @@ class FloodWindow {
   // A window of this size holds nobody back.
   static constexpr double kOpen = kMaxSlots;
 
-  void Hear(uint32_t quiet_requests, uint32_t late_requests) {
+  // `late_of_floods` of the late requests are those of lighter floods.
+  void Hear(uint32_t quiet_requests, uint32_t late_requests, uint32_t late_of_floods = 0) {
     quiet_ += quiet_requests;
     late_ += late_requests;
+    late_of_floods_ += std::min(late_of_floods, late_requests);
   }
   // A front-end wants to learn what is usual.
   void HearProbe() { ++probes_; }
@@ -38,6 +42,8 @@ class FloodWindow {
 
  private:
   bool AreApart() const { return lighter_ < heaviest_; }
+  // False: the step is for the window of lighter floods.
+  bool MovesHeaviest(double step, double least, double spread) const;
   void Move(double step, double least, double spread);
   void TakeTurn(int64_t now_ms);
   bool TakeRest(int64_t now_ms);
@@ -48,6 +54,7 @@ class FloodWindow {
 
   double quiet_ = 0;
   double late_ = 0;
+  double late_of_floods_ = 0;
   double heaviest_ = kOpen;
   double lighter_ = kOpen;       // never more
   bool tries_heaviest_ = false;  // whose turn it is while they are apart

@@ -52,7 +52,7 @@ bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
   MutexLock lock(mu_);
   FileSystem& file_system = file_systems_[demand.fs_id()];
   file_system.heard_ms = now_ms;
-  flood_window_.Hear(demand.quiet_requests(), demand.late_requests());
+  flood_window_.Hear(demand.quiet_requests(), demand.late_requests(), demand.late_of_floods());
   if (demand.probes()) flood_window_.HearProbe();
   heaviest_.Hear(static_cast<double>(demand.heaviest_flood()));
   if (demand.lightest_flood() > 0)

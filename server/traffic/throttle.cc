@@ -29,6 +29,8 @@ constexpr int kFloodPoints = 6;
 constexpr int kMostPoints = 20;
 // A client at its limit does not become a flood by an election or a slow sync.
 constexpr int kLimitedTicks = 30;
+// A client that changes something at least so often is in a phase of changes.
+constexpr int kChangingTicks = 2;
 // Metered bytes of a request that keeps disks and processors busy for long by itself.
 constexpr double kLargeBytes = 128 << 10;
 // What most requests without data cost.
@@ -75,6 +77,7 @@ void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   disturbed_ = grant.disturbed();
   heaviest_flood_ = static_cast<double>(grant.heaviest_flood());
   usual_.SetBesideFloods(grant.flood_window() > 0);
+  usual_of_floods_.SetBesideFloods(grant.flood_window() > 0);
   if (window_ == grant.window() && flood_window_ == 0 && grant.flood_window() == 0) return;
   window_ = grant.window();
   flood_window_ = grant.flood_window();
@@ -233,19 +236,14 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   lane.ran_ns += static_cast<double>(now_ns - began_ns);
   const auto least_ns = static_cast<int64_t>(SizeOf(request, actual.bytes) * kLeastNsPerByte);
   if (Floods(lane)) Pause(id, lane, std::max(now_ns - began_ns, least_ns), now_ns);
+  if (KindChanges(request.kind)) lane.changing_ticks = kChangingTicks;
   Observe(id, lane, request.kind, now_ns - began_ns);
   Place(id, lane);
 }
 
-// A flood's lateness must not take the window down to that flood itself. The heaviest flood's
-// window goes down no further than its least, but that of lighter ones may overshoot by several
-// steps.
+// A flood's lateness must not take the window down to that flood itself, also by one step more.
 bool Throttle::IsProtected(const Lane& lane) const {
-  if (!IsOutweighed(lane)) return false;
-  if (flood_window_ == 0) return true;
-  const bool heaviest_shrinks =
-      flood_window_ > metering::kLeastFloodWindow && weighed_window_ >= flood_window_;
-  return FloodWindowOf(lane) >= (heaviest_shrinks ? 2 : 8) * lane.client_depth;
+  return IsOutweighed(lane) && (flood_window_ == 0 || FloodWindowOf(lane) >= 2 * lane.client_depth);
 }
 
 // The requests in a client's two lanes delay each other. So both are judged as a flood's where one
@@ -257,11 +255,13 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
     flood = other;
   }
   const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
+  const bool changes = lane.changing_ticks > 0 || (other != nullptr && other->changing_ticks > 0);
+  if (sample.is_busy && changes) kind = KindAmongChanges(kind);
   if (flood == nullptr) return usual_.Observe(kind, sample);
   kind = KindAtDepth(kind, flood->client_depth);
-  if (IsProtected(*flood)) return usual_.Observe(kind, sample);
+  if (IsProtected(*flood)) return usual_of_floods_.Observe(kind, sample);
   const bool is_held_back = flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth;
-  if (!is_held_back && !IsOutweighed(*flood)) usual_.Note(kind, ran_ns);
+  if (!is_held_back && !IsOutweighed(*flood)) usual_of_floods_.Note(kind, ran_ns);
 }
 
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
@@ -347,6 +347,7 @@ void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
   Weigh(lane, OtherLane(id), waits_for_rates);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
+  lane.changing_ticks = std::max(lane.changing_ticks - 1, 0);
   lane.spare.Adjust(std::exchange(lane.held_back, false));
   if (lane.running > 0 && now_ns - lane.moved_ns >= kStalledNs) lane.stalled = true;
   if (!lane.waiters.empty() && lane.waiters.front().still_waits) lane.waiters.front().still_waits();
@@ -429,6 +430,9 @@ void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);
   TellFloods(demand);
   usual_.Tick(demand);
+  const uint32_t late_of_quiet = demand->late_requests();
+  usual_of_floods_.Tick(demand);
+  demand->set_late_of_floods(demand->late_requests() - late_of_quiet);
   TellUse(now_ns, demand);
   is_overdrawn_ = RatesWaitNs(now_ns) > 0;
 }

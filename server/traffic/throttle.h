@@ -103,6 +103,7 @@ class Throttle {
     int points = 0;           // towards being a flood
     int limited_ticks = 0;    // for how many more it counts as held back by the rates
     double limit = 0;         // bytes per second, when it last was
+    int changing_ticks = 0;   // for how many more it counts as changing things
     int64_t last_ran_ns = 0;
     Cost owed;
     bool pauses = false;
@@ -153,6 +154,7 @@ class Throttle {
   double heaviest_flood_ = 0;
   bool disturbed_ = false;
   UsualLatency usual_;
+  UsualLatency usual_of_floods_;
   double virtual_time_ = 0;
   size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
   size_t laggards_ = 1;    // the other lanes then, and at least one

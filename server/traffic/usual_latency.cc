@@ -73,6 +73,10 @@ uint32_t KindOf(const metering::RequestIo& io) {
   return size * 4 + (io.HasData() ? 2 : 0) + (io.changes > 0 ? 1 : 0);
 }
 
+bool KindChanges(uint32_t kind) { return (kind & 1) != 0; }
+
+uint32_t KindAmongChanges(uint32_t kind) { return KindChanges(kind) ? kind : kind | 1 << 15; }
+
 uint32_t KindAtDepth(uint32_t kind, double depth) {
   const auto level = static_cast<uint32_t>(std::bit_width(static_cast<uint32_t>(depth * 1.5)));
   return kind | level << 16;
@@ -139,12 +143,30 @@ void UsualLatency::JudgeCause() {
   }
 }
 
-void UsualLatency::Kind::Learn(double percentile) {
+bool UsualLatency::Kind::TakeBlock() {
   block.Add(waiting.counts());
   waiting = std::exchange(newest, {});
-  if (block.total() < kLeastBlockSamples) return;
+  if (block.total() < kLeastBlockSamples) return false;
   if (blocks.size() == kBlocks) blocks.pop_front();
   blocks.push_back(std::exchange(block, {}));
+  return true;
+}
+
+// No flood makes requests faster. Without this, what was learnt in a slow spell would excuse a
+// flood for as long as that goes on.
+bool UsualLatency::Kind::TakeDisturbedBlock() {
+  if (disturbed.total() < kLeastBlockSamples) return false;
+  metering::LatencyBuckets taken = std::exchange(disturbed, {});
+  if (taken.MeanNs() * 2 >= allowed_ns) return false;
+  const auto is_faster = [](const auto& a, const auto& b) { return a.MeanNs() < b.MeanNs(); };
+  blocks.erase(std::max_element(blocks.begin(), blocks.end(), is_faster));
+  blocks.push_back(std::move(taken));
+  return true;
+}
+
+void UsualLatency::Kind::Learn(double percentile) {
+  const bool has_new = TakeBlock();
+  if (!TakeDisturbedBlock() && !has_new) return;
   late_ns = LimitOf(blocks, percentile);
   slow_ns = LimitOf(blocks, 0.9);
   allowed_ns = LimitOfMean(blocks);
@@ -163,7 +185,10 @@ void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
   const bool learns = ticks_ % kTicksOfWaiting == 0;
   if (learns) JudgeCause();
   for (auto& [id, kind] : kinds_) {
-    if (std::exchange(kind.is_disturbed, false)) kind.newest = kind.waiting = {};
+    if (std::exchange(kind.is_disturbed, false)) {
+      kind.disturbed.Add(kind.newest.counts());
+      kind.newest = kind.waiting = {};
+    }
     if (learns) kind.Learn(beside_floods_ ? 0.97 : 0.99);
   }
 }

@@ -13,6 +13,9 @@ namespace openefs::traffic {
 
 // Requests of one kind take about the same time.
 uint32_t KindOf(const metering::RequestIo& io);
+bool KindChanges(uint32_t kind);
+// A busy client's requests take longer between its changes, also those that change nothing.
+uint32_t KindAmongChanges(uint32_t kind);
 // The requests of a flood take the longer, the more of them it has under way.
 uint32_t KindAtDepth(uint32_t kind, double depth);
 
@@ -43,11 +46,14 @@ class UsualLatency {
   // usual.
   struct Kind {
     void Learn(double percentile);
+    bool TakeBlock();
+    bool TakeDisturbedBlock();
 
     bool is_disturbed = false;  // a request of this tick was
     metering::LatencyBuckets newest;
     metering::LatencyBuckets waiting;
     metering::LatencyBuckets block;
+    metering::LatencyBuckets disturbed;
     std::deque<metering::LatencyBuckets> blocks;  // the last ones, the oldest first
     int64_t late_ns = 0;                          // by the 99th percentile, if there is a block
     int64_t slow_ns = 0;                          // by the 90th

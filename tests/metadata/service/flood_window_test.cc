@@ -47,6 +47,17 @@ TEST_CASE("fewer than one request in a hundred is late, also where they are late
   CHECK(share > 0.005);  // the flood is held back no more than is needed
 }
 
+TEST_CASE("a lighter flood that is late holds back the heaviest, and never itself") {
+  FloodWindow window;
+  for (int64_t period = 0; period < 200; ++period) {
+    window.Hear(1, 2, /*late_of_floods=*/2);
+    window.Adjust(kLeast, /*spread=*/8'192, period * 100);
+  }
+  CHECK(window.requests() == kLeast);
+  CHECK(window.weighed() == kLeast);
+  CHECK_FALSE(window.disturbs());  // so it learns that it has become slower
+}
+
 TEST_CASE("one stall halves the window, and five seconds later it is open again") {
   FloodWindow window;
   window.Hear(kQuietOfPeriod, 0);

@@ -13,6 +13,7 @@ struct Ticks {
     bool has_data;
     int depth;
     int64_t takes_ms;
+    bool changes = false;
   };
 
   // Returns the late requests.
@@ -30,7 +31,8 @@ struct Ticks {
   }
 
   void Move(const Load& load, int64_t ms) {
-    const Request request{load.client, load.has_data, {4'096, 0}, load.has_data ? 2u : 0u};
+    const Request request{
+        load.client, load.has_data, {4'096, 0}, load.has_data * 2u + load.changes};
     const int64_t at_ns = now_ns + ms * kMs;
     for (int i = 0; i < load.depth; ++i) {
       if (ms % load.takes_ms == 0) REQUIRE(throttle.TryBegin(request, at_ns));
@@ -65,6 +67,22 @@ TEST_CASE("the few reads of a client with many threads are not compared with a l
   ticks.HearOfFlood(64 * kMiB);
   ticks.Pass(3, {{2, false, 6, 20}});
   CHECK(ticks.Pass(10, {{2, false, 6, 20}, {2, true, 2, 20}}) == 0);
+}
+
+TEST_CASE("how slow a busy client was between its writes excuses no flood when it only reads") {
+  Ticks ticks;
+  ticks.Pass(30, {{1, false, 1, 2}});
+  ticks.Pass(100, {{1, false, 1, 4}, {1, true, 1, 4, /*changes=*/true}});
+  ticks.HearOfFlood(64 * kMiB);
+  CHECK(ticks.Pass(10, {{1, false, 1, 4}}) > 5);
+}
+
+TEST_CASE("what was learnt in a slow spell does not excuse a flood for long") {
+  Ticks ticks;
+  ticks.Pass(300, {{1, false, 1, 5}});
+  ticks.HearOfFlood(64 * kMiB);
+  ticks.Pass(100, {{1, false, 1, 2}});
+  CHECK(ticks.Pass(10, {{1, false, 1, 4}}) > 5);
 }
 
 TEST_CASE("a client that lists small directories back to back is no flood") {
