@@ -10,6 +10,9 @@ namespace openefs::metering {
 // However many clients there are, a flood goes on at a rate that is of some use. In requests.
 inline constexpr double kLeastFloodWindow = 1.0 / 64;
 
+// The metered bytes of most requests without data. No request weighs less.
+inline constexpr double kSmallRequestBytes = 4 << 10;
+
 // Of a client that keeps `depth` requests of `bytes` metered bytes under way. Pauses do not change
 // that, because its requests then wait instead. Many small requests fill queues far more than their
 // bytes say, so they weigh more beyond what a few threads send.
@@ -19,13 +22,18 @@ inline double WeightOfFlood(double depth, double bytes) {
   return depth * bytes * crowd * std::sqrt(crowd);
 }
 
-// How many times the window of the heaviest flood a flood of `weight` may have. Floods of about one
-// weight are held back alike, and a much lighter one only once the heaviest is at its least window.
-inline double WindowFactor(double weight, double heaviest) {
-  constexpr double kAboutAlike = 3;
+// Floods of about one weight are held back alike.
+inline constexpr double kAboutAlike = 3;
+inline bool Outweighs(double heaviest, double weight) {
+  return heaviest > kAboutAlike * std::max(weight, 1.0);
+}
+
+// How many times the window of the heaviest flood one that it outweighs may have. That holds it
+// back only once the heaviest is at its least window, and the later, the lighter it is.
+inline double WindowFactor(double weight, double depth, double heaviest) {
   constexpr double kMostFactor = 8'192;
   const double ratio = heaviest / std::max(weight, 1.0) / kAboutAlike;
-  return std::clamp(ratio * ratio, 1.0, kMostFactor);
+  return std::min(std::max(ratio * ratio, 2 * depth / kLeastFloodWindow), kMostFactor);
 }
 
 }  // namespace openefs::metering

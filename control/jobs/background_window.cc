@@ -11,11 +11,11 @@ namespace {
 
 // As often as front-ends ask.
 constexpr int64_t kAskMs = 100;
-// A little later the leader forgets a flood, and opens the window.
+// A little later the leader forgets a flood, and no longer adjusts its window.
 constexpr int64_t kRememberedMs = 500;
 // With fewer runs a round would cost more than what it moves.
 constexpr uint32_t kLeastRuns = 4;
-// The leader opens the window whenever there is no flood, so the job must not begin with all of it.
+// The leader opens the window while there is no flood, so the job must not begin with all of it.
 constexpr double kMostGrowth = 1.25;
 // More do not repair faster beside clients, and make them late (decision 0060).
 constexpr double kPiecesBesideClients = 2;

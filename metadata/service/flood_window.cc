@@ -33,6 +33,8 @@ constexpr int kMostProbes = 5;
 constexpr double kWindowOfRest = 1;
 constexpr int64_t kTurnMs = 3'000;
 constexpr int64_t kSettleMs = 1'000;
+// A flood that rests between files would otherwise begin each of them with an open window.
+constexpr int64_t kKeptMs = 10'000;
 
 }  // namespace
 
@@ -101,20 +103,21 @@ void FloodWindow::TakeTurn(int64_t now_ms) {
 
 void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
   if (least >= kOpen) {  // there is no flood
-    heaviest_ = lighter_ = kOpen;
+    if (now_ms - flooded_ms_ >= kKeptMs) heaviest_ = lighter_ = kOpen;
     quiet_ = late_ = late_of_floods_ = owed_ = probes_ = probes_before_ = 0;
     rests_ = disturbs_ = false;
     wide_ms_ = now_ms;
     return;
   }
+  flooded_ms_ = now_ms;
   rests_ = TakeRest(now_ms);
-  const bool concerns_lighter = lighter_ <= least && spread > 1;
   // A lighter flood that is late by itself would otherwise shrink its own window. Then nobody is
   // late any more, and the heaviest flood runs free.
   if (late_of_floods_ > 0 && heaviest_ <= least) {
     late_ -= late_of_floods_;
     calm_periods_ = 0;
   }
+  const bool concerns_lighter = lighter_ <= least && spread > 1;
   Move(TakeStep(concerns_lighter ? kLateShareOfLighter : kLateShare), least, spread);
   late_of_floods_ = 0;
   TakeTurn(now_ms);
@@ -123,9 +126,11 @@ void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
   disturbs_ = now_ms - wide_ms_ < kSettleMs;
 }
 
+// Half of the heaviest flood would leave so many requests late that a harmless lighter one shrank
+// on by chance.
 double FloodWindow::requests() const {
   if (rests_) return 0;
-  return AreApart() && !tries_heaviest_ && heaviest_ < kOpen ? heaviest_ / 2 : heaviest_;
+  return AreApart() && !tries_heaviest_ && heaviest_ < kOpen ? heaviest_ / 4 : heaviest_;
 }
 
 double FloodWindow::weighed() const {

@@ -3,7 +3,7 @@
 //
 // Lighter floods have a multiple of a second window. Both shrink together at first, and the second
 // goes on alone where the least of the heaviest floods is not enough. Then the two are tried in
-// turns, each while the other is halved, so that only the one that does the harm stays small.
+// turns, each while the other is cut down, so that only the one that does the harm stays small.
 // The late requests of lighter floods count against the heaviest alone.
 #pragma once
 
@@ -29,7 +29,7 @@ class FloodWindow {
   // A front-end wants to learn what is usual.
   void HearProbe() { ++probes_; }
   // Ends a period of some 100 ms. `least`: floods keep so much whatever happens; kOpen if there is
-  // none. `spread`: the multiple that the lightest flood has.
+  // none. `spread`: the largest multiple that a flood may have.
   void Adjust(double least, double spread, int64_t now_ms);
 
   // Of the heaviest floods; less than their least while they rest.
@@ -62,6 +62,7 @@ class FloodWindow {
   double owed_ = 0;              // shrinking that was not done, and is taken from later growth
   double calm_periods_ = 0;      // in a row with fewer late requests than are allowed
   int64_t wide_ms_ = 0;          // when floods were last well above their least
+  int64_t flooded_ms_ = 0;       // when there last was one
   int probes_ = 0;               // in this period
   int probes_before_ = 0;
   double rested_ = 0;  // periods of this minute, divided by the probes that they served

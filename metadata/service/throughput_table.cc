@@ -23,6 +23,12 @@ bool IsEnforced(const pb::Throughput& throughput) {
   return throughput.limits() == pb::Throughput::ENFORCED;
 }
 
+// Front-ends do not tell a flood's depth, so it is the most that its weight allows.
+double SpreadOf(double lightest, double heaviest) {
+  if (!metering::Outweighs(heaviest, lightest)) return 1;
+  return metering::WindowFactor(lightest, lightest / metering::kSmallRequestBytes, heaviest);
+}
+
 }  // namespace
 
 void ThroughputTable::Reset(int64_t now_ms) {
@@ -140,7 +146,7 @@ void ThroughputTable::Sweep(int64_t now_ms) {
     least = std::min(least, LeastOfFloods(each.second));
   }
   const double lightest = lightness_.value() > 0 ? 1 / lightness_.value() : heaviest_.value();
-  flood_window_.Adjust(least, metering::WindowFactor(lightest, heaviest_.value()), now_ms);
+  flood_window_.Adjust(least, SpreadOf(lightest, heaviest_.value()), now_ms);
   if (now_ms - aged_ms_ < RateDivision::kForgetMs / 2) return;
   aged_ms_ = now_ms;
   heaviest_.Age();

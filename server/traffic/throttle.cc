@@ -33,8 +33,6 @@ constexpr int kLimitedTicks = 30;
 constexpr int kChangingTicks = 2;
 // Metered bytes of a request that keeps disks and processors busy for long by itself.
 constexpr double kLargeBytes = 128 << 10;
-// What most requests without data cost.
-constexpr double kSmallBytes = 4 << 10;
 // How much of the shares that they have left unused all clients together may make up for, while the
 // others wait: two of the largest requests.
 constexpr double kMostLagBytes = 2 << 20;
@@ -63,7 +61,7 @@ double SizeOf(const Request& request, double known_bytes) {
 }
 
 Cost LikelyCost(const Request& request) {
-  return {SizeOf(request, kSmallBytes), request.cost.io_ns};
+  return {SizeOf(request, metering::kSmallRequestBytes), request.cost.io_ns};
 }
 
 }  // namespace
@@ -104,13 +102,13 @@ bool Throttle::Floods(const Lane& lane) {
 }
 
 bool Throttle::IsOutweighed(const Lane& lane) const {
-  return metering::WindowFactor(lane.weight, heaviest_flood_) > 1;
+  return metering::Outweighs(heaviest_flood_, lane.weight);
 }
 
 double Throttle::FloodWindowOf(const Lane& lane) const {
   if (flood_window_ == 0 || !IsOutweighed(lane)) return flood_window_;
-  return std::max(metering::kLeastFloodWindow,
-                  weighed_window_ * metering::WindowFactor(lane.weight, heaviest_flood_));
+  const double factor = metering::WindowFactor(lane.weight, lane.client_depth, heaviest_flood_);
+  return std::max(metering::kLeastFloodWindow, weighed_window_ * factor);
 }
 
 const Throttle::Lane* Throttle::OtherLane(const LaneId& id) const {
@@ -241,11 +239,6 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   Place(id, lane);
 }
 
-// A flood's lateness must not take the window down to that flood itself, also by one step more.
-bool Throttle::IsProtected(const Lane& lane) const {
-  return IsOutweighed(lane) && (flood_window_ == 0 || FloodWindowOf(lane) >= 2 * lane.client_depth);
-}
-
 // The requests in a client's two lanes delay each other. So both are judged as a flood's where one
 // floods, and by the lane that is nearer to being held back.
 void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns) {
@@ -258,10 +251,10 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
   const bool changes = lane.changing_ticks > 0 || (other != nullptr && other->changing_ticks > 0);
   if (sample.is_busy && changes) kind = KindAmongChanges(kind);
   if (flood == nullptr) return usual_.Observe(kind, sample);
+  if (flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth) return;  // it is held back
   kind = KindAtDepth(kind, flood->client_depth);
-  if (IsProtected(*flood)) return usual_of_floods_.Observe(kind, sample);
-  const bool is_held_back = flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth;
-  if (!is_held_back && !IsOutweighed(*flood)) usual_of_floods_.Note(kind, ran_ns);
+  if (IsOutweighed(*flood)) return usual_of_floods_.Observe(kind, sample);
+  usual_of_floods_.Note(kind, ran_ns);
 }
 
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
@@ -333,7 +326,7 @@ void Throttle::Weigh(Lane& lane, const Lane* other, bool waits_for_rates) {
   const double of_client = depth + (other == nullptr ? 0 : other->depth());
   const double each = lane.waiters.empty() ? lane.begun_bytes
                                            : SizeOf(lane.waiters.back().request, lane.last_bytes);
-  const double bytes = std::max(each, kSmallBytes);
+  const double bytes = std::max(each, metering::kSmallRequestBytes);
   lane.client_depth = std::max({of_client, lane.client_depth * kWeightKeptPerTick, 1.0});
   lane.weight = std::max(metering::WeightOfFlood(depth, bytes), lane.weight * kWeightKeptPerTick);
   const bool keeps_on = depth > 1 || (lane.hurries && !waits_for_rates);

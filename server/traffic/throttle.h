@@ -139,7 +139,6 @@ class Throttle {
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
   void Repay(Lane& lane, int64_t now_ns);
-  bool IsProtected(const Lane& lane) const;
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
   void Begin(Lane& lane, const Request& request, int64_t now_ns);
   // Puts the lane into `ready_` or takes it out, as it stands now.

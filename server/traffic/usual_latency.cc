@@ -28,7 +28,9 @@ constexpr double kMostExcused = 4;
 constexpr double kLatePerLostTick = 4;
 constexpr uint32_t kTicksOfSecond = 10;
 constexpr uint32_t kTicksOfMinute = 600;
-constexpr uint32_t kLeastUnknownOfSecond = 5;
+constexpr int64_t kLeastUnknownOfSecond = 5;
+// A flood may itself keep a client from asking that often, so a long request counts as several.
+constexpr int64_t kNsOfOneMore = 100'000'000;
 // So many requests are judged together, and one of so many being late is many.
 constexpr uint32_t kJudged = 8;
 // A tick of busy clients stands for so many.
@@ -86,7 +88,7 @@ void UsualLatency::Observe(uint32_t kind, const Sample& sample) {
   Kind& known = kinds_[kind];
   known.newest.Observe(sample.latency_ns);
   known.is_disturbed |= sample.is_disturbed;
-  if (known.blocks.size() < kLeastBlocks) ++unknown_;
+  if (known.blocks.size() < kLeastBlocks) unknown_ += 1 + sample.latency_ns / kNsOfOneMore;
   if (known.blocks.empty()) return;
   unjudged_.was_disturbed |= sample.is_disturbed;
   if (!sample.is_busy) return JudgeTail(known, sample.latency_ns);
@@ -143,30 +145,12 @@ void UsualLatency::JudgeCause() {
   }
 }
 
-bool UsualLatency::Kind::TakeBlock() {
+void UsualLatency::Kind::Learn(double percentile) {
   block.Add(waiting.counts());
   waiting = std::exchange(newest, {});
-  if (block.total() < kLeastBlockSamples) return false;
+  if (block.total() < kLeastBlockSamples) return;
   if (blocks.size() == kBlocks) blocks.pop_front();
   blocks.push_back(std::exchange(block, {}));
-  return true;
-}
-
-// No flood makes requests faster. Without this, what was learnt in a slow spell would excuse a
-// flood for as long as that goes on.
-bool UsualLatency::Kind::TakeDisturbedBlock() {
-  if (disturbed.total() < kLeastBlockSamples) return false;
-  metering::LatencyBuckets taken = std::exchange(disturbed, {});
-  if (taken.MeanNs() * 2 >= allowed_ns) return false;
-  const auto is_faster = [](const auto& a, const auto& b) { return a.MeanNs() < b.MeanNs(); };
-  blocks.erase(std::max_element(blocks.begin(), blocks.end(), is_faster));
-  blocks.push_back(std::move(taken));
-  return true;
-}
-
-void UsualLatency::Kind::Learn(double percentile) {
-  const bool has_new = TakeBlock();
-  if (!TakeDisturbedBlock() && !has_new) return;
   late_ns = LimitOf(blocks, percentile);
   slow_ns = LimitOf(blocks, 0.9);
   allowed_ns = LimitOfMean(blocks);
@@ -185,10 +169,7 @@ void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
   const bool learns = ticks_ % kTicksOfWaiting == 0;
   if (learns) JudgeCause();
   for (auto& [id, kind] : kinds_) {
-    if (std::exchange(kind.is_disturbed, false)) {
-      kind.disturbed.Add(kind.newest.counts());
-      kind.newest = kind.waiting = {};
-    }
+    if (std::exchange(kind.is_disturbed, false)) kind.newest = kind.waiting = {};
     if (learns) kind.Learn(beside_floods_ ? 0.97 : 0.99);
   }
 }

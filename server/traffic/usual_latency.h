@@ -46,14 +46,11 @@ class UsualLatency {
   // usual.
   struct Kind {
     void Learn(double percentile);
-    bool TakeBlock();
-    bool TakeDisturbedBlock();
 
     bool is_disturbed = false;  // a request of this tick was
     metering::LatencyBuckets newest;
     metering::LatencyBuckets waiting;
     metering::LatencyBuckets block;
-    metering::LatencyBuckets disturbed;
     std::deque<metering::LatencyBuckets> blocks;  // the last ones, the oldest first
     int64_t late_ns = 0;                          // by the 99th percentile, if there is a block
     int64_t slow_ns = 0;                          // by the 90th
@@ -81,8 +78,8 @@ class UsualLatency {
   double excused_ = 0;    // so many of the next late requests are the usual ones
   int64_t busy_ns_ = 0;   // the requests of busy clients in this tick, in sum
   int64_t saved_ns_ = 0;  // what such requests have taken less than was allowed
-  uint32_t unknown_ = 0;  // requests of this second whose usual latency is not known
-  uint32_t unknown_before_ = 0;
+  int64_t unknown_ = 0;   // requests of this second whose usual latency is not known
+  int64_t unknown_before_ = 0;
   Counts unjudged_;
   uint32_t late_by_themselves_ = 0;  // judgements in a row that found many late without a flood
 };

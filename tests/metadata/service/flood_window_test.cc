@@ -58,6 +58,20 @@ TEST_CASE("a lighter flood that is late holds back the heaviest, and never itsel
   CHECK_FALSE(window.disturbs());  // so it learns that it has become slower
 }
 
+TEST_CASE("a flood that comes back after some seconds finds its window as it left it") {
+  FloodWindow window;
+  int64_t now_ms = 0;
+  for (; now_ms < 5'000; now_ms += 100) {
+    window.Hear(kQuietOfPeriod, kQuietOfPeriod);
+    window.Adjust(kLeast, /*spread=*/1, now_ms);
+  }
+  window.Adjust(FloodWindow::kOpen, /*spread=*/1, now_ms + 5'000);
+  CHECK(window.requests() == kLeast);
+  CHECK_FALSE(window.disturbs());
+  window.Adjust(FloodWindow::kOpen, /*spread=*/1, now_ms + 10'000);
+  CHECK(window.requests() == FloodWindow::kOpen);
+}
+
 TEST_CASE("one stall halves the window, and five seconds later it is open again") {
   FloodWindow window;
   window.Hear(kQuietOfPeriod, 0);

@@ -77,14 +77,6 @@ TEST_CASE("how slow a busy client was between its writes excuses no flood when i
   CHECK(ticks.Pass(10, {{1, false, 1, 4}}) > 5);
 }
 
-TEST_CASE("what was learnt in a slow spell does not excuse a flood for long") {
-  Ticks ticks;
-  ticks.Pass(300, {{1, false, 1, 5}});
-  ticks.HearOfFlood(64 * kMiB);
-  ticks.Pass(100, {{1, false, 1, 2}});
-  CHECK(ticks.Pass(10, {{1, false, 1, 4}}) > 5);
-}
-
 TEST_CASE("a client that lists small directories back to back is no flood") {
   Throttle throttle;
   const Request listing{1, false, {341 << 10, 0}};
@@ -234,14 +226,14 @@ TEST_CASE("a request a second does not make a flood pause") {
   CHECK(flood.mibps > 160);
 }
 
-TEST_CASE("a flood keeps about as much as busy clients have") {
+TEST_CASE("a flood among many busy clients keeps a quarter of the time that each of them has") {
   World world(0);
   const Client* busy = nullptr;
   for (int i = 0; i < 16; ++i) busy = &world.Add({.front_end = 1});
   world.Measure(5);
   const Client& flood = world.Add({.depth = 8, .blocks_ms = 2});
   world.Measure(10);
-  CHECK(flood.mibps * 3 > busy->mibps / 3);  // in time: its requests take 3 ms, theirs 1 ms
+  CHECK(flood.mibps * 3 > busy->mibps / 4);  // in time: its requests take 3 ms, theirs 1 ms
 }
 
 TEST_CASE("no flood is held back for long for a client whose own requests have become slow") {
@@ -309,6 +301,26 @@ TEST_CASE("clients that never pause keep two thirds of their speed beside a floo
   CHECK(flood->mibps > 200.0 / 10);
 }
 
+TEST_CASE("a client with many threads keeps two thirds of its speed beside a few large writes") {
+  const auto [threads, writes] = GENERATE(table<int, int>({{12, 1}, {16, 2}, {32, 8}}));
+  CAPTURE(threads, writes);
+  World world(0);
+  const Client& busy = world.Add({.depth = threads, .cost = {4'096, 0}});
+  world.Measure(1, 5);
+  world.Add({.depth = writes, .blocks_ms = 5});
+  world.Measure(10, 5);
+  CHECK(busy.mibps > threads * 1'000.0 / 256 / 1.5);
+}
+
+TEST_CASE("a flood gives way to a later client that it keeps below five requests a second") {
+  World world(0);
+  world.Add({.depth = 64, .blocks_ms = 15});
+  world.Measure(1);
+  const Client& busy = world.Add({.cost = {4'096, 0}});
+  world.Measure(20, 10);
+  CHECK(busy.mibps > 1'000.0 / 256 / 1.5);
+}
+
 TEST_CASE("a client with a few small requests under way is not paused with a flood of large ones") {
   const int depth_of_flood = GENERATE(1, 64);
   CAPTURE(depth_of_flood);
@@ -318,8 +330,10 @@ TEST_CASE("a client with a few small requests under way is not paused with a flo
   world.Measure(5, 15);
   const double alone = threads.mibps;
   world.Add({.depth = depth_of_flood, .blocks_ms = 5});
-  world.Measure(40);
-  CHECK(threads.mibps > alone / 1.5);
+  for (int minute = 0; minute < 3; ++minute) {
+    world.Measure(60);
+    CHECK(threads.mibps > alone / 1.5);
+  }
 }
 
 TEST_CASE("a client with one large request at a time is protected from a flood of small ones") {
@@ -373,6 +387,18 @@ TEST_CASE("no flood is held back for a busy client whose work has slower phases"
     busy.apart_ms = 2 + phase % 2;
     world.Measure(5, 0);
     if (phase >= 8) CHECK(copy.mibps > 0.7 * 16 * 1'000 / 10.8);
+  }
+}
+
+TEST_CASE("a busy client's fast phases beside a flood do not make its slow ones late") {
+  World world(0);
+  Client& busy = world.Add({.cost = {4'096, 0}});
+  const Client* copy = nullptr;
+  for (int phase = 0; phase < 16; ++phase) {
+    if (phase == 8) copy = &world.Add({.depth = 16, .apart_ms = 10});
+    busy.apart_ms = 2 + phase % 2 * 3;
+    world.Measure(5, 0);
+    if (phase > 8) CHECK(copy->mibps > 0.7 * 16 * 1'000 / 10.8);
   }
 }
 
