@@ -28,12 +28,17 @@ inline bool Outweighs(double heaviest, double weight) {
   return heaviest > kAboutAlike * std::max(weight, 1.0);
 }
 
-// How many times the window of the heaviest flood one that it outweighs may have. That holds it
-// back only once the heaviest is at its least window, and the later, the lighter it is.
-inline double WindowFactor(double weight, double depth, double heaviest) {
-  constexpr double kMostFactor = 8'192;
+// A flood that is outweighed is not held back until the window of lighter floods is so many times
+// less than kLeastFloodWindow. At least 1.
+inline double Respite(double weight, double heaviest) {
+  constexpr double kMostRespite = 1 << 20;
   const double ratio = heaviest / std::max(weight, 1.0) / kAboutAlike;
-  return std::min(std::max(ratio * ratio, 2 * depth / kLeastFloodWindow), kMostFactor);
+  return std::clamp(ratio * ratio * ratio, 1.0, kMostRespite);
+}
+
+// How many times that window it may have, if it keeps `depth` requests under way.
+inline double WindowFactor(double weight, double depth, double heaviest) {
+  return Respite(weight, heaviest) * 2 * depth / kLeastFloodWindow;
 }
 
 }  // namespace openefs::metering

@@ -74,23 +74,40 @@ bool FloodWindow::TakeRest(int64_t now_ms) {
   return true;
 }
 
-bool FloodWindow::MovesHeaviest(double step, double least, double spread) const {
-  if (late_of_floods_ > 0) return heaviest_ > least;
-  const bool heaviest_can = step >= 0 || heaviest_ > least;
-  const bool lighter_can = step >= 0 || lighter_ > least / spread;
-  return heaviest_can && (!AreApart() || tries_heaviest_ || !lighter_can);
+// A lighter flood that is late by itself must not shrink its own window. Then nobody would be late
+// any more, and the heaviest flood would run free.
+void FloodWindow::Judge(double least, Spread spread) {
+  if (late_ > 0) only_floods_were_late_ = late_of_floods_ == late_;
+  const double of_floods = std::exchange(late_of_floods_, 0);
+  const bool is_spent =
+      of_floods > 0 && heaviest_ <= least && lighter_ <= least / spread.for_floods;
+  if (is_spent) {
+    late_ -= of_floods;
+    calm_periods_ = 0;
+  }
+  const bool has_lighter = spread.for_quiet > 1;
+  const double step = TakeStep(has_lighter && lighter_ <= least ? kLateShareOfLighter : kLateShare);
+  Move(is_spent ? std::min(step, 0.0) : step, least, FloorOfLighter(least, spread), has_lighter);
 }
 
-void FloodWindow::Move(double step, double least, double spread) {
+double FloodWindow::FloorOfLighter(double least, Spread spread) const {
+  const double for_quiet = least / spread.for_quiet;
+  if (!only_floods_were_late_) return for_quiet;
+  return std::max(for_quiet, std::min(lighter_, least / spread.for_floods));
+}
+
+void FloodWindow::Move(double step, double least, double floor, bool has_lighter) {
   const bool are_apart = AreApart();
-  const bool moves_heaviest = MovesHeaviest(step, least, spread);
+  const bool heaviest_can = step >= 0 || heaviest_ > least;
+  const bool lighter_can = step >= 0 || lighter_ > floor;
+  const bool moves_heaviest = heaviest_can && (!are_apart || tries_heaviest_ || !lighter_can);
   // Lighter floods that had to shrink further are the likelier cause.
   if (moves_heaviest && step > 0 && lighter_ < least) step = std::max(step, kGrowthOfCleared);
   (moves_heaviest ? heaviest_ : lighter_) *= std::exp2(step);
   heaviest_ = std::clamp(heaviest_, least, rests_ ? std::max(least, kWindowOfRest) : kOpen);
   const bool follows =
-      spread == 1 || (moves_heaviest && !are_apart && (step < 0 || !tries_heaviest_));
-  lighter_ = follows ? heaviest_ : std::clamp(lighter_, least / spread, heaviest_);
+      !has_lighter || (moves_heaviest && !are_apart && (step < 0 || !tries_heaviest_));
+  lighter_ = follows ? heaviest_ : std::clamp(lighter_, floor, heaviest_);
 }
 
 // Requests that were late in one turn are not held against the next.
@@ -101,7 +118,7 @@ void FloodWindow::TakeTurn(int64_t now_ms) {
   has_shrunk_ = true;
 }
 
-void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
+void FloodWindow::Adjust(double least, Spread spread, int64_t now_ms) {
   if (least >= kOpen) {  // there is no flood
     if (now_ms - flooded_ms_ >= kKeptMs) heaviest_ = lighter_ = kOpen;
     quiet_ = late_ = late_of_floods_ = owed_ = probes_ = probes_before_ = 0;
@@ -111,17 +128,9 @@ void FloodWindow::Adjust(double least, double spread, int64_t now_ms) {
   }
   flooded_ms_ = now_ms;
   rests_ = TakeRest(now_ms);
-  // A lighter flood that is late by itself would otherwise shrink its own window. Then nobody is
-  // late any more, and the heaviest flood runs free.
-  if (late_of_floods_ > 0 && heaviest_ <= least) {
-    late_ -= late_of_floods_;
-    calm_periods_ = 0;
-  }
-  const bool concerns_lighter = lighter_ <= least && spread > 1;
-  Move(TakeStep(concerns_lighter ? kLateShareOfLighter : kLateShare), least, spread);
-  late_of_floods_ = 0;
+  Judge(least, spread);
   TakeTurn(now_ms);
-  const bool presses_lighter = lighter_ < least / 2 && lighter_ > 2 * least / spread;
+  const bool presses_lighter = lighter_ < least / 2 && lighter_ > 2 * FloorOfLighter(least, spread);
   if ((heaviest_ > 2 * least && !rests_) || presses_lighter) wide_ms_ = now_ms;
   disturbs_ = now_ms - wide_ms_ < kSettleMs;
 }

@@ -4,7 +4,7 @@
 // Lighter floods have a multiple of a second window. Both shrink together at first, and the second
 // goes on alone where the least of the heaviest floods is not enough. Then the two are tried in
 // turns, each while the other is cut down, so that only the one that does the harm stays small.
-// The late requests of lighter floods count against the heaviest alone.
+// The late requests of lighter floods never take their window down to the lightest of them.
 #pragma once
 
 #include <algorithm>
@@ -20,6 +20,12 @@ class FloodWindow {
   // A window of this size holds nobody back.
   static constexpr double kOpen = kMaxSlots;
 
+  // How many times less than the least of the heaviest the window of lighter floods may become.
+  struct Spread {
+    double for_quiet = 1;   // for the late requests of quiet clients; 1: no flood is lighter
+    double for_floods = 1;  // and for those of lighter floods
+  };
+
   // `late_of_floods` of the late requests are those of lighter floods.
   void Hear(uint32_t quiet_requests, uint32_t late_requests, uint32_t late_of_floods = 0) {
     quiet_ += quiet_requests;
@@ -29,8 +35,8 @@ class FloodWindow {
   // A front-end wants to learn what is usual.
   void HearProbe() { ++probes_; }
   // Ends a period of some 100 ms. `least`: floods keep so much whatever happens; kOpen if there is
-  // none. `spread`: the largest multiple that a flood may have.
-  void Adjust(double least, double spread, int64_t now_ms);
+  // none.
+  void Adjust(double least, Spread spread, int64_t now_ms);
 
   // Of the heaviest floods; less than their least while they rest.
   double requests() const;
@@ -42,9 +48,10 @@ class FloodWindow {
 
  private:
   bool AreApart() const { return lighter_ < heaviest_; }
-  // False: the step is for the window of lighter floods.
-  bool MovesHeaviest(double step, double least, double spread) const;
-  void Move(double step, double least, double spread);
+  void Judge(double least, Spread spread);
+  // Their window shrinks no further for the requests that were late last.
+  double FloorOfLighter(double least, Spread spread) const;
+  void Move(double step, double least, double floor, bool has_lighter);
   void TakeTurn(int64_t now_ms);
   bool TakeRest(int64_t now_ms);
   double TakeStep(double late_share);
@@ -55,6 +62,7 @@ class FloodWindow {
   double quiet_ = 0;
   double late_ = 0;
   double late_of_floods_ = 0;
+  bool only_floods_were_late_ = false;  // in the last period in which any request was
   double heaviest_ = kOpen;
   double lighter_ = kOpen;       // never more
   bool tries_heaviest_ = false;  // whose turn it is while they are apart

@@ -14,7 +14,7 @@ constexpr double kSmoothingMs = 400;
 constexpr double kSlackSeconds = 1;
 constexpr double kRepaySeconds = 2;
 constexpr double kMostDebtSeconds = 10;
-constexpr double kMostCreditSeconds = 0.5;
+constexpr double kMostCreditSeconds = 0.3;
 // Who repays a debt, or stands behind the guarantees of others, still gets on.
 constexpr double kLeastPartInDebt = 0.1;
 constexpr double kMostGuaranteedPart = 0.99;

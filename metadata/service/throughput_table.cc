@@ -24,9 +24,12 @@ bool IsEnforced(const pb::Throughput& throughput) {
 }
 
 // Front-ends do not tell a flood's depth, so it is the most that its weight allows.
-double SpreadOf(double lightest, double heaviest) {
-  if (!metering::Outweighs(heaviest, lightest)) return 1;
-  return metering::WindowFactor(lightest, lightest / metering::kSmallRequestBytes, heaviest);
+FloodWindow::Spread SpreadOf(double lightest, double heaviest, uint32_t lighter_floods) {
+  if (!metering::Outweighs(heaviest, lightest)) return {};
+  const double depth = std::min<double>(lightest / metering::kSmallRequestBytes, kMaxSlots);
+  // The lightest keeps some room, because weights swing.
+  const double harmless = std::max(metering::Respite(lightest, heaviest) / 2, 1.0);
+  return {metering::WindowFactor(lightest, depth, heaviest), lighter_floods > 1 ? harmless : 1};
 }
 
 }  // namespace
@@ -141,12 +144,14 @@ void ThroughputTable::Sweep(int64_t now_ms) {
       quiet_clients_ += static_cast<double>(bytes.clients()) - bytes.heavy_floods();
   }
   double least = FloodWindow::kOpen;
+  uint32_t lighter_floods = 0;
   for (const auto& each : file_systems_) {
     if (!is_at_work(each) || each.second.bytes.floods() == 0) continue;
     least = std::min(least, LeastOfFloods(each.second));
+    lighter_floods += each.second.bytes.floods() - each.second.bytes.heavy_floods();
   }
   const double lightest = lightness_.value() > 0 ? 1 / lightness_.value() : heaviest_.value();
-  flood_window_.Adjust(least, SpreadOf(lightest, heaviest_.value()), now_ms);
+  flood_window_.Adjust(least, SpreadOf(lightest, heaviest_.value(), lighter_floods), now_ms);
   if (now_ms - aged_ms_ < RateDivision::kForgetMs / 2) return;
   aged_ms_ = now_ms;
   heaviest_.Age();

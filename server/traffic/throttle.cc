@@ -231,6 +231,7 @@ void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns,
   lane.moved_ns = now_ns;
   lane.last_ran_ns = now_ns - began_ns;
   lane.spare.Observe(now_ns - began_ns);
+  lane.ran_bytes += actual.bytes;
   lane.ran_ns += static_cast<double>(now_ns - began_ns);
   const auto least_ns = static_cast<int64_t>(SizeOf(request, actual.bytes) * kLeastNsPerByte);
   if (Floods(lane)) Pause(id, lane, std::max(now_ns - began_ns, least_ns), now_ns);
@@ -312,12 +313,18 @@ std::vector<Waiter> Throttle::TakeOf(const void* connection) {
   return taken;
 }
 
+// A flood that pauses would never find out that one request at a time takes it to its limit.
+bool Throttle::WouldReachRate(const Lane& lane) const {
+  return bytes_.rate() > 0 && !lane.waiters.empty() && lane.ran_ns > 0 &&
+         lane.ran_bytes / lane.ran_ns * 1e9 >= bytes_.rate();
+}
+
 // Having reached a limit says nothing about one that is much higher.
-void Throttle::TickLimit(Lane& lane, bool waits_for_rates) const {
-  if (waits_for_rates) lane.limit = bytes_.rate();
+void Throttle::TickLimit(Lane& lane, bool is_limited) const {
+  if (is_limited) lane.limit = bytes_.rate();
   const bool is_lifted = bytes_.rate() == 0 || bytes_.rate() > 2 * lane.limit;
   const int left = is_lifted ? 0 : std::max(lane.limited_ticks - 1, 0);
-  lane.limited_ticks = waits_for_rates ? kLimitedTicks : left;
+  lane.limited_ticks = is_limited ? kLimitedTicks : left;
 }
 
 // A single request that waits for a rate says nothing of how soon the next one would come.
@@ -336,7 +343,8 @@ void Throttle::Weigh(Lane& lane, const Lane* other, bool waits_for_rates) {
 
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   const bool waits_for_rates = ready_.contains({lane.finish, id}) && RatesWaitNs(now_ns) > 0;
-  TickLimit(lane, waits_for_rates);
+  TickLimit(lane, waits_for_rates || WouldReachRate(lane));
+  lane.ran_bytes = 0;
   lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
   Weigh(lane, OtherLane(id), waits_for_rates);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;

@@ -107,8 +107,9 @@ class Throttle {
     int64_t last_ran_ns = 0;
     Cost owed;
     bool pauses = false;
-    double pause_ns = 0;  // that it owes
-    double ran_ns = 0;    // its requests that ended since the last tick, in sum
+    double pause_ns = 0;   // that it owes
+    double ran_ns = 0;     // its requests that ended since the last tick, in sum
+    double ran_bytes = 0;  // metered, of the same
     double mean_running = 0;
     int64_t moved_ns = 0;  // when a request last began or ended
   };
@@ -130,7 +131,8 @@ class Throttle {
   // A window of less than one request is a pause after each.
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
   void EndPauses(int64_t now_ns);
-  void TickLimit(Lane& lane, bool waits_for_rates) const;
+  bool WouldReachRate(const Lane& lane) const;
+  void TickLimit(Lane& lane, bool is_limited) const;
   static void Weigh(Lane& lane, const Lane* other, bool waits_for_rates);
   void TickLane(const LaneId& id, Lane& lane, int64_t now_ns);
   void TellFloods(pb::ShareThroughput::Demand* demand) const;

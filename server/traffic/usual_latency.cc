@@ -26,6 +26,8 @@ constexpr double kMostExcused = 4;
 // Busy clients that lose a quarter of a tick beyond what is allowed count as one late request. They
 // add only one request to the others, or their thousands would hide the lateness of those.
 constexpr double kLatePerLostTick = 4;
+// Busy clients may always save the time of so many of their requests.
+constexpr int64_t kLeastSaved = 20;
 constexpr uint32_t kTicksOfSecond = 10;
 constexpr uint32_t kTicksOfMinute = 600;
 constexpr int64_t kLeastUnknownOfSecond = 5;
@@ -93,6 +95,7 @@ void UsualLatency::Observe(uint32_t kind, const Sample& sample) {
   unjudged_.was_disturbed |= sample.is_disturbed;
   if (!sample.is_busy) return JudgeTail(known, sample.latency_ns);
   busy_ns_ += sample.latency_ns;
+  ++busy_requests_;
   saved_ns_ += known.allowed_ns - sample.latency_ns;
 }
 
@@ -113,12 +116,15 @@ void UsualLatency::JudgeTail(const Kind& kind, int64_t latency_ns) {
   }
 }
 
-// A slow tick is paid from what others have saved, up to the time of one.
+// A slow tick is paid from what others have saved, up to the time of one. Where a tick has few
+// requests, chance alone would exceed that.
 void UsualLatency::JudgeMeans() {
   const int64_t busy_ns = std::exchange(busy_ns_, 0);
+  const int64_t requests = std::exchange(busy_requests_, 0);
   if (busy_ns == 0) return;
   const int64_t lost_ns = std::max<int64_t>(-saved_ns_, 0);
-  saved_ns_ = std::clamp<int64_t>(saved_ns_, 0, busy_ns);
+  saved_ns_ =
+      std::clamp<int64_t>(saved_ns_, 0, std::max(busy_ns, kLeastSaved * busy_ns / requests));
   ++requests_;
   late_ += kLatePerLostTick * static_cast<double>(lost_ns) / static_cast<double>(busy_ns);
   unjudged_.requests += kJudgedOfTick;

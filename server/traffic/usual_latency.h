@@ -75,8 +75,9 @@ class UsualLatency {
   uint32_t requests_ = 0;  // of this tick
   double late_ = 0;        // of those
   uint32_t slow_ = 0;
-  double excused_ = 0;    // so many of the next late requests are the usual ones
-  int64_t busy_ns_ = 0;   // the requests of busy clients in this tick, in sum
+  double excused_ = 0;   // so many of the next late requests are the usual ones
+  int64_t busy_ns_ = 0;  // the requests of busy clients in this tick, in sum
+  int64_t busy_requests_ = 0;
   int64_t saved_ns_ = 0;  // what such requests have taken less than was allowed
   int64_t unknown_ = 0;   // requests of this second whose usual latency is not known
   int64_t unknown_before_ = 0;

@@ -41,20 +41,21 @@ TEST_CASE("fewer than one request in a hundred is late, also where they are late
     const uint32_t late = flood.LateInPeriod(window.requests(), heap);
     share += static_cast<double>(late) / kQuietOfPeriod / kPeriods;
     window.Hear(kQuietOfPeriod, late);
-    window.Adjust(kLeast, /*spread=*/1, period * 100);
+    window.Adjust(kLeast, /*spread=*/{}, period * 100);
   }
   CHECK(share < 0.01);
   CHECK(share > 0.005);  // the flood is held back no more than is needed
 }
 
 TEST_CASE("a lighter flood that is late holds back the heaviest, and never itself") {
+  const double for_floods = GENERATE(1, 4'096);
   FloodWindow window;
   for (int64_t period = 0; period < 200; ++period) {
     window.Hear(1, 2, /*late_of_floods=*/2);
-    window.Adjust(kLeast, /*spread=*/8'192, period * 100);
+    window.Adjust(kLeast, {.for_quiet = 1 << 20, .for_floods = for_floods}, period * 100);
   }
   CHECK(window.requests() == kLeast);
-  CHECK(window.weighed() == kLeast);
+  CHECK(window.weighed() >= kLeast / for_floods / 2);
   CHECK_FALSE(window.disturbs());  // so it learns that it has become slower
 }
 
@@ -63,22 +64,22 @@ TEST_CASE("a flood that comes back after some seconds finds its window as it lef
   int64_t now_ms = 0;
   for (; now_ms < 5'000; now_ms += 100) {
     window.Hear(kQuietOfPeriod, kQuietOfPeriod);
-    window.Adjust(kLeast, /*spread=*/1, now_ms);
+    window.Adjust(kLeast, /*spread=*/{}, now_ms);
   }
-  window.Adjust(FloodWindow::kOpen, /*spread=*/1, now_ms + 5'000);
+  window.Adjust(FloodWindow::kOpen, /*spread=*/{}, now_ms + 5'000);
   CHECK(window.requests() == kLeast);
   CHECK_FALSE(window.disturbs());
-  window.Adjust(FloodWindow::kOpen, /*spread=*/1, now_ms + 10'000);
+  window.Adjust(FloodWindow::kOpen, /*spread=*/{}, now_ms + 10'000);
   CHECK(window.requests() == FloodWindow::kOpen);
 }
 
 TEST_CASE("one stall halves the window, and five seconds later it is open again") {
   FloodWindow window;
   window.Hear(kQuietOfPeriod, 0);
-  window.Adjust(kLeast, /*spread=*/1, 0);
+  window.Adjust(kLeast, /*spread=*/{}, 0);
   window.Hear(kQuietOfPeriod, kQuietOfPeriod);
   for (int64_t period = 1; period <= 50; ++period) {
-    window.Adjust(kLeast, /*spread=*/1, period * 100);
+    window.Adjust(kLeast, /*spread=*/{}, period * 100);
     REQUIRE(window.requests() >= FloodWindow::kOpen / 2);
     window.Hear(kQuietOfPeriod, 0);
   }
@@ -92,7 +93,7 @@ TEST_CASE("floods rest for a bounded part of each minute, however many front-end
   int rested = 0;
   for (int64_t period = 0; period < 1'200; ++period) {
     for (int i = 0; i < probes; ++i) window.HearProbe();
-    window.Adjust(kLeast, /*spread=*/1, period * 100);
+    window.Adjust(kLeast, /*spread=*/{}, period * 100);
     rested += window.requests() == 0;
   }
   CHECK(rested == Approx(2 * periods).margin(2));

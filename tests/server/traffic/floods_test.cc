@@ -152,6 +152,35 @@ TEST_CASE("a flood that cannot reach its limit gives way as if it had none") {
   CHECK(delayed < 6'000 / 25);
 }
 
+TEST_CASE("a flood that is paused when it gets a limit that it can reach gets all of that") {
+  World world(0);
+  for (int i = 0; i < 20; ++i) world.Add({.front_end = 1, .cost = {4'096, 0}, .think_ms = 90 + i});
+  world.Measure(10);
+  world.Add({.depth = 16, .blocks_ms = 5});
+  REQUIRE(world.Measure(10) < 20);
+  world.Provision(120);
+  CHECK(world.Measure(10) == About(120));
+}
+
+TEST_CASE("threads are protected from a flood also beside a heavier copy that does no harm") {
+  World world(0);
+  const Client& threads = world.Add({.depth = 4, .cost = {4'096, 0}});
+  world.Add({.front_end = 1, .apart_ms = 10});
+  world.Measure(1, 10);
+  world.Add({.front_end = 2, .depth = 16, .cost = {4'096, 0}, .blocks_ms = 2});
+  world.Measure(20, 10);
+  CHECK(threads.mibps > 4 * 1'000.0 / 256 / 1.5);
+}
+
+TEST_CASE("no flood is held back for a busy client whose few requests scatter") {
+  World world(0);
+  world.Add({.cost = {4'096, 0}, .apart_ms = 60});
+  world.Measure(100);
+  const Client& copy = world.Add({.depth = 16, .apart_ms = 10});
+  world.Measure(60, 10);
+  CHECK(copy.mibps > 0.9 * 16 * 1'000 / 10.8);
+}
+
 TEST_CASE("only a flood gives way, and only while floods have a window") {
   Throttle throttle;
   for (int i = 0; i < 8; ++i) REQUIRE(throttle.TryBegin({1, true, {kMiB, 0}}, 0));
