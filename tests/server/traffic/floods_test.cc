@@ -172,13 +172,16 @@ TEST_CASE("threads are protected from a flood also beside a heavier copy that do
   CHECK(threads.mibps > 4 * 1'000.0 / 256 / 1.5);
 }
 
-TEST_CASE("no flood is held back for a busy client whose few requests scatter") {
-  World world(0);
-  world.Add({.cost = {4'096, 0}, .apart_ms = 60});
-  world.Measure(100);
-  const Client& copy = world.Add({.depth = 16, .apart_ms = 10});
-  world.Measure(60, 10);
-  CHECK(copy.mibps > 0.9 * 16 * 1'000 / 10.8);
+TEST_CASE("a busy client whose few requests scatter as usual is not late") {
+  UsualLatency usual;
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 0; tick < 1'000; ++tick) {
+    if (tick == 500) demand.Clear();
+    const int64_t latency_ms = tick % 5 == 0 ? 150 : 25;
+    for (int i = 0; i < 2; ++i) usual.Observe(0, {latency_ms * kMs, tick >= 500, /*is_busy=*/true});
+    usual.Tick(&demand);
+  }
+  CHECK(demand.late_requests() == 0);
 }
 
 TEST_CASE("only a flood gives way, and only while floods have a window") {
