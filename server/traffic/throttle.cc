@@ -42,7 +42,7 @@ constexpr double kMostDebtBytes = kMostLagBytes;
 constexpr double kInstalmentBytes = 256 << 10;
 constexpr double kTickNs = 100e6;
 // Timers count in milliseconds, so shorter pauses are put together.
-constexpr double kShortestPauseNs = 2e6;
+constexpr int64_t kShortestPauseNs = 2'000'000;
 constexpr double kLongestPauseNs = 500e6;
 // A request that is refused at once has taken so long to receive all the same.
 constexpr double kLeastNsPerByte = 1;
@@ -80,6 +80,7 @@ void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   window_ = grant.window();
   flood_window_ = grant.flood_window();
   weighed_window_ = grant.weighed_window();
+  ShortenPauses();
   for (auto& [id, lane] : lanes_) Place(id, lane);
 }
 
@@ -258,14 +259,28 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
   usual_of_floods_.Note(kind, ran_ns);
 }
 
+int64_t Throttle::PauseNs(const Lane& lane) const {
+  const double window = FloodWindowOf(lane);
+  if (window <= 0 || window >= 1) return 0;
+  return static_cast<int64_t>(std::min(lane.unpaused_ns * (1 / window - 1), kLongestPauseNs));
+}
+
 void Throttle::Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns) {
   const double window = FloodWindowOf(lane);
   if (window <= 0 || window >= 1 || lane.running > 0 || lane.pauses) return;
-  lane.pause_ns += static_cast<double>(ran_ns) * (1 / window - 1);
-  if (lane.pause_ns < kShortestPauseNs) return;
-  const double pause_ns = std::exchange(lane.pause_ns, 0);
-  pausing_.insert({now_ns + static_cast<int64_t>(std::min(pause_ns, kLongestPauseNs)), id});
+  lane.unpaused_ns += static_cast<double>(ran_ns);
+  if (PauseNs(lane) < kShortestPauseNs) return;
+  pausing_.insert({now_ns + PauseNs(lane), id});
   lane.pauses = true;
+}
+
+// The reason for a pause may pass within a tick or two: of two clients that begin together, one
+// counts as a flood before the other does.
+void Throttle::ShortenPauses() {
+  for (const auto& [end_ns, id] : std::exchange(pausing_, {})) {
+    const Lane& lane = lanes_.at(id);
+    pausing_.insert({std::min(end_ns, lane.moved_ns + PauseNs(lane)), id});
+  }
 }
 
 void Throttle::EndPauses(int64_t now_ns) {
@@ -273,6 +288,7 @@ void Throttle::EndPauses(int64_t now_ns) {
     const LaneId id = pausing_.extract(pausing_.begin()).value().second;
     Lane& lane = lanes_.at(id);
     lane.pauses = false;
+    lane.unpaused_ns = 0;
     Place(id, lane);
   }
 }

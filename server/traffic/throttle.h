@@ -107,9 +107,9 @@ class Throttle {
     int64_t last_ran_ns = 0;
     Cost owed;
     bool pauses = false;
-    double pause_ns = 0;   // that it owes
-    double ran_ns = 0;     // its requests that ended since the last tick, in sum
-    double ran_bytes = 0;  // metered, of the same
+    double unpaused_ns = 0;  // its requests for which it has not finished a pause, in sum
+    double ran_ns = 0;       // its requests that ended since the last tick, in sum
+    double ran_bytes = 0;    // metered, of the same
     double mean_running = 0;
     int64_t moved_ns = 0;  // when a request last began or ended
   };
@@ -130,6 +130,9 @@ class Throttle {
   bool MayOvertake(const Lane& lane, const Request& request, int64_t now_ns);
   // A window of less than one request is a pause after each.
   void Pause(const LaneId& id, Lane& lane, int64_t ran_ns, int64_t now_ns);
+  // The whole pause that the lane owes by its present window.
+  int64_t PauseNs(const Lane& lane) const;
+  void ShortenPauses();
   void EndPauses(int64_t now_ns);
   bool WouldReachRate(const Lane& lane) const;
   void TickLimit(Lane& lane, bool is_limited) const;

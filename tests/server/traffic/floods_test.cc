@@ -214,6 +214,37 @@ TEST_CASE("a flood of large requests that are refused at once pauses for receivi
   CHECK(throttle.TakeDue(100 * kMs).size() == 1);
 }
 
+TEST_CASE("a pause that has begun gets shorter when the window grows") {
+  const auto [window, end_ms] = GENERATE(
+      table<double, int64_t>({{1.0 / 128, 510}, {1.0 / 64, 510}, {1.0 / 8, 80}, {1, 10}, {0, 10}}));
+  CAPTURE(window);
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_window(1);
+  grant.set_flood_window(1.0 / 64);
+  throttle.SetWindows(grant);
+  const Request write{1, true, {kMiB, 0}};
+  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
+  REQUIRE(throttle.TakeDue(0).size() == 1);
+  throttle.End(write, write.cost, 0, 10 * kMs);
+  grant.set_flood_window(window);
+  throttle.SetWindows(grant);
+  CHECK(throttle.TakeDue((end_ms - 1) * kMs).empty());
+  CHECK(throttle.TakeDue(end_ms * kMs).size() == 1);
+}
+
+TEST_CASE("two clients that begin to copy together do not rest for each other") {
+  World world(0);
+  Client& first = world.Add({.front_end = 1, .apart_ms = 8});
+  world.Add({.front_end = 2, .apart_ms = 8});
+  world.Measure(2, 0);
+  const double at_first = first.mibps;
+  world.Measure(5, 10);
+  CHECK(at_first > 0.85 * first.mibps);
+}
+
 TEST_CASE("a flood gives way to the quiet clients of another file system as to its own") {
   pb::ShareThroughput request;
   pb::ShareThroughput::Demand* flood = request.add_demands();
