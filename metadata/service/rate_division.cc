@@ -7,8 +7,13 @@
 namespace openefs::metadata {
 namespace {
 
-// A division looks at all flows of the file system, so not every report causes one.
-constexpr int64_t kDivideEveryMs = 25;
+// A division looks at all flows of the file system, so not every report causes one, and the more
+// flows there are, the fewer do.
+constexpr int64_t kShortestPeriodMs = 25;
+constexpr int64_t kLongestPeriodMs = RateDivision::kForgetMs / 2;
+constexpr int64_t kFlowsPerMs = 100;
+// New flows cause one when they are so large a part of the others. After an election all are new.
+constexpr int64_t kFlowsPerNewFlow = 16;
 constexpr double kSmoothingMs = 400;
 // Requests come in lumps, so this much of the total may be used early without being a debt.
 constexpr double kSlackSeconds = 1;
@@ -84,16 +89,26 @@ Claim Together(const std::vector<Claim>& front_ends, const pb::Rates& rates) {
 }  // namespace
 
 double RateDivision::Grant(const Flow& flow, double total, int64_t now_ms) {
-  if (Hear(flow, now_ms) || total != total_ || now_ms - divided_ms_ >= kDivideEveryMs) {
+  new_flows_ += Hear(flow, now_ms);
+  if (total != total_ || IsDue(now_ms)) {
     ForgetSilent(now_ms);
     Divide(total, now_ms);
     FindStarving();
     divided_ms_ = now_ms;
     total_ = total;
   }
-  const AccessPoint& point = points_.at(flow.access_point);
+  AccessPoint& point = points_.at(flow.access_point);
   const Claim claim = ClaimOf(point.front_ends.at(flow.front_end));
+  if (point.share == 0) {  // no division has seen it, so it gets what other clients get
+    point.share = std::min(total, Together({claim}, point.rates).ShareAt(per_client_));
+    point.per_client = point.share / claim.clients;
+  }
   return std::min(point.share, claim.ShareAt(point.per_client));
+}
+
+bool RateDivision::IsDue(int64_t now_ms) const {
+  const int64_t period_ms = std::clamp(flows_ / kFlowsPerMs, kShortestPeriodMs, kLongestPeriodMs);
+  return new_flows_ * kFlowsPerNewFlow > flows_ || now_ms - divided_ms_ >= period_ms;
 }
 
 bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
@@ -144,11 +159,13 @@ void RateDivision::Divide(double limit, int64_t now_ms) {
   std::vector<Claim> of_points;
   std::vector<std::vector<Claim>> of_front_ends;
   used_ = clients_ = floods_ = lighter_floods_ = 0;
+  flows_ = new_flows_ = 0;
   bool wants_more = false;
   for (auto& [id, point] : points_) {
     std::vector<Claim>& claims = of_front_ends.emplace_back();
     for (const auto& [front_end, heard] : point.front_ends) {
       claims.push_back(ClaimOf(heard));
+      ++flows_;
       used_ += heard.used;
       clients_ += heard.clients;
       floods_ += heard.floods;
@@ -160,9 +177,9 @@ void RateDivision::Divide(double limit, int64_t now_ms) {
   }
   const double total = debt_.Repay(limit, wants_more, now_ms);
   FitFloors(total, &of_points);
-  const double per_client = PerClient(of_points, total);
+  per_client_ = PerClient(of_points, total);
   for (size_t i = 0; auto& [id, point] : points_) {
-    point.share = std::min(total, of_points[i].ShareAt(per_client));
+    point.share = std::min(total, of_points[i].ShareAt(per_client_));
     point.per_client = PerClient(of_front_ends[i++], point.share);
   }
 }

@@ -49,7 +49,7 @@ class RateDivision {
   // others get what it leaves.
   double Grant(const Flow& flow, double total, int64_t now_ms);
 
-  // The rate that is in use, and by how many clients.
+  // The rate that is in use, and by how many clients, at the last division.
   double used() const { return used_; }
   uint32_t clients() const { return clients_; }
   uint32_t floods() const { return floods_; }
@@ -88,6 +88,7 @@ class RateDivision {
 
   // True: the flow is new.
   bool Hear(const Flow& flow, int64_t now_ms);
+  bool IsDue(int64_t now_ms) const;
   void ForgetSilent(int64_t now_ms);
   void Divide(double limit, int64_t now_ms);
   void FindStarving();
@@ -95,6 +96,9 @@ class RateDivision {
   std::map<std::string, AccessPoint> points_;
   int64_t divided_ms_ = 0;
   double total_ = 0;  // then
+  double per_client_ = 0;
+  int64_t flows_ = 0;
+  int64_t new_flows_ = 0;  // since then
   Debt debt_;
   double used_ = 0;
   uint32_t clients_ = 0;
