@@ -81,7 +81,11 @@ void Throttle::SetWindows(const pb::GrantsResult::Grant& grant) {
   flood_window_ = grant.flood_window();
   weighed_window_ = grant.weighed_window();
   ShortenPauses();
-  for (auto& [id, lane] : lanes_) Place(id, lane);
+  for (auto& [id, lane] : lanes_) {
+    // What was too little for a pause by the old window could be a long one by the new.
+    if (!lane.pauses) lane.unpaused_ns = 0;
+    Place(id, lane);
+  }
 }
 
 Throttle::Lane& Throttle::FindOrAdd(const LaneId& id) {

@@ -235,6 +235,25 @@ TEST_CASE("a pause that has begun gets shorter when the window grows") {
   CHECK(throttle.TakeDue(end_ms * kMs).size() == 1);
 }
 
+TEST_CASE("a flood does not pause by a small window for what it ran under a large one") {
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_window(1);
+  grant.set_flood_window(0.99);
+  throttle.SetWindows(grant);
+  const Request write{1, true, {kMiB, 0}};
+  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
+  pb::ShareThroughput::Demand demand;
+  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
+  REQUIRE(throttle.TakeDue(0).size() == 1);
+  throttle.End(write, write.cost, 0, 100 * kMs);
+  REQUIRE(throttle.TakeDue(100 * kMs).size() == 1);
+  grant.set_flood_window(1.0 / 8);
+  throttle.SetWindows(grant);
+  throttle.End(write, write.cost, 100 * kMs, 102 * kMs);
+  CHECK(throttle.TakeDue(116 * kMs).size() == 1);
+}
+
 TEST_CASE("two clients that begin to copy together do not rest for each other") {
   World world(0);
   Client& first = world.Add({.front_end = 1, .apart_ms = 8});
