@@ -25,12 +25,16 @@ constexpr double kFirstShrinking = -1;
 constexpr double kMostShrinking = -2;
 // A stall that has another cause keeps the window from growing for four seconds at most.
 constexpr double kMostOwed = 4;
-// Floods rest for five seconds of a minute at most, and up to five times as long for as many
-// probes.
-constexpr double kMostRested = 50;
+// Floods rest for five seconds of a minute in the long run, and up to five times as long for as
+// many probes. Three minutes' worth may come at once: a rest that is cut short teaches nothing, and
+// leaves its clients unprotected until the next.
+constexpr double kRestOfMinute = 50;
+constexpr double kMostRested = 3 * kRestOfMinute;
 constexpr int kMostProbes = 5;
-// The window grows again from here after a rest, because nobody knows yet what it does to others.
+// Nobody knows yet what the window does to those who learn, so it grows again from here at most.
+// The longer they have asked, the lower it begins.
 constexpr double kWindowOfRest = 1;
+constexpr double kKeptByRest = 0.93;
 constexpr int64_t kTurnMs = 3'000;
 constexpr int64_t kSettleMs = 1'000;
 // A flood that rests between files would otherwise begin each of them with an open window.
@@ -68,7 +72,8 @@ double FloodWindow::Grow(double step, double calm) {
 bool FloodWindow::TakeRest(int64_t now_ms) {
   const int probes = std::max(probes_, probes_before_);
   probes_before_ = std::exchange(probes_, 0);
-  if (std::exchange(minute_, now_ms / 60'000) != now_ms / 60'000) rested_ = 0;
+  const int64_t minutes = now_ms / 60'000 - std::exchange(minute_, now_ms / 60'000);
+  rested_ = std::max(rested_ - static_cast<double>(minutes) * kRestOfMinute, 0.0);
   if (probes == 0 || rested_ >= kMostRested) return false;
   rested_ += 1.0 / std::min(probes, kMostProbes);
   return true;
@@ -104,10 +109,17 @@ void FloodWindow::Move(double step, double least, double floor, bool has_lighter
   // Lighter floods that had to shrink further are the likelier cause.
   if (moves_heaviest && step > 0 && lighter_ < least) step = std::max(step, kGrowthOfCleared);
   (moves_heaviest ? heaviest_ : lighter_) *= std::exp2(step);
-  heaviest_ = std::clamp(heaviest_, least, rests_ ? std::max(least, kWindowOfRest) : kOpen);
+  heaviest_ = std::clamp(heaviest_, least, kOpen);
   const bool follows =
       !has_lighter || (moves_heaviest && !are_apart && (step < 0 || !tries_heaviest_));
   lighter_ = follows ? heaviest_ : std::clamp(lighter_, floor, heaviest_);
+}
+
+// That nobody is late during a rest says nothing about the window.
+void FloodWindow::Rest(double before, double least) {
+  heaviest_ = std::max(std::min({heaviest_, before * kKeptByRest, kWindowOfRest}), least);
+  lighter_ = std::min(lighter_, heaviest_);
+  calm_periods_ = 0;
 }
 
 // Requests that were late in one turn are not held against the next.
@@ -128,7 +140,9 @@ void FloodWindow::Adjust(double least, Spread spread, int64_t now_ms) {
   }
   flooded_ms_ = now_ms;
   rests_ = TakeRest(now_ms);
+  const double before = heaviest_;
   Judge(least, spread);
+  if (rests_) Rest(before, least);
   TakeTurn(now_ms);
   const bool presses_lighter = lighter_ < least / 2 && lighter_ > 2 * FloorOfLighter(least, spread);
   if ((heaviest_ > 2 * least && !rests_) || presses_lighter) wide_ms_ = now_ms;

@@ -54,6 +54,8 @@ class FloodWindow {
   void Move(double step, double least, double floor, bool has_lighter);
   void TakeTurn(int64_t now_ms);
   bool TakeRest(int64_t now_ms);
+  // `before`: the window of the heaviest in the last period.
+  void Rest(double before, double least);
   double TakeStep(double late_share);
   // These return the step that is taken, where late requests ask for `step`.
   double Shrink(double step);
@@ -73,7 +75,8 @@ class FloodWindow {
   int64_t flooded_ms_ = 0;       // when there last was one
   int probes_ = 0;               // in this period
   int probes_before_ = 0;
-  double rested_ = 0;  // periods of this minute, divided by the probes that they served
+  double rested_ =
+      0;  // periods that are not forgiven yet, each divided by the probes that it served
   int64_t minute_ = 0;
   bool rests_ = false;
   bool disturbs_ = false;

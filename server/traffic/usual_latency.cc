@@ -31,6 +31,8 @@ constexpr int64_t kLeastSaved = 20;
 constexpr uint32_t kTicksOfSecond = 10;
 constexpr uint32_t kTicksOfMinute = 600;
 constexpr int64_t kLeastUnknownOfSecond = 5;
+// Such requests have ended when none has come for so long.
+constexpr uint32_t kTicksOfSilence = 6;
 // A flood may itself keep a client from asking that often, so a long request counts as several.
 constexpr int64_t kNsOfOneMore = 100'000'000;
 // So many requests are judged together, and one of so many being late is many.
@@ -90,7 +92,10 @@ void UsualLatency::Observe(uint32_t kind, const Sample& sample) {
   Kind& known = kinds_[kind];
   known.newest.Observe(sample.latency_ns);
   known.is_disturbed |= sample.is_disturbed;
-  if (known.blocks.size() < kLeastBlocks) unknown_ += 1 + sample.latency_ns / kNsOfOneMore;
+  if (known.blocks.size() < kLeastBlocks) {
+    unknown_ += 1 + sample.latency_ns / kNsOfOneMore;
+    unknown_tick_ = ticks_;
+  }
   if (known.blocks.empty()) return;
   unjudged_.was_disturbed |= sample.is_disturbed;
   if (!sample.is_busy) return JudgeTail(known, sample.latency_ns);
@@ -135,7 +140,8 @@ void UsualLatency::JudgeMeans() {
 // learnt soon, the flood is asked to rest. One block is too little: the first
 // requests of a client meet cold caches.
 bool UsualLatency::Probes() {
-  const bool wants = std::max(unknown_, unknown_before_) >= kLeastUnknownOfSecond;
+  const bool wants = std::max(unknown_, unknown_before_) >= kLeastUnknownOfSecond &&
+                     ticks_ - unknown_tick_ < kTicksOfSilence;
   if (ticks_ % kTicksOfSecond == 0) unknown_before_ = std::exchange(unknown_, 0);
   return wants;
 }
@@ -176,7 +182,7 @@ void UsualLatency::Tick(pb::ShareThroughput::Demand* demand) {
   if (learns) JudgeCause();
   for (auto& [id, kind] : kinds_) {
     if (std::exchange(kind.is_disturbed, false)) kind.newest = kind.waiting = {};
-    if (learns) kind.Learn(beside_floods_ ? 0.97 : 0.99);
+    if (learns) kind.Learn(beside_floods_ ? 0.96 : 0.99);
   }
 }
 

@@ -32,8 +32,8 @@ class UsualLatency {
     bool is_busy = false;       // its client has a request running most of the time
   };
 
-  // A flood delays a request or two in a hundred even at its least window. So while floods have a
-  // window, the 97th percentile stands for the 99th.
+  // A flood delays up to three requests in a hundred even at its least window. So while floods have
+  // a window, the 96th percentile stands for the 99th.
   void SetBesideFloods(bool beside) { beside_floods_ = beside; }
   void Observe(uint32_t kind, const Sample& sample);
   // In its place for a client that nobody gives way to at present.
@@ -81,6 +81,7 @@ class UsualLatency {
   int64_t saved_ns_ = 0;  // what such requests have taken less than was allowed
   int64_t unknown_ = 0;   // requests of this second whose usual latency is not known
   int64_t unknown_before_ = 0;
+  uint32_t unknown_tick_ = 0;  // in which the last one ended
   Counts unjudged_;
   uint32_t late_by_themselves_ = 0;  // judgements in a row that found many late without a flood
 };

@@ -86,17 +86,47 @@ TEST_CASE("one stall halves the window, and five seconds later it is open again"
   CHECK(window.requests() == FloodWindow::kOpen);
 }
 
-TEST_CASE("floods rest for a bounded part of each minute, however many front-ends ask") {
+TEST_CASE("floods rest for a bounded part of the time, however many front-ends ask") {
   const auto [probes, periods] = GENERATE(table<int, int>({{1, 50}, {3, 150}, {1'000, 250}}));
   CAPTURE(probes);
   FloodWindow window;
   int rested = 0;
-  for (int64_t period = 0; period < 1'200; ++period) {
+  for (int64_t period = 0; period < 10 * 600; ++period) {
     for (int i = 0; i < probes; ++i) window.HearProbe();
     window.Adjust(kLeast, /*spread=*/{}, period * 100);
     rested += window.requests() == 0;
   }
-  CHECK(rested == Approx(2 * periods).margin(2));
+  CHECK(rested == Approx((3 + 9) * periods).margin(2));  // the first minute may have three's worth
+}
+
+TEST_CASE("some short rests leave time for a long one in the same minute") {
+  FloodWindow window;
+  int64_t period = 0;
+  for (const int periods : {15, 15, 15, 70}) {
+    for (int i = 0; i < periods; ++i) {
+      window.HearProbe();
+      window.Adjust(kLeast, /*spread=*/{}, 100 * period++);
+      REQUIRE(window.requests() == 0);
+    }
+    for (int i = 0; i < 50; ++i) window.Adjust(kLeast, /*spread=*/{}, 100 * period++);
+  }
+}
+
+TEST_CASE("a flood comes back from a rest with a small window") {
+  const bool has_done_harm = GENERATE(false, true);
+  CAPTURE(has_done_harm);
+  FloodWindow window;
+  int64_t period = 0;
+  for (; period < 30; ++period) {
+    window.Hear(kQuietOfPeriod, has_done_harm ? kQuietOfPeriod : 0);
+    window.Adjust(kLeast, /*spread=*/{}, period * 100);
+  }
+  for (; period < 90; ++period) {
+    window.HearProbe();
+    window.Adjust(kLeast, /*spread=*/{}, period * 100);
+  }
+  while (window.requests() == 0) window.Adjust(kLeast, /*spread=*/{}, 100 * period++);
+  CHECK(window.requests() < 2 * kLeast);
 }
 
 }  // namespace openefs::metadata

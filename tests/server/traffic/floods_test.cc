@@ -254,6 +254,18 @@ TEST_CASE("a flood does not pause by a small window for what it ran under a larg
   CHECK(throttle.TakeDue(116 * kMs).size() == 1);
 }
 
+TEST_CASE("a burst of unknown requests asks for a rest only until it has ended") {
+  UsualLatency usual;
+  for (int i = 0; i < 20; ++i) usual.Observe(/*kind=*/1, {.latency_ns = kMs});
+  int probes = 0;
+  for (int tick = 0; tick < 30; ++tick) {
+    pb::ShareThroughput::Demand demand;
+    usual.Tick(&demand);
+    probes += demand.probes();
+  }
+  CHECK(probes == 6);
+}
+
 TEST_CASE("two clients that begin to copy together do not rest for each other") {
   World world(0);
   Client& first = world.Add({.front_end = 1, .apart_ms = 8});
