@@ -196,7 +196,7 @@ absl::Status Run::Load() {
   window_.begin_ns = begin_ns;
   window_.end_ns = begin_ns + run_.run_ms * kMs;
   if (begin_ns <= NowNs()) begin_ = TakeSample();
-  phase_ = "warming up";
+  phase_ = begin_.at_ns == 0 ? "warming up" : "measuring";
   phase_began_ns_ = NowNs();
   const auto act = [this](uint32_t index) -> Task<absl::Status> {
     co_await Act(index);

@@ -24,6 +24,7 @@ from ports import free_port
 OPENEFS = ""
 START_SECONDS = 60
 RUN_SECONDS = 120
+PATIENT_SECONDS = 10
 
 WORKLOADS = """getattr lookup access readdir create unlink rename rename-across small-write small-read
     sequential-write sequential-read random-write random-read lock
@@ -113,15 +114,24 @@ class BenchTest(unittest.TestCase):
     def tearDownClass(cls):
         cls.dev.remove()
 
-    def run_bench(self, *arguments):
-        """The JSON of a run that must go well."""
+    def run_once(self, *arguments):
+        """The JSON of a run that must go without an error."""
         done = bench(self.dev.port, "--quiet", "--json", "-", *arguments)
         self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
         runs = json.loads(done.stdout)
         for run in runs:
             self.assertEqual(run["failed"], 0, run)
             self.assertEqual(run["errors"], {}, run)
-            self.assertGreater(run["steps_per_second"], 0, run)
+        return runs
+
+    def run_bench(self, workloads, *options, seconds):
+        """The same, and each workload must have made a step. One slow sync can outlast a short
+        measurement, so a workload that has made none gets a long one."""
+        runs = self.run_once(*workloads, *options, "--seconds", str(seconds))
+        for index, run in enumerate(runs):
+            if run["steps_per_second"] == 0:
+                runs[index], = self.run_once(run["workload"], *options, "--seconds", str(PATIENT_SECONDS))
+            self.assertGreater(runs[index]["steps_per_second"], 0, runs[index])
         return runs
 
     def check_run(self, run):
@@ -136,9 +146,9 @@ class BenchTest(unittest.TestCase):
         self.assertGreater(run["generator_cpu_us_per_step"], 0)
 
     def run_all(self, *options):
-        runs = self.run_bench(*WORKLOADS, "--seconds", "0.3", "--warmup-seconds", "0.05",
-                              "--sessions", "3", "--in-flight", "2", "--files", "48",
-                              "--file-size", "1M", *options)
+        runs = self.run_bench(WORKLOADS, "--warmup-seconds", "0.05", "--sessions", "3",
+                              "--in-flight", "2", "--files", "48", "--file-size", "1M", *options,
+                              seconds=0.3)
         self.assertEqual([run["workload"] for run in runs], WORKLOADS)
         for run in runs:
             self.check_run(run)
@@ -148,13 +158,12 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(names_in_root(self.dev.port), [])
 
     def test_keeps_its_files_when_told_to(self):
-        self.run_bench("create", "--sessions", "1", "--seconds", "0.1", "--keep")
+        self.run_once("create", "--sessions", "1", "--seconds", "0.1", "--keep")
         kept = names_in_root(self.dev.port)
         self.assertEqual(len(kept), 1)
         self.assertTrue(kept[0].startswith("openefs-bench-create-"))
         # Below a path of several parts, and what others have there stays.
-        self.run_bench("create", "--sessions", "1", "--seconds", "0.1", "--path",
-                       f"/{kept[0]}//d0/")
+        self.run_bench(["create"], "--sessions", "1", "--path", f"/{kept[0]}//d0/", seconds=0.1)
         self.assertEqual(names_in_root(self.dev.port), kept)
         self.dev.remove()
         type(self).dev = Dev()
@@ -172,33 +181,32 @@ class BenchTest(unittest.TestCase):
 
     def test_every_size_of_io(self):
         for size in ("4K", "64K", "1M"):
-            for run in self.run_bench("sequential-write", "sequential-read", "random-write",
-                                      "random-read", "--io-size", size, "--file-size", "2M",
-                                      "--sessions", "2", "--seconds", "0.2",
-                                      "--warmup-seconds", "0"):
+            for run in self.run_bench(["sequential-write", "sequential-read", "random-write",
+                                       "random-read"], "--io-size", size, "--file-size", "2M",
+                                      "--sessions", "2", "--warmup-seconds", "0", seconds=0.2):
                 self.assertGreater(run["mb_per_second"], 0)
-        for run in self.run_bench("small-write", "small-read", "--io-size", "64K", "--sessions",
-                                  "2", "--files", "8", "--seconds", "0.2"):
+        for run in self.run_bench(["small-write", "small-read"], "--io-size", "64K", "--sessions",
+                                  "2", "--files", "8", seconds=0.2):
             self.assertEqual(run["io_bytes"], 65536)
 
     def test_an_open_loop_keeps_its_rate(self):
         for option in ([], ["--poisson"]):
-            run, = self.run_bench("getattr", "--rate", "200", "--sessions", "16", "--files", "16",
-                                  "--seconds", "1", "--warmup-seconds", "0.1", *option)
+            run, = self.run_bench(["getattr"], "--rate", "200", "--sessions", "16", "--files", "16",
+                                  "--warmup-seconds", "0.1", *option, seconds=1)
             self.assertEqual(run["rate"], 200)
             # Never more than arrive; fewer only if the server cannot keep up.
             self.assertLess(run["steps_per_second"], 270)
 
     def test_an_open_loop_beyond_the_server_counts_the_waiting(self):
-        run, = self.run_bench("small-write", "--rate", "100000", "--sessions", "2", "--seconds",
-                              "1", "--warmup-seconds", "0")
+        run, = self.run_bench(["small-write"], "--rate", "100000", "--sessions", "2",
+                              "--warmup-seconds", "0", seconds=1)
         waited = run["steps"][0]["max_us"]
         calls = sum(call["mean_us"] for call in run["calls"])
         self.assertGreater(waited, 3 * calls)
 
     def test_what_the_server_costs_is_reported(self):
-        run, = self.run_bench("small-write", "--sessions", "4", "--seconds", "1", "--server-pid",
-                              str(self.dev.process.pid), "--server-dir", self.dev.data_dir)
+        run, = self.run_bench(["small-write"], "--sessions", "4", "--server-pid",
+                              str(self.dev.process.pid), "--server-dir", self.dev.data_dir, seconds=1)
         self.assertGreater(run["server_cpu_us_per_step"], 0)
         self.assertGreater(run["user_bytes"], 0)
         self.assertEqual(run["user_bytes"] % 4096, 0)
@@ -206,8 +214,8 @@ class BenchTest(unittest.TestCase):
         self.assertGreater(run["disk_grown_bytes"], 2 * run["user_bytes"])
 
     def test_more_sessions_than_connections(self):
-        run, = self.run_bench("getattr", "--sessions", "200", "--connections", "3", "--threads",
-                              "2", "--files", "10", "--seconds", "0.3")
+        run, = self.run_bench(["getattr"], "--sessions", "200", "--connections", "3", "--threads",
+                              "2", "--files", "10", seconds=0.3)
         self.assertEqual((run["sessions"], run["connections"], run["threads"]), (200, 2, 2))
 
     def test_a_table_for_people(self):
@@ -216,6 +224,11 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         for word in ("getattr:", "per second", "p99.9", "GETATTR", "generator:"):
             self.assertIn(word, done.stdout)
+
+    def test_without_a_warm_up_the_progress_says_that_it_measures(self):
+        done = bench(self.dev.port, "getattr", "--files", "4", "--seconds", "2.5", "--warmup-seconds", "0")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("warming up", done.stderr)
 
     def assert_refused(self, *arguments, words):
         done = bench(self.dev.port, *arguments)
