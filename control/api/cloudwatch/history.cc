@@ -12,6 +12,8 @@ namespace {
 
 // A meter keeps 15 days and answers with a day's rows at a time.
 constexpr int kMaxPages = 16;
+// Going through so many rows that are in memory counts as reading one.
+constexpr int kKeptRowsPerRow = 8;
 constexpr size_t kMaxIdBytes = 43;  // "fs-" and 40 digits
 
 absl::Status CheckTimes(const efs::Input& request, int64_t period_s) {
@@ -75,6 +77,7 @@ absl::StatusOr<Periods> History::Read(const Metric* metric, const std::string& f
   if (absl::Status checked = Check(period_s); !checked.ok()) return checked;
   if (metric == nullptr) return Periods();
   if (absl::Status loaded = Load(file_system); !loaded.ok()) return loaded;
+  rows_read_ += meter_.minutes_size() / kKeptRowsPerRow;
   return Aggregate(meter_, *metric, range_, period_s);
 }
 

@@ -1,8 +1,9 @@
 #include "control/api/cloudwatch/labels.h"
 
+#include <algorithm>
+#include <string_view>
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 
 namespace openefs::control::cloudwatch {
 namespace {
@@ -48,6 +49,21 @@ std::string CutToLabel(std::string text) {
   return text;
 }
 
+// It stops where the label is full: a label may name a hundred others of the same length.
+std::string Expand(std::string_view label, const Texts& texts) {
+  std::string expanded;
+  while (!label.empty() && expanded.size() <= kMaxLabelBytes) {
+    const auto named = std::find_if(texts.begin(), texts.end(), [label](const auto& text) {
+      return label.starts_with(text.first);
+    });
+    const size_t length = named == texts.end() ? label.find("${", 1) : named->first.size();
+    const std::string_view part = label.substr(0, length);
+    expanded += named == texts.end() ? part : named->second;
+    label.remove_prefix(part.size());
+  }
+  return CutToLabel(std::move(expanded));
+}
+
 }  // namespace
 
 Samples PointsOf(const Series& series) {
@@ -67,7 +83,7 @@ void Label(const efs::Call& call, const efs::Input& query, Operand* value) {
   for (Series& series : value->series) {
     Texts texts = PropertiesOf(call, series);
     AddFigures(series, &texts);
-    series.label = CutToLabel(absl::StrReplaceAll(label, texts));
+    series.label = Expand(label, texts);
   }
 }
 

@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/metering/request_cost.h"
+#include "control/api/cloudwatch/history.h"
+#include "control/api/cloudwatch/labels.h"
 #include "control/api/cloudwatch/metrics.h"
 #include "control/api/protocol.h"
 #include "tests/control/api/efs/efs_fixture.h"
@@ -113,6 +115,31 @@ TEST_CASE_METHOD(Watched, "CloudWatch reads several days, and bounds the work of
   std::string endless = "w";
   for (int i = 0; i < 1'000; ++i) endless += "+1";
   CHECK(Math(endless) == "ValidationError");
+}
+
+TEST_CASE_METHOD(Watched, "CloudWatch counts a meter as work each time that it is summed") {
+  for (int minute = 0; minute < 80; ++minute) Write(1);
+  Draft draft(services.records, /*again=*/false);
+  const efs::Input input(&options);
+  const efs::Call call{services, caller, input, draft, id};
+  cloudwatch::History history(call);
+  const auto sum = [&] {
+    REQUIRE(history.Read(&cloudwatch::AllMetrics().front(), id, 60 * kDayMinutes).ok());
+    return history.rows_read();
+  };
+  const int64_t at_first = sum();
+  CHECK(sum() == at_first + 10);
+}
+
+TEST_CASE_METHOD(Watched, "a CloudWatch label that repeats another takes no more than its room") {
+  json::object query = {{"Label", "${ ${NONE}"}};
+  for (int i = 0; i < 120; ++i) query["Label"].as_string() += "${LABEL}";
+  Draft draft(services.records, /*again=*/false);
+  const efs::Input input(&query);
+  auto value = cloudwatch::Operand::Of({.label = std::string(1'024, 'x')});
+  cloudwatch::Label({services, caller, input, draft, id}, input, &value);
+  CHECK(value.series[0].label == "${ ${NONE}" + std::string(1'014, 'x'));
+  CHECK(value.series[0].label.capacity() < 8'192);
 }
 
 TEST_CASE_METHOD(Watched, "CloudWatch's metric math") {
