@@ -62,7 +62,8 @@ bool ThroughputTable::Hear(const Demand& demand, int64_t now_ms) {
   FileSystem& file_system = file_systems_[demand.fs_id()];
   file_system.heard_ms = now_ms;
   flood_window_.Hear(demand.quiet_requests(), demand.late_requests(), demand.late_of_floods());
-  // The first requests of a flood ask for a rest too. Among floods alone nobody would learn by it.
+  // The first requests of a flood ask for a rest too. Among the heaviest floods alone nobody would
+  // learn by it.
   if (demand.probes() && quiet_clients_ > 0) flood_window_.HearProbe();
   heaviest_.Hear(static_cast<double>(demand.heaviest_flood()));
   if (demand.lightest_flood() > 0)

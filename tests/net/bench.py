@@ -226,8 +226,9 @@ class BenchTest(unittest.TestCase):
             self.assertIn(word, done.stdout)
 
     def test_without_a_warm_up_the_progress_says_that_it_measures(self):
-        done = bench(self.dev.port, "getattr", "--files", "4", "--seconds", "2.5", "--warmup-seconds", "0")
+        done = bench(self.dev.port, "getattr", "--files", "4", "--seconds", "4", "--warmup-seconds", "0")
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("measuring", done.stderr)
         self.assertNotIn("warming up", done.stderr)
 
     def assert_refused(self, *arguments, words):

@@ -33,6 +33,16 @@ TEST_CASE("thousands of access points that come at once cause few divisions") {
   CHECK(division.clients() == kPoints);
 }
 
+TEST_CASE("the more access points there are, the longer a division lasts") {
+  RateDivision division;
+  for (int point = 0; point < 10'000; ++point) Ask(division, point, 1'000);
+  Ask(division, 0, 1'300);
+  Ask(division, 10'000, 1'399);
+  CHECK(division.clients() == 10'000);
+  Ask(division, 0, 1'400);
+  CHECK(division.clients() == 10'001);
+}
+
 TEST_CASE("an access point that comes between two divisions keeps to its highest rate") {
   RateDivision division;
   for (int point = 0; point < 100; ++point) Ask(division, point, 1'000);
