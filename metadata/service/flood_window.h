@@ -75,8 +75,7 @@ class FloodWindow {
   int64_t flooded_ms_ = 0;       // when there last was one
   int probes_ = 0;               // in this period
   int probes_before_ = 0;
-  double rested_ =
-      0;  // periods that are not forgiven yet, each divided by the probes that it served
+  double rested_ = 0;  // periods not forgiven yet, each divided by the probes that it served
   int64_t minute_ = 0;
   bool rests_ = false;
   bool disturbs_ = false;
