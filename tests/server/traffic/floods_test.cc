@@ -52,6 +52,28 @@ struct Ticks {
   int64_t now_ns = 0;
 };
 
+// One throttle, and a client with eight large writes.
+struct FloodOfWrites {
+  // The client becomes a flood, and its first write runs from time 0.
+  void Begin(double flood_window) {
+    SetFloodWindow(flood_window);
+    for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
+    pb::ShareThroughput::Demand demand;
+    for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
+    REQUIRE(throttle.TakeDue(0).size() == 1);
+  }
+
+  void SetFloodWindow(double requests) {
+    pb::GrantsResult::Grant grant;
+    grant.set_window(1);
+    grant.set_flood_window(requests);
+    throttle.SetWindows(grant);
+  }
+
+  const Request write{1, true, {kMiB, 0}};
+  Throttle throttle;
+};
+
 TEST_CASE("threads that open and read learn their usual latency while they are the only flood") {
   Ticks ticks;
   ticks.HearOfFlood(6 * 4'096);
@@ -198,58 +220,31 @@ TEST_CASE("only a flood gives way, and only while floods have a window") {
   CHECK_FALSE(throttle.GivesWay(2));
 }
 
-TEST_CASE("a flood of large requests that are refused at once pauses for receiving them") {
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_window(1);
-  grant.set_flood_window(1.0 / 64);
-  throttle.SetWindows(grant);
-  const Request write{1, true, {kMiB, 0}};
-  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
-  pb::ShareThroughput::Demand demand;
-  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
-  REQUIRE(throttle.TakeDue(0).size() == 1);
+TEST_CASE_METHOD(FloodOfWrites,
+                 "a flood of large requests that are refused at once pauses for receiving them") {
+  Begin(1.0 / 64);
   throttle.End(write, {4096, 0}, 0, 1'000);
   CHECK(throttle.TakeDue(50 * kMs).empty());
   CHECK(throttle.TakeDue(100 * kMs).size() == 1);
 }
 
-TEST_CASE("a pause that has begun gets shorter when the window grows") {
+TEST_CASE_METHOD(FloodOfWrites, "a pause that has begun gets shorter when the window grows") {
   const auto [window, end_ms] = GENERATE(
       table<double, int64_t>({{1.0 / 128, 510}, {1.0 / 64, 510}, {1.0 / 8, 80}, {1, 10}, {0, 10}}));
   CAPTURE(window);
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_window(1);
-  grant.set_flood_window(1.0 / 64);
-  throttle.SetWindows(grant);
-  const Request write{1, true, {kMiB, 0}};
-  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
-  pb::ShareThroughput::Demand demand;
-  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
-  REQUIRE(throttle.TakeDue(0).size() == 1);
+  Begin(1.0 / 64);
   throttle.End(write, write.cost, 0, 10 * kMs);
-  grant.set_flood_window(window);
-  throttle.SetWindows(grant);
+  SetFloodWindow(window);
   CHECK(throttle.TakeDue((end_ms - 1) * kMs).empty());
   CHECK(throttle.TakeDue(end_ms * kMs).size() == 1);
 }
 
-TEST_CASE("a flood does not pause by a small window for what it ran under a large one") {
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_window(1);
-  grant.set_flood_window(0.99);
-  throttle.SetWindows(grant);
-  const Request write{1, true, {kMiB, 0}};
-  for (int i = 0; i < 8; ++i) throttle.Wait({write, nullptr, [](bool) {}});
-  pb::ShareThroughput::Demand demand;
-  for (int tick = 0; tick < 2; ++tick) throttle.Tick(0, &demand);
-  REQUIRE(throttle.TakeDue(0).size() == 1);
+TEST_CASE_METHOD(FloodOfWrites,
+                 "a flood does not pause by a small window for what it ran under a large one") {
+  Begin(0.99);
   throttle.End(write, write.cost, 0, 100 * kMs);
   REQUIRE(throttle.TakeDue(100 * kMs).size() == 1);
-  grant.set_flood_window(1.0 / 8);
-  throttle.SetWindows(grant);
+  SetFloodWindow(1.0 / 8);
   throttle.End(write, write.cost, 100 * kMs, 102 * kMs);
   CHECK(throttle.TakeDue(116 * kMs).size() == 1);
 }
