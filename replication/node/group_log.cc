@@ -3,11 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/random.h"
+
 namespace openefs::replication {
 namespace {
 
 // Entries that make a record about truncation worth its write while a follower is behind.
 constexpr uint64_t kTruncateStep = 4096;
+
+// Replicas get the same log. If they all flushed after the same bytes, no majority would be free of
+// that work, so each flush comes up to a quarter early by chance.
+uint64_t BytesBeforeFlush(uint64_t most) {
+  return most - SystemRandom::Get()->Next64() % (most / 4 + 1);
+}
 
 }  // namespace
 
@@ -18,6 +26,7 @@ GroupLog::GroupLog(GroupId group, uint64_t flush_bytes, raft::Raft* core, Applie
       core_(core),
       applier_(applier),
       snapshots_(snapshots),
+      flush_at_bytes_(BytesBeforeFlush(flush_bytes)),
       flushed_index_(applier->applied_index()) {}
 
 void GroupLog::OnFlushed(uint64_t index) {
@@ -38,6 +47,7 @@ void GroupLog::Limit(uint64_t below, uint64_t below_anyway) {
 void GroupLog::RequestFlush() {
   if (std::exchange(flush_requested_, true)) return;
   bytes_since_flush_ = 0;
+  flush_at_bytes_ = BytesBeforeFlush(flush_bytes_);
   ApplyTask task;
   task.flush = true;
   applier_->Submit(std::move(task));
@@ -59,7 +69,7 @@ uint64_t GroupLog::WantedFront() const {
 
 // And it must be safe in this node's state machine.
 void GroupLog::Process(std::vector<WriteTask>& writes) {
-  if (bytes_since_flush_ >= flush_bytes_) RequestFlush();
+  if (bytes_since_flush_ >= flush_at_bytes_) RequestFlush();
   if (core_->installing()) return;
   const uint64_t to = std::min({WantedFront(), flushed_index_, applier_->applied_index()});
   const uint64_t first = core_->log().first_index();

@@ -14,7 +14,7 @@ namespace openefs::replication {
 
 class GroupLog {
  public:
-  // Flushes after so many bytes. All of it outlives this.
+  // Flushes after so many bytes at most. All of it outlives this.
   GroupLog(GroupId group, uint64_t flush_bytes, raft::Raft* core, Applier* applier,
            const GroupSnapshots* snapshots);
 
@@ -43,6 +43,7 @@ class GroupLog {
   const GroupSnapshots* const snapshots_;
 
   uint64_t bytes_since_flush_ = 0;
+  uint64_t flush_at_bytes_;
   bool flush_requested_ = false;
   uint64_t flushed_index_;
   uint64_t limit_below_ = 0;

@@ -62,7 +62,13 @@ class MemoryMachine final : public StateMachine {
   absl::StatusOr<uint64_t> Flush() override {
     std::lock_guard lock(mu_);
     flushed_ = applied_;
+    flushes_.push_back(flushed_);
     return flushed_;
+  }
+  // The index of each.
+  std::vector<uint64_t> Flushes() const {
+    std::lock_guard lock(mu_);
+    return flushes_;
   }
   // One file: applied index, then term, length and bytes of each value.
   absl::StatusOr<uint64_t> Checkpoint(const std::string& directory) override {
@@ -170,6 +176,7 @@ class MemoryMachine final : public StateMachine {
   mutable std::mutex mu_;
   uint64_t applied_ = 0;
   uint64_t flushed_ = 0;
+  std::vector<uint64_t> flushes_;
   uint64_t leads_ = 0;
   int wrong_leads_ = 0;
   int installs_ = 0;

@@ -1,6 +1,7 @@
 // Whole nodes with threads and disks: three replicas in one process.
 #include <catch2/catch.hpp>
 #include <limits>
+#include <set>
 
 #include "node_cluster.h"
 
@@ -209,6 +210,28 @@ TEST_CASE("entries that were in the log long before they were committed are flus
   for (const NodeId id : cluster.voters()) {
     CHECK(NodeCluster::Eventually([&] { return cluster.node(id).Status(kGroup).first_index > 4; }));
   }
+}
+
+// Each flush comes after one of four entries, so by chance this fails once in 16^6 runs.
+TEST_CASE("the replicas of a group do not all flush at the same entries") {
+  constexpr size_t kEntryBytes = 4 << 10, kEntriesPerFlush = 16, kFlushes = 6;
+  NodeCluster cluster(3);
+  cluster.options.flush_log_bytes = kEntriesPerFlush * kEntryBytes;
+  cluster.StartAll();
+  const NodeId leader = cluster.WaitForLeader();
+  std::vector<std::string> values;
+  while (values.size() <= kFlushes * kEntriesPerFlush) {
+    values.push_back(std::to_string(values.size()) + std::string(kEntryBytes, 'x'));
+    ProposeAll(cluster, leader, {values.back()});
+    for (const NodeId id : cluster.voters()) REQUIRE(cluster.WaitForValues(id, values));
+  }
+  std::set<std::vector<uint64_t>> different;
+  for (const NodeId id : cluster.voters()) {
+    const std::vector<uint64_t> flushes = cluster.machine(id).Flushes();
+    REQUIRE(flushes.size() >= kFlushes);
+    different.emplace(flushes.begin(), flushes.begin() + kFlushes);
+  }
+  CHECK(different.size() > 1);
 }
 
 TEST_CASE("a node whose log fails acknowledges nothing more, and the others go on") {
