@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "common/thread_priority.h"
 #include "metadata/store/encrypted_files.h"
 #include "metadata/store/plain_tables.h"
 
@@ -53,6 +54,8 @@ constexpr int kFreshTables = 8;
 constexpr uint64_t kFirstLevelBytes = uint64_t{64} << 20;
 constexpr uint64_t kTableBytes = uint64_t{8} << 20;
 constexpr size_t kLogFileBytes = size_t{4} << 20;
+// A table goes to the disk in such pieces. The log's syncs would wait behind a whole one.
+constexpr uint64_t kWriteBackBytes = uint64_t{512} << 10;
 // Inline data lies beside the tables, in blob files: merging tables does not write it anew each
 // time (a seventh of what a random write of 4 KiB cost).
 constexpr uint64_t kMinBlobBytes = uint64_t{2} << 10;
@@ -299,6 +302,20 @@ std::shared_ptr<rocksdb::Cache> SharedBlockCache() {
   return cache;
 }
 
+// RocksDB's own threads write and merge tables, which no request waits for while a buffer is free.
+// Its own way to lower their priority (nice 19) would leave them next to nothing on a busy host.
+class WorkInBackground final : public rocksdb::EventListener {
+ public:
+  void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { Yield(); }
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override { Yield(); }
+
+ private:
+  static void Yield() {
+    thread_local bool yields = false;
+    if (!std::exchange(yields, true)) RunInBackground();
+  }
+};
+
 // Null where files are plain: RocksDB has an environment of its own for them.
 std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key) {
   return node_key == nullptr ? nullptr : MakeEncryptedEnv(node_key);
@@ -343,7 +360,9 @@ rocksdb::Options MakeOptions(rocksdb::Env* env) {
   options.max_open_files = kMaxOpenTables;
   options.keep_log_file_num = kLogFiles;
   options.max_log_file_size = kLogFileBytes;
+  options.bytes_per_sync = kWriteBackBytes;
   options.listeners.push_back(std::make_shared<StopOnBackgroundError>());
+  options.listeners.push_back(std::make_shared<WorkInBackground>());
   return options;
 }
 
@@ -414,7 +433,7 @@ RocksStore::~RocksStore() {
   plain_.reset();
   cursor_.reset();
   for (const auto& listener : db_->GetDBOptions().listeners) {
-    static_cast<StopOnBackgroundError&>(*listener).Close();
+    if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
   }
   db_.reset();
   std::error_code ignored;  // see Abandon
