@@ -25,6 +25,12 @@ Samples Stored(const pb::MeterMinute& minute) {
   return One(std::invoke(kBytes, minute.usage()));
 }
 
+// Unlike SizeInBytes, this counts a small file in a colder class as the 128 KiB that it costs.
+uint64_t BilledBytes(const pb::UsageRecord& usage) {
+  return metering::TotalBytes(usage) +
+         static_cast<uint64_t>(usage.ia_overhead_bytes() + usage.archive_overhead_bytes());
+}
+
 Samples MetadataRequests(const pb::MeterMinute& minute) {
   Samples samples = Requests<&pb::IoStatistics::metadata_read>(minute);
   samples.Add(Requests<&pb::IoStatistics::metadata_write>(minute));
@@ -84,7 +90,7 @@ std::span<const Metric> AllMetrics() {
       {"MeteredIOBytes", "Bytes", Requests<&pb::IoStatistics::metered>},
       {"PercentIOLimit", "Percent", IoLimit},
       {"PermittedThroughput", "Bytes/Second", Permitted},
-      {"StorageBytes", "Bytes", Stored<&metering::TotalBytes>, "Total"},
+      {"StorageBytes", "Bytes", Stored<&BilledBytes>, "Total"},
       {"StorageBytes", "Bytes", Stored<&metering::StandardBytes>, "Standard"},
       {"StorageBytes", "Bytes", Stored<&pb::UsageRecord::ia_bytes>, "IA"},
       {"StorageBytes", "Bytes", Stored<&pb::UsageRecord::ia_overhead_bytes>, "IASizeOverhead"},

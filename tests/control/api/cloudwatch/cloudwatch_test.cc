@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/metering/request_cost.h"
+#include "common/metering/storage.h"
 #include "control/api/cloudwatch/history.h"
 #include "control/api/cloudwatch/labels.h"
 #include "control/api/cloudwatch/metrics.h"
@@ -107,6 +108,20 @@ TEST_CASE_METHOD(Watched, "CloudWatch carries levels over idle minutes, but not 
   CHECK(Values({Query("m", "BurstCreditBalance", "SampleCount", 3'600)}) == "[30,5]");
   CHECK(Values({Query("m", "TotalIOBytes", "SampleCount", 3'600)}) == "[1]");
   CHECK(Values({Query("m", "PermittedThroughput", "Average", 3'600)}) == "[5368709120,5368709120]");
+}
+
+TEST_CASE("the Total of StorageBytes is the sum of its other classes, with their overhead") {
+  pb::MeterMinute minute;
+  *minute.mutable_usage() = metering::UsageOfObject(8 << 10, 8 << 10, 0);
+  metering::AddUsage(metering::UsageOfObject(4 << 10, 0, 4 << 10), 1, minute.mutable_usage());
+  double total = 0;
+  double others = 0;
+  for (const cloudwatch::Metric& metric : cloudwatch::AllMetrics()) {
+    if (metric.name != "StorageBytes") continue;
+    (metric.storage_class == "Total" ? total : others) += metric.of(minute).sum;
+  }
+  CHECK(total == 2 * ((2 << 10) + (128 << 10)));
+  CHECK(total == others);
 }
 
 TEST_CASE_METHOD(Watched, "CloudWatch reads several days, and bounds the work of an expression") {
