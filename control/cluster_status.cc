@@ -102,7 +102,11 @@ json::array DescribePlacementGroups(const pb::ClusterMap& map) {
                         {"code", pb::Code_Name(group.code())},
                         {"nodes", Ids(group.node_ids())},
                         {"up", PlacesUp(map, group)}};
-    if (group.has_move()) one["move"] = pb::PlaceMove::Step_Name(group.move().step());
+    if (group.has_move()) {
+      one["move"] = pb::PlaceMove::Step_Name(group.move().step());
+      one["from"] = group.move().from();
+      one["to"] = group.move().to();
+    }
     groups.push_back(std::move(one));
   }
   return groups;
