@@ -107,12 +107,19 @@ metric() {
 # What files refer to, against what data nodes hold, both ways. Status 0: all fragments are there.
 fsck_data() { cluster exec "$OPENEFS" fsck --data --config "$LAB_DIR/cluster/nodes/metadata-b.yaml"; }
 
+# How far the background comparison is, at each control node.
+comparison_progress() { local zone; for zone in a b c; do metric "control-$zone" openefs_compare_pass_percent; done; }
+
 # Nothing is missing, and nothing is left that nobody refers to. What was removed a moment ago may still be on its way out.
+# What a node missed while it was down goes when the comparison gets there. That yields to everything else, and takes minutes on a
+# busy machine, so only the time counts in which it does not advance, up to four times the limit.
 check_clean() {
-  local said deadline=$((SECONDS + RECOVERY_LIMIT_S))
+  local said progress before='' deadline=$((SECONDS + RECOVERY_LIMIT_S)) latest=$((SECONDS + 4 * RECOVERY_LIMIT_S))
   until said=$(fsck_data) && [[ $said != *"wait to be deleted"* ]]; do
-    (( SECONDS < deadline )) || fault_fail "fsck --data: $said"
-    sleep 1
+    progress=$(comparison_progress)
+    [[ $progress == "$before" ]] || before=$progress deadline=$((SECONDS + RECOVERY_LIMIT_S))
+    (( SECONDS < deadline && SECONDS < latest )) || fault_fail "fsck --data: $said"
+    sleep 5
   done
   note "fsck --data: ${said//$'\n'/; }"
 }

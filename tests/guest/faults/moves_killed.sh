@@ -17,20 +17,25 @@ turn_around() {
     openefs_cluster drain --no-wait --node 1 >/dev/null; draining=1
   fi
 }
+# Sets GIVER and TAKER to the ids of the data nodes of a place that is in this step.
 await_step() {
   local deadline=$((SECONDS + MOVE_LIMIT_S)) status
   while true; do
     status=$(openefs_cluster status --json 2>/dev/null)
-    [[ $status == *"\"move\":\"$1\""* ]] && return
+    if [[ $status =~ \"move\":\"$1\",\"from\":([0-9]+),\"to\":([0-9]+) ]]; then
+      GIVER=${BASH_REMATCH[1]} TAKER=${BASH_REMATCH[2]}
+      return
+    fi
     [[ $status == *'"move"'* ]] || turn_around
     (( SECONDS < deadline )) || fault_fail "no place is seen in step $1"
   done
 }
+data_node_with_id() { basename "$(grep -lx "node_id: $1" "$LAB_DIR"/cluster/nodes/datanode-*.yaml)" .yaml; }
 # The node that plays this part now.
 who() {
   case $1 in
-    from) [[ $draining ]] && echo datanode-a1 || echo datanode-a3 ;;
-    to) [[ $draining ]] && echo datanode-a3 || echo datanode-a1 ;;
+    from) data_node_with_id "$GIVER" ;;
+    to) data_node_with_id "$TAKER" ;;
     job) echo control-a control-b control-c ;;  # whichever of them has the job's lease
     leader) cluster leader 0 ;;
   esac
