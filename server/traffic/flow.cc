@@ -91,9 +91,9 @@ bool Flow::TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request
   return ThrottleOf(*request).TryBegin(*request, now_ns);
 }
 
-bool Flow::Owes(uint64_t client) {
+bool Flow::MayOwe(uint64_t client) {
   MutexLock lock(mu_);
-  return throttle_.Owes(client);
+  return throttle_.MayOwe(client);
 }
 
 bool Flow::GivesWay(uint64_t client) {

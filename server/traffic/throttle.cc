@@ -40,6 +40,8 @@ constexpr double kMostLagBytes = 2 << 20;
 constexpr double kMostDebtBytes = kMostLagBytes;
 // A debt is paid in parts, so that others have their turns between them.
 constexpr double kInstalmentBytes = 256 << 10;
+// Each debt takes a client's share until it is paid, also when its client has gone.
+constexpr size_t kMostDebtors = 16;
 constexpr double kTickNs = 100e6;
 // Timers count in milliseconds, so shorter pauses are put together.
 constexpr int64_t kShortestPauseNs = 2'000'000;
@@ -153,11 +155,17 @@ void Throttle::Begin(Lane& lane, const Request& request, int64_t now_ns) {
   lane.begun_bytes = SizeOf(request, lane.last_bytes);
 }
 
+void Throttle::SetOwed(Lane& lane, const Cost& owed) {
+  if (lane.owed.bytes > 0) --debtors_;
+  lane.owed = owed;
+  if (lane.owed.bytes > 0) ++debtors_;
+}
+
 void Throttle::Repay(Lane& lane, int64_t now_ns) {
   const double part = std::min(kInstalmentBytes / lane.owed.bytes, 1.0);
   const Cost instalment = {lane.owed.bytes * part, lane.owed.io_ns * part};
   Charge(lane, instalment, instalment, now_ns);
-  lane.owed = {lane.owed.bytes * (1 - part), lane.owed.io_ns * (1 - part)};
+  SetOwed(lane, {lane.owed.bytes * (1 - part), lane.owed.io_ns * (1 - part)});
 }
 
 void Throttle::Place(const LaneId& id, Lane& lane) {
@@ -200,13 +208,13 @@ bool Throttle::TryBegin(const Request& request, int64_t now_ns) {
 void Throttle::Owe(uint64_t client, const Cost& cost) {
   const LaneId id = {client, true};
   Lane& lane = FindOrAdd(id);
-  lane.owed = {lane.owed.bytes + cost.bytes, lane.owed.io_ns + cost.io_ns};
+  SetOwed(lane, {lane.owed.bytes + cost.bytes, lane.owed.io_ns + cost.io_ns});
   Place(id, lane);
 }
 
-bool Throttle::Owes(uint64_t client) const {
+bool Throttle::MayOwe(uint64_t client) const {
   const auto lane = lanes_.find({client, true});
-  return lane != lanes_.end() && lane->second.owed.bytes > 0;
+  return debtors_ < kMostDebtors && (lane == lanes_.end() || lane->second.owed.bytes == 0);
 }
 
 bool Throttle::GivesWay(uint64_t client) const {

@@ -59,7 +59,9 @@ class Throttle {
   // In place of all those, for a request that has run without a turn. Its client pays for it with
   // the next turns of its requests that have data.
   void Owe(uint64_t client, const Cost& cost);
-  bool Owes(uint64_t client) const;
+  // False: the client owes turns. Or so many others do that none may join them, for one host can
+  // have any number of addresses.
+  bool MayOwe(uint64_t client) const;
   // Whether the client floods with READs or WRITEs, and is held back for others.
   bool GivesWay(uint64_t client) const;
 
@@ -143,6 +145,7 @@ class Throttle {
   void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
+  void SetOwed(Lane& lane, const Cost& owed);
   void Repay(Lane& lane, int64_t now_ns);
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
   void Begin(Lane& lane, const Request& request, int64_t now_ns);
@@ -162,6 +165,7 @@ class Throttle {
   double virtual_time_ = 0;
   size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
   size_t laggards_ = 1;    // the other lanes then, and at least one
+  size_t debtors_ = 0;     // lanes that owe something
   absl::node_hash_map<LaneId, Lane> lanes_;
   // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
   // anybody back. Without them a client would get rid of its last request's cost by a pause.

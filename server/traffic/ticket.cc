@@ -63,7 +63,7 @@ bool Ticket::TryBeginFree(size_t record_bytes) {
 }
 
 bool Ticket::QueueBehindDebt() {
-  if (!connection_.has_met_debt_ && !connection_.flow_->Owes(request_.client)) return false;
+  if (!connection_.has_met_debt_ && connection_.flow_->MayOwe(request_.client)) return false;
   connection_.has_met_debt_ = request_.has_data = true;
   return true;
 }

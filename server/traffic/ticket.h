@@ -63,8 +63,9 @@ class Ticket {
   // as the request ran, so that a client has on average no more under way than its window. If the
   // connection ends first, the client owes the turn.
   boost::asio::awaitable<void> WaitAfterwards();
-  // For a request that would run without its turn. True: its client owes turns, or did when an
-  // earlier request of the connection asked. Wait then lasts until those are paid.
+  // For a request that would run without its turn. True: its client may not owe more turns
+  // (Throttle::MayOwe), or might not when an earlier request of the connection asked. Wait then
+  // lasts until its own are paid, and for one more.
   bool QueueBehindDebt();
 
   // What the request has done, and on which file.

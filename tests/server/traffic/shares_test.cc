@@ -129,5 +129,26 @@ TEST_CASE("what a client owes is paid from its own share") {
   CHECK(began_s.at(write.client) == About(64));
 }
 
+TEST_CASE("hosts that come, write without a turn and leave get no more than the rate") {
+  constexpr int kSeconds = 200;
+  Throttle throttle;
+  pb::GrantsResult::Grant grant;
+  grant.set_bytes_per_second(kMiB);
+  throttle.SetRates(grant, 0);
+  int written = 0;
+  pb::ShareThroughput::Demand demand;
+  for (int64_t ms = 0; ms < kSeconds * 1'000; ms += 100) {
+    const auto host = static_cast<uint64_t>(ms);
+    if (throttle.MayOwe(host)) {
+      throttle.Owe(host, {kMiB, 0});
+      ++written;
+    }
+    (void)throttle.TakeDue(ms * kMs);
+    throttle.Tick(ms * kMs, &demand);
+  }
+  CHECK(written >= kSeconds);
+  CHECK(written <= kSeconds + 20);
+}
+
 }  // namespace
 }  // namespace openefs::traffic::simulated
