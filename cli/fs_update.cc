@@ -1,11 +1,14 @@
 // `openefs fs update`: changes a file system's name, throughput, life cycle or data key.
 #include <CLI/CLI.hpp>
-#include <array>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/find_kms.h"
@@ -39,32 +42,57 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const st
   return absl::OkStatus();
 }
 
+absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& name) {
+  const boost::json::value tag = {{"Key", "Name"}, {"Value", name}};
+  return calls.Call("TagResource", {{"ResourceId", id}, {"Tags", boost::json::array({tag})}})
+      .status();
+}
+
+// The API has a call for each, so one may fail after others have taken effect.
+struct Step {
+  const char* what = nullptr;
+  bool is_asked = false;
+  std::function<absl::Status()> run;
+};
+
 // The rates come first, because a mode may bind for 24 hours and must not stay behind when they are
 // refused. The life cycle follows the mode, because no later change brings back the files that it
 // moves. Only an end of Archive comes before, as Archive needs the mode elastic. The limits come
 // last, because a mode turns them on.
-absl::Status ChangeSettings(EfsCalls& calls, const UpdateFsOptions& options,
-                            const std::string& id) {
+std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+  const FsSettings& settings = options.settings;
   FsSettings rates;
-  rates.rates = options.settings.rates;
-  if (absl::Status done = ApplyLimits(calls, id, rates, options.owner); !done.ok()) return done;
-  std::array steps = {ApplyMode, ApplyLifecycle};
-  if (options.settings.archive_after_days == 0) std::swap(steps[0], steps[1]);
-  for (const auto step : steps) {
-    if (absl::Status done = step(calls, id, options.settings); !done.ok()) return done;
-  }
-  return ApplyLimits(calls, id, options.settings, options.owner);
+  rates.rates = settings.rates;
+  Step mode = {"mode", !ModeMembers(settings).empty(),
+               [&] { return ApplyMode(calls, id, settings); }};
+  Step lifecycle = {"life cycle", HasLifecycle(settings),
+                    [&] { return ApplyLifecycle(calls, id, settings); }};
+  if (settings.archive_after_days == 0) std::swap(mode, lifecycle);
+  return {{"rates", !RateMembers(settings.rates).empty(),
+           [&, rates] { return ApplyLimits(calls, id, rates, options.owner); }},
+          mode,
+          lifecycle,
+          {"limits", !settings.limits.empty(),
+           [&] { return ApplyLimits(calls, id, settings, options.owner); }},
+          {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
+          {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
 }
 
 absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
-  absl::Status changed = ChangeSettings(calls, options, *id);
-  if (changed.ok() && options.new_data_key) changed = ChangeKey(calls, options, *id);
-  if (!changed.ok() || !options.name) return changed;
-  const boost::json::value tag = {{"Key", "Name"}, {"Value", *options.name}};
-  return calls.Call("TagResource", {{"ResourceId", *id}, {"Tags", boost::json::array({tag})}})
-      .status();
+  std::vector<const char*> changed;
+  for (const Step& step : StepsOf(calls, options, *id)) {
+    if (!step.is_asked) continue;
+    const absl::Status done = step.run();
+    if (!done.ok() && changed.empty()) return done;
+    if (!done.ok()) {
+      return {done.code(), absl::StrCat(done.message(), " (changed before that: ",
+                                        absl::StrJoin(changed, ", "), ")")};
+    }
+    changed.push_back(step.what);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -86,10 +86,12 @@ absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings&
   return calls.Call("UpdateFileSystem", members).status();
 }
 
+bool HasLifecycle(const FsSettings& settings) {
+  return settings.ia_after_days || settings.archive_after_days || settings.back_after_access;
+}
+
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
-  if (!settings.ia_after_days && !settings.archive_after_days && !settings.back_after_access) {
-    return absl::OkStatus();
-  }
+  if (!HasLifecycle(settings)) return absl::OkStatus();
   const auto file_system = calls.ReadFileSystem(id);
   if (!file_system.ok()) return file_system.status();
   const json::object members = {

@@ -32,6 +32,9 @@ void AddFsSettingsOptions(CLI::App& command, FsSettings* settings);
 // The members of CreateFileSystem and UpdateFileSystem.
 boost::json::object ModeMembers(const FsSettings& settings);
 
+// Whether any setting of the life cycle is given.
+bool HasLifecycle(const FsSettings& settings);
+
 // Each makes one call of the API, unless none of its settings is given.
 absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings);
