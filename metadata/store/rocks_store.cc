@@ -302,8 +302,9 @@ std::shared_ptr<rocksdb::Cache> SharedBlockCache() {
   return cache;
 }
 
-// RocksDB's own threads write and merge tables, which no request waits for while a buffer is free.
-// Its own way to lower their priority (nice 19) would leave them next to nothing on a busy host.
+// RocksDB's own threads write and merge tables, which requests wait for only when no buffer is free
+// or a snapshot is made. Its own way to lower their priority (nice 19) would leave them next to
+// nothing on a busy host.
 class WorkInBackground final : public rocksdb::EventListener {
  public:
   void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { Yield(); }

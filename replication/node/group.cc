@@ -16,7 +16,7 @@ constexpr size_t kMaxHeldBytes = size_t{1} << 20;
 }  // namespace
 
 Group::Group(GroupId id, raft::RaftOptions options, raft::DurableState durable,
-             StateMachine* machine, Inbox* inbox, VoterClocks* clocks, uint64_t flush_log_bytes,
+             StateMachine* machine, Inbox* inbox, VoterClocks* clocks, FlushPace flush_pace,
              GroupSnapshots::Options snapshots)
     : id_(id),
       inbox_(inbox),
@@ -26,7 +26,7 @@ Group::Group(GroupId id, raft::RaftOptions options, raft::DurableState durable,
       callers_(options.id, id),
       membership_(id, core_.configuration()),
       snapshots_(id, std::move(snapshots), &core_, &applier_),
-      log_(id, flush_log_bytes, &core_, &applier_, &snapshots_),
+      log_(id, flush_pace, options.seed, &core_, &applier_, &snapshots_),
       quiet_(id, &core_),
       handed_out_(durable.applied_index),
       noted_term_(durable.hard_state.term),

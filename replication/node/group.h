@@ -51,7 +51,7 @@ class Group {
  public:
   // `clocks` are those of the node.
   Group(GroupId id, raft::RaftOptions options, raft::DurableState durable, StateMachine* machine,
-        Inbox* inbox, VoterClocks* clocks, uint64_t flush_log_bytes,
+        Inbox* inbox, VoterClocks* clocks, FlushPace flush_pace,
         GroupSnapshots::Options snapshots = {});
 
   // Before Start: how often this replica was rebuilt (group_rebuild.h).

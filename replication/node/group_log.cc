@@ -3,30 +3,23 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/random.h"
-
 namespace openefs::replication {
 namespace {
 
 // Entries that make a record about truncation worth its write while a follower is behind.
 constexpr uint64_t kTruncateStep = 4096;
 
-// Replicas get the same log. If they all flushed after the same bytes, no majority would be free of
-// that work, so each flush comes up to a quarter early by chance.
-uint64_t BytesBeforeFlush(uint64_t most) {
-  return most - SystemRandom::Get()->Next64() % (most / 4 + 1);
-}
-
 }  // namespace
 
-GroupLog::GroupLog(GroupId group, uint64_t flush_bytes, raft::Raft* core, Applier* applier,
+GroupLog::GroupLog(GroupId group, FlushPace pace, uint64_t seed, raft::Raft* core, Applier* applier,
                    const GroupSnapshots* snapshots)
     : group_(group),
-      flush_bytes_(flush_bytes),
+      pace_(pace),
       core_(core),
       applier_(applier),
       snapshots_(snapshots),
-      flush_at_bytes_(BytesBeforeFlush(flush_bytes)),
+      random_(seed),
+      flush_at_bytes_(DrawFlushBytes()),
       flushed_index_(applier->applied_index()) {}
 
 void GroupLog::OnFlushed(uint64_t index) {
@@ -44,10 +37,12 @@ void GroupLog::Limit(uint64_t below, uint64_t below_anyway) {
   limit_anyway_ = std::max(limit_anyway_, below_anyway);
 }
 
+uint64_t GroupLog::DrawFlushBytes() { return pace_.bytes - random_() % (pace_.early_bytes + 1); }
+
 void GroupLog::RequestFlush() {
   if (std::exchange(flush_requested_, true)) return;
   bytes_since_flush_ = 0;
-  flush_at_bytes_ = BytesBeforeFlush(flush_bytes_);
+  flush_at_bytes_ = DrawFlushBytes();
   ApplyTask task;
   task.flush = true;
   applier_->Submit(std::move(task));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <random>
 #include <vector>
 
 #include "replication/node/applier.h"
@@ -12,10 +13,18 @@
 
 namespace openefs::replication {
 
+// After how much log a state machine flushes.
+struct FlushPace {
+  uint64_t bytes = 0;
+  // Each flush comes up to so much sooner, by chance. Replicas get the same log: if they all
+  // flushed after the same bytes, no majority would be free of that work.
+  uint64_t early_bytes = 0;
+};
+
 class GroupLog {
  public:
-  // Flushes after so many bytes at most. All of it outlives this.
-  GroupLog(GroupId group, uint64_t flush_bytes, raft::Raft* core, Applier* applier,
+  // The seed is the only randomness there is. What the pointers name outlives this.
+  GroupLog(GroupId group, FlushPace pace, uint64_t seed, raft::Raft* core, Applier* applier,
            const GroupSnapshots* snapshots);
 
   // What the state machine gets, and what it has made durable.
@@ -33,16 +42,18 @@ class GroupLog {
   void Process(std::vector<WriteTask>& writes);
 
  private:
+  uint64_t DrawFlushBytes();
   void RequestFlush();
   uint64_t WantedFront() const;
 
   const GroupId group_;
-  const uint64_t flush_bytes_;
+  const FlushPace pace_;
   raft::Raft* const core_;
   Applier* const applier_;
   const GroupSnapshots* const snapshots_;
 
   uint64_t bytes_since_flush_ = 0;
+  std::minstd_rand random_;
   uint64_t flush_at_bytes_;
   bool flush_requested_ = false;
   uint64_t flushed_index_;

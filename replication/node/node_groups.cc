@@ -74,8 +74,9 @@ absl::Status NodeGroups::Open(GroupId id) {
   if (options_.read_leases) raft.lease = ReadLeaseFor(options_.tick_ms);
   const pb::GroupRebuild* const rebuilt = identity_->FindRebuild(id);
   if (rebuilt != nullptr) raft.votes_from_index = rebuilt->votes_from_index();
+  const FlushPace flush_pace = {options_.flush_log_bytes, options_.flush_log_bytes / 4};
   auto group = std::make_unique<Group>(id, std::move(raft), *std::move(durable), machines_.at(id),
-                                       inbox_, clocks_, options_.flush_log_bytes,
+                                       inbox_, clocks_, flush_pace,
                                        GroupSnapshots::Options{.log_directory = options_.directory,
                                                                .fault = options_.snapshot_fault});
   if (rebuilt != nullptr) group->SetLife(rebuilt->life());

@@ -465,7 +465,7 @@ TEST_CASE("a member is demoted in the life it names, once") {
 class LoneLeader : private BatchSink {
  public:
   LoneLeader()
-      : group_(kGroup, Options(), Durable(), &machine_, &inbox_, &clocks_, uint64_t{1} << 30) {
+      : group_(kGroup, Options(), Durable(), &machine_, &inbox_, &clocks_, {uint64_t{1} << 30}) {
     group_.StartWithoutThread();
     while (group_.core().role() == raft::Role::kFollower) {
       group_.Tick();

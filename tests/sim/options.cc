@@ -40,6 +40,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(apply_us),
     OPENEFS_SIM_FIELD(entry_rows),
     OPENEFS_SIM_FIELD(flush_bytes),
+    OPENEFS_SIM_FIELD(flush_early),
     OPENEFS_SIM_FIELD(write_behind_rows),
     OPENEFS_SIM_FIELD(segment_bytes),
     OPENEFS_SIM_FIELD(retain_bytes),

@@ -43,6 +43,7 @@ struct SimOptions {
   int64_t apply_us = 50;        // of a batch, on average
   int64_t entry_rows = 32'768;  // of work in one entry
   int64_t flush_bytes = 16'384;
+  int64_t flush_early = 250;      // by up to so many thousandths of them
   int64_t write_behind_rows = 0;  // that wait in memory; 0: every batch goes to the store at once
   int64_t segment_bytes = 32'768;
   int64_t retain_bytes = 65'536;      // of log for followers that are behind; then a snapshot

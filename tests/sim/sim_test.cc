@@ -48,7 +48,7 @@ TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
 // Without the options that came later, which would make another run of the seed.
 SimOptions AsItFailed(uint64_t seed) {
   SimOptions options = SimOptions::FromSeed(seed);
-  options.opens = options.amnesia = options.minor_zero_clients = 0;
+  options.opens = options.amnesia = options.minor_zero_clients = options.flush_early = 0;
   return options;
 }
 

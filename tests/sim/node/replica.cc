@@ -131,9 +131,12 @@ absl::Status Replica::Open() {
   auto durable = Load();
   if (!durable.ok()) return durable.status();
   checkers().Started(machine.id, *durable, machine.stores->at(id_).hash());
-  group_ = std::make_unique<replication::Group>(
-      id_, std::move(options), *std::move(durable), state_machine_.get(), parts_.inbox,
-      parts_.clocks, static_cast<uint64_t>(machine.options->flush_bytes), SnapshotOptions());
+  const replication::FlushPace flush_pace = {
+      static_cast<uint64_t>(machine.options->flush_bytes),
+      static_cast<uint64_t>(machine.options->flush_bytes * machine.options->flush_early / 1'000)};
+  group_ = std::make_unique<replication::Group>(id_, std::move(options), *std::move(durable),
+                                                state_machine_.get(), parts_.inbox, parts_.clocks,
+                                                flush_pace, SnapshotOptions());
   group_->SetKeepVolatile(
       [memory = &(*machine.memories)[id_]](const raft::VolatileLog& log) { *memory = log; });
   group_->StartWithoutThread();
