@@ -123,7 +123,8 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
   const bool has_session = context_.session != nullptr;
   traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
   const bool must_be_fresh = !has_session && FirstChangeBehind(first) < operations_.size();
-  const bool waits = !ticket.TryBegin(expected, context_.io.message_bytes);
+  const bool waits = !ticket.TryBegin(expected, context_.io.message_bytes) &&
+                     !(must_be_fresh && ticket.TryKeptTurn());
   const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
   if (waits && !runs_first) {
     const bool may_run = co_await AwaitTurn(ticket, context_);

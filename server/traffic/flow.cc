@@ -96,6 +96,11 @@ bool Flow::MayOwe(uint64_t client) {
   return throttle_.MayOwe(client);
 }
 
+bool Flow::TryKeptTurn(Request* request, int64_t now_ns) {
+  MutexLock lock(mu_);
+  return throttle_.TryKeptTurn(request, now_ns);
+}
+
 bool Flow::GivesWay(uint64_t client) {
   MutexLock lock(mu_);
   return throttle_.GivesWay(client);

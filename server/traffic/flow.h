@@ -34,6 +34,7 @@ class Flow : public std::enable_shared_from_this<Flow> {
   // As Throttle's. TryBegin sets the request's cost from `expected`.
   bool TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request);
   bool MayOwe(uint64_t client);
+  bool TryKeptTurn(Request* request, int64_t now_ns);
   bool GivesWay(uint64_t client);
   void Wait(Waiter waiter);
   // A request that has not `had_turn` is owed.

@@ -217,6 +217,25 @@ bool Throttle::MayOwe(uint64_t client) const {
   return debtors_ < kMostDebtors && (lane == lanes_.end() || lane->second.owed.bytes == 0);
 }
 
+// Without this, hosts that keep others in debt would keep all changes of NFSv4.0 from running.
+bool Throttle::KeepTurn(const Request& held) {
+  if (MayOwe(held.client)) return false;
+  if (kept_turns_.size() == kMostIdleTags) kept_turns_.clear();
+  kept_turns_[held.client] = held.cost;
+  return true;
+}
+
+bool Throttle::TryKeptTurn(Request* request, int64_t now_ns) {
+  const auto kept = kept_turns_.find(request->client);
+  if (kept == kept_turns_.end() || kept->second.bytes < request->cost.bytes) return false;
+  request->cost = kept_turns_.extract(kept).mapped();
+  request->has_data = true;  // the lane that has paid
+  Lane& lane = FindOrAdd(LaneOf(*request));
+  ++lane.running;
+  lane.moved_ns = now_ns;
+  return true;
+}
+
 bool Throttle::GivesWay(uint64_t client) const {
   const auto lane = lanes_.find({client, true});
   return flood_window_ > 0 && lane != lanes_.end() && Floods(lane->second) &&
@@ -230,7 +249,8 @@ void Throttle::Wait(Waiter waiter) {
   Place(id, lane);
 }
 
-void Throttle::End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns) {
+void Throttle::End(const Request& request, const Cost& used, int64_t began_ns, int64_t now_ns) {
+  const Cost actual = request.is_held && KeepTurn(request) ? request.cost : used;
   const LaneId id = LaneOf(request);
   Lane& lane = lanes_.at(id);
   lane.tag += WeightOf(actual) - WeightOf(LikelyCost(request));
@@ -421,6 +441,7 @@ void Throttle::RemoveIdleLanes(int64_t now_ns) {
     if (is_idle && idle_tags_.size() < kMostIdleTags) idle_tags_[id] = lane.tag;
     return is_idle;
   });
+  if (debtors_ == 0) kept_turns_.clear();
   if (ready_.empty() && RatesWaitNs(now_ns) == 0) idle_tags_.clear();
   absl::erase_if(idle_tags_, [this](const auto& each) { return each.second <= virtual_time_; });
 }

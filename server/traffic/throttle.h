@@ -34,6 +34,7 @@ struct Request {
   Cost cost;             // as far as it is known before it runs
   uint32_t kind = 0;     // KindOf, once it has ended
   bool is_free = false;  // it names no file, so no rate holds it back and it is not counted
+  bool is_held = false;  // it waits behind debts, and is then sent again instead of running
 };
 
 struct Waiter {
@@ -55,13 +56,16 @@ class Throttle {
   // True: the request runs now, until End. False: it has to Wait.
   bool TryBegin(const Request& request, int64_t now_ns);
   void Wait(Waiter waiter);
-  void End(const Request& request, const Cost& actual, int64_t began_ns, int64_t now_ns);
+  void End(const Request& request, const Cost& used, int64_t began_ns, int64_t now_ns);
   // In place of all those, for a request that has run without a turn. Its client pays for it with
   // the next turns of its requests that have data.
   void Owe(uint64_t client, const Cost& cost);
   // False: the client owes turns. Or so many others do that none may join them, for one host can
   // have any number of addresses.
   bool MayOwe(uint64_t client) const;
+  // A held request pays for its turn if its client still may not owe. True: `request` runs on such
+  // a turn, until End, and has taken its cost.
+  bool TryKeptTurn(Request* request, int64_t now_ns);
   // Whether the client floods with READs or WRITEs, and is held back for others.
   bool GivesWay(uint64_t client) const;
 
@@ -145,6 +149,7 @@ class Throttle {
   void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
+  bool KeepTurn(const Request& held);
   void SetOwed(Lane& lane, const Cost& owed);
   void Repay(Lane& lane, int64_t now_ns);
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
@@ -170,8 +175,9 @@ class Throttle {
   // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
   // anybody back. Without them a client would get rid of its last request's cost by a pause.
   absl::flat_hash_map<LaneId, double> idle_tags_;
-  std::set<std::pair<double, LaneId>> ready_;     // lanes that wait for the rates alone
-  std::set<std::pair<int64_t, LaneId>> pausing_;  // by the end of the pause
+  absl::flat_hash_map<uint64_t, Cost> kept_turns_;  // by client, for as long as anybody owes
+  std::set<std::pair<double, LaneId>> ready_;       // lanes that wait for the rates alone
+  std::set<std::pair<int64_t, LaneId>> pausing_;    // by the end of the pause
 };
 
 }  // namespace openefs::traffic

@@ -64,8 +64,13 @@ bool Ticket::TryBeginFree(size_t record_bytes) {
 
 bool Ticket::QueueBehindDebt() {
   if (!connection_.has_met_debt_ && connection_.flow_->MayOwe(request_.client)) return false;
-  connection_.has_met_debt_ = request_.has_data = true;
+  connection_.has_met_debt_ = request_.has_data = request_.is_held = true;
   return true;
+}
+
+bool Ticket::TryKeptTurn() {
+  began_ = connection_.flow_->TryKeptTurn(&request_, outcome_.came_ns);
+  return began_;
 }
 
 boost::asio::awaitable<void> Ticket::WaitAfterwards() {

@@ -67,6 +67,8 @@ class Ticket {
   // (Throttle::MayOwe), or might not when an earlier request of the connection asked. Wait then
   // lasts until its own are paid, and for one more.
   bool QueueBehindDebt();
+  // For such a request when it is sent again. True: it runs on the turn that it has waited for.
+  bool TryKeptTurn();
 
   // What the request has done, and on which file.
   void Settle(const metering::RequestIo& io, InodeId inode) {

@@ -1,5 +1,6 @@
 // How clients share a rate.
 #include <catch2/catch.hpp>
+#include <optional>
 
 #include "tests/server/traffic/throttle_world.h"
 
@@ -129,25 +130,40 @@ TEST_CASE("what a client owes is paid from its own share") {
   CHECK(began_s.at(write.client) == About(64));
 }
 
-TEST_CASE("hosts that come, write without a turn and leave get no more than the rate") {
+TEST_CASE("hosts that write without a turn and leave get no more than the rate, nor all of it") {
   constexpr int kSeconds = 200;
+  constexpr uint64_t kHonest = 1;
   Throttle throttle;
   pb::GrantsResult::Grant grant;
   grant.set_bytes_per_second(kMiB);
   throttle.SetRates(grant, 0);
-  int written = 0;
+  int of_leavers = 0;
+  int of_honest = 0;
+  std::optional<int64_t> resend_ms = 5'000;  // nothing while its write is held
   pb::ShareThroughput::Demand demand;
   for (int64_t ms = 0; ms < kSeconds * 1'000; ms += 100) {
-    const auto host = static_cast<uint64_t>(ms);
-    if (throttle.MayOwe(host)) {
+    for (auto host = static_cast<uint64_t>(ms + 2); throttle.MayOwe(host); ++host, ++of_leavers) {
       throttle.Owe(host, {kMiB, 0});
-      ++written;
     }
-    (void)throttle.TakeDue(ms * kMs);
+    if (Request write{kHonest, true, {kMiB, 0}}; resend_ms == ms) {
+      if (throttle.TryKeptTurn(&write, ms * kMs)) {
+        throttle.End(write, write.cost, ms * kMs, ms * kMs);
+        ++of_honest;
+      }
+      throttle.Wait({{.client = kHonest, .has_data = true, .cost = {kMiB, 0}, .is_held = true},
+                     nullptr,
+                     nullptr});
+      resend_ms.reset();
+    }
+    for (const Waiter& held : throttle.TakeDue(ms * kMs)) {
+      throttle.End(held.request, {4096, 0}, ms * kMs, ms * kMs);
+      resend_ms = ms + 3'000;  // as Linux connects again
+    }
     throttle.Tick(ms * kMs, &demand);
   }
-  CHECK(written >= kSeconds);
-  CHECK(written <= kSeconds + 20);
+  CHECK(of_leavers + of_honest >= kSeconds);
+  CHECK(of_leavers + of_honest <= kSeconds + 20);
+  CHECK(of_honest >= kSeconds / 25);  // one share of 17, but for the time without a connection
 }
 
 }  // namespace
