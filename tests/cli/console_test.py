@@ -58,7 +58,8 @@ class ConsoleTest(unittest.TestCase):
         shutil.rmtree(cls.directory, ignore_errors=True)
 
     def setUp(self):
-        self.browser.get(self.dev.console_url)
+        # The console itself would sign in with the last test's key, and might store it again after it is cleared.
+        self.browser.get(self.dev.console_url + "main.js")
         self.browser.execute_script("sessionStorage.clear()")
         self.browser.get(self.dev.console_url)
         self.browser.get_log("browser")  # what the test before has brought about
