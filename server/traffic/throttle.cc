@@ -42,6 +42,8 @@ constexpr double kMostDebtBytes = kMostLagBytes;
 constexpr double kInstalmentBytes = 256 << 10;
 // Each debt takes a client's share until it is paid, also when its client has gone.
 constexpr size_t kMostDebtors = 16;
+// Linux connects again after three seconds.
+constexpr int64_t kTurnKeptNs = 30'000'000'000;
 constexpr double kTickNs = 100e6;
 // Timers count in milliseconds, so shorter pauses are put together.
 constexpr int64_t kShortestPauseNs = 2'000'000;
@@ -172,9 +174,11 @@ void Throttle::Place(const LaneId& id, Lane& lane) {
   ready_.erase({lane.finish, id});
   const bool waits = !lane.waiters.empty();
   lane.held_back = lane.held_back || (waits && !HasRoom(lane));
+  // The turn of a held request closes its connection, and the replies of others would be lost.
+  const bool must_be_last = waits && lane.waiters.front().request.is_held && lane.running > 0;
   if (lane.owed.bytes > 0) {
     lane.finish = lane.tag + std::min(lane.owed.bytes, kInstalmentBytes);
-  } else if (waits && HasRoom(lane)) {
+  } else if (waits && HasRoom(lane) && !must_be_last) {
     lane.finish = lane.tag + WeightOf(LikelyCost(lane.waiters.front().request));
   } else {
     return;
@@ -218,21 +222,26 @@ bool Throttle::MayOwe(uint64_t client) const {
 }
 
 // Without this, hosts that keep others in debt would keep all changes of NFSv4.0 from running.
-bool Throttle::KeepTurn(const Request& held) {
-  if (MayOwe(held.client)) return false;
-  if (kept_turns_.size() == kMostIdleTags) kept_turns_.clear();
-  kept_turns_[held.client] = held.cost;
+bool Throttle::KeepTurn(const Request& held, int64_t now_ns) {
+  if (debtors_ == 0 || kept_turns_.size() >= kMostIdleTags) return false;
+  KeptTurn& kept = kept_turns_[held.client];
+  if (kept.until_ns > now_ns && kept.cost.bytes >= held.cost.bytes) return false;
+  kept = {held.cost, now_ns + kTurnKeptNs};
   return true;
 }
 
 bool Throttle::TryKeptTurn(Request* request, int64_t now_ns) {
   const auto kept = kept_turns_.find(request->client);
-  if (kept == kept_turns_.end() || kept->second.bytes < request->cost.bytes) return false;
-  request->cost = kept_turns_.extract(kept).mapped();
+  if (kept == kept_turns_.end() || kept->second.until_ns <= now_ns ||
+      kept->second.cost.bytes < request->cost.bytes) {
+    return false;
+  }
+  request->cost = kept_turns_.extract(kept).mapped().cost;
   request->has_data = true;  // the lane that has paid
   Lane& lane = FindOrAdd(LaneOf(*request));
   ++lane.running;
   lane.moved_ns = now_ns;
+  Place(LaneOf(*request), lane);
   return true;
 }
 
@@ -250,7 +259,7 @@ void Throttle::Wait(Waiter waiter) {
 }
 
 void Throttle::End(const Request& request, const Cost& used, int64_t began_ns, int64_t now_ns) {
-  const Cost actual = request.is_held && KeepTurn(request) ? request.cost : used;
+  const Cost actual = request.is_held && KeepTurn(request, now_ns) ? request.cost : used;
   const LaneId id = LaneOf(request);
   Lane& lane = lanes_.at(id);
   lane.tag += WeightOf(actual) - WeightOf(LikelyCost(request));
@@ -441,7 +450,7 @@ void Throttle::RemoveIdleLanes(int64_t now_ns) {
     if (is_idle && idle_tags_.size() < kMostIdleTags) idle_tags_[id] = lane.tag;
     return is_idle;
   });
-  if (debtors_ == 0) kept_turns_.clear();
+  absl::erase_if(kept_turns_, [&](const auto& each) { return each.second.until_ns <= now_ns; });
   if (ready_.empty() && RatesWaitNs(now_ns) == 0) idle_tags_.clear();
   absl::erase_if(idle_tags_, [this](const auto& each) { return each.second <= virtual_time_; });
 }

@@ -63,8 +63,8 @@ class Throttle {
   // False: the client owes turns. Or so many others do that none may join them, for one host can
   // have any number of addresses.
   bool MayOwe(uint64_t client) const;
-  // A held request pays for its turn if its client still may not owe. True: `request` runs on such
-  // a turn, until End, and has taken its cost.
+  // While anybody owes, a held request pays for its turn, and its client keeps the largest such
+  // turn for half a minute. True: `request` runs on that, until End, and has taken its cost.
   bool TryKeptTurn(Request* request, int64_t now_ns);
   // Whether the client floods with READs or WRITEs, and is held back for others.
   bool GivesWay(uint64_t client) const;
@@ -120,6 +120,11 @@ class Throttle {
     int64_t moved_ns = 0;  // when a request last began or ended
   };
 
+  struct KeptTurn {
+    Cost cost;
+    int64_t until_ns = 0;
+  };
+
   static LaneId LaneOf(const Request& request) { return {request.client, request.has_data}; }
   Lane& FindOrAdd(const LaneId& id);
   void RemoveIdleLanes(int64_t now_ns);
@@ -149,7 +154,7 @@ class Throttle {
   void TellUse(int64_t now_ns, pb::ShareThroughput::Demand* demand);
   double WeightOf(const Cost& cost) const;
   void Charge(Lane& lane, const Cost& cost, const Cost& likely, int64_t now_ns);
-  bool KeepTurn(const Request& held);
+  bool KeepTurn(const Request& held, int64_t now_ns);
   void SetOwed(Lane& lane, const Cost& owed);
   void Repay(Lane& lane, int64_t now_ns);
   void Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_t ran_ns);
@@ -175,9 +180,9 @@ class Throttle {
   // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
   // anybody back. Without them a client would get rid of its last request's cost by a pause.
   absl::flat_hash_map<LaneId, double> idle_tags_;
-  absl::flat_hash_map<uint64_t, Cost> kept_turns_;  // by client, for as long as anybody owes
-  std::set<std::pair<double, LaneId>> ready_;       // lanes that wait for the rates alone
-  std::set<std::pair<int64_t, LaneId>> pausing_;    // by the end of the pause
+  absl::flat_hash_map<uint64_t, KeptTurn> kept_turns_;  // by client
+  std::set<std::pair<double, LaneId>> ready_;           // lanes that wait for the rates alone
+  std::set<std::pair<int64_t, LaneId>> pausing_;        // by the end of the pause
 };
 
 }  // namespace openefs::traffic

@@ -166,5 +166,63 @@ TEST_CASE("hosts that write without a turn and leave get no more than the rate, 
   CHECK(of_honest >= kSeconds / 25);  // one share of 17, but for the time without a connection
 }
 
+// Sixteen hosts owe 16 s of the rate. Client 100 waits behind them.
+struct BehindDebts {
+  BehindDebts() {
+    pb::GrantsResult::Grant grant;
+    grant.set_bytes_per_second(4 * kMiB);
+    throttle.SetRates(grant, 0);
+    for (uint64_t host = 1; host <= 16; ++host) throttle.Owe(host, {4 * kMiB, 0});
+  }
+
+  void Hold(double bytes) {
+    throttle.Wait(
+        {{.client = 100, .has_data = true, .cost = {bytes, 0}, .is_held = true}, nullptr, nullptr});
+  }
+
+  // The number of held requests that have their turn in that time.
+  int Pass(int seconds) {
+    int turns = 0;
+    for (const int64_t end_ns = now_ns + seconds * 1'000 * kMs; now_ns < end_ns;
+         now_ns += 100 * kMs) {
+      for (const Waiter& held : throttle.TakeDue(now_ns)) {
+        throttle.End(held.request, {4096, 0}, now_ns, now_ns);
+        ++turns;
+      }
+      pb::ShareThroughput::Demand demand;
+      throttle.Tick(now_ns, &demand);
+    }
+    return turns;
+  }
+
+  Throttle throttle;
+  Request write{100, true, {kMiB, 0}};
+  int64_t now_ns = 0;
+};
+
+TEST_CASE_METHOD(BehindDebts, "a kept turn outlasts the debts and a smaller turn") {
+  Hold(kMiB);
+  Hold(4096);
+  REQUIRE(Pass(25) == 2);
+  CHECK(throttle.TryKeptTurn(&write, now_ns));
+  CHECK_FALSE(throttle.TryKeptTurn(&write, now_ns));
+}
+
+TEST_CASE_METHOD(BehindDebts, "a kept turn cannot be saved up") {
+  Hold(kMiB);
+  REQUIRE(Pass(10) == 1);
+  CHECK_FALSE(throttle.TryKeptTurn(&write, now_ns + 30'000 * kMs));
+}
+
+TEST_CASE_METHOD(BehindDebts, "a held request has no turn while one runs on a kept turn") {
+  Hold(kMiB);
+  REQUIRE(Pass(10) == 1);
+  REQUIRE(throttle.TryKeptTurn(&write, now_ns));
+  Hold(4096);
+  CHECK(Pass(3) == 0);
+  throttle.End(write, write.cost, now_ns, now_ns);
+  CHECK(Pass(3) == 1);
+}
+
 }  // namespace
 }  // namespace openefs::traffic::simulated
