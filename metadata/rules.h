@@ -166,7 +166,10 @@ inline constexpr uint32_t kRulesDeniedReads = 24;
 // A file that has lock states is not delegated.
 inline constexpr uint32_t kRulesNoDelegationBesideLocks = 24;
 
+// A shard knows the names that its files have in other shards (metadata/state/foreign_names.h).
+inline constexpr uint32_t kRulesForeignNames = 25;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesNoDelegationBesideLocks;
+inline constexpr uint32_t kNewestRules = kRulesForeignNames;
 
 }  // namespace openefs::metadata

@@ -6,6 +6,7 @@
 #include "metadata/ops/attributes.h"
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
+#include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_visit.h"
 #include "metadata/store/keys.h"
@@ -127,6 +128,7 @@ void AddEntry(OperationContext& context, Inode* directory, absl::string_view nam
   entry.set_generation(child.record.generation());
   entry.set_type(child.record.type());
   entry.set_cookie(cookie != 0 ? cookie : NextCookie(directory));
+  NoteNameAdded(context, *directory, name, entry);
   PutEntry(context, directory, name, std::move(entry));
 }
 
@@ -142,6 +144,7 @@ void PutEntry(OperationContext& context, Inode* directory, absl::string_view nam
 
 void RemoveEntry(OperationContext& context, Inode* directory, absl::string_view name,
                  const pb::DirentRecord& entry) {
+  NoteNameRemoved(context, *directory, name, entry);
   TouchContents(context.environment, directory);
   if (directory->loan != nullptr) return SetLentName(*directory, name, "");
   context.txn.Delete(keys::DirentByName(directory->fs, directory->id, name));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/ops/directory.h"
+#include "metadata/state/foreign_names.h"
 #include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/store/keys.h"
@@ -74,6 +75,7 @@ bool ReleaseInode(OperationContext& context, InodeId id, const pb::Verdict& verd
   inode.record.clear_intent();
   const auto loan = std::ranges::find(verdict.changes(), id, &pb::Loan::inode);
   if (loan != verdict.changes().end()) {
+    TakeForeignNames(context, *loan);
     if (loan->unlinked()) return Unlink(context, &inode);
     if (!TakeChanges(context, *loan, &inode)) return false;
   }

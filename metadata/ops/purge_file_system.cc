@@ -171,9 +171,12 @@ bool EmptyShard(OperationContext& context, FileSystemId fs) {
   const auto remove = [&](const std::string& key) {
     TagOf(key) == KeyTag::kInode ? DropAllLinks(context, fs, key) : context.txn.Delete(key);
   };
-  constexpr KeyTag kTags[] = {KeyTag::kInode, KeyTag::kDirentByName, KeyTag::kDirentByCookie,
-                              KeyTag::kLeg,   KeyTag::kFence,        KeyTag::kEnded};
+  constexpr KeyTag kTags[] = {KeyTag::kInode,      KeyTag::kDirentByName, KeyTag::kDirentByCookie,
+                              KeyTag::kLeg,        KeyTag::kFence,        KeyTag::kEnded,
+                              KeyTag::kForeignName};
   const bool done = std::ranges::all_of(kTags, [&](KeyTag tag) {
+    // Even a scan that finds nothing counts among the entry's rows, and older builds make none.
+    if (tag == KeyTag::kForeignName && context.environment.rules < kRulesForeignNames) return true;
     return shard.purged_to() >= PrefixEnd(keys::Prefix(fs, tag)) ||
            VisitRows(context, fs, tag, &shard, remove);
   });

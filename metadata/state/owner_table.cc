@@ -26,7 +26,7 @@ std::string StatesPrefix(const OwnerName& name) {
   return keys::StatesOfStateOwner(name.client_id, static_cast<uint8_t>(name.kind), name.owner);
 }
 
-pb::ClientUsageRecord UsageOf(const Transaction& txn, uint64_t client_id) {
+pb::ClientUsageRecord UsageOfClient(const Transaction& txn, uint64_t client_id) {
   pb::ClientUsageRecord usage;
   (void)txn.GetRecord(keys::ClientUsage(client_id), &usage);  // none yet: all zero
   return usage;
@@ -34,7 +34,7 @@ pb::ClientUsageRecord UsageOf(const Transaction& txn, uint64_t client_id) {
 
 void CountOpenOwner(Transaction& txn, const OwnerName& name, int change) {
   if (name.kind != pb::StateRecord::OPEN) return;
-  pb::ClientUsageRecord usage = UsageOf(txn, name.client_id);
+  pb::ClientUsageRecord usage = UsageOfClient(txn, name.client_id);
   const int64_t count = int64_t{usage.open_owners()} + change;
   OPENEFS_CHECK(count >= 0);
   usage.set_open_owners(static_cast<uint32_t>(count));
@@ -98,11 +98,11 @@ void RemoveStateOwner(Transaction& txn, const OwnerName& name) {
 
 bool MakeRoomForOpenOwner(const OperationContext& context, uint64_t client_id) {
   Transaction& txn = context.txn;
-  const pb::ClientUsageRecord usage = UsageOf(txn, client_id);
+  const pb::ClientUsageRecord usage = UsageOfClient(txn, client_id);
   if (usage.open_owners() < kMaxOpenOwnersPerClient) return true;
   const IdleOwners idle = FindIdle(context, client_id, usage.looked_at());
   for (const OwnerName& name : idle.found) RemoveStateOwner(txn, name);
-  pb::ClientUsageRecord left = UsageOf(txn, client_id);
+  pb::ClientUsageRecord left = UsageOfClient(txn, client_id);
   left.set_looked_at(idle.looked_at);
   txn.PutRecord(keys::ClientUsage(client_id), left);
   return !idle.found.empty();

@@ -35,6 +35,7 @@ enum class KeyTag : uint8_t {
   kLeg = 0x22,               // transaction, number          -> Leg
   kFence = 0x23,             // shard of the first legs      -> FenceRecord
   kEnded = 0x24,             // client or session id         -> empty: see state/guest_table.h
+  kForeignName = 0x25,       // digest of directory and name -> inode, 8 bytes big-endian
   // Cluster-wide: data.
   kBlob = 0x30,              // blob                          -> BlobRecord
   kCollectQueue = 0x31,      // Unix ms when queued, blob     -> empty
@@ -234,6 +235,9 @@ inline std::string Fence(FileSystemId fs, uint16_t shard) {
 }
 inline std::string Ended(FileSystemId fs, absl::string_view id) {
   return KeyBuilder(fs, KeyTag::kEnded).Bytes(id);
+}
+inline std::string ForeignName(FileSystemId fs, uint64_t digest) {
+  return KeyBuilder(fs, KeyTag::kForeignName).U64(digest);
 }
 
 // ---- cluster-wide: data

@@ -79,6 +79,56 @@ TEST_CASE("a COMPOUND that needs two shards costs two hops") {
   CHECK(HopsOf(tree, Mkdir(tree.root, "b")).size() <= 2);
 }
 
+TEST_CASE("a rename over a file costs two hops, whichever of the two shards has which file") {
+  const int moved = GENERATE(1, 2), replaced = GENERATE(1, 2);
+  const bool was_linked = GENERATE(false, true);
+  CAPTURE(moved, replaced, was_linked);
+  Tree tree;
+  const pb::FileRef old = tree.Must(Create(tree.in[replaced], "old"));
+  tree.Must(was_linked ? Link(old, tree.in[2], "g")
+                       : Rename(tree.in[replaced], "old", tree.in[2], "g"));
+  for (int again = 0; again < 2; ++again) {
+    tree.Must(Create(tree.in[moved], "new"));
+    tree.Must(Rename(tree.in[moved], "new", tree.in[1], "f"));
+    CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], "g")) == Shards{1, 2});
+  }
+  CHECK(tree.Error(GetAttr(old)) == (was_linked ? pb::FS_OK : pb::FS_STALE));
+  tree.Check();
+}
+
+TEST_CASE("a rename into a spread directory visits the directory and the name's part") {
+  Tree tree;
+  tree.Must(Spread(tree.in[2]));
+  const int part = GENERATE(1, 2, 3);
+  const std::string name = NameInPart(tree, part, "g");
+  for (int again = 0; again < 2; ++again) {
+    tree.Must(Create(tree.in[1], "f"));
+    CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], name)) ==
+          (part == 2 ? Shards{1, 2} : Shards{1, 2, part}));
+  }
+  tree.Check();
+}
+
+// As during `openefs cluster upgrade`, which raises the rules of one group after the other.
+TEST_CASE("a rename is right although the index of foreign names is not") {
+  Tree tree;
+  const GroupId older = migration::kGroups[GENERATE(1, 2)];  // of shard 1, or of shard 2
+  const auto publish = [&] {
+    tree.Must(Create(tree.in[1], "f"));
+    return HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], "g"));
+  };
+  const bool lives_on = GENERATE(false, true);
+  (void)publish();
+  if (lives_on) tree.Must(Link(tree.Must(Lookup(tree.in[2], "g")), tree.in[1], "kept"));
+  tree.cluster.world().rules[older] = metadata::kRulesForeignNames - 1;
+  (void)publish();
+  tree.cluster.world().rules.clear();
+  CHECK(publish() == Shards{1, 2, 1});
+  CHECK(publish() == Shards{1, 2});
+  if (lives_on) CHECK(tree.Stat(tree.Must(Lookup(tree.in[1], "kept"))).nlink() == 1);
+  tree.Check();
+}
+
 TEST_CASE(
     "directories below the second level stay with their parents, until that shard is fuller") {
   Tree tree;

@@ -1,5 +1,6 @@
 // Whoever comes after a death finds all of a transaction or nothing, and a retry has its effect
 // once.
+#include "metadata/state/parts.h"
 #include "tests/shards/tree.h"
 
 namespace openefs::shards {
@@ -32,9 +33,16 @@ const Case kCases[] = {
      [](Tree& t) {
        return Bring(t, 0, 1, "f"), Bring(t, 3, 2, "g"), Rename(t.in[1], "f", t.in[2], "g");
      }},
-    {"rename that comes back",
+    {"rename over a file of the source's shard",
      [](Tree& t) {
        return Bring(t, 1, 1, "f"), Bring(t, 1, 2, "g"), Rename(t.in[1], "f", t.in[2], "g");
+     }},
+    {"rename that comes back",
+     [](Tree& t) {
+       t.Must(Create(t.in[1], "f")), t.Must(Spread(t.in[2]));
+       std::string name = "g";
+       while (metadata::ShardOfName(t.cluster.fs(), name) != 1) name += "g";
+       return Rename(t.in[1], "f", t.in[2], name);
      }},
     {"directory move",
      [](Tree& t) {

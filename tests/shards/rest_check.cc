@@ -38,6 +38,19 @@ std::map<InodeId, uint32_t> CountNames(Cluster& cluster, const Inodes& inodes) {
   return names;
 }
 
+// Each name of a file outside its shard has one row there, and no other row is left.
+void CheckForeignNames(Cluster& cluster) {
+  std::multiset<InodeId> named, indexed;
+  for (const auto& [key, value] : cluster.RowsOf(KeyTag::kDirentByName)) {
+    const auto entry = metadata::ParseStored<pb::DirentRecord>(key, value);
+    if (entry.type() != pb::DIRECTORY && ShardOf(entry.inode()) != ShardOf(InodeOfKey(key)))
+      named.insert(entry.inode());
+  }
+  for (const auto& [key, value] : cluster.RowsOf(KeyTag::kForeignName))
+    indexed.insert(metadata::DecodeU64(value));
+  Require(named == indexed, "the index of foreign names is wrong");
+}
+
 void CheckDirectory(const Inodes& inodes, InodeId directory, uint32_t shards) {
   size_t steps = 0;
   for (InodeId above = directory; above != kRootInode; above = inodes.at(above).parent()) {
@@ -78,6 +91,7 @@ void CheckAtRest(Cluster& cluster) {
     Require(names[inode] == wanted, "an inode has not as many names as it should");
     if (is_directory) CheckDirectory(inodes, inode, ShardCount(cluster.fs()));
   }
+  CheckForeignNames(cluster);
   CheckGuests(cluster);
   cluster.world().CheckStores();
 }

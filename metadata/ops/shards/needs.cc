@@ -7,6 +7,7 @@
 #include "metadata/ops/attributes.h"
 #include "metadata/ops/directory.h"
 #include "metadata/rules.h"
+#include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
@@ -173,6 +174,9 @@ void NeedFinder::WantForRename(const pb::Rename& rename) {
   const Name to = WantCurrentName(rename.new_name());
   const Found moved = WantLinked(from.file);
   const Found replaced = WantLinked(to.file);
+  // The target's directory is still ahead, and the file that it will name may be here.
+  if (from.file != 0 && !to.directory)
+    (void)WantLinked(FindForeignName(context_, registers_.current().inode(), rename.new_name()));
   if (!IsComplete() || !moved || !moved->IsDirectory() || from.file == to.file) return;
   if (!to.directory->IsDirectory()) return;
   WantEmpty(replaced);

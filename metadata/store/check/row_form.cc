@@ -57,6 +57,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kLeg, false, 12, 12, Parses<pb::Leg>},
     {KeyTag::kFence, false, 4, 4, Parses<pb::FenceRecord>},
     {KeyTag::kEnded, false, 8, 16, IsEmpty},
+    {KeyTag::kForeignName, false, 8, 8, IsNumber},
     {KeyTag::kShardedSerial, true, 0, 0, IsNumber},
     {KeyTag::kMeterMonth, true, 12, 12, Parses<pb::MeterMonth>},
     {KeyTag::kBlob, true, 16, 16, Parses<pb::BlobRecord>},
