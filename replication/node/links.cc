@@ -4,13 +4,14 @@
 #include <utility>
 
 #include "common/timers.h"
+#include "replication/raft/configuration.h"
 
 namespace openefs::replication {
 namespace {
 
-// Streams that peers opened and that are remembered: one for each of at most a few dozen peers, and
-// what strangers and copies may hold for a while.
-constexpr size_t kMaxBacks = 64;
+// Streams that peers opened and that are remembered. The node with the highest id has one from
+// every other, and as many again are left for restarts, strangers and copies.
+constexpr size_t kMaxBacks = 2 * raft::kMaxMembers;
 
 }  // namespace
 

@@ -3,7 +3,10 @@
 
 #include <atomic>
 #include <catch2/catch.hpp>
+#include <deque>
+
 #include <thread>
+#include "replication/raft/configuration.h"
 
 #include "common/calls/peer_rights.h"
 
@@ -139,18 +142,27 @@ TEST_CASE("a copy or a process started again takes nothing that is meant for ano
   CHECK(high.links.ForHello(1) == again.caller);
 }
 
+TEST_CASE("the last node of the largest cluster reaches every other") {
+  Net high(raft::kMaxMembers);
+  std::deque<FakeOrigin> origins;
+  for (NodeId node = 1; node < raft::kMaxMembers; ++node)
+    high.links.NoteOrigin(node, 11, origins.emplace_back(node));
+  for (NodeId node = 1; node < raft::kMaxMembers; ++node)
+    REQUIRE(high.links.ToSession(node, 11) == origins[node - 1].caller);
+}
+
 TEST_CASE("streams that end, and who names many ids, take no room for ever") {
   Net high(9);
   FakeOrigin good(1);
   high.links.NoteOrigin(1, 11, good);
   std::vector<std::unique_ptr<FakeOrigin>> many;
-  for (uint64_t id = 2; id < 1'000; ++id) {
+  for (uint64_t id = 2; id < 2'000; ++id) {
     many.push_back(std::make_unique<FakeOrigin>(id));
     high.links.NoteOrigin(2, id, *many.back());
   }
   CHECK(high.links.ToSession(1, 11) == good.caller);
   CHECK(high.links.ToSession(2, 2) == nullptr);
-  CHECK(high.links.ToSession(2, 999) == many.back()->caller);
+  CHECK(high.links.ToSession(2, 1'999) == many.back()->caller);
   FakeOrigin liar(2'000);
   for (NodeId node = 1; node < 1'000; ++node) high.links.NoteOrigin(node, 1, liar);
   CHECK(high.links.ToSession(1, 11) == good.caller);
