@@ -44,10 +44,19 @@ void Applier::Stop() {
   for (ApplyTask& task : left) Drop(task);
 }
 
+// A node that has just started gets thousands of entries in one task. They are cut, so that the
+// groups which it leads get their turns in between.
 void Applier::Submit(ApplyTask task) {
-  ++submitted_;
   MutexLock lock(mu_);
+  auto rest = std::make_move_iterator(task.items.begin());
+  for (size_t left = task.items.size(); left > kMaxApplyEntries; left -= kMaxApplyEntries) {
+    queue_.emplace_back().items.assign(rest, rest + kMaxApplyEntries);
+    rest += kMaxApplyEntries;
+    ++submitted_;
+  }
+  task.items.erase(task.items.begin(), rest.base());
   queue_.push_back(std::move(task));
+  ++submitted_;
   if (pool_ == nullptr || in_line_ || stop_) return;
   in_line_ = true;
   WaitInLine(pool_);
