@@ -1,6 +1,7 @@
 #include "control/groups/group_plan.h"
 
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <utility>
 #include "absl/algorithm/container.h"
@@ -180,6 +181,82 @@ class Planner {
   std::set<GroupId> changed_;
 };
 
+class LeaderPlanner {
+ public:
+  explicit LeaderPlanner(const GroupLayout& layout) : layout_(layout) {
+    for (const auto& [id, group] : layout.groups) {
+      led_[group.leader] += group.weight;
+      if (IsPlacedGroup(id) && group.leader != 0 && group.record.leaving().empty())
+        movable_[group.leader].push_back(&group);
+    }
+  }
+
+  std::map<GroupId, NodeId> Plan() && {
+    for (const auto& [node, groups] : movable_) {
+      while (leaders_.size() < kTransfersAtOnce && Relieve(node)) continue;
+    }
+    return std::move(leaders_);
+  }
+
+ private:
+  struct Transfer {
+    const Group* group;
+    NodeId to;
+  };
+  using Chain = std::vector<Transfer>;
+
+  // A group can be led only where it has a replica. So a light node may be reached only by a chain:
+  // a neighbour takes the group and hands one of its own on. The shortest one is taken. False:
+  // there is none.
+  bool Relieve(NodeId heavy) {
+    std::set<NodeId> reached = {heavy};
+    for (std::deque<Chain> chains = {{}}; !chains.empty(); chains.pop_front()) {
+      for (const Transfer& next : TransfersAfter(heavy, chains.front())) {
+        Chain chain = chains.front();
+        chain.push_back(next);
+        if (IsWorthMoving(next.group->weight, led_[heavy], led_[next.to])) {
+          Take(chain);
+          return true;
+        }
+        if (reached.insert(next.to).second) chains.push_back(std::move(chain));
+      }
+    }
+    return false;
+  }
+
+  // What the last node of the chain can hand on, to the lightest node first.
+  std::vector<Transfer> TransfersAfter(NodeId heavy, const Chain& chain) {
+    const NodeId from = chain.empty() ? heavy : chain.back().to;
+    std::vector<Transfer> transfers;
+    if (!movable_.contains(from)) return transfers;
+    for (const Group* group : movable_.at(from)) {
+      const bool stays_lighter =
+          chain.empty() ||
+          IsWorthMoving(chain.back().group->weight, led_[heavy], led_[from] - group->weight);
+      if (!stays_lighter || leaders_.contains(group->record.id())) continue;
+      for (const NodeId node : group->record.nodes()) {
+        const bool is_passed = node == heavy || std::ranges::count(chain, node, &Transfer::to) > 0;
+        if (!is_passed && StateOf(layout_, node) == State::kUp) transfers.push_back({group, node});
+      }
+    }
+    std::ranges::stable_sort(transfers, {}, [this](const auto& each) { return led_[each.to]; });
+    return transfers;
+  }
+
+  void Take(const Chain& chain) {
+    for (const auto& [group, to] : chain) {
+      led_[group->leader] -= group->weight;
+      led_[to] += group->weight;
+      leaders_[group->record.id()] = to;
+    }
+  }
+
+  const GroupLayout& layout_;
+  std::map<NodeId, double> led_;  // the weight of what each node leads
+  std::map<NodeId, std::vector<const Group*>> movable_;
+  std::map<GroupId, NodeId> leaders_;
+};
+
 // 0: there is none.
 template <typename Predicate>
 NodeId FirstOf(const google::protobuf::RepeatedField<uint32_t>& nodes, Predicate wanted) {
@@ -198,22 +275,7 @@ std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout) {
 }
 
 std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout) {
-  std::map<NodeId, double> led;
-  for (const auto& [id, group] : layout.groups) led[group.leader] += group.weight;
-  std::map<GroupId, NodeId> leaders;
-  for (const auto& [id, group] : layout.groups) {
-    if (!IsPlacedGroup(id) || group.leader == 0 || !group.record.leaving().empty()) continue;
-    NodeId best = group.leader;
-    for (const NodeId node : group.record.nodes()) {
-      if (StateOf(layout, node) == State::kUp && led[node] < led[best]) best = node;
-    }
-    if (!IsWorthMoving(group.weight, led[group.leader], led[best])) continue;
-    led[group.leader] -= group.weight;
-    led[best] += group.weight;
-    leaders[id] = best;
-    if (leaders.size() == kTransfersAtOnce) break;
-  }
-  return leaders;
+  return LeaderPlanner(layout).Plan();
 }
 
 // A leader serves only when it has applied its whole log. A node that has just started has the log
@@ -226,6 +288,13 @@ bool MayTakeOver(const pb::MetadataNodeStatus::Group& leader,
   return replica.leader() == leader.leader() &&
          replica.commit_index() + kMostLag >= leader.last_index() &&
          replica.applied_index() + kMostUnapplied >= replica.commit_index();
+}
+
+bool IsCatchingUp(const pb::MetadataNodeStatus& node) {
+  constexpr uint64_t kBacklog = 1'024;
+  return absl::c_any_of(node.groups(), [](const auto& replica) {
+    return replica.applied_index() + kBacklog < replica.commit_index();
+  });
 }
 
 bool IsAsRecorded(const pb::MetadataGroup& record, const pb::MetadataNodeStatus::Group& view) {

@@ -51,6 +51,10 @@ std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout);
 bool MayTakeOver(const pb::MetadataNodeStatus::Group& leader,
                  const pb::MetadataNodeStatus::Group& replica);
 
+// Whether any replica of the node has much to apply. Its groups share the threads for that, so it
+// would be a slow leader of every one.
+bool IsCatchingUp(const pb::MetadataNodeStatus& node);
+
 // Whether the group, as its leader sees it, has the voters of its record and nobody else.
 bool IsAsRecorded(const pb::MetadataGroup& record, const pb::MetadataNodeStatus::Group& view);
 

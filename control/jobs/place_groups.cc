@@ -165,6 +165,7 @@ void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
     const View& view = views_.at(group);
     const View* successor = FindReplica(to, group);
     if (successor == nullptr || !MayTakeOver(view, *successor)) continue;
+    if (IsCatchingUp(nodes_->nodes().at(to))) continue;
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_transfer()->set_to(to);

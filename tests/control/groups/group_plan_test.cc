@@ -125,6 +125,33 @@ TEST_CASE("new nodes get their share of replicas and leaders by few moves") {
   CHECK(world.moves < 500);  // half of all replicas are 456
 }
 
+// docs/growth.md builds on it.
+TEST_CASE("every node leads one group and follows two, while a cluster grows to 300") {
+  std::mt19937 random(1);
+  World world(3);
+  for (const NodeId nodes : {6, 12, 30, 60, 120, 300}) {
+    while (world.last < nodes) world.AddNode();
+    world.Settle();
+    // Without shards the one group of six replicas stays idle.
+    for (auto& [id, group] : world.layout.groups) {
+      if (group.record.replicas() == 6) group.weight = 0.01;
+      if (IsPlacedGroup(id)) group.leader = group.record.nodes(static_cast<int>(random() % 3));
+    }
+    world.Settle();
+    std::map<NodeId, int> led, held;
+    for (const auto& [id, group] : world.layout.groups) {
+      if (group.record.replicas() == 6) continue;
+      ++led[group.leader];
+      for (const NodeId node : group.record.nodes()) ++held[node];
+    }
+    for (NodeId node = 1; node <= nodes; ++node) {
+      CAPTURE(nodes, node);
+      REQUIRE(led[node] == 1);
+      REQUIRE(held[node] == 3);
+    }
+  }
+}
+
 TEST_CASE("groups of six replicas grow with the nodes if shards would use them") {
   World world(12);
   world.Settle();
@@ -147,6 +174,17 @@ TEST_CASE("a replica takes over only when it has the log and has applied it") {
   SECTION("it lags") { leader.set_last_index(6'000); }
   SECTION("it does not hear the leader") { replica.set_leader(0); }
   CHECK_FALSE(MayTakeOver(leader, replica));
+}
+
+TEST_CASE("a node is catching up if any of its replicas is") {
+  pb::MetadataNodeStatus node;
+  for (int i = 0; i < 2; ++i) {
+    node.add_groups()->set_commit_index(5'000);
+    node.mutable_groups(i)->set_applied_index(4'900);
+  }
+  CHECK_FALSE(IsCatchingUp(node));
+  node.mutable_groups(1)->set_applied_index(1'000);
+  CHECK(IsCatchingUp(node));
 }
 
 TEST_CASE("a heavy group gets its nodes to itself") {
