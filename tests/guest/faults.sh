@@ -141,15 +141,17 @@ check_even() {
 # What happens to the cluster from now on, for stall_report. The guest's clock is the host's.
 stall_mark() { echo "$(date +%s%3N) $1" >>"$LAB_DIR/marks"; }
 
-# Per kind of mark: how often, and the longest operation that ended before the next mark, in ms: median of them and worst.
-stall_report() {
+# Per kind of mark: how often, and the longest operation of any load that ended before the next mark, in ms: median of them and worst.
+stall_report() { each_load acknowledgements | report_stalls "longest stall"; }
+acknowledgements() { grep -h '^A' "$3".[0-9]*; }  # GUEST DIR LOG JOB
+report_stalls() {  # WHAT; reads lines "A END_MS DURATION_US"
   cp "$LAB_DIR/marks" "$LAB_DIR/events"
-  grep -h '^A' "$LOAD_LOG".[0-9]* | awk '{ printf "%s %.0f\n", $2, $3 / 1000 }' >>"$LAB_DIR/events"
+  awk '{ printf "%s %.0f\n", $2, $3 / 1000 }' >>"$LAB_DIR/events"
   sort -n "$LAB_DIR/events" | awk '
     $2 !~ /^[0-9]+$/ { if (kind != "") print kind, longest; kind = $2; longest = 0; next }
     kind != "" && $2 > longest { longest = $2 }
-    END { print kind, longest }' | sort -k1,1 -k2,2n | awk '
-    function tell() { if (n) printf "  note: longest stall, %s (%d times): median %d ms, worst %d ms\n", kind, n, all[int((n + 1) / 2)], all[n] }
+    END { print kind, longest }' | sort -k1,1 -k2,2n | awk -v what="$1" '
+    function tell() { if (n) printf "  note: %s, %s (%d times): median %d ms, worst %d ms\n", what, kind, n, all[int((n + 1) / 2)], all[n] }
     $1 != kind { tell(); kind = $1; n = 0 }
     { all[++n] = $2 }
     END { tell() }'

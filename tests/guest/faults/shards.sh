@@ -9,6 +9,7 @@ is_short && rounds=2
 shuffle() { echo "/usr/bin/python3 \$SUITE/tools/shuffle.py $1 /mnt/nfs/shuffled $2 $LAB_DIR/shuffle-$2"; }
 
 load_start 0 1
+migrations_before=$(migrations)
 declare -A jobs
 for owner in client{,2}-{1,2}; do jobs[$owner]=$(guest_start "${owner%-*}" "$(shuffle run "$owner")"); done
 for ((round = 0; round < rounds; round++)); do
@@ -26,7 +27,10 @@ for owner in "${!jobs[@]}"; do
   touch "$LAB_DIR/shuffle-$owner.stop"
   guest_wait "${owner%-*}" "${jobs[$owner]}" "$RECOVERY_LIMIT_S" || fault_fail "$owner failed or hangs"
   guest_flush "${owner%-*}" "$LAB_DIR/shuffle-$owner"
+  guest_flush "${owner%-*}" "$LAB_DIR/shuffle-$owner.times"
 done
+cat "$LAB_DIR"/shuffle-*.times | report_stalls "longest step across shards"
+(( $(migrations) > migrations_before )) || fault_fail "no shard has migrated: $(tail -n 3 "$LAB_DIR/churn")"
 load_stop
 load_check checker 2
 for owner in "${!jobs[@]}"; do guest_exec checker "$(shuffle check "$owner")" || fault_fail "the names of $owner are wrong"; done

@@ -28,6 +28,8 @@ keep_migrating() {
   done
 }
 
+migrations() { grep -c 'is in group [0-9]*$' "$LAB_DIR/churn"; }
+
 keep_killing() {
   local leader
   while (( KILL_EVERY_S )) && sleep "$KILL_EVERY_S" && [[ -e $LAB_DIR/churns ]]; do
@@ -52,6 +54,6 @@ churn_stop() {
 
 target_stop() {
   churn_stop
-  lab_say "$(grep -c 'is in group [0-9]*$' "$LAB_DIR/churn") shards were told to migrate and did, $(grep -cx killed "$LAB_DIR/churn") leaders were killed"
+  lab_say "$(migrations) shards were told to migrate and did, $(grep -cx killed "$LAB_DIR/churn") leaders were killed"
   cluster down 2>/dev/null
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Moves, links, replaces and removes files and directories across directories that others use too, and knows what must be there.
 
-usage: shuffle.py run DIR OWNER STATE     until STATE.stop exists; every operation must succeed
+usage: shuffle.py run DIR OWNER STATE     until STATE.stop exists; every operation must succeed. STATE.times gets a line for each step, as tools/load.c writes them
        shuffle.py check DIR OWNER STATE   everything is where it was left, and nothing else of that owner
 
 A file holds its number, and so does the file "id" in a directory.
@@ -15,6 +15,7 @@ import pathlib
 import random
 import shutil
 import sys
+import time
 
 DIRECTORIES, NAMES = 8, 3
 
@@ -49,11 +50,14 @@ def run(top, owner, state):
     for index in range(DIRECTORIES):
         (top / str(index)).mkdir(parents=True, exist_ok=True)
     kinds = [[top / str(index) / f"{kind}{name}.{owner}" for index in range(DIRECTORIES) for name in range(NAMES)] for kind in "fd"]
-    there = {}
+    there, times = {}, []
     for number in itertools.count():
         if os.path.exists(f"{state}.stop"):
             break
+        began = time.monotonic_ns()
         step(there, random.choice(kinds), number)
+        times.append(f"A {time.time_ns() // 10**6} {(time.monotonic_ns() - began) // 1000}\n")
+    pathlib.Path(f"{state}.times").write_text("".join(times))
     state.write_text(json.dumps({str(path): number for path, number in there.items()}))
     print(f"  note: {owner} took {number} steps")
 
