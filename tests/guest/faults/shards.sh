@@ -8,6 +8,17 @@ is_short && rounds=2
 
 shuffle() { echo "/usr/bin/python3 \$SUITE/tools/shuffle.py $1 /mnt/nfs/shuffled $2 $LAB_DIR/shuffle-$2"; }
 
+# Without kills the case shows what migrations cost, beside times without any. Fairness would hide that: on a machine without room it
+# pauses each of the two clients for seconds.
+(( KILL_EVERY_S )) || openefs fs update max-io --guaranteed-mibps 1000 >/dev/null || fault_fail "no guaranteed rate"
+rest_from_churn() {
+  churn_stop
+  sleep 4  # the job takes the last migration back
+  stall_mark nothing
+  sleep 8
+  churn_start
+}
+
 load_start 0 1
 migrations_before=$(migrations)
 declare -A jobs
@@ -16,7 +27,7 @@ for ((round = 0; round < rounds; round++)); do
   stall_mark churn
   sleep 8
   load_progress 5
-  (( KILL_EVERY_S )) || continue
+  (( KILL_EVERY_S )) || { rest_from_churn; continue; }
   stall_mark front-end
   victim=frontend-$([[ $((round % 2)) == 0 ]] && echo a || echo b)
   cluster kill "$victim" 2>/dev/null && cluster start "$victim"
