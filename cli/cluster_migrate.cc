@@ -28,15 +28,19 @@ struct MigrateOptions {
 
 // The record of shard 0 has the name of the whole file system. Here it is called as the others are.
 absl::StatusOr<pb::FileSystem> FindIn(const pb::ClusterState& state, const std::string& id) {
+  const std::string whole = id.substr(0, id.find('/'));
+  uint32_t shards = 0;
   for (pb::FileSystem fs : state.file_systems()) {
-    const bool is_first_shard = IsSharded(fs.fs_id()) && ShardNumber(fs.fs_id()) == 0;
-    if (is_first_shard && fs.name() == id) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(id, " is Max I/O and lies in many groups: name one of its shards, ", id,
-                       "/0 to ", id, "/", ShardCount(fs.fs_id()) - 1));
+    if (IsSharded(fs.fs_id()) && ShardNumber(fs.fs_id()) == 0) {
+      if (fs.name() == whole) shards = ShardCount(fs.fs_id());
+      fs.mutable_name()->append("/0");
     }
-    if (is_first_shard) fs.mutable_name()->append("/0");
     if (fs.name() == id) return fs;
+  }
+  if (shards != 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(whole, " is Max I/O and lies in many groups: name one of its shards, ", whole,
+                     "/0 to ", whole, "/", shards - 1));
   }
   return absl::NotFoundError(
       absl::StrCat("there is no file system ", id, ": `openefs cluster status` lists their ids"));

@@ -128,6 +128,7 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   create
       ->add_option("--shards", options->shards,
                    "The most groups that it can ever use: a power of two up to 1024 (64)")
+      ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; })
       ->needs(max_io);
   AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());

@@ -18,6 +18,7 @@ constexpr int64_t kSpareRoom = 20;
 // Each move may send a snapshot. Those that replace a node have as many more of their own.
 constexpr int64_t kMovesAtOnce = 4;
 constexpr int kNewGroupsAtOnce = 4;
+// A chain that is begun below this number is planned to its end.
 constexpr size_t kTransfersAtOnce = 4;
 // A weight moves only between nodes that differ by so many times as much, and by this part of the
 // heavier one. Then loads that vary a little move nothing back and forth.
@@ -234,9 +235,10 @@ class LeaderPlanner {
           chain.empty() ||
           IsWorthMoving(chain.back().group->weight, led_[heavy], led_[from] - group->weight);
       if (!stays_lighter || leaders_.contains(group->record.id())) continue;
-      for (const NodeId node : group->record.nodes()) {
+      for (const NodeId node : group->successors) {
         const bool is_passed = node == heavy || std::ranges::count(chain, node, &Transfer::to) > 0;
-        if (!is_passed && StateOf(layout_, node) == State::kUp) transfers.push_back({group, node});
+        const bool stays = Has(group->record.nodes(), node) && StateOf(layout_, node) == State::kUp;
+        if (!is_passed && stays) transfers.push_back({group, node});
       }
     }
     std::ranges::stable_sort(transfers, {}, [this](const auto& each) { return led_[each.to]; });

@@ -33,8 +33,9 @@ struct GroupLayout {
     double weight = 1;  // by load and size; an idle and empty one has 1
     int64_t file_systems = 0;
     uint64_t store_bytes = 0;
-    std::set<NodeId> voters = {};  // as its leader has them
-    bool has_shards = false;       // of Max I/O file systems
+    std::set<NodeId> voters = {};      // as its leader has them
+    bool has_shards = false;           // of Max I/O file systems
+    std::set<NodeId> successors = {};  // would serve at once as its leader
   };
 
   std::map<NodeId, Node> nodes;     // the members of the system group

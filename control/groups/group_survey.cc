@@ -38,6 +38,20 @@ bool IsCrowded(const GroupLayout::Group& group, const MetadataNodes& nodes) {
          absl::c_any_of(group.record.nodes(), is_full);
 }
 
+void FindSuccessors(const MetadataNodes& nodes,
+                    const std::map<GroupId, pb::MetadataNodeStatus::Group>& views,
+                    GroupLayout* layout) {
+  for (const auto& [id, node] : nodes.nodes()) {
+    if (IsCatchingUp(node)) continue;
+    for (const auto& replica : node.groups()) {
+      const GroupId group = replica.group();
+      const bool is_led = layout->groups.contains(group) && views.contains(group);
+      if (is_led && MayTakeOver(views.at(group), replica))
+        layout->groups.at(group).successors.insert(id);
+    }
+  }
+}
+
 }  // namespace
 
 // A node is silent only if the leader of the system group does not hear it either.
@@ -109,6 +123,7 @@ GroupLayout GroupSurvey::Take(const MetadataNodes& nodes, const pb::ClusterState
     group.weight = Weigh(views.at(id));
     group.record.set_crowded(IsCrowded(group, nodes));
   }
+  FindSuccessors(nodes, views, &layout);
   return layout;
 }
 

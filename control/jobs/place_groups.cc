@@ -162,14 +162,10 @@ void PlaceGroupsJob::Ask(NodeId leader, const pb::MetadataAdminRequest& request)
 
 void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
   for (const auto& [group, to] : PlanLeaders(layout)) {
-    const View& view = views_.at(group);
-    const View* successor = FindReplica(to, group);
-    if (successor == nullptr || !MayTakeOver(view, *successor)) continue;
-    if (IsCatchingUp(nodes_->nodes().at(to))) continue;
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_transfer()->set_to(to);
-    Ask(view.leader(), request);
+    Ask(views_.at(group).leader(), request);
   }
 }
 

@@ -42,6 +42,7 @@ class MaxIo(unittest.TestCase):
         for shards, members, why in (("3", {}, "power of two"), ("2048", {}, "power of two"), ("4", {"AvailabilityZoneName": "az-a"}, "One Zone"),
                                      ("4", {"PerformanceMode": "generalPurpose"}, "needs PerformanceMode")):
             self.assertRaisesRegex(botocore.exceptions.ClientError, f"BadRequest.*{why}", self.create, shards, **members)
+        self.assertIn("needs a number", self.dev.run("fs", "create", "unset", "--max-io", "--shards", "").stderr)
 
     def test_its_whole_life(self):
         made = self.create("4", Encrypted=True)
@@ -49,7 +50,8 @@ class MaxIo(unittest.TestCase):
         fs = made["FileSystemId"]
         dev.wait(lambda: self.efs.describe_file_systems(FileSystemId=fs)["FileSystems"][0]["LifeCycleState"] == "available")
         self.assertIn(f"{fs}  in group 1: shards 0 1 2 3", self.command("cluster", "status"))
-        self.assertIn(f"name one of its shards, {fs}/0 to {fs}/3", self.dev.run("cluster", "migrate", fs, "--group", "1").stderr)
+        for wrong in fs, f"{fs}/4":
+            self.assertIn(f"name one of its shards, {fs}/0 to {fs}/3", self.dev.run("cluster", "migrate", wrong, "--group", "1").stderr)
         self.assertIn(f"{fs}/0 is in group 1 already", self.command("cluster", "migrate", f"{fs}/0", "--group", "1"))
         self.assertIn("maxIO", self.dev.run("fs", "update", fs, "--throughput-mode", "elastic").stderr)
         address = re.search(r"(\S+):/ ", self.command("mount-target", "create", fs))[1]

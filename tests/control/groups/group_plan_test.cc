@@ -37,6 +37,7 @@ struct World {
     view.set_configuration_committed(true);
     if (std::ranges::count(view.voters(), group.leader) == 0) group.leader = view.voters(0);
     group.voters = {view.voters().begin(), view.voters().end()};
+    group.successors = group.voters;
     group.record.set_ready(true);
     DismissLeaving(view, &group.record);
     if (IsAsRecorded(group.record, view)) return false;
@@ -185,6 +186,23 @@ TEST_CASE("a node is catching up if any of its replicas is") {
   CHECK_FALSE(IsCatchingUp(node));
   node.mutable_groups(1)->set_applied_index(1'000);
   CHECK(IsCatchingUp(node));
+}
+
+TEST_CASE("a chain of leaderships is begun only if every link can take over") {
+  GroupLayout layout = World(6).layout;
+  const auto add = [&](GroupId id, NodeId leader, const std::set<NodeId>& nodes) {
+    GroupLayout::Group& group = layout.groups[id];
+    group.record.set_id(id);
+    group.record.mutable_nodes()->Add(nodes.begin(), nodes.end());
+    group.leader = leader;
+    group.successors = nodes;
+  };
+  add(2, 1, {1, 2, 3});
+  add(3, 1, {1, 2, 3});
+  add(4, 2, {4, 2, 3});
+  CHECK(PlanLeaders(layout) == std::map<GroupId, NodeId>{{2, 2}, {4, 4}});
+  layout.groups[4].successors.erase(4);
+  CHECK(PlanLeaders(layout).empty());
 }
 
 TEST_CASE("a heavy group gets its nodes to itself") {
