@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "common/recent_most.h"
 #include "metadata/service/flood_window.h"
 #include "metadata/service/rate_division.h"
 
@@ -48,18 +49,6 @@ class ThroughputTable {
     int64_t heard_ms = 0;
     RateDivision bytes;
     RateDivision io_ns;
-  };
-
-  // The largest value of those that front-ends have told lately; 0 if there is none.
-  class RecentMost {
-   public:
-    void Hear(double value) { newer_ = std::max(newer_, value); }
-    void Age() { older_ = std::exchange(newer_, 0); }
-    double value() const { return std::max(newer_, older_); }
-
-   private:
-    double newer_ = 0;
-    double older_ = 0;
   };
 
   // True: the file system's balance has to be read.

@@ -18,6 +18,9 @@ constexpr int64_t kStalledNs = 1'000'000'000;
 constexpr double kFloodBytes = 16 << 10;
 // A tick sees one moment, so a lane's weight is its recent peak.
 constexpr double kWeightKeptPerTick = 0.9;
+// A client that writes files of all sizes has a heavy phase every few seconds. Its weight in those
+// is remembered for one or two times this many ticks.
+constexpr uint64_t kTicksOfPhases = 50;
 // A client is busy if it has a request running for this part of the time.
 constexpr double kBusyPart = 0.5;
 // Requests follow each other if the gap is less than so many times what the first one took.
@@ -112,6 +115,11 @@ bool Throttle::Floods(const Lane& lane) {
 
 bool Throttle::IsOutweighed(const Lane& lane) const {
   return metering::Outweighs(heaviest_flood_, lane.weight);
+}
+
+bool Throttle::IsPeerOfHeaviest(const Lane& lane) const {
+  return heaviest_flood_ > 0 && lane.flooded.value() > 0 &&
+         !metering::Outweighs(heaviest_flood_, lane.flooded.value());
 }
 
 double Throttle::FloodWindowOf(const Lane& lane) const {
@@ -293,10 +301,12 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
   const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
   const bool changes = lane.changing_ticks > 0 || (other != nullptr && other->changing_ticks > 0);
   if (sample.is_busy && changes) kind = KindAmongChanges(kind);
-  if (flood == nullptr) return usual_.Observe(kind, sample);
+  // Equal clients would otherwise pause in turns, each for the light phases of the other.
+  const bool is_peer = IsPeerOfHeaviest(lane);
+  if (flood == nullptr) return is_peer ? void() : usual_.Observe(kind, sample);
   if (flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth) return;  // it is held back
   kind = KindAtDepth(kind, flood->client_depth);
-  if (IsOutweighed(*flood)) return usual_of_floods_.Observe(kind, sample);
+  if (IsOutweighed(*flood) && !is_peer) return usual_of_floods_.Observe(kind, sample);
   usual_of_floods_.Note(kind, ran_ns);
 }
 
@@ -396,6 +406,8 @@ void Throttle::Weigh(Lane& lane, const Lane* other, bool waits_for_rates) {
   const bool keeps_on = depth > 1 || (lane.hurries && !waits_for_rates);
   const int points = keeps_on && depth * bytes >= kFloodBytes ? kPointsOfTick : -1;
   lane.points = std::clamp(lane.points + points, 0, kMostPoints);
+  if (Floods(lane)) lane.flooded.Hear(lane.weight);
+  if (other != nullptr && Floods(*other)) lane.flooded.Hear(other->weight);
 }
 
 void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
@@ -403,6 +415,7 @@ void Throttle::TickLane(const LaneId& id, Lane& lane, int64_t now_ns) {
   TickLimit(lane, waits_for_rates || WouldReachRate(lane));
   lane.ran_bytes = 0;
   lane.wanted.Tick(!lane.waiters.empty() || lane.owed.bytes > 0);
+  if (ticks_ % kTicksOfPhases == 0) lane.flooded.Age();
   Weigh(lane, OtherLane(id), waits_for_rates);
   lane.mean_running += (std::exchange(lane.ran_ns, 0) / kTickNs - lane.mean_running) / 4;
   lane.changing_ticks = std::max(lane.changing_ticks - 1, 0);
@@ -484,6 +497,7 @@ void Throttle::TellFloods(pb::ShareThroughput::Demand* demand) const {
 }
 
 void Throttle::Tick(int64_t now_ns, pb::ShareThroughput::Demand* demand) {
+  ++ticks_;
   RemoveIdleLanes(now_ns);
   CountLanes();
   for (auto& [id, lane] : lanes_) TickLane(id, lane, now_ns);

@@ -19,6 +19,7 @@
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "common/pacer.h"
+#include "common/recent_most.h"
 #include "proto/meter.pb.h"
 #include "server/traffic/spare_window.h"
 #include "server/traffic/usual_latency.h"
@@ -106,6 +107,7 @@ class Throttle {
     bool hurries = false;     // its last request came soon after the one before
     double client_depth = 0;  // the recent peak of the depth of both lanes of its client
     double weight = 0;        // the recent peak of its own
+    RecentMost flooded;       // the weights with which its client has flooded
     int points = 0;           // towards being a flood
     int limited_ticks = 0;    // for how many more it counts as held back by the rates
     double limit = 0;         // bytes per second, when it last was
@@ -132,6 +134,8 @@ class Throttle {
   int64_t RatesWaitNs(int64_t now_ns);
   static bool Floods(const Lane& lane);
   bool IsOutweighed(const Lane& lane) const;
+  // Whether its client has lately been about as heavy as the heaviest flood is now.
+  bool IsPeerOfHeaviest(const Lane& lane) const;
   // Requests that the lane may have running on average if it floods. 0: no limit.
   double FloodWindowOf(const Lane& lane) const;
   // Of the same client; null if it has none.
@@ -175,7 +179,8 @@ class Throttle {
   double virtual_time_ = 0;
   size_t contenders_ = 0;  // lanes that waited or were ahead of it, at the last tick
   size_t laggards_ = 1;    // the other lanes then, and at least one
-  size_t debtors_ = 0;     // lanes that owe something
+  uint64_t ticks_ = 0;
+  size_t debtors_ = 0;  // lanes that owe something
   absl::node_hash_map<LaneId, Lane> lanes_;
   // The tags of idle lanes that are ahead of the virtual time, for as long as the rates hold
   // anybody back. Without them a client would get rid of its last request's cost by a pause.

@@ -8,9 +8,7 @@ is_short && rounds=2
 
 shuffle() { echo "/usr/bin/python3 \$SUITE/tools/shuffle.py $1 /mnt/nfs/shuffled $2 $LAB_DIR/shuffle-$2"; }
 
-# Without kills the case shows what migrations cost, beside times without any. Fairness would hide that: on a machine without room it
-# pauses each of the two clients for seconds.
-(( KILL_EVERY_S )) || openefs fs update max-io --guaranteed-mibps 1000 >/dev/null || fault_fail "no guaranteed rate"
+# Without kills the case shows what migrations cost, beside times without any.
 rest_from_churn() {
   churn_stop
   sleep 4  # the job takes the last migration back

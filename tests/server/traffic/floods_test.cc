@@ -271,6 +271,36 @@ TEST_CASE("two clients that begin to copy together do not rest for each other") 
   CHECK(at_first > 0.85 * first.mibps);
 }
 
+TEST_CASE("two clients whose large and small requests come in turns do not pause for each other") {
+  const int small_depth = GENERATE(1, 4);
+  CAPTURE(small_depth);
+  World world(0);
+  Client* large = &world.Add({.front_end = 1, .depth = small_depth});
+  Client* small = &world.Add({.front_end = 2, .depth = small_depth});
+  int64_t longest_ms = 0;
+  for (int turn = 0; turn < 30; ++turn, std::swap(large, small)) {
+    large->cost.bytes = kMiB;
+    large->blocks_ms = 5;
+    small->cost.bytes = 4'096;
+    small->blocks_ms = 0;
+    world.Measure(2, 0);
+    if (turn >= 4) longest_ms = std::max({longest_ms, large->longest_ms, small->longest_ms});
+  }
+  CHECK(longest_ms < 50);
+}
+
+TEST_CASE("a client that has copied a file is protected from another copy ten seconds later") {
+  World world(0);
+  Client& former = world.Add({.front_end = 1, .blocks_ms = 5});
+  world.Measure(3, 0);
+  former = {.front_end = 1, .cost = {4'096, 0}};
+  world.Measure(3, 0);
+  const double alone = former.mibps;
+  world.Add({.front_end = 2, .blocks_ms = 5});
+  world.Measure(5, 10);
+  CHECK(former.mibps > alone / 1.5);
+}
+
 TEST_CASE("a flood gives way to the quiet clients of another file system as to its own") {
   pb::ShareThroughput request;
   pb::ShareThroughput::Demand* flood = request.add_demands();
