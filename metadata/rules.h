@@ -169,7 +169,10 @@ inline constexpr uint32_t kRulesNoDelegationBesideLocks = 24;
 // A shard knows the names that its files have in other shards (metadata/state/foreign_names.h).
 inline constexpr uint32_t kRulesForeignNames = 25;
 
+// RENAME and LINK take along the parts and files that a directory ahead may send them back for.
+inline constexpr uint32_t kRulesPartsAhead = 26;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesForeignNames;
+inline constexpr uint32_t kNewestRules = kRulesPartsAhead;
 
 }  // namespace openefs::metadata

@@ -19,12 +19,12 @@ using metadata::KeyTag;
 using Shards = std::vector<int>;
 
 // The shards to which the request itself goes.
-Shards HopsOf(Tree& tree, Compound compound) {
+Shards HopsOf(Tree& tree, Compound compound, pb::FsError error = pb::FS_OK) {
   Shards hops;
   tree.cluster.before = [&hops](const pb::SegmentRequest& request) {
     if (!request.operations(0).has_end_leg()) hops.push_back(ShardNumber(request.fs_id()));
   };
-  tree.Must(std::move(compound));
+  REQUIRE(tree.Error(std::move(compound)) == error);
   tree.cluster.before = [](auto&) {};
   return hops;
 }
@@ -57,9 +57,12 @@ pb::Operation WriteBlob(Tree& tree) {
   return operation;
 }
 
-std::string NameInPart(Tree& tree, int shard, std::string name) {
-  while (metadata::ShardOfName(tree.cluster.fs(), name) != shard) name += "x";
-  return name;
+// Directories of the second level go round the shards.
+pb::FileRef DirectoryIn(Tree& tree, int shard) {
+  for (std::string name = "d";; name += "d") {
+    const pb::FileRef made = tree.Must(Mkdir(tree.in[3], name + std::to_string(shard)));
+    if (ShardNumber(made.fs_id()) == shard) return made;
+  }
 }
 
 }  // namespace
@@ -96,16 +99,37 @@ TEST_CASE("a rename over a file costs two hops, whichever of the two shards has 
   tree.Check();
 }
 
+TEST_CASE("a rename or link over two shards costs two hops, however its directories are spread") {
+  const int source = GENERATE(1, 2), target = GENERATE(1, 2);
+  const int old_part = GENERATE(0, 1, 2), new_part = GENERATE(0, 1, 2);  // 0: an old name
+  const int moved = GENERATE(0, 1, 2), replaced = GENERATE(0, 1, 2);     // 0: there is no file
+  CAPTURE(source, target, old_part, new_part, moved, replaced);
+  if (source == target && (old_part == 0) != (new_part == 0)) return;
+  Tree tree;
+  const pb::FileRef homes[] = {tree.root, DirectoryIn(tree, 1), DirectoryIn(tree, 2)};
+  const auto name = [&](int directory, int part, int home, const std::string& prefix) {
+    if (part != 0) tree.Run(Spread(tree.in[directory]));
+    const std::string chosen = tree.NameInPart(part, prefix);
+    if (home != 0)
+      tree.Must(Link(tree.Must(Create(homes[home], prefix)), tree.in[directory], chosen));
+    return chosen;
+  };
+  const std::string from = name(source, old_part, moved, "f");
+  const std::string to = name(target, new_part, replaced, "g");
+  const pb::FileRef linked = tree.Must(Create(homes[source], "linked"));
+  CHECK(HopsOf(tree, Link(linked, tree.in[target], tree.NameInPart(new_part, "h"))).size() <= 2);
+  CHECK(HopsOf(tree, Rename(tree.in[source], from, tree.in[target], to),
+               moved == 0 ? pb::FS_NOENT : pb::FS_OK)
+            .size() <= 2);
+  tree.Check();
+}
+
 TEST_CASE("a rename into a spread directory visits the directory and the name's part") {
   Tree tree;
   tree.Must(Spread(tree.in[2]));
-  const int part = GENERATE(1, 2, 3);
-  const std::string name = NameInPart(tree, part, "g");
-  for (int again = 0; again < 2; ++again) {
-    tree.Must(Create(tree.in[1], "f"));
-    CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], name)) ==
-          (part == 2 ? Shards{1, 2} : Shards{1, 2, part}));
-  }
+  tree.Must(Create(tree.in[1], "f"));
+  CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], tree.NameInPart(3, "g"))) ==
+        Shards{1, 2, 3});
   tree.Check();
 }
 
@@ -375,7 +399,7 @@ TEST_CASE("a spread directory looks like one directory") {
   tree.Must(Create(directory, "old"));
   tree.Must(Spread(directory));
   const pb::Attributes before = tree.Stat(directory);
-  const std::string name = NameInPart(tree, 3, "d");
+  const std::string name = tree.NameInPart(3, "d");
   const pb::FileRef child = tree.Must(Mkdir(directory, name));
   const pb::Attributes after = tree.Stat(directory);
   CHECK(after.change() > before.change());
@@ -397,22 +421,22 @@ TEST_CASE("a spread directory looks like one directory") {
 
 TEST_CASE("new names of a spread directory come to pass its own shard by") {
   Tree tree;
-  const std::string old = NameInPart(tree, 2, "old");
+  const std::string old = tree.NameInPart(2, "old");
   tree.Must(Create(tree.in[1], old));
   tree.Must(Spread(tree.in[1]));
-  tree.Must(Create(tree.in[1], NameInPart(tree, 2, "learns")));
-  CHECK(HopsOf(tree, Create(tree.in[1], NameInPart(tree, 2, "permits"))) == Shards{1, 2});
-  CHECK(HopsOf(tree, Create(tree.in[1], NameInPart(tree, 3, "new"))) == Shards{3});
+  tree.Must(Create(tree.in[1], tree.NameInPart(2, "learns")));
+  CHECK(HopsOf(tree, Create(tree.in[1], tree.NameInPart(2, "permits"))) == Shards{1, 2});
+  CHECK(HopsOf(tree, Create(tree.in[1], tree.NameInPart(3, "new"))) == Shards{3});
   CHECK(tree.Error(Create(tree.in[1], old)) == pb::FS_EXIST);
 }
 
 TEST_CASE("a retry finds its note where a name's part lies in the directory's own shard") {
   Tree tree;
-  const std::string name = NameInPart(tree, 1, "f");
+  const std::string name = tree.NameInPart(1, "f");
   tree.Must(Spread(tree.in[1]));
   tree.Must(Link(tree.Must(Create(tree.in[2], "f")), tree.in[1], name));
   for (const char* other : {"learns", "permits"})
-    tree.Must(Create(tree.in[1], NameInPart(tree, 2, other)));
+    tree.Must(Create(tree.in[1], tree.NameInPart(2, other)));
   const pb::SegmentRequest remove = tree.slot.Next(Remove(tree.in[1], name));
   CHECK(Last(*tree.cluster.Await(tree.cluster.AddFrontEnd(), remove)).error() == pb::FS_OK);
   CHECK(Last(tree.Send(remove)).error() == pb::FS_OK);

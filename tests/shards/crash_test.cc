@@ -1,6 +1,5 @@
 // Whoever comes after a death finds all of a transaction or nothing, and a retry has its effect
 // once.
-#include "metadata/state/parts.h"
 #include "tests/shards/tree.h"
 
 namespace openefs::shards {
@@ -37,12 +36,22 @@ const Case kCases[] = {
      [](Tree& t) {
        return Bring(t, 1, 1, "f"), Bring(t, 1, 2, "g"), Rename(t.in[1], "f", t.in[2], "g");
      }},
-    {"rename that comes back",
+    {"rename that takes a part along",
      [](Tree& t) {
        t.Must(Create(t.in[1], "f")), t.Must(Spread(t.in[2]));
-       std::string name = "g";
-       while (metadata::ShardOfName(t.cluster.fs(), name) != 1) name += "g";
-       return Rename(t.in[1], "f", t.in[2], name);
+       return Rename(t.in[1], "f", t.in[2], t.NameInPart(1, "g"));
+     }},
+    {"link that takes a part along",
+     [](Tree& t) {
+       t.Must(Spread(t.in[2]));
+       return Link(t.Must(Create(t.in[1], "f")), t.in[2], t.NameInPart(1, "g"));
+     }},
+    {"directory move that comes back", [](Tree& t) { return Rename(t.root, "0", t.in[2], "h"); }},
+    {"unlink in a part",
+     [](Tree& t) {
+       t.Must(Create(t.in[1], "f")), t.Must(Spread(t.in[1]));
+       t.Must(Rename(t.in[1], "f", t.in[1], t.NameInPart(2, "g")));
+       return Remove(t.in[1], t.NameInPart(2, "g"));
      }},
     {"directory move",
      [](Tree& t) {

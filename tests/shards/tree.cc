@@ -1,6 +1,7 @@
 #include "tests/shards/tree.h"
 
 #include "absl/strings/str_format.h"
+#include "metadata/state/parts.h"
 
 namespace openefs::shards {
 
@@ -25,6 +26,11 @@ std::vector<pb::FileRef> Tree::MakeDirectories() {
     Must(Rename(root, "new", root, std::to_string(ShardOf(directory.inode()))));
   }
   return made;
+}
+
+std::string Tree::NameInPart(int shard, std::string name) const {
+  while (metadata::ShardOfName(cluster.fs(), name) != shard) name += "x";
+  return name;
 }
 
 std::string Tree::Dump(const pb::FileRef& directory, const std::string& path) {

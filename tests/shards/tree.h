@@ -19,6 +19,8 @@ struct Tree {
   // Returns the current file afterwards.
   pb::FileRef Must(Compound compound);
   pb::Attributes Stat(const pb::FileRef& file) { return Last(Run(GetAttr(file))).attributes(); }
+  // A name with that beginning that a spread directory keeps in that shard.
+  std::string NameInPart(int shard, std::string name) const;
 
   // Every path below the directory, with mode and links.
   std::string Dump(const pb::FileRef& directory, const std::string& path = "");

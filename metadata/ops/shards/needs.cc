@@ -95,11 +95,17 @@ class NeedFinder {
   Found WantLinked(InodeId id);
   Name WantName(const std::string& name, bool is_in_part, pb::FileRef* directory);
   Name WantCurrentName(const std::string& name);
+  // The directory is still ahead. These take along what is here and would otherwise be missed
+  // there.
+  InodeId WantPartAhead(pb::FileRef directory, const std::string& name);
+  void WantFileAhead(const pb::FileRef& directory, const std::string& name);
   bool WantMoveLock();
   void WantParts(const Inode& directory);
   void WantEmpty(const Found& victim);
   void Climb(InodeId from, InodeId goal);
   void Lose();
+
+  bool LooksAhead() const { return context_.environment.rules >= kRulesPartsAhead; }
 
   bool IsComplete() const {
     return !needs_.next && needs_.error == pb::FS_OK && !needs_.is_dead_end;
@@ -161,7 +167,8 @@ void NeedFinder::WantForRemove(const pb::Remove& remove) {
 void NeedFinder::WantForLink(const pb::Link& link) {
   needs_.locks = true;
   (void)WantFile(registers_.saved());
-  (void)WantCurrentName(link.new_name());
+  if (!WantCurrentName(link.new_name()).directory)
+    (void)WantPartAhead(registers_.current(), link.new_name());
 }
 
 // The move lock comes after the directory that moves. Legs end in their order, so whoever gets the
@@ -174,9 +181,9 @@ void NeedFinder::WantForRename(const pb::Rename& rename) {
   const Name to = WantCurrentName(rename.new_name());
   const Found moved = WantLinked(from.file);
   const Found replaced = WantLinked(to.file);
-  // The target's directory is still ahead, and the file that it will name may be here.
-  if (from.file != 0 && !to.directory)
-    (void)WantLinked(FindForeignName(context_, registers_.current().inode(), rename.new_name()));
+  if (!from.directory && LooksAhead()) WantFileAhead(registers_.saved(), rename.old_name());
+  if (!to.directory && (from.file != 0 || LooksAhead()))
+    WantFileAhead(registers_.current(), rename.new_name());
   if (!IsComplete() || !moved || !moved->IsDirectory() || from.file == to.file) return;
   if (!to.directory->IsDirectory()) return;
   WantEmpty(replaced);
@@ -289,6 +296,24 @@ NeedFinder::Name NeedFinder::WantCurrentName(const std::string& name) {
   Name found = WantName(name, crossing_.current_in_part(), registers_.mutable_current());
   crossing_.set_current_in_part(found.is_in_part);
   return found;
+}
+
+// Only the directory can tell whether the name is an old one. If it is, the part was locked for
+// nothing. Returns the file that has the name in the part; 0: none.
+InodeId NeedFinder::WantPartAhead(pb::FileRef directory, const std::string& name) {
+  const uint16_t here = ShardNumber(context_.fs_id);
+  if (!LooksAhead() || !MayHaveParts(directory.inode()) ||
+      ShardOfName(context_.fs_id, name) != here)
+    return 0;
+  Inode part;
+  if (LoadFile(context_, PartRef(directory, here), &part) != pb::FS_OK || part.loan != nullptr)
+    return 0;
+  return WantName(name, true, &directory).file;
+}
+
+void NeedFinder::WantFileAhead(const pb::FileRef& directory, const std::string& name) {
+  (void)WantLinked(FindForeignName(context_, directory.inode(), name));
+  (void)WantLinked(WantPartAhead(directory, name));
 }
 
 bool NeedFinder::WantMoveLock() {
