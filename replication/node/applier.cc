@@ -66,7 +66,7 @@ std::vector<ApplyTask> Applier::Take() {
   MutexLock lock(mu_);
   std::vector<ApplyTask> tasks;
   size_t entries = 0;
-  while (!stop_ && !queue_.empty() && entries < kMaxApplyEntries) {
+  while (!stop_ && !queue_.empty() && entries + queue_.front().items.size() <= kMaxApplyEntries) {
     entries += queue_.front().items.size();
     tasks.push_back(std::move(queue_.front()));
     queue_.pop_front();
@@ -110,13 +110,7 @@ void Applier::Carry(std::vector<ApplyTask> tasks) {
 }
 
 void Applier::Apply(std::vector<ApplyTask::Item> items) {
-  for (size_t first = 0; first < items.size(); first += kMaxApplyEntries) {
-    const size_t count = std::min(kMaxApplyEntries, items.size() - first);
-    ApplyPiece(absl::MakeSpan(items).subspan(first, count));
-  }
-}
-
-void Applier::ApplyPiece(absl::Span<ApplyTask::Item> items) {
+  if (items.empty()) return;
   std::vector<CommittedEntry> entries;
   entries.reserve(items.size());
   for (ApplyTask::Item& item : items) {

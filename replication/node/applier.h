@@ -85,7 +85,6 @@ class Applier {
   std::vector<ApplyTask> Take();
   void Carry(std::vector<ApplyTask> tasks);
   void Apply(std::vector<ApplyTask::Item> items);
-  void ApplyPiece(absl::Span<ApplyTask::Item> items);
   absl::Status Feed(absl::Span<const CommittedEntry> entries);
   void Finish(ApplyTask& task);
   void Flush();
