@@ -301,12 +301,13 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
   const UsualLatency::Sample sample = {ran_ns, disturbed_, lane.mean_running >= kBusyPart};
   const bool changes = lane.changing_ticks > 0 || (other != nullptr && other->changing_ticks > 0);
   if (sample.is_busy && changes) kind = KindAmongChanges(kind);
-  // Equal clients would otherwise pause in turns, each for the light phases of the other.
-  const bool is_peer = IsPeerOfHeaviest(lane);
-  if (flood == nullptr) return is_peer ? void() : usual_.Observe(kind, sample);
+  // Equal clients would otherwise pause in turns, each for the light phases of the other. What such
+  // a phase meets is not usual either, because nobody gives way to it.
+  if ((flood == nullptr || IsOutweighed(*flood)) && IsPeerOfHeaviest(lane)) return;
+  if (flood == nullptr) return usual_.Observe(kind, sample);
   if (flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth) return;  // it is held back
   kind = KindAtDepth(kind, flood->client_depth);
-  if (IsOutweighed(*flood) && !is_peer) return usual_of_floods_.Observe(kind, sample);
+  if (IsOutweighed(*flood)) return usual_of_floods_.Observe(kind, sample);
   usual_of_floods_.Note(kind, ran_ns);
 }
 

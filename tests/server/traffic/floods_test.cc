@@ -290,14 +290,18 @@ TEST_CASE("two clients whose large and small requests come in turns do not pause
 }
 
 TEST_CASE("a client that has copied a file is protected from another copy ten seconds later") {
+  const int depth = GENERATE(1, 4, 8);
+  CAPTURE(depth);
   World world(0);
-  Client& former = world.Add({.front_end = 1, .blocks_ms = 5});
-  world.Measure(3, 0);
-  former = {.front_end = 1, .cost = {4'096, 0}};
-  world.Measure(3, 0);
+  world.served_per_ms = 2;
+  Client& former = world.Add({.front_end = 1, .depth = depth, .cost = {4'096, 0}});
+  world.Measure(10);
   const double alone = former.mibps;
-  world.Add({.front_end = 2, .blocks_ms = 5});
-  world.Measure(5, 10);
+  former.cost.bytes = kMiB;
+  world.Measure(1, 0);
+  former.cost.bytes = 4'096;
+  world.Add({.front_end = 2, .depth = depth, .blocks_ms = 5});
+  world.Measure(10, 15);
   CHECK(former.mibps > alone / 1.5);
 }
 
