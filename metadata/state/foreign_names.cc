@@ -21,11 +21,11 @@ InodeId FileOf(const OperationContext& context, uint64_t digest) {
   return context.txn.Get(keys::ForeignName(context.fs_id, digest), &file) ? DecodeU64(file) : 0;
 }
 
-// Directories are left out, because a rename that replaces one visits other shards anyway.
 bool IsForeign(const OperationContext& context, const Inode& directory,
                const pb::DirentRecord& entry) {
-  return context.visit != nullptr && context.environment.rules >= kRulesForeignNames &&
-         entry.type() != pb::DIRECTORY && ShardOf(entry.inode()) != ShardOf(directory.id);
+  const uint32_t since = entry.type() == pb::DIRECTORY ? kRulesPartsAhead : kRulesForeignNames;
+  return context.visit != nullptr && context.environment.rules >= since &&
+         ShardOf(entry.inode()) != ShardOf(directory.id);
 }
 
 void Note(OperationContext& context, const pb::Loan& news) {

@@ -1,7 +1,7 @@
-// The names that a shard's files have in directories of other shards. A rename reaches the shard of
-// its source before that of its target. With this index it can take along the file that it will
-// replace, and need not come back for it. The directory alone says what a name means: a row that is
-// missing costs a hop, and one that is wrong locks a file for nothing.
+// The names that a shard's files and directories have in directories of other shards. With this
+// index a rename can take along the files that its names will lead to, and need not come back for
+// them. The directory alone says what a name means: a row that is missing costs a hop, and one that
+// is wrong locks a file for nothing.
 #pragma once
 
 #include "absl/strings/string_view.h"

@@ -124,6 +124,19 @@ TEST_CASE("a rename or link over two shards costs two hops, however its director
   tree.Check();
 }
 
+TEST_CASE("a directory gets another name in its spread parent by two hops") {
+  Tree tree;
+  const pb::FileRef parent = DirectoryIn(tree, 1);
+  std::string name = "old";
+  REQUIRE(tree.Must(Mkdir(parent, name)).fs_id() == parent.fs_id());
+  tree.Must(Spread(parent));
+  for (const int part : {2, 2, 1}) {
+    const std::string from = std::exchange(name, tree.NameInPart(part, name + "y"));
+    CHECK(HopsOf(tree, Rename(parent, from, parent, name)) == Shards{1, 2});
+  }
+  tree.Check();
+}
+
 TEST_CASE("a rename into a spread directory visits the directory and the name's part") {
   Tree tree;
   tree.Must(Spread(tree.in[2]));

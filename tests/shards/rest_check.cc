@@ -43,8 +43,7 @@ void CheckForeignNames(Cluster& cluster) {
   std::multiset<InodeId> named, indexed;
   for (const auto& [key, value] : cluster.RowsOf(KeyTag::kDirentByName)) {
     const auto entry = metadata::ParseStored<pb::DirentRecord>(key, value);
-    if (entry.type() != pb::DIRECTORY && ShardOf(entry.inode()) != ShardOf(InodeOfKey(key)))
-      named.insert(entry.inode());
+    if (ShardOf(entry.inode()) != ShardOf(InodeOfKey(key))) named.insert(entry.inode());
   }
   for (const auto& [key, value] : cluster.RowsOf(KeyTag::kForeignName))
     indexed.insert(metadata::DecodeU64(value));
