@@ -308,7 +308,8 @@ void Throttle::Observe(const LaneId& id, const Lane& lane, uint32_t kind, int64_
   if (flood_window_ > 0 && FloodWindowOf(*flood) < flood->client_depth) return;  // it is held back
   kind = KindAtDepth(kind, flood->client_depth);
   if (IsOutweighed(*flood)) return usual_of_floods_.Observe(kind, sample);
-  usual_of_floods_.Note(kind, ran_ns);
+  // After its copy a client still counts as heavy, and another flood runs free beside it.
+  if (!flood->has_eased) usual_of_floods_.Note(kind, ran_ns);
 }
 
 int64_t Throttle::PauseNs(const Lane& lane) const {
@@ -403,7 +404,9 @@ void Throttle::Weigh(Lane& lane, const Lane* other, bool waits_for_rates) {
                                            : SizeOf(lane.waiters.back().request, lane.last_bytes);
   const double bytes = std::max(each, metering::kSmallRequestBytes);
   lane.client_depth = std::max({of_client, lane.client_depth * kWeightKeptPerTick, 1.0});
-  lane.weight = std::max(metering::WeightOfFlood(depth, bytes), lane.weight * kWeightKeptPerTick);
+  const double weight = metering::WeightOfFlood(depth, bytes);
+  lane.weight = std::max(weight, lane.weight * kWeightKeptPerTick);
+  lane.has_eased = metering::Outweighs(lane.weight, weight);
   const bool keeps_on = depth > 1 || (lane.hurries && !waits_for_rates);
   const int points = keeps_on && depth * bytes >= kFloodBytes ? kPointsOfTick : -1;
   lane.points = std::clamp(lane.points + points, 0, kMostPoints);

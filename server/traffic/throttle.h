@@ -107,6 +107,7 @@ class Throttle {
     bool hurries = false;     // its last request came soon after the one before
     double client_depth = 0;  // the recent peak of the depth of both lanes of its client
     double weight = 0;        // the recent peak of its own
+    bool has_eased = false;   // that peak outweighs what it had under way at the last tick
     RecentMost flooded;       // the weights with which its client has flooded
     int points = 0;           // towards being a flood
     int limited_ticks = 0;    // for how many more it counts as held back by the rates

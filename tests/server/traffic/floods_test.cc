@@ -14,6 +14,7 @@ struct Ticks {
     int depth;
     int64_t takes_ms;
     bool changes = false;
+    double bytes = 4'096;
   };
 
   // Returns the late requests.
@@ -32,7 +33,7 @@ struct Ticks {
 
   void Move(const Load& load, int64_t ms) {
     const Request request{
-        load.client, load.has_data, {4'096, 0}, load.has_data * 2u + load.changes};
+        load.client, load.has_data, {load.bytes, 0}, load.has_data * 2u + load.changes};
     const int64_t at_ns = now_ns + ms * kMs;
     for (int i = 0; i < load.depth; ++i) {
       if (ms % load.takes_ms == 0) REQUIRE(throttle.TryBegin(request, at_ns));
@@ -303,6 +304,15 @@ TEST_CASE("a client that has copied a file is protected from another copy ten se
   world.Add({.front_end = 2, .depth = depth, .blocks_ms = 5});
   world.Measure(10, 15);
   CHECK(former.mibps > alone / 1.5);
+}
+
+TEST_CASE("how slow a client is while the weight of its copy fades does not become usual") {
+  Ticks ticks;
+  ticks.Pass(100, {{1, true, 8, 2}});
+  ticks.Pass(5, {{1, true, 8, 50, true, kMiB}});
+  ticks.HearOfFlood(kMiB);
+  ticks.Pass(150, {{1, true, 8, 10}});
+  CHECK(ticks.Pass(20, {{1, true, 8, 10}}) > 20);
 }
 
 TEST_CASE("a flood gives way to the quiet clients of another file system as to its own") {
