@@ -38,7 +38,7 @@ for owner in "${!jobs[@]}"; do
   guest_flush "${owner%-*}" "$LAB_DIR/shuffle-$owner"
   guest_flush "${owner%-*}" "$LAB_DIR/shuffle-$owner.times"
 done
-cat "$LAB_DIR"/shuffle-*.times | report_stalls "longest step across shards"
+cat "$LAB_DIR"/shuffle-*.times | report_stalls "longest call across shards"
 is_short || (( $(migrations) > migrations_before )) || fault_fail "no shard has migrated: $(tail -n 3 "$LAB_DIR/churn")"
 load_stop
 load_check checker 2

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Moves, links, replaces and removes files and directories across directories that others use too, and knows what must be there.
 
-usage: shuffle.py run DIR OWNER STATE     until STATE.stop exists; every operation must succeed. STATE.times gets a line for each step, as tools/load.c writes them
+usage: shuffle.py run DIR OWNER STATE     until STATE.stop exists; every operation must succeed. STATE.times gets a line for each system call, as tools/load.c writes them
        shuffle.py check DIR OWNER STATE   everything is where it was left, and nothing else of that owner
 
 A file holds its number, and so does the file "id" in a directory.
@@ -13,15 +13,35 @@ import json
 import os
 import pathlib
 import random
-import shutil
 import sys
 import time
 
 DIRECTORIES, NAMES = 8, 3
+TIMES = []
 
 
 def number_file(path):
     return path / "id" if path.name.startswith("d") else path
+
+
+def timed(call, *arguments):
+    began = time.monotonic_ns()
+    result = call(*arguments)
+    TIMES.append(f"A {time.time_ns() // 10**6} {(time.monotonic_ns() - began) // 1000}\n")
+    return result
+
+
+def write_number(path, number):
+    file = timed(os.open, path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
+    timed(os.write, file, b"%d" % number)
+    timed(os.close, file)
+
+
+def read_number(path):
+    file = timed(os.open, path, os.O_RDONLY)
+    number = int(timed(os.read, file, 64))
+    timed(os.close, file)
+    return number
 
 
 def step(there, places, number):
@@ -29,20 +49,21 @@ def step(there, places, number):
     is_directory = source != number_file(source)
     if source not in there:
         if is_directory:
-            source.mkdir()
-        with open(number_file(source), "x") as file:
-            file.write(str(number))
+            timed(os.mkdir, source)
+        write_number(number_file(source), number)
         there[source] = number
-    elif int(number_file(source).read_text()) != there[source]:
+    elif read_number(number_file(source)) != there[source]:
         sys.exit(f"{source} is another file")
     elif target in there and (is_directory or there[target] == there[source]):
-        (shutil.rmtree if is_directory else os.unlink)(source)
+        timed(os.unlink, number_file(source))
+        if is_directory:
+            timed(os.rmdir, source)
         del there[source]
     elif target not in there and not is_directory and random.random() < 0.3:
-        os.link(source, target)
+        timed(os.link, source, target)
         there[target] = there[source]
     else:
-        source.rename(target)
+        timed(os.rename, source, target)
         there[target] = there.pop(source)
 
 
@@ -50,14 +71,12 @@ def run(top, owner, state):
     for index in range(DIRECTORIES):
         (top / str(index)).mkdir(parents=True, exist_ok=True)
     kinds = [[top / str(index) / f"{kind}{name}.{owner}" for index in range(DIRECTORIES) for name in range(NAMES)] for kind in "fd"]
-    there, times = {}, []
+    there = {}
     for number in itertools.count():
         if os.path.exists(f"{state}.stop"):
             break
-        began = time.monotonic_ns()
         step(there, random.choice(kinds), number)
-        times.append(f"A {time.time_ns() // 10**6} {(time.monotonic_ns() - began) // 1000}\n")
-    pathlib.Path(f"{state}.times").write_text("".join(times))
+    pathlib.Path(f"{state}.times").write_text("".join(TIMES))
     state.write_text(json.dumps({str(path): number for path, number in there.items()}))
     print(f"  note: {owner} took {number} steps")
 
