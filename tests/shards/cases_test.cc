@@ -140,9 +140,13 @@ TEST_CASE("a directory gets another name in its spread parent by two hops") {
 TEST_CASE("a rename into a spread directory visits the directory and the name's part") {
   Tree tree;
   tree.Must(Spread(tree.in[2]));
-  tree.Must(Create(tree.in[1], "f"));
-  CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], tree.NameInPart(3, "g"))) ==
-        Shards{1, 2, 3});
+  const int part = GENERATE(1, 2, 3);
+  const std::string name = tree.NameInPart(part, "g");
+  for (int again = 0; again < 2; ++again) {
+    tree.Must(Create(tree.in[1], "f"));
+    CHECK(HopsOf(tree, Rename(tree.in[1], "f", tree.in[2], name)) ==
+          (part == 3 ? Shards{1, 2, 3} : Shards{1, 2}));
+  }
   tree.Check();
 }
 

@@ -44,6 +44,16 @@ def read_number(path):
     return number
 
 
+def remove_file(path):
+    timed(os.unlink, path)
+
+
+def remove_directory(path):
+    for name in timed(os.listdir, path):
+        remove_file(path / name)
+    timed(os.rmdir, path)
+
+
 def step(there, places, number):
     source, target = random.sample(places, 2)
     is_directory = source != number_file(source)
@@ -55,9 +65,7 @@ def step(there, places, number):
     elif read_number(number_file(source)) != there[source]:
         sys.exit(f"{source} is another file")
     elif target in there and (is_directory or there[target] == there[source]):
-        timed(os.unlink, number_file(source))
-        if is_directory:
-            timed(os.rmdir, source)
+        (remove_directory if is_directory else remove_file)(source)
         del there[source]
     elif target not in there and not is_directory and random.random() < 0.3:
         timed(os.link, source, target)
