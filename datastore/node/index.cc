@@ -353,6 +353,8 @@ absl::StatusOr<IndexEntry> Index::Find(const FragmentId& id, Reach reach) const 
   const rocksdb::Status status =
       database_->db->Get(options, database_->db->DefaultColumnFamily(), FragmentKey(id), &value);
   if (!status.ok()) return Checked(status);
+  // Where it would have to open a table, RocksDB 7.8 says OK and gives no value.
+  if (reach == Reach::kCacheOnly && value.empty()) return FromRocks(rocksdb::Status::Incomplete());
   return DecodeEntry(value.ToStringView());
 }
 
