@@ -177,6 +177,7 @@ absl::Status EmbeddedClusterImpl::StartMetadata() {
     service.voters = voters;
     service.lease_ms = options_.lease_seconds * 1000;
     service.read_leases = options_.read_leases;
+    service.shares_disk = true;
     service.cache_bytes = options_.metadata_cache_mib << 20;
     transports_.push_back(network_->MakeTransport(service.node_id));
     metadata_.push_back(

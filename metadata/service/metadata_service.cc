@@ -185,6 +185,7 @@ class Service final : public MetadataService {
     node_options.az = options_.az;
     node_options.on_fatal = options_.on_fatal;
     node_options.read_leases = options_.read_leases;
+    node_options.shares_disk = options_.shares_disk;
     node_options.node_key = keys_.node;
     node_options.root_key = keys_.root;
     if (keys_.root != nullptr)

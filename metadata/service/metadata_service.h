@@ -40,6 +40,7 @@ struct MetadataServiceOptions {
   std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones
   int64_t lease_ms = 60'000;
   bool read_leases = false;  // as ReplicaNodeOptions::read_leases
+  bool shares_disk = false;  // as ReplicaNodeOptions::shares_disk
   int read_threads = 2;
   // Memory for what the tables hold: half of it for blocks, which all services of the process share
   // (the last to start says how much), half for single rows of the groups that this node leads.

@@ -59,10 +59,8 @@ void FillGroup(const replication::GroupStatus& status, pb::MetadataNodeStatus::G
   group->set_applied_index(status.applied_index);
   group->set_last_index(status.last_index);
   group->set_first_index(status.first_index);
-  for (const auto& [node, index] : status.match_index) {
-    (*group->mutable_match_index())[node] = index;
-  }
   for (const auto& follower : status.followers) {
+    (*group->mutable_match_index())[follower.node] = follower.match_index;
     if (follower.needs_snapshot) group->add_need_snapshot(follower.node);
   }
   const replication::raft::Configuration& members = status.configuration;

@@ -70,6 +70,7 @@ std::optional<SegmentHeader> DecodeSegmentHeader(std::string_view page) {
 size_t FrameWriter::AddRecord(GroupId group, RecordKind kind, std::string_view head,
                               std::string_view tail) {
   const size_t offset = bytes_.size();
+  bytes_.reserve(offset + kRecordHeaderBytes + head.size() + tail.size() + kFrameAlignment);
   PutInt(bytes_, uint32_t{0});
   PutInt(bytes_, static_cast<uint32_t>(head.size() + tail.size()));
   PutInt(bytes_, group);

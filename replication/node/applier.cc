@@ -44,9 +44,14 @@ void Applier::Stop() {
   for (ApplyTask& task : left) Drop(task);
 }
 
+// Outside the lock, at which the thread that is woken would go to sleep again.
+void Applier::Submit(ApplyTask task) {
+  if (WorkerPool* const pool = Enqueue(std::move(task))) WaitInLine(pool);
+}
+
 // A node that has just started gets thousands of entries in one task. They are cut, so that the
 // groups which it leads get their turns in between.
-void Applier::Submit(ApplyTask task) {
+WorkerPool* Applier::Enqueue(ApplyTask task) {
   MutexLock lock(mu_);
   auto rest = std::make_move_iterator(task.items.begin());
   for (size_t left = task.items.size(); left > kMaxApplyEntries; left -= kMaxApplyEntries) {
@@ -57,9 +62,9 @@ void Applier::Submit(ApplyTask task) {
   task.items.erase(task.items.begin(), rest.base());
   queue_.push_back(std::move(task));
   ++submitted_;
-  if (pool_ == nullptr || in_line_ || stop_) return;
+  if (pool_ == nullptr || in_line_ || stop_) return nullptr;
   in_line_ = true;
-  WaitInLine(pool_);
+  return pool_;
 }
 
 std::vector<ApplyTask> Applier::Take() {

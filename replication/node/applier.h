@@ -81,6 +81,8 @@ class Applier {
   uint64_t applied_index() const { return applied_.load(std::memory_order_acquire); }
 
  private:
+  // Returns the pool in whose line this applier has to wait from now on, or null.
+  WorkerPool* Enqueue(ApplyTask task);
   void WaitInLine(WorkerPool* pool);
   std::vector<ApplyTask> Take();
   void Carry(std::vector<ApplyTask> tasks);

@@ -27,7 +27,7 @@ void EventLoop::Dispatch(LoopInput& in) {
   for (MemberRequest& request : in.members) OnMemberRequest(std::move(request));
 }
 
-void EventLoop::Deliver(pb::RaftMessage message) {
+void EventLoop::Deliver(pb::RaftMessage&& message) {
   if (message.type() == pb::RaftMessage::STATE_DIGEST) return DeliverDigests(message);
   Group* group = Touch(message.group());
   if (group == nullptr) return;
@@ -72,7 +72,7 @@ void SendDigestsTo(const std::vector<NodeId>& members, NodeId self, GroupId grou
   }
   for (const NodeId member : members) {
     message.set_to(member);
-    if (member != self) outbox->Add(message);
+    if (member != self) outbox->Add(pb::RaftMessage(message));
   }
   outbox->Send();
 }

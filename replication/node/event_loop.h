@@ -21,7 +21,7 @@ class EventLoop {
   // The first half of a turn.
   void Dispatch(LoopInput& in);
   // For OnPeers: a message for a group, of a peer that may say something.
-  void Deliver(pb::RaftMessage message);
+  void Deliver(pb::RaftMessage&& message);
   // The second half. `full`: this node's disk is.
   void ProcessGroups(Outbox* outbox, bool full);
 

@@ -61,7 +61,7 @@ bool Group::TellsOfLostEntries(const pb::RaftMessage& message) const {
          message.commit() > core_.log().last_index() && !core_.installing();
 }
 
-void Group::Step(pb::RaftMessage message) {
+void Group::Step(pb::RaftMessage&& message) {
   if (membership_.IsStale(message)) return;
   if (!failed_ && TellsOfLostEntries(message)) {
     const std::string what = absl::StrCat("the log ends at entry ", core_.log().last_index(),
@@ -340,8 +340,8 @@ GroupStatus Group::Status() const {
   status.configuration = core_.configuration();
   status.configuration_committed = core_.configuration_committed();
   status.quiet = quiet();
+  status.followers.reserve(core_.progress().size());
   for (const auto& [node, progress] : core_.progress()) {
-    status.match_index[node] = progress.match();
     status.followers.push_back(
         {node, progress.match(), progress.state() == raft::Progress::State::kSnapshot});
   }

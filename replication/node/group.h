@@ -77,7 +77,7 @@ class Group {
     callers_.Add(std::move(request));
   }
   void Add(MemberRequest request);
-  void Step(pb::RaftMessage message);
+  void Step(pb::RaftMessage&& message);
   void Tick();
   // With read leases, before the input of each turn: ReadLeaseTimeUs, read after all of it came.
   void OnTime(uint64_t now_us) { core_.OnTime(now_us); }

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
+#include "common/turn.h"
 
 namespace openefs::replication {
 namespace {
@@ -167,6 +168,18 @@ bool LogWriter::WriteAll(std::vector<WriteTask>& tasks) {
   return false;
 }
 
+// With nothing more to write, this thread takes the loop's turn instead of waking another one.
+void LogWriter::TellLoops(std::vector<PersistedWrite> persisted) {
+  const Turn turn(HasWork() ? Turn::Thread::kBusy : Turn::Thread::kLent);
+  outbox_.Send();
+  if (!persisted.empty()) inbox_->AddPersisted(std::move(persisted));
+}
+
+bool LogWriter::HasWork() {
+  MutexLock lock(mu_);
+  return !queue_.empty();
+}
+
 // Who waits for a write hears of it last: a replica that is rebuilt takes a new core when its reset
 // is durable, and acknowledgements to the old one must be in the inbox by then.
 void LogWriter::Acknowledge(std::vector<WriteTask> tasks) {
@@ -182,8 +195,7 @@ void LogWriter::Acknowledge(std::vector<WriteTask> tasks) {
     }
     if (task.write_id != 0) persisted.push_back({task.write.group, task.write_id});
   }
-  outbox_.Send();
-  if (!persisted.empty()) inbox_->AddPersisted(std::move(persisted));
+  TellLoops(std::move(persisted));
   for (WriteTask& task : tasks) {
     if (task.on_durable) task.on_durable();
   }

@@ -51,6 +51,8 @@ class LogWriter {
   bool AwaitRoom(const std::vector<WriteTask>& tasks);
   bool WriteAll(std::vector<WriteTask>& tasks);
   void Acknowledge(std::vector<WriteTask> tasks);
+  void TellLoops(std::vector<PersistedWrite> persisted);
+  bool HasWork();
 
   // Constant.
   LogStore* const store_;

@@ -71,6 +71,8 @@ absl::Status NodeGroups::Open(GroupId id) {
   raft.heartbeat_ticks = options_.heartbeat_ticks;
   raft.election_ticks = options_.election_ticks;
   raft.seed = SystemRandom::Get()->Next64();
+  constexpr uint64_t kLagOnOneDisk = 16;  // leaves a spare voter 3 % of the syncs
+  if (options_.shares_disk) raft.spare_voters_lag = kLagOnOneDisk;
   if (options_.read_leases) raft.lease = ReadLeaseFor(options_.tick_ms);
   const pb::GroupRebuild* const rebuilt = identity_->FindRebuild(id);
   if (rebuilt != nullptr) raft.votes_from_index = rebuilt->votes_from_index();

@@ -21,7 +21,7 @@ class Outbox {
  public:
   explicit Outbox(BatchSink* sink) : sink_(sink) {}
 
-  void Add(pb::RaftMessage message) {
+  void Add(pb::RaftMessage&& message) {
     const NodeId to = message.to();
     *batches_[to].add_messages() = std::move(message);
   }

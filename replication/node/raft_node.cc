@@ -358,7 +358,7 @@ void RaftNode::OnPeers(LoopInput& in) {
   for (const SnapshotNews& news : in.snapshot_news) snapshots_->OnNews(news);
 }
 
-void RaftNode::OnMessage(pb::RaftMessage message) {
+void RaftNode::OnMessage(pb::RaftMessage&& message) {
   using Type = pb::RaftMessage;
   if (message.type() == Type::REBUILD) return OnRebuildAsked(message);
   if (message.type() == Type::REBUILD_REPLY) return GiveUpIf(rebuilds_->OnReply(message));

@@ -78,7 +78,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   void BeginTurn(LoopInput& in);
   void EndTurn();
   void Tick();
-  void OnMessage(pb::RaftMessage message);
+  void OnMessage(pb::RaftMessage&& message);
   void OnRebuildAsked(const pb::RaftMessage& asked);
   void OnFailure(const GroupFailure& failure);
   void OnPlacement(const GroupPlacement& placement);

@@ -41,6 +41,9 @@ struct ReplicaNodeOptions {
   // Read barriers are answered without a round to the others while a lease holds: read_lease.h.
   // Trusts clocks. Useful only if all nodes of a group have it, with the same ticks.
   bool read_leases = false;
+  // The logs of all nodes lie on one disk, where each sync delays the others. An entry then goes at
+  // once only to a majority (RaftOptions::spare_voters_lag).
+  bool shares_disk = false;
   size_t max_proposal_bytes_in_flight = size_t{64} << 20;
   size_t max_proposals_in_flight = 16384;
 
@@ -94,14 +97,13 @@ struct GroupStatus {
   uint64_t commit_index = 0;
   uint64_t applied_index = 0;
   uint64_t last_index = 0;
-  uint64_t first_index = 0;                // of what the log still holds
-  std::map<NodeId, uint64_t> match_index;  // the leader's view of its followers
+  uint64_t first_index = 0;  // of what the log still holds
   struct Follower {
     NodeId node = 0;
     uint64_t match_index = 0;
     bool needs_snapshot = false;
   };
-  std::vector<Follower> followers;    // the same with more
+  std::vector<Follower> followers;    // the leader's view
   raft::Configuration configuration;  // in effect, as far as this replica knows
   bool configuration_committed = false;
   std::string rebuild;  // why it is being rebuilt and what that waits for; empty: it is not

@@ -8,6 +8,8 @@
 #include <map>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
+#include "absl/types/span.h"
 #include "replication/raft/configuration.h"
 
 namespace openefs::replication::raft {
@@ -15,7 +17,8 @@ namespace openefs::replication::raft {
 constexpr size_t QuorumOf(size_t voters) { return voters / 2 + 1; }
 
 // The largest value that a majority of `values` (one per voter) reaches; 0 if there is no voter.
-inline uint64_t QuorumValue(std::vector<uint64_t> values) {
+// It reorders them.
+inline uint64_t QuorumValue(absl::Span<uint64_t> values) {
   if (values.empty()) return 0;
   const size_t quorum = QuorumOf(values.size());
   std::nth_element(values.begin(), values.begin() + (quorum - 1), values.end(),
@@ -27,9 +30,9 @@ inline uint64_t QuorumValue(std::vector<uint64_t> values) {
 template <typename Value>
 uint64_t QuorumValue(const Configuration& configuration, Value value) {
   const auto of_half = [&](const std::vector<NodeId>& voters) {
-    std::vector<uint64_t> values;
+    absl::InlinedVector<uint64_t, 8> values;
     for (const NodeId voter : voters) values.push_back(value(voter));
-    return QuorumValue(std::move(values));
+    return QuorumValue(absl::MakeSpan(values));
   };
   const uint64_t incoming = of_half(configuration.voters);
   if (!configuration.joint()) return incoming;

@@ -158,9 +158,9 @@ pb::RaftMessage Raft::MakeMessage(pb::RaftMessage::Type type, NodeId to) const {
   return m;
 }
 
-void Raft::SendNow(pb::RaftMessage m) { messages_.push_back(std::move(m)); }
+void Raft::SendNow(pb::RaftMessage&& m) { messages_.push_back(std::move(m)); }
 
-void Raft::SendWhenDurable(pb::RaftMessage m) { messages_after_write_.push_back(std::move(m)); }
+void Raft::SendWhenDurable(pb::RaftMessage&& m) { messages_after_write_.push_back(std::move(m)); }
 
 bool Raft::HardStateDurable() const {
   return hard_.term == hard_handed_out_.term && hard_.voted_for == hard_handed_out_.voted_for &&
@@ -168,7 +168,7 @@ bool Raft::HardStateDurable() const {
 }
 
 // A reply promises the term it carries, so that term is durable first.
-void Raft::Reply(pb::RaftMessage m) {
+void Raft::Reply(pb::RaftMessage&& m) {
   if (HardStateDurable()) {
     SendNow(std::move(m));
   } else {

@@ -80,6 +80,9 @@ struct RaftOptions {
   // A learner that catches up must not crowd out the voters, whom writes wait for.
   FlightLimits learner_flight = {.max_inflight_bytes = size_t{4} << 20,
                                  .max_inflight_messages = 64};
+  // Voters that no majority needs are sent new entries only when more than so many have collected,
+  // or with the next tick. A commit then waits up to a tick for a needed voter that has gone slow.
+  uint64_t spare_voters_lag = 0;
   LeaseOptions lease;
   // Entries kept in memory after they are durable and applied, for followers a little behind.
   size_t cache_bytes = size_t{16} << 20;
@@ -276,9 +279,9 @@ class Raft {
   void AnswerOldTerm(const pb::RaftMessage& m);
   void Dispatch(pb::RaftMessage& m);
   pb::RaftMessage MakeMessage(pb::RaftMessage::Type type, NodeId to) const;
-  void SendNow(pb::RaftMessage m);
-  void SendWhenDurable(pb::RaftMessage m);
-  void Reply(pb::RaftMessage m);
+  void SendNow(pb::RaftMessage&& m);
+  void SendWhenDurable(pb::RaftMessage&& m);
+  void Reply(pb::RaftMessage&& m);
   bool HardStateDurable() const;
 
   // election.cc
@@ -304,6 +307,8 @@ class Raft {
   void TickLeader();
   void AppendOwn(EntryKind kind, std::shared_ptr<const std::string> data);
   void BroadcastAppend();
+  bool MayLag(NodeId node, const Progress& progress) const;
+  void SendToSpareVoters();
   void MaybeSendAppend(NodeId to, Progress& progress);
   void SendAppend(NodeId to, Progress& progress, uint64_t low, const std::vector<Entry>& entries);
   void BroadcastHeartbeat();

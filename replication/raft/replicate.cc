@@ -37,6 +37,7 @@ void Raft::TickLeader() {
   } else if ((!barriers_.empty() && !barriers_.back().confirmed) || volatile_outstanding()) {
     BroadcastHeartbeat();  // whoever was asked does not answer
   }
+  SendToSpareVoters();
   ForgetPrompt();
   TickTransfer();
   // It may have waited for new voters to hold what only old ones do.
@@ -56,6 +57,28 @@ void Raft::AppendOwn(EntryKind kind, std::shared_ptr<const std::string> data) {
 }
 
 void Raft::BroadcastAppend() {
+  for (auto& [node, progress] : progress_) {
+    if (!MayLag(node, progress)) MaybeSendAppend(node, progress);
+  }
+}
+
+// A voter is spare if the leader and the voters ahead of it are a majority. Of two that are equally
+// far the one with the lower id is ahead.
+bool Raft::MayLag(NodeId node, const Progress& progress) const {
+  const uint64_t unsent = log_.last_index() + 1 - progress.next();
+  if (unsent == 0 || unsent > options_.spare_voters_lag) return false;
+  if (progress.state() != Progress::State::kReplicate) return false;
+  if (!configuration().IsVoter(node)) return false;
+  const auto is_ahead = [&](NodeId voter) {
+    const auto other = progress_.find(voter);
+    if (other == progress_.end()) return voter == options_.id;
+    return std::pair(other->second.match(), node) > std::pair(progress.match(), voter);
+  };
+  return HasQuorum(configuration(), is_ahead);
+}
+
+void Raft::SendToSpareVoters() {
+  if (options_.spare_voters_lag == 0) return;
   for (auto& [node, progress] : progress_) MaybeSendAppend(node, progress);
 }
 
@@ -160,7 +183,7 @@ void Raft::HandleAppendReply(const pb::RaftMessage& m) {
     UpdateTruncateBelow();
     ContinueTransfer();
   }
-  MaybeSendAppend(m.from(), progress);
+  if (!MayLag(m.from(), progress)) MaybeSendAppend(m.from(), progress);
 }
 
 void Raft::HandleRejection(const pb::RaftMessage& m, Progress& progress) {

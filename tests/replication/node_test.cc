@@ -36,7 +36,7 @@ TEST_CASE("a proposal reaches every replica in order") {
   const GroupStatus status = cluster.node(leader).Status(kGroup);
   CHECK(status.is_leader);
   CHECK(status.leader == leader);
-  CHECK(status.match_index.size() == 2);
+  CHECK(status.followers.size() == 2);
 }
 
 TEST_CASE("a group of one voter works and survives a restart") {

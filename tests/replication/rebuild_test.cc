@@ -484,7 +484,7 @@ class LoneLeader : private BatchSink {
     message.set_term(1);
     message.set_life(life);
     if (type == pb::RaftMessage::APPEND_REPLY) message.set_log_index(1);
-    group_.Step(message);
+    group_.Step(pb::RaftMessage(message));
     Turn();
   }
   uint64_t MatchOf(NodeId node) const { return group_.core().progress().at(node).match(); }

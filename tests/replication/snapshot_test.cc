@@ -238,8 +238,10 @@ TEST_CASE("a disk that is full takes one replica out, and the others go on") {
   disk.SetCapacity(uint64_t{1} << 40);
   REQUIRE(cluster.Propose(leader, "after").ok());
   CHECK(cluster.machine(victim).Values().size() < 52);
-  CHECK(cluster.node(leader).Status(kGroup).match_index.at(victim) <
-        cluster.node(leader).Status(kGroup).last_index);
+  const auto followers = cluster.node(leader).Status(kGroup).followers;
+  const auto behind = std::ranges::find(followers, victim, &GroupStatus::Follower::node);
+  REQUIRE(behind != followers.end());
+  CHECK(behind->match_index < cluster.node(leader).Status(kGroup).last_index);
   cluster.Kill(victim);
   cluster.machine(victim).LoseUnflushed();
   REQUIRE(cluster.Start(victim).ok());

@@ -40,7 +40,7 @@ class OneAnswerService final : public MetadataService {
     replication::GroupStatus group;
     group.group = 1;
     group.leader = 2;
-    group.match_index = {{1, 10}, {2, 11}};
+    group.followers = {{1, 10}, {2, 11}};
     return {.node_id = 7, .az = "a", .groups = {group}};
   }
 
