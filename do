@@ -5,7 +5,7 @@ cd "$(dirname "$0")"
 
 packages=(
   build-essential cmake ninja-build pkg-config ccache mold clang-16 clang-format-16 libclang-rt-16-dev rpcsvc-proto
-  libboost1.81-dev libtirpc-dev libgssapi-krb5-2 libkrb5-dev librocksdb-dev libgrpc++-dev
+  libboost1.81-dev libboost-context1.81-dev libtirpc-dev libgssapi-krb5-2 libkrb5-dev librocksdb-dev libgrpc++-dev
   protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev catch2 libisal-dev libssl-dev
   prometheus-cpp-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev libjemalloc-dev
   libcurl4-openssl-dev

@@ -2,7 +2,8 @@
 
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers)
+set(Boost_USE_STATIC_LIBS ON)  # of Boost.Context only a few instructions are used
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers context)
 find_package(Protobuf 3.21 MODULE REQUIRED)
 find_package(absl CONFIG REQUIRED)
 find_package(gRPC CONFIG REQUIRED)

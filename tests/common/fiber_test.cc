@@ -1,0 +1,82 @@
+#include "common/fiber.h"
+
+#include <catch2/catch.hpp>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace openefs {
+
+TEST_CASE("a fiber that never blocks ends where it began") {
+  bool must_not_block = false;
+  Fiber fiber([&] { must_not_block = Fiber::MustNotBlock(); });
+  CHECK(fiber.Start());
+  CHECK(must_not_block);
+  CHECK_FALSE(Fiber::MustNotBlock());
+  Fiber::WillBlock();
+}
+
+TEST_CASE("a fiber goes on on another thread from where it paused, and pauses once") {
+  std::string trace;
+  Fiber fiber([&] {
+    for (const char step : {'a', 'b', 'c'}) {
+      trace += {step, Fiber::MustNotBlock() ? '!' : '.'};
+      Fiber::WillBlock();
+    }
+  });
+  REQUIRE_FALSE(fiber.Start());
+  CHECK(trace == "a!");
+  CHECK_FALSE(Fiber::MustNotBlock());
+  std::thread([moved = std::move(fiber)]() mutable { moved.Finish(); }).join();
+  CHECK(trace == "a!b.c.");
+}
+
+TEST_CASE("a fiber that is given up frees what its task holds") {
+  std::weak_ptr<int> held;
+  bool went_on = false;
+  for (size_t i = 0; i <= Fiber::kMaxStacks; ++i) {
+    Fiber fiber([&] {
+      const auto local = std::make_shared<int>();
+      held = local;
+      Fiber::WillBlock();
+      went_on = true;
+    });
+    REQUIRE_FALSE(fiber.Start());
+    REQUIRE_FALSE(held.expired());
+  }
+  CHECK(held.expired());
+  CHECK_FALSE(went_on);
+}
+
+TEST_CASE("a fiber's exception reaches whoever runs it") {
+  CHECK_THROWS_AS(Fiber([] { throw std::length_error(""); }).Start(), std::length_error);
+  Fiber late([] {
+    Fiber::WillBlock();
+    throw std::length_error("");
+  });
+  REQUIRE_FALSE(late.Start());
+  CHECK_THROWS_AS(late.Finish(), std::length_error);
+  CHECK(Fiber([] {}).Start());
+}
+
+TEST_CASE("fibers for which no stack is left run once, all on the second thread") {
+  size_t begun = 0;
+  size_t ended = 0;
+  std::vector<Fiber> fibers(Fiber::kMaxStacks + 10);
+  for (Fiber& fiber : fibers) {
+    fiber = Fiber([&] {
+      ++begun;
+      Fiber::WillBlock();
+      ++ended;
+    });
+    REQUIRE_FALSE(fiber.Start());
+  }
+  CHECK(begun == Fiber::kMaxStacks);
+  for (Fiber& fiber : fibers) fiber.Finish();
+  CHECK(begun == fibers.size());
+  CHECK(ended == fibers.size());
+}
+
+}  // namespace openefs
