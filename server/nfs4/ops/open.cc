@@ -221,11 +221,10 @@ bool Open::AsksForDelegation(CompoundContext& context) {
 // create that is tried again finds its own file, which has them all.
 AttributeMask Open::AttributesSet(const pb::OpenResult& result) const {
   if (result.created()) return attributes_.mask;
-  if (!result.attributes_applied()) return {};
-  if (open_.create_mode() == pb::Open::EXCLUSIVE) return attributes_.mask;
-  AttributeMask size;
-  size.Add(FATTR4_SIZE);
-  return attributes_.mask & size;
+  AttributeMask set;
+  const pb::AttributeChange& wanted = open_.attributes();
+  if (wanted.has_size() && wanted.size() == 0) set.Add(FATTR4_SIZE);
+  return set;
 }
 
 nfsstat4 Open::Encode(CompoundContext& context, const pb::OperationResult& result,

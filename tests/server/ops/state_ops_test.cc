@@ -16,13 +16,12 @@ pb::OperationResult StateidResult() {
   return result;
 }
 
-pb::OperationResult OpenResult(bool created, bool applied) {
+pb::OperationResult OpenResult(bool created) {
   pb::OperationResult result;
   *result.mutable_open()->mutable_stateid() = StateidResult().stateid();
   result.mutable_open()->mutable_change()->set_before(1);
   result.mutable_open()->mutable_change()->set_after(2);
   result.mutable_open()->set_created(created);
-  result.mutable_open()->set_attributes_applied(applied);
   return result;
 }
 
@@ -45,8 +44,8 @@ std::string OpenReply(const std::string& tail) {
 
 TEST_CASE("OPEN of an existing file by name") {
   Fixture fixture;
-  const Outcome outcome = fixture.Run(kOpenEntry, OpenArguments(3, 0, NoCreate() + ByName("file")),
-                                      OpenResult(false, false));
+  const Outcome outcome =
+      fixture.Run(kOpenEntry, OpenArguments(3, 0, NoCreate() + ByName("file")), OpenResult(false));
   REQUIRE(outcome.status == NFS4_OK);
   const pb::Open& open = outcome.planned->open();
   CHECK(open.share_access() == 3);
@@ -63,7 +62,7 @@ TEST_CASE("OPEN by file handle") {
   Fixture fixture;
   const std::string claim = Wire().U32(CLAIM_FH);
   Outcome outcome =
-      fixture.Run(kOpenEntry, OpenArguments(1, 0, NoCreate() + claim), OpenResult(false, false));
+      fixture.Run(kOpenEntry, OpenArguments(1, 0, NoCreate() + claim), OpenResult(false));
   CHECK(outcome.planned->open().claim() == pb::Open::CURRENT_FILE);
   CHECK(outcome.planned->open().name().empty());
   const std::string create = Wire().U32(OPEN4_CREATE).U32(UNCHECKED4).Attributes({}, "");
@@ -73,36 +72,37 @@ TEST_CASE("OPEN by file handle") {
 TEST_CASE("OPEN: every create mode") {
   Fixture fixture;
   const std::string attributes = Wire().Attributes({0x10, 2}, Wire().U64(0).U32(0600).bytes());
-  const auto run = [&](const std::string& how, bool created, bool applied) {
+  const auto run = [&](const std::string& how, bool created) {
     return fixture.Run(kOpenEntry,
                        OpenArguments(2, 0, Wire().U32(OPEN4_CREATE).Raw(how).bytes() + ByName("f")),
-                       OpenResult(created, applied));
+                       OpenResult(created));
   };
   const std::string unchecked = Wire().U32(UNCHECKED4).Raw(attributes);
-  Outcome outcome = run(unchecked, true, true);
+  Outcome outcome = run(unchecked, true);
   CHECK(outcome.planned->open().create_mode() == pb::Open::UNCHECKED);
   CHECK(outcome.planned->open().attributes().mode() == 0600);
   CHECK(ToHex(outcome.reply) == OpenReply("00000002 00000010 00000002 00000000"));
   // It was there already: only its size was cut.
-  CHECK(ToHex(run(unchecked, false, true).reply) == OpenReply("00000001 00000010 00000000"));
-  CHECK(ToHex(run(unchecked, false, false).reply) == OpenReply("00000000 00000000"));
+  CHECK(ToHex(run(unchecked, false).reply) == OpenReply("00000001 00000010 00000000"));
+  const std::string mode = Wire().U32(UNCHECKED4).Attributes({0, 2}, Wire().U32(0600).bytes());
+  CHECK(ToHex(run(mode, false).reply) == OpenReply("00000000 00000000"));
 
-  outcome = run(Wire().U32(GUARDED4).Raw(attributes), true, true);
+  outcome = run(Wire().U32(GUARDED4).Raw(attributes), true);
   CHECK(outcome.planned->open().create_mode() == pb::Open::GUARDED);
 
-  outcome = run(Wire().U32(EXCLUSIVE4).U64(0x1234), true, true);
+  outcome = run(Wire().U32(EXCLUSIVE4).U64(0x1234), true);
   CHECK(outcome.planned->open().create_mode() == pb::Open::EXCLUSIVE);
   CHECK(outcome.planned->open().verifier() == 0x1234);
   CHECK(ToHex(outcome.reply) == OpenReply("00000000 00000000"));
 
   // Tried again, an exclusive create finds its own file with the attributes it has set.
-  outcome = run(Wire().U32(EXCLUSIVE4_1).U64(0x1234).Raw(attributes), false, true);
+  outcome = run(Wire().U32(EXCLUSIVE4_1).U64(0x1234).Raw(attributes), true);
   CHECK(outcome.planned->open().create_mode() == pb::Open::EXCLUSIVE);
   CHECK(outcome.planned->open().attributes().mode() == 0600);
   CHECK(ToHex(outcome.reply) == OpenReply("00000002 00000010 00000002 00000000"));
 
-  CHECK_FALSE(run(Wire().U32(4).U64(1), true, true).decoded);
-  CHECK(run(Wire().U32(GUARDED4).Attributes({1u << FATTR4_ACL}, "abcd"), true, true).status ==
+  CHECK_FALSE(run(Wire().U32(4).U64(1), true).decoded);
+  CHECK(run(Wire().U32(GUARDED4).Attributes({1u << FATTR4_ACL}, "abcd"), true).status ==
         NFS4ERR_ATTRNOTSUPP);
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("OPEN: a delegation that was asked for is refused with a reason") {
   Fixture fixture;
   const auto run = [&](uint32_t access) {
     const Outcome outcome = fixture.Run(
-        kOpenEntry, OpenArguments(access, 0, NoCreate() + ByName("f")), OpenResult(false, false));
+        kOpenEntry, OpenArguments(access, 0, NoCreate() + ByName("f")), OpenResult(false));
     REQUIRE(outcome.status == NFS4_OK);
     CHECK(outcome.planned->open().share_access() == 1);
     return ToHex(outcome.reply);
@@ -126,7 +126,7 @@ TEST_CASE("OPEN by a delegation that is recalled") {
   Fixture fixture;
   const auto planned = [&](const std::string& claim) {
     const Outcome outcome =
-        fixture.Run(kOpenEntry, OpenArguments(1, 0, NoCreate() + claim), OpenResult(false, false));
+        fixture.Run(kOpenEntry, OpenArguments(1, 0, NoCreate() + claim), OpenResult(false));
     REQUIRE(outcome.status == NFS4_OK);
     CHECK(outcome.planned->open().delegation().other() == std::string(12, 'x'));
     CHECK(outcome.planned->open().delegate_for_ms() == 0);
@@ -138,7 +138,7 @@ TEST_CASE("OPEN by a delegation that is recalled") {
 
 TEST_CASE("OPEN gives a delegation that the metadata has granted") {
   Fixture fixture;
-  pb::OperationResult result = OpenResult(false, false);
+  pb::OperationResult result = OpenResult(false);
   *result.mutable_open()->mutable_delegation() = StateidResult().stateid();
   const Outcome outcome =
       fixture.Run(kOpenEntry, OpenArguments(1, 0, NoCreate() + ByName("file")), result);
