@@ -16,6 +16,7 @@
 #include "metadata/state_machine.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/rocks_kv.h"
+#include "metadata/store/row_cache.h"
 #include "metadata/store/state_hash.h"
 
 namespace openefs::metadata {
@@ -33,9 +34,8 @@ class Bench {
   Bench(const std::string& directory, const RootKeyPtr& root_key) {
     auto engine = OpenRocksKv(directory, StoreKeys{root_key, root_key});
     OPENEFS_CHECK(engine.ok());
-    machine_ = std::make_unique<MetadataStateMachine>(kFirstNamespaceGroup,
-                                                      MakeWriteBehindKv(*std::move(engine)),
-                                                      MetadataStateMachine::Callbacks{});
+    machine_ = std::make_unique<MetadataStateMachine>(
+        kFirstNamespaceGroup, WithRowCache(*std::move(engine)), MetadataStateMachine::Callbacks{});
     Apply("format", 1, [](int, pb::SegmentRequest* segment) {
       segment->add_operations()->mutable_format_file_system()->set_fs_id(kFs);
     });

@@ -90,7 +90,7 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   uint64_t applied = applied_index_.load(std::memory_order_relaxed);
   uint64_t hash = state_hash_;
   std::vector<replication::StateDigest> digests;
-  Transaction txn(row_cache_.WriterView(*engine_));
+  Transaction txn(engine_->Snapshot());
   for (const replication::CommittedEntry& committed : entries) {
     if (committed.index <= applied) continue;
     OPENEFS_CHECK(applied == 0 || committed.index == applied + 1);
@@ -103,10 +103,7 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   txn.Put(keys::AppliedIndex(), EncodeU64(applied));
   txn.Put(keys::LastWallTime(), EncodeU64(static_cast<uint64_t>(time_ns())));
   if (hash_known_) txn.Put(keys::StateHash(), EncodeU64(hash));
-  Changes changes = txn.TakeChanges();
-  row_cache_.BeginWrite(changes);
-  if (absl::Status status = WriteAll(std::move(changes)); !status.ok()) return status;
-  row_cache_.EndWrite();
+  if (absl::Status status = WriteAll(txn.TakeChanges()); !status.ok()) return status;
   applied_index_.store(applied, std::memory_order_release);
   state_hash_ = hash;
   const uint64_t steps = std::exchange(steps_last_, 0);
@@ -217,10 +214,7 @@ absl::StatusOr<uint64_t> MetadataStateMachine::Checkpoint(const std::string& dir
 
 absl::Status MetadataStateMachine::Install(const std::string& directory) {
   if (absl::Status status = EndFlush(); !status.ok()) return status;
-  row_cache_.BeginWrite({});
-  const absl::Status installed = engine_->Install(directory);
-  row_cache_.EndReplacement();
-  if (!installed.ok()) return installed;
+  if (absl::Status status = engine_->Install(directory); !status.ok()) return status;
   if (planted_bug_ == PlantedBug::kSnapshotWithoutResults) {
     if (absl::Status status = ForgetResults(); !status.ok()) return status;
   }
@@ -230,10 +224,7 @@ absl::Status MetadataStateMachine::Install(const std::string& directory) {
 
 absl::Status MetadataStateMachine::Clear() {
   (void)EndFlush();  // of what goes now
-  row_cache_.BeginWrite({});
-  const absl::Status cleared = engine_->Clear();
-  row_cache_.EndReplacement();
-  if (!cleared.ok()) return cleared;
+  if (absl::Status status = engine_->Clear(); !status.ok()) return status;
   LoadPosition();
   odd_.store(false, std::memory_order_release);
   return callbacks_.on_cleared ? callbacks_.on_cleared() : absl::OkStatus();

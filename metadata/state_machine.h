@@ -15,7 +15,6 @@
 #include "metadata/rules.h"
 #include "metadata/state_comparison.h"
 #include "metadata/store/kv.h"
-#include "metadata/store/row_cache.h"
 #include "metadata/store/transaction.h"
 #include "replication/node/state_machine.h"
 
@@ -73,8 +72,9 @@ class MetadataStateMachine final : public replication::StateMachine {
   // has ended. So the log keeps what was applied since the last two. Before the first entry.
   void FlushInBackground() { flush_in_background_ = true; }
 
-  // What the row cache may take from now on. Any thread.
-  void SetCacheBytes(size_t bytes) { row_cache_.SetMaxBytes(bytes); }
+  // As KvEngine's.
+  void SetCacheBytes(size_t bytes) { engine_->SetCacheBytes(bytes); }
+  absl::Status WriteBack() { return engine_->WriteBack(); }
 
   // Tests only; before the first entry: this is a program of the time when there were no newer
   // ones.
@@ -82,16 +82,9 @@ class MetadataStateMachine final : public replication::StateMachine {
   // Tests only; before the first entry.
   void Plant(PlantedBug bug) { planted_bug_ = bug; }
   void LimitEntries(uint64_t rows) { entry_rows_ = rows; }
-  // Tests only: something else wrote to the engine, while nothing was applied.
-  void OnForeignWrite() {
-    row_cache_.BeginWrite({});
-    row_cache_.EndReplacement();
-  }
 
   // For reads, after a read barrier. Any thread. Must not outlive the machine.
   std::unique_ptr<KvSnapshot> Snapshot() { return engine_->Snapshot(); }
-  // The same as KvEngine::MemoryView is to Snapshot; may throw NotInMemory.
-  std::unique_ptr<KvSnapshot> MemoryView() { return row_cache_.Over(*engine_); }
 
  private:
   // The messages of an entry under usual load, without their long strings.
@@ -120,7 +113,6 @@ class MetadataStateMachine final : public replication::StateMachine {
   std::atomic<uint32_t> rules_{kRulesFirst};
 
   // Any thread.
-  RowCache row_cache_;
   StateComparison comparison_;
   std::atomic<bool> odd_{false};  // a majority of the replicas came to something else
 

@@ -12,12 +12,8 @@ class DirectEndpoint final : public MetadataEndpoint {
  public:
   explicit DirectEndpoint(MetadataService* service) : service_(service) {}
 
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     service_->Execute(std::move(request), std::move(done));
-  }
-
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
-    return service_->TryRead(request);
   }
 
  private:

@@ -1,5 +1,7 @@
 #include "metadata/client/file_bytes.h"
 
+#include <algorithm>
+
 namespace openefs::metadata {
 namespace {
 
@@ -8,6 +10,12 @@ void AddRows(pb::RowBatch* batch, calls::PayloadFields* fields) {
 }
 
 }  // namespace
+
+bool HasFileBytes(const pb::SegmentRequest& request) {
+  return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
+    return operation.write_commit().has_inline_data() || operation.take_rows().has_batch();
+  });
+}
 
 calls::PayloadFields FileBytesIn(pb::SegmentRequest* request) {
   calls::PayloadFields fields;

@@ -7,6 +7,7 @@
 
 namespace openefs::metadata {
 
+bool HasFileBytes(const pb::SegmentRequest& request);
 calls::PayloadFields FileBytesIn(pb::SegmentRequest* request);
 calls::PayloadFields FileBytesIn(pb::SegmentResponse* response);
 

@@ -46,8 +46,7 @@ std::optional<ReplaySlot> SlotTakenBy(const pb::SegmentRequest& request) {
 // mutex.
 struct Call {
   // Constant.
-  std::unique_ptr<const pb::SegmentRequest> request;
-  bool may_repeat = false;
+  SharedRequest request;
   int64_t give_up_ms = 0;
   std::optional<ReplaySlot> slot;
 
@@ -88,6 +87,13 @@ Response OfDeletedFileSystem() {
   return response;
 }
 
+SharedRequest ForGroup(SharedRequest request, GroupId group) {
+  if (request->group() == group) return request;
+  auto moved = std::make_shared<pb::SegmentRequest>(*request);
+  moved->set_group(group);
+  return moved;
+}
+
 class LeaderClient;
 
 // Answers of endpoints that come after the client has gone stop here.
@@ -103,7 +109,7 @@ class Gate {
   }
   void Leave() {
     MutexLock lock(mu_);
-    if (--inside_ == 0) empty_.SignalAll();
+    if (--inside_ == 0 && client_ == nullptr) empty_.SignalAll();
   }
   void Close() {
     MutexLock lock(mu_);
@@ -151,7 +157,6 @@ class LeaderClient final : public GrowingMetadataClient {
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
     auto call = std::make_shared<Call>();
-    call->may_repeat = MayRepeat(*request);
     call->slot = SlotTakenBy(*request);
     call->group = request->group();
     call->request = std::move(request);
@@ -167,16 +172,6 @@ class LeaderClient final : public GrowingMetadataClient {
     }
     if (done) return done(absl::CancelledError("the metadata client goes away"));
     Attempt(call);
-  }
-
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
-    MetadataEndpoint* endpoint = nullptr;  // once there, an endpoint stays
-    {
-      MutexLock lock(mu_);
-      if (stopping_) return nullptr;
-      endpoint = endpoints_.find(Leader(request.group()))->second.get();
-    }
-    return endpoint->TryRead(request);
   }
 
   void AddEndpoint(NodeId node, std::unique_ptr<MetadataEndpoint> endpoint) override {
@@ -224,16 +219,17 @@ class LeaderClient final : public GrowingMetadataClient {
   void Attempt(const CallPtr& call) ABSL_LOCKS_EXCLUDED(mu_) {
     uint32_t attempt = 0;
     MetadataEndpoint* endpoint = nullptr;  // once there, an endpoint stays
-    auto request = std::make_unique<pb::SegmentRequest>(*call->request);
+    GroupId group = 0;
     {
       MutexLock lock(mu_);
       if (!call->done) return;
       attempt = ++call->attempt;
-      request->set_group(call->group);
+      group = call->group;
       call->target = Leader(call->group);
       endpoint = endpoints_.find(call->target)->second.get();
       call->attempt_ends_ms = NowMs() + options_.attempt_timeout_ms;
     }
+    SharedRequest request = ForGroup(call->request, group);
     endpoint->Execute(std::move(request), [gate = gate_, call, attempt](Response response) {
       LeaderClient* client = gate->Enter();
       if (client == nullptr) return;
@@ -314,7 +310,7 @@ class LeaderClient final : public GrowingMetadataClient {
         TryNext(group, call->target);
         break;
       case absl::StatusCode::kUnknown:
-        if (!call->may_repeat) return false;
+        if (!MayRepeat(*call->request)) return false;
         TryNext(group, call->target);
         break;
       default:
@@ -400,9 +396,9 @@ class LeaderClient final : public GrowingMetadataClient {
 
   // Its attempt's answer is overdue, and another attempt does no harm.
   bool InDoubt(const Call& call) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    if (call.attempt_ends_ms == 0 || !call.may_repeat) return false;
+    if (call.attempt_ends_ms == 0) return false;
     const int64_t began_ms = call.attempt_ends_ms - options_.attempt_timeout_ms;
-    return NowMs() >= began_ms + options_.doubt_after_ms;
+    return NowMs() >= began_ms + options_.doubt_after_ms && MayRepeat(*call.request);
   }
 
   // One inquiry for each group with a call in doubt, to another node each time.

@@ -21,6 +21,8 @@ namespace openefs::metadata {
 
 class MetadataService;
 
+// The client keeps a request for further attempts, while a service in its process works on it.
+using SharedRequest = std::shared_ptr<const pb::SegmentRequest>;
 using SegmentCallback =
     absl::AnyInvocable<void(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>)>;
 
@@ -35,13 +37,7 @@ class MetadataEndpoint {
   virtual ~MetadataEndpoint() = default;
 
   // `done` runs exactly once, on any thread, possibly inside the call; it must not block.
-  virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) = 0;
-
-  // The answer of Execute to a request that changes nothing, if it can be had here and now: a
-  // service in this process that holds a read lease and has what it takes in memory. Otherwise
-  // null, and nothing was done but that the request may note its miss for Execute. Any thread;
-  // never blocks.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
+  virtual void Execute(SharedRequest request, SegmentCallback done) = 0;
 };
 
 std::unique_ptr<MetadataEndpoint> MakeDirectEndpoint(MetadataService* service);
@@ -63,9 +59,6 @@ class MetadataClient {
   // The group of a file system, for whoever puts the concerns of several into one segment. It is
   // known once a segment for the file system or a cluster state with it has passed. Never blocks.
   virtual GroupId GroupOf(FileSystemId) const { return kFirstNamespaceGroup; }
-
-  // As MetadataEndpoint's, of the node that leads.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
 };
 
 // One whose nodes may become more.

@@ -38,6 +38,13 @@ absl::Status Meaning(const absl::Status& failure) {
   }
 }
 
+calls::Message Encode(const pb::SegmentRequest& request) {
+  if (!HasFileBytes(request)) return {request.SerializeAsString(), {}};
+  pb::SegmentRequest rest = request;
+  BufferList payload = calls::TakePayload(FileBytesIn(&rest));
+  return {rest.SerializeAsString(), std::move(payload)};
+}
+
 absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> Decode(
     const absl::StatusOr<calls::Message>& reply) {
   if (!reply.ok()) return Meaning(reply.status());
@@ -60,22 +67,19 @@ class RemoteEndpoint final : public MetadataEndpoint {
  public:
   explicit RemoteEndpoint(std::shared_ptr<calls::Channel> channel) : channel_(std::move(channel)) {}
 
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     if (SystemClock::Get()->MonotonicMs() < *older_until_ms_) {
       return CallOlder(*channel_, *request, std::move(done));
     }
     const auto method =
         IsRare(*request) ? calls::Method::kMetadataRun : calls::Method::kMetadataExecute;
-    calls::Message message;
-    message.payload = calls::TakePayload(FileBytesIn(request.get()));
-    message.header = request->SerializeAsString();
+    calls::Message message = Encode(*request);
     auto on_reply = [weak = std::weak_ptr(channel_), older_until_ms = older_until_ms_,
-                     request = std::move(request), payload = message.payload,
+                     request = std::move(request),
                      done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
       const auto channel = absl::IsUnimplemented(reply.status()) ? weak.lock() : nullptr;
       if (channel == nullptr) return done(Decode(reply));
       *older_until_ms = SystemClock::Get()->MonotonicMs() + kOlderMs;
-      calls::RestorePayload(payload, FileBytesIn(request.get()));
       CallOlder(*channel, *request, std::move(done));
     };
     channel_->Call(method, std::move(message), kCallTimeoutMs, std::move(on_reply));

@@ -192,11 +192,6 @@ class RoutingClient final : public GrowingMetadataClient {
     }
     sender_.Execute(std::move(request), std::move(done));
   }
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
-    if (IsSharded(request.fs_id())) return nullptr;
-    auto response = router_->Route(request) ? sender_.TryRead(request) : nullptr;
-    return response != nullptr && HasMoved(request, *response) ? nullptr : std::move(response);
-  }
   GroupId GroupOf(FileSystemId fs_id) const override {
     return router_->Find(fs_id).value_or(kFirstNamespaceGroup);
   }

@@ -183,6 +183,10 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
   }
   if (known.has_value()) {
     *open = *std::move(known);
+    // If the new seqid were lost, the client could no longer close the open that its locks stand
+    // on.
+    StepEnvironment* const step = context.environment.step;
+    if (step != nullptr && open->record.lock_states() > 0) step->needs_log = true;
     AddShares(request, &open->record);
     UpdateState(context.txn, *open);
     return pb::FS_OK;

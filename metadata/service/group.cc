@@ -31,6 +31,10 @@ constexpr size_t kIdleExpiriesPerRound = 1'024;
 // A follower's row cache serves its applier alone: some ten thousand rows of sessions and inodes.
 constexpr size_t kFollowerCacheBytes = size_t{4} << 20;
 
+// Most large READs meet one extent, and most large READDIRs a small directory. One that comes to so
+// many rows goes on on a worker.
+constexpr uint64_t kRowsOfShortRead = 32;
+
 // Messages between replicas may be lost; a group that has gone idle says its last three times, and
 // again once in a while, for those that were restarted since.
 constexpr int kTellings = 3;
@@ -70,12 +74,8 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_cleared = [this] { return OnCleared(); }},
           options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
-      ready_reads_(std::make_shared<ReadyReads>(
-          parts.workers,
-          [this](const pb::SegmentRequest& request) { return ReadFromMemory(request); },
-          [this](const pb::SegmentRequest& request) {
-            return ReadFrom(unlogged_.Snapshot(), request);
-          })),
+      ready_reads_(
+          std::make_shared<ReadyReads>(parts.workers, std::bind_front(&Group::Serve, this))),
       clock_(parts.clock,
              [this]() -> std::optional<int64_t> {
                if (planted_bug_ == PlantedBug::kLeaderKnowsTheTime) return parts_.clock->WallNs();
@@ -168,20 +168,21 @@ bool Group::TooNew(const pb::SegmentRequest& request) const {
 }
 
 // An older replica would keep another fingerprint of the request than a newer one.
-void Group::LeaveOutNews(pb::SegmentRequest* request) const {
-  if (machine_.rules() >= kRulesDelegations) return;
-  for (pb::Operation& operation : *request->mutable_operations()) {
+SharedRequest Group::WithoutNews(SharedRequest request) const {
+  if (machine_.rules() >= kRulesDelegations) return request;
+  auto older = std::make_shared<pb::SegmentRequest>(*request);
+  for (pb::Operation& operation : *older->mutable_operations()) {
     if (!operation.has_open()) continue;
     operation.mutable_open()->clear_delegate_for_ms();
     operation.mutable_open()->clear_wants_delegation();
   }
+  return older;
 }
 
-void Group::Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
-                    SegmentCallback done) {
+void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
   if (TooNew(*request)) return done(OneResult(pb::FS_NOTSUPP));
-  LeaveOutNews(request.get());
+  request = WithoutNews(std::move(request));
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
   segments_.fetch_add(1, std::memory_order_relaxed);
   auto observed = [this, client = ClientOfSession(request->slot().session_id()),
@@ -193,19 +194,20 @@ void Group::Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
   };
   if (SegmentMutates(*request)) {
     const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
-    if (may_be_step) return TryStep({std::move(request), bytes}, std::move(observed));
+    if (may_be_step) return BeginStep(std::move(request), bytes, std::move(observed));
     Mutate(std::move(request), bytes, std::move(observed));
   } else {
     Read(std::move(request), std::move(observed));
   }
 }
 
-void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
-                   SegmentCallback done) {
+void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   std::string key;
   if (planted_bug_ == PlantedBug::kDuplicateNotJoined && request->has_slot() &&
       joined_.InFlight(JoinedRequests::KeyOf(*request))) {
-    request->clear_slot();
+    auto unknown = std::make_shared<pb::SegmentRequest>(*request);
+    unknown->clear_slot();
+    request = std::move(unknown);
   }
   if (request->has_slot()) {
     key = JoinedRequests::KeyOf(*request);
@@ -232,16 +234,15 @@ void Group::Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes,
   proposals_.Push(std::move(request), bytes, std::move(answer));
 }
 
-void Group::ProposeWithoutGrowth(std::unique_ptr<pb::SegmentRequest> request,
-                                 SegmentCallback done) {
+void Group::ProposeWithoutGrowth(SharedRequest request, SegmentCallback done) {
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) mutable {
-    RefuseGrowth(machine_.Snapshot(), machine_.rules(), request.get());
-    const size_t bytes = request->ByteSizeLong();
-    proposals_.Push(std::move(request), bytes, std::move(done));
+    auto modest = std::make_shared<pb::SegmentRequest>(*request);
+    RefuseGrowth(machine_.Snapshot(), machine_.rules(), modest.get());
+    proposals_.Push(modest, modest->ByteSizeLong(), std::move(done));
   });
 }
 
-void Group::Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+void Group::Read(SharedRequest request, SegmentCallback done) {
   if (reads_in_flight_.fetch_add(1, std::memory_order_relaxed) >= kMaxReadsInFlight) {
     reads_in_flight_.fetch_sub(1, std::memory_order_relaxed);
     CountRefused("reads");
@@ -251,53 +252,25 @@ void Group::Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback do
     reads_in_flight_.fetch_sub(1, std::memory_order_relaxed);
     done(std::move(response));
   };
-  if (planted_bug_ == PlantedBug::kReadWithoutBarrier) {
-    return counted(ReadFrom(machine_.Snapshot(), *request));
-  }
-  if (parts_.node->MayReadAtOnce(parts_.id)) {
-    if (auto response = ReadFromMemory(*request)) return counted(std::move(response));
-    return ready_reads_->Add({std::move(request), std::move(counted), /*missed=*/true});
+  if (planted_bug_ == PlantedBug::kReadWithoutBarrier || parts_.node->MayReadAtOnce(parts_.id)) {
+    return ready_reads_->Begin(std::move(request), std::move(counted));
   }
   parts_.node->ReadBarrier(parts_.id, [this, request = std::move(request),
                                        done = std::move(counted)](absl::Status reached) mutable {
     if (!reached.ok()) return done(Meaning(reached));
-    ready_reads_->Add({std::move(request), std::move(done)});
+    ready_reads_->Add(std::move(request), std::move(done));
   });
 }
 
-std::unique_ptr<pb::SegmentResponse> Group::TryRead(pb::SegmentRequest& request) {
-  if (!leading_.load(std::memory_order_acquire) || !parts_.node->MayReadAtOnce(parts_.id) ||
-      !CheckRequest(request, 0).ok()) {
-    return nullptr;
+void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response) {
+  if (IsAboutFrontEnds(request)) {
+    return AnswerAboutFrontEnds(request.operations(0), response->add_results());
   }
-  const int64_t start_ns = parts_.clock->MonotonicNs();
-  std::unique_ptr<pb::SegmentResponse> response = ReadFromMemory(request);
-  request.set_not_in_memory(response == nullptr);
-  if (response == nullptr) return nullptr;
-  segments_.fetch_add(1, std::memory_order_relaxed);
-  ObserveSegment(KindsOf(request), parts_.clock->MonotonicNs() - start_ns);
-  NoteClients(ClientOfSession(request.slot().session_id()), *response);
-  return response;
-}
-
-std::unique_ptr<pb::SegmentResponse> Group::ReadFromMemory(const pb::SegmentRequest& request) {
-  if (IsAboutFrontEnds(request)) return AnswerAboutFrontEnds(request.operations(0));
-  if (request.not_in_memory() || !IsSmallRead(request)) return nullptr;
-  try {
-    return ReadFrom(unlogged_.MemoryView(), request);
-  } catch (const NotInMemory&) {
-    return nullptr;
-  }
-}
-
-std::unique_ptr<pb::SegmentResponse> Group::ReadFrom(std::unique_ptr<KvSnapshot> view,
-                                                     const pb::SegmentRequest& request) {
-  Transaction txn(std::move(view));
+  Transaction txn(unlogged_.Snapshot());
+  if (!IsSmallRead(request)) txn.PauseAtRows(kRowsOfShortRead);
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
-  auto response = std::make_unique<pb::SegmentResponse>();
-  ReadSegment(txn, environment, request, response.get());
-  return response;
+  ReadSegment(txn, environment, request, response);
 }
 
 ApplyEnvironment Group::EnvironmentOf(const pb::SegmentRequest& request,
@@ -333,16 +306,14 @@ void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback
 
 // Front-ends divide addresses by it, so a leader that was deposed without knowing must not say it:
 // it comes where reads come, behind a proof that this node leads.
-std::unique_ptr<pb::SegmentResponse> Group::AnswerAboutFrontEnds(const pb::Operation& operation) {
-  if (parts_.id != kSystemGroup) return OneResult(pb::FS_NOTSUPP);
-  auto response = std::make_unique<pb::SegmentResponse>();
-  *response->add_results() = operation.has_list_front_ends()
-                                 ? front_ends_.List(NowMs())
-                                 : front_ends_.Hear(operation.front_end_heartbeat(), NowMs());
-  return response;
+void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result) {
+  if (parts_.id != kSystemGroup) return result->set_error(pb::FS_NOTSUPP);
+  *result = operation.has_list_front_ends()
+                ? front_ends_.List(NowMs())
+                : front_ends_.Hear(operation.front_end_heartbeat(), NowMs());
 }
 
-void Group::AnswerFromMemory(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
+void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
   const pb::Operation& operation = request->operations(0);
   if (operation.has_renew_leases()) {
     const int64_t now_ms = NowMs();
@@ -468,11 +439,7 @@ void Group::Tend(size_t sharing) {
   WatchTime(leading);
   machine_.SetCacheBytes(leading ? leader_cache_bytes_ / sharing : kFollowerCacheBytes);
   if (!leading) return;
-  try {
-    // A snapshot would write down all that waits in memory.
-    ShowDelegations(*unlogged_.MemoryView());
-  } catch (const NotInMemory&) {  // then it has not changed for long
-  }
+  ShowDelegations(*machine_.Snapshot());
   if (unlogged_.IsDue()) LogSteps();
   ExpireOverdue();
   if (parts_.id != kSystemGroup) return;

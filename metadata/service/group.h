@@ -1,8 +1,7 @@
 // One Raft group of a metadata node: what happens to a segment between its arrival and its answer.
 //
 //   Execute -> leader's memory                                        -> answer
-//           -> small read, with a read lease, rows in memory          -> answer
-//           -> read:     read barrier -> worker -> snapshot            -> answer
+//           -> read:     lease or barrier -> snapshot (ready_reads.h)  -> answer
 //                        (or what the leader knows of front-ends)
 //           -> OPEN, CLOSE: a step beside the log, held by a majority  -> answer
 //           -> mutation: join copies  -> proposal queue -> log, apply  -> answer to every copy
@@ -64,6 +63,7 @@ class Group {
 
   // As MetadataStateMachine's.
   absl::Status CheckRules() const { return machine_.CheckRules(); }
+  absl::Status WriteBack() { return machine_.WriteBack(); }
   int64_t TimeNs() const { return machine_.time_ns(); }
   MetadataStatus::Machine Machine() const {
     return {.rules = machine_.rules(),
@@ -75,10 +75,10 @@ class Group {
   std::unique_ptr<KvSnapshot> Snapshot() { return machine_.Snapshot(); }
 
   // A checked request of `bytes`. As MetadataEndpoint::Execute.
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done);
+  void Execute(SharedRequest request, size_t bytes, SegmentCallback done);
 
-  // As MetadataEndpoint::TryRead.
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request);
+  // Between stopping the node and stopping the workers.
+  void DrainReads() { ready_reads_->Drain(); }
 
   // Background work, every fraction of a second on the service's thread: publishes depths, tells
   // the other replicas what this one's state came to and stops it if that was wrong; on the leader,
@@ -98,36 +98,29 @@ class Group {
   absl::Status OnCleared();
 
   bool TooNew(const pb::SegmentRequest& request) const;
-  void LeaveOutNews(pb::SegmentRequest* request) const;
+  SharedRequest WithoutNews(SharedRequest request) const;
   void ShowDelegations(const KvSnapshot& state) const;
   void NoteVoters();
   void CompareStates();
   void StopIfOdd();
 
   // Of OPEN and CLOSE (group_steps.cc).
-  struct PendingStep {
-    std::unique_ptr<pb::SegmentRequest> request;
-    size_t bytes = 0;
-    int misses = 0;  // how often its rows were not in memory
-  };
-  void TryStep(PendingStep step, SegmentCallback done);
-  void TryStepOnWorker(PendingStep step, bool needs_disk, SegmentCallback done);
-  // Unless the step is taken, `done` is as it was.
-  UnloggedRows::Outcome RunStep(const pb::SegmentRequest& request, UnloggedRows::Source source,
-                                SegmentCallback* done);
-  void LoadRowsOf(const pb::SegmentRequest& request);
+  struct PendingStep;
+  void BeginStep(SharedRequest request, size_t bytes, SegmentCallback done);
+  void TryStep(std::unique_ptr<PendingStep> step);
+  void AfterTry(std::unique_ptr<PendingStep> step, UnloggedRows::Outcome outcome);
+  void ResumeOnWorker(std::unique_ptr<PendingStep> step);
+  UnloggedRows::Held AnswerWhenHeld(PendingStep& step);
   void LogSteps();
-  void Mutate(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, SegmentCallback done);
-  void ProposeWithoutGrowth(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done);
-  void Read(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done);
-  std::unique_ptr<pb::SegmentResponse> ReadFromMemory(const pb::SegmentRequest& request);
-  std::unique_ptr<pb::SegmentResponse> ReadFrom(std::unique_ptr<KvSnapshot> view,
-                                                const pb::SegmentRequest& request);
+  void Mutate(SharedRequest request, size_t bytes, SegmentCallback done);
+  void ProposeWithoutGrowth(SharedRequest request, SegmentCallback done);
+  void Read(SharedRequest request, SegmentCallback done);
+  void Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response);
   // For what is not an entry; `lapsed` lives as long.
   ApplyEnvironment EnvironmentOf(const pb::SegmentRequest& request,
                                  absl::flat_hash_set<uint64_t>* lapsed);
-  std::unique_ptr<pb::SegmentResponse> AnswerAboutFrontEnds(const pb::Operation& operation);
-  void AnswerFromMemory(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done);
+  void AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result);
+  void AnswerFromMemory(SharedRequest request, SegmentCallback done);
 
   // Queues a job that owns a callback; a full pool answers it.
   void Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback)> job);

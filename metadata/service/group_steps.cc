@@ -8,14 +8,12 @@
 #include "common/metrics/metrics.h"
 #include "metadata/ops/segment.h"
 #include "metadata/service/group.h"
-#include "metadata/state/unlogged_table.h"
 #include "metadata/store/extents.h"
 
 namespace openefs::metadata {
 namespace {
 
-// The applier may write, and rows may leave the cache, before every try. The next one uses the
-// disk.
+// Rows may leave the cache before every try. After so many, other steps wait for this one's disk.
 constexpr int kMostMisses = 6;
 
 // What a step without a READ touches as a rule.
@@ -48,73 +46,83 @@ void Count(Outcome outcome) {
 
 }  // namespace
 
-void Group::TryStep(PendingStep step, SegmentCallback done) {
-  const Source source = step.misses < kMostMisses ? Source::kMemory : Source::kDisk;
-  const Outcome outcome = RunStep(*step.request, source, &done);
+struct Group::PendingStep {
+  SharedRequest request;
+  size_t bytes = 0;
+  SegmentCallback done;
+  int misses = 0;  // how often it was overtaken
+
+  // Of the last try.
+  std::unique_ptr<pb::SegmentResponse> response;
+  absl::flat_hash_set<uint64_t> lapsed;
+  ApplyEnvironment environment;
+  std::optional<UnloggedRows::Attempt> attempt;
+};
+
+void Group::BeginStep(SharedRequest request, size_t bytes, SegmentCallback done) {
+  auto step = std::make_unique<PendingStep>();
+  step->request = std::move(request);
+  step->bytes = bytes;
+  step->done = std::move(done);
+  TryStep(std::move(step));
+}
+
+void Group::TryStep(std::unique_ptr<PendingStep> step) {
+  const std::optional<Scopes> scopes = ScopesOfStep(*step->request);
+  if (!scopes.has_value()) return AfterTry(std::move(step), Outcome::kLog);
+  step->response = std::make_unique<pb::SegmentResponse>();
+  step->lapsed.clear();
+  step->environment = EnvironmentOf(*step->request, &step->lapsed);
+  step->attempt.emplace(
+      [step = step.get()](Transaction& txn, StepEnvironment& ids, uint32_t rules) {
+        step->environment.step = &ids;
+        step->environment.rules = rules;
+        ApplySegment(txn, step->environment, *step->request, step->response.get());
+        return step->response->results_size() > 0;  // it has ended
+      });
+  const Source source = step->misses < kMostMisses ? Source::kMemory : Source::kDisk;
+  const Outcome outcome =
+      unlogged_.Run(*scopes, source, *step->attempt, [&] { return AnswerWhenHeld(*step); });
+  AfterTry(std::move(step), outcome);
+}
+
+void Group::AfterTry(std::unique_ptr<PendingStep> step, Outcome outcome) {
   Count(outcome);
+  if (outcome != Outcome::kOnDisk) step->attempt.reset();
   switch (outcome) {
     case Outcome::kTaken:
+      if (unlogged_.IsDue()) LogSteps();
       return;
     case Outcome::kLog:
-      return Mutate(std::move(step.request), step.bytes, std::move(done));
+      return Mutate(std::move(step->request), step->bytes, std::move(step->done));
     case Outcome::kWait: {
-      const uint64_t rows = ExpectedRows(*step.request);
+      const uint64_t rows = ExpectedRows(*step->request);
       return unlogged_.AfterEntries(
-          rows, [this, step = std::move(step), done = std::move(done)]() mutable {
-            TryStep(std::move(step), std::move(done));
-          });
+          rows, [this, step = std::move(step)]() mutable { TryStep(std::move(step)); });
     }
     case Outcome::kOvertaken:
+      ++step->misses;
+      return TryStep(std::move(step));
     case Outcome::kOnDisk:
-      ++step.misses;
-      return TryStepOnWorker(std::move(step), outcome == Outcome::kOnDisk, std::move(done));
+      return ResumeOnWorker(std::move(step));
   }
 }
 
-void Group::TryStepOnWorker(PendingStep step, bool needs_disk, SegmentCallback done) {
-  Submit(std::move(done), [this, step = std::move(step), needs_disk](SegmentCallback done) mutable {
-    if (needs_disk) LoadRowsOf(*step.request);
-    TryStep(std::move(step), std::move(done));
+void Group::ResumeOnWorker(std::unique_ptr<PendingStep> step) {
+  SegmentCallback answer = std::move(step->done);
+  Submit(std::move(answer), [this, step = std::move(step)](SegmentCallback done) mutable {
+    step->done = std::move(done);
+    const Outcome outcome = unlogged_.Resume(*step->attempt, [&] { return AnswerWhenHeld(*step); });
+    AfterTry(std::move(step), outcome);
   });
 }
 
-Outcome Group::RunStep(const pb::SegmentRequest& request, Source source, SegmentCallback* done) {
-  const std::optional<Scopes> scopes = ScopesOfStep(request);
-  if (!scopes.has_value()) return Outcome::kLog;
-  struct Answer {
-    SegmentCallback done;
-    std::unique_ptr<pb::SegmentResponse> response = std::make_unique<pb::SegmentResponse>();
-  };
-  const auto answer = std::make_shared<Answer>();
-  answer->done = std::move(*done);
-  absl::flat_hash_set<uint64_t> lapsed;
-  ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
-  const auto apply = [&](Transaction& txn, StepEnvironment& step) {
-    environment.step = &step;
-    environment.rules = machine_.rules();  // they cannot rise while a step runs
-    ApplySegment(txn, environment, request, answer->response.get());
-    return answer->response->results_size() > 0;  // it has ended
-  };
-  const Outcome outcome = unlogged_.Run(*scopes, source, apply, [this, answer](absl::Status held) {
+UnloggedRows::Held Group::AnswerWhenHeld(PendingStep& step) {
+  return [this, done = std::move(step.done),
+          response = std::move(step.response)](absl::Status held) mutable {
     if (planted_bug_ == PlantedBug::kStepsHeldByOne) held = absl::OkStatus();
-    answer->done(held.ok() ? Response(std::move(answer->response)) : Response(Meaning(held)));
-  });
-  if (outcome != Outcome::kTaken) {
-    *done = std::move(answer->done);
-  } else if (unlogged_.IsDue()) {
-    LogSteps();
-  }
-  return outcome;
-}
-
-// Runs it for nothing, with the disk, so that the next try finds its rows in memory.
-void Group::LoadRowsOf(const pb::SegmentRequest& request) {
-  Transaction txn(unlogged_.Snapshot());
-  absl::flat_hash_set<uint64_t> lapsed;
-  ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
-  pb::SegmentResponse response;
-  (void)NextStateId(txn);
-  ApplySegment(txn, environment, request, &response);
+    done(held.ok() ? Response(std::move(response)) : Response(Meaning(held)));
+  };
 }
 
 // Any entry takes the steps along: this one does nothing else.

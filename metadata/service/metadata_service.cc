@@ -28,6 +28,7 @@
 #include "metadata/service/service_metrics.h"
 #include "metadata/store/rocks_kv.h"
 #include "metadata/store/rocks_store.h"
+#include "metadata/store/row_cache.h"
 #include "replication/node/snapshot_files.h"
 
 namespace openefs::metadata {
@@ -86,12 +87,13 @@ class Service final : public MetadataService {
     // In this order everything under way is answered: proposals and barriers by the node, reads
     // that have passed their barrier by the workers.
     if (started_) node_->Stop();
+    for (const auto* entry : groups_.AllHere()) entry->group->DrainReads();
     if (workers_ != nullptr) workers_->Stop();
     // What waits in memory goes to the stores, so that a clean stop leaves nothing to replay.
-    for (const auto* entry : groups_.AllHere()) (void)entry->group->Snapshot();
+    for (const auto* entry : groups_.AllHere()) (void)entry->group->WriteBack();
   }
 
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     if (!serving_.load(std::memory_order_acquire)) {
       return done(NotRunning());
     }
@@ -100,12 +102,6 @@ class Service final : public MetadataService {
     Group* const group = groups_.Find(request->group());
     if (group == nullptr) return done(groups_.Elsewhere(request->group()));
     group->Execute(std::move(request), bytes, std::move(done));
-  }
-
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override {
-    if (!serving_.load(std::memory_order_acquire)) return nullptr;
-    Group* const group = groups_.Find(request.group());
-    return group == nullptr ? nullptr : group->TryRead(request);
   }
 
   void FollowPlacement(const pb::ClusterState& state) override { groups_.SetPlacement(state); }
@@ -232,7 +228,7 @@ class Service final : public MetadataService {
                                                       .flush_in_background = true,
                                                       .latest_time_ns = LatestTimeOf(id),
                                                       .first_rules = FirstRulesOf(id)},
-                                         MakeWriteBehindKv(*std::move(engine)), options_);
+                                         WithRowCache(*std::move(engine)), options_);
     if (absl::Status able = group->CheckRules(); !able.ok()) return able;
     return groups_.Add(id, std::move(group));
   }

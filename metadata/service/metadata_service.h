@@ -86,10 +86,7 @@ class MetadataService {
 
   // As MetadataEndpoint::Execute. Deduplicates, joins duplicates in flight, batches proposals,
   // answers read-only segments from a snapshot after a read barrier.
-  virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) = 0;
-
-  // As MetadataEndpoint::TryRead.
-  virtual std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest&) { return nullptr; }
+  virtual void Execute(SharedRequest request, SegmentCallback done) = 0;
 
   // Brings this node the placed groups that the state gives it, and takes the others away, in the
   // background. No state is older than the one before. Any thread.

@@ -10,7 +10,7 @@
 
 namespace openefs::metadata {
 
-void ProposalQueue::Push(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, Done done) {
+void ProposalQueue::Push(SharedRequest request, size_t bytes, Done done) {
   const Requester requester = RequesterOf(*request);
   const char* limit = nullptr;
   {
@@ -84,7 +84,9 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   bool minds_lapsed = false;  // the others need not carry the list
   for (const Waiting& waiting : batch) {
     minds_lapsed |= MindsLapsed(*waiting.request);
-    entry.mutable_segments()->UnsafeArenaAddAllocated(waiting.request.get());
+    // The entry only borrows the request to serialize it.
+    entry.mutable_segments()->UnsafeArenaAddAllocated(
+        const_cast<pb::SegmentRequest*>(waiting.request.get()));
   }
   if (minds_lapsed) {
     for (uint64_t client : lapsed_()) entry.add_lapsed_clients(client);

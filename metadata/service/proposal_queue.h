@@ -62,14 +62,14 @@ class ProposalQueue {
   void BeginTerm() { leading_since_ms_ = static_cast<uint64_t>(clock_->WallMs()); }
 
   // `done` runs exactly once, on any thread, possibly inside the call. Any thread.
-  void Push(std::unique_ptr<pb::SegmentRequest> request, size_t bytes, Done done);
+  void Push(SharedRequest request, size_t bytes, Done done);
 
   size_t queued() const;        // segments, with those in flight
   size_t queued_bytes() const;  // theirs
 
  private:
   struct Waiting {
-    std::unique_ptr<pb::SegmentRequest> request;
+    SharedRequest request;
     size_t bytes = 0;
     Done done;
   };

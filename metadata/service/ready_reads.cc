@@ -1,14 +1,31 @@
 #include "metadata/service/ready_reads.h"
 
 #include <map>
+#include <thread>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "metadata/service/request_check.h"
 #include "metadata/service/service_metrics.h"
 
 namespace openefs::metadata {
 
-void ReadyReads::Add(Read read) {
+ReadyReads::Read ReadyReads::MakeRead(SharedRequest request, SegmentCallback done) const {
+  auto response = std::make_unique<pb::SegmentResponse>();
+  Fiber fiber([this, asked = request.get(), answer = response.get()] { serve_(*asked, answer); });
+  return {std::move(request), std::move(done), std::move(response), std::move(fiber)};
+}
+
+void ReadyReads::Begin(SharedRequest request, SegmentCallback done) {
+  Read read = MakeRead(std::move(request), std::move(done));
+  if (Start(read)) return;
+  std::vector<Read> left;
+  left.push_back(std::move(read));
+  Submit(std::move(left));
+}
+
+void ReadyReads::Add(SharedRequest request, SegmentCallback done) {
+  Read read = MakeRead(std::move(request), std::move(done));
   {
     MutexLock lock(mu_);
     waiting_.push_back(std::move(read));
@@ -21,21 +38,28 @@ std::vector<ReadyReads::Read> ReadyReads::Take() {
   return std::exchange(waiting_, {});
 }
 
-bool ReadyReads::TryFromMemory(Read& read) const {
-  if (std::exchange(read.missed, true)) return false;
-  std::unique_ptr<pb::SegmentResponse> response = at_once_(*read.request);
-  if (response == nullptr) return false;
-  read.done(std::move(response));
+bool ReadyReads::Start(Read& read) {
+  // Steps need stacks more: one that gets none is overtaken, and runs twice.
+  constexpr size_t kStacksForSteps = Fiber::kMaxStacks / 4;
+  if (!MayBeShortRead(*read.request) || !read.fiber.Start(kStacksForSteps)) return false;
+  read.done(std::move(read.response));
   return true;
 }
 
 void ReadyReads::OnTurnEnd() {
+  ++ending_turns_;
+  const absl::Cleanup ended = [this] { --ending_turns_; };
   std::vector<Read> reads = Take();
   std::vector<Read> left;
   for (Read& read : reads) {
-    if (reads.size() > kReadsAtOnce || !TryFromMemory(read)) left.push_back(std::move(read));
+    if (reads.size() > kReadsAtOnce || !Start(read)) left.push_back(std::move(read));
   }
   Submit(std::move(left));
+}
+
+void ReadyReads::Drain() {
+  Submit(Take());
+  while (ending_turns_ != 0) std::this_thread::yield();
 }
 
 // A client's reads go together, so that clients take turns at the workers.
@@ -57,8 +81,9 @@ void ReadyReads::SubmitShare(const Requester& requester, std::vector<Read> share
       if (!run) {
         CountRefused("workers");
         read.done(absl::UnavailableError("too many reads are waiting"));
-      } else if (!self->TryFromMemory(read)) {
-        read.done(self->on_worker_(*read.request));
+      } else {
+        read.fiber.Finish();
+        read.done(std::move(read.response));
       }
     }
   };

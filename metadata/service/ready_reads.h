@@ -1,12 +1,15 @@
-// Reads that have passed their barrier. Those that pass it in one turn of a thread are served
-// together: where they are few, by that thread, from memory; otherwise by workers, some at a time.
-// Each is tried from memory once; if that fails, a worker reads it from a snapshot.
+// Reads that have passed their barrier, or need none. Each runs once: it begins on the thread that
+// has it, and goes on on a worker from the row at which it needs the disk or has become long.
+// Those that pass their barrier in one turn of a thread are served together, by workers if they are
+// many.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <vector>
 
+#include "common/fiber.h"
 #include "common/mutex.h"
 #include "common/turn.h"
 #include "common/worker_pool.h"
@@ -22,34 +25,43 @@ inline constexpr size_t kReadsPerJob = 16;
 
 class ReadyReads final : public Deferred, public std::enable_shared_from_this<ReadyReads> {
  public:
-  struct Read {
-    std::unique_ptr<pb::SegmentRequest> request;
-    SegmentCallback done;
-    bool missed = false;  // it was tried from memory
-  };
-  // Both answer by one request's content. `at_once` never waits; null: it would have to.
-  using Serve = std::function<std::unique_ptr<pb::SegmentResponse>(const pb::SegmentRequest&)>;
+  // Runs in a fiber.
+  using Serve = std::function<void(const pb::SegmentRequest&, pb::SegmentResponse*)>;
 
-  // `workers` outlives the last Add.
-  ReadyReads(WorkerPool* workers, Serve at_once, Serve on_worker)
-      : workers_(workers), at_once_(std::move(at_once)), on_worker_(std::move(on_worker)) {}
+  // `workers` outlives the last Begin and Add.
+  ReadyReads(WorkerPool* workers, Serve serve) : workers_(workers), serve_(std::move(serve)) {}
 
-  // Any thread. Answered at the end of the turn, if the thread is in one, or by a worker; with
-  // UNAVAILABLE if there are too many.
-  void Add(Read read);
+  // Any thread; never blocks. Answers inside the call or by a worker; with UNAVAILABLE if too many
+  // reads wait.
+  void Begin(SharedRequest request, SegmentCallback done);
+  // The same at the end of the turn. If the thread is in none, a worker does it all.
+  void Add(SharedRequest request, SegmentCallback done);
 
   void OnTurnEnd() override;
 
+  // After the last Add. Leaves no read to a thread that is not a worker, though its turn has not
+  // ended yet: in one process that may be a thread of another node.
+  void Drain();
+
  private:
+  struct Read {
+    SharedRequest request;
+    SegmentCallback done;
+    std::unique_ptr<pb::SegmentResponse> response;
+    Fiber fiber;  // goes first: its task uses the others
+  };
+
+  Read MakeRead(SharedRequest request, SegmentCallback done) const;
   std::vector<Read> Take();
   // True: the read is answered.
-  bool TryFromMemory(Read& read) const;
+  static bool Start(Read& read);
   void Submit(std::vector<Read> reads);
   void SubmitShare(const Requester& requester, std::vector<Read> share);
 
   WorkerPool* const workers_;
-  const Serve at_once_;
-  const Serve on_worker_;
+  const Serve serve_;
+
+  std::atomic<int> ending_turns_ = 0;
 
   Mutex mu_;
   std::vector<Read> waiting_ ABSL_GUARDED_BY(mu_);  // for the end of a turn

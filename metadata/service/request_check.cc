@@ -119,6 +119,13 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
   return bytes <= kLittleBytes;
 }
 
+bool MayBeShortRead(const pb::SegmentRequest& request) {
+  return std::ranges::all_of(request.operations(), [](const pb::Operation& operation) {
+    return operation.has_read_dir() || operation.has_read_plan() || AboutFrontEnds(operation) ||
+           BytesToRead(operation) == 0;
+  });
+}
+
 bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
   if (IsReplayKey(request.slot()) && !IsCounted(request)) return false;
   const uint32_t since = IsReplayKey(request.slot()) ? kRulesUnloggedMinorZero : kRulesUnlogged;

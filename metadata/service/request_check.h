@@ -27,6 +27,8 @@ bool MindsLapsed(const pb::SegmentRequest& request);
 
 // Whether it changes nothing and takes no longer than handing it to another thread would.
 bool IsSmallRead(const pb::SegmentRequest& request);
+// Whether it is worth beginning there: it takes long only if it meets many rows.
+bool MayBeShortRead(const pb::SegmentRequest& request);
 
 // Whether the segment may turn out to change nothing but opens and slots: the leader then tries it
 // without the log (unlogged_rows.h).

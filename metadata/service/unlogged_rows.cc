@@ -23,10 +23,14 @@ constexpr size_t kMostHeldBytes = 4 * kMaxHeldBytes;
 // ones take their turns in the log's queue.
 constexpr uint64_t kMostWaitingRows = kEntryRows;
 
+// The rows that steps make until an entry is due. With more versions than that the table is begun
+// anew after an entry.
+constexpr size_t kRowsOfSteps = 4'096;
+
 // Ends a step that scans opens while an entry is under way. What it would find lies outside its
 // scopes, and need not fit together.
 struct MustRunAlone {};
-// Each scan passes all rows that wait. Who needs more ends much state, which an entry does better.
+// A step that needs more scans ends much state, which an entry does better.
 constexpr int kMostScans = 64;
 struct ScansTooOften {};
 
@@ -50,89 +54,117 @@ bool ReserveIds(Transaction& txn, StepEnvironment* ids) {
   return true;
 }
 
+void AddRow(const Change& change, pb::UnloggedRows* rows) {
+  pb::UnloggedRows::Row* row = rows->add_rows();
+  row->set_key(change.first);
+  row->set_removed(!change.second.has_value());
+  if (change.second.has_value()) row->set_value(*change.second);
+}
+
+// Calls `visit` with the newest version of each row that a step after `step` has changed.
+void VisitAfter(VersionedRows& rows, uint64_t step,
+                absl::FunctionRef<void(VersionedRows::Version&)> visit) {
+  auto version =
+      std::ranges::upper_bound(rows.versions(), step, {}, &VersionedRows::Version::number);
+  for (; version != rows.versions().end(); ++version) {
+    if (version->is_newest) visit(*version);
+  }
+}
+
 }  // namespace
 
-// For a step.
-class UnloggedRows::StepView final : public KvSnapshot {
+// The state with the steps that it has not got. `state` is no older than `steps`, so it has all
+// steps that were dropped from them. It may have further ones too, and entries that have changed
+// their rows since. For one thread at a time.
+class UnloggedRows::View : public KvSnapshot {
  public:
-  StepView(const UnloggedRows* rows, std::unique_ptr<KvSnapshot> base, bool is_alone)
-      : rows_(rows), base_(std::move(base)), is_alone_(is_alone) {}
+  View(Steps steps, std::unique_ptr<KvSnapshot> state)
+      : steps_(std::move(steps)), state_(std::move(state)) {}
 
   bool Get(absl::string_view key, std::string* value) const override {
-    bool exists = false;
-    if (IsUnloggedKey(key) && rows_->Find(key, value, &exists)) return exists;
-    return base_->Get(key, value);
+    const Change* const row = Find(key);
+    return row != nullptr ? CopyValue(*row, value) : state_->Get(key, value);
   }
   std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
-    if (!is_alone_) throw MustRunAlone();
-    if (++scans_ > kMostScans) throw ScansTooOften();
-    return ScanBoth(*base_, rows_->CopyWithin(begin, end), begin, end);
+    if (steps_.rows == nullptr || !IsUnloggedKey(begin)) return state_->Scan(begin, end);
+    OrderedChanges rows = steps_.rows->Within(begin, end, steps_.last);
+    std::erase_if(rows, [this](const Change* row) { return StateHas(*row); });
+    return ScanBoth(state_->Scan(begin, end), std::move(rows));
+  }
+
+  // Whether neither the steps nor the state have heard of the row.
+  bool IsUnknown(absl::string_view key) const {
+    std::string value;
+    return Find(key) == nullptr && !state_->Get(key, &value);
   }
 
  private:
-  const UnloggedRows* const rows_;
-  const std::unique_ptr<KvSnapshot> base_;
+  const Change* Find(absl::string_view key) const {
+    if (steps_.rows == nullptr || !IsUnloggedKey(key)) return nullptr;
+    const Change* const row = steps_.rows->Find(key, steps_.last);
+    return row == nullptr || StateHas(*row) ? nullptr : row;
+  }
+  bool StateHas(const Change& version) const {
+    if (first_missing_ == 0) first_missing_ = FirstMissingStep(*state_, steps_.term);
+    return static_cast<const VersionedRows::Version&>(version).number < first_missing_;
+  }
+
+  const Steps steps_;
+  const std::unique_ptr<KvSnapshot> state_;
+  mutable uint64_t first_missing_ = 0;  // 0: not read yet
+};
+
+class UnloggedRows::StepView final : public View {
+ public:
+  StepView(Steps steps, std::unique_ptr<KvSnapshot> state, bool is_alone)
+      : View(std::move(steps), std::move(state)), is_alone_(is_alone) {}
+
+  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
+    if (IsUnloggedKey(begin) && !is_alone_) throw MustRunAlone();
+    if (IsUnloggedKey(begin) && ++scans_ > kMostScans) throw ScansTooOften();
+    return View::Scan(begin, end);
+  }
+
+ private:
   const bool is_alone_;
   mutable int scans_ = 0;
 };
 
-// Over a view that ends with the next write: a row that went from here since is in what was
-// written.
-class UnloggedRows::LiveView final : public KvSnapshot {
- public:
-  LiveView(const UnloggedRows* rows, std::unique_ptr<KvSnapshot> base)
-      : rows_(rows), base_(std::move(base)) {}
-
-  bool Get(absl::string_view key, std::string* value) const override {
-    bool exists = false;
-    if (!IsUnloggedKey(key) || !rows_->Find(key, value, &exists)) return base_->Get(key, value);
-    // Whether the view has ended: what was removed may refer to what the reader saw before.
-    std::string below;
-    if (!exists) (void)base_->Get(key, &below);
-    return exists;
+void UnloggedRows::Attempt::Run() {
+  try {
+    outcome_ = Apply();
+  } catch (const MustRunAlone&) {
+    outcome_ = Outcome::kWait;
+  } catch (const ScansTooOften&) {
+    outcome_ = Outcome::kLog;
   }
-  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    return base_->Scan(begin, end);
+}
+
+UnloggedRows::Outcome UnloggedRows::Attempt::Apply() {
+  if (!ReserveIds(*txn_, &environment_) || !apply_(*txn_, environment_, rules_))
+    return Outcome::kLog;
+  changes_ = txn_->TakeChanges();
+  const auto fits = [this](const ChangedRow& row) { return IsUnloggedKey(row.first, rules_); };
+  if (environment_.needs_log || !std::ranges::all_of(changes_, fits)) return Outcome::kLog;
+  if (environment_.runs_alone && !is_alone_) return Outcome::kWait;
+  // What the state has not got need not be removed from it when it goes.
+  for (ChangedRow& row : changes_) {
+    if (!row.unused_before && row.second.has_value())
+      row.unused_before = view_->IsUnknown(row.first);
   }
-
- private:
-  const UnloggedRows* const rows_;
-  const std::unique_ptr<KvSnapshot> base_;
-};
-
-class UnloggedRows::FrozenView final : public KvSnapshot {
- public:
-  FrozenView(Rows rows, std::unique_ptr<KvSnapshot> base)
-      : rows_(std::move(rows)), base_(std::move(base)) {}
-
-  bool Get(absl::string_view key, std::string* value) const override {
-    const auto row = IsUnloggedKey(key) ? rows_.find(key) : rows_.end();
-    if (row == rows_.end()) return base_->Get(key, value);
-    if (row->second.value.has_value()) *value = *row->second.value;
-    return row->second.value.has_value();
-  }
-  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    if (!IsUnloggedKey(begin)) return base_->Scan(begin, end);
-    return ScanBoth(*base_, Within(rows_, begin, end), begin, end);
-  }
-
- private:
-  const Rows rows_;
-  const std::unique_ptr<KvSnapshot> base_;
-};
+  return Outcome::kTaken;
+}
 
 void UnloggedRows::Begin(uint64_t term) {
   MutexLock lock(mu_);
-  MutexLock rows_lock(rows_mu_);
-  rows_.clear();
-  rows_term_ = term;
-  count_.store(0, std::memory_order_release);
+  ++events_;
+  rows_ = nullptr;
   term_ = term;
   state_lags_ = false;
   last_ = proposed_ = applied_ = 0;
   held_bytes_ = 0;
   environment_ = {};
+  Publish();
 }
 
 void UnloggedRows::AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry) {
@@ -158,134 +190,86 @@ UnloggedRows::Outcome UnloggedRows::WaitOrLog() const {
   return waiting_rows_ < kMostWaitingRows ? Outcome::kWait : Outcome::kLog;
 }
 
-UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Source source, Step apply,
-                                        absl::AnyInvocable<void(absl::Status)> held) {
+UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Source source, Attempt& attempt,
+                                        absl::FunctionRef<Held()> make_held) {
   MutexLock lock(mu_);
   if (term_ == 0 || state_lags_ || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
   if (MeetsEntry(scopes)) return WaitOrLog();
-  pb::UnloggedRows step;
-  try {
-    if (const Outcome outcome = Apply(source, apply, &step); outcome != Outcome::kTaken) {
-      return outcome;
-    }
-  } catch (const NotInMemory& miss) {
-    return miss.needs_disk ? Outcome::kOnDisk : Outcome::kOvertaken;
-  } catch (const MustRunAlone&) {
-    return WaitOrLog();
-  } catch (const ScansTooOften&) {
-    return Outcome::kLog;
-  }
+  attempt.events_ = events_;
+  attempt.rules_ = machine_->rules();
+  attempt.is_alone_ = entries_ == 0;
+  attempt.environment_ = {.next_id = environment_.next_id, .end_id = environment_.end_id};
+  auto view = std::make_unique<StepView>(Steps{rows_, term_, last_}, machine_->Snapshot(),
+                                         attempt.is_alone_);
+  attempt.view_ = view.get();
+  attempt.txn_.emplace(std::move(view));
+  attempt.fiber_ = Fiber([&attempt] { attempt.Run(); });
+  if (source == Source::kMemory && !attempt.fiber_.Start()) return Outcome::kOnDisk;
+  attempt.fiber_.Finish();
+  return Conclude(attempt, make_held);
+}
+
+UnloggedRows::Outcome UnloggedRows::Resume(Attempt& attempt, absl::FunctionRef<Held()> make_held) {
+  attempt.fiber_.Finish();
+  MutexLock lock(mu_);
+  return attempt.events_ == events_ ? Conclude(attempt, make_held) : Outcome::kOvertaken;
+}
+
+UnloggedRows::Outcome UnloggedRows::Conclude(Attempt& attempt,
+                                             absl::FunctionRef<Held()> make_held) {
+  if (attempt.outcome_ == Outcome::kWait) return WaitOrLog();
+  if (attempt.outcome_ == Outcome::kLog) return Outcome::kLog;
   if (last_ == applied_) waits_since_ms_ = clock_->MonotonicMs();
-  std::string data = step.SerializeAsString();
+  ++events_;
+  ++last_;
+  environment_ = attempt.environment_;
+  message_.Clear();
+  for (const Change& change : attempt.changes_) AddRow(change, &message_);
+  std::string data = message_.SerializeAsString();
   held_bytes_ += data.size();
+  Keep(attempt.changes_);
   // In the order of the numbers: nothing is called back inside.
-  node_->AppendVolatile(group_, {term_, ++last_, std::move(data), applied_ + 1}, std::move(held));
+  node_->AppendVolatile(group_, {term_, last_, std::move(data), applied_ + 1}, make_held());
   return Outcome::kTaken;
 }
 
-UnloggedRows::Outcome UnloggedRows::Apply(Source source, Step apply, pb::UnloggedRows* step) {
-  std::unique_ptr<KvSnapshot> view =
-      source == Source::kMemory ? machine_->MemoryView() : machine_->Snapshot();
-  const KvSnapshot& state = *view;
-  StepEnvironment environment = {.next_id = environment_.next_id, .end_id = environment_.end_id};
-  Transaction txn(std::make_unique<StepView>(this, std::move(view), entries_ == 0));
-  if (!ReserveIds(txn, &environment) || !apply(txn, environment)) return Outcome::kLog;
-  Changes changes = txn.TakeChanges();
-  const auto fits = [rules = machine_->rules()](const ChangedRow& row) {
-    return IsUnloggedKey(row.first, rules);
-  };
-  if (!std::ranges::all_of(changes, fits)) return Outcome::kLog;
-  if (environment.runs_alone && entries_ != 0) return WaitOrLog();
-  FindUnknown(state, &changes);
-  Take(std::move(changes), step);
-  environment_ = environment;
-  return Outcome::kTaken;
-}
-
-// What the state has not got need not be removed from it when it goes.
-void UnloggedRows::FindUnknown(const KvSnapshot& state, Changes* changes) const {
-  std::string value;
-  bool exists = false;
-  for (ChangedRow& change : *changes) {
-    if (change.unused_before || !change.second.has_value()) continue;
-    if (Find(change.first, &value, &exists)) continue;
-    change.unused_before = !state.Get(change.first, &value);
-  }
-}
-
-void UnloggedRows::Take(Changes changes, pb::UnloggedRows* step) {
-  MutexLock lock(rows_mu_);
+void UnloggedRows::Keep(Changes& changes) {
+  if (rows_ == nullptr) rows_ = std::make_shared<VersionedRows>(kRowsOfSteps);
   for (ChangedRow& change : changes) {
-    pb::UnloggedRows::Row* row = step->add_rows();
-    row->set_key(change.first);
-    row->set_removed(!change.second.has_value());
-    if (change.second.has_value()) row->set_value(*change.second);
-    Keep(last_ + 1, std::move(change));
+    VersionedRows::Version& version = rows_->Add(std::move(change), last_);
+    const bool follows_step = version.older != nullptr && version.older->number > applied_;
+    if (follows_step) version.unused_before = version.older->unused_before;
   }
-  count_.store(rows_.size(), std::memory_order_release);
+  Publish();
 }
 
-// Of most opens nobody below ever hears.
-void UnloggedRows::Keep(uint64_t step, ChangedRow change) {
-  const auto row = rows_.find(change.first);
-  const bool unknown = row == rows_.end() ? change.unused_before : row->second.unknown_below;
-  if (unknown && !change.second.has_value()) {
-    if (row != rows_.end()) rows_.erase(row);
-    return;
-  }
-  rows_[std::move(change.first)] = {std::move(change.second), step, unknown};
+void UnloggedRows::DropApplied() {
+  auto left = std::make_shared<VersionedRows>(kRowsOfSteps);
+  VisitAfter(*rows_, applied_,
+             [&left](const auto& version) { left->Add(version, version.number); });
+  rows_ = std::move(left);
 }
 
-bool UnloggedRows::Find(absl::string_view key, std::string* value, bool* exists) const {
-  MutexLock lock(rows_mu_);
-  const auto row = rows_.find(key);
-  if (row == rows_.end()) return false;
-  *exists = row->second.value.has_value();
-  if (*exists) *value = *row->second.value;
-  return true;
+void UnloggedRows::Publish() {
+  Steps other = {last_ == applied_ ? nullptr : rows_, term_, last_};
+  MutexLock lock(published_mu_);
+  std::swap(published_, other);
 }
 
-// Few steps scan, so the rows are in no order. kMostHeldBytes bounds the search.
-Changes UnloggedRows::Within(const Rows& rows, absl::string_view begin, absl::string_view end) {
-  Changes within;
-  for (const auto& [key, row] : rows) {
-    if (key >= begin && key < end) within.emplace_back(key, row.value);
-  }
-  return within;
-}
-
-Changes UnloggedRows::CopyWithin(absl::string_view begin, absl::string_view end) const {
-  MutexLock lock(rows_mu_);
-  return Within(rows_, begin, end);
-}
-
-// The view first: what goes from here after that ends it.
-std::unique_ptr<KvSnapshot> UnloggedRows::MemoryView() {
-  std::unique_ptr<KvSnapshot> base = machine_->MemoryView();
-  if (count_.load(std::memory_order_acquire) == 0) return base;
-  return std::make_unique<LiveView>(this, std::move(base));
-}
-
-// The rows first: what went from here before that is in the snapshot. The snapshot may also have
-// some of them, and entries that changed those since.
 std::unique_ptr<KvSnapshot> UnloggedRows::Snapshot() {
-  Rows rows;
-  uint64_t term = 0;
+  Steps steps;
   {
-    MutexLock lock(rows_mu_);
-    rows = rows_;
-    term = rows_term_;
+    MutexLock lock(published_mu_);
+    steps = published_;
   }
-  std::unique_ptr<KvSnapshot> base = machine_->Snapshot();
-  if (rows.empty()) return base;
-  const uint64_t missing = FirstMissingStep(*base, term);
-  absl::erase_if(rows, [missing](const auto& row) { return row.second.step < missing; });
-  return std::make_unique<FrozenView>(std::move(rows), std::move(base));
+  if (steps.rows == nullptr) return machine_->Snapshot();
+  return std::make_unique<View>(std::move(steps), machine_->Snapshot());
 }
 
 UnloggedRows::EntryUnderWay UnloggedRows::BeginEntry(pb::MetadataEntry* entry) {
   Scopes scopes = ScopesOfEntry(*entry, machine_->rules());
   MutexLock lock(mu_);
+  ++events_;
   ++entries_;
   for (const Scope& scope : scopes) ++scopes_[scope];
   if (last_ != applied_) AddTo(entry);
@@ -299,15 +283,11 @@ void UnloggedRows::AddTo(pb::MetadataEntry* entry) {
   unlogged->set_term(term_);
   unlogged->set_first(proposed_ + 1);
   unlogged->set_last(last_);
-  MutexLock rows_lock(rows_mu_);
-  for (auto& [key, row] : rows_) {
-    if (row.step <= proposed_) continue;
-    row.unknown_below = false;
-    pb::UnloggedRows::Row* added = unlogged->add_rows();
-    added->set_key(key);
-    added->set_removed(!row.value.has_value());
-    if (row.value.has_value()) added->set_value(*row.value);
-  }
+  VisitAfter(*rows_, proposed_, [unlogged](ChangedRow& row) {
+    if (NeverWas(row)) return;  // as most opens
+    row.unused_before = false;
+    AddRow(row, unlogged);
+  });
   proposed_ = last_;
 }
 
@@ -315,6 +295,7 @@ void UnloggedRows::EndEntry(const EntryUnderWay& entry, const absl::Status& outc
   std::vector<absl::AnyInvocable<void()>> retries;
   {
     MutexLock lock(mu_);
+    ++events_;
     if (entry.term == term_ && absl::IsUnknown(outcome)) state_lags_ = true;
     // If the state has not got its steps, they go with the next entry again.
     if (applied_ < entry.last_step) proposed_ = applied_;
@@ -332,14 +313,16 @@ void UnloggedRows::EndEntry(const EntryUnderWay& entry, const absl::Status& outc
 }
 
 void UnloggedRows::OnApplied(uint64_t term, uint64_t last) {
+  std::shared_ptr<VersionedRows> former;  // no step waits while it is freed
   MutexLock lock(mu_);
   if (term != term_ || last <= applied_) return;
+  ++events_;
   applied_ = last;
   held_bytes_ = 0;
   waits_since_ms_ = clock_->MonotonicMs();
-  MutexLock rows_lock(rows_mu_);
-  absl::erase_if(rows_, [last](const auto& row) { return row.second.step <= last; });
-  count_.store(rows_.size(), std::memory_order_release);
+  former = rows_;
+  if (rows_ != nullptr && rows_->versions().size() > kRowsOfSteps) DropApplied();
+  Publish();
 }
 
 bool UnloggedRows::IsDue() const {

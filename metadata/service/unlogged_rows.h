@@ -28,18 +28,23 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "common/clock.h"
+#include "common/fiber.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "metadata/service/conflict.h"
 #include "metadata/state/context.h"
 #include "metadata/state_machine.h"
 #include "metadata/store/transaction.h"
+#include "metadata/store/versioned_rows.h"
 #include "proto/metadata.pb.h"
 #include "replication/node/replica_node.h"
 
 namespace openefs::metadata {
 
 class UnloggedRows {
+  class View;
+  class StepView;
+
  public:
   // All must outlive it.
   UnloggedRows(GroupId group, replication::ReplicaNode* node, MetadataStateMachine* machine,
@@ -53,27 +58,51 @@ class UnloggedRows {
   enum class Outcome {
     kTaken,      // `held` runs once, with OK when a majority holds the step
     kWait,       // an entry is in its way: see AfterEntries
-    kOvertaken,  // the applier has written meanwhile
-    kOnDisk,     // it needs what only the disk has
+    kOvertaken,  // a step or an entry has come while it waited for the disk
+    kOnDisk,     // it needs what only the disk has: see Resume
     kLog,        // it must go through the log
   };
   enum class Source {
     kMemory,
     kDisk,  // too: the step is neither kOvertaken nor kOnDisk, and others wait for its reads
   };
-  using Step = absl::FunctionRef<bool(Transaction&, StepEnvironment&)>;
-  // Runs `apply` as a step, unless that returns false. Unless it is taken, nothing has happened.
-  // `held` may also hear what ReplicaNode::AppendVolatile says.
-  Outcome Run(const Scopes& scopes, Source source, Step apply,
-              absl::AnyInvocable<void(absl::Status)> held);
+  using Step = absl::AnyInvocable<bool(Transaction&, StepEnvironment&, uint32_t rules)>;
+  using Held = absl::AnyInvocable<void(absl::Status)>;
+
+  // One try to run `apply` as a step, which is given up if that returns false.
+  class Attempt {
+   public:
+    explicit Attempt(Step apply) : apply_(std::move(apply)) {}
+
+   private:
+    friend class UnloggedRows;
+    void Run();
+    Outcome Apply();
+
+    Step apply_;
+    uint64_t events_ = 0;  // when it began
+    uint32_t rules_ = 0;
+    bool is_alone_ = false;
+    StepEnvironment environment_;
+    const View* view_ = nullptr;  // of the transaction
+    std::optional<Transaction> txn_;
+    Outcome outcome_ = Outcome::kLog;
+    Changes changes_;
+    Fiber fiber_;  // goes first: its task uses the others
+  };
+  // Unless the step is taken, nothing has happened and `make_held` is not called. Its result may
+  // also hear what ReplicaNode::AppendVolatile says.
+  Outcome Run(const Scopes& scopes, Source source, Attempt& attempt,
+              absl::FunctionRef<Held()> make_held);
+  // After kOnDisk, on a thread that may block. No other step waits for this one meanwhile.
+  Outcome Resume(Attempt& attempt, absl::FunctionRef<Held()> make_held);
   // Calls `retry` when no entry is under way: at once, or inside EndEntry. It is expected to
   // touch so many `rows`.
   void AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry);
   // Then no entry should be proposed. It turns false only inside EndEntry.
   bool HasWaitingSteps() const { return waiting_steps_.load() != 0; }
 
-  // The state as readers are to see it. From memory, as MetadataStateMachine::MemoryView; or whole.
-  std::unique_ptr<KvSnapshot> MemoryView();
+  // The state as readers are to see it.
   std::unique_ptr<KvSnapshot> Snapshot();
 
   struct EntryUnderWay {
@@ -94,47 +123,40 @@ class UnloggedRows {
   bool IsDue() const;
 
  private:
-  class StepView;
-  class LiveView;
-  class FrozenView;
-  struct Row {
-    std::optional<std::string> value;  // unset: removed
-    uint64_t step = 0;                 // that changed it last
-    bool unknown_below = false;        // neither the state nor an entry under way has it
+  // What steps have changed, by the numbers of the steps. A version is `unused_before` while
+  // neither the state nor an entry under way has its row.
+  struct Steps {
+    std::shared_ptr<VersionedRows> rows;  // null: there are none
+    uint64_t term = 0;
+    uint64_t last = 0;
   };
-  using Rows = absl::flat_hash_map<std::string, Row>;
 
   bool MeetsEntry(const Scopes& scopes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Outcome WaitOrLog() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // kTaken: all that `apply` changed is in rows_, and in `step`.
-  Outcome Apply(Source source, Step apply, pb::UnloggedRows* step)
+  Outcome Conclude(Attempt& attempt, absl::FunctionRef<Held()> make_held)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Keep(Changes& changes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void DropApplied() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddTo(pb::MetadataEntry* entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void FindUnknown(const KvSnapshot& state, Changes* changes) const;
-  void Take(Changes changes, pb::UnloggedRows* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Keep(uint64_t step, ChangedRow change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(rows_mu_);
-  // False: there is no such row here.
-  bool Find(absl::string_view key, std::string* value, bool* exists) const;
-
-  // Those with keys in [begin, end).
-  static Changes Within(const Rows& rows, absl::string_view begin, absl::string_view end);
-  // The same of rows_, whose lock must not be held while the store is scanned.
-  Changes CopyWithin(absl::string_view begin, absl::string_view end) const;
 
   const GroupId group_;
   replication::ReplicaNode* const node_;
   MetadataStateMachine* const machine_;
   const Clock* const clock_;
 
-  std::atomic<size_t> count_{0};          // of rows_
   std::atomic<size_t> waiting_steps_{0};  // in waiting_, or being tried again
 
-  // Held while a step runs; rows_mu_, after it, for a moment: readers do not wait for steps.
+  // Held for a moment, and after mu_: readers do not wait for steps.
+  Mutex published_mu_;
+  Steps published_ ABSL_GUARDED_BY(published_mu_);
+
+  // Held while a step runs from memory.
   mutable Mutex mu_;
-  mutable Mutex rows_mu_;
-  Rows rows_ ABSL_GUARDED_BY(rows_mu_);
-  uint64_t rows_term_ ABSL_GUARDED_BY(rows_mu_) = 0;
-  uint64_t term_ ABSL_GUARDED_BY(mu_) = 0;        // 0: this node does not lead
+  std::shared_ptr<VersionedRows> rows_ ABSL_GUARDED_BY(mu_);  // as Steps::rows
+  pb::UnloggedRows message_ ABSL_GUARDED_BY(mu_);  // of the last step; the next one uses its memory
+  uint64_t events_ ABSL_GUARDED_BY(mu_) = 0;  // steps, terms, and beginnings and ends of entries
+  uint64_t term_ ABSL_GUARDED_BY(mu_) = 0;    // 0: this node does not lead
   bool state_lags_ ABSL_GUARDED_BY(mu_) = false;  // it may lack an entry that has ended
   uint64_t last_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t proposed_ ABSL_GUARDED_BY(mu_) = 0;  // entries under way have the steps up to there

@@ -23,6 +23,8 @@ struct StepEnvironment {
   uint64_t end_id = 0;
   // Set by what any entry under way might contradict: the step runs only while there is none.
   bool runs_alone = false;
+  // Set by what must not be lost with the power of all hosts: it is no step then.
+  bool needs_log = false;
 };
 
 // What one entry (or one read) gives to all operations it carries.

@@ -6,9 +6,6 @@
 namespace openefs::metadata {
 namespace {
 
-// So few new rows are put into their places one by one; more are sorted and merged with the others.
-constexpr size_t kFewNewRows = 8;
-
 bool KeyBelow(const Change* a, const Change* b) { return a->first < b->first; }
 
 OrderedChanges::const_iterator FirstAtOrAfter(const OrderedChanges& changes,
@@ -21,8 +18,8 @@ OrderedChanges::const_iterator FirstAtOrAfter(const OrderedChanges& changes,
 // Two sorted sequences merged; where both have a key, the change wins.
 class MergedIterator final : public KvIterator {
  public:
-  MergedIterator(std::unique_ptr<KvIterator> base, absl::Span<const Change* const> changes)
-      : base_(std::move(base)), change_(changes.begin()), change_end_(changes.end()) {
+  MergedIterator(std::unique_ptr<KvIterator> base, OrderedChanges changes)
+      : base_(std::move(base)), changes_(std::move(changes)) {
     Settle();
   }
   bool Valid() const override { return at_change_ || base_->Valid(); }
@@ -43,7 +40,7 @@ class MergedIterator final : public KvIterator {
   // Moves both sides to the next key that exists and decides whose it is.
   void Settle() {
     at_change_ = false;
-    while (change_ != change_end_) {
+    while (change_ != changes_.end()) {
       const auto& [key, value] = **change_;
       if (base_->Valid() && base_->Key() < key) return;
       if (base_->Valid() && base_->Key() == key) base_->Next();  // overridden
@@ -56,54 +53,16 @@ class MergedIterator final : public KvIterator {
   }
 
   const std::unique_ptr<KvIterator> base_;
-  absl::Span<const Change* const>::const_iterator change_;
-  const absl::Span<const Change* const>::const_iterator change_end_;
+  const OrderedChanges changes_;
+  OrderedChanges::const_iterator change_ = changes_.begin();
   bool at_change_ = false;
-};
-
-class OwningIterator final : public KvIterator {
- public:
-  OwningIterator(const KvSnapshot& base, Changes rows, absl::string_view begin,
-                 absl::string_view end)
-      : rows_(std::move(rows)), it_(ScanBoth(base, rows_.Ordered(), begin, end)) {}
-  bool Valid() const override { return it_->Valid(); }
-  absl::string_view Key() const override { return it_->Key(); }
-  absl::string_view Value() const override { return it_->Value(); }
-  void Next() override { it_->Next(); }
-
- private:
-  const ChangeTable rows_;
-  const std::unique_ptr<KvIterator> it_;
 };
 
 }  // namespace
 
-absl::Span<const Change* const> InRange(const OrderedChanges& changes, absl::string_view begin,
-                                        absl::string_view end) {
-  const auto first = FirstAtOrAfter(changes, begin);
-  auto last = first;
-  while (last != changes.end() && (*last)->first < end) ++last;
-  return absl::MakeConstSpan(changes).subspan(static_cast<size_t>(first - changes.begin()),
-                                              static_cast<size_t>(last - first));
-}
-
-std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, const OrderedChanges& changes,
-                                     absl::string_view begin, absl::string_view end) {
-  if (end < begin) end = begin;  // nothing, on both sides
-  const absl::Span<const Change* const> range = InRange(changes, begin, end);
-  std::unique_ptr<KvIterator> it = base.Scan(begin, end);
-  if (range.empty()) return it;
-  return std::make_unique<MergedIterator>(std::move(it), range);
-}
-
-std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, Changes changes,
-                                     absl::string_view begin, absl::string_view end) {
-  if (changes.empty()) return base.Scan(begin, end);
-  return std::make_unique<OwningIterator>(base, std::move(changes), begin, end);
-}
-
-ChangeTable::ChangeTable(Changes changes) : rows_(std::move(changes)) {
-  for (size_t place = 0; place < rows_.size(); ++place) index_.emplace(rows_[place].first, place);
+std::unique_ptr<KvIterator> ScanBoth(std::unique_ptr<KvIterator> base, OrderedChanges changes) {
+  if (changes.empty()) return base;
+  return std::make_unique<MergedIterator>(std::move(base), std::move(changes));
 }
 
 std::pair<size_t, bool> ChangeTable::Add(std::string key) {
@@ -120,28 +79,13 @@ void ChangeTable::RemoveLast() {
   rows_.pop_back();
 }
 
-const OrderedChanges& ChangeTable::Ordered() const {
+OrderedChanges ChangeTable::Within(absl::string_view begin, absl::string_view end) const {
   const size_t known = ordered_.size();
-  if (known == rows_.size()) return ordered_;
-  const bool few = rows_.size() - known <= kFewNewRows;
-  for (size_t place = known; place < rows_.size(); ++place) {
-    const Change* row = &rows_[place];
-    ordered_.insert(few ? FirstAtOrAfter(ordered_, row->first) : ordered_.end(), row);
-  }
-  if (few) return ordered_;
-  const auto fresh = ordered_.begin() + static_cast<std::ptrdiff_t>(known);
-  std::sort(fresh, ordered_.end(), KeyBelow);
-  std::inplace_merge(ordered_.begin(), fresh, ordered_.end(), KeyBelow);
-  return ordered_;
-}
-
-OrderedChanges ChangeTable::OrderedNews() const {
-  OrderedChanges news;
-  news.reserve(rows_.size());
-  for (const Change* row : Ordered()) {
-    if (!NeverWas(static_cast<const ChangedRow&>(*row))) news.push_back(row);
-  }
-  return news;
+  for (size_t place = known; place < rows_.size(); ++place) ordered_.push_back(&rows_[place]);
+  SortTail(ordered_, known, KeyBelow);
+  const auto first = FirstAtOrAfter(ordered_, begin);
+  const auto is_beyond = [end](const Change* row) { return row->first >= end; };
+  return OrderedChanges(first, std::find_if(first, ordered_.cend(), is_beyond));
 }
 
 Changes ChangeTable::Take() {

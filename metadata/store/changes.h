@@ -2,6 +2,7 @@
 // those who scan them.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -10,22 +11,33 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
 #include "metadata/store/kv.h"
 
 namespace openefs::metadata {
 
-// Those in [begin, end).
-absl::Span<const Change* const> InRange(const OrderedChanges& changes, absl::string_view begin,
-                                        absl::string_view end);
+// The rows of `base` as `changes` leave them, which must stay as they are meanwhile.
+std::unique_ptr<KvIterator> ScanBoth(std::unique_ptr<KvIterator> base, OrderedChanges changes);
 
-// Keys in [begin, end) of `base` as `changes` leaves them. Both must outlive the iterator, and no
-// change be made meanwhile.
-std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, const OrderedChanges& changes,
-                                     absl::string_view begin, absl::string_view end);
-// The same for changes in no order, which the iterator keeps.
-std::unique_ptr<KvIterator> ScanBoth(const KvSnapshot& base, Changes changes,
-                                     absl::string_view begin, absl::string_view end);
+// As KvSnapshot::Get.
+inline bool CopyValue(const Change& row, std::string* value) {
+  if (row.second.has_value()) *value = *row.second;
+  return row.second.has_value();
+}
+
+// Puts `rows` in order, of which the first `sorted` are in order already.
+template <typename Row, typename Less>
+void SortTail(std::vector<Row>& rows, size_t sorted, Less less) {
+  // So few are put into their places one by one; more are sorted and merged with the others.
+  constexpr size_t kFew = 32;
+  const auto tail = rows.begin() + static_cast<std::ptrdiff_t>(sorted);
+  if (rows.size() - sorted > kFew) {
+    std::sort(tail, rows.end(), less);
+    return std::inplace_merge(rows.begin(), tail, rows.end(), less);
+  }
+  for (auto row = tail; row != rows.end(); ++row) {
+    std::rotate(std::lower_bound(rows.begin(), row, *row, less), row, row + 1);
+  }
+}
 
 // A row that came and went: whoever did not meet it need not hear of it.
 inline bool NeverWas(const ChangedRow& row) { return row.unused_before && !row.second.has_value(); }
@@ -38,18 +50,16 @@ class ChangeTable {
   static constexpr size_t kNone = SIZE_MAX;
 
   ChangeTable() = default;
-  explicit ChangeTable(Changes changes);
   ChangeTable(const ChangeTable&) = delete;
   ChangeTable& operator=(const ChangeTable&) = delete;
 
   size_t size() const { return rows_.size(); }
-  bool empty() const { return rows_.empty(); }
-  const Changes& rows() const { return rows_; }
   ChangedRow& at(size_t place) { return rows_[place]; }
   const ChangedRow& at(size_t place) const { return rows_[place]; }
 
   // kNone: there is no such row.
   size_t Find(absl::string_view key) const {
+    if (index_.empty()) return kNone;  // a read has no changes, and need not hash its keys
     const auto found = index_.find(key);
     return found == index_.end() ? kNone : found->second;
   }
@@ -63,12 +73,8 @@ class ChangeTable {
   // The one added last goes.
   void RemoveLast();
 
-  // Until the next Add or RemoveLast. It may put rows in order that are not: like a change, for who
-  // shares the table with other threads.
-  const OrderedChanges& Ordered() const;
-
-  // Those of Ordered that an engine has to hear of which met none of them.
-  OrderedChanges OrderedNews() const;
+  // Those in [begin, end).
+  OrderedChanges Within(absl::string_view begin, absl::string_view end) const;
 
   // Everything; none is left.
   Changes Take();

@@ -238,11 +238,11 @@ void AddHole(uint64_t length, pb::ReadPlanResult* plan) {
   piece->set_hole(true);
 }
 
-void AddPiece(const Extent& part, pb::ReadPlanResult* plan) {
+void AddPiece(Extent part, pb::ReadPlanResult* plan) {
   pb::ReadPlanResult::Piece* piece = plan->add_pieces();
   piece->set_length(static_cast<uint32_t>(part.record.length()));
   if (part.record.has_inline_data()) {
-    piece->set_inline_data(part.record.inline_data());
+    piece->set_allocated_inline_data(part.record.release_inline_data());
     return;
   }
   const pb::BlobExtent& blob = part.record.blob();
@@ -324,11 +324,11 @@ bool PlanOneExtent(const Transaction& txn, FileSystemId fs, InodeId inode,
   const uint64_t end = offset + count;
   if (count == 0 || end > record.size()) return false;
   const uint64_t whole_writes = (end + kMaxIoBytes - 1) / kMaxIoBytes * kMaxIoBytes;
-  const std::optional<Extent> extent =
+  std::optional<Extent> extent =
       FindCovering(txn, fs, inode, offset, std::min(whole_writes, record.size()));
   if (!extent.has_value() || ExtentIsDead(record, extent->begin, extent->record)) return false;
   const bool all = extent->begin == offset && extent->end == end;
-  AddPiece(all ? *extent : Part(*extent, offset, end), plan);
+  AddPiece(all ? *std::move(extent) : Part(*extent, offset, end), plan);
   return true;
 }
 

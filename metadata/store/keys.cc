@@ -1,5 +1,7 @@
 #include "metadata/store/keys.h"
 
+#include <boost/endian/conversion.hpp>
+
 #include "common/check.h"
 
 namespace openefs::metadata {
@@ -11,8 +13,8 @@ KeyBuilder::KeyBuilder(FileSystemId fs, KeyTag tag) {
 }
 
 KeyBuilder& KeyBuilder::BigEndian(uint64_t value, size_t bytes) {
-  const std::string whole = EncodeU64(value);
-  return Bytes(absl::string_view(whole).substr(whole.size() - bytes));
+  const uint64_t big = boost::endian::native_to_big(value);
+  return Bytes({reinterpret_cast<const char*>(&big + 1) - bytes, bytes});
 }
 
 uint64_t KeyReader::BigEndian(size_t bytes) {

@@ -28,22 +28,17 @@ class KvIterator {
   virtual void Next() = 0;
 };
 
-// A consistent view of the engine at one moment. Any thread, many at once.
+// A consistent view of the engine at one moment. Any thread, many at once. Before it or one of
+// its iterators waits for a disk, it calls Fiber::WillBlock.
 class KvSnapshot {
  public:
   virtual ~KvSnapshot() = default;
   // False: no such key. I/O errors and corruption stop the process: going on would make replicas
   // differ.
   virtual bool Get(absl::string_view key, std::string* value) const = 0;
-  // Keys in [begin, end).
+  // Keys in [begin, end). The iterator must not outlive the snapshot.
   virtual std::unique_ptr<KvIterator> Scan(absl::string_view begin,
                                            absl::string_view end) const = 0;
-};
-
-// What a view from MemoryView throws out of Get and Scan when it cannot go on.
-struct NotInMemory {
-  // False: the view has met a write, so that a new view may well find the rows.
-  bool needs_disk = false;
 };
 
 // A row as it shall be. An unset value deletes the key.
@@ -84,14 +79,10 @@ class KvEngine {
 
   virtual std::unique_ptr<KvSnapshot> Snapshot() = 0;
 
-  // As Snapshot, for one thread and a few rows at once: it never waits for a disk and takes no lock
-  // that a writer holds. Where it would have to, or where something was written since it was made,
-  // it throws NotInMemory instead.
-  virtual std::unique_ptr<KvSnapshot> MemoryView() { return Snapshot(); }
-
-  // What Snapshot shows, for the writer's thread alone and only until it writes again: it may cost
-  // less.
-  virtual std::unique_ptr<KvSnapshot> WriterView() { return Snapshot(); }
+  // Of an engine with a cache (row_cache.h); any thread. What rows that were read may take.
+  virtual void SetCacheBytes(size_t) {}
+  // Hands the rows that wait in the cache to the engine below, which need not make them durable.
+  virtual absl::Status WriteBack() { return absl::OkStatus(); }
 
   // Makes every Write so far survive a crash. Any thread, but one at a time.
   virtual absl::Status Flush() = 0;
@@ -128,19 +119,5 @@ absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& direc
 void SetRocksCacheBytes(uint64_t bytes);
 
 std::unique_ptr<KvEngine> MakeMemoryKv();
-
-// How much may wait in memory.
-struct WriteBehindLimits {
-  // Writing so many takes a millisecond or two, for which a read may have to wait.
-  size_t rows = 4096;
-  // Mostly inline data, which passes through memory once more in the engine below.
-  size_t bytes = size_t{4} << 20;
-};
-
-// Collects writes in memory and hands them to `inner` together, when somebody wants a snapshot or
-// there are many: rows that change with every entry, or come and go, reach `inner` once or never.
-// What reaches it is always the state after one of the writes. See write_behind.cc.
-std::unique_ptr<KvEngine> MakeWriteBehindKv(std::unique_ptr<KvEngine> inner,
-                                            WriteBehindLimits limits = {});
 
 }  // namespace openefs::metadata

@@ -102,8 +102,6 @@ class RocksKv final : public KvEngine {
     return Store()->Write(changes);
   }
   std::unique_ptr<KvSnapshot> Snapshot() override { return Store()->Snapshot(); }
-  std::unique_ptr<KvSnapshot> MemoryView() override { return Store()->MemoryView(); }
-  std::unique_ptr<KvSnapshot> WriterView() override { return Store()->WriterView(); }
   absl::Status Flush() override { return Store()->Flush(); }
   absl::Status Checkpoint(const std::string& directory) override {
     const absl::Status made = Store()->Checkpoint(directory);

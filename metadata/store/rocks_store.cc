@@ -22,6 +22,7 @@
 #include "common/thread_priority.h"
 #include "metadata/store/encrypted_files.h"
 #include "metadata/store/plain_tables.h"
+#include "metadata/store/rocks_snapshot.h"
 
 namespace openefs::metadata {
 namespace {
@@ -62,16 +63,6 @@ constexpr uint64_t kMinBlobBytes = uint64_t{2} << 10;
 // Of what is in the oldest blob files: when it is no longer referred to, the rest is written again.
 constexpr double kBlobGarbageShare = 0.5;
 constexpr size_t kVerifyReadAheadBytes = size_t{1} << 20;
-
-rocksdb::Slice ToSlice(absl::string_view bytes) { return {bytes.data(), bytes.size()}; }
-absl::string_view ToView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
-
-// Reads that fail would make replicas differ, so they stop the process.
-void CheckRead(const rocksdb::Status& status) {
-  if (status.ok()) return;
-  Log(LogLevel::kError, "metadata.store_read_failed", {{"error", status.ToString()}});
-  OPENEFS_CHECK(!"the metadata store can be read");
-}
 
 std::atomic<bool> compact_deleted_rows{false};
 
@@ -118,178 +109,6 @@ class SilentLogger final : public rocksdb::Logger {
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
 };
-
-bool Missed(const rocksdb::Status& status) { return status.IsIncomplete(); }
-
-class RocksIterator final : public KvIterator {
- public:
-  RocksIterator(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, absl::string_view begin,
-                absl::string_view end, std::shared_ptr<RocksStore> store,
-                rocksdb::ReadTier tier = rocksdb::kReadAllTier)
-      : store_(std::move(store)), end_(end.data(), end.size()), end_slice_(end_) {
-    rocksdb::ReadOptions options;
-    options.snapshot = snapshot;
-    options.read_tier = tier;
-    options.iterate_upper_bound = &end_slice_;
-    options.total_order_seek = true;
-    it_.reset(db->NewIterator(options));
-    it_->Seek(ToSlice(begin));
-  }
-  bool Valid() const override {
-    if (it_->Valid()) return true;
-    if (Missed(it_->status())) throw NotInMemory{.needs_disk = true};
-    CheckRead(it_->status());
-    return false;
-  }
-  absl::string_view Key() const override { return ToView(it_->key()); }
-  absl::string_view Value() const override { return ToView(it_->value()); }
-  void Next() override { it_->Next(); }
-
- private:
-  const std::shared_ptr<RocksStore> store_;  // goes after the iterator
-  const std::string end_;
-  const rocksdb::Slice end_slice_;
-  std::unique_ptr<rocksdb::Iterator> it_;
-};
-
-class RocksSnapshot final : public KvSnapshot {
- public:
-  RocksSnapshot(rocksdb::DB* db, std::shared_ptr<RocksStore> store)
-      : store_(std::move(store)), db_(db), snapshot_(db->GetSnapshot()) {}
-  ~RocksSnapshot() override { db_->ReleaseSnapshot(snapshot_); }
-
-  bool Get(absl::string_view key, std::string* value) const override {
-    rocksdb::ReadOptions options;
-    options.snapshot = snapshot_;
-    rocksdb::Status status = db_->Get(options, ToSlice(key), value);
-    if (status.IsNotFound()) return false;
-    CheckRead(status);
-    return true;
-  }
-  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    return std::make_unique<RocksIterator>(db_, snapshot_, begin, end, store_);
-  }
-
- private:
-  const std::shared_ptr<RocksStore> store_;
-  rocksdb::DB* const db_;
-  const rocksdb::Snapshot* const snapshot_;
-};
-
-// A real snapshot costs the database's lock, twice. One thing after the other, read while nothing
-// was written, is as good.
-class RocksMemoryView final : public KvSnapshot {
- public:
-  RocksMemoryView(rocksdb::DB* db, std::shared_ptr<RocksStore> store)
-      : store_(std::move(store)), db_(db), sequence_(db->GetLatestSequenceNumber()) {
-    options_.read_tier = rocksdb::kBlockCacheTier;
-  }
-
-  bool Get(absl::string_view key, std::string* value) const override {
-    const rocksdb::Status status = db_->Get(options_, ToSlice(key), value);
-    if (Missed(status)) throw NotInMemory{.needs_disk = true};
-    CheckUnchanged();
-    if (status.IsNotFound()) return false;
-    CheckRead(status);
-    return true;
-  }
-  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    auto it =
-        std::make_unique<RocksIterator>(db_, nullptr, begin, end, store_, rocksdb::kBlockCacheTier);
-    CheckUnchanged();  // from here on it shows what it showed first
-    return it;
-  }
-
- private:
-  void CheckUnchanged() const {
-    if (db_->GetLatestSequenceNumber() != sequence_) throw NotInMemory();
-  }
-
-  const std::shared_ptr<RocksStore> store_;
-  rocksdb::DB* const db_;
-  const rocksdb::SequenceNumber sequence_;
-  rocksdb::ReadOptions options_;
-};
-
-}  // namespace
-
-// An iterator that is used again for one scan after the other.
-class RocksCursor {
- public:
-  explicit RocksCursor(rocksdb::DB* db) : sequence_(db->GetLatestSequenceNumber()) {
-    rocksdb::ReadOptions options;
-    options.iterate_upper_bound = &end_slice_;  // looked at anew by each Seek
-    options.total_order_seek = true;
-    it_.reset(db->NewIterator(options));
-  }
-
-  void Seek(absl::string_view begin, absl::string_view end) {
-    end_.assign(end.data(), end.size());
-    end_slice_ = end_;
-    it_->Seek(ToSlice(begin));
-  }
-  // Within a block of a table the end of an earlier scan may be what RocksDB goes by.
-  bool Valid() const {
-    if (it_->Valid()) return it_->key().compare(end_slice_) < 0;
-    CheckRead(it_->status());
-    return false;
-  }
-  absl::string_view Key() const { return ToView(it_->key()); }
-  absl::string_view Value() const { return ToView(it_->value()); }
-  void Next() { it_->Next(); }
-
-  // Whether nothing was written since it was made.
-  bool Current(rocksdb::DB* db) const { return db->GetLatestSequenceNumber() == sequence_; }
-
- private:
-  const rocksdb::SequenceNumber sequence_;
-  std::string end_;
-  rocksdb::Slice end_slice_;
-  std::unique_ptr<rocksdb::Iterator> it_;
-};
-
-// The writer alone changes the content, so what is there now needs no snapshot.
-class RocksWriterView final : public KvSnapshot {
- public:
-  explicit RocksWriterView(std::shared_ptr<RocksStore> store) : store_(std::move(store)) {
-    std::unique_ptr<RocksCursor> cursor = store_->TakeCursor();
-    const bool current = cursor != nullptr && cursor->Current(store_->db_.get());
-    if (current) store_->GiveBack(std::move(cursor));
-  }
-
-  bool Get(absl::string_view key, std::string* value) const override {
-    const rocksdb::Status status = store_->db_->Get({}, ToSlice(key), value);
-    if (status.IsNotFound()) return false;
-    CheckRead(status);
-    return true;
-  }
-  std::unique_ptr<KvIterator> Scan(absl::string_view begin, absl::string_view end) const override {
-    std::unique_ptr<RocksCursor> cursor = store_->TakeCursor();
-    if (cursor == nullptr) cursor = std::make_unique<RocksCursor>(store_->db_.get());
-    cursor->Seek(begin, end);
-    return std::make_unique<Lent>(store_, std::move(cursor));
-  }
-
- private:
-  class Lent final : public KvIterator {
-   public:
-    Lent(std::shared_ptr<RocksStore> store, std::unique_ptr<RocksCursor> cursor)
-        : store_(std::move(store)), cursor_(std::move(cursor)) {}
-    ~Lent() override { store_->GiveBack(std::move(cursor_)); }
-    bool Valid() const override { return cursor_->Valid(); }
-    absl::string_view Key() const override { return cursor_->Key(); }
-    absl::string_view Value() const override { return cursor_->Value(); }
-    void Next() override { cursor_->Next(); }
-
-   private:
-    const std::shared_ptr<RocksStore> store_;
-    std::unique_ptr<RocksCursor> cursor_;
-  };
-
-  const std::shared_ptr<RocksStore> store_;
-};
-
-namespace {
 
 absl::Status ToStatus(const rocksdb::Status& status, absl::string_view doing) {
   if (status.ok()) return absl::OkStatus();
@@ -395,11 +214,15 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& 
   if (!ours.ok()) return ours;
   if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
   std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
+  rocksdb::Options options = MakeOptions(env.get());
+  const auto cursors = std::make_shared<SpareCursors>();
+  options.listeners.push_back(cursors);
   rocksdb::DB* raw = nullptr;
-  rocksdb::Status status = rocksdb::DB::Open(MakeOptions(env.get()), directory, &raw);
+  rocksdb::Status status = rocksdb::DB::Open(options, directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
   if (!status.ok()) return ToStatus(status, absl::StrCat("open ", directory));
-  return std::shared_ptr<RocksStore>(new RocksStore(directory, std::move(env), std::move(db)));
+  return std::shared_ptr<RocksStore>(
+      new RocksStore(directory, std::move(env), std::move(db), cursors));
 }
 
 void RocksStore::EncryptPlainTables(const SealingKey& node_key) {
@@ -423,16 +246,20 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::OpenForReading(const std
     return absl::DataLossError(absl::StrCat(directory, ": ", status.ToString()));
   }
   if (!status.ok()) return ToStatus(status, absl::StrCat("read ", directory));
-  return std::shared_ptr<RocksStore>(new RocksStore(directory, std::move(env), std::move(db)));
+  return std::shared_ptr<RocksStore>(
+      new RocksStore(directory, std::move(env), std::move(db), std::make_shared<SpareCursors>()));
 }
 
 RocksStore::RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
-                       std::unique_ptr<rocksdb::DB> db)
-    : directory_(std::move(directory)), env_(std::move(env)), db_(std::move(db)) {}
+                       std::unique_ptr<rocksdb::DB> db, std::shared_ptr<SpareCursors> cursors)
+    : directory_(std::move(directory)),
+      env_(std::move(env)),
+      db_(std::move(db)),
+      cursors_(std::move(cursors)) {}
 
 RocksStore::~RocksStore() {
   plain_.reset();
-  cursor_.reset();
+  cursors_->Clear();
   for (const auto& listener : db_->GetDBOptions().listeners) {
     if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
   }
@@ -464,20 +291,8 @@ absl::Status RocksStore::Flush() {
 }
 
 std::unique_ptr<KvSnapshot> RocksStore::Snapshot() {
-  return std::make_unique<RocksSnapshot>(db_.get(), shared_from_this());
+  return MakeRocksSnapshot({shared_from_this(), db_.get()}, cursors_.get());
 }
-
-std::unique_ptr<KvSnapshot> RocksStore::MemoryView() {
-  return std::make_unique<RocksMemoryView>(db_.get(), shared_from_this());
-}
-
-std::unique_ptr<KvSnapshot> RocksStore::WriterView() {
-  return std::make_unique<RocksWriterView>(shared_from_this());
-}
-
-std::unique_ptr<RocksCursor> RocksStore::TakeCursor() { return std::exchange(cursor_, nullptr); }
-
-void RocksStore::GiveBack(std::unique_ptr<RocksCursor> cursor) { cursor_ = std::move(cursor); }
 
 // Tables are linked, the rest is small. Flushes first: there is no log to copy.
 absl::Status RocksStore::Checkpoint(const std::string& directory) {

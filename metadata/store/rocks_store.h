@@ -17,7 +17,7 @@ class Env;
 namespace openefs::metadata {
 
 class PlainTables;
-class RocksCursor;
+class SpareCursors;
 
 // Whether disks are short of space: then every flush has what was deleted compacted away, which
 // takes more writing than waiting until tables are merged anyway. Of all stores of the process, any
@@ -39,9 +39,6 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   absl::Status Write(const OrderedChanges& changes);
   absl::Status Flush();
   std::unique_ptr<KvSnapshot> Snapshot();
-  std::unique_ptr<KvSnapshot> MemoryView();
-  // See KvEngine::WriterView.
-  std::unique_ptr<KvSnapshot> WriterView();
   // See KvEngine::Checkpoint.
   absl::Status Checkpoint(const std::string& directory);
 
@@ -59,24 +56,15 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   RocksStore& operator=(const RocksStore&) = delete;
 
  private:
-  friend class RocksWriterView;
-
   RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
-             std::unique_ptr<rocksdb::DB> db);
-
-  // One that nobody uses, or null. What it shows is what a new one would, until the next Write.
-  std::unique_ptr<RocksCursor> TakeCursor();
-  void GiveBack(std::unique_ptr<RocksCursor> cursor);
+             std::unique_ptr<rocksdb::DB> db, std::shared_ptr<SpareCursors> cursors);
 
   const std::string directory_;
   const std::unique_ptr<rocksdb::Env> env_;  // null: the usual one
   std::unique_ptr<rocksdb::DB> db_;
   std::unique_ptr<PlainTables> plain_;  // since EncryptPlainTables
   std::atomic<bool> abandoned_{false};
-
-  // The writer's thread only: making an iterator costs more than what most scans do with it. It
-  // keeps tables alive that a compaction has replaced, at most those of one moment.
-  std::unique_ptr<RocksCursor> cursor_;
+  const std::shared_ptr<SpareCursors> cursors_;
 };
 
 }  // namespace openefs::metadata

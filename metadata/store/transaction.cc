@@ -35,9 +35,7 @@ bool Transaction::Get(absl::string_view key, std::string* value) const {
   meter_.Touch();
   const size_t row = changes_.Find(key);
   if (row == ChangeTable::kNone) return base_->Get(key, value);
-  const std::optional<std::string>& change = changes_.at(row).second;
-  if (change.has_value()) *value = *change;
-  return change.has_value();
+  return CopyValue(changes_.at(row), value);
 }
 
 bool Transaction::Contains(absl::string_view key) const { return Get(key, &scratch_); }
@@ -72,8 +70,8 @@ bool Transaction::Set(std::string key, std::optional<std::string> value) {
 std::unique_ptr<KvIterator> Transaction::Scan(absl::string_view begin,
                                               absl::string_view end) const {
   meter_.Touch();
-  return std::make_unique<MeteredIterator>(ScanBoth(*base_, changes_.Ordered(), begin, end),
-                                           &meter_);
+  return std::make_unique<MeteredIterator>(
+      ScanBoth(base_->Scan(begin, std::max(begin, end)), changes_.Within(begin, end)), &meter_);
 }
 
 void Transaction::RollbackTo(size_t mark) {

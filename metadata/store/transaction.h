@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "common/fiber.h"
 #include "metadata/store/changes.h"
 #include "metadata/store/kv.h"
 
@@ -22,14 +23,16 @@ class RowMeter {
  public:
   void Touch() {
     if (rows_ >= limit_) throw TooManyRows();
-    ++rows_;
+    if (++rows_ == many_) Fiber::WillBlock();
   }
   uint64_t rows() const { return rows_; }
   void set_limit(uint64_t limit) { limit_ = limit; }
+  void set_many(uint64_t many) { many_ = many; }
 
  private:
   uint64_t rows_ = 0;
   uint64_t limit_ = UINT64_MAX;
+  uint64_t many_ = UINT64_MAX;
 };
 
 class Transaction {
@@ -45,6 +48,8 @@ class Transaction {
   void LimitRows(uint64_t more) {
     meter_.set_limit(more == kNoLimit ? kNoLimit : meter_.rows() + more);
   }
+  // A fiber that comes to so many rows leaves a thread that must not block.
+  void PauseAtRows(uint64_t rows) { meter_.set_many(rows); }
 
   bool Get(absl::string_view key, std::string* value) const;
   bool Contains(absl::string_view key) const;

@@ -236,12 +236,6 @@ boost::asio::awaitable<void> CompoundRunner::RunLocal() {
 boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
   FillRequest();
   mutated_ |= run_mutates_;
-  if (!run_mutates_) {
-    if (auto at_once = context_.services->metadata().TryRead(*request_); at_once != nullptr) {
-      co_await FinishRun(*at_once);
-      co_return;
-    }
-  }
   const SegmentAnswer answer = co_await Ask();
   if (!answer.ok()) {
     FailRun(answer.status());
@@ -251,7 +245,7 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
 }
 
 boost::asio::awaitable<CompoundRunner::SegmentAnswer> CompoundRunner::Ask() {
-  co_return co_await rpc::Await<SegmentAnswer>([this](auto done) {
+  return rpc::Await<SegmentAnswer>([this](auto done) {
     context_.services->metadata().Execute(std::move(request_), std::move(done));
   });
 }

@@ -28,13 +28,6 @@ void GatedMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
   gate_->Leave();
 }
 
-std::unique_ptr<pb::SegmentResponse> GatedMetadata::TryRead(pb::SegmentRequest& request) {
-  if (!gate_->Enter()) return nullptr;
-  std::unique_ptr<pb::SegmentResponse> response = client_->TryRead(request);
-  gate_->Leave();
-  return response;
-}
-
 GroupId GatedMetadata::GroupOf(FileSystemId fs_id) const {
   if (!gate_->Enter()) return MetadataClient::GroupOf(fs_id);
   const GroupId group = client_->GroupOf(fs_id);

@@ -34,7 +34,6 @@ class GatedMetadata final : public metadata::MetadataClient {
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override;
-  std::unique_ptr<pb::SegmentResponse> TryRead(pb::SegmentRequest& request) override;
   GroupId GroupOf(FileSystemId fs_id) const override;
 
  private:

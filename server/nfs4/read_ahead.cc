@@ -89,20 +89,13 @@ void ReadAhead::OnRead(const pb::Credentials& credentials, uint64_t client_id,
 
 void ReadAhead::Fetch(std::unique_ptr<pb::SegmentRequest> request, DataKey key,
                       const Requester& requester) {
-  const auto ended = [this] {
-    MutexLock lock(mu_);
-    if (--calls_ == 0) idle_.SignalAll();
-  };
   request->set_host(requester.client);
-  if (const auto at_once = metadata_->TryRead(*request)) {
-    Take(*at_once, key, requester);
-    return ended();
-  }
   metadata_->Execute(std::move(request),
-                     [this, ended, requester, key = std::move(key)](
+                     [this, requester, key = std::move(key)](
                          absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
                        if (response.ok()) Take(**response, key, requester);
-                       ended();
+                       MutexLock lock(mu_);
+                       if (--calls_ == 0) idle_.SignalAll();
                      });
 }
 

@@ -9,6 +9,7 @@
 
 #include "metadata/store/kv.h"
 #include "metadata/store/rocks_kv.h"
+#include "metadata/store/row_cache.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::metadata {
@@ -42,11 +43,11 @@ struct EncryptedEngine {
 };
 
 // As a node has it, with so little room that rows go down all the time.
-struct WriteBehindEngine {
+struct CachedEngine {
   static constexpr bool kOnDisk = false;
-  std::unique_ptr<KvEngine> Open() { return MakeWriteBehindKv(MakeMemoryKv(), {.rows = 50}); }
+  std::unique_ptr<KvEngine> Open() { return WithRowCache(MakeMemoryKv(), {.rows = 50}); }
 };
 
-using AllEngines = std::tuple<MemoryEngine, RocksEngine, EncryptedEngine, WriteBehindEngine>;
+using AllEngines = std::tuple<MemoryEngine, RocksEngine, EncryptedEngine, CachedEngine>;
 
 }  // namespace openefs::metadata

@@ -30,6 +30,8 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(think_us),
     OPENEFS_SIM_FIELD(reads),
     OPENEFS_SIM_FIELD(opens),
+    OPENEFS_SIM_FIELD(denials),
+    OPENEFS_SIM_FIELD(io_by_opens),
     OPENEFS_SIM_FIELD(safety_ms),
     OPENEFS_SIM_FIELD(client_timeout_ms),
     OPENEFS_SIM_FIELD(attempt_timeout_ms),
@@ -41,6 +43,9 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(entry_rows),
     OPENEFS_SIM_FIELD(flush_bytes),
     OPENEFS_SIM_FIELD(flush_early),
+    OPENEFS_SIM_FIELD(spare_voters_lag),
+    OPENEFS_SIM_FIELD(cold_reads),
+    OPENEFS_SIM_FIELD(worker_us),
     OPENEFS_SIM_FIELD(write_behind_rows),
     OPENEFS_SIM_FIELD(segment_bytes),
     OPENEFS_SIM_FIELD(retain_bytes),
@@ -179,6 +184,11 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   if (swarm.OneIn(3)) options.opens = swarm.Pick(700, 980);
   if (swarm.OneIn(4)) options.amnesia = swarm.OneIn(2) ? 1'000 : swarm.Pick(100, 900);
   options.minor_zero_clients = swarm.Sometimes(1, 2);
+  if (swarm.OneIn(4)) options.spare_voters_lag = swarm.Pick(1, 16);
+  options.cold_reads = swarm.Sometimes(50, 1'000);
+  if (swarm.OneIn(2)) options.worker_us = swarm.Pick(100, 5'000);
+  options.denials = swarm.Sometimes(50, 400);
+  options.io_by_opens = swarm.Pick(0, 600);
   return options;
 }
 

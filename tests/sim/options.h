@@ -31,6 +31,8 @@ struct SimOptions {
   int64_t reads = 300;  // chance that an operation only reads
   int64_t opens =
       0;  // chance that it opens or closes, before all else: few entries come between steps
+  int64_t denials = 0;      // permille of the opens
+  int64_t io_by_opens = 0;  // permille of what is done with an open
   int64_t safety_ms = 10'000;
   int64_t client_timeout_ms = 1'000;  // then the client sends again, elsewhere
   int64_t attempt_timeout_ms = 500;   // then the front-end asks the next node
@@ -43,7 +45,10 @@ struct SimOptions {
   int64_t apply_us = 50;        // of a batch, on average
   int64_t entry_rows = 32'768;  // of work in one entry
   int64_t flush_bytes = 16'384;
-  int64_t flush_early = 250;      // by up to so many thousandths of them
+  int64_t flush_early = 250;  // by up to so many thousandths of them
+  int64_t spare_voters_lag = 0;
+  int64_t cold_reads = 0;         // permille of the store's reads that need its disk
+  int64_t worker_us = 30;         // until a worker runs a job, such as the rest of those reads
   int64_t write_behind_rows = 0;  // that wait in memory; 0: every batch goes to the store at once
   int64_t segment_bytes = 32'768;
   int64_t retain_bytes = 65'536;      // of log for followers that are behind; then a snapshot

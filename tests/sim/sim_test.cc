@@ -33,13 +33,26 @@ TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
   CHECK(counts["retries of clients"] > 0);
   // What chance may leave out of a few seeds on a slow machine.
   if (seed < 50) return;
-  for (const char* event :
-       {"snapshots installed", "snapshots installed by a new replica", "joint changes completed",
-        "machines added", "removed replicas taken away", "transfers done",
-        "read barriers held by a lease", "reads at once under a lease", "writes torn",
-        "processes killed on a machine that goes on", "pauses of a leader", "partitions",
-        "messages overtaken", "messages doubled", "messages lost", "memories lost",
-        "operations of NFSv4.0 answered"}) {
+  for (const char* event : {"snapshots installed",
+                            "snapshots installed by a new replica",
+                            "joint changes completed",
+                            "machines added",
+                            "removed replicas taken away",
+                            "transfers done",
+                            "read barriers held by a lease",
+                            "reads at once under a lease",
+                            "denials met",
+                            "reads and writes by opens",
+                            "reads and steps that waited for the disk",
+                            "writes torn",
+                            "processes killed on a machine that goes on",
+                            "pauses of a leader",
+                            "partitions",
+                            "messages overtaken",
+                            "messages doubled",
+                            "messages lost",
+                            "memories lost",
+                            "operations of NFSv4.0 answered"}) {
     INFO(event);
     CHECK(counts[event] > 0);
   }
@@ -49,6 +62,8 @@ TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
 SimOptions AsItFailed(uint64_t seed) {
   SimOptions options = SimOptions::FromSeed(seed);
   options.opens = options.amnesia = options.minor_zero_clients = options.flush_early = 0;
+  options.denials = options.io_by_opens = options.cold_reads = options.spare_voters_lag = 0;
+  options.worker_us = SimOptions().worker_us;
   return options;
 }
 

@@ -45,7 +45,7 @@ class Script {
 class ScriptEndpoint final : public MetadataEndpoint {
  public:
   explicit ScriptEndpoint(std::shared_ptr<Script> script) : script_(std::move(script)) {}
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     script_->Execute(*request, std::move(done));
   }
 

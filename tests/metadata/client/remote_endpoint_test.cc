@@ -20,7 +20,7 @@ class OneAnswerService final : public MetadataService {
  public:
   absl::Status Start() override { return absl::OkStatus(); }
   void Stop() override {}
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     last = *request;
     if (!status.ok()) return done(status);
     auto response = std::make_unique<pb::SegmentResponse>();

@@ -158,7 +158,6 @@ TEST_CASE("a file has kMaxLinks names at most") {
   REQUIRE(Transaction(engine->Snapshot()).GetRecord(key, &record));
   record.set_nlink(kMaxLinks - 1);
   REQUIRE(engine->Write({{key, record.SerializeAsString()}}).ok());
-  shell.machine().OnForeignWrite();
   EXPECT_OK(shell.Link("f", "last"));
   CHECK(shell.Link("f", "one too many") == pb::FS_MLINK);
 }

@@ -12,10 +12,15 @@
 #include "metadata/state/client_id.h"
 #include "tests/metadata/service/fake_node.h"
 #include "tests/metadata/state/test_group.h"
+#include "tests/metadata/watched_kv.h"
 
 namespace openefs::metadata::testing {
 
 using Answer = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+
+inline bool IsAnswered(const std::future<Answer>& answer) {
+  return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
 
 class Harness {
  public:
@@ -27,13 +32,15 @@ class Harness {
     options.lease_ms = 1000;
     options.entry_rows = entry_rows;
     options.data_node_timeout_ms = 3000;
+    auto engine = std::make_unique<WatchedKv>();
+    store = engine.get();
     group = std::make_unique<Group>(Group::Parts{.id = id,
                                                  .node = &node,
                                                  .workers = &workers,
                                                  .clock = &clock,
                                                  .random = &random,
                                                  .latest_time_ns = std::move(latest_time_ns)},
-                                    MakeMemoryKv(), options);
+                                    std::move(engine), options);
     node.AddGroup(id, group->machine());
     node.clock = &clock;
   }
@@ -62,6 +69,15 @@ class Harness {
     return One(CreateSession(made.exchange_id().client_id(), 1)).create_session().session_id();
   }
 
+  // The worker takes no further job until the result goes.
+  std::promise<void> HoldWorker() {
+    std::promise<void> hold;
+    WorkerPool::Job job = [over = hold.get_future()](bool) { over.wait(); };
+    REQUIRE(workers.Submit(job));
+    return hold;
+  }
+
+  WatchedKv* store = nullptr;
   FakeNode node;
   ManualClock clock;
   SeededRandom random{1};
@@ -71,6 +87,12 @@ class Harness {
  private:
   const GroupId id_;
 };
+
+inline pb::Operation GetSession(const std::string& session) {
+  pb::Operation operation;
+  operation.mutable_get_session()->set_session_id(session);
+  return operation;
+}
 
 inline pb::SegmentRequest WithSlot(const std::string& session, uint32_t sequence,
                                    pb::Operation operation) {

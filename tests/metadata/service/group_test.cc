@@ -12,12 +12,6 @@
 namespace openefs::metadata::testing {
 namespace {
 
-pb::Operation GetSession(const std::string& session) {
-  pb::Operation operation;
-  operation.mutable_get_session()->set_session_id(session);
-  return operation;
-}
-
 pb::Operation ReclaimComplete() {
   pb::Operation operation;
   operation.mutable_reclaim_complete();
@@ -200,50 +194,6 @@ TEST_CASE("reads beyond the limit are pushed back, and have room again when some
   CHECK(h.Run(request).ok());
 }
 
-TEST_CASE("with a lease a small read is answered at once, and nothing else is") {
-  Harness h;
-  h.node.Lead();
-  const std::string session = h.Connect("c");
-  const auto at_once = [&](const pb::Operation& operation) {
-    pb::SegmentRequest request;
-    request.set_group(kFirstNamespaceGroup);
-    *request.add_operations() = operation;
-    return h.group->TryRead(request);
-  };
-  CHECK(at_once(GetSession(session)) == nullptr);
-  h.node.lease = true;
-  const auto response = at_once(GetSession(session));
-  REQUIRE(response != nullptr);
-  CHECK(response->results(0).has_session());
-  CHECK(at_once(GetSession(""))->results(0).error() == pb::FS_BADSESSION);
-  CHECK(at_once(ReclaimComplete()) == nullptr);
-  CHECK(at_once(Renew(1)) == nullptr);
-  CHECK(at_once(pb::Operation()) == nullptr);
-  pb::SegmentRequest empty;
-  CHECK(h.group->TryRead(empty) == nullptr);
-  pb::Operation page;
-  page.mutable_read_dir()->set_max_bytes(4096);
-  CHECK(at_once(page) != nullptr);
-  page.mutable_read_dir()->set_max_bytes(1 << 20);
-  CHECK(at_once(page) == nullptr);
-  h.node.Follow(2);
-  CHECK(at_once(GetSession(session)) == nullptr);
-}
-
-TEST_CASE("a read that has missed the memory does not look there again") {
-  Harness h;
-  h.node.Lead();
-  h.node.lease = true;
-  pb::SegmentRequest request;
-  request.set_group(kFirstNamespaceGroup);
-  request.add_operations()->mutable_read_dir()->set_max_bytes(1 << 20);
-  CHECK(h.group->TryRead(request) == nullptr);
-  *request.mutable_operations(0) = GetSession(h.Connect("c"));
-  CHECK(h.group->TryRead(request) == nullptr);
-  request.clear_not_in_memory();
-  CHECK(h.group->TryRead(request) != nullptr);
-}
-
 TEST_CASE("a read at once renews its client's lease as any does") {
   Harness h;
   h.node.Lead();
@@ -251,8 +201,7 @@ TEST_CASE("a read at once renews its client's lease as any does") {
   const std::string session = h.Connect("c");
   h.clock.AdvanceMs(1400);
   pb::SegmentRequest request = WithSlot(session, 1, GetSession(session));
-  request.set_group(kFirstNamespaceGroup);
-  REQUIRE(h.group->TryRead(request) != nullptr);
+  REQUIRE(IsAnswered(h.Start(request)));
   h.clock.AdvanceMs(1400);
   h.group->Tend();
   CHECK(metrics::GetGauge("openefs_metadata_lapsed_clients", "",

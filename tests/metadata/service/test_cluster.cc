@@ -24,7 +24,7 @@ class TestCluster::Endpoint final : public MetadataEndpoint {
  public:
   Endpoint(TestCluster* cluster, NodeId node) : cluster_(cluster), node_(node) {}
 
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
+  void Execute(SharedRequest request, SegmentCallback done) override {
     std::shared_ptr<MetadataService> service = cluster_->Get(node_);
     if (service == nullptr) return done(absl::UnknownError("connection refused"));
     // An answer may come after the endpoint is gone, never after the cluster is.

@@ -7,85 +7,10 @@
 #include "metadata/state/unlogged_table.h"
 #include "metadata/store/check.h"
 #include "metadata/store/keys.h"
-#include "tests/metadata/service/group_harness.h"
+#include "tests/metadata/service/step_harness.h"
 #include "tests/metadata/state/data_operations.h"
 
 namespace openefs::metadata::testing {
-namespace {
-
-pb::SegmentRequest OnRoot(const std::string& session, uint32_t sequence, pb::Operation operation) {
-  pb::SegmentRequest request = WithSlot(session, sequence, PutRoot());
-  *request.add_operations() = std::move(operation);
-  return request;
-}
-
-pb::SegmentRequest OnFile(const std::string& session, uint32_t sequence, const pb::FileRef& file,
-                          pb::Operation operation) {
-  pb::SegmentRequest request = WithSlot(session, sequence, PutFile(file));
-  *request.add_operations() = std::move(operation);
-  return request;
-}
-
-pb::Operation OpenIt() { return Open("file", 1, "owner"); }
-
-pb::SegmentRequest OpenOfSlot(const std::string& session, uint32_t slot) {
-  pb::SegmentRequest request = OnRoot(session, 1, OpenIt());
-  request.mutable_slot()->set_slot(slot);
-  return request;
-}
-
-// A file, and a client that has closed it.
-struct Files : Harness {
-  Files() {
-    node.Lead();
-    pb::Operation format;
-    format.mutable_format_file_system()->set_fs_id(kFs);
-    One(format);
-    session = Connect("client");
-    const pb::SegmentResponse made =
-        Ok(OnRoot(session, 1, Open("file", 3, "owner", pb::Open::GUARDED)));
-    file = made.registers().current();
-    Ok(Closing(2, made.results(1).open().stateid()));
-    LogAll();
-    Ok(WithSlot(session, 3, PutRoot()));  // which renews the lease
-  }
-
-  pb::SegmentResponse Ok(pb::SegmentRequest request) {
-    Answer answer = Run(std::move(request));
-    REQUIRE(answer.ok());
-    for (const auto& result : (*answer)->results()) REQUIRE(result.error() == pb::FS_OK);
-    return **answer;
-  }
-  pb::SegmentRequest Closing(uint32_t sequence, const pb::Stateid& stateid) {
-    return OnFile(session, sequence, file, Close(stateid));
-  }
-  // What steps have left reaches the store.
-  void LogAll() {
-    clock.AdvanceMs(2'000);
-    group->Tend();
-  }
-  pb::FsError Find(uint32_t sequence) {
-    return Run(WithSlot(session, sequence, PutFile(file))).value()->results(0).error();
-  }
-  void Purge() {
-    pb::Operation purge;
-    purge.mutable_purge_orphans();
-    REQUIRE(One(purge).error() == pb::FS_OK);
-    CHECK(CheckStore(*group->Snapshot()).problems == std::vector<std::string>());
-  }
-  size_t CountStates() {
-    size_t states = 0;
-    const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kState);
-    const auto snapshot = group->Snapshot();
-    for (auto it = snapshot->Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) ++states;
-    return states;
-  }
-
-  std::string session;
-  pb::FileRef file;
-};
-
-}  // namespace
 
 TEST_CASE("steps: a file is opened and closed without an entry") {
   Files h;
@@ -296,15 +221,50 @@ TEST_CASE("steps: a snapshot has no row of one that the state has got and change
   UnloggedRows rows(kFirstNamespaceGroup, &holders, &machine, &h.clock);
   rows.Begin(1);
   const std::string key = keys::Slot(h.session, 0);  // as the step of Files has left it
-  const auto step = [&](Transaction& txn, StepEnvironment&) {
+  UnloggedRows::Attempt step([&](Transaction& txn, StepEnvironment&, uint32_t) {
     txn.Put(key, "older");
     return true;
-  };
-  const auto taken = rows.Run({}, UnloggedRows::Source::kDisk, step, [](absl::Status) {});
+  });
+  const auto taken =
+      rows.Run({}, UnloggedRows::Source::kDisk, step, [] { return [](absl::Status) {}; });
   REQUIRE(taken == UnloggedRows::Outcome::kTaken);
   std::string value;
   REQUIRE(rows.Snapshot()->Get(key, &value));
   CHECK(value != "older");
+}
+
+TEST_CASE("steps: those that an entry has not taken along outlast the rows of thousands") {
+  Files h;
+  uint32_t sequence = 3;
+  for (int i = 0; i < 400; ++i) {
+    const pb::SegmentResponse opened = h.Ok(OnRoot(h.session, ++sequence, OpenIt()));
+    h.Ok(h.Closing(++sequence, opened.results(1).open().stateid()));
+  }
+  h.node.commit_at_once = false;
+  h.LogAll();
+  const pb::SegmentResponse opened = h.Ok(OnRoot(h.session, ++sequence, OpenIt()));
+  h.node.commit_at_once = true;
+  h.node.Commit();
+  CHECK(h.CountStates() == 0);
+  h.LogAll();
+  CHECK(h.CountStates() == 1);
+  h.Ok(h.Closing(++sequence, opened.results(1).open().stateid()));
+  h.Purge();
+  CHECK(h.CountStates() == 0);
+}
+
+TEST_CASE("steps: an open that locks stand on gets no seqid that could be lost") {
+  Files h;
+  const bool locks = GENERATE(false, true);
+  const pb::Stateid open = h.Ok(OnRoot(h.session, 4, OpenIt())).results(1).open().stateid();
+  pb::Operation lock;
+  lock.mutable_lock()->set_new_owner(true);
+  lock.mutable_lock()->mutable_range()->set_length(1);
+  *lock.mutable_lock()->mutable_open_stateid() = open;
+  if (locks) h.Ok(OnFile(h.session, 5, h.file, lock));
+  const int before = h.node.proposals;
+  CHECK(h.Ok(OnRoot(h.session, 6, OpenIt())).results(1).open().stateid().seqid() == 2);
+  CHECK((h.node.proposals > before) == locks);
 }
 
 TEST_CASE("steps: a migration hears of what they change") {

@@ -106,7 +106,6 @@ void TestGroup::SetClientCount(uint64_t count) { Damage(keys::ClientCount(), Enc
 
 void TestGroup::Damage(const std::string& key, std::optional<std::string> value) {
   REQUIRE(engine_->Write({{key, std::move(value)}}).ok());
-  machine_.OnForeignWrite();
 }
 
 size_t TestGroup::CountKeys(uint64_t fs, uint8_t tag) {

@@ -2,6 +2,7 @@
 #include <map>
 #include <random>
 
+#include "common/fiber.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
 #include "tests/metadata/engines.h"
@@ -49,36 +50,81 @@ TEMPLATE_LIST_TEST_CASE("a snapshot keeps showing what was there", "", AllEngine
   CHECK(Contents(engine->Snapshot()->Scan("", "z")) == Map{{"a", "5"}, {"c", "4"}});
 }
 
-TEMPLATE_LIST_TEST_CASE("a memory view shows what there is, or nothing at all", "", AllEngines) {
-  TestType maker;
-  std::unique_ptr<KvEngine> engine = maker.Open();
-  REQUIRE(engine->Write({{"a", "1"}, {"b", "2"}}).ok());
-  (void)engine->Snapshot();  // rows that waited are where a memory view finds them
-  auto view = engine->MemoryView();
-  std::string value;
-  CHECK((view->Get("a", &value) && value == "1"));
-  CHECK_FALSE(view->Get("c", &value));
-  auto it = view->Scan("a", "z");
-  REQUIRE(engine->Write({{"b", "3"}}).ok());
-  CHECK(Contents(std::move(it)) == Map{{"a", "1"}, {"b", "2"}});
-  if (!TestType::kOnDisk) return;
-  CHECK_THROWS_AS(view->Get("a", &value), NotInMemory);
-  CHECK_THROWS_AS(view->Scan("a", "z"), NotInMemory);
-  CHECK(Contents(engine->MemoryView()->Scan("a", "z")) == Map{{"a", "1"}, {"b", "3"}});
+// Whether `read` had to leave its first thread.
+bool NeedsDisk(absl::AnyInvocable<void()> read) {
+  Fiber fiber(std::move(read));
+  const bool paused = !fiber.Start();
+  fiber.Finish();
+  return paused;
 }
 
-TEST_CASE("a memory view does not wait for the disk") {
+TEST_CASE("a fiber pauses for a row that only the disk has") {
   const std::string one(GENERATE(1, 5'000), '1');  // in a table, and in a blob file
+  const bool scans = GENERATE(false, true);
   RocksEngine maker;
   std::unique_ptr<KvEngine> engine = maker.Open();
   REQUIRE(engine->Write({{"a", one}, {"b", "2"}}).ok());
+  const auto read = [&] {
+    std::string value;
+    if (scans) CHECK(Contents(engine->Snapshot()->Scan("a", "z")) == Map{{"a", one}, {"b", "2"}});
+    if (!scans) CHECK((engine->Snapshot()->Get("a", &value) && value == one));
+  };
+  CHECK_FALSE(NeedsDisk(read));
+  engine.reset();
+  engine = maker.Open();
+  CHECK(NeedsDisk(read));
+  CHECK_FALSE(NeedsDisk(read));
+}
+
+TEST_CASE("a scan that pauses in its middle goes on from there, at its own moment") {
+  RocksEngine maker;
+  std::unique_ptr<KvEngine> engine = maker.Open();
+  Map rows;
+  for (int i = 100; i < 300; ++i) rows[std::to_string(i)] = std::string(500, 'v');
+  REQUIRE(engine->Write(KvWrites(rows.begin(), rows.end())).ok());
   REQUIRE(engine->Flush().ok());
-  std::string value;
-  CHECK_THROWS_AS(engine->MemoryView()->Get("a", &value), NotInMemory);
-  CHECK_THROWS_AS(Contents(engine->MemoryView()->Scan("a", "z")), NotInMemory);
-  CHECK(engine->Snapshot()->Get("a", &value));  // brings it to memory
-  CHECK((engine->MemoryView()->Get("a", &value) && value == one));
-  CHECK(Contents(engine->MemoryView()->Scan("a", "z")).size() == 2);
+  CHECK(Contents(engine->Snapshot()->Scan("1", "150")).size() == 50);  // brings them to memory
+  KvWrites seen;
+  Fiber fiber([&, snapshot = engine->Snapshot()] {
+    for (auto it = snapshot->Scan("1", "3"); it->Valid(); it->Next()) {
+      seen.emplace_back(it->Key(), it->Value());
+    }
+  });
+  REQUIRE_FALSE(fiber.Start());
+  CHECK(seen.size() >= 50);
+  REQUIRE(engine->Write({{"250", std::nullopt}, {"2500", "later"}}).ok());
+  fiber.Finish();
+  CHECK(seen == KvWrites(rows.begin(), rows.end()));
+}
+
+TEST_CASE("a fiber pauses before it passes thousands of deleted rows") {
+  RocksEngine maker;
+  std::unique_ptr<KvEngine> engine = maker.Open();
+  KvWrites writes = {{"a", "1"}, {"c", "2"}};
+  for (int i = 0; i < 5'000; ++i) writes.emplace_back("b" + std::to_string(i), std::nullopt);
+  REQUIRE(engine->Write(writes).ok());
+  const auto snapshot = engine->Snapshot();
+  CHECK(NeedsDisk([&] {
+    CHECK(Contents(snapshot->Scan("a", "z")) == Map{{"a", "1"}, {"c", "2"}});
+  }));
+  CHECK(NeedsDisk([&] { CHECK(Contents(snapshot->Scan("b", "z")) == Map{{"c", "2"}}); }));
+}
+
+// RocksDB opens 16 tables when it starts, and keeps 512 open at most.
+TEST_CASE("a fiber finds the rows of tables that are not open") {
+  RocksEngine maker;
+  std::unique_ptr<KvEngine> engine = maker.Open();
+  for (int i = 10; i < 50; ++i) {
+    REQUIRE(engine->Write({{std::to_string(i), "right"}}).ok());
+    REQUIRE(engine->Flush().ok());
+  }
+  engine.reset();
+  engine = maker.Open();
+  for (int i = 10; i < 50; ++i) {
+    std::string value = "of an earlier row";
+    NeedsDisk([&] { CHECK(engine->Snapshot()->Get(std::to_string(i), &value)); });
+    CHECK(value == "right");
+  }
 }
 
 TEMPLATE_LIST_TEST_CASE("scans end before their end", "", AllEngines) {
@@ -143,7 +189,7 @@ std::string LongKey(unsigned number) {
   return std::string(200, 'k') + std::string(4 - digits.size(), '0') + digits;
 }
 
-TEMPLATE_LIST_TEST_CASE("the writer's view shows what is there, scan after scan", "", AllEngines) {
+TEMPLATE_LIST_TEST_CASE("a snapshot shows what is there, scan after scan", "", AllEngines) {
   TestType maker;
   std::unique_ptr<KvEngine> engine = maker.Open();
   std::mt19937 random(GENERATE(1u, 2u));
@@ -161,7 +207,7 @@ TEMPLATE_LIST_TEST_CASE("the writer's view shows what is there, scan after scan"
     }
     REQUIRE(engine->Write(writes).ok());
     if (random() % 8 == 0) REQUIRE(engine->Flush().ok());
-    const auto view = engine->WriterView();
+    const auto view = engine->Snapshot();
     for (int i = 0; i < 8; ++i) {
       const unsigned at = random() % 1000;
       const std::string begin = LongKey(at);
@@ -176,15 +222,15 @@ TEMPLATE_LIST_TEST_CASE("the writer's view shows what is there, scan after scan"
   }
 }
 
-TEST_CASE("the writer's view after another store took the place of the old one") {
+TEST_CASE("a snapshot after another store took the place of the old one") {
   RocksEngine maker;
   std::unique_ptr<KvEngine> engine = maker.Open();
   REQUIRE(engine->Write({{"a", "1"}}).ok());
-  CHECK(Contents(engine->WriterView()->Scan("a", "z")) == Map{{"a", "1"}});
+  CHECK(Contents(engine->Snapshot()->Scan("a", "z")) == Map{{"a", "1"}});
   REQUIRE(engine->Clear().ok());
-  CHECK(Contents(engine->WriterView()->Scan("a", "z")).empty());
+  CHECK(Contents(engine->Snapshot()->Scan("a", "z")).empty());
   REQUIRE(engine->Write({{"b", "2"}}).ok());
-  CHECK(Contents(engine->WriterView()->Scan("a", "z")) == Map{{"b", "2"}});
+  CHECK(Contents(engine->Snapshot()->Scan("a", "z")) == Map{{"b", "2"}});
 }
 
 TEST_CASE("a transaction tells which rows nobody had before") {

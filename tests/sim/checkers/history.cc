@@ -18,9 +18,10 @@ std::string ToString(const Operation& operation) {
                                   kKindNames[static_cast<size_t>(op.kind)], " ", op.dir, "/",
                                   op.name, " to ", op.to_dir, "/", op.to_name, " owner ", op.owner);
   absl::StrAppend(&text, " value ", op.value, " handle ", op.inode,
-                  op.exclusive ? " exclusive" : "", ": ", pb::FsError_Name(outcome.error),
-                  " inode ", outcome.inode, outcome.created ? " created" : "", " nlink ",
-                  outcome.nlink, " mode ", outcome.mode, " value ", outcome.value);
+                  op.exclusive ? " exclusive" : "", op.denies ? " denies" : "", ": ",
+                  pb::FsError_Name(outcome.error), " inode ", outcome.inode,
+                  outcome.created ? " created" : "", " nlink ", outcome.nlink, " mode ",
+                  outcome.mode, " value ", outcome.value);
   for (const auto& [name, inode] : outcome.names) absl::StrAppend(&text, " ", name, "=", inode);
   return text;
 }

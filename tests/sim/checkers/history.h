@@ -19,8 +19,8 @@ enum class OpKind : uint8_t {
   kRename,
   kLink,
   kSetMode,
-  kWrite,
-  kLock,  // the whole file, by handle of an open
+  kWrite,  // as kRead: by name, or by an open as a user whom the mode need not let in
+  kLock,   // the whole file, by handle of an open
   kUnlock,
   kClose,
   // These only read.
@@ -42,6 +42,7 @@ struct Op {
   bool exclusive = false;  // kOpen: the name must not be there
   bool finds = false;      // kOpen: the name must be there
   uint64_t blob_ms = 0;    // kWrite: the content is a blob made at that time; 0: it is not
+  bool denies = false;     // kOpen: nobody else may write
 };
 
 enum class FileKind : uint8_t { kFifo, kDirectory, kRegular };

@@ -67,7 +67,7 @@ uint64_t NamespaceModel::Hash() const {
     uint64_t hash = Mix(~file.inode);
     hash = Mix(hash ^ (uint64_t{file.nlink} << 32 | file.mode));
     hash = Mix(hash ^ (static_cast<uint64_t>(file.kind) << 32 | file.locked_by));
-    hash = Mix(hash ^ file.content);
+    hash = Mix(hash ^ file.content) + file.is_denied;
     for (const uint32_t owner : file.openers) hash = Mix(hash ^ owner);
     sum += hash;
   }
@@ -122,7 +122,11 @@ bool NamespaceModel::StepOpen(const Op& op, const Outcome& outcome) {
   } else {
     const pb::FsError error = op.exclusive ? pb::FS_EXIST : DataError(file->kind);
     if (error != pb::FS_OK) return outcome.error == error;
+    // Every open is for writing.
+    const bool conflicts = file->is_denied || (op.denies && !file->openers.empty());
+    if (conflicts) return outcome.error == pb::FS_SHARE_DENIED;
   }
+  file->is_denied = op.denies;
   if (outcome.error != pb::FS_OK || outcome.created != created) return false;
   if (outcome.inode != file->inode) return false;
   file->openers.insert(std::lower_bound(file->openers.begin(), file->openers.end(), op.owner),
@@ -173,9 +177,11 @@ bool NamespaceModel::StepSetMode(const Op& op, const Outcome& outcome) {
 }
 
 bool NamespaceModel::StepData(const Op& op, const Outcome& outcome) {
-  File* file = Named(op.dir, op.name);
-  if (file == nullptr) return outcome.error == pb::FS_NOENT;
-  const pb::FsError error = DataError(file->kind);
+  const bool by_name = op.inode == 0;
+  File* file = by_name ? Named(op.dir, op.name) : Find(op.inode);
+  if (file == nullptr) return by_name && outcome.error == pb::FS_NOENT;
+  const bool is_denied = by_name && op.kind == OpKind::kWrite && file->is_denied;
+  const pb::FsError error = is_denied ? pb::FS_SHARE_DENIED : DataError(file->kind);
   if (error != pb::FS_OK) return outcome.error == error;
   if (outcome.error != pb::FS_OK) return false;
   if (op.kind == OpKind::kRead) return outcome.value == file->content;
@@ -205,6 +211,7 @@ bool NamespaceModel::StepClose(const Op& op, const Outcome& outcome) {
   const auto found = std::find(file->openers.begin(), file->openers.end(), op.owner);
   if (found == file->openers.end()) return false;
   file->openers.erase(found);
+  file->is_denied = false;
   if (file->locked_by == op.owner) file->locked_by = 0;
   DropIfGone(op.inode);
   return true;

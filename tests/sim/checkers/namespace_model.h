@@ -31,6 +31,7 @@ class NamespaceModel {
     uint64_t content = 0;
     absl::InlinedVector<uint32_t, 4> openers;  // sorted
     uint32_t locked_by = 0;                    // an owner; 0: nobody
+    bool is_denied = false;                    // by its only opener
   };
 
   uint64_t& At(uint32_t dir, uint32_t name) { return names_[dir * kMaxNames + name]; }

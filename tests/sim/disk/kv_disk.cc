@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "tests/metadata/watched_snapshot.h"
+
 namespace openefs::sim {
 namespace {
 
@@ -13,8 +15,9 @@ uint64_t HashOfPair(const std::string& key, const std::string& value) {
 
 class KvDisk::Engine final : public metadata::KvEngine {
  public:
-  Engine(KvDisk* disk, std::unique_ptr<metadata::KvEngine> memory)
-      : disk_(disk), memory_(std::move(memory)) {}
+  Engine(KvDisk* disk, std::unique_ptr<metadata::KvEngine> memory,
+         std::function<void()> before_read)
+      : disk_(disk), memory_(std::move(memory)), before_read_(std::move(before_read)) {}
 
   absl::Status Write(const metadata::KvWrites& writes) override {
     if (disk_->full) return absl::ResourceExhaustedError("simulated: no space left");
@@ -22,7 +25,9 @@ class KvDisk::Engine final : public metadata::KvEngine {
     disk_->unflushed_.push_back(writes);
     return memory_->Write(writes);
   }
-  std::unique_ptr<metadata::KvSnapshot> Snapshot() override { return memory_->Snapshot(); }
+  std::unique_ptr<metadata::KvSnapshot> Snapshot() override {
+    return std::make_unique<metadata::WatchedSnapshot>(memory_->Snapshot(), &before_read_);
+  }
   absl::Status Flush() override {
     disk_->Flush();
     return absl::OkStatus();
@@ -40,13 +45,14 @@ class KvDisk::Engine final : public metadata::KvEngine {
  private:
   KvDisk* const disk_;
   const std::unique_ptr<metadata::KvEngine> memory_;
+  const std::function<void()> before_read_;
 };
 
-std::unique_ptr<metadata::KvEngine> KvDisk::Open() {
+std::unique_ptr<metadata::KvEngine> KvDisk::Open(std::function<void()> before_read) {
   std::unique_ptr<metadata::KvEngine> memory = metadata::MakeMemoryKv();
   metadata::KvWrites all(live_.begin(), live_.end());
   if (!memory->Write(all).ok()) std::abort();  // memory does not fail
-  return std::make_unique<Engine>(this, std::move(memory));
+  return std::make_unique<Engine>(this, std::move(memory), std::move(before_read));
 }
 
 void KvDisk::Crash(size_t surviving) {

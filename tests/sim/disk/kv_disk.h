@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -19,7 +20,8 @@ using KvImage = std::map<std::string, std::string>;
 class KvDisk {
  public:
   // An engine with the content as it stands. One at a time; it must not outlive the disk.
-  std::unique_ptr<metadata::KvEngine> Open();
+  // `before_read` is called for each row that is looked up, and for each scan.
+  std::unique_ptr<metadata::KvEngine> Open(std::function<void()> before_read = [] {});
 
   // The engine is gone; of the unflushed writes the first `surviving` happen to be there.
   void Crash(size_t surviving);

@@ -25,7 +25,6 @@ constexpr size_t kMaxProposalBytes = size_t{64} << 20;
 
 // Between news and the turn of the loop that sees them: what comes meanwhile is seen with them.
 constexpr int64_t kLoopDelay = 20 * kUs;
-constexpr int64_t kWorkerDelay = 30 * kUs;
 
 replication::GroupWrite CopyOf(const replication::GroupWrite& write) { return write; }
 
@@ -133,6 +132,7 @@ void Process::Turn() {
   for (const auto& replica : replicas_) {
     replica->checkers().Turned(machine_.id, replica->group());
   }
+  at_once.reset();  // reads that it begins may need a worker
   WakeOthers();
 }
 
@@ -169,7 +169,8 @@ void Process::OnProcessed(const replication::LoopOutput&) {
 void Process::WakeOthers() {
   for (const auto& replica : replicas_) replica->WakeApplier();
   if (workers_->queued() > 0 && !std::exchange(worker_posted_, true)) {
-    machine_.post(machine_.random->Exponential(kWorkerDelay), [this] { WorkerTurn(); });
+    machine_.post(machine_.random->Exponential(machine_.options->worker_us * kUs),
+                  [this] { WorkerTurn(); });
   }
 }
 
@@ -273,11 +274,8 @@ void Process::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::Seg
     return done(sound);
   }
   metadata::Group& service = Find(request->group()).service();
-  if (!metadata::SegmentMutates(*request)) {
-    if (auto response = service.TryRead(*request)) {
-      machine_.counts->Add("reads at once under a lease");
-      return done(std::move(response));
-    }
+  if (!metadata::SegmentMutates(*request) && service.leads() && MayReadAtOnce(request->group())) {
+    machine_.counts->Add("reads at once under a lease");
   }
   service.Execute(std::move(request), bytes, std::move(done));
   WakeOthers();

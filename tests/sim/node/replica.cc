@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/fiber.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/row_cache.h"
 #include "replication/node/node_snapshots.h"
 #include "replication/node/read_lease.h"
 #include "tests/sim/kernel/violation.h"
@@ -22,6 +24,7 @@ static_assert(kLeaseDriftPercent == replication::kMaxClockDriftPercent);
 raft::RaftOptions CoreOptions(const SimOptions& options) {
   raft::RaftOptions core;
   core.flight.max_append_entries = static_cast<size_t>(options.append_entries);
+  core.spare_voters_lag = static_cast<uint64_t>(options.spare_voters_lag);
   core.cache_bytes = static_cast<size_t>(options.cache_bytes);
   core.max_unapplied_to_lead = static_cast<uint64_t>(options.unapplied_to_lead);
   if (options.leases != 0) core.lease = replication::ReadLeaseFor(kTickMs);
@@ -109,12 +112,18 @@ Replica::~Replica() = default;
 
 std::unique_ptr<metadata::KvEngine> Replica::OpenStore() const {
   const Machine& machine = *parts_.machine;
-  metadata::WriteBehindLimits limits;
+  metadata::WriteBackLimits limits;
   limits.rows = static_cast<size_t>(machine.options->write_behind_rows);
-  return metadata::MakeWriteBehindKv(machine.stores->at(id_).Open(), limits);
+  const auto before_read = [&machine] {
+    const int64_t cold = machine.options->cold_reads;
+    if (cold == 0 || !Fiber::MustNotBlock() || !machine.random->Chance(cold)) return;
+    machine.counts->Add("reads and steps that waited for the disk");
+    Fiber::WillBlock();
+  };
+  return metadata::WithRowCache(machine.stores->at(id_).Open(before_read), limits);
 }
 
-void Replica::Settle() const { (void)service_->Snapshot(); }
+void Replica::Settle() const { (void)service_->WriteBack(); }
 
 replication::StateMachine& Replica::machine() { return *state_machine_; }
 

@@ -12,6 +12,9 @@ namespace {
 
 constexpr uint32_t kReadOnly = 1;
 constexpr uint32_t kReadWrite = 3;
+constexpr uint32_t kDenyWrite = 2;
+// Files are root's, and get any mode. Only an open lets this user in for sure.
+constexpr uint32_t kStranger = 1'000;
 // So long others wait for a client that keeps its delegation.
 constexpr uint32_t kDelegatedMs = 200;
 constexpr uint64_t kWholeFile = UINT64_MAX;
@@ -39,6 +42,7 @@ std::string OwnerOf(const Op& op) { return "owner " + std::to_string(op.owner); 
 void AddOpen(const Op& op, pb::SegmentRequest& request) {
   pb::Open* open = request.add_operations()->mutable_open();
   open->set_share_access(kReadWrite);
+  if (op.denies) open->set_share_deny(kDenyWrite);
   open->mutable_owner()->set_owner(OwnerOf(op));
   open->set_name(NameOf(op.name));
   if (op.finds) return;
@@ -89,7 +93,7 @@ void AddOnFile(const Op& op, pb::SegmentRequest& request) {
       return;
     }
     case OpKind::kRead:
-      if (op.value % 4 == 0) AddOpenAndClose(request);
+      if (op.inode == 0 && op.value % 4 == 0) AddOpenAndClose(request);
       request.add_operations()->mutable_read_plan()->set_count(sizeof op.value);
       return;
     default:
@@ -97,11 +101,23 @@ void AddOnFile(const Op& op, pb::SegmentRequest& request) {
   }
 }
 
+void AddByOpen(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) {
+  request.mutable_credentials()->set_uid(kStranger);
+  request.mutable_credentials()->set_gid(kStranger);
+  AddOnFile(op, request);
+  pb::Operation& last = *request.mutable_operations()->rbegin();
+  if (last.has_read_plan()) *last.mutable_read_plan()->mutable_stateid() = held.open;
+  if (last.has_write_commit()) *last.mutable_write_commit()->mutable_stateid() = held.open;
+}
+
 void AddOnHandle(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) {
   *request.add_operations()->mutable_put_file()->mutable_file() = held.file;
   switch (op.kind) {
     case OpKind::kLock:
       return AddLock(op, held, request);
+    case OpKind::kRead:
+    case OpKind::kWrite:
+      return AddByOpen(op, held, request);
     case OpKind::kUnlock: {
       pb::Unlock* unlock = request.add_operations()->mutable_unlock();
       *unlock->mutable_stateid() = held.lock;
@@ -195,6 +211,10 @@ bool OnlyReads(OpKind kind) { return kind >= OpKind::kLookup; }
 pb::SegmentRequest MakeSegment(const Op& op, const Domain& domain, const HeldOpen& held) {
   pb::SegmentRequest request;
   request.set_group(domain.group);
+  if (op.inode != 0) {
+    AddOnHandle(op, held, request);
+    return request;
+  }
   switch (op.kind) {
     case OpKind::kCreate:
     case OpKind::kMkdir:
@@ -207,16 +227,7 @@ pb::SegmentRequest MakeSegment(const Op& op, const Domain& domain, const HeldOpe
     case OpKind::kLink:
       AddTwoNames(op, domain, request);
       break;
-    case OpKind::kLock:
-    case OpKind::kUnlock:
-    case OpKind::kClose:
-    case OpKind::kGetAttr:
-      AddOnHandle(op, held, request);
-      break;
-    case OpKind::kSetMode:
-    case OpKind::kWrite:
-    case OpKind::kRead:
-    case OpKind::kLookup:
+    default:
       PutNamed(domain, op, request);
       AddOnFile(op, request);
   }

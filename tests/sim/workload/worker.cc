@@ -69,6 +69,7 @@ void Worker::Record(const Op& op, size_t domain, uint64_t asked,
   Operation operation{op, OutcomeOf(op, response), asked, histories_->moments++};
   env_->scheduler.Note(operation.outcome.inode << 8 | operation.outcome.error);
   if (op.kind == OpKind::kOpen && operation.outcome.error == pb::FS_OK) held_domain_ = domain;
+  if (operation.outcome.error == pb::FS_SHARE_DENIED) env_->counts.Add("denials met");
   histories_->of_domain[domain].push_back(std::move(operation));
   env_->counts.Add("operations answered");
   UpdateHeld(op, response, &held_);
@@ -89,6 +90,9 @@ Op Worker::Choose() {
   op.exclusive = op.exclusive && !opens;
   // A late copy of an OPEN whose step was lost runs again, and must not make the file anew.
   op.finds = env_->options.amnesia != 0 && !op.exclusive;
+  // Where a CLOSE may be lost, nobody can tell whether a denial has to be granted.
+  const int64_t denials = env_->options.amnesia == 0 ? env_->options.denials : 0;
+  op.denies = denials != 0 && random.Chance(denials);
   if (opens) {
     op.inode = held_.file.inode();
     op.kind = op.inode == 0 ? OpKind::kOpen : OpKind::kClose;
@@ -107,6 +111,10 @@ Op Worker::ChooseOnOpen(Op op) {
   constexpr OpKind kKinds[] = {OpKind::kLock, OpKind::kClose, OpKind::kGetAttr, OpKind::kLock};
   op.kind = kKinds[env_->random.Below(std::size(kKinds))];
   if (op.kind == OpKind::kLock && held_.locked) op.kind = OpKind::kUnlock;
+  if (env_->options.io_by_opens != 0 && env_->random.Chance(env_->options.io_by_opens)) {
+    env_->counts.Add("reads and writes by opens");
+    op.kind = env_->random.Chance(500) ? OpKind::kRead : OpKind::kWrite;
+  }
   return op;
 }
 
