@@ -39,18 +39,13 @@ bool MayStandAlone(uint32_t opcode) {
          opcode == OP_DESTROY_CLIENTID;
 }
 
-// The reply whose first operation, and so the COMPOUND, failed. Counts nothing: it may never be
-// sent.
-ReplyBody EncodeFirstFailed(const DecodedCompound& compound, nfsstat4 status) {
+// The reply whose first operation, and so the COMPOUND, failed.
+ReplyBody FirstFailed(const DecodedCompound& compound, nfsstat4 status) {
+  CountOperation(compound.operations.front().opcode, status, 0);
   CompoundReply reply(compound.tag);
   reply.writer().U32(compound.operations.front().opcode);
   reply.writer().U32(status);
   return reply.Finish(status, 1);
-}
-
-ReplyBody FirstFailed(const DecodedCompound& compound, nfsstat4 status) {
-  CountOperation(compound.operations.front().opcode, status, 0);
-  return EncodeFirstFailed(compound, status);
 }
 
 // RFC 8881 2.10.2.2 and 15.1.1.3: what may come without SEQUENCE.
@@ -80,15 +75,14 @@ awaitable<ReplyBody> JoinCopy(Session& session, const SlotRequest& request) {
   });
 }
 
-// The slot of a request that runs. Whatever happens, it ends once.
+// The slot of a request that runs. Whatever happens, it ends once. Copies that wait for it
+// look at the slot again if it ends without a reply.
 class RunningSlot {
  public:
-  RunningSlot(std::shared_ptr<Session> session, SlotRun run, ReplyBody on_failure)
-      : session_(std::move(session)), run_(run), on_failure_(std::move(on_failure)) {}
+  RunningSlot(std::shared_ptr<Session> session, SlotRun run)
+      : session_(std::move(session)), run_(run) {}
   ~RunningSlot() {
-    if (session_ != nullptr) {
-      session_->End(run_, {.reply = std::move(on_failure_)});
-    }
+    if (session_ != nullptr) session_->End(run_, {});
   }
   RunningSlot(const RunningSlot&) = delete;
   RunningSlot& operator=(const RunningSlot&) = delete;
@@ -98,7 +92,6 @@ class RunningSlot {
  private:
   std::shared_ptr<Session> session_;
   const SlotRun run_;
-  ReplyBody on_failure_;
 };
 
 ReplyLimit LimitOf(const Session& session, bool cache_this) {
@@ -116,11 +109,11 @@ awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
                           const SequenceArguments& sequence, SlotEnd* end) {
   Session& session = *context.session;
   const ReplyLimit limit = LimitOf(session, sequence.cache_this);
-  // Nothing behind it would find out.
-  const bool alone = compound.operations.size() == 1;
-  if (alone && co_await HasEnded(*context.services, context.session)) {
-    end->outcome = SlotOutcome::kForget;
-    end->reply = FirstFailed(compound, NFS4ERR_BADSESSION);
+  nfsstat4 checked = NFS4_OK;
+  if (compound.operations.size() == 1) checked = co_await RenewLease(context);
+  if (checked != NFS4_OK) {
+    end->outcome = checked == NFS4ERR_DELAY ? SlotOutcome::kUndecided : SlotOutcome::kForget;
+    end->reply = FirstFailed(compound, checked);
     co_return;
   }
   CompoundReply reply(compound.tag);
@@ -157,7 +150,7 @@ nfsstat4 CheckSlots(const Session& session, const SequenceArguments& sequence) {
 
 awaitable<ReplyBody> ExecuteInSlot(CompoundContext& context, DecodedCompound& compound,
                                    const SequenceArguments& sequence, SlotRun run) {
-  RunningSlot running(context.session, run, EncodeFirstFailed(compound, NFS4ERR_DELAY));
+  RunningSlot running(context.session, run);
   SlotEnd end;
   co_await RunInSlot(context, compound, sequence, &end);
   end.blobs = std::move(context.blobs);

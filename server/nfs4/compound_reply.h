@@ -13,6 +13,8 @@ namespace openefs::nfs4 {
 class CompoundReply {
  public:
   explicit CompoundReply(std::string_view tag) {
+    constexpr size_t kUsualBytes = 319;  // SEQUENCE, OPEN and attributes
+    writer_.Expect(kUsualBytes);
     status_at_ = writer_.ReserveU32();
     writer_.Opaque(tag);
     count_at_ = writer_.ReserveU32();

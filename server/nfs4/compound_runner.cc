@@ -11,6 +11,7 @@
 #include "metadata/client/routing.h"
 #include "server/nfs4/expected_io.h"
 #include "server/nfs4/export.h"
+#include "server/nfs4/find_session.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/services.h"
 #include "server/nfs4/wire_stateid.h"
@@ -241,6 +242,9 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
     FailRun(answer.status());
     co_return;
   }
+  if (context_.session != nullptr && run_has_slot_) {
+    context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
+  }
   co_await FinishRun(**answer);
 }
 
@@ -277,7 +281,8 @@ void CompoundRunner::FailRun(const absl::Status& why) {
     Log(LogLevel::kError, "server.malformed_segment", {{"status", why.ToString()}});
     return FailResult(operations_[run_begin_], NFS4ERR_SERVERFAULT);
   }
-  if (run_has_slot_ && run_mutates_) return LeaveUndecided();
+  if (run_has_slot_ && (run_mutates_ || !MayRenewLease(context_, run_began_ns_)))
+    return LeaveUndecided();
   ended_here_ = true;
   FailResult(operations_[run_begin_], NFS4ERR_DELAY);
 }

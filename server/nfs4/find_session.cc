@@ -18,10 +18,12 @@ using boost::asio::awaitable;
 // What the metadata answers to one operation about a session. Nothing: it does not answer.
 // `host`: in whose turn it waits, if anybody can have it asked.
 awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystemId fs_id,
-                                                  pb::Operation operation, uint64_t host = 0) {
+                                                  pb::Operation operation, uint64_t host = 0,
+                                                  const pb::SlotRef* slot = nullptr) {
   auto request = std::make_unique<pb::SegmentRequest>();
   metadata::RouteToFileSystem(fs_id, request.get());
   request->set_host(host);
+  if (slot != nullptr) *request->mutable_slot() = *slot;
   *request->add_operations() = std::move(operation);
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
   Response response = co_await rpc::Await<Response>(
@@ -32,10 +34,11 @@ awaitable<std::optional<pb::OperationResult>> Ask(Services& services, FileSystem
 }
 
 awaitable<std::optional<pb::OperationResult>> AskAbout(Services& services, FileSystemId fs_id,
-                                                       std::string_view id, uint64_t host = 0) {
+                                                       std::string_view id, uint64_t host = 0,
+                                                       const pb::SlotRef* slot = nullptr) {
   pb::Operation operation;
   operation.mutable_get_session()->set_session_id(id.data(), id.size());
-  return Ask(services, fs_id, std::move(operation), host);
+  return Ask(services, fs_id, std::move(operation), host, slot);
 }
 
 // Says that the session comes through several front-ends, before anything is done for it here.
@@ -89,14 +92,28 @@ void AskForPathOnce(Session& session) {
   if (!session.asked_for_path.exchange(true)) session.misses_path = true;
 }
 
-awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session) {
+awaitable<nfsstat4> CheckSession(Services& services, const std::shared_ptr<Session>& session,
+                                 const pb::SlotRef* slot) {
   const std::optional<pb::OperationResult> result =
-      co_await AskAbout(services, session->fs_id, session->id);
-  if (!result.has_value()) co_return false;
+      co_await AskAbout(services, session->fs_id, session->id, /*host=*/0, slot);
+  if (!result.has_value()) co_return NFS4ERR_DELAY;
   if (result->error() == pb::FS_OK) NoteSession(services, session, result->session());
-  if (result->error() != pb::FS_BADSESSION) co_return false;
+  if (result->error() != pb::FS_BADSESSION) co_return NFS4_OK;
   services.sessions().Erase(session->id);
-  co_return true;
+  co_return NFS4ERR_BADSESSION;
+}
+
+bool MayRenewLease(const CompoundContext& context, int64_t asked_ns) {
+  if (context.session == nullptr) return true;
+  const int64_t unheard_ms = (asked_ns - context.session->renewed_ns) / 1'000'000;
+  return unheard_ms <= context.services->lease_ms() / 2;
+}
+
+awaitable<nfsstat4> RenewLease(const CompoundContext& context) {
+  const int64_t asked_ns = context.services->clock().MonotonicNs();
+  const nfsstat4 status = co_await CheckSession(*context.services, context.session, &*context.slot);
+  if (status == NFS4_OK) context.session->renewed_ns = asked_ns;
+  co_return status == NFS4ERR_DELAY&& MayRenewLease(context, asked_ns) ? NFS4_OK : status;
 }
 
 awaitable<bool> TakeCallbackSlot(Services& services, Session& session) {

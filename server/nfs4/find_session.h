@@ -29,9 +29,20 @@ void NoteSession(Services& services, const std::shared_ptr<Session>& session,
 // one.
 void AskForPathOnce(Session& session);
 
-// Asks the metadata whether a session that is known here has ended, and then forgets it. False too
-// if nobody answers.
-boost::asio::awaitable<bool> HasEnded(Services& services, const std::shared_ptr<Session>& session);
+// Asks the metadata about a session that is known here. NFS4ERR_BADSESSION: it has ended, and is
+// forgotten. NFS4ERR_DELAY: the metadata does not answer. With a `slot` it renews the lease.
+boost::asio::awaitable<nfsstat4> CheckSession(Services& services,
+                                              const std::shared_ptr<Session>& session,
+                                              const pb::SlotRef* slot = nullptr);
+
+// Whether a SEQUENCE that came at `asked_ns` may succeed although the metadata has not heard of it.
+// The client then counts on a whole lease (RFC 8881 8.3), and the metadata waits for one and a
+// half.
+bool MayRenewLease(const CompoundContext& context, int64_t asked_ns);
+
+// For a SEQUENCE with nothing behind it: renews the lease, and finds out as CheckSession does.
+// Where the metadata does not answer, MayRenewLease decides.
+boost::asio::awaitable<nfsstat4> RenewLease(const CompoundContext& context);
 
 // Gives the back channel of a session that was made elsewhere a slot that only this front-end uses.
 // False: the metadata does not answer, or its rules are older.

@@ -65,7 +65,7 @@ awaitable<size_t> AskAboutSessions(Services& services, GroupId group, const Sess
     const std::shared_ptr<Session>& session = sessions[begin + i];
     if (result.error() == pb::FS_OK) NoteSession(services, session, result.session());
     // The session may have migrated with its file system, so the group that has that now decides.
-    if (result.error() == pb::FS_BADSESSION) (void)co_await HasEnded(services, session);
+    if (result.error() == pb::FS_BADSESSION) (void)co_await CheckSession(services, session);
   }
   co_return answered;
 }

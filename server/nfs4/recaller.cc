@@ -56,7 +56,7 @@ awaitable<void> CallClient(Services& services, std::shared_ptr<Session> session)
   BackChannel& back = *session->back;
   while (std::optional<RecalledDelegation> recalled = back.Next()) {
     if (!back.has_slot() && !co_await TakeCallbackSlot(services, *session)) {
-      back.Forget(recalled->id);  // the next round brings it again
+      back.Forget(recalled->id);  // it comes again when all are asked for
       continue;
     }
     Count(co_await back.Recall(session->id, *std::move(recalled)));

@@ -140,6 +140,8 @@ struct Session {
   // An OPEN that asks for a delegation may wait for the log. Once none was granted, the next one
   // asks after a while: the client may have as many as it may.
   std::atomic<int64_t> ask_again_ms{0};
+  // When the last request began whose segment has reached the metadata, and so renewed the lease.
+  std::atomic<int64_t> renewed_ns{INT64_MIN / 2};
   const std::shared_ptr<BackChannel> back = std::make_shared<BackChannel>();
   // Set when the metadata no longer knows it: connections drop their pointers.
   std::atomic<bool> gone{false};

@@ -75,7 +75,8 @@ std::string WithRecordMark(const std::string& header, size_t body_bytes) {
   std::string bytes;
   bytes.reserve(4 + header.size());
   for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(mark >> shift);
-  return bytes + header;
+  bytes += header;
+  return bytes;
 }
 
 std::string TextOf(const boost::asio::ip::address& address) {
@@ -419,6 +420,7 @@ void Connection::Send(Reply reply) {
 void Connection::Write() {
   if (closed_) return;
   std::vector<boost::asio::const_buffer> pieces;
+  pieces.reserve(replies_.front().pieces.size());
   size_t bytes = 0;
   while (!replies_.empty() && bytes < kWriteBytes && pieces.size() < kWritePieces) {
     Reply& reply = sending_.emplace_back(std::move(replies_.front()));

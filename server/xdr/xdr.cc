@@ -171,7 +171,8 @@ BufferList Writer::Finish() {
       if (!reference.empty()) out.push_back(std::move(reference));
     }
   }
-  pieces_.assign(1, {});
+  pieces_.clear();
+  pieces_.emplace_back();
   size_ = 0;
   return out;
 }

@@ -60,6 +60,9 @@ class Writer {
   // Bytes written so far, referenced ones and padding counted.
   size_t size() const { return size_; }
 
+  // Makes room for so many bytes of its own at once.
+  void Expect(size_t bytes) { pieces_.back().bytes.reserve(bytes); }
+
   // A place to come back to: a count or length that is known later.
   size_t ReserveU32();
   void PatchU32(size_t position, uint32_t value);

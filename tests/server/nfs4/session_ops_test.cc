@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "common/metrics/metrics.h"
 #include "tests/server/support/efs_zone.h"
 #include "tests/server/support/local_cluster.h"
 #include "tests/server/support/local_server.h"
@@ -144,10 +145,13 @@ TEST_CASE("two hosts with one name are told of") {
     }
     return clashes;
   };
+  const metrics::Counter& counted = metrics::GetCounter("openefs_nfs_name_clashes_total", "");
+  const uint64_t before = counted.Value();
   start(1);
   start(2);  // a restart
   start(3);  // and another
   start(2);
+  CHECK(counted.Value() == before + 1);
   std::vector<pb::NameClash> clashes;
   for (int i = 0; i < 10'000 && clashes.empty(); ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));

@@ -1,0 +1,89 @@
+// What real clients have met, over TCP and with the real state machine (docs/conformance.md).
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <chrono>
+#include <string>
+#include <thread>
+
+#include "tests/server/support/file_client.h"
+#include "tests/server/support/local_server.h"
+
+namespace openefs::testing {
+
+using namespace nfs4;
+
+TEST_CASE("a device is made, renamed and looked up with its numbers") {
+  LocalServer server;
+  FileClient client(server.port(), "client");
+  const uint32_t type = GENERATE(NF4BLK, NF4CHR);
+  const auto device = [type](xdr::Writer& writer) {
+    for (const uint32_t word : {type, 8u, 17u}) writer.U32(word);
+    writer.Opaque("made");
+    writer.U64(0);  // no attributes
+  };
+  NfsClient& nfs = client.nfs();
+  REQUIRE(nfs.Run(nfs.InSession().PutRootFh().Op(OP_CREATE, device)).status == NFS4_OK);
+  REQUIRE(client.Rename("made", "moved") == NFS4_OK);
+  CHECK(client.Stat("moved").type == type);
+  CompoundReply reply = nfs.Run(client.At("moved").GetAttr({FATTR4_RAWDEV}));
+  reply.SkipTo(OP_GETATTR);
+  reply.results.FixedOpaque(4 * reply.results.U32());  // the mask
+  REQUIRE(reply.results.U32() == 8);
+  CHECK(reply.results.U32() == 8);
+  CHECK(reply.results.U32() == 17);
+}
+
+TEST_CASE("an unlinked file can still be read after its opener has lost its state") {
+  LocalServer server;
+  FileClient client(server.port(), "host");
+  OpenedFile file = client.Open("temporary");
+  REQUIRE(client.Write(file, 0, "kept") == NFS4_OK);
+  REQUIRE(client.Remove("temporary") == NFS4_OK);
+
+  NfsClient twin(server.port());
+  CompoundReply exchanged = twin.Run(twin.ExchangeId("host", /*verifier=*/0x7717));
+  REQUIRE(exchanged.Next(OP_EXCHANGE_ID) == NFS4_OK);
+  twin.client_id = exchanged.results.U64();
+  twin.create_sequence_id = exchanged.results.U32();
+  REQUIRE(twin.Run(twin.CreateSession()).status == NFS4_OK);
+  REQUIRE(client.Read(file, 0, 4).status == NFS4ERR_BADSESSION);
+
+  pb::Operation purge;
+  purge.mutable_purge_orphans();
+  REQUIRE(server.metadata->RunOne(kFirstNamespaceGroup, purge).error() == pb::FS_OK);
+  FileClient back(server.port(), "host");
+  CHECK(back.Read(file, 0, 4).status == NFS4ERR_BAD_STATEID);
+  file.stateid = std::string(16, '\0');
+  CHECK(back.Read(file, 0, 4).bytes == "kept");
+}
+
+TEST_CASE("1,500 ranges of one file are locked, and one CLOSE gives them back") {
+  LocalServer server;
+  FileClient holder(server.port(), "holder");
+  FileClient other(server.port(), "other");
+  const OpenedFile held = holder.Open("locked");
+  const OpenedFile wanted = other.Open("locked");
+  for (uint64_t i = 0; i < 1'500; ++i) REQUIRE(holder.Lock(held, "o", 2 * i, 1).first == NFS4_OK);
+  CHECK(other.Lock(wanted, "o", 2'997, 1).first == NFS4_OK);
+  CHECK(other.Lock(wanted, "o", 2'998, 1).first == NFS4ERR_DENIED);
+  REQUIRE(holder.Close(held) == NFS4_OK);
+  CHECK(other.Lock(wanted, "o", 0, 3'000).first == NFS4_OK);
+}
+
+TEST_CASE("a front-end that is cut off tells no client that its lease is renewed") {
+  constexpr int kLeaseMs = 1'000;
+  LocalServer server(1, {"fs-1"}, kLeaseMs);
+  NfsClient client(server.port());
+  client.Mount();
+  server.metadata->SetFate([](const pb::SegmentRequest&) { return LocalMetadata::Fate::kRefuse; });
+  std::this_thread::sleep_for(std::chrono::milliseconds(kLeaseMs / 2 + 10));
+  Compound compound = client.InSession();
+  if (GENERATE(false, true)) compound.PutRootFh();
+  CHECK(client.Run(compound).Next(OP_SEQUENCE) == NFS4ERR_DELAY);
+  server.metadata->SetFate(nullptr);
+  server.metadata->ClearRequests();
+  CHECK(client.Run(compound).status == NFS4_OK);
+  CHECK(std::ranges::any_of(server.metadata->requests(), &pb::SegmentRequest::has_slot));
+}
+
+}  // namespace openefs::testing
