@@ -68,6 +68,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(down_ms),
     OPENEFS_SIM_FIELD(crashes_in_start),
     OPENEFS_SIM_FIELD(crashes_in_install),
+    OPENEFS_SIM_FIELD(crashes_after_vote),
     OPENEFS_SIM_FIELD(pauses),
     OPENEFS_SIM_FIELD(pause_ms),
     OPENEFS_SIM_FIELD(clock_jumps),
@@ -189,6 +190,7 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   if (swarm.OneIn(2)) options.worker_us = swarm.Pick(100, 5'000);
   options.denials = swarm.Sometimes(50, 400);
   options.io_by_opens = swarm.Pick(0, 600);
+  if (swarm.OneIn(4)) options.crashes_after_vote = swarm.Pick(50, 400);
   return options;
 }
 

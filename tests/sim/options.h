@@ -76,6 +76,7 @@ struct SimOptions {
   int64_t down_ms = 800;           // how long a node is down, on average
   int64_t crashes_in_start = 0;    // chance that power is lost again while a log is opened
   int64_t crashes_in_install = 0;  // chance that power is lost at a step of a snapshot
+  int64_t crashes_after_vote = 0;  // chance that power is lost just after a vote is sent
   int64_t pauses = 0;
   int64_t pause_ms = 1'500;
   int64_t clock_jumps = 0;    // of the wall clock, to both sides

@@ -25,6 +25,7 @@ std::string Find(const std::function<void(SimOptions&)>& change) {
     SimOptions options = SimOptions::FromSeed(seed);
     options.safety_ms = 6'000;
     options.bit_rots = options.opens = options.amnesia = options.minor_zero_clients = 0;
+    options.crashes_after_vote = 0;
     change(options);
     const RunResult result = RunSeed(options);
     if (result.violation.empty()) continue;
@@ -81,10 +82,17 @@ void ManyPauses(SimOptions& options) {
   options.pause_ms = 1'000;
 }
 
-void ManyElections(SimOptions& options) {
-  ManyCrashes(options);
-  options.sync_us = 20'000;
-  options.transfers = 60;
+// Slow messages make two candidates in one term, and a voter is back before the second one asks.
+void ManySplitVotes(SimOptions& options) {
+  options.nodes = 5;
+  options.leases = 0;
+  options.leader_crashes = 120;
+  options.delay_us = 30'000;
+  options.sync_us = 10'000;
+  options.think_us = 200'000;
+  options.crashes_after_vote = 500;
+  options.crashes_in_start = 0;
+  options.down_ms = 5;
 }
 
 void ManyChanges(SimOptions& options) {
@@ -148,7 +156,8 @@ TEST_CASE("planted: acknowledgements before the disk has it", "[seeds]") {
 }
 
 TEST_CASE("planted: votes that are not persisted", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kVoteBeforePersist, ManyElections) != "");
+  const std::string found = FindPlanted(RaftBug::kVoteBeforePersist, ManySplitVotes);
+  CHECK(found.find("votes: node") != std::string::npos);
 }
 
 TEST_CASE("planted: a leader that trusts itself", "[seeds]") {

@@ -9,6 +9,10 @@ namespace {
 // Then its sender gives a snapshot up.
 constexpr int64_t kSnapshotPatience = 5 * kSecond;
 
+bool GrantsVote(const pb::RaftMessage& message) {
+  return message.type() == pb::RaftMessage::VOTE_REPLY && !message.reject();
+}
+
 }  // namespace
 
 SimNode::SimNode(NodeId id, std::vector<NodeId> voters, const std::string& directory,
@@ -132,6 +136,15 @@ void SimNode::SendBatch(NodeId to, const pb::RaftMessageBatch& batch) {
   env_->network.Send(Network::Kind::kRaft, id_, to, [this, to, shared = std::move(shared)] {
     if (SimNode* node = find_(to)) node->Receive(*shared);
   });
+  if (std::ranges::any_of(batch.messages(), GrantsVote)) MayCrashAfterVote();
+}
+
+// A crash at a random time hardly ever falls between a vote and the write that keeps it.
+void SimNode::MayCrashAfterVote() {
+  const int64_t chance = env_->options.crashes_after_vote;
+  if (!env_->faulty || chance == 0 || !env_->random.Chance(chance)) return;
+  env_->counts.Add("crashes after a vote");
+  env_->scheduler.After(0, crash_for_a_while);
 }
 
 // One answer at most, and one in the end.

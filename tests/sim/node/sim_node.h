@@ -76,6 +76,7 @@ class SimNode {
   void Post(int64_t delay_ns, Process::Task task);
   void Run(uint64_t incarnation, Process::Task task);
   void SendBatch(NodeId to, const pb::RaftMessageBatch& batch);
+  void MayCrashAfterVote();
   void SendSnapshot(NodeId to, SnapshotParcelPtr parcel, std::function<void(bool)> done);
   bool StopsAt(replication::SnapshotStep step);
   Machine MachineOf();
