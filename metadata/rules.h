@@ -172,7 +172,10 @@ inline constexpr uint32_t kRulesForeignNames = 25;
 // RENAME and LINK take along the parts and files that a directory ahead may send them back for.
 inline constexpr uint32_t kRulesPartsAhead = 26;
 
+// A file with many lock ranges counts them, and a lock looks only at those near it.
+inline constexpr uint32_t kRulesRangeCounts = 27;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesPartsAhead;
+inline constexpr uint32_t kNewestRules = kRulesRangeCounts;
 
 }  // namespace openefs::metadata

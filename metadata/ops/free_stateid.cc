@@ -27,7 +27,7 @@ pb::FsError FreeStateidOp::Apply(OperationContext& context, const Request& reque
   if (state.record.kind() == pb::StateRecord::OPEN || state.record.lock_count() > 0) {
     return pb::FS_LOCKS_HELD;
   }
-  RemoveLockState(context.txn, state);
+  RemoveLockState(context, state);
   return pb::FS_OK;
 }
 

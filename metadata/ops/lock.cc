@@ -62,7 +62,6 @@ pb::FsError FindKnownHolder(const OperationContext& context, const pb::Lock& req
 // Those of removed clients that wait for the purge do not count.
 pb::FsError MakeRoom(OperationContext& context, std::vector<HeldRange>* ranges,
                      RangeRemover* remover) {
-  constexpr size_t kMostNewRanges = 2;  // a lock within one of the other type
   const auto has_room = [&] { return ranges->size() + kMostNewRanges <= kMaxLockRangesPerFile; };
   if (context.environment.rules < kRulesRoomForLocks || has_room()) return pb::FS_OK;
   std::set<uint64_t> holders;
@@ -85,8 +84,8 @@ pb::FsError MakeRoom(OperationContext& context, std::vector<HeldRange>* ranges,
 pb::FsError CheckConflict(OperationContext& context, const pb::Lock& request, ByteRange range,
                           const std::string& owner, std::vector<HeldRange>* ranges,
                           pb::OperationResult* result) {
-  *ranges = RangesOfFile(context.txn, context.registers.current(), range);
-  RangeRemover remover(&context.txn);
+  *ranges = RangesToChange(context, range);
+  RangeRemover remover(&context);
   absl::flat_hash_set<uint64_t> gone;
   bool yielded = false;
   absl::Span<const HeldRange> left = *ranges;
@@ -130,7 +129,7 @@ pb::FsError LockOp::Apply(OperationContext& context, const Request& request,
   if (error != pb::FS_OK) return error;
   if (lock.id == 0) error = InsertState(context, &lock);
   if (error != pb::FS_OK) return error;
-  error = ApplyRange(context.txn, ranges, range, request.exclusive(), &lock);
+  error = ApplyRange(context, ranges, range, request.exclusive(), &lock);
   if (error != pb::FS_OK) return error;
   lock.record.set_seqid(NextSeqid(lock.record.seqid()));
   UpdateState(context.txn, lock);

@@ -19,7 +19,7 @@ pb::FsError LockTestOp::Apply(OperationContext& context, const Request& request,
   ByteRange range;
   error = MakeByteRange(request.range(), &range);
   if (error != pb::FS_OK) return error;
-  std::vector<HeldRange> ranges = RangesOfFile(context.txn, context.registers.current(), range);
+  std::vector<HeldRange> ranges = RangesNear(context, range);
   // What a LOCK would push aside is not in the way.
   std::erase_if(ranges, [&](const HeldRange& held) {
     return held.client_id != context.client_id && IsLapsed(context, held.client_id);

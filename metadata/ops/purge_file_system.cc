@@ -104,7 +104,7 @@ bool CloseOrphans(OperationContext& context, FileSystemId fs) {
     state.id = key.U64();
     OPENEFS_CHECK(context.txn.GetRecord(keys::State(state.id), &state.record));
     if (state.record.kind() == pb::StateRecord::LOCK) {
-      RemoveLockState(context.txn, state);
+      RemoveLockState(context, state);
     } else if (!RemoveOpen(context, state, OpenEnd::kClosed)) {
       return false;
     }

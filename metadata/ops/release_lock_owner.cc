@@ -21,7 +21,7 @@ pb::FsError ReleaseLockOwnerOp::Apply(OperationContext& context, const Request& 
     OPENEFS_CHECK(context.txn.GetRecord(keys::State(id), &lock.record));
     if (lock.record.lock_count() > 0) return pb::FS_LOCKS_HELD;
   }
-  for (const HeldState& lock : locks) RemoveLockState(context.txn, lock);
+  for (const HeldState& lock : locks) RemoveLockState(context, lock);
   return pb::FS_OK;
 }
 

@@ -15,8 +15,7 @@ pb::FsError UnlockOp::Apply(OperationContext& context, const Request& request,
   error = FindStateOfFile(context, request.stateid(), pb::StateRecord::LOCK,
                           context.registers.current(), &lock);
   if (error != pb::FS_OK) return error;
-  error = ApplyRange(context.txn, RangesOfFile(context.txn, lock.record.file(), range), range,
-                     std::nullopt, &lock);
+  error = ApplyRange(context, RangesToChange(context, range), range, std::nullopt, &lock);
   if (error != pb::FS_OK) return error;
   lock.record.set_seqid(NextSeqid(lock.record.seqid()));
   UpdateState(context.txn, lock);

@@ -278,7 +278,7 @@ void ForgetClient(OperationContext& context, const pb::ClientRecord& client) {
 }
 
 void RemoveClient(OperationContext& context, uint64_t client_id) {
-  RangeRemover ranges(&context.txn);
+  RangeRemover ranges(&context);
   RemoveClient(context, client_id, &ranges);
 }
 
@@ -331,7 +331,7 @@ bool IsGone(const Transaction& txn, uint64_t client_id) {
 
 bool PurgeClients(OperationContext& context) {
   const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kGoneClient);
-  RangeRemover ranges(&context.txn);
+  RangeRemover ranges(&context);
   while (true) {  // ends: every turn removes a row of the queue
     std::string key;
     if (auto it = context.txn.Scan(queue, PrefixEnd(queue)); it->Valid())

@@ -16,7 +16,7 @@ inline constexpr uint32_t kMaxLockRangesPerClient = 65'536;
 // opens. Those that have nothing open make room for others.
 inline constexpr uint32_t kMaxOpenOwnersPerClient = 65'536;
 
-// EFS allows 512. Every LOCK looks at the ranges of its file, so this bounds its cost.
+// EFS allows 512. A LOCK may have to look at all ranges of its file, so this bounds its cost.
 inline constexpr uint32_t kMaxLockRangesPerFile = 4'096;
 
 // Whoever opens a file and denies others something is compared with all opens of the file. Beyond

@@ -4,13 +4,21 @@
 
 #include "common/check.h"
 #include "common/shards.h"
+#include "metadata/rules.h"
 #include "metadata/state/limits.h"
 #include "metadata/store/keys.h"
+#include "metadata/store/range_counts.h"
 
 namespace openefs::metadata {
 namespace {
 
 constexpr uint64_t kToEnd = ~uint64_t{0};
+
+// A file's ranges are counted from so many on, and until half of them are left. Looking at fewer
+// costs less than keeping their counts.
+constexpr size_t kManyRanges = 16;
+
+uint64_t SpanOf(const HeldRange& held) { return held.range.end - held.range.start; }
 
 bool Overlap(ByteRange a, ByteRange b) { return a.start <= b.end && b.start <= a.end; }
 
@@ -114,6 +122,58 @@ bool ChangeUsage(Transaction& txn, uint64_t client_id, size_t before, size_t aft
   return true;
 }
 
+std::string CountsKeyOf(const pb::FileRef& file) {
+  return keys::RangeCountsOfFile(file.fs_id(), file.inode());
+}
+
+std::optional<RangeCounts> FindCounts(const OperationContext& context, const pb::FileRef& file) {
+  if (context.environment.rules < kRulesRangeCounts) return std::nullopt;
+  std::string stored;
+  if (!context.txn.Get(CountsKeyOf(file), &stored)) return std::nullopt;
+  const std::optional<RangeCounts> counts = RangeCounts::Decode(stored);
+  if (!counts.has_value()) CorruptRecord(CountsKeyOf(file));
+  return counts;
+}
+
+void UpdateCounts(OperationContext& context, const pb::FileRef& file,
+                  const std::vector<HeldRange>& before, const std::vector<HeldRange>& after) {
+  std::optional<RangeCounts> counts = FindCounts(context, file);
+  if (!counts.has_value()) return;
+  for (const HeldRange& held : before) counts->Remove(SpanOf(held));
+  for (const HeldRange& held : after) counts->Add(SpanOf(held));
+  if (counts->Total() <= kManyRanges / 2) return context.txn.Delete(CountsKeyOf(file));
+  context.txn.Put(CountsKeyOf(file), counts->Encode());
+}
+
+// Where the ranges that RangesNear promises may start.
+ByteRange StartsNear(ByteRange wanted, const std::optional<RangeCounts>& counts) {
+  if (!counts.has_value() || counts->Total() + kMostNewRanges > kMaxLockRangesPerFile)
+    return {0, kToEnd};
+  const uint64_t span = counts->MostSpan();
+  return {wanted.start > span ? wanted.start - span - 1 : 0,
+          wanted.end == kToEnd ? kToEnd : wanted.end + 1};
+}
+
+// The ranges that start within `starts`.
+std::vector<HeldRange> ScanRanges(const Transaction& txn, const pb::FileRef& file, ByteRange starts,
+                                  ByteRange wanted) {
+  std::vector<HeldRange> ranges;
+  pb::LockRecord record;  // outside the loop: it keeps its memory
+  const std::string prefix = keys::LocksOfFile(file.fs_id(), file.inode());
+  auto it = txn.Scan(prefix + EncodeU64(starts.start), PrefixEnd(prefix + EncodeU64(starts.end)));
+  for (; it->Valid(); it->Next()) {
+    KeyReader key(it->Key().substr(prefix.size()));
+    if (!ParseRecord(it->Value(), &record)) CorruptRecord(it->Key());
+    HeldRange& held = ranges.emplace_back();
+    held.range = {key.U64(), record.end()};
+    held.exclusive = record.exclusive();
+    held.client_id = record.client_id();
+    if (Overlap(held.range, wanted)) held.owner = record.owner();
+    held.state = key.U64();
+  }
+  return ranges;
+}
+
 }  // namespace
 
 pb::FsError MakeByteRange(const pb::LockRange& range, ByteRange* result) {
@@ -134,25 +194,20 @@ pb::LockRange ToLockRange(ByteRange range) {
   return result;
 }
 
-std::vector<HeldRange> RangesOfFile(const Transaction& txn, const pb::FileRef& file,
-                                    ByteRange wanted) {
-  std::vector<HeldRange> ranges;
-  pb::LockRecord record;  // outside the loop: it keeps its memory
-  const std::string prefix = keys::LocksOfFile(file.fs_id(), file.inode());
-  for (auto it = txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
-    absl::string_view key = it->Key();
-    key.remove_prefix(prefix.size());
-    KeyReader reader(key);
-    if (!record.ParseFromArray(it->Value().data(), static_cast<int>(it->Value().size()))) {
-      CorruptRecord(it->Key());
-    }
-    HeldRange& held = ranges.emplace_back();
-    held.range = {reader.U64(), record.end()};
-    held.exclusive = record.exclusive();
-    held.client_id = record.client_id();
-    if (Overlap(held.range, wanted)) held.owner = record.owner();
-    held.state = reader.U64();
-  }
+std::vector<HeldRange> RangesNear(const OperationContext& context, ByteRange wanted) {
+  const pb::FileRef& file = context.registers.current();
+  return ScanRanges(context.txn, file, StartsNear(wanted, FindCounts(context, file)), wanted);
+}
+
+std::vector<HeldRange> RangesToChange(OperationContext& context, ByteRange wanted) {
+  const pb::FileRef& file = context.registers.current();
+  const std::optional<RangeCounts> known = FindCounts(context, file);
+  std::vector<HeldRange> ranges = ScanRanges(context.txn, file, StartsNear(wanted, known), wanted);
+  if (known.has_value() || ranges.size() < kManyRanges) return ranges;
+  RangeCounts counts;
+  for (const HeldRange& held : ranges) counts.Add(SpanOf(held));
+  if (context.environment.rules >= kRulesRangeCounts)
+    context.txn.Put(CountsKeyOf(file), counts.Encode());
   return ranges;
 }
 
@@ -191,17 +246,18 @@ std::vector<HeldRange> ReplaceRange(const std::vector<HeldRange>& own, ByteRange
   return merged;
 }
 
-pb::FsError ApplyRange(Transaction& txn, const std::vector<HeldRange>& ranges, ByteRange range,
-                       std::optional<bool> exclusive, HeldState* lock) {
+pb::FsError ApplyRange(OperationContext& context, const std::vector<HeldRange>& ranges,
+                       ByteRange range, std::optional<bool> exclusive, HeldState* lock) {
   const std::vector<HeldRange> before = Around(ranges, range, lock->id);
   std::vector<HeldRange> after = ReplaceRange(before, range, exclusive);
   for (HeldRange& held : after) held.state = lock->id;
   const size_t in_file = ranges.size() - before.size() + after.size();
   if (after.size() > before.size() && in_file > kMaxLockRangesPerFile) return pb::FS_DQUOT;
-  if (!ChangeUsage(txn, lock->record.client_id(), before.size(), after.size())) {
+  if (!ChangeUsage(context.txn, lock->record.client_id(), before.size(), after.size())) {
     return pb::FS_DQUOT;
   }
-  StoreRanges(txn, *lock, before, after);
+  StoreRanges(context.txn, *lock, before, after);
+  UpdateCounts(context, lock->record.file(), before, after);
   const size_t held = lock->record.lock_count() - before.size() + after.size();
   lock->record.set_lock_count(static_cast<uint32_t>(held));
   return pb::FS_OK;
@@ -211,7 +267,9 @@ RangeRemover::KeysOfStates& RangeRemover::RangesOf(const pb::FileRef& file) {
   const std::string prefix = keys::LocksOfFile(file.fs_id(), file.inode());
   const auto [found, added] = files_.try_emplace(prefix);
   if (!added) return found->second;
-  for (auto it = txn_.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+  // The file's next lock counts what is left.
+  if (FindCounts(context_, file).has_value()) context_.txn.Delete(CountsKeyOf(file));
+  for (auto it = context_.txn.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
     KeyReader key(it->Key().substr(prefix.size()));
     (void)key.U64();  // where it starts
     found->second[key.U64()].emplace_back(it->Key());
@@ -223,8 +281,8 @@ void RangeRemover::Remove(const HeldState& lock) {
   if (lock.record.lock_count() == 0) return;
   std::vector<std::string> own = std::move(RangesOf(lock.record.file())[lock.id]);
   OPENEFS_CHECK(own.size() == lock.record.lock_count());
-  for (std::string& key : own) txn_.Delete(std::move(key));
-  OPENEFS_CHECK(ChangeUsage(txn_, lock.record.client_id(), own.size(), 0));
+  for (std::string& key : own) context_.txn.Delete(std::move(key));
+  OPENEFS_CHECK(ChangeUsage(context_.txn, lock.record.client_id(), own.size(), 0));
 }
 
 }  // namespace openefs::metadata

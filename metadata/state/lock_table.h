@@ -28,14 +28,20 @@ struct HeldRange {
   ByteRange range;
   bool exclusive = false;
   uint64_t client_id = 0;
-  std::string owner;   // see RangesOfFile
+  std::string owner;   // see RangesNear
   uint64_t state = 0;  // of the lock state
 };
 
-// All ranges of a file by start; at most kMaxLockRangesPerFile and a few that a split adds. Only
-// those that overlap `wanted` say who owns them: every LOCK looks at all ranges.
-std::vector<HeldRange> RangesOfFile(const Transaction& txn, const pb::FileRef& file,
-                                    ByteRange wanted);
+// What one lock adds to a file at most: it lies within one of the other type.
+inline constexpr size_t kMostNewRanges = 2;
+
+// The ranges of the current file that overlap or touch `wanted`, and perhaps others, by start. Of a
+// file that one more lock could bring over kMaxLockRangesPerFile they are all. Only those that
+// overlap `wanted` say who owns them.
+std::vector<HeldRange> RangesNear(const OperationContext& context, ByteRange wanted);
+// The same for a mutation. If it has met many ranges, it counts them, so that the next one need not
+// look at all of them (metadata/store/range_counts.h).
+std::vector<HeldRange> RangesToChange(OperationContext& context, ByteRange wanted);
 
 // The first range that overlaps, belongs to another owner and excludes the request. What is `left`
 // is behind it then. Null: there is none.
@@ -50,17 +56,17 @@ void DescribeConflict(const HeldRange& held, pb::LockConflict* conflict);
 std::vector<HeldRange> ReplaceRange(const std::vector<HeldRange>& own, ByteRange range,
                                     std::optional<bool> exclusive);
 
-// Sets (or, unset, clears) `range` of `lock`, a state whose file holds `ranges`, and updates its
-// lock_count, but does not write the state back. FS_DQUOT: kMaxLockRangesPerFile or
+// Sets (or, unset, clears) `range` of `lock`, and updates its lock_count, but does not write the
+// state back. `ranges` are from RangesToChange. FS_DQUOT: kMaxLockRangesPerFile or
 // kMaxLockRangesPerClient would be passed; nothing has changed then.
-pb::FsError ApplyRange(Transaction& txn, const std::vector<HeldRange>& ranges, ByteRange range,
-                       std::optional<bool> exclusive, HeldState* lock);
+pb::FsError ApplyRange(OperationContext& context, const std::vector<HeldRange>& ranges,
+                       ByteRange range, std::optional<bool> exclusive, HeldState* lock);
 
 // Gives back the ranges of one lock state after the other, of any clients. The rows of a file are
 // looked at once for all of them: nobody else may change them meanwhile.
 class RangeRemover {
  public:
-  explicit RangeRemover(Transaction* txn) : txn_(*txn) {}
+  explicit RangeRemover(OperationContext* context) : context_(*context) {}
   // All that `lock` holds.
   void Remove(const HeldState& lock);
 
@@ -68,7 +74,7 @@ class RangeRemover {
   using KeysOfStates = absl::flat_hash_map<uint64_t, std::vector<std::string>>;
   KeysOfStates& RangesOf(const pb::FileRef& file);
 
-  Transaction& txn_;
+  OperationContext& context_;
   absl::flat_hash_map<std::string, KeysOfStates> files_;  // by the prefix of their rows
 };
 

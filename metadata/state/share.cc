@@ -63,7 +63,7 @@ pb::FsError CheckShares(OperationContext& context, const pb::FileRef& file, uint
                         uint32_t share_deny, const std::string& own_owner) {
   const Opens opens = Candidates(context, file, share_deny);
   if (!opens.all) return pb::FS_SHARE_DENIED;
-  RangeRemover ranges(&context.txn);
+  RangeRemover ranges(&context);
   bool yielded = false;
   for (const pb::StateRecord& open : opens.records) {
     const bool own = open.client_id() == context.client_id && open.owner() == own_owner;

@@ -140,7 +140,7 @@ bool RemoveLockStatesOf(OperationContext& context, const HeldState& open) {
   const Found locks = FindStates(context, prefix, [&prefix](const KvIterator& row) {
     return DecodeU64(row.Key().substr(prefix.size()));
   });
-  RangeRemover ranges(&context.txn);
+  RangeRemover ranges(&context);
   return RemoveLockStates(context, locks, &ranges);
 }
 
@@ -284,9 +284,9 @@ bool RemoveOpen(OperationContext& context, const HeldState& open, OpenEnd end) {
   return true;
 }
 
-void RemoveLockState(Transaction& txn, const HeldState& lock) {
-  RangeRemover ranges(&txn);
-  RemoveLockStateWith(&ranges, txn, lock);
+void RemoveLockState(OperationContext& context, const HeldState& lock) {
+  RangeRemover ranges(&context);
+  RemoveLockStateWith(&ranges, context.txn, lock);
 }
 
 // Locks before opens, which then have none.

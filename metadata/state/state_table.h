@@ -60,7 +60,7 @@ enum class OpenEnd {
 [[nodiscard]] bool RemoveOpen(OperationContext& context, const HeldState& open, OpenEnd end);
 
 // Removes a lock state and the ranges it holds.
-void RemoveLockState(Transaction& txn, const HeldState& lock);
+void RemoveLockState(OperationContext& context, const HeldState& lock);
 
 // Removes the delegations, opens and locks of a client. False: some are left, because that was too
 // much for one entry.

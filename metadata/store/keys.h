@@ -36,6 +36,7 @@ enum class KeyTag : uint8_t {
   kFence = 0x23,             // shard of the first legs      -> FenceRecord
   kEnded = 0x24,             // client or session id         -> empty: see state/guest_table.h
   kForeignName = 0x25,       // digest of directory and name -> inode, 8 bytes big-endian
+  kRangeCounts = 0x26,       // inode                        -> see range_counts.h
   // Cluster-wide: data.
   kBlob = 0x30,              // blob                          -> BlobRecord
   kCollectQueue = 0x31,      // Unix ms when queued, blob     -> empty
@@ -198,6 +199,9 @@ inline std::string LockRange(FileSystemId fs, InodeId inode, uint64_t start, uin
 }
 inline std::string LocksOfFile(FileSystemId fs, InodeId inode) {
   return KeyBuilder(fs, KeyTag::kLockRange).U64(inode);
+}
+inline std::string RangeCountsOfFile(FileSystemId fs, InodeId inode) {
+  return KeyBuilder(fs, KeyTag::kRangeCounts).U64(inode);
 }
 
 inline std::string DenyByFile(FileSystemId fs, InodeId inode, uint64_t state) {

@@ -5,6 +5,7 @@
 #include "metadata/state/cluster_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/store/range_counts.h"
 #include "metadata/store/transaction.h"
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
@@ -29,6 +30,7 @@ bool IsEmpty(absl::string_view value) { return value.empty(); }
 bool IsNumber(absl::string_view value) { return value.size() == 8; }
 bool AreTwoNumbers(absl::string_view value) { return value.size() == 16; }
 bool IsEmptyOrNumber(absl::string_view value) { return IsEmpty(value) || IsNumber(value); }
+bool AreRangeCounts(absl::string_view value) { return RangeCounts::Decode(value).has_value(); }
 bool IsRecordKey(absl::string_view value) {
   const bool text = value.find('\xff') == absl::string_view::npos;  // which UTF-8 never has
   return text && !value.empty() && value.size() <= kMaxRecordKeyBytes;
@@ -58,6 +60,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kFence, false, 4, 4, Parses<pb::FenceRecord>},
     {KeyTag::kEnded, false, 8, 16, IsEmpty},
     {KeyTag::kForeignName, false, 8, 8, IsNumber},
+    {KeyTag::kRangeCounts, false, 8, 8, AreRangeCounts},
     {KeyTag::kShardedSerial, true, 0, 0, IsNumber},
     {KeyTag::kMeterMonth, true, 12, 12, Parses<pb::MeterMonth>},
     {KeyTag::kBlob, true, 16, 16, Parses<pb::BlobRecord>},

@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "metadata/store/check/row_form.h"
+#include "metadata/store/range_counts.h"
 
 namespace openefs::metadata {
 namespace {
@@ -26,6 +27,7 @@ class StateCheck : RowCheck {
     for (const FileSystemId fs : file_systems) {
       CheckOpensOfFiles(fs);
       CheckRanges(fs);
+      CheckRangeCounts(fs);
     }
     if (reporter_.ended()) return;
     for (const auto& [state, missing] : ranges_missing_) {
@@ -62,6 +64,7 @@ class StateCheck : RowCheck {
   void CheckRanges(FileSystemId fs);
   void CheckRange(FileSystemId fs, InodeId inode, const Range& range, const pb::LockRecord& record);
   void CheckConflicts(FileSystemId fs, InodeId inode, const std::vector<Range>& ranges);
+  void CheckRangeCounts(FileSystemId fs);
   void CheckUsage();
 
   uint64_t last_id_ = 0;
@@ -233,6 +236,21 @@ void StateCheck::CheckConflicts(FileSystemId fs, InodeId inode, const std::vecto
                             same ? " of one owner overlap" : " conflict");
     }
   }
+}
+
+void StateCheck::CheckRangeCounts(FileSystemId fs) {
+  ForEach(fs, KeyTag::kRangeCounts, [&](KeyReader key, absl::string_view value) {
+    const InodeId inode = key.U64();
+    const std::string prefix = keys::LocksOfFile(fs, inode);
+    RangeCounts counted;
+    for (auto it = snapshot_.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+      if (!FaultOfRow(it->Key(), it->Value()).empty()) continue;
+      const uint64_t start = KeyReader(it->Key().substr(prefix.size())).U64();
+      counted.Add(ParseStored<pb::LockRecord>(it->Key(), it->Value()).end() - start);
+    }
+    if (counted.Total() == 0 || RangeCounts::Decode(value) != counted)
+      reporter_.FileProblem(fs, inode, "its lock ranges are not as it has counted them");
+  });
 }
 
 void StateCheck::CheckUsage() {

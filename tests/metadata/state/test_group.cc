@@ -8,13 +8,13 @@
 
 namespace openefs::metadata::testing {
 
-TestGroup::TestGroup(GroupId group) : TestGroup(group, MakeMemoryKv()) {}
+TestGroup::TestGroup(GroupId group, uint32_t rules) : TestGroup(group, rules, MakeMemoryKv()) {}
 
-TestGroup::TestGroup(GroupId group, std::unique_ptr<KvEngine> engine)
+TestGroup::TestGroup(GroupId group, uint32_t rules, std::unique_ptr<KvEngine> engine)
     : group_(group), engine_(engine.get()), machine_(group, std::move(engine), {}) {
-  pb::Operation rules;
-  rules.mutable_raise_rules()->set_version(kNewestRules);
-  REQUIRE(Run({rules}).error() == pb::FS_OK);
+  pb::Operation raise;
+  raise.mutable_raise_rules()->set_version(rules);
+  REQUIRE(Run({raise}).error() == pb::FS_OK);
   if (group == kSystemGroup) return;
   pb::Operation format;
   format.mutable_format_file_system()->set_fs_id(kFs);

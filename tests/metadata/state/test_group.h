@@ -10,6 +10,7 @@
 
 #include "common/ids.h"
 #include "metadata/proposal.h"
+#include "metadata/rules.h"
 #include "metadata/state_machine.h"
 #include "proto/metadata.pb.h"
 
@@ -21,7 +22,7 @@ inline constexpr uint32_t kRoot = 0;  // a uid
 class TestGroup {
  public:
   // A namespace group comes with file system kFs, whose root everybody may write.
-  explicit TestGroup(GroupId group = kFirstNamespaceGroup);
+  explicit TestGroup(GroupId group = kFirstNamespaceGroup, uint32_t rules = kNewestRules);
 
   // One segment, in an entry of its own, or in several, as the proposal queue does it.
   pb::SegmentResponse Apply(pb::SegmentRequest request);
@@ -56,7 +57,7 @@ class TestGroup {
   uint64_t applied_index() const { return index_; }
 
  private:
-  TestGroup(GroupId group, std::unique_ptr<KvEngine> engine);
+  TestGroup(GroupId group, uint32_t rules, std::unique_ptr<KvEngine> engine);
   // On what there is now; nothing is kept.
   template <typename Run>
   Work Try(pb::SegmentRequest request, Run run);

@@ -289,6 +289,8 @@ const std::vector<NamedStateDamage> kStateDamages = {
     {"counter of state ids", [](auto& f) { f.Delete(keys::StateCounter()); }},
     {"lock ranges that are not there",
      [](auto& f) { f.Delete(keys::LockRange(testing::kFs, f.inode, 10, f.lock_id)); }},
+    {"not as it has counted them",
+     [](auto& f) { f.group.Damage(keys::RangeCountsOfFile(testing::kFs, f.inode), EncodeU64(1)); }},
     {"does not belong to its state",
      [](auto& f) {
        f.template Change<pb::LockRecord>(keys::LockRange(testing::kFs, f.inode, 10, f.lock_id),
