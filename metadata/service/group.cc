@@ -250,6 +250,7 @@ void Group::Read(SharedRequest request, SegmentCallback done) {
   }
   auto counted = [this, done = std::move(done)](Response response) mutable {
     reads_in_flight_.fetch_sub(1, std::memory_order_relaxed);
+    if (response.ok() && (*response)->results().empty()) return done(NotLeader());
     done(std::move(response));
   };
   if (planted_bug_ == PlantedBug::kReadWithoutBarrier || parts_.node->MayReadAtOnce(parts_.id)) {
@@ -262,11 +263,14 @@ void Group::Read(SharedRequest request, SegmentCallback done) {
   });
 }
 
+// It gives no result if the leadership has ended since the read's barrier.
 void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response) {
   if (IsAboutFrontEnds(request)) {
     return AnswerAboutFrontEnds(request.operations(0), response->add_results());
   }
-  Transaction txn(unlogged_.Snapshot());
+  std::unique_ptr<KvSnapshot> state = unlogged_.Snapshot();
+  if (state == nullptr) return;
+  Transaction txn(std::move(state));
   if (!IsSmallRead(request)) txn.PauseAtRows(kRowsOfShortRead);
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);

@@ -262,6 +262,7 @@ std::unique_ptr<KvSnapshot> UnloggedRows::Snapshot() {
     MutexLock lock(published_mu_);
     steps = published_;
   }
+  if (steps.term == 0) return nullptr;
   if (steps.rows == nullptr) return machine_->Snapshot();
   return std::make_unique<View>(std::move(steps), machine_->Snapshot());
 }

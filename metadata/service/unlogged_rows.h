@@ -102,7 +102,8 @@ class UnloggedRows {
   // Then no entry should be proposed. It turns false only inside EndEntry.
   bool HasWaitingSteps() const { return waiting_steps_.load() != 0; }
 
-  // The state as readers are to see it.
+  // The state as readers are to see it. Null: this node leads no more, and has dropped steps that
+  // its state may not have yet.
   std::unique_ptr<KvSnapshot> Snapshot();
 
   struct EntryUnderWay {

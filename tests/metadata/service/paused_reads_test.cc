@@ -66,6 +66,19 @@ TEST_CASE("a read that needs the disk reads no row twice, and sees no later entr
   CHECK(rows == before);
 }
 
+TEST_CASE("a read that begins when its leader has dropped the steps is sent to the next one") {
+  Files h;
+  pb::Operation read;
+  *read.mutable_read_plan()->mutable_stateid() =
+      h.Ok(OnRoot(h.session, 4, OpenIt())).results(1).open().stateid();
+  std::promise<void> hold = h.HoldWorker();
+  std::future<Answer> answer = h.Start(OnFile(h.session, 5, h.file, read));
+  REQUIRE_FALSE(IsAnswered(answer));
+  h.node.Follow(2);
+  hold.set_value();
+  CHECK(answer.get().status() == absl::FailedPreconditionError("2"));
+}
+
 TEST_CASE("steps: one that waits for the disk holds up nobody, and minds what came meanwhile") {
   Files h;
   const std::string other = h.Connect("other");
