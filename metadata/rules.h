@@ -174,6 +174,8 @@ inline constexpr uint32_t kRulesPartsAhead = 26;
 
 // A file with many lock ranges counts them, and a lock looks only at those near it.
 inline constexpr uint32_t kRulesRangeCounts = 27;
+// NFSv4.0: a LOCK whose denial is answered again knows its client, which the answer depends on.
+inline constexpr uint32_t kRulesReplayedDenials = 27;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesRangeCounts;

@@ -304,4 +304,9 @@ void ApplyForOwner(OperationContext& context, const pb::Operation& operation,
   RunInTurn(context, operation, std::move(owner), result);
 }
 
+void IdentifyAgain(OperationContext& context, const pb::Operation& operation) {
+  OwnerName owner;
+  (void)Identify(context, operation, &owner);  // the answer is the stored one in any case
+}
+
 }  // namespace openefs::metadata

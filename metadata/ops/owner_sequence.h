@@ -15,4 +15,7 @@ namespace openefs::metadata {
 void ApplyForOwner(OperationContext& context, const pb::Operation& operation,
                    pb::OperationResult* result);
 
+// Sets context.client_id for an operation that has run before, if its client is still there.
+void IdentifyAgain(OperationContext& context, const pb::Operation& operation);
+
 }  // namespace openefs::metadata

@@ -338,7 +338,12 @@ class SlotReplay {
 // Runs or replays a mutation of a request with a slot.
 void RunOnce(OperationContext& context, uint32_t group, uint32_t index,
              const pb::Operation& operation, SlotReplay* replay, pb::OperationResult* result) {
-  if (replay->Answer(index, operation, result, &context.registers)) return;
+  if (replay->Answer(index, operation, result, &context.registers)) {
+    const bool names_client = context.counts_owners && result->has_conflict();
+    if (names_client && context.environment.rules >= kRulesReplayedDenials)
+      IdentifyAgain(context, operation);
+    return;
+  }
   if (replay->Full()) return result->set_error(pb::FS_RESOURCE);
   RunOne(context, group, operation, result);
   if (context.unfinished) return;

@@ -130,6 +130,24 @@ TEST_CASE("a request is known again by its replay key, until two others have had
   }
 }
 
+TEST_CASE("a denied LOCK that comes again is known as its client's") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::Operation confirm;
+  *confirm.mutable_open_confirm()->mutable_stateid() =
+      client.Run(client.OpenBy("o", 1, "f")).open().stateid();
+  const pb::Stateid open = client.OnFile("f", OldClient::InTurn(confirm, 2)).stateid();
+  const auto lock_by = [&](const std::string& owner, uint32_t seqid) {
+    pb::Operation lock = OldClient::InTurn(LockNew(open, owner, true, 0, 1), seqid);
+    lock.mutable_lock()->mutable_owner()->set_client_id(client.id);
+    return client.Request(seqid, {Lookup("f"), lock});
+  };
+  REQUIRE(group.Apply(lock_by("l", 3)).results(2).error() == pb::FS_OK);
+  const pb::SegmentResponse first = group.Apply(lock_by("m", 4));
+  REQUIRE(first.results(2).error() == pb::FS_DENIED);
+  CHECK(group.Apply(lock_by("m", 4)).DebugString() == first.DebugString());
+}
+
 TEST_CASE("a request that ran before all of an xid chose its slot is known again") {
   TestGroup group;
   OldClient client(&group, "c");
