@@ -104,13 +104,21 @@ ReplyLimit LimitOf(const Session& session, bool cache_this) {
   return {body(session.max_response_bytes), NFS4ERR_REP_TOO_BIG};
 }
 
+// Operations renew the lease as they pass the metadata, but those of Max I/O may all go to shards
+// that know no leases.
+bool MustRenewApart(const CompoundContext& context, const DecodedCompound& compound) {
+  if (compound.operations.size() == 1) return true;
+  return IsSharded(context.session->fs_id) &&
+         !MayRenewLease(context, context.services->clock().MonotonicNs());
+}
+
 // Runs what is behind SEQUENCE, whose slot is ours.
 awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
                           const SequenceArguments& sequence, SlotEnd* end) {
   Session& session = *context.session;
   const ReplyLimit limit = LimitOf(session, sequence.cache_this);
   nfsstat4 checked = NFS4_OK;
-  if (compound.operations.size() == 1) checked = co_await RenewLease(context);
+  if (MustRenewApart(context, compound)) checked = co_await RenewLease(context);
   if (checked != NFS4_OK) {
     end->outcome = checked == NFS4ERR_DELAY ? SlotOutcome::kUndecided : SlotOutcome::kForget;
     end->reply = FirstFailed(compound, checked);

@@ -242,7 +242,8 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
     FailRun(answer.status());
     co_return;
   }
-  if (context_.session != nullptr && run_has_slot_) {
+  // The leases of Max I/O are with its shard 0 alone.
+  if (context_.session != nullptr && run_has_slot_ && first_shard_ == context_.session->fs_id) {
     context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
   }
   co_await FinishRun(**answer);
@@ -281,7 +282,7 @@ void CompoundRunner::FailRun(const absl::Status& why) {
     Log(LogLevel::kError, "server.malformed_segment", {{"status", why.ToString()}});
     return FailResult(operations_[run_begin_], NFS4ERR_SERVERFAULT);
   }
-  if (run_has_slot_ && (run_mutates_ || !MayRenewLease(context_, run_began_ns_)))
+  if ((run_has_slot_ && run_mutates_) || !MayRenewLease(context_, run_began_ns_))
     return LeaveUndecided();
   ended_here_ = true;
   FailResult(operations_[run_begin_], NFS4ERR_DELAY);

@@ -40,8 +40,8 @@ boost::asio::awaitable<nfsstat4> CheckSession(Services& services,
 // half.
 bool MayRenewLease(const CompoundContext& context, int64_t asked_ns);
 
-// For a SEQUENCE with nothing behind it: renews the lease, and finds out as CheckSession does.
-// Where the metadata does not answer, MayRenewLease decides.
+// For a SEQUENCE that no operation behind it would do this for: renews the lease, and finds out as
+// CheckSession does. Where the metadata does not answer, MayRenewLease decides.
 boost::asio::awaitable<nfsstat4> RenewLease(const CompoundContext& context);
 
 // Gives the back channel of a session that was made elsewhere a slot that only this front-end uses.

@@ -5,6 +5,8 @@
 #include <string>
 #include <thread>
 
+#include "common/shards.h"
+#include "server/nfs4/file_handle.h"
 #include "tests/server/support/file_client.h"
 #include "tests/server/support/local_server.h"
 
@@ -78,12 +80,73 @@ TEST_CASE("a front-end that is cut off tells no client that its lease is renewed
   server.metadata->SetFate([](const pb::SegmentRequest&) { return LocalMetadata::Fate::kRefuse; });
   std::this_thread::sleep_for(std::chrono::milliseconds(kLeaseMs / 2 + 10));
   Compound compound = client.InSession();
-  if (GENERATE(false, true)) compound.PutRootFh();
+  const int behind = GENERATE(0, 1, 2);
+  if (behind == 1) compound.PutRootFh();
+  if (behind == 2) compound.Op(OP_DESTROY_CLIENTID, [](xdr::Writer& writer) { writer.U64(7); });
   CHECK(client.Run(compound).Next(OP_SEQUENCE) == NFS4ERR_DELAY);
   server.metadata->SetFate(nullptr);
   server.metadata->ClearRequests();
-  CHECK(client.Run(compound).status == NFS4_OK);
-  CHECK(std::ranges::any_of(server.metadata->requests(), &pb::SegmentRequest::has_slot));
+  CHECK(client.Run(compound).Next(OP_SEQUENCE) == NFS4_OK);
+  CHECK((behind == 2 ||
+         std::ranges::any_of(server.metadata->requests(), &pb::SegmentRequest::has_slot)));
+}
+
+// Shard 1 has no files, and is reached whatever happens to the others.
+class EmptySecondShard final : public metadata::MetadataClient {
+ public:
+  explicit EmptySecondShard(MetadataClient* others) : others_(others) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
+    if (ShardNumber(request->fs_id()) != 1)
+      return others_->Execute(std::move(request), std::move(done));
+    auto response = std::make_unique<pb::SegmentResponse>();
+    response->add_results()->set_error(pb::FS_STALE);
+    done(std::move(response));
+  }
+
+ private:
+  MetadataClient* const others_;
+};
+
+TEST_CASE("Max I/O: answers of other shards than the first renew no lease") {
+  constexpr int kLeaseMs = 1'000;
+  std::optional<EmptySecondShard> shards;  // outlives the front-end
+  LocalServer server(0, {});
+  pb::Operation operation;
+  operation.mutable_create_shards()->set_name("sharded");
+  for (int i = 0; i < 2; ++i) operation.mutable_create_shards()->add_groups(kFirstNamespaceGroup);
+  const FileSystemId fs = server.metadata->RunOne(0, operation).file_system().fs_id();
+  REQUIRE(IsSharded(fs));
+  operation.mutable_format_file_system()->set_fs_id(fs);
+  REQUIRE(server.metadata->RunOne(kFirstNamespaceGroup, operation).error() == pb::FS_OK);
+  shards.emplace(server.metadata.get());
+  server.front_ends.push_back(MakeFrontEnd(LocalServer::Options(kLeaseMs), &server.io, &*shards,
+                                           &server.blobs, SystemClock::Get()));
+  REQUIRE(server.front_ends.back()->Start().ok());
+  NfsClient client(server.port());
+  client.Mount();
+
+  operation.mutable_get_cluster_state();
+  const pb::ClusterState state = server.metadata->RunOne(0, operation).cluster_state();
+  const FileHandleCodec codec(state.secrets().handle_key());
+  pb::FileRef file;
+  file.set_fs_id(ShardId(fs, 1));
+  file.set_inode(MakeInodeId(1, 7));
+  const FileHandleCodec::Bytes handle = codec.Encode(file, kWholeFileSystem);
+  const auto sequence = [&] {
+    Compound compound = client.InSession();
+    return client.Run(compound.PutFh({handle.data(), handle.size()})).Next(OP_SEQUENCE);
+  };
+  REQUIRE(sequence() == NFS4_OK);
+
+  server.metadata->SetFate([](const pb::SegmentRequest&) { return LocalMetadata::Fate::kRefuse; });
+  nfsstat4 status = NFS4_OK;
+  for (int i = 0; i < 10 && status == NFS4_OK; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(kLeaseMs / 10));
+    status = sequence();
+  }
+  CHECK(status == NFS4ERR_DELAY);
 }
 
 }  // namespace openefs::testing
