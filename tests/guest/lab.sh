@@ -22,6 +22,8 @@ readonly LAB_HUB_ADDRESS=10.77.0.1
 : "${GUEST_MEMORY_MIB:=768}"
 # A guest whose lab died without closing powers itself off after this long.
 : "${GUEST_LIFETIME_S:=7200}"
+# Seconds between the spare signals of guest_keep_ticking. Who measures times wants hundredths.
+: "${GUEST_TICK_S:=2}"
 # Boot takes 2 to 3 s on a quiet machine; the rest is for loaded ones.
 readonly GUEST_BOOT_LIMIT_S=90
 # timeo is in tenths of a second: a connection that is silent for 5 s is made anew, and operations repeat until answered.
@@ -153,11 +155,12 @@ CONFIG
 }
 
 # User-mode Linux 6.1 can lose the signal of its timer. Its kernel then spins idle, and no timer in it ever ends. One signal too
-# many does no harm, and makes it set the timer again.
+# many does no harm, and makes it set the timer again. It also overlooks one packet in a thousand until its next signal, which
+# TCP's timers bring after 40 or 200 ms.
 guest_keep_ticking() {  # NAME
   local pid stamp
   read -r pid stamp <"$LAB_DIR/guests/$1/pid"
-  while lab_pause 2 && process_runs "$pid" "$stamp" && kill -ALRM "$pid"; do :; done
+  while lab_pause "$GUEST_TICK_S" && process_runs "$pid" "$stamp" && kill -ALRM "$pid" && kill -IO "$pid"; do :; done
 }
 
 guest_boot() {
