@@ -16,6 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/calls/file_in_memory.h"
+#include "common/calls/lasting_watch.h"
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -253,7 +254,8 @@ class MemberSecurity final : public Security {
         credential_(std::move(loaded.credential)),
         in_use_(credential_),
         provider_(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-            in_use_.path(), in_use_.path(), in_use_.path(), kRefreshSeconds)) {
+            in_use_.path(), in_use_.path(), in_use_.path(), kRefreshSeconds)),
+        watch_(WatchingAll()) {
     Tell(loaded.end_s);
     follower_ = std::thread([this] { Follow(); });
   }
@@ -265,9 +267,7 @@ class MemberSecurity final : public Security {
   const tls::Identity& self() const override { return self_; }
 
   std::shared_ptr<grpc::ServerCredentials> ForServer() const override {
-    grpc::experimental::TlsServerCredentialsOptions options(provider_);
-    options.watch_identity_key_cert_pairs();
-    options.set_identity_cert_name(kOwnName);
+    grpc::experimental::TlsServerCredentialsOptions options = WatchingOwn();
     options.set_cert_request_type(GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY);
     options.set_certificate_verifier(
         grpc::experimental::ExternalCertificateVerifier::Create<ClientCheck>(judge_));
@@ -294,6 +294,20 @@ class MemberSecurity final : public Security {
   }
 
  private:
+  grpc::experimental::TlsServerCredentialsOptions WatchingOwn() const {
+    grpc::experimental::TlsServerCredentialsOptions options(provider_);
+    options.watch_identity_key_cert_pairs();
+    options.set_identity_cert_name(kOwnName);
+    return options;
+  }
+
+  grpc::experimental::TlsServerCredentialsOptions WatchingAll() const {
+    grpc::experimental::TlsServerCredentialsOptions options = WatchingOwn();
+    options.watch_root_certs();
+    options.set_root_cert_name(kAuthorityName);
+    return options;
+  }
+
   void Follow() {
     std::string last_error;
     std::vector<std::string> last_texts;
@@ -358,6 +372,7 @@ class MemberSecurity final : public Security {
   std::string credential_;  // the constructor, then the follower
   FileInMemory in_use_;     // the same
   const std::shared_ptr<grpc::experimental::FileWatcherCertificateProvider> provider_;
+  const LastingWatch watch_;
 
   StopSignal stop_;
   int64_t warn_again_ms_ = 0;  // the constructor, then the follower

@@ -29,7 +29,7 @@ const std::vector<Ban>& Bans() {
       {R"((^|[^:\w.>])(std::system|system|popen)\s*\()", "no shell: use fork and exec", {"tests/"}},
       {R"(\babsl::(Mutex|MutexLock|CondVar|Notification|BlockingCounter)\b)",
        "use common/mutex.h (in tests, tests/common/notification.h): TSan cannot see absl's",
-       {}},
+       {"tests/common/calls/after_unlock.cc"}},  // it watches gRPC's locks and takes none
       {R"((^|[^_\w])assert\s*\()", "use OPENEFS_CHECK, which holds in production too", {}},
       // Set-up on the way to serving may sleep: it is bounded, and there is nothing to stop yet.
       {R"(\bstd::this_thread::sleep_)",

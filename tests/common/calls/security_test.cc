@@ -2,6 +2,7 @@
 #include "common/calls/security.h"
 
 #include <catch2/catch.hpp>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/methods.h"
 #include "common/metrics/metrics.h"
+#include "tests/common/calls/after_unlock.h"
 #include "tests/common/captured_log.h"
 #include "tests/common/notification.h"
 #include "tests/common/temp_dir.h"
@@ -303,9 +305,40 @@ TEST_CASE("a file that was replaced by one that cannot be used changes nothing")
   for (const auto& [text, why] : unusable) {
     REQUIRE(WriteFileDurably(files.files().certificate, text).ok());
     while (!log.Has(why)) {
-      CHECK(CallOnce(*server, security, Method::kMetadataStatus).ok());
+      CHECK(CallOnce(*server, security, Method::kMetadataStatus) == absl::OkStatus());
     }
   }
+}
+
+TEST_CASE("a channel that is made while the only other one goes has its certificate") {
+  const Credential authority = NewAuthority();
+  const Member server_files(authority, kServer);
+  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const Member caller(authority, {kTestCluster, "az-a", Role::kMetadata, 1});
+  constexpr int kMostUnlocks = 40;  // gRPC 1.51 gives the certificate up at about the 28th
+  int interruptions = 0;
+  for (int unlocks = 1; unlocks <= kMostUnlocks; ++unlocks) {
+    const ExpectedPeer peer{caller.Load(), Role::kMetadata, 2, Method::kMetadataStatus};
+    auto other = MakeChannel(AddressOf(*server), nullptr, peer);
+    REQUIRE(CallOnce(*other, Method::kMetadataStatus) == absl::OkStatus());
+    // The polling thread lets go of the channel meanwhile, so that this thread takes it apart.
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    std::future<absl::Status> answer;
+    const auto call = [&] {
+      answer = std::async(std::launch::async, [&] {
+        return CallOnce(*MakeChannel(AddressOf(*server), nullptr, peer), Method::kMetadataStatus);
+      });
+      answer.wait_for(std::chrono::milliseconds(100));  // it may need a lock of this thread
+    };
+    if (!InterruptAfterUnlock(
+            unlocks, [&] { other = nullptr; }, call))
+      continue;
+    ++interruptions;
+    const absl::Status status = answer.get();
+    CAPTURE(unlocks);
+    CHECK(status == absl::OkStatus());
+  }
+  CHECK(interruptions > 0);
 }
 
 TEST_CASE("files that do not fit together are refused in one line that names one") {
