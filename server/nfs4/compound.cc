@@ -161,7 +161,9 @@ awaitable<ReplyBody> ExecuteInSlot(CompoundContext& context, DecodedCompound& co
   RunningSlot running(context.session, run);
   SlotEnd end;
   co_await RunInSlot(context, compound, sequence, &end);
-  end.blobs = std::move(context.blobs);
+  // A retry may end before it has come to all the WRITEs that an earlier try has stored.
+  const bool ended_sooner = context.blobs.size() < context.earlier_blobs.size();
+  end.blobs = std::move(ended_sooner ? context.earlier_blobs : context.blobs);
   ReplyBody reply = end.reply;
   running.End(std::move(end));
   co_return reply;

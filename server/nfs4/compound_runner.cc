@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/shards.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
 #include "server/nfs4/expected_io.h"
@@ -242,8 +243,8 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
     FailRun(answer.status());
     co_return;
   }
-  // The leases of Max I/O are with its shard 0 alone.
-  if (context_.session != nullptr && run_has_slot_ && first_shard_ == context_.session->fs_id) {
+  // The leases of Max I/O are with its shard 0, which even a request about its files may pass by.
+  if (context_.session != nullptr && run_has_slot_ && !IsSharded(context_.session->fs_id)) {
     context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
   }
   co_await FinishRun(**answer);

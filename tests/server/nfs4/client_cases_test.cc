@@ -91,52 +91,74 @@ TEST_CASE("a front-end that is cut off tells no client that its lease is renewed
          std::ranges::any_of(server.metadata->requests(), &pb::SegmentRequest::has_slot)));
 }
 
-// Shard 1 has no files, and is reached whatever happens to the others.
-class EmptySecondShard final : public metadata::MetadataClient {
+namespace {
+
+constexpr InodeId kElsewhere = 7;
+
+// Requests about the inode kElsewhere are answered whatever happens to shard 0, as those are that
+// go to another shard or straight to a part of a spread directory.
+class OtherShards final : public metadata::MetadataClient {
  public:
-  explicit EmptySecondShard(MetadataClient* others) : others_(others) {}
+  explicit OtherShards(MetadataClient* first) : first_(first) {}
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
-    if (ShardNumber(request->fs_id()) != 1)
-      return others_->Execute(std::move(request), std::move(done));
+    const InodeId elsewhere = MakeInodeId(ShardNumber(request->fs_id()), kElsewhere);
+    if (request->operations().empty() ||
+        request->operations(0).put_file().file().inode() != elsewhere)
+      return first_->Execute(std::move(request), std::move(done));
     auto response = std::make_unique<pb::SegmentResponse>();
     response->add_results()->set_error(pb::FS_STALE);
     done(std::move(response));
   }
 
  private:
-  MetadataClient* const others_;
+  MetadataClient* const first_;
 };
 
-TEST_CASE("Max I/O: answers of other shards than the first renew no lease") {
-  constexpr int kLeaseMs = 1'000;
-  std::optional<EmptySecondShard> shards;  // outlives the front-end
-  LocalServer server(0, {});
-  pb::Operation operation;
-  operation.mutable_create_shards()->set_name("sharded");
-  for (int i = 0; i < 2; ++i) operation.mutable_create_shards()->add_groups(kFirstNamespaceGroup);
-  const FileSystemId fs = server.metadata->RunOne(0, operation).file_system().fs_id();
-  REQUIRE(IsSharded(fs));
-  operation.mutable_format_file_system()->set_fs_id(fs);
-  REQUIRE(server.metadata->RunOne(kFirstNamespaceGroup, operation).error() == pb::FS_OK);
-  shards.emplace(server.metadata.get());
-  server.front_ends.push_back(MakeFrontEnd(LocalServer::Options(kLeaseMs), &server.io, &*shards,
-                                           &server.blobs, SystemClock::Get()));
-  REQUIRE(server.front_ends.back()->Start().ok());
+// A front-end of a Max I/O file system with two shards.
+struct ShardedServer {
+  static constexpr int kLeaseMs = 1'000;
+
+  ShardedServer() {
+    pb::Operation operation;
+    operation.mutable_create_shards()->set_name("sharded");
+    for (int i = 0; i < 2; ++i) operation.mutable_create_shards()->add_groups(kFirstNamespaceGroup);
+    fs = server.metadata->RunOne(0, operation).file_system().fs_id();
+    REQUIRE(IsSharded(fs));
+    operation.mutable_format_file_system()->set_fs_id(fs);
+    REQUIRE(server.metadata->RunOne(kFirstNamespaceGroup, operation).error() == pb::FS_OK);
+    shards.emplace(server.metadata.get());
+    server.front_ends.push_back(MakeFrontEnd(LocalServer::Options(kLeaseMs), &server.io, &*shards,
+                                             &server.blobs, SystemClock::Get()));
+    REQUIRE(server.front_ends.back()->Start().ok());
+  }
+
+  std::string HandleOfElsewhere(uint16_t shard) const {
+    pb::Operation operation;
+    operation.mutable_get_cluster_state();
+    const pb::ClusterState state = server.metadata->RunOne(0, operation).cluster_state();
+    pb::FileRef file;
+    file.set_fs_id(ShardId(fs, shard));
+    file.set_inode(MakeInodeId(shard, kElsewhere));
+    const auto handle =
+        FileHandleCodec(state.secrets().handle_key()).Encode(file, kWholeFileSystem);
+    return {handle.data(), handle.size()};
+  }
+
+  std::optional<OtherShards> shards;  // outlives the front-end
+  LocalServer server{0, {}};
+  FileSystemId fs = 0;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(ShardedServer, "Max I/O: answers of other shards than the first renew no lease") {
   NfsClient client(server.port());
   client.Mount();
-
-  operation.mutable_get_cluster_state();
-  const pb::ClusterState state = server.metadata->RunOne(0, operation).cluster_state();
-  const FileHandleCodec codec(state.secrets().handle_key());
-  pb::FileRef file;
-  file.set_fs_id(ShardId(fs, 1));
-  file.set_inode(MakeInodeId(1, 7));
-  const FileHandleCodec::Bytes handle = codec.Encode(file, kWholeFileSystem);
+  const std::string handle = HandleOfElsewhere(GENERATE(0, 1));
   const auto sequence = [&] {
-    Compound compound = client.InSession();
-    return client.Run(compound.PutFh({handle.data(), handle.size()})).Next(OP_SEQUENCE);
+    return client.Run(client.InSession().PutFh(handle)).Next(OP_SEQUENCE);
   };
   REQUIRE(sequence() == NFS4_OK);
 
@@ -147,6 +169,31 @@ TEST_CASE("Max I/O: answers of other shards than the first renew no lease") {
     status = sequence();
   }
   CHECK(status == NFS4ERR_DELAY);
+}
+
+TEST_CASE_METHOD(ShardedServer, "a WRITE keeps its blob over a retry that ends at SEQUENCE") {
+  using Fate = LocalMetadata::Fate;
+  NfsClient client(server.port());
+  client.Mount();
+  const auto write = [&](Compound compound) {
+    compound.PutRootFh().Write(std::string(16, '\0'), 0, std::string(40'000, 'x'));
+    return client.Run(compound).Next(OP_SEQUENCE);
+  };
+  const auto refuse_writes = [](const pb::SegmentRequest& request) {
+    const bool writes = std::ranges::any_of(request.operations(), &pb::Operation::has_write_commit);
+    return writes ? Fate::kRefuse : Fate::kServe;
+  };
+  server.metadata->SetFate(refuse_writes);
+  REQUIRE(write(client.InSession()) == NFS4ERR_DELAY);
+  REQUIRE(server.blobs.size() == 1);
+
+  server.metadata->SetFate([](const pb::SegmentRequest&) { return Fate::kRefuse; });
+  std::this_thread::sleep_for(std::chrono::milliseconds(kLeaseMs / 2 + 10));
+  REQUIRE(write(client.Again()) == NFS4ERR_DELAY);
+
+  server.metadata->SetFate(nullptr);
+  CHECK(write(client.Again()) == NFS4_OK);
+  CHECK(server.blobs.size() == 1);
 }
 
 }  // namespace openefs::testing
