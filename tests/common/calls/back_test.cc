@@ -49,6 +49,10 @@ class End {
     kept_.push_back(std::move(reply));
     changed_.SignalAll();
   }
+  std::vector<ReplyCallback> TakeKept() {
+    MutexLock lock(mu_);
+    return std::exchange(kept_, {});
+  }
   void WaitForKept() {
     MutexLock lock(mu_);
     while (kept_.empty()) changed_.Wait(mu_);
@@ -101,6 +105,7 @@ class Pair {
   ~Pair() {
     client_end->Block(false);
     server_end.Block(false);
+    client_end->TakeKept();  // a reply holds its stream, whose handlers hold this end
   }
   std::shared_ptr<Caller> back() {
     MutexLock lock(mu_);

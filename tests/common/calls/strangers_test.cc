@@ -16,6 +16,7 @@
 #include <vector>
 
 #include <mutex>
+#include "absl/base/config.h"
 #include "common/calls/channel.h"
 #include "common/calls/frame.h"
 #include "common/calls/listener.h"
@@ -258,6 +259,9 @@ TEST_CASE("a connection on which nothing is asked is closed") {
   CHECK(channel->WaitForStateChange(GRPC_CHANNEL_READY, never));  // ctest ends it if it stays
 }
 
+// UBSan, which the preset has beside ASan, needs a pipe to check an object's type. Without one it
+// calls sound objects invalid.
+#ifndef ABSL_HAVE_ADDRESS_SANITIZER
 TEST_CASE("a server is there again after the process had no file descriptor left") {
   rlimit before{};
   REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
@@ -292,6 +296,7 @@ TEST_CASE("a server is there again after the process had no file descriptor left
   CHECK(Enrol(*MakeChannel(address), 10).ok());
   for (const int stranger : strangers) ::close(stranger);
 }
+#endif
 
 // RFC 9113 3.4, 4.1 and 6.9.
 TEST_CASE("a new connection may carry a whole blob without waiting for its receiver") {
