@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <functional>
+#include "absl/status/status.h"
 #include "common/metering/request_cost.h"
 #include "common/requester.h"
 #include "datastore/client/blob_client.h"
@@ -48,6 +49,9 @@ struct CompoundContext {
   // request was left undecided, to be used again.
   std::vector<datastore::WrittenBlob> blobs;
   std::vector<datastore::WrittenBlob> earlier_blobs;
+  // Why a WRITE could not store its data. Later ones then store nothing, because a retry gives
+  // blobs to WRITEs by their order.
+  absl::Status store_failure;
 
   // From SEQUENCE; null and 0 before it and in COMPOUNDs without one. In NFSv4.0 the client is the
   // last that an operation named.

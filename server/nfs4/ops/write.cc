@@ -80,7 +80,9 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
   // The metadata is in all zones, so it takes no data of a One Zone file system.
   const size_t most_inline = context.exported->zone.empty() ? kInlineBytes : 0;
   if (status != NFS4_OK || data_.size() <= most_inline) co_return status;
-  if (context.blobs.size() < context.earlier_blobs.size()) {
+  if (!context.store_failure.ok()) {
+    blob_ = context.store_failure;
+  } else if (context.blobs.size() < context.earlier_blobs.size()) {
     blob_ = context.earlier_blobs[context.blobs.size()];
   } else {
     blob_ = co_await rpc::Await<StoredBlob>([&](auto done) {
@@ -90,6 +92,7 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
           std::move(done));
     });
   }
+  context.store_failure = blob_->status();
   if (blob_->ok()) context.blobs.push_back(**blob_);
   co_return NFS4_OK;
 }

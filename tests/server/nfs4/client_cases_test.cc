@@ -72,6 +72,23 @@ TEST_CASE("1,500 ranges of one file are locked, and one CLOSE gives them back") 
   CHECK(other.Lock(wanted, "o", 0, 3'000).first == NFS4_OK);
 }
 
+TEST_CASE("a WRITE that could not be stored does not take the next one's blob in a retry") {
+  constexpr uint32_t kBytes = 40'000;
+  LocalServer server;
+  FileClient client(server.port(), "client");
+  const OpenedFile file = client.Open("f");
+  const auto write_both = [&](Compound compound) {
+    compound.PutFh(file.handle).Write(file.stateid, 0, std::string(kBytes, 'a'));
+    return client.nfs().Run(compound.Write(file.stateid, kBytes, std::string(kBytes, 'b'))).status;
+  };
+  server.blobs.FailWrites(absl::UnavailableError("made to order"), 1);
+  server.metadata->SetFate([](const pb::SegmentRequest&) { return LocalMetadata::Fate::kRefuse; });
+  REQUIRE(write_both(client.nfs().InSession()) == NFS4ERR_DELAY);
+  server.metadata->SetFate(nullptr);
+  REQUIRE(write_both(client.nfs().Again()) == NFS4_OK);
+  CHECK(client.Read(file, kBytes - 2, 4).bytes == "aabb");
+}
+
 TEST_CASE("a front-end that is cut off tells no client that its lease is renewed") {
   constexpr int kLeaseMs = 1'000;
   LocalServer server(1, {"fs-1"}, kLeaseMs);

@@ -268,9 +268,9 @@ TEST_CASE("WRITE: more than the advertised maximum is written in part") {
 }
 
 TEST_CASE("WRITE: data nodes that cannot take it") {
-  Fixture fixture;
   const std::string arguments = WriteArguments(7, 0, std::string(20'000, 'd'));
   const auto refusal = [&](absl::Status why) {
+    Fixture fixture;
     fixture.blobs.fail = why;
     const Outcome outcome = fixture.Run(kWriteEntry, arguments, Written(20'000));
     CHECK(outcome.status == NFS4_OK);  // if the metadata has another copy's success

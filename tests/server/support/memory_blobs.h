@@ -45,7 +45,7 @@ class MemoryBlobs final : public datastore::BlobClient {
     absl::Status failure;
     {
       MutexLock lock(mu_);
-      failure = failure_;
+      if (failures_left_-- > 0) failure = failure_;
     }
     if (!failure.ok()) return done(failure);
     const bool lacks_key = target.key != nullptr && target.key->back().empty();
@@ -90,10 +90,11 @@ class MemoryBlobs final : public datastore::BlobClient {
     done(absl::UnimplementedError("nothing is ever missing"));
   }
 
-  // What writes answer from now on, if it is not OK.
-  void FailWrites(absl::Status failure) {
+  // What the next `count` writes answer, if it is not OK.
+  void FailWrites(absl::Status failure, int64_t count = INT64_MAX) {
     MutexLock lock(mu_);
     failure_ = std::move(failure);
+    failures_left_ = count;
   }
 
   // Whether all that were written have this key; empty: none.
@@ -118,6 +119,7 @@ class MemoryBlobs final : public datastore::BlobClient {
   std::map<BlobId, Blob> blobs_ ABSL_GUARDED_BY(mu_);
   uint64_t next_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
+  int64_t failures_left_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace openefs::testing
