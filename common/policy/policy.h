@@ -2,6 +2,7 @@
 // (docs/policies.md). Pure: a request and policies in, a decision and its reason out.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,6 +21,8 @@ struct Request {
   bool secure_transport = false;  // aws:SecureTransport
   bool via_mount_target = false;  // elasticfilesystem:AccessedViaMountTarget
   std::string access_point;       // elasticfilesystem:AccessPointArn; empty: none
+  // Values of further condition keys, by their names in lower case (common/policy/context.h).
+  std::multimap<std::string, std::string> context = {};
 };
 
 // What a policy is attached to, which decides what it may contain.
@@ -37,8 +40,12 @@ class Policy {
   Policy() = default;
 
   // At most kMaxPolicyCharacters. INVALID_ARGUMENT names the statement and what is wrong with it.
-  // All that would not be evaluated is refused: a condition that is ignored protects nothing.
+  // What cannot be evaluated is refused, or else never widens access.
   static absl::StatusOr<Policy> Parse(Kind kind, std::string_view document);
+
+  // For a stored policy, which a release with fewer checks may have accepted. An unreadable one
+  // denies everything: it may have had a Deny.
+  static Policy Load(Kind kind, std::string_view document);
 
   // What holds where nobody has put a policy: who reaches a mount target may do everything with
   // the file system; an access key may do everything in its account.

@@ -29,6 +29,7 @@ struct Caller {
   std::string user;
   std::string access_key;  // its id
   std::string address{};   // IP
+  std::string role{};      // instead of `user`
 };
 
 // The one network of a cluster, as its configuration describes it (design: EC2's describe calls
