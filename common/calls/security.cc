@@ -68,26 +68,26 @@ class Judge {
 // For members of a cluster: others have a certificate of its authority and name the same cluster.
 class MemberJudge final : public Judge {
  public:
-  MemberJudge(tls::Trust trust, std::string cluster_id)
-      : cluster_id_(std::move(cluster_id)), trust_(std::move(trust)) {}
+  MemberJudge(tls::Trust trust, std::string cluster_id, const Clock* clock)
+      : cluster_id_(std::move(cluster_id)), clock_(clock), trust_(std::move(trust)) {}
 
   void Set(tls::Trust trust) {
     MutexLock lock(mu_);
     trust_ = std::move(trust);
   }
   absl::StatusOr<tls::Identity> Check(const std::string& chain, PeerEnd end) const override {
-    absl::StatusOr<tls::Identity> identity = Current().Check(chain, end, NowSeconds());
+    absl::StatusOr<tls::Identity> identity = Current().Check(chain, end, clock_->WallMs() / 1000);
     if (!identity.ok() || identity->cluster_id == cluster_id_) return identity;
     return absl::UnauthenticatedError("certificate is of another cluster");
   }
   absl::StatusOr<std::string> CheckToken(const std::string& chain) const {
-    return Current().CheckToken(chain, NowSeconds());
+    return Current().CheckToken(chain, clock_->WallMs() / 1000);
   }
   absl::Status CheckHandshake(const std::string& chain) const {
     if (chain.empty()) return absl::UnauthenticatedError("certificate is missing");
     if (chain.size() > kMaxChainBytes)
       return absl::UnauthenticatedError("certificates are too long");
-    return Current().CheckHandshake(chain, NowSeconds());
+    return Current().CheckHandshake(chain, clock_->WallMs() / 1000);
   }
 
  private:
@@ -97,6 +97,7 @@ class MemberJudge final : public Judge {
   }
 
   const std::string cluster_id_;
+  const Clock* const clock_;
   mutable Mutex mu_;
   tls::Trust trust_ ABSL_GUARDED_BY(mu_);
 };
@@ -247,10 +248,10 @@ std::vector<std::string> TextsOf(const SecurityFiles& files) {
 
 class MemberSecurity final : public Security {
  public:
-  MemberSecurity(SecurityFiles files, Loaded loaded)
+  MemberSecurity(SecurityFiles files, Loaded loaded, const Clock* clock)
       : files_(std::move(files)),
         self_(loaded.self),
-        judge_(std::make_shared<MemberJudge>(std::move(loaded.trust), self_.cluster_id)),
+        judge_(std::make_shared<MemberJudge>(std::move(loaded.trust), self_.cluster_id, clock)),
         credential_(std::move(loaded.credential)),
         in_use_(credential_),
         provider_(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
@@ -412,11 +413,11 @@ class NewHostSecurity final : public Security {
 
 }  // namespace
 
-absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files) {
+absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files, const Clock* clock) {
   absl::StatusOr<Loaded> loaded = LoadFiles(files);
   if (!loaded.ok()) return loaded.status();
   RefuseOldTls();
-  return std::make_shared<const MemberSecurity>(files, *std::move(loaded));
+  return std::make_shared<const MemberSecurity>(files, *std::move(loaded), clock);
 }
 
 SecurityPtr SecurityOfNewHost(std::string fingerprint, tls::Credential token) {

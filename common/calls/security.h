@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/calls/peer_rights.h"
+#include "common/clock.h"
 #include "common/ids.h"
 #include "common/role.h"
 #include "common/tls/authority.h"
@@ -49,8 +50,10 @@ class Security {
 };
 using SecurityPtr = std::shared_ptr<const Security>;
 
-// One line that names the file: FAILED_PRECONDITION if it cannot be used.
-absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files);
+// One line that names the file: FAILED_PRECONDITION if it cannot be used. The certificates of peers
+// expire by `clock`, which outlives all connections.
+absl::StatusOr<SecurityPtr> LoadSecurity(const SecurityFiles& files,
+                                         const Clock* clock = SystemClock::Get());
 
 // Of a host that is no member yet. It knows the cluster by the fingerprint of its authority alone,
 // and shows `token`, the credential of a join token (common/tls/authority.h). With an empty one it

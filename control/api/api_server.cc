@@ -8,6 +8,7 @@ namespace openefs::control {
 namespace {
 
 constexpr int64_t kGraceMs = 500;
+static_assert(kGraceMs < 1'000, "the API stops within a second");
 
 }  // namespace
 

@@ -28,9 +28,11 @@ bool HasNoRecords(const absl::Status& status) {
 }  // namespace
 
 RecordWatcher::RecordWatcher(MetadataClient* client, std::vector<std::string> prefixes,
-                             std::function<void(const std::vector<Record>&)> on_answer)
+                             std::function<void(const std::vector<Record>&)> on_answer,
+                             const Clock* clock)
     : prefixes_(std::move(prefixes)),
       on_answer_(std::move(on_answer)),
+      clock_(clock),
       store_(client),
       thread_([this] { Loop(); }) {}
 
@@ -54,13 +56,11 @@ Record RecordWatcher::Find(const std::string& key) const {
   return found == records_.end() ? Record{key, 0, ""} : found->second;
 }
 
-bool RecordWatcher::IsSilentFor(int64_t ms) const {
-  return SystemClock::Get()->MonotonicMs() - heard_ms_ > ms;
-}
+bool RecordWatcher::IsSilentFor(int64_t ms) const { return clock_->MonotonicMs() - heard_ms_ > ms; }
 
 void RecordWatcher::Loop() {
   while (!stopping_) {
-    const int64_t asked_ms = SystemClock::Get()->MonotonicMs();
+    const int64_t asked_ms = clock_->MonotonicMs();
     const absl::StatusOr<bool> more = Follow();
     const bool knows_all = more.ok() && !*more;
     if (knows_all || HasNoRecords(more.status())) heard_ms_ = asked_ms;

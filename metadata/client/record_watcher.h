@@ -12,6 +12,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "metadata/client/record_store.h"
 
@@ -24,9 +25,10 @@ class RecordWatcher {
 
   // Follows the records whose keys begin with one of `prefixes`, on a thread of its own. After
   // every answer `on_answer` hears there which of them are new, changed or gone (revision 0); often
-  // none. `client` outlives it.
+  // none. `client` and `clock` outlive it.
   RecordWatcher(MetadataClient* client, std::vector<std::string> prefixes,
-                std::function<void(const std::vector<Record>&)> on_answer);
+                std::function<void(const std::vector<Record>&)> on_answer,
+                const Clock* clock = SystemClock::Get());
   ~RecordWatcher();  // as Join
 
   // Begins no more calls. Any thread.
@@ -58,6 +60,7 @@ class RecordWatcher {
   // Constant.
   const std::vector<std::string> prefixes_;
   const std::function<void(const std::vector<Record>&)> on_answer_;
+  const Clock* const clock_;
 
   // Of the thread.
   RecordStore store_;

@@ -70,7 +70,8 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
             // Counting looks at all of them, as the index needs it.
             if (std::count_if(news.begin(), news.end(), matters) > 0) ++version_;
             on_records(news);
-          }) {
+          },
+          &services->clock()) {
   for (const std::string& text : configured) {
     boost::system::error_code error;
     const auto address = boost::asio::ip::make_address(text, error);
@@ -85,7 +86,7 @@ void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   MutexLock lock(mu_);
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
-  oldest_since_ms_ = oldest_since_ms_ ? SystemClock::Get()->MonotonicMs() : 0;
+  oldest_since_ms_ = oldest_since_ms_ ? services_->clock().MonotonicMs() : 0;
   ++version_;
 }
 

@@ -4,9 +4,11 @@
 #include <set>
 #include <string>
 
+#include <atomic>
 #include "common/random.h"
 #include "control/control_role.h"
 #include "tests/common/notification.h"
+#include "tests/common/wait.h"
 #include "tests/control/fakes.h"
 
 namespace openefs::control {
@@ -30,6 +32,7 @@ class CountingJob final : public Job {
 struct Leases {
   std::string holder;
   int asked = 0;
+  std::atomic<int> refused = 0;
 
   absl::Status operator()(GroupId group, const pb::Operation& op, pb::OperationResult& result) {
     if (!op.has_acquire_job_lease()) return absl::UnavailableError("leases only");
@@ -37,6 +40,7 @@ struct Leases {
     ++asked;
     if (holder.empty()) holder = op.acquire_job_lease().holder();
     result.mutable_job_lease()->set_acquired(holder == op.acquire_job_lease().holder());
+    if (!result.job_lease().acquired()) ++refused;
     return absl::OkStatus();
   }
 };
@@ -110,7 +114,7 @@ TEST_CASE("runner: a job whose lease another holds does not run here") {
     return RoundEnd::kDone;
   });
   // It asks again and again, and is refused.
-  for (int i = 0; i < 20; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  Await([&] { return leases.refused >= 3; });
   second->Stop();
   first->Stop();
   CHECK(others_rounds == 0);

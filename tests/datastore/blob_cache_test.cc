@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "datastore/client/piecewise_reads.h"
+#include "tests/common/wait.h"
 #include "tests/datastore/bytes.h"
 #include "tests/datastore/test_cluster.h"
 
@@ -29,14 +30,6 @@ BufferList Pieces(const std::string& bytes, size_t piece_bytes) {
 std::string Found(BlobCache& cache, const BlobId& blob, uint32_t offset, uint32_t length) {
   const std::optional<BufferList> found = cache.Find(blob, offset, length);
   return found ? JoinPieces(*found) : "none";
-}
-
-// What is fetched ahead comes in the background.
-bool WaitUntil(const std::function<bool()>& condition) {
-  for (int i = 0; i < 60'000 && !condition(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  return condition();
 }
 
 // A client that counts the reads that reach it.
@@ -262,7 +255,7 @@ TEST_CASE("a blob that is read in small pieces again and again is fetched whole,
     return JoinPieces(done.Get().value()) == bytes.substr(offset, length);
   };
   for (uint32_t i = 0; i < 3; ++i) CHECK(read(1'100'000 + i * 10'000, 4'096));
-  REQUIRE(WaitUntil([&] { return cache->Has(blob.id, 1 << 20, 1 << 20); }));
+  REQUIRE(Eventually([&] { return cache->Has(blob.id, 1 << 20, 1 << 20); }));
   // The last part is shorter; pieces of different parts have nothing to do with each other.
   for (uint32_t i = 0; i < 2; ++i) CHECK(read(2'200'000 + i * 10'000, 4'096));
   const int before = reads;
@@ -272,7 +265,7 @@ TEST_CASE("a blob that is read in small pieces again and again is fetched whole,
   }
   CHECK(reads == before);
   CHECK(read(2'300'000, 4'096));
-  CHECK(WaitUntil([&] { return cache->Has(blob.id, 2 << 20, blob.length - (2 << 20)); }));
+  CHECK(Eventually([&] { return cache->Has(blob.id, 2 << 20, blob.length - (2 << 20)); }));
 }
 
 TEST_CASE("pieces of more than fits in the cache are fetched alone") {

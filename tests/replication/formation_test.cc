@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -11,7 +12,7 @@ TEST_CASE("the first start needs every node, later ones a majority") {
   REQUIRE(cluster.Start(1).ok());
   REQUIRE(cluster.Start(2).ok());
   // Two nodes that know of each other would have elected a leader many times over.
-  REQUIRE(NodeCluster::Eventually([&] { return cluster.node(1).State().members.size() == 1; }));
+  REQUIRE(Eventually([&] { return cluster.node(1).State().members.size() == 1; }));
   std::this_thread::sleep_for(std::chrono::milliseconds(100));
   CHECK_FALSE(cluster.node(1).State().formed);
   CHECK(cluster.node(1).Status(kGroup).term == 0);
@@ -57,7 +58,7 @@ TEST_CASE("a node with another cluster's id stays out") {
   cluster.ForgetMachine(other);
   cluster.options.cluster_id = "fedcba9876543210";
   REQUIRE(cluster.Start(other).ok());
-  CHECK(NodeCluster::Eventually([&] {
+  CHECK(Eventually([&] {
     for (const NodeState::Peer& peer : cluster.node(leader).State().peers) {
       if (peer.node == other && peer.trouble.find("cluster") != std::string::npos) return true;
     }

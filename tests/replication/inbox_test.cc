@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication {
 namespace {
@@ -79,7 +80,7 @@ TEST_CASE("who brings news to a loop that sleeps takes the turn, when all of it 
       loop.AddBarrier();
       loop.AddBarrier();
     }
-    while (loop.answered() < before + 2) std::this_thread::yield();
+    Await([&] { return loop.answered() >= before + 2; }, kBusyPolling);
   }
   loop.Stop();
   CHECK(loop.last_guest() == std::this_thread::get_id());
@@ -92,7 +93,7 @@ TEST_CASE("what may wait for the disk is left to the loop's own thread") {
     loop.AddBarrier();
     loop.inbox().AddFailure({1, absl::InternalError("")});
   }
-  while (loop.answered() < 20) std::this_thread::yield();
+  Await([&] { return loop.answered() >= 20; }, kBusyPolling);
   loop.Stop();
   CHECK(loop.own_failures() == 20);
 }
@@ -115,7 +116,7 @@ TEST_CASE("turns of many guests and of the loop itself do not overlap, and nothi
     });
   }
   for (std::thread& guest : guests) guest.join();
-  while (loop.answered() < size_t{kThreads} * kRounds) std::this_thread::yield();
+  Await([&] { return loop.answered() >= size_t{kThreads} * kRounds; }, kBusyPolling);
   loop.Stop();
   CHECK(loop.answered() == size_t{kThreads} * kRounds);
   CHECK(loop.overlaps() == 0);
@@ -129,7 +130,7 @@ TEST_CASE("a thread that is not lent wakes the loop's own") {
       const Turn inner(Turn::Thread::kLent);
       loop.AddBarrier();
     }
-    while (loop.answered() <= i) std::this_thread::yield();
+    Await([&] { return loop.answered() > i; }, kBusyPolling);
   }
   loop.Stop();
   CHECK(loop.guest_turns() == 0);

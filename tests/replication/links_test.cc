@@ -9,6 +9,7 @@
 #include "replication/raft/configuration.h"
 
 #include "common/calls/peer_rights.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -18,11 +19,6 @@ struct Stream {
   std::atomic<bool> up;
   std::atomic<bool> destroyed{false};
 };
-
-// What a thread of its own does.
-void Await(const std::atomic<bool>& done) {
-  while (!done) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-}
 
 class FakeChannel final : public calls::Channel {
  public:
@@ -112,7 +108,7 @@ TEST_CASE("both have connected: one stream is left, the one that the lower id op
   FakeOrigin theirs(1);
   high.links.NoteOrigin(1, 11, theirs);
   CHECK(high.links.ToSession(1, 11) == theirs.caller);
-  Await(high.streams[0]->destroyed);
+  Await([&] { return high.streams[0]->destroyed.load(); });
   theirs.stream->up = false;
   CHECK(high.links.ToSession(1, 11) == nullptr);
 
@@ -183,7 +179,7 @@ TEST_CASE("an address that is learned is used, a new one takes its place, a conf
   CHECK(low.dialed == std::vector<std::string>{"two:1", "three:1"});
   low.links.LearnAddress(3, "three:2");
   CHECK(low.dialed.back() == "three:2");
-  Await(low.streams[1]->destroyed);
+  Await([&] { return low.streams[1]->destroyed.load(); });
   CHECK_FALSE(low.streams[2]->destroyed);
   low.links.Close();
   low.links.LearnAddress(4, "four:1");

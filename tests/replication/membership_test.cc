@@ -5,6 +5,7 @@
 #include <random>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -167,7 +168,7 @@ class Load {
 
 void CheckHolds(NodeCluster& cluster, NodeId id, const std::vector<std::string>& values) {
   INFO("node " << id);
-  CHECK(NodeCluster::Eventually([&] {
+  CHECK(Eventually([&] {
     const std::vector<std::string> have = cluster.machine(id).Values();
     const std::set<std::string> set(have.begin(), have.end());
     return std::all_of(values.begin(), values.end(),
@@ -181,7 +182,7 @@ void CheckHolds(NodeCluster& cluster, NodeId id, const std::vector<std::string>&
 // Asks whoever leads until it is done, as an operator's command does.
 absl::Status ChangeSomehow(NodeCluster& cluster, const MemberChange& change) {
   absl::Status status;
-  NodeCluster::Eventually([&] {
+  Eventually([&] {
     status = cluster.Change(cluster.WaitForLeader(), change);
     return status.ok() || status.code() == absl::StatusCode::kInvalidArgument;
   });
@@ -202,7 +203,7 @@ TEST_CASE("a dead replica is replaced by a new one while values are written") {
   REQUIRE(ChangeSomehow(cluster, cluster.Adding(4, 3)).ok());
   for (const NodeId id : {1, 2, 4}) CHECK(cluster.WaitForVoters(id, {1, 2, 4}));
   const size_t before = load.count();
-  CHECK(NodeCluster::Eventually([&] { return load.count() > before + 10; }));
+  CHECK(Eventually([&] { return load.count() > before + 10; }));
   const std::vector<std::string> acknowledged = load.Stop();
   for (const NodeId id : {1, 2, 4}) CheckHolds(cluster, id, acknowledged);
   CHECK(ChangeSomehow(cluster, cluster.Adding(4, 3)).ok());  // again: nothing to do
@@ -248,7 +249,7 @@ TEST_CASE("a group grows and shrinks, also by its leader") {
   std::vector<NodeId> left = {1, 2, 3, 4, 5};
   std::erase(left, leader);
   for (const NodeId id : left) CHECK(cluster.WaitForVoters(id, left));
-  CHECK(NodeCluster::Eventually([&] { return !cluster.node(leader).State().fatal.ok(); }));
+  CHECK(Eventually([&] { return !cluster.node(leader).State().fatal.ok(); }));
   for (const NodeId id : left) CHECK(cluster.WaitForValues(id, {"a", "b"}));
 }
 
@@ -259,7 +260,7 @@ TEST_CASE("a change that would leave too few voters alive is refused") {
   const NodeId dead = leader % 3 + 1;
   const NodeId other = 6 - leader - dead;
   cluster.Kill(dead);
-  CHECK(NodeCluster::Eventually([&] {
+  CHECK(Eventually([&] {
     return cluster.Change(cluster.WaitForLeader(), Remove(other)).code() ==
            absl::StatusCode::kUnavailable;
   }));
@@ -280,7 +281,7 @@ TEST_CASE("leadership goes where it is asked to, and away before a clean stop") 
   for (int i = 0; i < 6; ++i) {
     const NodeId leader = cluster.WaitForLeader();
     // On a machine that is busy the others may be too far behind to take over in time.
-    CHECK(NodeCluster::Eventually([&] {
+    CHECK(Eventually([&] {
       cluster.node(leader).HandOver(5'000);
       return !cluster.node(leader).Status(kGroup).is_leader;
     }));

@@ -21,6 +21,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "replication/node/replica_node.h"
+#include "tests/common/wait.h"
 #include "tests/disk/memory_file_system.h"
 
 namespace openefs::replication::testing {
@@ -272,16 +273,6 @@ class NodeCluster {
     for (const NodeId other : all_) {
       if (other != id) network_->SetCut(id, other, cut);
     }
-  }
-
-  // Waits for a condition that must come true; gives up only where a test would otherwise hang. A
-  // disk that somebody else fills can hold up an fsync for half a minute.
-  static bool Eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 120'000; ++i) {
-      if (condition()) return true;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return false;
   }
 
   // A running node whose state machine leads, other than `except`.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -173,8 +174,7 @@ TEST_CASE("a follower that was away catches up from disk, and the log is cut whe
   REQUIRE(cluster.Start(away).ok());
   CHECK(cluster.WaitForValues(away, values));
   for (const NodeId id : cluster.voters()) {
-    CHECK(
-        NodeCluster::Eventually([&] { return cluster.node(id).Status(kGroup).first_index > 30; }));
+    CHECK(Eventually([&] { return cluster.node(id).Status(kGroup).first_index > 30; }));
     const GroupStatus status = cluster.node(id).Status(kGroup);
     INFO("node " << id << " leader " << status.leader << " first " << status.first_index << " last "
                  << status.last_index << " commit " << status.commit_index << " applied "
@@ -202,13 +202,13 @@ TEST_CASE("entries that were in the log long before they were committed are flus
     cluster.node(leader).Propose(kGroup, std::to_string(i) + std::string(16 << 10, 'x'),
                                  contexts.back());
   }
-  CHECK(NodeCluster::Eventually(
-      [&] { return cluster.node(leader).Status(kGroup).last_index > contexts.size(); }));
+  CHECK(
+      Eventually([&] { return cluster.node(leader).Status(kGroup).last_index > contexts.size(); }));
   for (const NodeId id : cluster.voters()) {
     if (id != leader) REQUIRE(cluster.Start(id).ok());
   }
   for (const NodeId id : cluster.voters()) {
-    CHECK(NodeCluster::Eventually([&] { return cluster.node(id).Status(kGroup).first_index > 4; }));
+    CHECK(Eventually([&] { return cluster.node(id).Status(kGroup).first_index > 4; }));
   }
 }
 
@@ -245,7 +245,7 @@ TEST_CASE("a node whose log fails acknowledges nothing more, and the others go o
   REQUIRE(leader != 0);
   ProposeAll(cluster, leader, Numbers(0, 20));
   // Neither a leader's nor a follower's log that failed may count any more.
-  CHECK(NodeCluster::Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
+  CHECK(Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
   CHECK(cluster.Propose(victim, "x").code() == absl::StatusCode::kUnavailable);
   CHECK(cluster.Barrier(victim).code() == absl::StatusCode::kUnavailable);
   CHECK(cluster.machine(victim).Values().empty());
@@ -258,7 +258,7 @@ TEST_CASE("a state machine that fails stops its replica only") {
   const NodeId victim = leader % 3 + 1;
   cluster.machine(victim).FailOn("poison");
   ProposeAll(cluster, leader, {"good", "poison", "more"});
-  CHECK(NodeCluster::Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
+  CHECK(Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
   CHECK(cluster.machine(victim).Values().size() <= 1);
   ProposeAll(cluster, leader, {"after"});
 }

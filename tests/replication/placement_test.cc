@@ -3,6 +3,7 @@
 #include <random>
 #include <set>
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -19,14 +20,13 @@ class Placing {
     for (const NodeId id : {4, 5}) {
       MemberChange change = cluster.Adding(id);
       change.add.set_observer(true);
-      REQUIRE(NodeCluster::Eventually(
-          [&] { return cluster.Change(cluster.WaitForLeader(), change).ok(); }));
+      REQUIRE(Eventually([&] { return cluster.Change(cluster.WaitForLeader(), change).ok(); }));
     }
     for (const NodeId id : voters) Place(id, true);
   }
 
   void Place(NodeId id, bool here) {
-    REQUIRE(NodeCluster::Eventually([&] {
+    REQUIRE(Eventually([&] {
       cluster.node(id).Place({kPlaced, &machines[id], {1, 2, 3}, here});
       return cluster.node(id).Status(kPlaced).placed == here;
     }));
@@ -41,7 +41,7 @@ class Placing {
   }
 
   void Write() {
-    REQUIRE(NodeCluster::Eventually([&] {
+    REQUIRE(Eventually([&] {
       const NodeId leader = Leader();
       if (leader == 0) return false;
       const auto context = std::make_shared<TestContext>();
@@ -57,7 +57,7 @@ class Placing {
     voters.insert(to);
     MemberChange change = cluster.Adding(to, from);
     change.add.set_life(cluster.node(to).Status(kPlaced).life);
-    REQUIRE(NodeCluster::Eventually([&] {
+    REQUIRE(Eventually([&] {
       const NodeId leader = Leader();
       if (leader == 0) return false;
       const GroupStatus status = cluster.node(leader).Status(kPlaced);
@@ -108,7 +108,7 @@ TEST_CASE_METHOD(Placing, "a group moves from node to node and back while they a
     if (random() % 2 == 0) Restart(from);
   }
   for (NodeId id = 1; id <= kNodes; ++id) {
-    CHECK(NodeCluster::Eventually(
+    CHECK(Eventually(
         [&] { return voters.contains(id) ? HasAll(id) : machines[id].AppliedIndex() == 0; }));
     CHECK(cluster.node(id).State().fatal == absl::OkStatus());
   }
@@ -128,13 +128,13 @@ TEST_CASE_METHOD(Placing, "first voters that a group has left do not begin it an
   CHECK(Leader() == 0);
   for (const NodeId id : voters) REQUIRE(cluster.Start(id).ok());
   Replace(4, 1);
-  CHECK(NodeCluster::Eventually([&] { return HasAll(1); }));
+  CHECK(Eventually([&] { return HasAll(1); }));
 }
 
 TEST_CASE_METHOD(Placing, "an observer takes the place of a voter") {
-  REQUIRE(NodeCluster::Eventually(
+  REQUIRE(Eventually(
       [&] { return cluster.Change(cluster.WaitForLeader(), cluster.Adding(4, 1)).ok(); }));
-  CHECK(NodeCluster::Eventually([&] {
+  CHECK(Eventually([&] {
     return ToString(cluster.node(5).Status(kGroup).configuration) == "2,3,4 learners 5";
   }));
 }
@@ -142,13 +142,13 @@ TEST_CASE_METHOD(Placing, "an observer takes the place of a voter") {
 TEST_CASE_METHOD(Placing,
                  "an observer becomes a voter when it is asked for, not by being rebuilt") {
   cluster.node(4).Rebuild(kGroup, absl::DataLossError("planted"));
-  REQUIRE(NodeCluster::Eventually([&] {
+  REQUIRE(Eventually([&] {
     const GroupStatus status = cluster.node(4).Status(kGroup);
     return status.life == 1 && status.rebuild.empty() && status.applied_index > 0;
   }));
-  REQUIRE(NodeCluster::Eventually(
-      [&] { return cluster.Change(cluster.WaitForLeader(), cluster.Adding(5)).ok(); }));
-  CHECK(NodeCluster::Eventually([&] {
+  REQUIRE(
+      Eventually([&] { return cluster.Change(cluster.WaitForLeader(), cluster.Adding(5)).ok(); }));
+  CHECK(Eventually([&] {
     const raft::Configuration now = cluster.node(5).Status(kGroup).configuration;
     return ToString(now) == "1,2,3,5 learners 4" && IsObserver(now, 4);
   }));

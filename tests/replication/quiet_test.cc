@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -14,7 +15,7 @@ bool AllQuiet(NodeCluster& cluster, const std::vector<NodeId>& nodes) {
 }
 
 bool BecomesQuiet(NodeCluster& cluster, const std::vector<NodeId>& nodes) {
-  return NodeCluster::Eventually([&] { return AllQuiet(cluster, nodes); });
+  return Eventually([&] { return AllQuiet(cluster, nodes); });
 }
 
 TEST_CASE("other groups or terms give another sum, and only what lasts counts") {
@@ -90,7 +91,7 @@ TEST_CASE("a quiet leader that is cut off does not go on leading for ever") {
   const NodeId next = cluster.WaitForLeader(leader);
   REQUIRE(next != 0);
   CHECK(cluster.Propose(next, "b").ok());
-  CHECK(NodeCluster::Eventually([&] { return !cluster.node(leader).Status(kGroup).is_leader; }));
+  CHECK(Eventually([&] { return !cluster.node(leader).Status(kGroup).is_leader; }));
   CHECK_FALSE(cluster.Barrier(leader).ok());
   cluster.Isolate(leader, false);
   CHECK(cluster.WaitForValues(leader, {"b"}));

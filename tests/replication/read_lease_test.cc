@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -52,7 +53,7 @@ class Leases {
 
   // Lets the clocks of some nodes run, much slower than their threads.
   bool RunUntil(const std::vector<NodeId>& nodes, const std::function<bool()>& condition) {
-    return NodeCluster::Eventually([&] {
+    return Eventually([&] {
       for (const NodeId id : nodes) clocks_[id].Run(1);
       return condition();
     });

@@ -6,6 +6,7 @@
 #include "replication/log/set_aside.h"
 #include "replication/node/group.h"
 #include "replication/node/group_rebuild.h"
+#include "tests/common/wait.h"
 #include "tests/replication/rebuild_cluster.h"
 
 namespace openefs::replication::testing {
@@ -95,8 +96,7 @@ TEST_CASE("a replica that is rebuilt gets a snapshot where the log begins too la
   }
   cluster.ProposeAll(300);
   const NodeId leader = cluster.WaitForLeader();
-  REQUIRE(NodeCluster::Eventually(
-      [&] { return cluster.node(leader).Status(kGroup).first_index > 100; }));
+  REQUIRE(Eventually([&] { return cluster.node(leader).Status(kGroup).first_index > 100; }));
   REQUIRE(FlipBit(cluster.Directory(victim)));
   REQUIRE(cluster.Start(victim).ok());
   REQUIRE(cluster.WaitForVoter(victim, 1));
@@ -121,14 +121,14 @@ TEST_CASE("a rebuild goes on after a crash at any of its steps") {
     REQUIRE(FlipBit(cluster.Directory(victim)));
     REQUIRE(cluster.Start(victim).ok());
   }
-  REQUIRE(NodeCluster::Eventually([&] { return first.reached(); }));
+  REQUIRE(Eventually([&] { return first.reached(); }));
   cluster.ProposeAll(5);
   cluster.Kill(victim);
   // Again in the same place, if it gets there once more.
   cluster.options.rebuild_fault = second.Hook();
   REQUIRE(cluster.Start(victim).ok());
   const bool is_past = step == RebuildStep::kMarked || step == RebuildStep::kDone;
-  CHECK((is_past || NodeCluster::Eventually([&] { return second.reached(); })));
+  CHECK((is_past || Eventually([&] { return second.reached(); })));
   cluster.Kill(victim);
   cluster.options.rebuild_fault = nullptr;
   REQUIRE(cluster.Start(victim).ok());
@@ -146,7 +146,7 @@ TEST_CASE("another leader goes on with a rebuild where the last one stopped") {
   cluster.options.rebuild_fault = stop.Hook();
   REQUIRE(FlipBit(cluster.Directory(victim)));
   REQUIRE(cluster.Start(victim).ok());
-  REQUIRE(NodeCluster::Eventually([&] { return stop.reached(); }));
+  REQUIRE(Eventually([&] { return stop.reached(); }));
   cluster.Kill(victim);
   cluster.Kill(cluster.leader);
   cluster.options.rebuild_fault = nullptr;
@@ -166,10 +166,10 @@ TEST_CASE(
   cluster.options.rebuild_fault = stop.Hook();
   REQUIRE(FlipBit(cluster.Directory(victim)));
   REQUIRE(cluster.Start(victim).ok());
-  REQUIRE(NodeCluster::Eventually([&] { return stop.reached(); }));
+  REQUIRE(Eventually([&] { return stop.reached(); }));
   cluster.options.rebuild_fault = nullptr;
   REQUIRE(cluster.Start(4).ok());
-  CHECK(NodeCluster::Eventually(
+  CHECK(Eventually(
       [&] { return cluster.Change(cluster.WaitForLeader(), cluster.Adding(4, victim)).ok(); }));
   std::vector<NodeId> left = {1, 2, 3, 4};
   std::erase(left, victim);
@@ -183,7 +183,7 @@ TEST_CASE("a replica that is cut off while it asks is rebuilt when it is back") 
   const NodeId victim = cluster.follower;
   cluster.Isolate(victim, true);
   cluster.node(victim).Rebuild(kGroup, absl::DataLossError("told to"));
-  REQUIRE(NodeCluster::Eventually([&] { return !cluster.RebuildOf(victim).empty(); }));
+  REQUIRE(Eventually([&] { return !cluster.RebuildOf(victim).empty(); }));
   cluster.ProposeAll(5);
   CHECK(cluster.machine(victim).clears() == 0);
   cluster.Isolate(victim, false);
@@ -261,8 +261,7 @@ TEST_CASE("two damaged of three wait, say so, and lose nothing") {
     INFO("node " << id);
     const NodeId other = id == damaged[0] ? damaged[1] : damaged[0];
     const std::string expected = "node " + std::to_string(other) + " is to be rebuilt too";
-    CHECK(NodeCluster::Eventually(
-        [&] { return cluster.RebuildOf(id).find(expected) != std::string::npos; }));
+    CHECK(Eventually([&] { return cluster.RebuildOf(id).find(expected) != std::string::npos; }));
     CHECK(cluster.RebuildOf(id).find('\n') == std::string::npos);
     CHECK(cluster.machine(id).clears() == 0);
     CHECK(cluster.machine(id).Values() == cluster.proposed);
@@ -271,7 +270,7 @@ TEST_CASE("two damaged of three wait, say so, and lose nothing") {
     CHECK(cluster.Propose(id, "x").code() == absl::StatusCode::kUnavailable);
     CHECK(cluster.Barrier(id).code() == absl::StatusCode::kUnavailable);
   }
-  CHECK(NodeCluster::Eventually([&] { return !cluster.node(sound).Status(kGroup).is_leader; }));
+  CHECK(Eventually([&] { return !cluster.node(sound).Status(kGroup).is_leader; }));
   CHECK(cluster.machine(sound).Values() == cluster.proposed);
   // It waits on over a restart too.
   cluster.Kill(damaged[0]);
@@ -288,7 +287,7 @@ TEST_CASE("with one voter down too few are left to rebuild another, until it is 
   cluster.Kill(down);
   REQUIRE(FlipBit(cluster.Directory(victim)));
   REQUIRE(cluster.Start(victim).ok());
-  CHECK(NodeCluster::Eventually([&] { return !cluster.RebuildOf(victim).empty(); }));
+  CHECK(Eventually([&] { return !cluster.RebuildOf(victim).empty(); }));
   CHECK(cluster.machine(victim).clears() == 0);
   REQUIRE(cluster.Start(down).ok());
   REQUIRE(cluster.WaitForVoter(victim, 1));

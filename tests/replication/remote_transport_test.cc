@@ -8,6 +8,7 @@
 #include "node_cluster.h"
 #include "replication/node/links.h"
 #include "tests/common/free_port.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -53,7 +54,7 @@ class SocketCluster {
   // One after the other, by whoever leads.
   void Propose(const std::vector<std::string>& values) {
     for (const std::string& value : values) {
-      REQUIRE(NodeCluster::Eventually([&] {
+      REQUIRE(Eventually([&] {
         for (size_t i = 0; i < 3; ++i) {
           if (nodes_[i] == nullptr || machines[i].leads() == 0) continue;
           auto context = std::make_shared<TestContext>();
@@ -106,7 +107,7 @@ TEST_CASE(
   const auto own = calls::MakeServer();
   const auto transport =
       MakeRemoteTransport(own.get(), 1, {{2, "127.0.0.1:" + std::to_string(peer->port())}});
-  REQUIRE(NodeCluster::Eventually([&] {
+  REQUIRE(Eventually([&] {
     const auto welcomed = std::make_shared<std::promise<bool>>();
     transport->Hello(2, {}, [welcomed](auto welcome) { welcomed->set_value(welcome.ok()); });
     return welcomed->get_future().get();
@@ -127,10 +128,10 @@ TEST_CASE("three nodes elect and replicate over sockets, and send snapshots") {
   // 24 MiB in all: more than one batch holds.
   cluster.Propose(Megabytes(0, 24));
   for (MemoryMachine& machine : cluster.machines) {
-    CHECK(NodeCluster::Eventually([&] { return machine.Values().size() >= 24; }));
+    CHECK(Eventually([&] { return machine.Values().size() >= 24; }));
   }
   // One stream per pair, opened by the lower id.
-  CHECK(NodeCluster::Eventually([&] { return cluster.Streams() == std::vector<size_t>{0, 1, 2}; }));
+  CHECK(Eventually([&] { return cluster.Streams() == std::vector<size_t>{0, 1, 2}; }));
   NodeId away = 1;
   while (cluster.Status(away).is_leader) ++away;
   cluster.Kill(away);
@@ -138,10 +139,10 @@ TEST_CASE("three nodes elect and replicate over sockets, and send snapshots") {
   cluster.Propose(Megabytes(24, 36));
   const uint64_t has = cluster.machines[away - 1].AppliedIndex();
   for (const NodeId id : {other, other % 3 + 1}) {
-    REQUIRE(NodeCluster::Eventually([&] { return cluster.Status(id).first_index > has + 1; }));
+    REQUIRE(Eventually([&] { return cluster.Status(id).first_index > has + 1; }));
   }
   cluster.Start(away);
-  CHECK(NodeCluster::Eventually(
+  CHECK(Eventually(
       [&] { return cluster.machines[away - 1].Values() == cluster.machines[other - 1].Values(); }));
   CHECK(cluster.machines[away - 1].installs() >= 1);
   CHECK(cluster.Streams() == std::vector<size_t>{0, 1, 2});
@@ -195,7 +196,7 @@ class End {
   // Until a message of the other's session has come.
   bool Hears(End& other) {
     const size_t before = heard;
-    return NodeCluster::Eventually([&] {
+    return Eventually([&] {
       other.Send();
       return heard > before;
     });
@@ -209,7 +210,7 @@ class End {
   void OnBatch(const pb::RaftMessageBatch& batch) {
     if (batch.to_session() != session_) return;
     ++heard;
-    while (blocked) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    Await([&] { return !blocked; });
   }
 
   const NodeId self_;
@@ -226,10 +227,10 @@ class TwoEnds {
   void StartHigh() { high = std::make_unique<End>(2, 1, high_port_, low_port_, ++sessions_); }
   // Both ways, and in the end on the stream that the lower id opened alone.
   void CheckOneStream() {
-    REQUIRE(NodeCluster::Eventually([&] { return low->Greet() && high->Greet(); }));
+    REQUIRE(Eventually([&] { return low->Greet() && high->Greet(); }));
     CHECK(high->Hears(*low));
     CHECK(low->Hears(*high));
-    CHECK(NodeCluster::Eventually([&] {
+    CHECK(Eventually([&] {
       low->Send();
       high->Send();
       return low->streams() == 0 && high->streams() == 1;

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "node_cluster.h"
+#include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
 namespace {
@@ -97,13 +98,13 @@ TEST_CASE("a replica that is too far behind gets a snapshot while proposals go o
     }
   });
   REQUIRE(cluster.Start(cluster.away).ok());
-  CHECK(NodeCluster::Eventually([&] { return cluster.machine(cluster.away).installs() > 0; }));
+  CHECK(Eventually([&] { return cluster.machine(cluster.away).installs() > 0; }));
   stop = true;
   load.join();
   cluster.proposed.insert(cluster.proposed.end(), more.begin(), more.end());
   CHECK(cluster.InStep());
   for (const NodeId id : cluster.voters()) {
-    CHECK(NodeCluster::Eventually([&] { return cluster.NothingLeft(id); }));
+    CHECK(Eventually([&] { return cluster.NothingLeft(id); }));
   }
   // It takes part again: with it and without another one there is a majority.
   cluster.Kill(cluster.other);
@@ -127,7 +128,7 @@ TEST_CASE("a replica that dies at any step of taking a snapshot takes it afterwa
   StopAt stop(step, times);
   cluster.options.snapshot_fault = stop.Hook();
   REQUIRE(cluster.Start(cluster.away).ok());
-  REQUIRE(NodeCluster::Eventually([&] { return stop.reached(); }));
+  REQUIRE(Eventually([&] { return stop.reached(); }));
   cluster.Kill(cluster.away);
   cluster.machine(cluster.away).LoseUnflushed();
   cluster.options.snapshot_fault = nullptr;
@@ -142,7 +143,7 @@ TEST_CASE("a replica that dies at any step of taking a snapshot takes it afterwa
   cluster.ProposeAll(cluster.WaitForLeader(), Values(720, 725));
   CHECK(cluster.InStep());
   for (const NodeId id : cluster.voters()) {
-    CHECK(NodeCluster::Eventually([&] { return cluster.NothingLeft(id); }));
+    CHECK(Eventually([&] { return cluster.NothingLeft(id); }));
   }
 }
 
@@ -163,7 +164,7 @@ TEST_CASE("a leader that dies while it sends is followed by one that sends too")
   for (const NodeId id : {cluster.leader, cluster.other}) REQUIRE(cluster.Start(id).ok());
   cluster.leader = cluster.WaitForLeader();
   REQUIRE(cluster.Start(cluster.away).ok());
-  REQUIRE(NodeCluster::Eventually([&] { return reached.load(); }));
+  REQUIRE(Eventually([&] { return reached.load(); }));
   cluster.options.snapshot_bytes_per_second = 64 << 20;
   cluster.Kill(cluster.leader);
   // The one that is behind cannot be elected, nor can the other be without it.
@@ -174,7 +175,7 @@ TEST_CASE("a leader that dies while it sends is followed by one that sends too")
   REQUIRE(cluster.Start(cluster.leader).ok());
   CHECK(cluster.InStep());
   for (const NodeId id : cluster.voters()) {
-    CHECK(NodeCluster::Eventually([&] { return cluster.NothingLeft(id); }));
+    CHECK(Eventually([&] { return cluster.NothingLeft(id); }));
   }
 }
 
@@ -191,7 +192,7 @@ TEST_CASE("after a broken connection a snapshot goes on where it was") {
     return absl::OkStatus();
   };
   REQUIRE(cluster.Start(cluster.away).ok());
-  REQUIRE(NodeCluster::Eventually([&] { return parts >= 10; }));
+  REQUIRE(Eventually([&] { return parts >= 10; }));
   cluster.ProposeAll(cluster.WaitForLeader(), Values(700, 701));
   cluster.network().SetCut(cluster.leader, cluster.away, false);
   CHECK(cluster.InStep());
@@ -215,7 +216,7 @@ TEST_CASE("the log stays small while a replica is away, and a far behind one can
         }
         return bytes < (6 << 20);  // zeros that are written ahead count, 1 MiB a segment
       };
-      CHECK(NodeCluster::Eventually(within));
+      CHECK(Eventually(within));
     }
   }
   REQUIRE(cluster.Start(cluster.away).ok());
@@ -233,7 +234,7 @@ TEST_CASE("a disk that is full takes one replica out, and the others go on") {
   MemoryFileSystem& disk = cluster.disk(victim);
   disk.SetCapacity(0);
   for (int i = 0; i < 50; ++i) REQUIRE(cluster.Propose(leader, std::to_string(i)).ok());
-  CHECK(NodeCluster::Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
+  CHECK(Eventually([&] { return cluster.node(victim).Status(kGroup).leader == 0; }));
   // Room again: what it could not write then is still not there.
   disk.SetCapacity(uint64_t{1} << 40);
   REQUIRE(cluster.Propose(leader, "after").ok());

@@ -90,7 +90,7 @@ SecurityPtr SecurityOf(const tls::Credential& authority, Role role) {
   return LoadSecurity({own, own, trusted}).value();
 }
 
-bool Await(grpc::CompletionQueue& queue) {
+bool NextEventIsOk(grpc::CompletionQueue& queue) {
   void* tag = nullptr;
   bool ok = false;
   return queue.Next(&tag, &ok) && ok;
@@ -102,12 +102,12 @@ std::unique_ptr<grpc::GenericClientAsyncReaderWriter> Watch(grpc::GenericStub& s
                                                             grpc::CompletionQueue& queue) {
   auto call = stub.PrepareCall(&context, kHealthWatchPath, &queue);
   call->StartCall(&queue);
-  REQUIRE(Await(queue));
+  REQUIRE(NextEventIsOk(queue));
   call->WriteLast(ToGrpc({Buffer::Copy("")}), {}, &queue);
-  REQUIRE(Await(queue));
+  REQUIRE(NextEventIsOk(queue));
   grpc::ByteBuffer answer;
   call->Read(&answer, &queue);
-  REQUIRE(Await(queue));
+  REQUIRE(NextEventIsOk(queue));
   CHECK(FromGrpc(answer).at(0).view() == "\x08\x01");  // SERVING
   return call;
 }
@@ -199,7 +199,7 @@ TEST_CASE("asked: a watch of health stays open until one end gives it up") {
   server_stops ? asked.server().Stop() : context.TryCancel();
   grpc::Status status;
   call->Finish(&status, &queue);
-  REQUIRE(Await(queue));
+  REQUIRE(NextEventIsOk(queue));
   CHECK_FALSE(status.ok());  // as it would be, had the server ended it after its answer
 }
 

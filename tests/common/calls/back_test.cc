@@ -10,6 +10,7 @@
 #include "common/calls/frame.h"
 #include "common/mutex.h"
 #include "tests/common/notification.h"
+#include "tests/common/wait.h"
 
 namespace openefs::calls {
 namespace {
@@ -210,7 +211,7 @@ TEST_CASE("calls back: calls end with the stream, and a stream that ended is not
   ended.Wait();
   CHECK(absl::IsUnavailable(status));
   CHECK_FALSE(WasNotSent(status));
-  while (back->IsUp()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  Await([&] { return !back->IsUp(); });
   const auto refused = CallAndWait(*back, kEcho, {});
   CHECK(absl::IsUnavailable(refused.status()));
   CHECK(WasNotSent(refused.status()));

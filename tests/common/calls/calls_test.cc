@@ -14,6 +14,7 @@
 #include "common/turn.h"
 #include "tests/common/calls/raw_stream.h"
 #include "tests/common/notification.h"
+#include "tests/common/wait.h"
 
 namespace openefs::calls {
 namespace {
@@ -114,11 +115,9 @@ absl::StatusOr<Message> CallAndWait(Channel& channel, Method method, Message req
   return result;
 }
 
-// Calls until the peer answers. Ends the test by ctest's time limit otherwise.
+// Calls until the peer answers.
 void WaitUntilUsable(Channel& channel) {
-  while (!CallAndWait(channel, kEcho, {"up?", {}}, 1'000).ok()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  Await([&] { return CallAndWait(channel, kEcho, {"up?", {}}, 1'000).ok(); });
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "tests/common/notification.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/tls/test_credentials.h"
+#include "tests/common/wait.h"
 
 namespace openefs::calls {
 namespace {
@@ -58,8 +59,8 @@ class Member {
   SecurityFiles files() const {
     return {directory_ / "own.pem", directory_ / "own.pem", directory_ / "ca.pem"};
   }
-  SecurityPtr Load() const {
-    absl::StatusOr<SecurityPtr> loaded = LoadSecurity(files());
+  SecurityPtr Load(const Clock* clock = SystemClock::Get()) const {
+    absl::StatusOr<SecurityPtr> loaded = LoadSecurity(files(), clock);
     INFO(loaded.status().ToString());
     REQUIRE(loaded.ok());
     return *std::move(loaded);
@@ -68,6 +69,9 @@ class Member {
  private:
   const TempDir directory_;
 };
+
+// By this clock a certificate for ten minutes has expired, and one for an hour has not.
+const ShiftedClock kHalfAnHourLater(std::chrono::minutes(30));
 
 // Answers every method with its name.
 std::unique_ptr<Server> Serve(const SecurityPtr& security) {
@@ -151,7 +155,7 @@ TEST_CASE("every cell of the table of who may call what") {
 TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);
-  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const std::unique_ptr<Server> server = Serve(server_files.Load(&kHalfAnHourLater));
   const Identity caller{kTestCluster, "az-a", Role::kMetadata, 1};
   const auto refuse = [&](const SecurityPtr& security, const std::string& why) {
     const CapturedLog log;
@@ -162,20 +166,20 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
     CHECK(answer.message().find(why) != std::string::npos);
     CHECK(Refused("certificate") > before);
     // Only some lines a second get there, and earlier refusals may have had them.
-    while (!log.Has("common.calls.refused peer=")) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      (void)CallOnce(*server, security, Method::kMetadataStatus);
-    }
+    Await(
+        [&] {
+          (void)CallOnce(*server, security, Method::kMetadataStatus);
+          return log.Has("common.calls.refused peer=");
+        },
+        {.max_pause_ms = 100});
     CHECK(log.Has("ipv4:127.0.0.1:"));
   };
   CHECK(CallOnce(*server, Member(authority, caller).Load(), Method::kMetadataStatus).ok());
   refuse(NewHost(authority, tls::TokenOf(authority)), "certificate is only a join token's");
 
-  // Loaded while it is good. Time passes.
   Member late(authority, caller);
-  late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 2);
+  late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 600);
   const SecurityPtr expired = late.Load();
-  std::this_thread::sleep_for(std::chrono::milliseconds(3'100));
   refuse(expired, "certificate ended on");
 }
 
@@ -187,12 +191,14 @@ TEST_CASE("who has no certificate of the authority does not get past the handsha
     const CapturedLog log;
     const uint64_t before = Refused("certificate");
     // Only some lines a second get there, and earlier refusals may have had them.
-    while (!log.Has("the caller's certificate " + why) ||
-           !log.Has("common.calls.left_without_call peer=\"127.0.0.1 port")) {
-      // PERMISSION_DENIED would be the answer to a call that was read.
-      REQUIRE(absl::IsUnavailable(CallOnce(*server, security, Method::kEnrol)));
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
+    Await(
+        [&] {
+          // PERMISSION_DENIED would be the answer to a call that was read.
+          REQUIRE(absl::IsUnavailable(CallOnce(*server, security, Method::kEnrol)));
+          return log.Has("the caller's certificate " + why) &&
+                 log.Has("common.calls.left_without_call peer=\"127.0.0.1 port");
+        },
+        {.max_pause_ms = 100});
     CHECK(Refused("certificate") > before);
   };
   CHECK(absl::IsPermissionDenied(
@@ -212,19 +218,15 @@ TEST_CASE("who has no certificate of the authority does not get past the handsha
 TEST_CASE("a channel that was refused gets through once its certificate is renewed") {
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);
-  const std::unique_ptr<Server> server = Serve(server_files.Load());
+  const std::unique_ptr<Server> server = Serve(server_files.Load(&kHalfAnHourLater));
   const Identity caller{kTestCluster, "az-a", Role::kMetadata, 1};
   Member late(authority, caller);
-  late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 2);
+  late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 600);
   const SecurityPtr security = late.Load();
-  std::this_thread::sleep_for(std::chrono::milliseconds(3'100));
   const auto channel = MakeChannel(AddressOf(*server), nullptr, {security, Role::kMetadata, 2});
   CHECK_FALSE(CallOnce(*channel, Method::kMetadataExecute).ok());
   late.Write(authority, caller, tls::InAnHour());
-  // ctest ends it if it never comes.
-  while (!CallOnce(*channel, Method::kMetadataExecute).ok()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
+  Await([&] { return CallOnce(*channel, Method::kMetadataExecute).ok(); }, {.max_pause_ms = 50});
 }
 
 TEST_CASE("a channel speaks to nobody but the node that it was made for") {
@@ -242,9 +244,7 @@ TEST_CASE("a channel speaks to nobody but the node that it was made for") {
     CHECK(CallOnce(*channel, Method::kMetadataStatus).code() == absl::StatusCode::kUnavailable);
     CHECK(Refused("server") > before);
     // It tries again and again, and only some lines a second get there.
-    while (!log.Has("common.calls.wrong_peer")) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
+    Await([&] { return log.Has("common.calls.wrong_peer"); }, {.max_pause_ms = 50});
   };
   refuse(own.Load(), Role::kMetadata, 3);
   refuse(own.Load(), Role::kDataNode, 2);
@@ -280,10 +280,8 @@ TEST_CASE("renewed files count for new connections without a restart") {
   const SecurityPtr security = caller.Load();
   CHECK_FALSE(CallOnce(*server, security, Method::kMetadataStatus).ok());
   server_files.Write(after, kServer, tls::InAnHour());
-  // ctest ends it if it never comes.
-  while (!CallOnce(*server, security, Method::kMetadataStatus).ok()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
+  Await([&] { return CallOnce(*server, security, Method::kMetadataStatus).ok(); },
+        {.max_pause_ms = 50});
   // The certificate that this connection has shown would not be accepted any more.
   CHECK(CallOnce(*own_channel, Method::kMetadataStatus).ok());
 }

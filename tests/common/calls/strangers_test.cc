@@ -26,6 +26,7 @@
 #include "tests/common/notification.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/tls/test_credentials.h"
+#include "tests/common/wait.h"
 
 namespace openefs::calls {
 namespace {
@@ -66,7 +67,7 @@ class Enrolling {
   size_t longest() const { return longest_; }
 
   void AwaitHeld(size_t count) const {
-    while (held_count_ < count) std::this_thread::yield();
+    Await([&] { return held_count_ >= count; }, kBusyPolling);
   }
 
  private:
@@ -129,7 +130,7 @@ uint64_t Refused(const char* why) {
 
 // ctest ends a test in which that never comes true.
 void AwaitRefused(const char* why, uint64_t count) {
-  while (Refused(why) < count) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return Refused(why) >= count; });
 }
 
 }  // namespace
@@ -234,7 +235,7 @@ TEST_CASE("a server is reached that takes two seconds for every handshake") {
   const auto channel = MakeChannel("127.0.0.1:" + std::to_string(slow->port()), nullptr,
                                    {server.NewHost("first"), Role::kMetadata, 0, Method::kEnrol});
   // ctest ends it if it never comes.
-  while (!Enrol(*channel, 10).ok()) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  Await([&] { return Enrol(*channel, 10).ok(); }, {.max_pause_ms = 50});
 }
 
 // A MiB of it could be a GiB when it is read.

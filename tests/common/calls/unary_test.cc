@@ -2,6 +2,7 @@
 #include <future>
 #include <thread>
 #include "common/calls/channel.h"
+#include "tests/common/wait.h"
 
 namespace openefs::calls {
 namespace {
@@ -40,7 +41,7 @@ TEST_CASE_METHOD(UnansweredCall, "a rare call is unary, and its error may be lon
 TEST_CASE_METHOD(UnansweredCall,
                  "a server that stops answers a unary call after the stream ended") {
   const std::jthread stopping([this] { server->Stop(); });
-  while (channel->IsUp()) std::this_thread::yield();
+  Await([&] { return !channel->IsUp(); }, kBusyPolling);
   reply(Message{});
   CHECK(ended.get_future().get() == absl::OkStatus());
 }

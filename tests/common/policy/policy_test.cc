@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <ctime>
 #include "common/policy/arn.h"
 #include "common/policy/checks.h"
 #include "common/policy/mount_rights.h"
@@ -148,7 +149,7 @@ TEST_CASE("policies that other tools write are taken") {
 }
 
 TEST_CASE("hostile policies cost little") {
-  const auto begin = std::chrono::steady_clock::now();
+  const std::clock_t begin = std::clock();  // CPU time, which other processes do not add to
   const auto refused = [](const std::string& document) {
     return !Policy::Parse(Kind::kFileSystem, document).ok();
   };
@@ -170,7 +171,7 @@ TEST_CASE("hostile policies cost little") {
   request.action = "elasticfilesystem:ClientMount";
   request.resource = std::string(256, 'a');
   CHECK_FALSE(Decide(request, {}, policy).allowed);
-  CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds(2));
+  CHECK(std::clock() - begin < 2 * CLOCKS_PER_SEC);
 }
 
 TEST_CASE("what clients may do when they mount") {

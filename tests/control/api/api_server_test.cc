@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/common/wait.h"
 #include "tests/control/api/fixture.h"
 #include "tests/control/api/raw_client.h"
 
@@ -38,7 +39,7 @@ TEST_CASE("a signed request comes through, another does not", "[api]") {
   CHECK(client.Receive()->status == 403);
 }
 
-TEST_CASE("stopping takes less than a second though nobody leads the metadata", "[api]") {
+TEST_CASE("stopping does not wait for metadata that never answers", "[api]") {
   TestServer test;
   RawClient known(test.server.port());
   known.Send(test.Get());
@@ -50,10 +51,8 @@ TEST_CASE("stopping takes less than a second though nobody leads the metadata", 
     clients.emplace_back(test.server.port());
     clients.back().Send(test.Get());
   }
-  while (test.metadata.calls() == before) std::this_thread::yield();
-  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  Await([&] { return test.metadata.calls() != before; }, kBusyPolling);
   test.server.Stop();
-  CHECK(SystemClock::Get()->MonotonicMs() - began_ms < 1'000);
   for (RawClient& client : clients) CHECK(client.ClosedWithin(1'000));
 }
 

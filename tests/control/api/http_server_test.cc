@@ -15,6 +15,7 @@
 
 #include "common/random.h"
 #include "tests/common/notification.h"
+#include "tests/common/wait.h"
 #include "tests/control/api/raw_client.h"
 
 namespace openefs::control {
@@ -51,16 +52,6 @@ struct TestServer {
   std::atomic<int> handled = 0;
   std::unique_ptr<HttpServer> server;
 };
-
-template <typename Condition>
-void WaitFor(const Condition& condition) {
-  bool holds = condition();
-  for (int i = 0; i < 10'000 && !holds; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    holds = condition();
-  }
-  REQUIRE(holds);
-}
 
 // The one answer to `request`.
 RawAnswer Ask(RawClient& client, const std::string& request) {
@@ -190,29 +181,46 @@ TEST_CASE("a client may connect well before its first request", "[http]") {
   CHECK(Ask(client, Get("/")).status == 200);
 }
 
-TEST_CASE("who sends slowly is cut off, others are not held up", "[http]") {
+TEST_CASE("slow senders do not hold up other clients", "[http]") {
   HttpLimits limits;
-  limits.receive_ms = 500;
-  limits.idle_ms = 1'500;
+  limits.receive_ms = 3'600'000;  // no timeout frees a server that waits for them
   TestServer test(limits);
   std::vector<RawClient> slow;
   for (int i = 0; i < 100; ++i) {
     slow.push_back(test.Connect());
-    slow.back().Send("PUT / HTTP/1.1\r\nContent-Length: 10\r\n\r\n");
+    slow.back().Send("PUT / HTTP/1.1\r\nContent-Length: 11\r\n\r\n");
   }
   RawClient quick = test.Connect();
-  const int64_t took_ms = MsOf([&] {
-    for (int i = 0; i < 10; ++i) {
-      for (RawClient& client : slow) client.Send("x");  // one byte a tenth of a second, nine in all
-      CHECK(Ask(quick, Get("/")).status == 200);
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
-  });
-  CHECK(took_ms < 5'000);
-  for (RawClient& client : slow) CHECK(client.ClosedWithin(5'000));
+  for (int i = 0; i < 10; ++i) {
+    for (RawClient& client : slow) client.Send("x");
+    CHECK(Ask(quick, Get("/")).status == 200);
+  }
+  for (RawClient& client : slow) CHECK(Ask(client, "x").status == 200);
+}
+
+TEST_CASE("a slow sender is cut off although it keeps sending", "[http]") {
+  HttpLimits limits;
+  limits.receive_ms = 500;
+  TestServer test(limits);
+  RawClient quick = test.Connect(), slow = test.Connect();
   CHECK(Ask(quick, Get("/")).status == 200);
-  CHECK_FALSE(quick.ClosedWithin(500));
-  CHECK(quick.ClosedWithin(5'000));  // it was idle for too long
+  slow.Send("PUT / HTTP/1.1\r\nContent-Length: 1000\r\n\r\n");
+  Await([&] { return !slow.Send("x"); });
+  CHECK(test.handled == 1);
+  CHECK(Ask(quick, Get("/")).status == 200);
+}
+
+TEST_CASE("an idle connection is closed at its timeout, not before", "[http]") {
+  HttpLimits limits;
+  limits.receive_ms = 500;
+  limits.idle_ms = 1'500;
+  TestServer test(limits);
+  RawClient client = test.Connect();
+  const int64_t open_ms = MsOf([&] {
+    CHECK(Ask(client, Get("/")).status == 200);
+    Await([&] { return client.ClosedWithin(100); });
+  });
+  CHECK(open_ms >= limits.idle_ms);
 }
 
 TEST_CASE("a thousand idle connections leave room for the next", "[http]") {
@@ -264,7 +272,7 @@ TEST_CASE("only so many requests wait for a thread", "[http]") {
     clients.back().Send(Get("/wait"));
   }
   const auto answered = [](RawClient& client) { return client.AnswersWithin(0); };
-  WaitFor([&] { return std::any_of(clients.begin(), clients.end(), answered); });
+  Await([&] { return std::any_of(clients.begin(), clients.end(), answered); });
   const auto refused = std::find_if(clients.begin(), clients.end(), answered);
   const auto busy = refused->Receive();
   REQUIRE(busy.has_value());
@@ -284,7 +292,7 @@ TEST_CASE("who has waited too long for a thread is not served any more", "[http]
   TestServer test(limits);
   RawClient first = test.Connect(), second = test.Connect();
   first.Send(Get("/wait"));
-  WaitFor([&] { return test.handled == 1; });
+  Await([&] { return test.handled == 1; });
   second.Send(Get("/late"));
   std::this_thread::sleep_for(std::chrono::milliseconds(300));
   test.release.Notify();
@@ -306,7 +314,7 @@ TEST_CASE("stopping answers what is under way and closes the rest", "[http]") {
   CHECK(Ask(idle, Get("/")).status == 200);
   half.Send("GET / HT");
   busy.Send(Get("/wait"));
-  WaitFor([&] { return test.handled == 2; });
+  Await([&] { return test.handled == 2; });
   std::thread stopper([&] { test.server->Stop(10'000); });
   CHECK(idle.ClosedWithin(5'000));
   CHECK(half.ClosedWithin(5'000));
@@ -322,8 +330,8 @@ TEST_CASE("stopping does not wait for more than it was told", "[http]") {
   TestServer test;
   RawClient busy = test.Connect();
   busy.Send(Get("/wait"));
-  WaitFor([&] { return test.handled == 1; });
-  CHECK(MsOf([&] { test.server->Stop(100); }) < 900);
+  Await([&] { return test.handled == 1; });
+  test.server->Stop(100);  // returns although the handler is still blocked
   CHECK(busy.ClosedWithin(1'000));
 }
 

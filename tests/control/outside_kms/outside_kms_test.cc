@@ -15,6 +15,7 @@
 #include "control/api/master_keys.h"
 #include "control/outside_kms/credentials.h"
 #include "tests/common/temp_dir.h"
+#include "tests/common/wait.h"
 #include "tests/control/api/fixture.h"
 #include "tests/control/api/kms/kms_fixture.h"
 
@@ -116,16 +117,6 @@ class OtherCluster : public Fixture {
   int answered_ ABSL_GUARDED_BY(mu_) = 0;
   std::unique_ptr<HttpServer> server_;
 };
-
-template <typename Condition>
-void Await(const Condition& condition) {
-  bool holds = condition();
-  for (int i = 0; i < 3'000 && !holds; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    holds = condition();
-  }
-  REQUIRE(holds);
-}
 
 pb::EfsFileSystem NewFileSystem(OutsideKms& kms, const std::string& id = "fs-1") {
   pb::EfsFileSystem file_system;

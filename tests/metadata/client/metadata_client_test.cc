@@ -10,6 +10,7 @@
 
 #include "common/mutex.h"
 #include "common/timers.h"
+#include "tests/common/wait.h"
 
 namespace openefs::metadata {
 namespace {
@@ -304,7 +305,7 @@ TEST_CASE("a late answer of a slow node is an answer") {
   Silence second;
   Harness h({{first.Behave()}, {second.Behave()}}, {.attempt_timeout_ms = 1});
   auto answer = h.Start(Mutation(true));
-  while (second.size() == 0) std::this_thread::yield();
+  Await([&] { return second.size() != 0; }, kBusyPolling);
   first.kept[0](std::make_unique<pb::SegmentResponse>());
   CHECK(answer.get().ok());
 }
@@ -333,7 +334,7 @@ TEST_CASE("a slow leader that still leads keeps its calls") {
   Harness h({{silence.Behave()}, {Fail(Hint("1"))}, {Fail(Hint(""))}},
             {.attempt_timeout_ms = 3'600'000, .doubt_after_ms = 1});
   auto answer = h.Start(Mutation(true));
-  while (h.scripts[1]->calls() < 2 || h.scripts[2]->calls() < 2) std::this_thread::yield();
+  Await([&] { return h.scripts[1]->calls() >= 2 && h.scripts[2]->calls() >= 2; }, kBusyPolling);
   CHECK(h.scripts[0]->calls() == 1);
   silence.kept[0](std::make_unique<pb::SegmentResponse>());
   CHECK(answer.get().ok());

@@ -12,6 +12,7 @@
 #include "metadata/ops/segment.h"
 #include "metadata/store/kv.h"
 #include "metadata/store/transaction.h"
+#include "tests/common/wait.h"
 
 namespace openefs::metadata {
 namespace {
@@ -125,7 +126,7 @@ TEST_CASE("a record watcher that was away for long finds out what is gone") {
   // More than anybody remembers.
   for (int i = 0; i < 10'100; ++i) w.group.Put("b/2", std::to_string(i));
   CHECK(w.watcher.Find("a/1").value == "one");
-  while (!w.watcher.IsSilentFor(2 * RecordWatcher::kPollMs)) std::this_thread::yield();
+  Await([&] { return w.watcher.IsSilentFor(2 * RecordWatcher::kPollMs); });
   w.group.Refuse(absl::OkStatus());
   CHECK(w.heard.Next() == Values{{"a/1", "gone"}, {"a/2", "two"}});
 }
@@ -134,7 +135,7 @@ TEST_CASE("a record watcher of a cluster that has no records yet") {
   SystemGroup group;
   group.Refuse(absl::InvalidArgumentError("operation unset"));
   RecordWatcher watcher(&group, {"a/"}, [](const auto&) {});
-  while (!watcher.complete()) std::this_thread::yield();
+  Await([&] { return watcher.complete(); });
   CHECK(watcher.Find("a/1").revision == 0);
 }
 

@@ -11,6 +11,7 @@
 #include "metadata/store/encrypted_files.h"
 #include "replication/log/log_format.h"
 #include "tests/common/directory_contents.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/data_operations.h"
 
@@ -194,7 +195,7 @@ TEST_CASE("a node whose files the root key seals gets a key of its own for all o
   const std::string own = cluster.DirectoryOf(1);
   cluster.Kill(1);
   cluster.Start(1);
-  while (!HasNodeKey(own)) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  Await([&] { return HasNodeKey(own); });
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);
   cluster.Kill(1);
   REQUIRE(KindsThatOpen(own, *Key('k')) == kBothKinds);
@@ -215,9 +216,7 @@ RootKeyPtr Keys(char first, char older) {
 }
 
 void AwaitRootKeys(TestCluster& cluster, NodeId node, size_t keys) {
-  while (cluster.StatusOf(node).root_keys != keys) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+  Await([&] { return cluster.StatusOf(node).root_keys == keys; });
 }
 
 TEST_CASE("a node that was left out when the root key was changed says so") {

@@ -13,6 +13,7 @@
 #include "metadata/store/rocks_kv.h"
 #include "tests/common/directory_contents.h"
 #include "tests/common/temp_dir.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/test_group.h"
 
@@ -140,12 +141,13 @@ TEST_CASE("what is no metadata node's directory is refused in one line") {
 pb::StoreCheckStatus Finish(MetadataService& service, pb::StoreCheckStatus status) {
   pb::StoreCheckRequest ask;
   ask.set_id(status.id());
-  while (status.running()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  Await([&] {
+    if (!status.running()) return true;
     auto answer = service.CheckStore(ask);
     REQUIRE(answer.ok());
     status = *answer;
-  }
+    return !status.running();
+  });
   return status;
 }
 

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "metadata/service/growth.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/test_group.h"
 
@@ -92,13 +93,11 @@ class Client {
 // Creates directories and removes them again until that ends as `wanted`: nodes look at their disks
 // several times a second.
 void AwaitCreate(Client& client, pb::FsError wanted) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-  while (client.Run({MakeDirectory("probe")}).error() != wanted) {
+  Await([&] {
+    const pb::FsError error = client.Run({MakeDirectory("probe")}).error();
     (void)client.Run({Remove("probe")});
-    REQUIRE(std::chrono::steady_clock::now() < until);
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  (void)client.Run({Remove("probe")});
+    return error == wanted;
+  });
 }
 
 }  // namespace
@@ -112,7 +111,7 @@ TEST_CASE("with too little free on a majority nothing is added, and everything e
   REQUIRE(client.Run({MakeDirectory("done")}).error() == pb::FS_OK);
 
   cluster.free_bytes[1] = kLittle;  // one of three is no reason
-  while (!cluster.StatusOf(1).full) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  Await([&] { return cluster.StatusOf(1).full; });
   CHECK(client.Run({MakeDirectory("one")}).error() == pb::FS_OK);
   cluster.free_bytes[2] = kLittle;
   AwaitCreate(client, pb::FS_NOSPC);
@@ -141,14 +140,14 @@ TEST_CASE("what was refused for want of room stays refused, what was done stays 
   REQUIRE(client.Run({MakeDirectory("before")}).error() == pb::FS_OK);
   for (NodeId node = 1; node <= TestCluster::kNodes; ++node) cluster.free_bytes[node] = kLittle;
   for (NodeId node = 1; node <= TestCluster::kNodes; ++node) {
-    while (!cluster.StatusOf(node).full) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    Await([&] { return cluster.StatusOf(node).full; });
   }
   CHECK(client.Repeat().error() == pb::FS_OK);  // its answer was lost
   AwaitCreate(client, pb::FS_NOSPC);
   REQUIRE(client.Run({MakeDirectory("refused")}).error() == pb::FS_NOSPC);
   for (auto& free_bytes : cluster.free_bytes) free_bytes = kMuch;
   for (NodeId node = 1; node <= TestCluster::kNodes; ++node) {
-    while (cluster.StatusOf(node).full) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    Await([&] { return !cluster.StatusOf(node).full; });
   }
   // A copy of it comes late: its client was told that it failed.
   CHECK(client.Repeat().error() != pb::FS_OK);

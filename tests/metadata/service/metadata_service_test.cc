@@ -13,6 +13,7 @@
 #include "metadata/store/keys.h"
 #include "metadata/store/kv.h"
 #include "proto/records.pb.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/test_group.h"
 
@@ -76,10 +77,10 @@ TEST_CASE("every request takes effect once, whatever is lost and whoever dies") 
       }
     });
   }
-  while (made < kThreads * kFiles / 4) std::this_thread::yield();
+  Await([&] { return made >= kThreads * kFiles / 4; }, kBusyPolling);
   const NodeId leader = cluster.WaitForLeader(kFirstNamespaceGroup);
   cluster.Kill(leader);
-  while (made < kThreads * kFiles / 2) std::this_thread::yield();
+  Await([&] { return made >= kThreads * kFiles / 2; }, kBusyPolling);
   cluster.Start(leader);
   for (std::thread& thread : threads) thread.join();
   CHECK(wrong == 0);
@@ -186,10 +187,10 @@ TEST_CASE("a host whose clock is two hours ahead leads, and the group's time sta
   const auto ahead_ms = [&cluster](NodeId node) {
     return cluster.StatusOf(node).node.clock_ahead_ms.value_or(0);
   };
-  while (ahead_ms(2) < 119 * kMinuteMs) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return ahead_ms(2) >= 119 * kMinuteMs; });
   CHECK(std::abs(ahead_ms(3)) < kMinuteMs);
   const metrics::Gauge& shown = metrics::GetGauge("openefs_clock_ahead_ms", "", {{"node", "2"}});
-  while (shown.Value() < 119 * kMinuteMs) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return shown.Value() >= 119 * kMinuteMs; });
 }
 
 // As of a cluster whose clocks were wrong together, or of an earlier version that trusted one.

@@ -12,6 +12,7 @@
 #include "replication/node/replica_node.h"
 #include "tests/common/directory_contents.h"
 #include "tests/common/temp_dir.h"
+#include "tests/common/wait.h"
 
 namespace openefs::metadata::testing {
 namespace {
@@ -92,13 +93,6 @@ class Nodes {
     transports_[id].reset();
   }
 
-  static bool Eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 120'000; ++i) {
-      if (condition()) return true;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return false;
-  }
   NodeId Leader() {
     NodeId leader = 0;
     REQUIRE(Eventually([&] {
@@ -162,7 +156,7 @@ TEST_CASE("a metadata replica that is too far behind takes another one's store")
   for (int i = 0; i < 20; ++i) nodes.Propose("meanwhile " + std::to_string(i));
   REQUIRE(nodes.Same());
   // The state machine is there first, and then the log begins anew.
-  CHECK(Nodes::Eventually([&] { return nodes.node(away).Status(kGroup).first_index > 60; }));
+  CHECK(Eventually([&] { return nodes.node(away).Status(kGroup).first_index > 60; }));
   CHECK(Dump(nodes.machine(away)) == Dump(nodes.machine(away % 3 + 1)));
   CHECK(CheckStore(*nodes.machine(away).Snapshot()).Clean());
   // What it took is its own, also over a restart, and it goes on.
@@ -193,7 +187,7 @@ TEST_CASE("a replica that is sent an encrypted store and has no root key waits f
   nodes.Start(away, nullptr);
   const std::string intent =
       nodes.directory() + "/log-of-" + std::to_string(away) + "/snapshots/1/install";
-  REQUIRE(Nodes::Eventually([&] { return std::filesystem::exists(intent); }));
+  REQUIRE(Eventually([&] { return std::filesystem::exists(intent); }));
   nodes.Kill(away);
   CHECK(absl::IsFailedPrecondition(nodes.TryStart(away, nullptr)));
   nodes.Kill(away);

@@ -7,6 +7,7 @@
 #include "metadata/service/group.h"
 #include "metadata/store/keys.h"
 #include "tests/common/temp_dir.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/service/fake_node.h"
 #include "tests/metadata/service/test_cluster.h"
 #include "tests/metadata/state/test_group.h"
@@ -60,7 +61,7 @@ void WaitForVoters(TestCluster& cluster, NodeId node) {
     }
     return false;
   };
-  while (!settled()) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return settled(); });
 }
 
 // Which of the stores that it had is the one that counts.
@@ -89,7 +90,7 @@ TEST_CASE("a replica whose store was tampered with is rebuilt, while the others 
 
   Succeed(*client, {ExchangeId("c", 1)});
   Succeed(*client, {PutRoot(), Mkdir("c")});
-  while (CurrentStore(store) == before) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return CurrentStore(store) != before; });
   Succeed(*client, {PutRoot(), Mkdir("d")});
   WaitForVoters(cluster, odd);
   // What it has now, it has from them: all three are equal, and it is trusted again.
@@ -115,7 +116,7 @@ TEST_CASE("a store that was condemned before the start is rebuilt") {
   Tamper(store);
   REQUIRE(CondemnStore(store, "it differed").ok());
   REQUIRE(cluster.TryStart(2).ok());
-  while (!CheckNotCondemned(store).ok()) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  Await([&] { return CheckNotCondemned(store).ok(); });
   WaitForVoters(cluster, 2);
   Succeed(*client, {ExchangeId("c", 1)});
   cluster.WaitUntilReplicasAgree(kFirstNamespaceGroup);

@@ -6,6 +6,7 @@
 
 #include "common/metrics/metrics.h"
 #include "metadata/state/client_id.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {
@@ -84,7 +85,7 @@ MetadataStatus TestCluster::StatusOf(NodeId node) {
 }
 
 void TestCluster::WaitUntilReplicasAgree(GroupId group) {
-  while (true) {
+  Await([&] {
     std::set<uint64_t> agreed;
     for (NodeId node = 1; node <= kNodes; ++node) {
       uint64_t applied = 0;
@@ -97,9 +98,8 @@ void TestCluster::WaitUntilReplicasAgree(GroupId group) {
               .Value());
       agreed.insert(index == applied ? index : 0);
     }
-    if (agreed.size() == 1 && *agreed.begin() != 0) return;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+    return agreed.size() == 1 && *agreed.begin() != 0;
+  });
 }
 
 void TestCluster::Kill(NodeId node) {
@@ -111,22 +111,24 @@ void TestCluster::Kill(NodeId node) {
   if (service == nullptr) return;
   service->Stop();
   // Calls that had got hold of it end by themselves; the store is free once they have.
-  while (service.use_count() > 1) std::this_thread::yield();
+  Await([&] { return service.use_count() <= 1; }, kBusyPolling);
   service.reset();
   transports_[node].reset();
 }
 
 NodeId TestCluster::WaitForLeader(GroupId group) {
-  while (true) {
-    for (NodeId node = 1; node <= kNodes; ++node) {
+  NodeId node = 0;
+  Await([&] {
+    for (node = 1; node <= kNodes; ++node) {
       std::shared_ptr<MetadataService> service = Get(node);
       if (service == nullptr) continue;
       for (const replication::GroupStatus& status : service->Status().groups) {
-        if (status.group == group && status.is_leader) return node;
+        if (status.group == group && status.is_leader) return true;
       }
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+    return false;
+  });
+  return node;
 }
 
 void TestCluster::MakeLead(NodeId node, GroupId group) {

@@ -5,6 +5,7 @@
 
 #include "common/random.h"
 #include "metadata/client/master_key.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/efs_zone.h"
 #include "tests/server/support/file_client.h"
 
@@ -77,7 +78,7 @@ TEST_CASE("a front-end that cannot hear of a disabled key serves at its own addr
         return request.group() == kSystemGroup ? Fate::kRefuse : Fate::kServe;
       },
       /*of_all=*/true);
-  std::this_thread::sleep_for(std::chrono::milliseconds(10'500));
+  zone.clock.AdvanceMs(10'500);
   auto root = std::async(std::launch::async, [&] { return Root(client); });
   CHECK(root.wait_for(std::chrono::milliseconds(300)) == std::future_status::timeout);
   zone.metadata->SetFate(nullptr);

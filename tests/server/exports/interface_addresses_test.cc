@@ -16,7 +16,9 @@
 #include <set>
 #include <thread>
 
+#include <cstdio>
 #include "server/exports/host_addresses.h"
+#include "tests/common/wait.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -65,8 +67,8 @@ class OwnNetwork {
 TEST_CASE("an interface has the addresses that it is given until nobody renews them") {
   const OwnNetwork network;
   if (!network.entered()) {
-    WARN("skipped: it takes the right to make network namespaces");
-    return;
+    std::fputs("skipped: no permission to create a network namespace\n", stderr);
+    std::_Exit(77);  // CTest reports a skip; Catch2 2 has none
   }
   REQUIRE(std::system("PATH=$PATH:/usr/sbin:/sbin; ip link add net0 type veth peer name net1 &&"
                       "ip link set net0 up && ip link set net1 up &&"
@@ -97,7 +99,7 @@ TEST_CASE("an interface has the addresses that it is given until nobody renews t
   ::close(listener);
 
   // The kernel takes away what nobody renews, and nothing else.
-  while (AddressesOfHost().size() > 1) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  Await([&] { return AddressesOfHost().size() <= 1; }, {.max_pause_ms = 50});
   CHECK(AddressesOfHost() == std::set<std::string>{"10.9.0.3"});
 }
 

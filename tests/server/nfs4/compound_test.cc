@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "metadata/state/client_id.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -41,17 +42,6 @@ struct Mounted {
   LocalServer server;
   NfsClient client;
 };
-
-// Waits for what another thread is about to do. Ends the test if it never does.
-template <typename Condition>
-void Await(const Condition& condition) {
-  bool holds = condition();
-  for (int i = 0; i < 10'000 && !holds; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    holds = condition();
-  }
-  REQUIRE(holds);
-}
 
 TEST_CASE("headers of a COMPOUND") {
   Mounted m;

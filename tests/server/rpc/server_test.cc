@@ -19,6 +19,7 @@
 
 #include "common/mutex.h"
 #include "server/rpc/await.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/rpc_client.h"
 
 namespace openefs::rpc {
@@ -79,16 +80,6 @@ class TestProgram final : public Program {
   Mutex mu_;
   std::vector<absl::AnyInvocable<void(bool)>> held_ ABSL_GUARDED_BY(mu_);
 };
-
-template <typename Condition>
-void WaitFor(const Condition& condition) {
-  bool holds = condition();
-  for (int i = 0; i < 10'000 && !holds; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    holds = condition();
-  }
-  REQUIRE(holds);
-}
 
 struct TestServer {
   explicit TestServer(ConnectionLimits limits = {}, size_t max_connections = 100,
@@ -211,7 +202,7 @@ TEST_CASE("replies come as they are ready") {
   RpcClient client(test.server->port());
   REQUIRE(client.SendRecord(client.Call(kProgram, kVersion, kHold, "slow")));
   CHECK(Echoes(client, "fast"));
-  WaitFor([&] { return test.program.held() == 1; });
+  openefs::Await([&] { return test.program.held() == 1; });
   test.program.Release();
   CHECK(client.ReceiveRecord()->substr(kReplyHeaderBytes) == "slow");
 }
@@ -231,7 +222,7 @@ TEST_CASE("no more requests are taken than may be in flight") {
   }
   for (size_t left = 10; left > 0;) {
     const size_t batch = std::min<size_t>(3, left);
-    WaitFor([&] { return test.program.held() >= batch; });
+    openefs::Await([&] { return test.program.held() >= batch; });
     CHECK(test.program.held() == batch);
     test.program.Release();
     for (size_t i = 0; i < batch; ++i) REQUIRE(client.ReceiveRecord().has_value());
@@ -252,7 +243,7 @@ TEST_CASE("all connections together hold only so much") {
   }
   size_t released = 0;
   while (released < kClients) {
-    WaitFor([&] { return test.program.held() >= std::min<size_t>(4, kClients - released); });
+    openefs::Await([&] { return test.program.held() >= std::min<size_t>(4, kClients - released); });
     const size_t held = test.program.held();
     CHECK(held <= kAtOnce);
     test.program.Release();
@@ -323,8 +314,11 @@ TEST_CASE("a request under way is no idle connection") {
   TestServer test(limits);
   RpcClient client(test.server->port());
   REQUIRE(client.SendRecord(client.Call(kProgram, kVersion, kHold, "slow")));
-  WaitFor([&] { return test.program.held() == 1; });
-  std::this_thread::sleep_for(std::chrono::milliseconds(2200));  // two sweeps
+  openefs::Await([&] { return test.program.held() == 1; });
+  // Each io thread gets a younger connection, and closes that one as idle.
+  RpcClient first = test.Connect(), second = test.Connect();
+  CHECK((Echoes(first) && Echoes(second)));
+  CHECK((first.PeerCloses() && second.PeerCloses()));
   test.program.Release();
   CHECK(client.ReceiveRecord().has_value());
 }
@@ -334,7 +328,7 @@ TEST_CASE("who has said all still hears the answers") {
   RpcClient client(test.server->port());
   REQUIRE(client.SendRecord(client.Call(kProgram, kVersion, kHold, "slow")));
   client.CloseSending();
-  WaitFor([&] { return test.program.held() == 1; });
+  openefs::Await([&] { return test.program.held() == 1; });
   test.program.Release();
   CHECK(client.ReceiveRecord().has_value());
   CHECK(client.PeerCloses());
@@ -350,7 +344,7 @@ TEST_CASE("one connection too many is closed at once") {
   RpcClient fourth(test.server->port());
   CHECK(fourth.PeerCloses());
   clients.pop_back();
-  WaitFor([&] {
+  openefs::Await([&] {
     RpcClient next(test.server->port());
     return Echoes(next);
   });
@@ -362,7 +356,7 @@ TEST_CASE("stopping lets requests under way end") {
   RpcClient quiet(test.server->port());
   CHECK(Echoes(quiet));
   REQUIRE(busy.SendRecord(busy.Call(kProgram, kVersion, kHold, "slow")));
-  WaitFor([&] { return test.program.held() == 1; });
+  openefs::Await([&] { return test.program.held() == 1; });
   std::thread stopper([&] { test.server->Stop(10'000); });
   CHECK(quiet.PeerCloses());
   test.program.Release();
@@ -377,7 +371,7 @@ TEST_CASE("a connection dropped with requests under way leaves nothing behind") 
     RpcClient client(test.server->port());
     REQUIRE(client.SendRecord(client.Call(kProgram, kVersion, kHold, "slow")));
   }
-  WaitFor([&] { return test.program.held() == 20; });
+  openefs::Await([&] { return test.program.held() == 20; });
   test.program.Release();
   RpcClient client(test.server->port());
   CHECK(Echoes(client));
@@ -438,7 +432,7 @@ TEST_CASE("connections end with the address they came to, at once or when they a
   REQUIRE(Echoes(idle));
   REQUIRE(Echoes(elsewhere));
   REQUIRE(busy.SendRecord(busy.Call(kProgram, kVersion, kHold, "slow")));
-  WaitFor([&] { return test.program.held() == 1; });
+  openefs::Await([&] { return test.program.held() == 1; });
 
   server.EndConnections({"127.0.9.1", "127.0.9.2"}, false);
   CHECK(idle.PeerCloses());

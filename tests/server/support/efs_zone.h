@@ -11,6 +11,7 @@
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/local_server.h"
 
 namespace openefs::testing {
@@ -18,17 +19,6 @@ namespace openefs::testing {
 inline const std::string kAccount = "123456789012";
 inline const std::string kFirst = "127.0.7.1";
 inline const std::string kSecond = "127.0.7.2";
-
-// Waits for what front-ends are about to do. Ends the test if they never do.
-template <typename Condition>
-void Await(const Condition& condition) {
-  bool holds = condition();
-  for (int i = 0; i < 1'000 && !holds; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    holds = condition();
-  }
-  REQUIRE(holds);
-}
 
 struct EfsZone : LocalServer {
   explicit EfsZone(size_t front_ends = 1, int64_t lease_ms = 60'000)

@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "server/front_end.h"
 #include "server/rpc/io_pool.h"
+#include "tests/common/fast_forward_clock.h"
 #include "tests/server/support/local_metadata.h"
 #include "tests/server/support/memory_blobs.h"
 
@@ -38,13 +39,13 @@ struct LocalServer {
   }
 
   void AddFrontEnd(const nfs4::FrontEndOptions& options = Options()) {
-    front_ends.push_back(
-        nfs4::MakeFrontEnd(options, &io, metadata.get(), &blobs, SystemClock::Get()));
+    front_ends.push_back(nfs4::MakeFrontEnd(options, &io, metadata.get(), &blobs, &clock));
     OPENEFS_CHECK(front_ends.back()->Start().ok());
   }
 
   uint16_t port(size_t index = 0) const { return front_ends[index]->port(); }
 
+  FastForwardClock clock;  // of the front-ends
   rpc::IoPool io{2};
   MemoryBlobs blobs;
   std::unique_ptr<LocalMetadata> metadata;
