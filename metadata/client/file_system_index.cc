@@ -7,11 +7,19 @@ namespace openefs::metadata {
 
 bool FileSystemIndex::Take(const Record& record) {
   pb::EfsFileSystem fs;
-  if (record.revision == 0 || !fs.ParseFromString(record.value)) {
-    return known_.erase(record.key) > 0;  // ids are never used again, so the key may stay
-  }
+  const bool readable = fs.ParseFromString(record.value);
   {
     MutexLock lock(mu_);
+    unreadable_.erase(record.key);
+    // Ids are never used again, so the key may stay.
+    if (record.revision == 0) return known_.erase(record.key) > 0;
+    if (!readable) {
+      // A file system without a record would be served without policy and encryption.
+      names_.insert(record.key.substr(record.key.rfind('/') + 1));
+      unreadable_.insert(record.key);
+      known_.erase(record.key);
+      return true;
+    }
     names_.insert(fs.id());
     if (fs.fs_id() != 0) keys_[fs.fs_id()] = record.key;
   }
@@ -33,6 +41,11 @@ std::string FileSystemIndex::KeyOf(FileSystemId file_system) const {
   MutexLock lock(mu_);
   const auto found = keys_.find(file_system);
   return found == keys_.end() ? "" : found->second;
+}
+
+bool FileSystemIndex::HasUnreadable() const {
+  MutexLock lock(mu_);
+  return !unreadable_.empty();
 }
 
 }  // namespace openefs::metadata

@@ -24,12 +24,15 @@ class FileSystemIndex {
   // Whether the API has made a file system of this name, which the engine may have before its
   // record says so.
   bool HasName(const std::string& name) const;
+  // Whether some record does not parse. It may belong to any file system that KeyOf does not know.
+  bool HasUnreadable() const;
 
  private:
   absl::flat_hash_map<std::string, size_t> known_;  // by key: a hash of what matters
   mutable Mutex mu_;
   absl::flat_hash_map<FileSystemId, std::string> keys_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<std::string> names_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<std::string> unreadable_ ABSL_GUARDED_BY(mu_);  // keys of records
 };
 
 }  // namespace openefs::metadata

@@ -34,6 +34,9 @@ class KeyService : public KeyOpener {
   // not answer. May block.
   virtual absl::Status AddDataKey(const std::string& master_key,
                                   pb::EfsFileSystem* file_system) = 0;
+
+  // Drops whatever is cached for a deleted file system ("fs-..."). Never blocks.
+  virtual void Forget(const std::string& /*file_system*/) {}
 };
 
 // Null: the cluster has its own KMS alone (own_kms.h).
