@@ -59,6 +59,8 @@ void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code);
 
+void AddSecurityGroupMembersCommand(CLI::App& security_group, int* exit_code);
+
 void AddAccessCreateCommand(CLI::App& access, int* exit_code);
 void AddAccessListCommand(CLI::App& access, int* exit_code);
 void AddAccessDeleteCommand(CLI::App& access, int* exit_code);

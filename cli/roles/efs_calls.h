@@ -43,6 +43,7 @@ class EfsCalls {
   // Finds the root key and the outside KMS, as an API server has them. Without them these calls
   // encrypt nothing and open no key. Errors as FindRootKey's and FindKms's.
   absl::Status FindKeys(const ClusterLocation& location);
+  bool can_encrypt() const { return root_key_ != nullptr; }
 
   const control::Network& network() const { return network_; }
   metadata::RecordStore& records() { return records_; }

@@ -33,4 +33,9 @@ std::string UserArn(const std::string& account, const std::string& user) {
   return "arn:aws:iam::" + account + ":user/" + user;
 }
 
+std::string PrincipalArn(const std::string& account, const std::string& user,
+                         const std::string& role) {
+  return role.empty() ? UserArn(account, user) : "arn:aws:iam::" + account + ":role/" + role;
+}
+
 }  // namespace openefs::policy

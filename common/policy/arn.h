@@ -23,5 +23,8 @@ std::string AccessPointArn(const std::string& region, const std::string& account
                            const std::string& id);
 // Who signs with an access key of that user.
 std::string UserArn(const std::string& account, const std::string& user);
+// The ARN of `role`, or of `user` if `role` is empty.
+std::string PrincipalArn(const std::string& account, const std::string& user,
+                         const std::string& role);
 
 }  // namespace openefs::policy

@@ -62,6 +62,7 @@ inline constexpr size_t kMaxPolicyCharacters = 20'000;  // as EFS
 struct Decision {
   bool allowed = false;
   std::string reason;  // one line for the log: which statement decided, or that none did
+  bool explicit_deny = false;
 };
 
 // `identity` is the policy of who has signed; it is not asked if nobody did. A statement that

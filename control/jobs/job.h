@@ -80,6 +80,7 @@ std::unique_ptr<Job> MakeSampleMetersJob();
 // clear.
 std::unique_ptr<Job> MakeSealAnewJob(RootKeyPtr root_key, std::string role_authority);
 std::unique_ptr<Job> MakeRewrapDataKeysJob(RootKeyPtr root_key);
+std::unique_ptr<Job> MakeRotateMasterKeysJob(RootKeyPtr root_key);
 class ReplicaAdmin;
 using ConnectReplicas = std::function<std::unique_ptr<ReplicaAdmin>(std::shared_ptr<StopSignal>)>;
 std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect);
