@@ -30,6 +30,7 @@ void AddClusterReplaceDiskCommand(CLI::App& cluster, int* exit_code);
 void AddClusterFormatCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code);
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code);
+void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code);
 void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code);
 void AddClusterTransferCommand(CLI::App& cluster, int* exit_code);

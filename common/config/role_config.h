@@ -91,6 +91,9 @@ struct RoleConfig {
   std::vector<std::string> storage_classes;  // the key is `class`; empty: all
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
+
+  // Not a key: release 4417d8a, which had no encryption, would accept the file.
+  bool is_legacy = false;
 };
 
 inline constexpr size_t kMaxMetadataNodes = 9;  // three per AZ: more makes every commit slower

@@ -210,6 +210,11 @@ absl::Status ReplicaAdmin::MoveVotes(NodeId from, NodeId heir) {
   return absl::OkStatus();
 }
 
+absl::Status ReplicaAdmin::Replace(NodeId node, NodeId with, const std::string& address) {
+  if (!address.empty()) Know(with, address);
+  return MoveVotes(node, with);
+}
+
 bool ReplicaAdmin::TakesObservers() const {
   return metadata::HasPlacedGroups(LeadersViews()[kSystemGroup].rules());
 }

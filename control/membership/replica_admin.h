@@ -38,6 +38,10 @@ class ReplicaAdmin : public MetadataNodes {
   // another cluster.
   absl::Status Add(NodeId node, const std::string& address);
 
+  // Gives the votes of `node` in the first groups to a new node, and removes `node`. Errors as
+  // above.
+  absl::Status Replace(NodeId node, NodeId with, const std::string& address);
+
   // Makes a new node one that observes the system group and gets placed groups. Errors as above.
   absl::Status AddObserver(NodeId node, const std::string& address);
   // Whether the rules of the system group know observers.

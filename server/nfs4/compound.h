@@ -21,6 +21,7 @@ class Connection;  // server/traffic/ticket.h
 
 namespace openefs::nfs4 {
 
+class LegacyMounts;  // server/nfs4/legacy_mounts.h
 class Services;
 
 struct CompoundCall {
@@ -36,6 +37,7 @@ struct CompoundCall {
   traffic::Connection* traffic = nullptr;  // null: it is neither throttled nor counted
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
+  LegacyMounts* legacy_mounts = nullptr;  // null: the connection has none
 };
 
 struct CompoundAnswer {

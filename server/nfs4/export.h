@@ -56,6 +56,8 @@ struct Export {
   std::string data_reason;                      // of that
   ExportScope scope;                            // also server owner and server scope on the wire
   HandleRealm handle_realm = kWholeFileSystem;  // of the handles that its clients get
+  bool has_legacy_paths = false;                // "/fs-ID" may lead to another export
+  bool is_legacy_path = false;                  // it was reached that way
 
   // The root of an access point may lie in any shard.
   FileSystemId fs_id() const { return WholeFileSystem(root.fs_id()); }

@@ -49,6 +49,14 @@ class ExportSource {
   // What a connection gets that came like this, in an object of its own: requests of many
   // connections would get into each other's way by counting references to one. Null: nothing.
   virtual std::shared_ptr<const Export> Find(const Arrival& arrival) const = 0;
+  // The file system that is served as "/NAME" where an export has legacy paths. 0: none.
+  virtual FileSystemId ResolveLegacyPath(std::string_view /*name*/) const { return 0; }
+  // What a connection that has `parent` gets of that file system. Null: nothing.
+  virtual std::shared_ptr<const Export> FindLegacyPath(const Arrival& /*arrival*/,
+                                                       const Export& /*parent*/,
+                                                       FileSystemId /*file_system*/) const {
+    return nullptr;
+  }
   // Whether it is not known for a while now whose `address` is, and who may do what there. Nobody
   // is let in or served meanwhile.
   virtual bool MayBeOutdated(const std::string& /*address*/) const { return false; }
