@@ -9,101 +9,106 @@ endif()
 # Catch2 tells the line of a failure by itself, and line tables are a tenth of the time to compile a test.
 add_compile_options($<$<CONFIG:Release>:-g0>)
 
-set(test_headers_metadata <metadata/state_machine.h>)
-set(test_headers_control <tests/metadata/state/test_group.h>)
+# Without a handler around each assertion. An exception still fails its test case.
+add_compile_definitions(CATCH_CONFIG_FAST_COMPILE)
 
-function(openefs_test folder)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-  list(FILTER sources EXCLUDE REGEX "(_fuzz|/test_group)\\.cc$")
-  if(NOT sources)
-    return()
+# Optimizing assertions takes minutes and saves seconds. The product and the simulators are optimized.
+if(NOT OPENEFS_SANITIZE)
+  set(unoptimized -O0)
+endif()
+
+# test_headers(name optimization HEADER...): precompiled headers that several targets can share.
+function(test_headers name optimization)
+  file(CONFIGURE OUTPUT empty.cc CONTENT "")
+  add_library(${name}_headers OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/empty.cc)
+  target_compile_options(${name}_headers PRIVATE -Wall -Wextra -Werror ${optimization})
+  target_link_libraries(${name}_headers PRIVATE openefs_common)
+  openefs_precompile(${name}_headers ${ARGN})
+endfunction()
+test_headers(common "${unoptimized}" <catch2/catch.hpp>)
+test_headers(replication "${unoptimized}" <catch2/catch.hpp> ${OPENEFS_HEADERS_replication})
+test_headers(metadata "${unoptimized}" <catch2/catch.hpp> ${OPENEFS_HEADERS_metadata} <metadata/state_machine.h>)
+test_headers(datastore "${unoptimized}" <catch2/catch.hpp> ${OPENEFS_HEADERS_datastore})
+test_headers(server "${unoptimized}" <catch2/catch.hpp> ${OPENEFS_HEADERS_server})
+target_link_libraries(server_headers PRIVATE ${OPENEFS_SERVER_DEPS})
+test_headers(control "${unoptimized}" <catch2/catch.hpp> ${OPENEFS_HEADERS_control} <tests/metadata/state/test_group.h>)
+test_headers(optimized "" <catch2/catch.hpp> ${OPENEFS_HEADERS_metadata} ${OPENEFS_HEADERS_replication})
+
+function(use_test_headers target name)
+  get_target_property(options ${name}_headers COMPILE_OPTIONS)
+  set_target_properties(${target} PROPERTIES COMPILE_OPTIONS "${options}")
+  if(OPENEFS_PRECOMPILE)
+    target_precompile_headers(${target} REUSE_FROM ${name}_headers)
   endif()
+endfunction()
+
+# simulator(name folder LIBRARY...): an optimized library of the folder's sources that are not test cases.
+function(simulator name folder)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cc$")
+  add_library(${name} STATIC ${sources})
+  target_link_libraries(${name} PUBLIC ${ARGN})
+  use_test_headers(${name} optimized)
+  openefs_unity(${name} ${OPENEFS_BATCH_BYTES})
+  set(library_sources ${library_sources} ${sources} PARENT_SCOPE)
+endfunction()
+
+# openefs_test(folder headers LIBRARY...)
+function(openefs_test folder headers)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "(_fuzz|/test_group|/main)\\.cc$")
+  list(REMOVE_ITEM sources ${library_sources})
   add_executable(${folder}_test ${sources})
-  target_include_directories(${folder}_test PRIVATE ${PROJECT_SOURCE_DIR})
-  target_compile_options(${folder}_test PRIVATE -Wall -Wextra -Werror)
   target_compile_definitions(${folder}_test PRIVATE OPENEFS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_link_libraries(${folder}_test PRIVATE ${ARGN} Catch2::Catch2WithMain)
-  openefs_precompile(${folder}_test <catch2/catch.hpp> ${OPENEFS_HEADERS_${folder}} ${test_headers_${folder}})
+  use_test_headers(${folder}_test ${headers})
   openefs_unity(${folder}_test ${OPENEFS_UNOPTIMIZED_BATCH_BYTES})
   catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
-    PROPERTIES TIMEOUT 300 LABELS unit ENVIRONMENT "${sanitizer_env}")
+    PROPERTIES TIMEOUT 900 LABELS unit ENVIRONMENT "${sanitizer_env}")
 endfunction()
 
 # The disk in memory that loses what was not synced.
-add_library(openefs_memory_disk STATIC disk/memory_file_system.cc)
-target_compile_options(openefs_memory_disk PRIVATE -Wall -Wextra -Werror)
-target_link_libraries(openefs_memory_disk PUBLIC openefs_common)
+simulator(openefs_memory_disk disk openefs_common)
 
 # A metadata group without Raft, which five of the programs use.
 add_library(openefs_test_group STATIC metadata/state/test_group.cc)
-target_compile_options(openefs_test_group PRIVATE -Wall -Wextra -Werror)
 target_link_libraries(openefs_test_group PUBLIC openefs_metadata Catch2::Catch2)
+use_test_headers(openefs_test_group optimized)
 
-openefs_test(common openefs_common openefs_memory_disk)
-openefs_test(replication openefs_replication openefs_memory_disk)
-openefs_test(metadata openefs_test_group)
-openefs_test(datastore openefs_datastore openefs_memory_disk)
-openefs_test(server openefs_server)
-openefs_test(control openefs_control openefs_test_group)
-openefs_test(bench openefs_bench)
-openefs_test(repo openefs_common)
+simulator(openefs_raft_sim replication/sim openefs_replication)
+simulator(openefs_sim sim openefs_metadata openefs_memory_disk)
+# Production jobs in a simulated cluster: rebalancing of data nodes, migration between groups, and Max I/O.
+simulator(openefs_moves_sim moves openefs_control openefs_test_group)
+simulator(openefs_migration_sim migration openefs_control openefs_test_group)
+simulator(openefs_shards_sim shards openefs_migration_sim openefs_sim)
+
+add_executable(openefs-sim sim/main.cc)
+target_link_libraries(openefs-sim PRIVATE openefs_sim)
+use_test_headers(openefs-sim optimized)
+
+openefs_test(common common openefs_common openefs_memory_disk)
+openefs_test(replication replication openefs_raft_sim openefs_memory_disk)
+openefs_test(metadata metadata openefs_test_group)
+openefs_test(datastore datastore openefs_datastore openefs_memory_disk)
+openefs_test(server server openefs_server)
+openefs_test(control control openefs_control openefs_test_group)
+openefs_test(bench common openefs_bench)
+openefs_test(repo optimized openefs_common)
+openefs_test(sim metadata openefs_sim)
+openefs_test(moves metadata openefs_moves_sim)
+openefs_test(migration metadata openefs_migration_sim)
+openefs_test(shards metadata openefs_shards_sim)
+if(NOT OPENEFS_SANITIZE)
+  foreach(program openefs-sim sim_test moves_test migration_test shards_test)
+    target_link_libraries(${program} PRIVATE PkgConfig::JEMALLOC)
+  endforeach()
+endif()
 
 # Hosts with eight processors or more have several polling threads.
 add_test(NAME "common: calls with four polling threads"
   COMMAND common_test --filenames-as-tags "[#calls_test],[#back_test],[#unary_test],[#asked_call_test]")
 set_tests_properties("common: calls with four polling threads" PROPERTIES TIMEOUT 300 LABELS unit
   ENVIRONMENT "OPENEFS_POLLING_THREADS=4;${sanitizer_env}")
-
-# Optimizing the assertions of these tests takes minutes and saves seconds. What they test is optimized.
-if(NOT OPENEFS_SANITIZE)
-  foreach(folder bench common control datastore metadata replication server)
-    target_compile_options(${folder}_test PRIVATE -O0)
-  endforeach()
-endif()
-
-# The cluster simulator: a library, its program, and a test that runs a fixed budget of seeds.
-file(GLOB_RECURSE sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/*.cc)
-set(sim_tests ${sim_sources})
-list(FILTER sim_tests INCLUDE REGEX "_test\\.cc$")
-list(FILTER sim_sources EXCLUDE REGEX "(_test|/main)\\.cc$")
-add_library(openefs_sim STATIC ${sim_sources})
-target_include_directories(openefs_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_compile_options(openefs_sim PRIVATE -Wall -Wextra -Werror)
-target_link_libraries(openefs_sim PUBLIC openefs_metadata openefs_memory_disk)
-openefs_precompile(openefs_sim ${OPENEFS_HEADERS_metadata} ${OPENEFS_HEADERS_replication})
-openefs_unity(openefs_sim ${OPENEFS_BATCH_BYTES})
-add_executable(openefs-sim sim/main.cc)
-target_compile_options(openefs-sim PRIVATE -Wall -Wextra -Werror)
-target_link_libraries(openefs-sim PRIVATE openefs_sim)
-if(NOT OPENEFS_SANITIZE)
-  target_link_libraries(openefs-sim PRIVATE PkgConfig::JEMALLOC)
-endif()
-add_executable(sim_test ${sim_tests})
-openefs_unity(sim_test ${OPENEFS_BATCH_BYTES})
-target_compile_options(sim_test PRIVATE -Wall -Wextra -Werror)
-target_link_libraries(sim_test PRIVATE openefs_sim Catch2::Catch2WithMain)
-catch_discover_tests(sim_test TEST_SPEC "~[seeds]" TEST_PREFIX "sim: " DISCOVERY_MODE PRE_TEST
-  PROPERTIES TIMEOUT 300 LABELS unit)
-catch_discover_tests(sim_test TEST_SPEC "[seeds]" TEST_PREFIX "sim: " DISCOVERY_MODE PRE_TEST
-  PROPERTIES TIMEOUT 900 LABELS sim)
-
-# Production jobs in a simulated cluster: places on their way between data nodes, file systems between groups,
-# and Max I/O.
-foreach(folder moves migration shards)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-  add_executable(${folder}_test ${sources})
-  target_include_directories(${folder}_test PRIVATE ${PROJECT_SOURCE_DIR})
-  target_compile_options(${folder}_test PRIVATE -Wall -Wextra -Werror)
-  target_link_libraries(${folder}_test PRIVATE openefs_control openefs_test_group Catch2::Catch2WithMain)
-  openefs_precompile(${folder}_test <catch2/catch.hpp> <proto/records.pb.h>)
-  openefs_unity(${folder}_test ${OPENEFS_BATCH_BYTES})
-  catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
-    PROPERTIES TIMEOUT 900 LABELS sim)
-endforeach()
-target_sources(shards_test PRIVATE migration/store.cc migration/world.cc sim/kernel/scheduler.cc)
-if(NOT OPENEFS_SANITIZE)
-  target_link_libraries(shards_test PRIVATE PkgConfig::JEMALLOC)
-endif()
 
 # The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium. The cost makes
 # the long ones begin first, so that the short tests run while they wait.
