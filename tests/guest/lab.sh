@@ -51,6 +51,8 @@ lab_require() {
     command -v "$tool" >/dev/null || PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
       lab_skip "$tool is not installed (apt-get install user-mode-linux nfs-common iproute2 kmod util-linux)"
   done
+  LAB_COMPILER=$(command -v cc || command -v gcc || command -v clang-16 || command -v clang) ||
+    lab_skip "no C compiler is installed (apt-get install build-essential)"
   [[ -d /usr/lib/uml/modules ]] || lab_skip "no modules of user-mode Linux in /usr/lib/uml/modules"
   [[ -c /dev/net/tun && -w /dev/net/tun ]] || lab_skip "/dev/net/tun is not there or not writable: guests would have no network"
 }
@@ -77,6 +79,7 @@ lab_open() {
   install -m 755 "$(command -v mount)" "$(command -v umount)" "$(command -v mount.nfs4)" "$LAB_DIR/bin"
   trap lab_close EXIT
   trap 'exit 130' INT TERM
+  "$LAB_COMPILER" -O2 -Wall -Wextra -shared -fPIC -o "$LAB_DIR/uml_xstate.so" "$LAB_SOURCE/uml_xstate.c" || exit 1
   { lab_network && guest_tap "probe-$LAB_ID" && ip -n "$LAB_NET" link delete "probe-$LAB_ID"; } 2>>"$LAB_DIR/error" ||
     lab_skip "cannot make network namespaces and tap devices here: $(tail -n 1 "$LAB_DIR/error")"
 }
@@ -172,7 +175,7 @@ guest_boot() {
   guest_config "$name" "$index" >"$dir/config"
   echo "$tap" >"$dir/tap"
   guest_tap "$tap" || { lab_say "cannot make $tap in $LAB_NET"; return 1; }
-  TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- \
+  TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- env "LD_PRELOAD=$LAB_DIR/uml_xstate.so" \
     linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
     "init=$LAB_SOURCE/agent" "GUEST_DIR=$dir" "uml_dir=$dir" umid=uml \
     "vec0:transport=tap,ifname=$tap,depth=256,gro=1,mtu=9000" con=null con0=null,fd:1 ssl=null quiet loglevel=3 \
@@ -262,9 +265,8 @@ guest_mount() { guest_exec "$1" -t 120 "mount_export $2"; }
 # --- programs the cases use ------------------------------------------------------------------------------------
 
 lab_build_tools() {
-  local source compiler
-  compiler=$(command -v cc || command -v gcc || command -v clang-16 || command -v clang) || lab_skip "no C compiler"
+  local source
   for source in "$LAB_SOURCE"/tools/*.c; do
-    "$compiler" -O1 -Wall -Wextra -o "$LAB_DIR/bin/$(basename "$source" .c)" "$source" -lpthread || return
+    "$LAB_COMPILER" -O1 -Wall -Wextra -o "$LAB_DIR/bin/$(basename "$source" .c)" "$source" -lpthread || return
   done
 }
