@@ -177,7 +177,10 @@ inline constexpr uint32_t kRulesRangeCounts = 27;
 // NFSv4.0: a LOCK whose denial is answered again knows its client, which the answer depends on.
 inline constexpr uint32_t kRulesReplayedDenials = 27;
 
+// Only the client that created a file exclusively can repeat that creation.
+inline constexpr uint32_t kRulesExclusiveCreator = 28;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesRangeCounts;
+inline constexpr uint32_t kNewestRules = kRulesExclusiveCreator;
 
 }  // namespace openefs::metadata

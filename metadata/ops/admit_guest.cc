@@ -14,7 +14,7 @@ pb::FsError AdmitGuestOp::Apply(OperationContext& context, const Request& reques
   if (context.txn.Contains(keys::Session(request.session_id()))) return pb::FS_OK;
   if (LoadShard(context.txn, context.fs_id).dismissals() != request.dismissals())
     return pb::FS_NOT_SAME;
-  return AddGuestSession(context, request.session_id());
+  return AddGuestSession(context, request.session_id(), request.client_instance());
 }
 
 }  // namespace openefs::metadata

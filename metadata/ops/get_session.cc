@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/residence.h"
@@ -24,6 +25,9 @@ pb::FsError GetSessionOp::Apply(OperationContext& context, const Request& reques
   *info->mutable_back_channel() = session.back_channel();
   info->set_reclaim_complete(client->reclaim_complete());
   info->set_owner_id(client->owner_id());
+  if (context.environment.rules >= kRulesExclusiveCreator) {
+    info->set_client_instance(InstanceOf(*client));
+  }
   info->set_shared(session.shared());
   const pb::ClientDelegationsRecord held = CountDelegations(context.txn, session.client_id());
   info->set_delegations(held.held());

@@ -3,10 +3,13 @@
 #include <optional>
 
 #include "common/check.h"
+#include "common/crc64.h"
 #include "metadata/ops/attributes.h"
 #include "metadata/ops/directory.h"
 #include "metadata/ops/permission.h"
 #include "metadata/rules.h"
+#include "metadata/state/client_instance.h"
+#include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/inode.h"
@@ -38,15 +41,26 @@ pb::FsError CheckRequest(const OperationContext& context, const pb::Open& reques
   return create && request.claim() != pb::Open::NULL_NAME ? pb::FS_INVAL : pb::FS_OK;
 }
 
+// What an exclusive creation stores to recognize its own retry. Linux builds the verifier from
+// uptime and process id, so cloned hosts send equal ones: the client instance tells them apart.
+// 0 matches no file.
+uint64_t CreationVerifier(const OperationContext& context, const pb::Open& request) {
+  if (context.environment.rules < kRulesExclusiveCreator) return request.verifier();
+  const std::optional<pb::ClientRecord> client = FindClient(context.txn, context.client_id);
+  return client.has_value() ? Crc64(InstanceOf(*client), Crc64(request.verifier())) : 0;
+}
+
 // A name that is there already, under each way to create (18.16.3).
-pb::FsError MeetExisting(const pb::Open& request, Target* target) {
+pb::FsError MeetExisting(const OperationContext& context, const pb::Open& request, Target* target) {
   switch (request.create_mode()) {
     case pb::Open::GUARDED:
       return pb::FS_EXIST;
-    case pb::Open::EXCLUSIVE:
-      target->own_exclusive = request.verifier() != 0 && target->file.IsRegular() &&
-                              target->file.record.exclusive_verifier() == request.verifier();
+    case pb::Open::EXCLUSIVE: {
+      const uint64_t verifier = CreationVerifier(context, request);
+      target->own_exclusive = verifier != 0 && target->file.IsRegular() &&
+                              target->file.record.exclusive_verifier() == verifier;
       return target->own_exclusive ? pb::FS_OK : pb::FS_EXIST;
+    }
     default:
       return pb::FS_OK;
   }
@@ -59,7 +73,7 @@ pb::FsError CreateFile(OperationContext& context, const pb::Open& request, Inode
                                   request.attributes(), &target->file);
   if (error != pb::FS_OK) return error;
   if (request.create_mode() == pb::Open::EXCLUSIVE) {
-    target->file.record.set_exclusive_verifier(request.verifier());
+    target->file.record.set_exclusive_verifier(CreationVerifier(context, request));
     StoreInode(context.txn, &target->file);
   }
   target->created = true;
@@ -78,7 +92,7 @@ pb::FsError FindOrCreate(OperationContext& context, const pb::Open& request, Tar
   pb::DirentRecord entry;
   if (FindEntry(context.txn, directory, request.name(), &entry)) {
     error = LoadLinked(context, directory.fs, entry.inode(), &target->file);
-    if (error == pb::FS_OK) error = MeetExisting(request, target);
+    if (error == pb::FS_OK) error = MeetExisting(context, request, target);
   } else {
     error = CreateFile(context, request, &directory, target);
   }

@@ -16,23 +16,26 @@ constexpr size_t kGuestsRemovedAtOnce = 256;
 // No owner of a real client begins with a zero byte.
 std::string OwnersIn(FileSystemId shard) { return '\0' + EncodeU64(shard); }
 
-pb::FsError AddGuest(OperationContext& context, uint64_t id) {
+pb::FsError AddGuest(OperationContext& context, uint64_t id, uint64_t client_instance) {
   if (CountClients(context.txn) >= kMostClientsForGuests) return pb::FS_DELAY;
   pb::ClientRecord guest;
   guest.set_client_id(id);
   guest.set_owner_id(OwnersIn(context.fs_id) + EncodeU64(id));
   guest.set_confirmed(true);
   guest.set_fs_id(context.fs_id);
+  if (context.environment.rules >= kRulesExclusiveCreator) guest.set_instance(client_instance);
   return AdoptClient(context, guest);
 }
 
 }  // namespace
 
-pb::FsError AddGuestSession(OperationContext& context, const std::string& session_id) {
+pb::FsError AddGuestSession(OperationContext& context, const std::string& session_id,
+                            uint64_t client_instance) {
   Transaction& txn = context.txn;
   const uint64_t id = ClientOfSession(session_id);
   if (IsGone(txn, id)) {
-    if (const pb::FsError error = AddGuest(context, id); error != pb::FS_OK) return error;
+    if (const pb::FsError error = AddGuest(context, id, client_instance); error != pb::FS_OK)
+      return error;
   }
   pb::ClientRecord guest = *FindClient(txn, id);
   if (guest.fs_id() != context.fs_id) return pb::FS_INVAL;

@@ -11,7 +11,8 @@ namespace openefs::metadata {
 
 // Adds a session of a guest to the segment's shard, and the guest if it is new. FS_DELAY: the group
 // has too many clients, or the guest too many sessions.
-[[nodiscard]] pb::FsError AddGuestSession(OperationContext& context, const std::string& session_id);
+[[nodiscard]] pb::FsError AddGuestSession(OperationContext& context, const std::string& session_id,
+                                          uint64_t client_instance = 0);
 
 // False: there are more.
 [[nodiscard]] bool RemoveGuests(OperationContext& context, FileSystemId shard);

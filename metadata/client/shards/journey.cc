@@ -368,6 +368,7 @@ Task<absl::Status> Journey::Admit(uint64_t dismissals) {
     co_return absl::UnavailableError("shard 0 does not tell of a session");
   operation.mutable_admit_guest()->set_session_id(SessionInShard(session_id, stop_.shard()));
   operation.mutable_admit_guest()->set_dismissals(dismissals);
+  operation.mutable_admit_guest()->set_client_instance(result->session().client_instance());
   result = co_await client_.Ask(SegmentFor(ShardId(fs_, stop_.shard()), operation));
   if (!result.ok() || result->error() == pb::FS_OK || result->error() == pb::FS_NOT_SAME)
     co_return result.status();

@@ -78,14 +78,36 @@ TEST_CASE("the ways to create") {
 }
 
 TEST_CASE("the verifier of an exclusive creation gives rights to the file's owner alone") {
-  TestGroup group;
+  const uint32_t rules = GENERATE(kRulesExclusiveCreator - 1, kNewestRules);
+  TestGroup group(kFirstNamespaceGroup, rules);
   TestClient creator(&group, "creator", 1, 1000);
   TestClient other(&group, "other", 1, 2000);
   pb::Operation create = Exclusive("e", 5);
   create.mutable_open()->mutable_attributes()->set_mode(0400);
   REQUIRE(creator.Last({create}).error() == pb::FS_OK);
   CHECK(creator.Last({create}).error() == pb::FS_OK);
-  CHECK(other.Last({create}).error() == pb::FS_ACCESS);
+  CHECK(other.Last({create}).error() ==
+        (rules < kRulesExclusiveCreator ? pb::FS_ACCESS : pb::FS_EXIST));
+  creator.credentials.set_uid(2000);
+  CHECK(creator.Last({create}).error() == pb::FS_ACCESS);
+}
+
+TEST_CASE("of hosts that send equal verifiers only one wins an exclusive creation") {
+  const pb::Operation create = Exclusive("lock", GENERATE(0, 5));
+  TestGroup group;
+  TestClient creator(&group, "host", 1);
+  REQUIRE(creator.Last({create}).error() == pb::FS_OK);
+  CHECK(TestClient(&group, "clone", 1).Last({create}).error() == pb::FS_EXIST);
+
+  // The creator retries in a new session.
+  REQUIRE(group.Run({DestroySession(creator.session())}).error() == pb::FS_OK);
+  CHECK(TestClient(&group, "host", 1).Last({create}).open().created());
+
+  // A clone with the same name, or the next boot, replaces the creator's client id.
+  CHECK(TestClient(&group, "host", 2).Last({create}).error() == pb::FS_EXIST);
+  TestClient returned(&group, "host", 1);
+  REQUIRE(returned.id() != creator.id());
+  CHECK(returned.Last({create}).open().created());
 }
 
 TEST_CASE("an existing file is emptied only by UNCHECKED with size 0") {
