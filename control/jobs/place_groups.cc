@@ -9,6 +9,7 @@
 #include "control/groups/draining.h"
 #include "control/groups/group_survey.h"
 #include "control/jobs/job.h"
+#include "control/jobs/prepare_group.h"
 #include "metadata/client/features.h"
 
 namespace openefs::control {
@@ -16,8 +17,6 @@ namespace {
 
 constexpr int64_t kBusyIntervalMs = 250;
 constexpr int64_t kIdleIntervalMs = 2'000;
-// The metadata takes no more in one operation.
-constexpr int kFencesAtOnce = 256;
 
 // Another process may have changed the record; the next round begins with that.
 absl::Status Put(JobContext& context, const pb::MetadataGroup& record) {
@@ -33,22 +32,6 @@ absl::Status Put(JobContext& context, const pb::MetadataGroup& record) {
        {"nodes", absl::StrJoin(record.nodes(), ",")},
        {"leaving", absl::StrJoin(record.leaving(), ",")},
        {"ready", record.ready()}});
-  return absl::OkStatus();
-}
-
-// Places that moved before the group was on record were fenced without it (docs/moving-places.md).
-absl::Status Fence(JobContext& context, GroupId group) {
-  const auto& all = context.cluster->map().placement_groups();
-  for (int first = 0; first < all.size(); first += kFencesAtOnce) {
-    pb::Operation operation;
-    for (int i = first; i < std::min(first + kFencesAtOnce, all.size()); ++i) {
-      auto* fence = operation.mutable_fence_placement_groups()->add_fences();
-      fence->set_placement_group(all[i].id());
-      fence->set_membership(all[i].membership());
-    }
-    const auto fenced = Execute(context.signal, context.metadata, group, std::move(operation));
-    if (!fenced.ok()) return fenced.status();
-  }
   return absl::OkStatus();
 }
 
@@ -125,7 +108,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
 
 void PlaceGroupsJob::Advance(JobContext& context, const GroupLayout& layout, const View& view,
                              pb::MetadataGroup* record) {
-  if (!record->ready()) record->set_ready(Fence(context, record->id()).ok());
+  PrepareGroup(context, view.rules(), views_.at(kSystemGroup).rules(), record);
   DismissLeaving(view, record);
   if (IsAsRecorded(*record, view)) return;
   is_busy_ = true;
