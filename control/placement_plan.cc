@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "control/placement_view.h"
+#include "control/test_scale.h"
 #include "datastore/client/placement.h"
 
 namespace openefs::control {
@@ -73,7 +74,7 @@ using Layout = std::pair<Pool, pb::Code>;
 Layout LayoutOf(const pb::PlacementGroup& group) { return {Pool::Of(group), group.code()}; }
 
 uint32_t GroupsOfLayout(const Pool& pool) {
-  return pool == Pool() ? kPlacementGroups : kPoolGroups;
+  return ScaledPlacementGroups(pool == Pool() ? kPlacementGroups : kPoolGroups);
 }
 
 // Adds the moves of one layout to a plan. Each is spread evenly by itself, because nobody knows

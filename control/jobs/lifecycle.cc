@@ -13,6 +13,7 @@
 #include "control/jobs/job.h"
 #include "control/jobs/job_failures.h"
 #include "control/jobs/rewrite_run.h"
+#include "control/test_scale.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -48,7 +49,7 @@ class LifecycleJob final : public Job {
  public:
   const char* name() const override { return "lifecycle"; }
   int64_t interval_ms() const override { return kBusyIntervalMs; }
-  int64_t idle_interval_ms() const override { return kIntervalMs; }
+  int64_t idle_interval_ms() const override { return ScaledWaitMs(kIntervalMs); }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
@@ -193,7 +194,7 @@ void LifecycleJob::TellFailure(FileSystemId fs, const absl::Status& why) const {
 }
 
 absl::StatusOr<RoundEnd> LifecycleJob::RunRound(JobContext& context) {
-  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= kIntervalMs) {
+  if (open_.empty() || context.clock.MonotonicMs() - read_ms_ >= ScaledWaitMs(kIntervalMs)) {
     const absl::Status followed = Follow(context);
     if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // rules without records
     if (!followed.ok()) return followed;

@@ -13,6 +13,7 @@
 #include "control/jobs/background_window.h"
 #include "control/jobs/job.h"
 #include "control/jobs/rewrite_run.h"
+#include "control/test_scale.h"
 #include "metadata/client/cluster_time.h"
 #include "metadata/client/each_record.h"
 #include "metadata/client/record_store.h"
@@ -33,7 +34,7 @@ class RewriteOldDataJob final : public Job {
  public:
   explicit RewriteOldDataJob(HomeOf home_of) : home_of_(std::move(home_of)) {}
   const char* name() const override { return "rewrite_old_data"; }
-  int64_t interval_ms() const override { return kIntervalMs; }
+  int64_t interval_ms() const override { return ScaledWaitMs(kIntervalMs); }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:

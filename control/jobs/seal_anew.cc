@@ -10,6 +10,7 @@
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
 #include "control/jobs/job.h"
+#include "control/test_scale.h"
 #include "metadata/client/access_secret.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/each_record.h"
@@ -29,7 +30,7 @@ class SealAnewJob final : public Job {
   SealAnewJob(RootKeyPtr root_key, std::string role_authority)
       : root_key_(std::move(root_key)), role_authority_(std::move(role_authority)) {}
   const char* name() const override { return "seal_anew"; }
-  int64_t interval_ms() const override { return kIntervalMs; }
+  int64_t interval_ms() const override { return ScaledWaitMs(kIntervalMs); }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
