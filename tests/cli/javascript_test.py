@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Amazon's SDK for JavaScript, in its newest release that runs here, before `openefs dev`.
+"""Amazon's SDK for JavaScript, in the release that tests/tools/aws-sdk pins, before `openefs dev`.
 
 usage: javascript_test.py OPENEFS_BINARY
 """
@@ -11,23 +11,9 @@ import tempfile
 import unittest
 
 import dev
+import tools
 
-# With a range of versions npm takes the newest that runs on this machine's node; without one, the newest of all.
-PACKAGES = ["@aws-sdk/client-efs@3", "@aws-sdk/client-cloudwatch@3"]
-INSTALL_PATIENCE_S = 240
 SCRIPTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "javascript")
-
-
-def install(directory):
-    """Returns why the packages cannot be had, or None."""
-    try:
-        done = subprocess.run(
-            ["npm", "install", "--prefix", directory, "--engine-strict", "--ignore-scripts", "--no-audit", "--no-fund",
-             "--fetch-retries=1", *PACKAGES],
-            cwd=directory, capture_output=True, text=True, timeout=INSTALL_PATIENCE_S)
-    except subprocess.TimeoutExpired:
-        return "npm does not come to an end"
-    return None if done.returncode == 0 else done.stderr.strip()[:300]
 
 
 class JavascriptTest(unittest.TestCase):
@@ -51,8 +37,6 @@ if __name__ == "__main__":
         if shutil.which(program) is None:
             dev.skip(program + " is not installed")
     with tempfile.TemporaryDirectory(prefix="openefs-javascript-") as DIRECTORY:
-        missing = install(DIRECTORY)
-        if missing:
-            dev.skip(f"{PACKAGES} cannot be had: {missing}")
+        os.symlink(tools.directory_of("aws-sdk") + "/node_modules", DIRECTORY + "/node_modules")
         shutil.copytree(SCRIPTS, DIRECTORY, dirs_exist_ok=True)
         dev.run_tests()

@@ -13,6 +13,7 @@ import tempfile
 import unittest
 
 import dev
+import tools
 
 # The provider polls every few seconds, as it does before AWS.
 PATIENCE_S = 300
@@ -47,8 +48,7 @@ class TerraformTest(unittest.TestCase):
 
     def test_apply_plan_destroy(self):
         ready = self.terraform("init", "-input=false", *plugin_options())
-        if ready.returncode != 0:
-            self.skipTest("the provider for AWS cannot be had: " + ready.stderr.strip()[-200:])
+        self.assertEqual(ready.returncode, 0, ready.stdout + ready.stderr)
         applied = self.terraform("apply", "-auto-approve", "-input=false")
         self.assertEqual(applied.returncode, 0, applied.stdout + applied.stderr)
         addresses = json.loads(self.terraform("output", "-json", "addresses").stdout)
@@ -64,6 +64,9 @@ class TerraformTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if shutil.which("terraform") is None:
-        dev.skip("terraform is not installed")
+    if pinned := tools.directory_of("terraform"):
+        os.environ["PATH"] = pinned + "/bin" + os.pathsep + os.environ["PATH"]
+        PLUGIN_ROOTS = [glob.escape(pinned) + "/plugins"]
+    elif shutil.which("terraform") is None:
+        dev.skip("install terraform, or micromamba to have it installed from conda-forge")
     dev.run_tests()

@@ -3,8 +3,8 @@
 
 usage: files_test.py
 
-Metrics that rules and dashboard name must exist in the sources. What needs a program that is not installed (promtool,
-systemd-analyze, bash always) is skipped by name.
+Metrics that rules and dashboard name must exist in the sources. promtool is installed on first use. Without
+systemd-analyze the other cases still run, and the whole is reported as skipped.
 """
 
 import glob
@@ -22,6 +22,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 DEPLOY = os.path.join(ROOT, "deploy")
 OBSERVE = os.path.join(DEPLOY, "observe")
 LIMIT_SECONDS = 120
+SKIPPED = 77
 METRIC = re.compile(r"\bopenefs_[a-z_]+")
 # What Prometheus adds to the name of a histogram.
 SUFFIX = re.compile(r"_(bucket|count|sum)$")
@@ -73,9 +74,8 @@ class FilesTest(unittest.TestCase):
             self.assertTrue(panel["type"] == "row" or panel["targets"], panel["title"])
 
     def test_prometheus_accepts_its_files(self):
-        promtool = shutil.which("promtool")
-        if promtool is None:
-            self.skipTest("promtool is not installed (apt-get install prometheus)")
+        directory = subprocess.check_output([os.path.join(ROOT, "tests", "tools", "get"), "promtool"], text=True)
+        promtool = os.path.join(directory.strip(), "bin", "promtool")
         checked = run(promtool, "check", "config", "prometheus.yml", cwd=OBSERVE)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
         tested = run(promtool, "test", "rules", "alerts_test.yml", cwd=OBSERVE)
@@ -169,4 +169,7 @@ class FilesTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    result = unittest.main(exit=False).result
+    for case, why in result.skipped:
+        print(f"skipped: {case.id()}: {why}")
+    sys.exit(1 if not result.wasSuccessful() else SKIPPED if result.skipped else 0)

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """From the package alone to a mounted file system: hosts with a systemd of their own, `init` on one, `join` on the others, a
-real Linux client that mounts, all of them upgraded while a client works, one that leaves.
+real Linux client that mounts, the package replaced on all of them while a client works, one that leaves.
+
+The replacement holds the same program under another version number. That tests the maintainer scripts and the rolling
+restart, not compatibility between releases (see tests/releases).
 
 usage: package_test.py PACKAGE_DIRECTORY OPENEFS_BINARY [HOSTS]
 
@@ -208,7 +211,7 @@ class PackageTest(unittest.TestCase):
         result = json.loads(said)[0]
         self.assertEqual(result["failed"], 0)
         self.assertGreater(result["steps"][0]["count"], 0)
-        print("%d hosts upgraded: %d files written, none failed, the longest took %.0f ms" %
+        print("package replaced on %d hosts: %d files written, none failed, the longest took %.0f ms" %
               (len(everybody), result["steps"][0]["count"], result["steps"][0]["max_us"] / 1000))
 
     def check_left(self, host, first, data_nodes):
