@@ -15,8 +15,10 @@ test_packages=(
   user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4 openssl
   chromium chromium-driver python3-selenium
 )
+lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)
 # Another build of Node.js brings its own npm, and conflicts with Debian's.
-command -v npm >/dev/null || test_packages+=(nodejs npm)
+command -v npm >/dev/null || lint_packages+=(nodejs npm)
+test_packages+=("${lint_packages[@]}")
 
 # What makes the package, and finds out which others it needs.
 package_packages=(dpkg-dev file)
@@ -33,6 +35,7 @@ usage() {
 ./do fuzz [SECONDS]    build and run every fuzzer, SECONDS each (60)
 ./do package           build the Debian package: program, systemd units, manual page
 ./do format            format the sources; ./do format check only tells
+./do lint [FILE...]    lint the given files, or all that tests/lint/exempt.txt does not list
 ./do clean             remove build/
 USAGE
 }
@@ -108,6 +111,10 @@ case $command in
   format)
     if [[ ${1:-} == check ]]; then git ls-files '*.h' '*.cc' | xargs clang-format-16 --dry-run -Werror
     else git ls-files '*.h' '*.cc' | xargs clang-format-16 -i; fi
+    ;;
+  lint)
+    install_missing "${packages[@]}" "${lint_packages[@]}"
+    tests/lint/lint.py "$@"
     ;;
   clean) rm -rf build ;;
   *) usage ;;

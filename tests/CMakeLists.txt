@@ -167,3 +167,5 @@ add_subdirectory(guest)
 add_subdirectory(deploy)
 
 add_subdirectory(net)
+
+add_subdirectory(lint)

@@ -1,0 +1,92 @@
+"""Runs clang-tidy on sources and headers, and remembers the clean ones.
+
+Nearly all of clang-tidy's time goes into library headers, so files are checked in batches. The build's own unity batches
+and precompiled headers are not used: they hold mostly exempt files.
+"""
+
+import functools
+import hashlib
+import json
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+PROGRAM = "clang-tidy-16"
+CONFIG = Path(".clang-tidy")
+BUILD = Path("build/release")
+CACHE = Path("build/lint/clang-tidy")
+# Larger batches have more clashes between private names, and each clash costs a retry.
+BATCH_FILES = 16
+
+
+def cxx_flags() -> list[str]:
+    """Returns the macros and include paths of all targets together: headers and fuzzers have no compile command."""
+    flags = ["-xc++", "-std=c++20", "-fsized-deallocation"]
+    for entry in json.loads((BUILD / "compile_commands.json").read_text()):
+        words = shlex.split(entry["command"].replace(" -isystem ", " -isystem"))
+        flags += [word for word in words if word.startswith(("-D", "-I", "-isystem"))]
+    return list(dict.fromkeys(flags))
+
+
+@functools.cache
+def includes_of(path: Path) -> list[Path]:
+    names = re.findall(r'^\s*#\s*include\s*["<]([^">]+)', path.read_text(errors="replace"), re.M)
+    candidates = (base / name for name in names for base in (path.parent, Path(), BUILD / "gen"))
+    return [candidate.resolve() for candidate in candidates if candidate.is_file()]
+
+
+def cache_entry(path: Path, settings: bytes) -> Path:
+    """The entry's name depends on the file and on every header of the project that the file includes."""
+    digest = hashlib.sha256(settings + bytes(path))
+    reached = [path]
+    for each in reached:
+        digest.update(each.read_bytes())
+        reached += [header for header in includes_of(each) if header not in reached]
+    return CACHE / digest.hexdigest()
+
+
+def check_batch(batch: list[Path], flags: list[str], entries: dict[Path, Path]) -> bool:
+    names = "|".join(re.escape(str(path)) for path in batch)
+    with tempfile.NamedTemporaryFile("w", dir=CACHE, suffix=".cc") as unit:
+        unit.writelines(f'#include "{path.resolve()}"\n' for path in batch)
+        unit.flush()
+        command = [PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter=(^|/)({names})$", unit.name]
+        done = subprocess.run([*command, "--", "-w", *flags], capture_output=True, text=True, errors="replace")
+    if "[clang-diagnostic-error]" in done.stdout and len(batch) > 1:
+        # Two files may define the same private name. A real error remains when its file is checked alone.
+        middle = len(batch) // 2
+        return check_batch(batch[:middle], flags, entries) & check_batch(batch[middle:], flags, entries)
+    if done.returncode != 0:
+        print(done.stdout or done.stderr, flush=True)
+        return False
+    for path in batch:
+        entries[path].touch()
+    return True
+
+
+def check(files: list[Path], flags: list[str], batch_files: int) -> bool:
+    CACHE.mkdir(parents=True, exist_ok=True)
+    version = subprocess.check_output([PROGRAM, "--version"])
+    settings = version + CONFIG.read_bytes() + Path(__file__).read_bytes() + repr(sorted(flags)).encode()
+    entries = {path: cache_entry(path, settings) for path in files}
+    changed = [path for path in sorted(files) if not entries[path].exists()]
+    print(f"  {len(files) - len(changed)} cached, {len(changed)} to check", flush=True)
+    batches = [changed[start:start + batch_files] for start in range(0, len(changed), batch_files)]
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return all(list(pool.map(lambda batch: check_batch(batch, flags, entries), batches)))
+
+
+def check_cxx(files: list[Path]) -> bool:
+    if not (BUILD / "compile_commands.json").exists():
+        subprocess.run(["cmake", "--preset", "release"], stdout=subprocess.DEVNULL, check=True)
+    if generated := [f"gen/proto/{proto.stem}.pb.h" for proto in Path("proto").glob("*.proto")]:
+        subprocess.run(["ninja", "--quiet", "-C", str(BUILD), *generated], check=True)
+    return check(files, cxx_flags(), BATCH_FILES)
+
+
+def check_c(files: list[Path]) -> bool:
+    return check(files, ["-xc"], batch_files=1)  # each C file is a program of its own
