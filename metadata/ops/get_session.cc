@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "metadata/rules.h"
 #include "metadata/state/client_instance.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
