@@ -24,6 +24,8 @@ remount_export() {
   unmount_export && mount_export "$(cat /run/nfs-source)" && cd "$here" || fail "cannot remount"
 }
 
+sized() { if [[ $SET == quick ]]; then echo "$1"; else echo "$2"; fi; }  # SMALL FULL
+
 checked() { echo "  checked: $*"; }
 fail() { echo "  FAILED: $*" >&2; exit 1; }
 must() { "$@" || fail "$* (status $?)"; }

@@ -5,6 +5,8 @@
 
 : "${LOAD_PROCESSES:=3}"
 : "${LOAD_MIX:=data}"  # or "appends" or "names"
+# Between the operations of each process. A load without pauses takes a whole processor, and all it writes must be moved and checked.
+: "${LOAD_PAUSE_MS:=0}"
 # How long a client's operations may take to get through after a fault, all retries and elections included.
 readonly RECOVERY_LIMIT_S=150
 
@@ -26,7 +28,7 @@ load_begin() {  # GUEST INDEX
   local dir=/mnt/nfs/load-$RANDOM log=$LAB_DIR/load-$RANDOM job
   need_guest "$1" "$2" || exit
   guest_exec "$1" "mkdir $dir" || exit
-  job=$(guest_start "$1" "exec \$TOOLS/load run $dir $log 7200 $LOAD_PROCESSES $RANDOM $LOAD_MIX")
+  job=$(guest_start "$1" "exec \$TOOLS/load run $dir $log 7200 $LOAD_PROCESSES $RANDOM $LOAD_MIX $LOAD_PAUSE_MS")
   LOADS+=("$1 $dir $log $job")
 }
 each_load() {  # FUNCTION ARGUMENT...: called with GUEST DIR LOG JOB ARGUMENT...
@@ -91,9 +93,6 @@ fresh_cluster() {
   cluster up --openefs "$OPENEFS" --lease-seconds "$LEASE_SECONDS" >/dev/null || fault_fail "no new cluster"
 }
 
-# The quick set runs long cases in a short form.
-is_short() { [[ ${SET:-full} == quick ]]; }
-
 openefs_cluster() { cluster exec "$OPENEFS" cluster "$@" --config "$LAB_DIR/cluster/nodes/metadata-b.yaml"; }
 
 # metric NODE NAME: the value of one that has no labels, or only its node.
@@ -119,7 +118,7 @@ check_clean() {
     progress=$(comparison_progress)
     [[ $progress == "$before" ]] || before=$progress deadline=$((SECONDS + RECOVERY_LIMIT_S))
     (( SECONDS < deadline && SECONDS < latest )) || fault_fail "fsck --data: $said"
-    sleep 5
+    sleep 2
   done
   note "fsck --data: ${said//$'\n'/; }"
 }

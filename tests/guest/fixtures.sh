@@ -1,24 +1,26 @@
 # What cases work on, made on the host before the guest needs it. Sourced, not run. A case names its fixtures in a line
 # "# needs: NAME..."; each is made once per lab, in $LAB_DIR/fixtures, from nothing but fixed seeds.
 
-readonly FIXTURE_TREE_FILES=5200
 readonly FIXTURE_PROJECT_UNITS=12
 
 fixture() { [[ -e $LAB_DIR/fixtures/$1.made ]] || { "fixture_$1" "$LAB_DIR/fixtures" && touch "$LAB_DIR/fixtures/$1.made"; }; }
 
 # tree.tar and tree.sums
 fixture_tree() {
-  "$LAB_DIR/bin/tree" "$1/tree" "$FIXTURE_TREE_FILES" 20261 || return
+  local files=5200
+  is_short && files=600
+  "$LAB_DIR/bin/tree" "$1/tree" "$files" 20261 || return
   ( . "$LAB_SOURCE/case.sh"; tree_sums "$1/tree" >"$1/tree.sums" )
   tar -C "$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@1600000000 -cf "$1/tree.tar" tree
 }
 
 # repository.git: a bare repository of some hundred files and a few dozen commits
 fixture_repository() {
-  local work=$1/repository i
+  local work=$1/repository files=400 i
+  is_short && files=100
   export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_DATE="1600000000 +0000" GIT_COMMITTER_DATE="1600000000 +0000"
   local git=(git -C "$work" -c user.name=t -c user.email=t@example.org -c init.defaultBranch=main -c gc.auto=0)
-  "$LAB_DIR/bin/tree" "$work" 400 7 && "${git[@]}" init -q || return
+  "$LAB_DIR/bin/tree" "$work" "$files" 7 && "${git[@]}" init -q || return
   for ((i = 0; i < 24; i++)); do
     echo "change $i" >>"$work/changes"; head -c $((i * 5000)) /dev/zero | tr '\0' "$((i % 10))" >"$work/blob-$i"
     "${git[@]}" add -A && "${git[@]}" commit -qm "change $i" || return

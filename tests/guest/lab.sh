@@ -31,6 +31,9 @@ readonly GUEST_BOOT_LIMIT_S=90
 
 : "${LAB_BRIDGE:=br0}" "${GUEST_NETWORK:=10.77.100}" "${GUEST_FIRST_HOST:=0}" "${GUEST_PREFIX:=16}"
 
+# The quick set runs long cases in a short form.
+is_short() { [[ ${SET:-full} == quick ]]; }
+
 lab_say() { echo "lab: $*" >&2; }
 lab_skip() { echo "skipped: $*" >&2; exit "$LAB_SKIPPED"; }
 # As sleep, but without a process: nobody writes to the pipe.
@@ -154,6 +157,7 @@ FIXTURES=$LAB_DIR/fixtures
 TOOLS=$LAB_DIR/bin
 NFS_OPTIONS=$NFS_OPTIONS
 TARGET=${TARGET:-address}
+SET=${SET:-full}
 CONFIG
 }
 

@@ -1,7 +1,7 @@
-# 10,000 entries in one directory: listed, renamed, listed, removed.
+# 10,000 entries (quick: 2,000) in one directory: listed, renamed, listed, removed.
 # quick: dev
 # limit: 600
-readonly ENTRIES=10000
+readonly ENTRIES=$(sized 2000 10000)
 must mkdir many
 must perl -e 'for $i (1..$ARGV[0]) { open(F, ">", "many/entry-$i") or die "create $i: $!" }' $ENTRIES
 remount_export

@@ -2,7 +2,7 @@
 # quick: dev
 # limit: 400
 command -v sqlite3 >/dev/null || { echo "sqlite3 is not installed"; exit 77; }
-readonly WRITERS=4 ROWS=40
+readonly WRITERS=4 ROWS=$(sized 16 40)
 must sqlite3 base 'create table t (writer integer, n integer, body text, primary key (writer, n));'
 writer() {
   local n

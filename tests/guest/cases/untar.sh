@@ -1,4 +1,4 @@
-# A tree of 5,200 files and directories untarred and compared by checksum after a remount.
+# A tree of 5,200 (quick: 600) files and directories untarred and compared by checksum after a remount.
 # quick: dev
 # needs: tree
 # limit: 400

@@ -3,13 +3,13 @@
 # limit: 1800
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
-python3 -c 'import boto3' 2>/dev/null || { echo "python3-boto3 is not installed"; exit 77; }
+/usr/bin/python3 -c 'import boto3' 2>/dev/null || { echo "python3-boto3 is not installed"; exit 77; }
 count=1000
 is_short && count=60
 
 export_line=$(cluster exec "$OPENEFS" access create churn --config "$LAB_DIR/cluster/nodes/control-a.yaml") || fault_fail "no access key"
 eval "$export_line"
-cluster exec python3 "$LAB_SOURCE/tools/churn.py" "$count" http://10.77.{1,2,3}.41:2999 >"$LAB_DIR/churn" 2>&1 &
+cluster exec /usr/bin/python3 "$LAB_SOURCE/tools/churn.py" "$count" http://10.77.{1,2,3}.41:2999 >"$LAB_DIR/churn" 2>&1 &
 churn=$!
 victims=(control-a "$(cluster leader 0)" control-b az-b control-c)
 for ((round = 0; ; round++)); do

@@ -3,7 +3,7 @@
 # limit: 3600
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
-is_short && LOAD_PROCESSES=1  # there is less to copy
+is_short && LOAD_PROCESSES=1 LOAD_PAUSE_MS=100  # there is less to copy
 readonly REFILL_LIMIT_S=600
 
 # lose_disks NODE...: they are filled again under load, and this ends when everything is whole.

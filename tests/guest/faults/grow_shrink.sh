@@ -3,7 +3,7 @@
 # limit: 3600
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
-is_short && LOAD_PROCESSES=1  # there is less to copy
+is_short && LOAD_PROCESSES=1 LOAD_PAUSE_MS=100  # there is less to copy
 readonly MOVE_LIMIT_S=1200
 
 new=(datanode-{a,b,c}{3,4}) old=(datanode-{a,b,c}{1,2}) old_ids=(1 2 3 4 5 6)

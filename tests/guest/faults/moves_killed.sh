@@ -3,7 +3,7 @@
 # limit: 3600
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
-is_short && LOAD_PROCESSES=1  # there is less to copy
+is_short && LOAD_PROCESSES=1 LOAD_PAUSE_MS=100  # there is less to copy
 readonly MOVE_LIMIT_S=900
 
 steps=(WRITING_BOTH COPYING CLEANING) victims=(from to job leader)
@@ -28,6 +28,7 @@ await_step() {
     fi
     [[ $status == *'"move"'* ]] || turn_around
     (( SECONDS < deadline )) || fault_fail "no place is seen in step $1"
+    lab_pause 0.1
   done
 }
 data_node_with_id() { basename "$(grep -lx "node_id: $1" "$LAB_DIR"/cluster/nodes/datanode-*.yaml)" .yaml; }

@@ -4,7 +4,7 @@
 # targets: max_io
 . "$LAB_SOURCE/faults.sh"
 rounds=${SHARD_ROUNDS:-12}
-is_short && rounds=2
+is_short && rounds=2 LOAD_PAUSE_MS=100
 
 shuffle() { echo "/usr/bin/python3 \$SUITE/tools/shuffle.py $1 /mnt/nfs/shuffled $2 $LAB_DIR/shuffle-$2"; }
 

@@ -5,7 +5,7 @@
 . "$LAB_SOURCE/faults.sh"
 command -v python3 >/dev/null || { echo "python3 is not installed"; exit 77; }
 faults=(kill cut pause stop kill cut pause kill)
-is_short && faults=(kill cut)
+is_short && faults=(kill cut) LOAD_PAUSE_MS=100
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 address() { openefs fs describe floating | sed -n "s/^$1 .* \([0-9.]*\):\/ .*/\1/p"; }

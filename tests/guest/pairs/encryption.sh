@@ -3,7 +3,7 @@
 # limit: 900
 # targets: cluster
 need_guest client 0 || exit
-python3 -c 'import boto3' 2>/dev/null || { echo "python3-boto3 is not installed"; exit 77; }
+/usr/bin/python3 -c 'import boto3' 2>/dev/null || { echo "python3-boto3 is not installed"; exit 77; }
 command -v tcpdump >/dev/null || { echo "tcpdump is not installed"; exit 77; }
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
@@ -13,7 +13,7 @@ export_line=$(openefs access create keys) || fail "no access key"
 eval "$export_line"
 openefs fs ca >"$LAB_DIR/ca.pem" || fail "no authority"
 kms() {  # EXPRESSION of `kms`, a client; [SCHEME]
-  cluster exec python3 -c "import boto3
+  cluster exec /usr/bin/python3 -c "import boto3
 kms = boto3.client('kms', endpoint_url='${2:-https}://10.77.1.41:2999', region_name='us-east-1', verify='$LAB_DIR/ca.pem')
 print($1)"
 }
@@ -68,7 +68,7 @@ cluster replace metadata-b >"$capture/replaced" 2>&1 || fail "replacing a replic
 until cluster whole; do sleep 0.2; done
 kill -INT "${capturing[@]}"
 wait "${capturing[@]}"
-group=$(openefs cluster status --json | python3 -c "import json, sys; print(json.load(sys.stdin)['group_of_file_system']['$id'])")
+group=$(openefs cluster status --json | /usr/bin/python3 -c "import json, sys; print(json.load(sys.stdin)['group_of_file_system']['$id'])")
 replica=$(sed -n 's/^node_id: //p' "$LAB_DIR/cluster/nodes/metadata-b.yaml")
 grep -qE "raft.snapshot_sent .*group=$group to=$replica " "$LAB_DIR/cluster/log/"metadata-*.log ||
   fail "no snapshot of group $group was sent to node $replica"

@@ -1,9 +1,9 @@
 // A workload that knows what it was promised.
 //
-//   load run   DIR LOG SECONDS PROCESSES SEED MIX   works in DIR/pN (one directory per process)
-//   until
-//                                                   the time is over or LOG.stop exists; every
-//                                                   operation must succeed
+//   load run   DIR LOG SECONDS PROCESSES SEED MIX PAUSE_MS
+//                                                   works in DIR/pN (one directory per process)
+//                                                   until the time is over or LOG.stop exists;
+//                                                   every operation must succeed
 //   load check DIR LOG PROCESSES                    replays the log and compares: everything
 //                                                   acknowledged is there
 //
@@ -259,7 +259,7 @@ static void LogAcknowledgement(FILE* log, double seconds) {
 }
 
 static void RunProcess(const char* dir, const char* log_base, int process, double seconds,
-                       uint64_t seed, const char* mix) {
+                       uint64_t seed, const char* mix, int pause_ms) {
   char path[kPathBytes], stop[kPathBytes];
   snprintf(stop, sizeof stop, "%s.stop", log_base);
   snprintf(path, sizeof path, "%s.%d", log_base, process);
@@ -281,6 +281,7 @@ static void RunProcess(const char* dir, const char* log_base, int process, doubl
     ApplyToModel(&op);
     live += LiveChange(op.kind);
     LogAcknowledgement(log, taken);
+    if (pause_ms > 0) usleep((useconds_t)pause_ms * 1000);
   }
   if (fclose(log) != 0) Fail("close the log");
   printf("process %d: %u operations, longest %.1f s\n", process, version - 1, longest);
@@ -408,9 +409,9 @@ static void CheckProcess(const char* dir, const char* log_base, int process) {
 }
 
 int main(int argc, char** argv) {
-  int running = argc == 8 && strcmp(argv[1], "run") == 0;
+  int running = argc == 9 && strcmp(argv[1], "run") == 0;
   if (!running && !(argc == 5 && strcmp(argv[1], "check") == 0)) {
-    Fail("usage: load run DIR LOG SECONDS PROCESSES SEED MIX | load check DIR LOG PROCESSES");
+    Fail("usage: load run DIR LOG SECONDS PROCESSES SEED MIX PAUSE_MS | load check DIR LOG PROCESSES");
   }
   int processes = atoi(argv[running ? 5 : 4]);
   for (int i = 0; i < processes; ++i) {
@@ -419,7 +420,8 @@ int main(int argc, char** argv) {
     origin = calloc(kMaxNames, sizeof *origin);
     if (!files || !origin) Fail("memory");
     if (running) {
-      RunProcess(argv[2], argv[3], i, atof(argv[4]), strtoull(argv[6], NULL, 10), argv[7]);
+      RunProcess(argv[2], argv[3], i, atof(argv[4]), strtoull(argv[6], NULL, 10), argv[7],
+                 atoi(argv[8]));
     } else {
       CheckProcess(argv[2], argv[3], i);
     }

@@ -1,15 +1,15 @@
-// sparse write FILE GIB SEED: a file of GIB GiB with dense stretches of 16 MiB and single blocks,
-// the rest holes. sparse check FILE GIB SEED: every written byte is what was written, every stretch
-// between reads as zeros.
+// sparse write FILE GIB SEED PERIOD_MIB: a file of GIB GiB with dense stretches of 16 MiB and
+// single blocks, the rest holes. sparse check, with the same arguments: every written byte is what
+// was written, every stretch between reads as zeros.
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include "tool.h"
 
-// Of every 256 MiB the first 16 are dense; of the rest, one block of 8 KiB starts at an odd offset
-// every 16 MiB.
-static const off_t kPeriod = 256 << 20, kDense = 16 << 20, kBlockStep = 16 << 20, kBlock = 8192,
-                   kBlockSkew = 12345;
+// Of every period the first 16 MiB are dense; of the rest, one block of 8 KiB starts at an odd
+// offset in every sixteenth of the period.
+static const off_t kDense = 16 << 20, kBlock = 8192, kBlockSkew = 12345;
+static off_t period_bytes;
 enum { kChunk = 1 << 20 };
 
 static uint64_t ChunkSeed(uint64_t seed, off_t offset) {
@@ -44,15 +44,16 @@ static void CheckSurroundings(int fd, off_t offset, size_t bytes, uint64_t seed)
 }
 
 static void VisitAll(int fd, off_t size, uint64_t seed, Visit dense, Visit block) {
-  for (off_t period = 0; period < size; period += kPeriod) {
+  for (off_t period = 0; period < size; period += period_bytes) {
     for (off_t at = 0; at < kDense; at += kChunk) dense(fd, period + at, kChunk, seed);
-    for (off_t at = kDense; at < kPeriod; at += kBlockStep)
+    for (off_t at = kDense; at < period_bytes; at += period_bytes / 16)
       block(fd, period + at + kBlockSkew, (size_t)kBlock, seed);
   }
 }
 
 int main(int argc, char** argv) {
-  if (argc != 5) Fail("usage: sparse write|check FILE GIB SEED");
+  if (argc != 6) Fail("usage: sparse write|check FILE GIB SEED PERIOD_MIB");
+  period_bytes = (off_t)atoll(argv[5]) << 20;
   int writing = strcmp(argv[1], "write") == 0;
   off_t size = (off_t)atoll(argv[3]) << 30;
   uint64_t seed = strtoull(argv[4], NULL, 10);
