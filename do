@@ -13,7 +13,7 @@ packages=(
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
   user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4 openssl
-  chromium chromium-driver python3-selenium
+  chromium chromium-driver python3-selenium systemd procps
 )
 lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)
 # Another build of Node.js brings its own npm, and conflicts with Debian's.
@@ -26,7 +26,9 @@ package_packages=(dpkg-dev file)
 usage() {
   cat <<'USAGE'
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
-./do test              build, then every test: unit tests, and a real Linux client in a guest
+./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
+./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
+                       guests, asan, tsan, fuzz, lab
 ./do setup             install the packages that building needs (dev and test do it by themselves)
 ./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage
 ./do unit [PRESET]     build and run the unit tests of a preset
@@ -53,6 +55,10 @@ install_missing() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 }
 
+setup() {
+  install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}"
+}
+
 build() {
   local preset=${1:-release}; shift || true
   install_missing "${packages[@]}"
@@ -60,10 +66,15 @@ build() {
   ninja -C "build/$preset" "$@"
 }
 
+run_tests() {  # PRESET RUN_NAME [CTEST_ARGUMENT...]
+  tests/harness/run.py "build/$1" "${@:2}"
+}
+
 unit() {
-  local preset=${1:-release}
+  local preset=${1:-release}; shift || true
+  install_missing python3 iproute2 openssl
   build "$preset"
-  ctest --test-dir "build/$preset" -L unit -j "$(nproc)" --output-on-failure
+  run_tests "$preset" unit -L unit "$@"
 }
 
 # What the program itself logs is not shown; run it again on the file that a failure leaves to see that.
@@ -77,31 +88,61 @@ fuzz() {
   done
 }
 
+long_parts=(benches upgrade defaults hosts simulators guests asan tsan fuzz lab)
+
+long_part() {  # PART [CTEST_ARGUMENT...]
+  local part=$1; shift
+  [[ " ${long_parts[*]} " == *" $part "* ]] || { echo "test-long: no part '$part'. The parts are: ${long_parts[*]}" >&2; exit 2; }
+  setup
+  case $part in
+    benches) build release benches ;;
+    fuzz) fuzz ;;
+    defaults)
+      build release
+      OPENEFS_TEST_SCALE=production run_tests release defaults -L system -LE guest -j 1 "$@"
+      ;;
+    asan)
+      build asan
+      # UBSan needs a free file descriptor for its own checks.
+      run_tests asan asan -L 'unit|net' -E 'had no file descriptor left' "$@"
+      ;;
+    tsan)
+      build tsan
+      run_tests tsan tsan -L unit -R '^(common|replication|metadata|datastore|server): ' "$@"
+      ;;
+    *)
+      if [[ $part == simulators ]]; then build release; else build release openefs; fi
+      run_tests release "$part" -C long -L "^$part\$" --verbose "$@"
+      ;;
+  esac
+}
+
+# A part that fails does not keep the others from running.
+long_run() {
+  local part failed=()
+  for part in "${long_parts[@]}"; do ./do test-long "$part" || failed+=("$part"); done
+  ((${#failed[@]} == 0)) || { echo "test-long: failed: ${failed[*]}" >&2; exit 1; }
+}
+
 command=${1:-help}; shift || true
 case $command in
-  setup) install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}" ;;
+  setup) setup ;;
   build) build "$@" ;;
   dev) build release openefs >&2 && exec build/release/cli/openefs dev "$@" ;;
   unit) unit "$@" ;;
   test)
-    install_missing "${packages[@]}" "${test_packages[@]}" "${package_packages[@]}"
+    setup
     cmake --preset release >/dev/null  # files get the batches that a clean checkout would have (cmake/Unity.cmake)
     build release
-    # One more than there are processors, because many tests wait for leases and elections.
-    ctest --test-dir build/release -j "$(($(nproc) + 1))" --output-on-failure
+    run_tests release test "$@"
     ;;
+  test-long) if (($#)); then long_part "$@"; else long_run; fi ;;
   guest)
     install_missing "${packages[@]}" "${test_packages[@]}"
     build release openefs
     tests/guest/run --openefs build/release/cli/openefs "$@"
     ;;
-  lab-test)
-    install_missing "${packages[@]}" "${test_packages[@]}"
-    [[ -f build/release/build.ninja ]] || cmake --preset release >/dev/null
-    cmake -DOPENEFS_LAB_TEST=ON build/release >/dev/null
-    build release openefs
-    ctest --test-dir build/release -L lab --output-on-failure --no-tests=error
-    ;;
+  lab-test) long_part lab ;;
   package)
     install_missing "${packages[@]}" "${package_packages[@]}"
     build release openefs_package_files

@@ -1,5 +1,6 @@
 # tests/<folder>/*_test.cc become one Catch2 program, <folder>_test, with one ctest entry per case.
 include(Catch)
+include(Tests)
 if(OPENEFS_SANITIZE MATCHES "thread")
   # Suppressions by function name need a symbolizer; Debian's clang comes without its own.
   find_program(OPENEFS_SYMBOLIZER NAMES llvm-symbolizer addr2line REQUIRED)
@@ -53,6 +54,11 @@ function(simulator name folder)
   set(library_sources ${library_sources} ${sources} PARENT_SCOPE)
 endfunction()
 
+set(test_base_replication openefs_replication)
+foreach(headers metadata server control)
+  set(test_base_${headers} openefs_metadata openefs_replication)
+endforeach()
+
 # openefs_test(folder headers LIBRARY...)
 function(openefs_test folder headers)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
@@ -63,8 +69,14 @@ function(openefs_test folder headers)
   target_link_libraries(${folder}_test PRIVATE ${ARGN} Catch2::Catch2WithMain)
   use_test_headers(${folder}_test ${headers})
   openefs_unity(${folder}_test ${OPENEFS_UNOPTIMIZED_BATCH_BYTES})
-  catch_discover_tests(${folder}_test TEST_PREFIX "${folder}: " DISCOVERY_MODE PRE_TEST
-    PROPERTIES TIMEOUT 900 LABELS unit ENVIRONMENT "${sanitizer_env}")
+  if(folder MATCHES "^(replication|sim|moves|migration|shards)$")
+    catch_tests(${folder}_test ${folder} sim "[seeds]" ENVIRONMENT "${sanitizer_env}")
+  endif()
+  catch_tests(${folder}_test ${folder} unit "~[seeds]~[.]" ENVIRONMENT "${sanitizer_env}")
+  # Of a template that both instantiate, the linker keeps the first copy. That shall be the optimized one.
+  foreach(library ${ARGN} ${test_base_${headers}} openefs_common openefs_proto)
+    target_link_options(${folder}_test PRIVATE $<TARGET_FILE:${library}>)
+  endforeach()
 endfunction()
 
 # The disk in memory that loses what was not synced.
@@ -106,17 +118,26 @@ endif()
 
 # Hosts with eight processors or more have several polling threads.
 add_test(NAME "common: calls with four polling threads"
-  COMMAND common_test --filenames-as-tags "[#calls_test],[#back_test],[#unary_test],[#asked_call_test]")
+  COMMAND cpu_time $<TARGET_FILE:common_test> --filenames-as-tags "[#calls_test],[#back_test],[#unary_test],[#asked_call_test]")
 set_tests_properties("common: calls with four polling threads" PROPERTIES TIMEOUT 300 LABELS unit
   ENVIRONMENT "OPENEFS_POLLING_THREADS=4;${sanitizer_env}")
 
-# The program itself, from outside. Debian's own Python, as that has Debian's boto3 and selenium. The cost makes
-# the long ones begin first, so that the short tests run while they wait.
+add_test(NAME "harness: skips and times" COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run_test.py $<TARGET_FILE:cpu_time>)
+set_tests_properties("harness: skips and times" PROPERTIES TIMEOUT 300 LABELS unit)
+
+long_test("simulators: cluster" $<TARGET_FILE:openefs-sim> --seeds 5000)
+long_test("simulators: raft" env OPENEFS_SIM_SEEDS=10000 $<TARGET_FILE:replication_test> [seeds])
+long_test("simulators: moves" env OPENEFS_SEEDS=2000 $<TARGET_FILE:moves_test> [many])
+long_test("simulators: migration" env OPENEFS_SEEDS=2000 $<TARGET_FILE:migration_test> [seeds])
+long_test("simulators: shards" env OPENEFS_SEEDS=20000 $<TARGET_FILE:shards_test> [seeds])
+long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_FILE:control_test> --warn NoTests
+  "life cycle: every file is in the right class*")
+long_test("upgrade: rolling" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade $<TARGET_FILE:openefs>)
+
+# The program itself, from outside. With -v, unittest names the cases that it skips.
 function(openefs_cli_test name timeout)
-  add_test(NAME "cli: ${name}"
-    COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/${name}.py $<TARGET_FILE:openefs>)
-  set_tests_properties("cli: ${name}" PROPERTIES TIMEOUT ${timeout} COST ${timeout} LABELS unit SKIP_RETURN_CODE 77
-    DEPENDS "guest: cluster")
+  system_test("cli: ${name}" ${waiting_slots} ${timeout}
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/cli/${name}.py $<TARGET_FILE:openefs> -v)
 endfunction()
 if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(aws_test 600)
@@ -139,8 +160,7 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(replicas_test 900)
   openefs_cli_test(stop_test 300)
   openefs_cli_test(terraform_test 600)
-  # Its six hosts do not join in time while other clusters starve them.
-  set_tests_properties("cli: join_test" PROPERTIES RUN_SERIAL TRUE)
+  set_tests_properties("cli: groups_test" "cli: join_test" PROPERTIES PROCESSORS ${cluster_slots})
 endif()
 
 # tests/<folder>/*_fuzz.cc: one libFuzzer program each, with tests/<folder>/support if there is one.

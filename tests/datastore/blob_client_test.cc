@@ -238,7 +238,7 @@ TEST_CASE("two nodes dead but not yet down in the map: the write waits for the m
   CHECK(cluster.Durable(blob.id) == kAll);
 }
 
-TEST_CASE("with an AZ gone, writes and reads go on; with one node more, writes wait for it") {
+TEST_CASE("with an AZ gone, writes and reads go on. With one node more, writes wait for it") {
   TestCluster cluster(OptionsFor(GENERATE(Over::kDirect, Over::kCalls)));
   const std::string bytes = TestBytes(300'000, 1);
   const WrittenBlob before = cluster.Write(bytes).value();

@@ -223,7 +223,7 @@ TEST_CASE("after a failed sync nothing is acknowledged until the node starts aga
   CHECK(Get(*node, Fragment(2), 0, 3).value() == "two");
 }
 
-TEST_CASE("a full disk refuses puts; deletes and compaction make room") {
+TEST_CASE("a full disk refuses puts, and deletes and compaction make room") {
   TestDirectory directory;
   MemoryFileSystem files;
   LocalDataNodeOptions options = CrashOptions(directory, &files);

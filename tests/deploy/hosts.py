@@ -43,7 +43,8 @@ mount --make-rshared /  # as on a host; credentials of units need it
 hostname "$name"
 echo "$name" >/etc/hostname
 export container=openefs-test
-exec /lib/systemd/systemd --system --unit=basic.target --log-target=journal --show-status=0 </dev/null >/dev/null 2>&1
+exec /lib/systemd/systemd --system --unit=basic.target --log-target=journal --show-status=0 \
+  "systemd.setenv=OPENEFS_TEST_SCALE=$OPENEFS_TEST_SCALE" </dev/null >/dev/null 2>&1
 """
 
 

@@ -23,7 +23,7 @@ TEST_CASE("file systems migrate under faults, and stay as their twins are", "[se
                   counts.asked_again}) > 0);
 }
 
-TEST_CASE("mistakes that are planted in a migration are found out") {
+TEST_CASE("mistakes that are planted in a migration are found out", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   const Planted planted =
       GENERATE(Planted::kChangesNotNoted, Planted::kSlotsLeftBehind, Planted::kRepairsLeftBehind,

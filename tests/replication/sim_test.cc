@@ -19,7 +19,7 @@ std::string RunSeed(SimOptions options, SimCounts& counts) {
   return "";
 }
 
-TEST_CASE("the core keeps its promises under faults") {
+TEST_CASE("the core keeps its promises under faults", "[seeds]") {
   SimCounts counts;
   if (const char* seed = std::getenv("OPENEFS_SIM_SEED")) {
     CHECK(RunSeed(SimOptions::FromSeed(std::strtoull(seed, nullptr, 10)), counts) == "");
@@ -129,7 +129,7 @@ const Planted kFaults[] = {
     {raft::PlantedBug::kOwnVolatileAlone, "voters are not asked for what they hold", ManyVolatiles},
 };
 
-TEST_CASE("the checkers see planted faults") {
+TEST_CASE("the checkers see planted faults", "[seeds]") {
   constexpr uint64_t kMaxSeeds = 500;  // twice what the last of them takes
   for (const Planted& fault : kFaults) {
     std::string found;

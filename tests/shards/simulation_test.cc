@@ -175,7 +175,7 @@ TEST_CASE("names are linearizable over shards under faults", "[seeds]") {
   CHECK(counts.size() == 9);  // everything that is counted has happened
 }
 
-TEST_CASE("mistakes that are planted between shards are found out") {
+TEST_CASE("mistakes that are planted between shards are found out", "[seeds]") {
   const Planted planted = GENERATE(
       Planted::kLocksReadPast, Planted::kAbortWithoutFence, Planted::kVerdictLost,
       Planted::kNoMoveLock, Planted::kNotesIgnored, Planted::kPartsUnlocked, Planted::kLateGuest);

@@ -208,7 +208,7 @@ TEST_CASE("merge: bytes that cannot be read are not written, and not tried again
   CHECK(fixture.queue.commits.empty());
 }
 
-TEST_CASE("merge: a file without anything to merge leaves the queue; one half seen does not") {
+TEST_CASE("merge: a file without anything to merge leaves the queue, one half seen does not") {
   Fixture fixture;
   fixture.queue.merge.set_key(kKey);
   fixture.queue.merge.set_offset(123);

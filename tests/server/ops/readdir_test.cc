@@ -140,7 +140,7 @@ TEST_CASE("READDIR: the file system's usage is asked for where an attribute need
   CHECK(wants({0, 1u << (FATTR4_SPACE_FREE - 32)}));
 }
 
-TEST_CASE("READDIR: fileid without attributes; rdattr_error where they are missing") {
+TEST_CASE("READDIR: fileid without attributes, rdattr_error where they are missing") {
   Fixture fixture;
   Outcome outcome =
       fixture.Run(kReadDirEntry, Arguments(0, 0, 8192, {kFileIdBit}), Page({"a"}, true, false));

@@ -1,0 +1,38 @@
+# How tests are registered with CTest. The part of a test's name before the colon is its label.
+
+# Debian's own Python, because it has Debian's boto3 and selenium.
+set(python /usr/bin/python3)
+
+add_executable(cpu_time ${PROJECT_SOURCE_DIR}/tests/harness/cpu_time.c)
+add_dependencies(openefs cpu_time)
+
+# tests/harness/run.py gives CTest three slots for each processor. So on two processors one cluster of processes runs at a
+# time, with one busy test or two waiting ones beside it.
+set(waiting_slots 1)
+set(busy_slots 2)
+set(cluster_slots 4)
+
+# system_test(name slots timeout COMMAND...): a test of the whole program in `./do test`. Tests with long timeouts start first.
+function(system_test name slots timeout)
+  string(REGEX REPLACE ":.*" "" label "${name}")
+  add_test(NAME "${name}" COMMAND cpu_time ${PROJECT_SOURCE_DIR}/tests/harness/scaled ${ARGN})
+  set_tests_properties("${name}" PROPERTIES LABELS "system;${label}" PROCESSORS ${slots} TIMEOUT ${timeout} COST ${timeout}
+    SKIP_RETURN_CODE 77)
+endfunction()
+
+# long_test("PART: name" COMMAND...): a test that only `./do test-long PART` runs, alone and with production defaults.
+function(long_test name)
+  string(REGEX REPLACE ":.*" "" label "${name}")
+  add_test(NAME "${name}" CONFIGURATIONS long COMMAND cpu_time ${ARGN})
+  set_tests_properties("${name}" PROPERTIES LABELS ${label} RUN_SERIAL TRUE TIMEOUT 43200 SKIP_RETURN_CODE 77)
+endfunction()
+
+# catch_tests(program prefix label filter): one CTest entry for each of the program's cases that match Catch2's filter.
+function(catch_tests program prefix label filter)
+  # Catch2 puts this property in front of each command.
+  set_target_properties(${program} PROPERTIES CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_BINARY_DIR}/cpu_time)
+  add_dependencies(${program} cpu_time)
+  # CMake splits a name at a semicolon. Without the warning, both halves would match nothing and pass.
+  catch_discover_tests(${program} TEST_SPEC ${filter} TEST_PREFIX "${prefix}: " EXTRA_ARGS --warn NoTests
+    PROPERTIES TIMEOUT 900 LABELS ${label} PROCESSORS ${busy_slots} SKIP_RETURN_CODE 77 ${ARGN})
+endfunction()
