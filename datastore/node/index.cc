@@ -17,6 +17,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/mutex.h"
+#include "common/rocks_read_options.h"
 #include "datastore/node/coding.h"
 
 namespace openefs::datastore {
@@ -223,7 +224,7 @@ struct Index::Database {
   // Visits keys from `from` on that begin with `prefix`, until `visit` returns false.
   template <typename Visit>
   rocksdb::Status Scan(const std::string& from, const std::string& prefix, Visit visit) const {
-    rocksdb::ReadOptions options;
+    rocksdb::ReadOptions options = RocksReadOptions();
     options.total_order_seek = true;
     options.fill_cache = false;  // what is walked through once must not put out what reads need
     std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options));
@@ -307,12 +308,14 @@ absl::StatusOr<std::unique_ptr<Index::Database>> Index::OpenDatabase(const std::
                                                                      rocksdb::Env* env) {
   rocksdb::DB* db = nullptr;
   rocksdb::Status status = rocksdb::DB::Open(IndexOptions(env), directory, &db);
-  if (status.IsCorruption()) return absl::DataLossError(status.ToString());
+  // Before 9.5 a failed write of the MANIFEST, as on a full disk, can leave RocksDB without one.
+  if (status.IsCorruption() || status.IsPathNotFound())
+    return absl::DataLossError(status.ToString());
   if (!status.ok()) return FromRocks(status);
   auto database = std::make_unique<Database>();
   database->db.reset(db);
   std::string value;
-  status = db->Get(rocksdb::ReadOptions(), kPositionKey, &value);
+  status = db->Get(RocksReadOptions(), kPositionKey, &value);
   if (status.IsNotFound()) {  // nothing is in it yet
     rocksdb::WriteOptions options;
     options.disableWAL = true;
@@ -320,7 +323,7 @@ absl::StatusOr<std::unique_ptr<Index::Database>> Index::OpenDatabase(const std::
     if (!status.ok()) return FromRocks(status);
     return database;
   }
-  if (status.ok()) status = db->Get(rocksdb::ReadOptions(), kVersionKey, &value);
+  if (status.ok()) status = db->Get(RocksReadOptions(), kVersionKey, &value);
   if (status.IsNotFound() || (status.ok() && value != kVersion)) {
     return absl::DataLossError("an index of another version");
   }
@@ -347,7 +350,7 @@ absl::StatusOr<std::unique_ptr<Index>> Index::Open(const std::string& directory,
 }
 
 absl::StatusOr<IndexEntry> Index::Find(const FragmentId& id, Reach reach) const {
-  rocksdb::ReadOptions options;
+  rocksdb::ReadOptions options = RocksReadOptions();
   if (reach == Reach::kCacheOnly) options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::PinnableSlice value;
   const rocksdb::Status status =
@@ -384,7 +387,7 @@ absl::Status Index::Flush(bool wait) {
 
 absl::StatusOr<Location> Index::Position() const {
   std::string value;
-  const rocksdb::Status status = database_->db->Get(rocksdb::ReadOptions(), kPositionKey, &value);
+  const rocksdb::Status status = database_->db->Get(RocksReadOptions(), kPositionKey, &value);
   if (status.IsNotFound()) return Location{};
   if (!status.ok()) return Checked(status);
   if (value.size() != 16) return absl::InternalError("fragment index: position of a wrong size");

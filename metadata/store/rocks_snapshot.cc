@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/fiber.h"
 #include "common/log.h"
+#include "common/rocks_read_options.h"
 
 namespace openefs::metadata {
 namespace {
@@ -20,15 +21,8 @@ constexpr uint64_t kMostSkippedRows = 512;
 rocksdb::Slice ToSlice(absl::string_view bytes) { return {bytes.data(), bytes.size()}; }
 absl::string_view ToView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-// Reads that fail would make replicas differ, so they stop the process.
-void CheckRead(const rocksdb::Status& status) {
-  if (status.ok()) return;
-  Log(LogLevel::kError, "metadata.store_read_failed", {{"error", status.ToString()}});
-  OPENEFS_CHECK(!"the metadata store can be read");
-}
-
 rocksdb::ReadOptions ReadOptionsOf(const rocksdb::Snapshot* snapshot, bool in_memory) {
-  rocksdb::ReadOptions options;
+  rocksdb::ReadOptions options = RocksReadOptions();
   options.snapshot = snapshot;
   options.read_tier = in_memory ? rocksdb::kBlockCacheTier : rocksdb::kReadAllTier;
   return options;
@@ -56,12 +50,9 @@ class RocksCursor {
     it_->Seek(ToSlice(begin));
   }
   // Within a block of a table the end of an earlier scan may be what RocksDB goes by.
-  bool Valid() const {
-    if (it_->Valid()) return it_->key().compare(end_slice_) < 0;
-    CheckRead(it_->status());
-    return false;
-  }
-  bool NeedsDisk() const { return in_memory && !it_->Valid() && it_->status().IsIncomplete(); }
+  bool Valid() const { return it_->Valid() && it_->key().compare(end_slice_) < 0; }
+  bool HasFailed() const { return !it_->Valid() && !it_->status().ok(); }
+  rocksdb::Status status() const { return it_->status(); }
   absl::string_view Key() const { return ToView(it_->key()); }
   absl::string_view Value() const { return ToView(it_->value()); }
   void Next() { it_->Next(); }
@@ -81,8 +72,9 @@ namespace {
 
 class RocksSnapshot final : public KvSnapshot {
  public:
-  RocksSnapshot(std::shared_ptr<rocksdb::DB> db, SpareCursors* cursors)
-      : db_(std::move(db)), cursors_(cursors), snapshot_(db_->GetSnapshot()) {}
+  RocksSnapshot(std::shared_ptr<rocksdb::DB> db, SpareCursors* cursors,
+                const ReadErrorHook* on_error)
+      : db_(std::move(db)), cursors_(cursors), on_error_(on_error), snapshot_(db_->GetSnapshot()) {}
   ~RocksSnapshot() override { db_->ReleaseSnapshot(snapshot_); }
 
   bool Get(absl::string_view key, std::string* value) const override {
@@ -103,11 +95,18 @@ class RocksSnapshot final : public KvSnapshot {
   }
 
  private:
+  // Reads that fail would make replicas differ, so they stop the process.
+  void CheckRead(const rocksdb::Status& status) const {
+    if (status.ok()) return;
+    Log(LogLevel::kError, "metadata.store_read_failed", {{"error", status.ToString()}});
+    if (on_error_ != nullptr) (*on_error_)(status);
+    OPENEFS_CHECK(!"the metadata store can be read");
+  }
+
   class Iterator final : public KvIterator {
    public:
     Iterator(const RocksSnapshot& of, absl::string_view begin, absl::string_view end) : of_(of) {
       Seek(begin, end);
-      if (cursor_->NeedsDisk()) GoOnWithDisk(begin);
     }
     ~Iterator() override {
       if (cursor_ != nullptr) of_.cursors_->GiveBack(std::move(cursor_));
@@ -119,16 +118,19 @@ class RocksSnapshot final : public KvSnapshot {
     void Next() override {
       if (cursor_->in_memory) passed_.assign(Key().data(), Key().size());
       cursor_->Next();
-      if (cursor_->NeedsDisk()) GoOnWithDisk(passed_ + '\0');
+      if (cursor_->HasFailed()) GoOnWithDisk(passed_ + '\0');
     }
 
    private:
     void Seek(absl::string_view begin, absl::string_view end) {
       cursor_ = of_.cursors_->Take(of_.db_.get(), of_.snapshot_, Fiber::MustNotBlock());
       cursor_->Seek(begin, end);
+      if (cursor_->HasFailed()) GoOnWithDisk(begin);
     }
+    // A cursor that has failed is never used again. Only a cache miss is survived.
     void GoOnWithDisk(absl::string_view from) {
       const std::unique_ptr<RocksCursor> stuck = std::move(cursor_);
+      if (!stuck->in_memory || !stuck->status().IsIncomplete()) of_.CheckRead(stuck->status());
       Fiber::WillBlock();
       Seek(from, stuck->end());
     }
@@ -140,6 +142,7 @@ class RocksSnapshot final : public KvSnapshot {
 
   const std::shared_ptr<rocksdb::DB> db_;
   SpareCursors* const cursors_;
+  const ReadErrorHook* const on_error_;
   const rocksdb::Snapshot* const snapshot_;
 };
 
@@ -183,8 +186,9 @@ void SpareCursors::Clear() {
 }
 
 std::unique_ptr<KvSnapshot> MakeRocksSnapshot(std::shared_ptr<rocksdb::DB> db,
-                                              SpareCursors* cursors) {
-  return std::make_unique<RocksSnapshot>(std::move(db), cursors);
+                                              SpareCursors* cursors,
+                                              const ReadErrorHook* on_error) {
+  return std::make_unique<RocksSnapshot>(std::move(db), cursors, on_error);
 }
 
 }  // namespace openefs::metadata

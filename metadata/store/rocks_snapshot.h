@@ -7,6 +7,7 @@
 #include <rocksdb/snapshot.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -40,8 +41,12 @@ class SpareCursors final : public rocksdb::EventListener {
   std::vector<std::unique_ptr<RocksCursor>> spare_ ABSL_GUARDED_BY(mu_);  // the last used last
 };
 
-// `cursors` live as long as `db`.
+// Hears of a read that failed. The process stops when it returns.
+using ReadErrorHook = std::function<void(const rocksdb::Status&)>;
+
+// `cursors` and `on_error` live as long as `db`.
 std::unique_ptr<KvSnapshot> MakeRocksSnapshot(std::shared_ptr<rocksdb::DB> db,
-                                              SpareCursors* cursors);
+                                              SpareCursors* cursors,
+                                              const ReadErrorHook* on_error = nullptr);
 
 }  // namespace openefs::metadata

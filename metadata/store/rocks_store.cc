@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "common/rocks_read_options.h"
 #include "common/thread_priority.h"
 #include "metadata/store/encrypted_files.h"
 #include "metadata/store/plain_tables.h"
@@ -141,7 +142,25 @@ std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key) {
   return node_key == nullptr ? nullptr : MakeEncryptedEnv(node_key);
 }
 
-rocksdb::Options MakeOptions(rocksdb::Env* env) {
+// RocksDB's own check reads all tables, but not the blobs they refer to: each has a checksum that
+// is looked at when it is read.
+rocksdb::Status VerifyStore(rocksdb::DB* db) {
+  if (rocksdb::Status status = db->VerifyChecksum(); !status.ok()) return status;
+  uint64_t blob_files = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kNumBlobFiles, &blob_files);
+  if (blob_files == 0) return rocksdb::Status::OK();
+  rocksdb::ReadOptions options = RocksReadOptions();
+  options.fill_cache = false;
+  options.readahead_size = kVerifyReadAheadBytes;
+  const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options));
+  it->SeekToFirst();
+  while (it->Valid()) it->Next();
+  return it->status();
+}
+
+}  // namespace
+
+rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = SharedBlockCache();
   table.cache_index_and_filter_blocks = true;  // so that the cache bounds them too
@@ -186,24 +205,6 @@ rocksdb::Options MakeOptions(rocksdb::Env* env) {
   return options;
 }
 
-// RocksDB's own check reads all tables, but not the blobs they refer to: each has a checksum that
-// is looked at when it is read.
-rocksdb::Status VerifyStore(rocksdb::DB* db) {
-  if (rocksdb::Status status = db->VerifyChecksum(); !status.ok()) return status;
-  uint64_t blob_files = 0;
-  db->GetIntProperty(rocksdb::DB::Properties::kNumBlobFiles, &blob_files);
-  if (blob_files == 0) return rocksdb::Status::OK();
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  options.readahead_size = kVerifyReadAheadBytes;
-  const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options));
-  it->SeekToFirst();
-  while (it->Valid()) it->Next();
-  return it->status();
-}
-
-}  // namespace
-
 void CompactDeletedRows(bool soon) { compact_deleted_rows = soon; }
 
 void SetRocksCacheBytes(uint64_t bytes) { SharedBlockCache()->SetCapacity(bytes); }
@@ -214,7 +215,7 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& 
   if (!ours.ok()) return ours;
   if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
   std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
-  rocksdb::Options options = MakeOptions(env.get());
+  rocksdb::Options options = RocksStoreOptions(env.get());
   const auto cursors = std::make_shared<SpareCursors>();
   options.listeners.push_back(cursors);
   rocksdb::DB* raw = nullptr;
@@ -234,7 +235,7 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::OpenForReading(const std
   const absl::Status ours = CheckDatabaseKey(directory, node_key.get());
   if (!ours.ok()) return ours;
   std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
-  rocksdb::Options options = MakeOptions(env.get());
+  rocksdb::Options options = RocksStoreOptions(env.get());
   options.create_if_missing = false;
   options.listeners.clear();
   options.info_log = std::make_shared<SilentLogger>();  // the usual one is a file in the directory

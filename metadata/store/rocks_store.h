@@ -12,12 +12,16 @@
 namespace rocksdb {
 class DB;
 class Env;
+struct Options;
 }  // namespace rocksdb
 
 namespace openefs::metadata {
 
 class PlainTables;
 class SpareCursors;
+
+// How every metadata store is configured. `env` null: plain files on the real disk.
+rocksdb::Options RocksStoreOptions(rocksdb::Env* env);
 
 // Whether disks are short of space: then every flush has what was deleted compacted away, which
 // takes more writing than waiting until tables are merged anyway. Of all stores of the process, any

@@ -3,8 +3,11 @@
 #include <rocksdb/db.h>
 
 #include <catch2/catch.hpp>
+#include <filesystem>
+#include <functional>
 
 #include "tests/common/temp_dir.h"
+#include "tests/disk/flaky_table_disk.h"
 
 namespace openefs::datastore {
 namespace {
@@ -43,6 +46,73 @@ TEST_CASE("a fragment in a table of the index that is not open is one that the d
     REQUIRE(entry.status() == absl::OkStatus());
     REQUIRE(entry->at.offset == i);
   }
+}
+
+// Compaction removes a segment, and reconciliation judges blobs, by what these scans return.
+TEST_CASE("a scan of the index is complete or an error, whichever read fails") {
+  constexpr size_t kRows = 600;
+  const auto fault = GENERATE(FlakyTableDisk::Fault::kIoError, FlakyTableDisk::Fault::kGarbage);
+  const TempDir directory;
+  const std::string path = directory.path() + "/index";
+  const auto disk = std::make_shared<FlakyTableDisk>(rocksdb::FileSystem::Default());
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(disk);
+  DiskHealth health("here");
+  auto index = Index::Open(path, &health).value();
+  IndexBatch batch;
+  for (uint64_t i = 0; i < kRows; ++i) {
+    batch.SetFragment({{1, i}, 0}, {{1, i}, 1, false, {7}});
+    batch.SetTotals(i, {1, 1, 1});
+    batch.SetTombstones({i, 1}, 1);
+  }
+  REQUIRE(index->Apply(batch).ok());
+  REQUIRE(index->Flush(/*wait=*/true).ok());
+  index.reset();
+  SplitTables(path);
+  index = Index::Open(path, &health, env.get()).value();
+
+  size_t rows = 0;
+  bool end = false;
+  const auto count_one = [&rows](const auto&, const auto&) { ++rows; };
+  const auto count_all = [&rows](const auto& page) {
+    if (page.ok()) rows = page->size();
+    return page.status();
+  };
+  const std::function<absl::Status()> scans[] = {
+      [&] { return count_all(index->StoredIn(1, 0, 2 * kRows)); },
+      [&] { return count_all(index->List(std::nullopt, 2 * kRows, &end)); },
+      [&] { return index->ForEachTotals(count_one); },
+      [&] { return index->ForEachTombstones(count_one); }};
+  for (const auto& scan : scans) {
+    int errors = 0;
+    int nth = 0;
+    do {
+      rows = 0;
+      disk->Arm(++nth, fault);
+      const bool succeeded = scan().ok();
+      if (succeeded) REQUIRE(rows == kRows);
+      if (!succeeded) ++errors;
+    } while (disk->Disarm());
+    CHECK(errors > 1);
+  }
+  CHECK(health.failing());
+}
+
+TEST_CASE("an index that has lost its MANIFEST is rebuilt") {
+  const TempDir directory;
+  const std::string path = directory.path() + "/index";
+  DiskHealth health("here");
+  auto index = Index::Open(path, &health).value();
+  IndexBatch batch;
+  batch.SetPosition({3, 4});
+  REQUIRE(index->Apply(batch).ok());
+  REQUIRE(index->Flush(/*wait=*/true).ok());
+  index.reset();
+  for (const auto& file : std::filesystem::directory_iterator(path)) {
+    if (file.path().filename().string().starts_with("MANIFEST")) std::filesystem::remove(file);
+  }
+  const auto reopened = Index::Open(path, &health);
+  REQUIRE(reopened.status() == absl::OkStatus());
+  CHECK((*reopened)->Position().value() == Location{});
 }
 
 }  // namespace openefs::datastore

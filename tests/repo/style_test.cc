@@ -38,6 +38,10 @@ const std::vector<Ban>& Bans() {
       {R"(\busing\s+namespace\s+std\s*;)", "name what is used", {}},
       {R"(\b(atoi|atol|atoll|strtok)\s*\()", "use absl::SimpleAtoi, absl::StrSplit", {"bench/"}},
       {R"(#\s*include\s+<(iostream)>)", "use common/log.h", {"cli/", "bench/", "tests/"}},
+      {R"(\brocksdb::ReadOptions( \w+;|\(|\{)|\bNewIterator\(\{)",
+       "use RocksReadOptions: with the defaults a scan can lose an error",
+       {"common/rocks_read_options.h"}},
+      {R"(\bDeleteRange\()", "delete row by row: reads ignore range deletions", {}},
   };
   return *bans;
 }

@@ -5,9 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/limits.h"
+#include "metadata/store/merges.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/model.h"
 #include "tests/metadata/ops/shell.h"
+#include "tests/metadata/store/aged_engine.h"
 
 namespace openefs::metadata {
 namespace {
@@ -46,6 +48,16 @@ class Walk {
         return WriteOpen();
       default:
         return ReadRange();
+    }
+  }
+
+  // Enough small writes, with gaps, to span many tables and to be worth a merge.
+  void WriteInPieces(const std::string& path) {
+    Same("create", shell_.MakeFile(path), model_.Make(pb::REGULAR, path, 0644));
+    for (uint64_t piece = 0; piece < 2 * kSmallWritesPerLook; ++piece) {
+      const uint64_t offset = piece * 4'000 + random_() % 500;
+      const std::string bytes(1'000 + random_() % 2'000, static_cast<char>('a' + random_() % 26));
+      Same("write", shell_.WriteInline(path, offset, bytes), model_.Write(path, offset, bytes));
     }
   }
 
@@ -273,6 +285,24 @@ TEMPLATE_LIST_TEST_CASE("random steps do what POSIX says", "", AllEngines) {
     for (int step = 0; step < 70; ++step) walk.Step();
     walk.Compare();
   }
+}
+
+TEST_CASE("random steps, merges and purges do what POSIX says on an aged store") {
+  const uint32_t seed = GENERATE(1u, 2u, 3u);
+  INFO("seed " << seed);
+  AgedEngine aged;
+  Shell shell(aged.Open(seed));
+  Walk walk(shell, seed);
+  for (int round = 0; round < 8; ++round) {
+    for (int step = 0; step < 70; ++step) walk.Step();
+    walk.WriteInPieces("pieces" + std::to_string(round % 2));
+    walk.Compare();
+    shell.wall_time_ns += 2 * static_cast<int64_t>(kQuietMs) * 1'000'000;
+    REQUIRE(shell.MergeAll() > 0);
+    shell.PurgeAll();
+    walk.Compare();
+  }
+  aged.RequireCoverage();
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "metadata/store/keys.h"
 #include "metadata/store/transaction.h"
 #include "tests/metadata/engines.h"
+#include "tests/metadata/store/aged_engine.h"
 
 namespace openefs::metadata {
 namespace {
@@ -125,6 +126,31 @@ TEST_CASE("a fiber finds the rows of tables that are not open") {
     NeedsDisk([&] { CHECK(engine->Snapshot()->Get(std::to_string(i), &value)); });
     CHECK(value == "right");
   }
+}
+
+TEST_CASE("an aged store gives exactly its rows, or reports an error") {
+  const uint32_t seed = GENERATE(1u, 2u, 3u);
+  CAPTURE(seed);
+  std::mt19937 random(seed);
+  const auto any_key = [&] { return std::to_string(100 + random() % 200); };
+  AgedEngine aged;
+  const std::unique_ptr<KvEngine> engine = aged.Open(seed);
+  Map model;
+  for (int step = 0; step < 400; ++step) {
+    const std::string put = any_key(), removed = any_key();
+    model[put] = std::to_string(step) + std::string(random() % 8 == 0 ? 3'000 : 40, 'v');
+    REQUIRE(engine->Write({{put, model[put]}, {removed, std::nullopt}}).ok());
+    model.erase(removed);
+    const auto snapshot = engine->Snapshot();
+    for (int read = 0; read < 3; ++read) {
+      const std::string begin = any_key(), end = std::max(begin, any_key());
+      std::string value;
+      REQUIRE(snapshot->Get(begin, &value) == model.contains(begin));
+      if (model.contains(begin)) REQUIRE(value == model[begin]);
+      REQUIRE(Contents(snapshot->Scan(begin, end)) == Range(model, begin, end));
+    }
+  }
+  aged.RequireCoverage();
 }
 
 TEMPLATE_LIST_TEST_CASE("scans end before their end", "", AllEngines) {

@@ -1,0 +1,18 @@
+// The options from which every read of a RocksDB starts, on metadata and data nodes.
+#pragma once
+
+#include <rocksdb/options.h>
+
+namespace openefs {
+
+// Before 8.7, RocksDB drops the status of an iterator that fails while it enters a level's next
+// table (upstream pull request 11782). The scan goes on without that level and reports success, so
+// rows vanish and deleted ones return. A read error triggers this, and so does a miss of a
+// cache-only scan. The faulty code runs only to track range deletions, which we never write.
+inline rocksdb::ReadOptions RocksReadOptions() {
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;
+  return options;
+}
+
+}  // namespace openefs
