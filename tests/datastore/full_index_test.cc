@@ -10,6 +10,7 @@
 
 #include "datastore/node/index.h"
 #include "tests/common/captured_log.h"
+#include "tests/common/wait.h"
 #include "tests/datastore/node_driver.h"
 
 namespace openefs::datastore {
@@ -112,10 +113,14 @@ TEST_CASE("an index without room waits for it, and its node goes on then") {
   full.disk->SetFull(true);
   // The write that fails may come after the last put of a round was answered.
   std::vector<Awaited<absl::Status>> answers;
-  while (!log.Has("datastore.index_waits_for_room")) {
-    for (Awaited<absl::Status>& answer : full.PutMany(*node)) answers.push_back(std::move(answer));
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
+  Await(
+      [&] {
+        if (log.Has("datastore.index_waits_for_room")) return true;
+        for (Awaited<absl::Status>& answer : full.PutMany(*node))
+          answers.push_back(std::move(answer));
+        return false;
+      },
+      {.max_pause_ms = 100});
   CHECK_FALSE(node->Status().failing());
   SECTION("there is room again") {
     full.disk->SetFull(false);

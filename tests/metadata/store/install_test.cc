@@ -7,6 +7,7 @@
 
 #include "common/files.h"
 #include "tests/common/directory_contents.h"
+#include "tests/common/wait.h"
 #include "tests/metadata/engines.h"
 
 namespace openefs::metadata {
@@ -226,10 +227,7 @@ TEST_CASE("what a store had written before it had a root key is encrypted soon")
               .ok());  // ends at once, in the middle of it
   auto engine = OpenRocksKv(directory / "kv", StoreKeys{key, key});
   REQUIRE(engine.ok());
-  for (int i = 0; i < 3'000 && known(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  CHECK_FALSE(known());
+  CHECK(Eventually([&] { return !known(); }));
   CHECK(Contents(**engine) == rows);
 }
 

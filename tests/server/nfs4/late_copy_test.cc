@@ -4,6 +4,7 @@
 #include <string>
 #include <thread>
 
+#include "tests/common/wait.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -31,9 +32,7 @@ struct TwoFrontEnds {
       return holds(*request.operations().rbegin()) ? fate : Fate::kServe;
     });
     client.Send(compound);
-    for (int i = 0; i < 10'000 && server.metadata->held() == 0; ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
+    Await([&] { return server.metadata->held() != 0; });
     REQUIRE(server.metadata->held() == 1);
     server.metadata->SetFate(nullptr);
     client.Reconnect(server.port(1));

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "common/check.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/local_server.h"
 #include "tests/server/support/nfs_client.h"
 
@@ -445,11 +446,11 @@ TEST_CASE("4.0: two hosts with one name are noticed") {
   pb::Operation list;
   list.mutable_list_front_ends();
   pb::FrontEnd told;
-  for (int i = 0; i < 10'000 && told.name_clashes().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  Await([&] {
     const pb::OperationResult listed = server.metadata->RunOne(0, list);
     for (const pb::FrontEnd& front_end : listed.front_ends().front_ends()) told = front_end;
-  }
+    return !told.name_clashes().empty();
+  });
   REQUIRE(told.name_clashes_size() == 1);
   CHECK(told.name_clashes(0).owner() == "twin");
   CHECK(told.name_clashes(0).other_address() == "127.0.0.1");

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/metrics/metrics.h"
+#include "tests/common/wait.h"
 #include "tests/server/support/efs_zone.h"
 #include "tests/server/support/local_cluster.h"
 #include "tests/server/support/local_server.h"
@@ -153,10 +154,10 @@ TEST_CASE("two hosts with one name are told of") {
   start(2);
   CHECK(counted.Value() == before + 1);
   std::vector<pb::NameClash> clashes;
-  for (int i = 0; i < 10'000 && clashes.empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  Await([&] {
     clashes = told();
-  }
+    return !clashes.empty();
+  });
   REQUIRE(clashes.size() == 1);
   CHECK(clashes[0].owner() == "Linux NFSv4.1 \xff");
   CHECK(clashes[0].address() == "127.0.0.1");
