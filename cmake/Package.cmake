@@ -18,8 +18,8 @@ install(FILES ${deploy}/package/completion.bash DESTINATION usr/share/bash-compl
 file(GLOB units ${deploy}/systemd/*.service ${deploy}/systemd/*.target)
 install(FILES ${units} DESTINATION lib/systemd/system)
 install(FILES ${deploy}/systemd/openefs.sysusers DESTINATION usr/lib/sysusers.d RENAME openefs.conf)
-install(FILES ${deploy}/package/copyright ${made}/changelog.gz ${PROJECT_SOURCE_DIR}/docs/operations.md
-  ${PROJECT_SOURCE_DIR}/docs/status.md ${PROJECT_SOURCE_DIR}/docs/gaps.md DESTINATION usr/share/doc/openefs)
+install(FILES ${deploy}/package/copyright ${made}/changelog.gz DESTINATION usr/share/doc/openefs)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION usr/share/doc/openefs)
 install(DIRECTORY ${deploy}/config/ DESTINATION usr/share/doc/openefs/examples)
 install(DIRECTORY DESTINATION etc/openefs)
 
