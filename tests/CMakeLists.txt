@@ -125,6 +125,11 @@ set_tests_properties("common: calls with four polling threads" PROPERTIES TIMEOU
 add_test(NAME "harness: skips and times" COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run_test.py $<TARGET_FILE:cpu_time>)
 set_tests_properties("harness: skips and times" PROPERTIES TIMEOUT 300 LABELS unit)
 
+if(NOT OPENEFS_SANITIZE)
+  add_test(NAME "repo: manual" COMMAND cpu_time ${python} ${CMAKE_CURRENT_SOURCE_DIR}/repo/manual_test.py $<TARGET_FILE:openefs>)
+  set_tests_properties("repo: manual" PROPERTIES TIMEOUT 300 LABELS unit)
+endif()
+
 long_test("simulators: cluster" $<TARGET_FILE:openefs-sim> --seeds 5000)
 long_test("simulators: raft" env OPENEFS_SIM_SEEDS=10000 $<TARGET_FILE:replication_test> [seeds])
 long_test("simulators: moves" env OPENEFS_SEEDS=2000 $<TARGET_FILE:moves_test> [many])
