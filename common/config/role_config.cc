@@ -14,6 +14,7 @@
 #include "common/files.h"
 #include "common/ip_range.h"
 #include "common/paths.h"
+#include "common/text_file.h"
 
 namespace openefs {
 namespace {
@@ -357,7 +358,8 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
     if (absl::Status read = ReadKeys(root, config); !read.ok()) return read;
     if (absl::Status checked = CheckTogether(root, config); !checked.ok()) return checked;
   } catch (const YAML::Exception& error) {
-    return ConfigError(error.mark.line, absl::StrCat("not YAML: ", error.msg));
+    return ConfigError(error.mark.line,
+                       absl::StrCat("not YAML: column ", error.mark.column + 1, ": ", error.msg));
   }
   return config;
 }
@@ -365,7 +367,7 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
 }  // namespace
 
 absl::StatusOr<RoleConfig> LoadRoleConfig(Role role, const std::string& path) {
-  const absl::StatusOr<std::string> text = ReadSmallFile(path);
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
   if (!text.ok()) return text.status();
   absl::StatusOr<RoleConfig> config = Parse(role, *text);
   if (config.ok()) return config;
