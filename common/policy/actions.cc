@@ -52,6 +52,20 @@ constexpr const char* kActions[] = {
     "UpdateFileSystemProtection",
 };
 
+constexpr const char* kOpenefsActions[] = {"DescribeActivity",
+                                           "DescribeClients",
+                                           "DescribeCluster",
+                                           "DescribeFrontEnds",
+                                           "DescribeMeter",
+                                           "DescribeSecurityGroupMembers",
+                                           "GetCaller",
+                                           "PutSecurityGroupMembers",
+                                           "UpdateAccessPointLimits",
+                                           "UpdateFileSystemLimits"};
+
+// STS is missing because its one action needs no permission.
+constexpr const char* kOwnServices[] = {"cloudwatch", "ec2", "elasticfilesystem", "kms", "openefs"};
+
 }  // namespace
 
 bool MeansAnAction(std::string_view lower_case_pattern) {
@@ -59,6 +73,31 @@ bool MeansAnAction(std::string_view lower_case_pattern) {
     return MatchesWildcard(lower_case_pattern,
                            absl::AsciiStrToLower(std::string(kActionPrefix) + name));
   });
+}
+
+bool MeansOwnService(std::string_view lower_case_pattern) {
+  const std::string_view service = lower_case_pattern.substr(0, lower_case_pattern.find(':'));
+  return std::any_of(std::begin(kOwnServices), std::end(kOwnServices),
+                     [&](const char* own) { return MatchesWildcard(service, own); });
+}
+
+bool IsActionCharacter(char c) {
+  return absl::ascii_isalnum(c) || std::string_view(":*?-_").find(c) != std::string_view::npos;
+}
+
+bool IsValidAction(std::string_view lower_case_pattern) {
+  const std::string_view text = lower_case_pattern;
+  if (text.starts_with(kActionPrefix)) return MeansAnAction(text);
+  if (text.starts_with("openefs:")) {
+    return std::any_of(std::begin(kOpenefsActions), std::end(kOpenefsActions),
+                       [&](const char* name) {
+                         return MatchesWildcard(text, "openefs:" + absl::AsciiStrToLower(name));
+                       });
+  }
+  if (text.starts_with("efs:")) return false;  // the name of the service in SDKs, but not in IAM
+  if (MeansOwnService(text) && text.find_first_of("-_") != text.npos) return false;
+  return std::count(text.begin(), text.end(), ':') == 1 && text.front() != ':' &&
+         text.back() != ':' && std::all_of(text.begin(), text.end(), IsActionCharacter);
 }
 
 }  // namespace openefs::policy

@@ -15,4 +15,12 @@ inline constexpr char kClientRootAccess[] = "elasticfilesystem:ClientRootAccess"
 // Whether there is an action that a pattern in lower case means, kActionPrefix included.
 bool MeansAnAction(std::string_view lower_case_pattern);
 
+// Whether a pattern may mean a service that this API answers.
+bool MeansOwnService(std::string_view lower_case_pattern);
+
+// Whether a pattern has the form "service:action", and means an action if all actions of its
+// service are known here.
+bool IsValidAction(std::string_view lower_case_pattern);
+bool IsActionCharacter(char c);
+
 }  // namespace openefs::policy

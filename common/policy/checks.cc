@@ -6,10 +6,21 @@
 
 namespace openefs::policy {
 
+std::vector<std::string> Warnings(const Policy& policy) {
+  std::vector<std::string> warnings;
+  for (const Statement& statement : policy.statements()) {
+    if (statement.unsupported.empty() || !statement.MayApply()) continue;
+    warnings.push_back(statement.name + " allows nothing: " + statement.unsupported);
+  }
+  return warnings;
+}
+
 std::vector<std::string> NamedPrincipals(const Policy& policy) {
   std::set<std::string> names;
   for (const Statement& statement : policy.statements()) {
-    names.insert(statement.principals.arns.begin(), statement.principals.arns.end());
+    for (const std::string& arn : statement.principals.arns) {
+      if (!statement.allows || arn.find(":role/") == arn.npos) names.insert(arn);
+    }
     names.insert(statement.principals.accounts.begin(), statement.principals.accounts.end());
   }
   return {names.begin(), names.end()};

@@ -10,7 +10,11 @@
 
 namespace openefs::policy {
 
-// ARNs of users, and accounts, that the statements name; each once. They have to exist.
+// A line for each statement that allows nothing because it cannot be evaluated.
+std::vector<std::string> Warnings(const Policy& policy);
+
+// The accounts, users and roles that have to exist; each once. A role that is only allowed
+// something may get its first access key later.
 std::vector<std::string> NamedPrincipals(const Policy& policy);
 
 // For one of them that does not. Terraform knows the text and tries again for a while, because a

@@ -6,14 +6,19 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/strip.h"
 #include "common/ip_range.h"
 #include "common/policy/arn.h"
+#include "common/policy/context.h"
 #include "common/policy/wildcard.h"
 
 namespace openefs::policy {
 namespace {
 
-enum class Type { kBool, kIp, kArn };
+enum class Type { kBool, kIp, kText };
+
+// Bounds the work of one condition. Fifty tag keys of the greatest length fit.
+constexpr size_t kMaxComparedBytes = size_t{32} << 10;
 
 using Test = std::function<bool(const std::string& actual)>;
 
@@ -56,9 +61,10 @@ std::optional<Test> IsInRange(const std::string& wanted) {
 }  // namespace
 
 struct ConditionKey {
-  const char* name;
+  const char* name;  // a final slash is followed by the key of a tag
   Type type;
-  std::string (*value)(const Request& request);  // empty: the request does not have the key
+  // Empty: the request does not have the key. Null: the values are in the request's context.
+  std::string (*value)(const Request& request) = nullptr;
 };
 
 struct ConditionOperator {
@@ -75,34 +81,49 @@ const ConditionKey kKeys[] = {
     {"aws:SecureTransport", Type::kBool,
      [](const Request& r) -> std::string { return r.secure_transport ? "true" : "false"; }},
     {"aws:SourceIp", Type::kIp, [](const Request& r) { return r.source_ip; }},
-    {"aws:PrincipalArn", Type::kArn, [](const Request& r) { return r.principal; }},
-    {"elasticfilesystem:AccessPointArn", Type::kArn,
+    {"aws:PrincipalArn", Type::kText, [](const Request& r) { return r.principal; }},
+    {"elasticfilesystem:AccessPointArn", Type::kText,
      [](const Request& r) { return r.access_point; }},
     // Calls of the API do not have it, so a policy that denies "false" does not lock them out.
     {"elasticfilesystem:AccessedViaMountTarget", Type::kBool,
      [](const Request& r) -> std::string { return r.via_mount_target ? "true" : ""; }},
+    {"aws:PrincipalAccount", Type::kText,
+     [](const Request& r) { return std::string(AccountOf(r.principal)); }},
+    {"aws:ResourceAccount", Type::kText,
+     [](const Request& r) {
+       return std::string(AccountOf(r.resource == "*" ? r.principal : r.resource));
+     }},
+    {kRequestTagPrefix, Type::kText},
+    {kResourceTagPrefix, Type::kText},
+    {kEc2ResourceTagPrefix, Type::kText},
+    {kTagKeysKey, Type::kText},
+    {kEncryptedKey, Type::kBool},
+    {kEfsCreateActionKey, Type::kText},
+    {kEc2CreateActionKey, Type::kText},
 };
 
 constexpr ConditionOperator kOperators[] = {
     {"Null", std::nullopt, IsBool, false, true},
     {"Bool", Type::kBool, IsBool},
-    {"StringEquals", Type::kArn, Equals},
-    {"StringNotEquals", Type::kArn, Equals, true},
-    {"StringEqualsIgnoreCase", Type::kArn, EqualsIgnoringCase},
-    {"StringNotEqualsIgnoreCase", Type::kArn, EqualsIgnoringCase, true},
-    {"StringLike", Type::kArn, IsLike},
-    {"StringNotLike", Type::kArn, IsLike, true},
-    {"ArnEquals", Type::kArn, IsArnLike},  // takes wildcards too, says IAM
-    {"ArnNotEquals", Type::kArn, IsArnLike, true},
-    {"ArnLike", Type::kArn, IsArnLike},
-    {"ArnNotLike", Type::kArn, IsArnLike, true},
+    {"StringEquals", Type::kText, Equals},
+    {"StringNotEquals", Type::kText, Equals, true},
+    {"StringEqualsIgnoreCase", Type::kText, EqualsIgnoringCase},
+    {"StringNotEqualsIgnoreCase", Type::kText, EqualsIgnoringCase, true},
+    {"StringLike", Type::kText, IsLike},
+    {"StringNotLike", Type::kText, IsLike, true},
+    {"ArnEquals", Type::kText, IsArnLike},  // takes wildcards too, says IAM
+    {"ArnNotEquals", Type::kText, IsArnLike, true},
+    {"ArnLike", Type::kText, IsArnLike},
+    {"ArnNotLike", Type::kText, IsArnLike, true},
     {"IpAddress", Type::kIp, IsInRange},
     {"NotIpAddress", Type::kIp, IsInRange, true},
 };
 
 const ConditionKey* FindKey(const std::string& name) {
   for (const ConditionKey& key : kKeys) {
-    if (absl::EqualsIgnoreCase(key.name, name)) return &key;
+    const bool is_equal = absl::EqualsIgnoreCase(key.name, name);
+    const bool is_prefix = !is_equal && absl::StartsWithIgnoreCase(name, key.name);
+    if (absl::EndsWith(key.name, "/") ? is_prefix : is_equal) return &key;
   }
   return nullptr;
 }
@@ -118,19 +139,31 @@ const ConditionOperator* FindOperator(const std::string& name) {
 
 absl::StatusOr<Condition> Condition::Make(const std::string& name, const std::string& key,
                                           const std::vector<std::string>& values) {
-  constexpr std::string_view kIfExists = "IfExists";
   const auto refuse = [](const std::string& what) { return absl::InvalidArgumentError(what); };
   Condition condition;
-  condition.if_exists_ = name.ends_with(kIfExists);
-  const size_t suffix = condition.if_exists_ ? kIfExists.size() : 0;
-  condition.operator_ = FindOperator(name.substr(0, name.size() - suffix));
+  absl::string_view plain = name;
+  if (absl::ConsumePrefix(&plain, "ForAnyValue:")) {
+    condition.quantifier_ = Quantifier::kAnyValue;
+  } else if (absl::ConsumePrefix(&plain, "ForAllValues:")) {
+    condition.quantifier_ = Quantifier::kAllValues;
+  }
+  condition.if_exists_ = absl::ConsumeSuffix(&plain, "IfExists");
+  condition.operator_ = FindOperator(std::string(plain));
+  condition.key_name_ = absl::AsciiStrToLower(key);
   condition.key_ = FindKey(key);
   const ConditionOperator* op = condition.operator_;
-  if (op == nullptr || (condition.if_exists_ && op->asks_whether_missing)) {
-    return refuse("condition operator \"" + name + "\" is not supported");
+  if (op == nullptr || (op->asks_whether_missing && plain != name)) {
+    return absl::UnimplementedError("condition operator \"" + name + "\" is not supported");
   }
-  if (condition.key_ == nullptr) return refuse("condition key \"" + key + "\" is not supported");
-  if (op->type && *op->type != condition.key_->type) {
+  if (condition.key_ == nullptr) {
+    return absl::UnimplementedError("condition key \"" + key + "\" is not supported");
+  }
+  // IAM also compares "true" and "false" as strings.
+  const bool bool_as_text = condition.key_->type == Type::kBool && op->test == Equals &&
+                            std::all_of(values.begin(), values.end(), [](const std::string& value) {
+                              return value == "true" || value == "false";
+                            });
+  if (op->type && *op->type != condition.key_->type && !bool_as_text) {
     return refuse("condition operator \"" + name + "\" does not fit the key \"" + key + "\"");
   }
   for (const std::string& value : values) {
@@ -141,16 +174,33 @@ absl::StatusOr<Condition> Condition::Make(const std::string& name, const std::st
   return condition;
 }
 
-bool Condition::Holds(const Request& request) const {
-  std::string actual = key_->value(request);
-  if (operator_->asks_whether_missing) {
-    actual = actual.empty() ? "true" : "false";
-  } else if (actual.empty()) {
-    return if_exists_ || operator_->negated;
+std::vector<std::string> Condition::ValuesOf(const Request& request) const {
+  std::vector<std::string> values;
+  if (key_->value == nullptr) {
+    const auto [first, last] = request.context.equal_range(key_name_);
+    for (auto it = first; it != last; ++it) values.push_back(it->second);
+  } else if (std::string value = key_->value(request); !value.empty()) {
+    values.push_back(std::move(value));
   }
-  const bool one_fits =
-      std::any_of(tests_.begin(), tests_.end(), [&](const auto& test) { return test(actual); });
-  return one_fits != operator_->negated;
+  return values;
+}
+
+std::optional<bool> Condition::Holds(const Request& request) const {
+  const std::vector<std::string> values = ValuesOf(request);
+  const auto passes = [this](const std::string& value) {
+    const bool one_fits =
+        std::any_of(tests_.begin(), tests_.end(), [&](const auto& test) { return test(value); });
+    return one_fits != operator_->negated;
+  };
+  if (operator_->asks_whether_missing) return passes(values.empty() ? "true" : "false");
+  if (values.empty() && if_exists_) return true;
+  size_t bytes = 0;
+  for (const std::string& value : values) bytes += value.size() + 1;
+  if (bytes > kMaxComparedBytes) return std::nullopt;
+  const bool needs_all =
+      quantifier_ == Quantifier::kNone ? operator_->negated : quantifier_ == Quantifier::kAllValues;
+  return needs_all ? std::all_of(values.begin(), values.end(), passes)
+                   : std::any_of(values.begin(), values.end(), passes);
 }
 
 }  // namespace openefs::policy

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,16 +17,23 @@ struct ConditionOperator;
 class Condition {
  public:
   // `name` and `key` as a policy has them: "BoolIfExists", "aws:SecureTransport". One of `values`
-  // is enough. INVALID_ARGUMENT names an operator or a key that is unknown, an operator that does
-  // not fit the key, and a value that the operator cannot compare with.
+  // is enough. UNIMPLEMENTED names an unknown operator or key. INVALID_ARGUMENT names an operator
+  // that does not fit the key, or a value that the operator cannot compare with.
   static absl::StatusOr<Condition> Make(const std::string& name, const std::string& key,
                                         const std::vector<std::string>& values);
 
-  bool Holds(const Request& request) const;
+  // Nothing: the values of the request are too large to be compared.
+  std::optional<bool> Holds(const Request& request) const;
 
  private:
+  enum class Quantifier { kNone, kAnyValue, kAllValues };
+
+  std::vector<std::string> ValuesOf(const Request& request) const;
+
   const ConditionOperator* operator_ = nullptr;
   const ConditionKey* key_ = nullptr;
+  std::string key_name_;  // in lower case
+  Quantifier quantifier_ = Quantifier::kNone;
   bool if_exists_ = false;
   std::vector<std::function<bool(const std::string&)>> tests_;  // one for each value
 };

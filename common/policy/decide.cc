@@ -58,8 +58,10 @@ Decision Decide(const Request& request, const Policy& identity, const Policy& fi
       !account.empty() && (request.resource == "*" || AccountOf(request.resource) == account);
   const Opinion theirs = Ask(file_system, request);
   const Opinion own = request.principal.empty() ? Opinion{} : Ask(identity, request);
-  if (theirs.denies != nullptr) return {false, "denied by " + theirs.denies->name + kOfFileSystem};
-  if (own.denies != nullptr) return {false, "denied by " + own.denies->name + kOfIdentity};
+  if (theirs.denies != nullptr) {
+    return {false, "denied by " + theirs.denies->name + kOfFileSystem, true};
+  }
+  if (own.denies != nullptr) return {false, "denied by " + own.denies->name + kOfIdentity, true};
   return DecideByAllows(own, theirs, same_account);
 }
 

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <boost/json/stream_parser.hpp>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "common/policy/policy.h"
 
 namespace openefs::policy {
@@ -23,7 +26,7 @@ size_t Characters(std::string_view utf8) {
 // the last of them, so a second "Effect" would silently replace the first. `document` is valid
 // JSON.
 std::string_view RepeatedKey(std::string_view document) {
-  std::vector<std::set<std::string_view>> open;
+  std::vector<std::set<std::string>> open;
   for (size_t i = 0; i < document.size(); ++i) {
     if (document[i] == '{') open.emplace_back();
     if (document[i] == '}') open.pop_back();
@@ -33,29 +36,68 @@ std::string_view RepeatedKey(std::string_view document) {
     const std::string_view text = document.substr(i, end + 1 - i);
     const size_t next = document.find_first_not_of(" \t\r\n", end + 1);
     const bool is_key = next != std::string_view::npos && document[next] == ':';
-    // With escapes one key has many spellings, and no key of a policy needs them.
-    if (is_key && (!open.back().insert(text).second || text.find('\\') != text.npos)) return text;
+    if (is_key) {  // with escapes one key has many spellings
+      const boost::json::value key = boost::json::parse({text.data(), text.size()});
+      if (!open.back().insert(std::string(key.get_string())).second) return text;
+    }
     i = end;
   }
   return {};
+}
+
+constexpr char kJsonBlanks[] = " \t\r\n";
+
+std::string PositionOf(std::string_view document, size_t offset) {
+  const std::string_view before = document.substr(0, offset);
+  return absl::StrCat("line ", std::count(before.begin(), before.end(), '\n') + 1, ", column ",
+                      Characters(before.substr(before.rfind('\n') + 1)) + 1, ": ");
+}
+
+// Boost calls most mistakes a "syntax error".
+std::string DescribeSyntaxError(std::string_view document, size_t offset,
+                                const boost::json::error_code& error) {
+  const std::string at = PositionOf(document, offset);
+  if (error == boost::json::error::incomplete || offset >= document.size())
+    return at + "the text ends too early";
+  if (error != boost::json::error::syntax) return at + error.message();
+  const char found = document[offset];
+  const size_t previous = document.substr(0, offset).find_last_not_of(kJsonBlanks);
+  if ((found == ']' || found == '}') && previous != document.npos && document[previous] == ',') {
+    return PositionOf(document, previous) + "trailing comma";
+  }
+  if (found == '/' || found == '#') return at + "comments are not allowed";
+  if (found == '"' || found == '{' || found == '[') return at + "a comma, colon or key is missing";
+  if (found == '\n' || found == '\r') return at + "a string is not closed";
+  if (found == '\'') return at + "strings need double quotes";
+  if (absl::ascii_isgraph(found)) return at + "unexpected '" + found + "'";
+  return at + "a control character, a typographic quote or blank, or invalid UTF-8";
 }
 
 }  // namespace
 
 absl::StatusOr<boost::json::value> ParseDocument(std::string_view document) {
   const auto refuse = [](const std::string& what) { return absl::InvalidArgumentError(what); };
+  constexpr std::string_view kBom = "\xef\xbb\xbf";
+  if (document.starts_with(kBom)) document.remove_prefix(kBom.size());
+  if (document.find_first_not_of(kJsonBlanks) == document.npos) {
+    return refuse(PositionOf(document, 0) + "the policy is empty");
+  }
   if (Characters(document) > kMaxPolicyCharacters) {
     return refuse("a policy has at most " + std::to_string(kMaxPolicyCharacters) + " characters");
   }
   boost::json::parse_options options;
   options.max_depth = kMaxDepth;
   boost::json::error_code error;
-  boost::json::value value =
-      boost::json::parse({document.data(), document.size()}, error, {}, options);
-  if (error) return refuse("the policy is no valid JSON: " + error.message());
+  boost::json::stream_parser parser({}, options);
+  const size_t parsed = parser.write(document.data(), document.size(), error);
+  if (!error) parser.finish(error);
+  if (error) {
+    return refuse("the policy is no valid JSON: " + DescribeSyntaxError(document, parsed, error));
+  }
   const std::string_view key = RepeatedKey(document);
-  if (!key.empty()) return refuse("key " + std::string(key) + " is repeated or has escapes");
-  return value;
+  if (key.empty()) return parser.release();
+  return refuse(PositionOf(document, key.data() - document.data()) + "key " + std::string(key) +
+                " is repeated");
 }
 
 }  // namespace openefs::policy

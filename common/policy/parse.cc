@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <initializer_list>
 #include <set>
@@ -26,10 +27,25 @@ bool IsAccount(std::string_view text) {
          std::all_of(text.begin(), text.end(), absl::ascii_isdigit);
 }
 
+bool IsStrayInArn(char c) { return !absl::ascii_isgraph(c); }
+
+// A stray blank makes a pattern match nothing. It is removed where that narrows access.
+void RemoveStrayCharacters(Statement& statement) {
+  if (statement.allows == statement.actions.inverted) {
+    for (std::string& action : statement.actions.patterns) {
+      std::erase_if(action, [](char c) { return !IsActionCharacter(c); });
+    }
+  }
+  if (statement.allows == statement.resources.inverted) {
+    for (std::string& resource : statement.resources.patterns)
+      std::erase_if(resource, IsStrayInArn);
+  }
+}
+
 // Goes on after a problem, of which the first one is kept; what it has made is then thrown away.
 class Reader {
  public:
-  explicit Reader(Kind kind) : kind_(kind) {}
+  Reader(Kind kind, bool stored) : kind_(kind), stored_(stored) {}
 
   std::vector<Statement> ReadPolicy(const json::value& document);
   const std::string& problem() const { return problem_; }
@@ -37,6 +53,13 @@ class Reader {
  private:
   void Refuse(const std::string& what) {
     if (problem_.empty()) problem_ = where_ + what;
+  }
+  // Release dfcfc7c9 accepted these mistakes, so stored policies may have them.
+  void RefuseNew(const std::string& what) {
+    if (!stored_) Refuse(what);
+  }
+  void NoteUnsupported(const std::string& what) {
+    if (unsupported_.empty()) unsupported_ = what;
   }
   const json::object& ReadObject(const json::value& value, const char* name);
   void CheckElements(const json::object& object, std::initializer_list<std::string_view> known);
@@ -53,6 +76,8 @@ class Reader {
   std::vector<Condition> ReadConditions(const json::object& statement);
 
   const Kind kind_;
+  const bool stored_;
+  std::string unsupported_;  // in the current statement
   std::string where_;
   std::string problem_;
   std::set<std::string> sids_;
@@ -77,15 +102,17 @@ void Reader::CheckElements(const json::object& object,
   }
 }
 
-// A string, or a list with at least one. Conditions may have true and false without quotes.
+// A string, or a list with at least one. Conditions may have numbers, true and false without
+// quotes.
 std::vector<std::string> Reader::ReadStrings(const json::value& value, const std::string& name) {
   std::vector<std::string> strings;
   const auto add = [&](const json::value& each) {
     if (each.is_bool()) return strings.push_back(each.get_bool() ? "true" : "false");
+    if (each.is_number()) return strings.push_back(json::serialize(each));
     if (!each.is_string()) return Refuse(name + " must be a string or a list of strings");
     strings.push_back(Text(each.get_string()));
     if (strings.back().find("${") != std::string::npos) {
-      Refuse("policy variables are not supported: " + Quoted(strings.back()));
+      NoteUnsupported("policy variables are not supported: " + Quoted(strings.back()));
     }
   };
   if (!value.is_array()) {
@@ -146,6 +173,14 @@ Statement Reader::ReadStatement(const json::value& value, size_t number) {
   statement.resources = ReadPatterns(object, "Resource");
   for (const std::string& resource : statement.resources.patterns) CheckResource(resource);
   statement.conditions = ReadConditions(object);
+  if (stored_) RemoveStrayCharacters(statement);
+  statement.unsupported = std::exchange(unsupported_, "");
+  // An identity's policy is often a published one that allows many things under conditions which
+  // only AWS knows. A file system's policy is written for that file system, and must work as a
+  // whole.
+  const bool may_be_skipped =
+      !statement.MayApply() || (statement.allows && kind_ == Kind::kIdentity);
+  if (!statement.unsupported.empty() && !may_be_skipped) Refuse(statement.unsupported);
   return statement;
 }
 
@@ -171,16 +206,23 @@ Patterns Reader::ReadPatterns(const json::object& statement, const std::string& 
 void Reader::CheckAction(const std::string& action) {
   if (action == "*") return;
   const std::string lower = absl::AsciiStrToLower(action);
-  const bool of_efs = lower.starts_with(kActionPrefix);
   // Policies of people also speak about other services, which do not matter here.
-  const bool known = of_efs ? MeansAnAction(lower)
-                            : kind_ == Kind::kIdentity && action.find(':') != std::string::npos;
-  if (!known) Refuse("there is no action " + Quoted(action));
+  const bool may_name = kind_ == Kind::kIdentity || lower.starts_with(kActionPrefix);
+  if (!may_name || !IsValidAction(lower)) RefuseNew("there is no action " + Quoted(action));
 }
 
 void Reader::CheckResource(const std::string& resource) {
-  if (resource.starts_with("arn:") || resource.starts_with("*")) return;
-  Refuse("Resource " + Quoted(resource) + " is neither an ARN nor \"*\"");
+  const std::optional<ArnParts> parts = SplitArn(resource);
+  const bool is_arn =
+      resource.starts_with("arn:") && (parts || resource.find('*') != resource.npos);
+  if (!is_arn && !resource.starts_with("*")) {
+    RefuseNew("Resource " + Quoted(resource) + " is neither an ARN nor \"*\"");
+  }
+  // Other services have names with blanks in the last part.
+  const size_t unchecked = parts && !MeansOwnService((*parts)[2]) ? parts->back().size() : 0;
+  if (std::any_of(resource.begin(), resource.end() - unchecked, IsStrayInArn)) {
+    RefuseNew("Resource " + Quoted(resource) + " has a blank or a character outside ASCII");
+  }
 }
 
 Principals Reader::ReadPrincipals(const json::object& statement) {
@@ -196,7 +238,13 @@ Principals Reader::ReadPrincipals(const json::object& statement) {
     principals.everybody = true;
     return principals;
   }
-  for (const auto& [type, names] : ReadObject(*value, "Principal")) {
+  const json::object& types = ReadObject(*value, "Principal");
+  if (types.empty()) RefuseNew("Principal is empty");
+  for (const auto& [type, names] : types) {
+    if (type == "Service") {  // no request comes from a service of AWS
+      ReadStrings(names, "Principal");
+      continue;
+    }
     if (type != "AWS") Refuse("principals of type " + Quoted(Text(type)) + " are not supported");
     for (const std::string& name : ReadStrings(names, "Principal")) AddPrincipal(name, principals);
   }
@@ -211,7 +259,7 @@ void Reader::AddPrincipal(const std::string& name, Principals& principals) {
     principals.accounts.push_back(name);
   } else if (!arn || !IsAccount((*arn)[kArnAccount]) || name.find_first_of("*?") != name.npos) {
     Refuse("principal " + Quoted(name) +
-           " is neither \"*\" nor an account nor the ARN of one user");
+           " is neither \"*\" nor an account nor the ARN of one user or role");
   } else if (arn->back() == "root") {
     principals.accounts.emplace_back((*arn)[kArnAccount]);
   } else {
@@ -224,11 +272,16 @@ std::vector<Condition> Reader::ReadConditions(const json::object& statement) {
   const json::value* value = statement.if_contains("Condition");
   if (value == nullptr) return conditions;
   for (const auto& [name, keys] : ReadObject(*value, "Condition")) {
+    if (keys.is_object() && keys.get_object().empty()) {
+      RefuseNew("condition operator " + Quoted(Text(name)) + " is empty");
+    }
     for (const auto& [key, values] : ReadObject(keys, "each operator of Condition")) {
       absl::StatusOr<Condition> condition =
           Condition::Make(Text(name), Text(key), ReadStrings(values, Text(key)));
       if (condition.ok()) {
         conditions.push_back(*std::move(condition));
+      } else if (absl::IsUnimplemented(condition.status()) || !unsupported_.empty()) {
+        NoteUnsupported(std::string(condition.status().message()));
       } else {
         Refuse(std::string(condition.status().message()));
       }
@@ -242,9 +295,27 @@ std::vector<Condition> Reader::ReadConditions(const json::object& statement) {
 absl::StatusOr<Policy> Policy::Parse(Kind kind, std::string_view document) {
   const absl::StatusOr<json::value> value = ParseDocument(document);
   if (!value.ok()) return value.status();
-  Reader reader(kind);
+  Reader reader(kind, /*stored=*/false);
   std::vector<Statement> statements = reader.ReadPolicy(*value);
   if (!reader.problem().empty()) return absl::InvalidArgumentError(reader.problem());
+  Policy policy;
+  policy.statements_ = std::make_shared<const std::vector<Statement>>(std::move(statements));
+  return policy;
+}
+
+Policy Policy::Load(Kind kind, std::string_view document) {
+  const absl::StatusOr<json::value> value = ParseDocument(document);
+  Reader reader(kind, /*stored=*/true);
+  std::vector<Statement> statements;
+  if (value.ok()) statements = reader.ReadPolicy(*value);
+  if (!value.ok() || !reader.problem().empty()) {
+    Statement deny;
+    deny.name = "an unreadable statement";
+    deny.principals.everybody = true;
+    deny.actions.patterns = {"*"};
+    deny.resources.patterns = {"*"};
+    statements = {deny};
+  }
   Policy policy;
   policy.statements_ = std::make_shared<const std::vector<Statement>>(std::move(statements));
   return policy;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "common/policy/actions.h"
 #include "common/policy/arn.h"
 #include "common/policy/wildcard.h"
 
@@ -24,13 +25,20 @@ Named Principals::Name(const std::string& principal) const {
 
 bool Patterns::Match(std::string_view text) const { return MatchesAny(patterns, text) != inverted; }
 
+bool Statement::MayApply() const {
+  if (!principals.everybody && principals.accounts.empty() && principals.arns.empty()) return false;
+  return actions.inverted ||
+         std::any_of(actions.patterns.begin(), actions.patterns.end(), MeansOwnService);
+}
+
 Named Statement::Match(const Request& request) const {
+  if (!unsupported.empty()) return Named::kNot;
   const Named named = principals.Name(request.principal);
-  const bool about_it = named != Named::kNot &&
-                        actions.Match(absl::AsciiStrToLower(request.action)) &&
-                        resources.Match(request.resource) &&
-                        std::all_of(conditions.begin(), conditions.end(),
-                                    [&](const Condition& c) { return c.Holds(request); });
+  const bool about_it =
+      named != Named::kNot && actions.Match(absl::AsciiStrToLower(request.action)) &&
+      resources.Match(request.resource) &&
+      std::all_of(conditions.begin(), conditions.end(),
+                  [&](const Condition& c) { return c.Holds(request).value_or(!allows); });
   return about_it ? named : Named::kNot;
 }
 

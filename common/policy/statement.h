@@ -42,6 +42,12 @@ struct Statement {
   Patterns actions;  // in lower case, as IAM does not tell cases of actions apart
   Patterns resources;
   std::vector<Condition> conditions;  // all of them have to hold
+  // What cannot be evaluated, if anything. Such a statement matches no request, so it is accepted
+  // only where that cannot widen access.
+  std::string unsupported;
+
+  // False if the statement is only about services or principals that do not exist here.
+  bool MayApply() const;
 
   // kNot also if it is not about this request.
   Named Match(const Request& request) const;

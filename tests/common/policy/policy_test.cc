@@ -11,6 +11,7 @@
 #include <ctime>
 #include "common/policy/arn.h"
 #include "common/policy/checks.h"
+#include "common/policy/context.h"
 #include "common/policy/mount_rights.h"
 
 namespace openefs::policy {
@@ -172,6 +173,65 @@ TEST_CASE("hostile policies cost little") {
   request.resource = std::string(256, 'a');
   CHECK_FALSE(Decide(request, {}, policy).allowed);
   CHECK(std::clock() - begin < 2 * CLOCKS_PER_SEC);
+}
+
+TEST_CASE("a syntax error in a policy has its line, column and cause") {
+  const std::pair<const char*, const char*> cases[] = {
+      {"\xef\xbb\xbf \r\n", "line 1, column 1: the policy is empty"},
+      {"{\r\n \"Statement\": [{},\r\n]}", "line 2, column 18: trailing comma"},
+      {"{\"Id\": \"é\" \"Statement\": []}", "line 1, column 12: a comma, colon or key is missing"},
+      {"{\n// why\n}", "line 2, column 1: comments are not allowed"},
+      {"{'Id': 1}", "line 1, column 2: strings need double quotes"},
+      {"{\"Id\": \"a\n}", "line 1, column 10: a string is not closed"},
+      {"{}\n}", "line 2, column 1: extra data"}};
+  for (const auto& one : cases) {
+    CHECK_THAT(Policy::Parse(Kind::kIdentity, one.first).status().ToString(),
+               Catch::EndsWith(one.second));
+  }
+}
+
+TEST_CASE("what a policy cannot evaluate never widens access") {
+  const Policy policy = MustParse(Kind::kIdentity, R"({"Statement": [
+      {"Effect": "Allow", "Action": "*", "Resource": "*",
+       "Condition": {"StringNotEquals": {"aws:SourceVpc": "vpc-1"}}},
+      {"Effect": "Allow", "Action": "*", "NotResource": "arn:aws:s3:::${aws:username}"},
+      {"Effect": "Deny", "Action": "s3:*", "Resource": "arn:aws:s3:::my files",
+       "Condition": {"NumericLessThan": {"s3:TlsVersion": 1.2}}},
+      {"Effect": "Allow", "Action": "elasticfilesystem:TagResource", "Resource": "*"},
+      {"Effect": "Deny", "Action": "*", "Resource": "*",
+       "Condition": {"StringLike": {"aws:RequestTag\/a": "*b"}}}]})");
+  CHECK(Warnings(policy).size() == 2);
+  CHECK_FALSE(Decide(RequestOf("alice DeleteFileSystem"), policy, {}).allowed);
+  Request tag = RequestOf("alice TagResource");
+  CHECK(Decide(tag, policy, {}).allowed);
+  AddRequestTag("a", std::string(100'000, 'a'), &tag.context);
+  CHECK_FALSE(Decide(tag, policy, {}).allowed);
+}
+
+TEST_CASE("a stored policy with stray blanks loads, and they never widen access") {
+  const auto allows = [](const std::string& statements, const std::string& action) {
+    const Policy stored = Policy::Load(Kind::kIdentity, R"({"Statement": [)" + statements + "]}");
+    return Decide(RequestOf("alice " + action), stored, {}).allowed;
+  };
+  const std::string all = R"({"Effect": "Allow", "Action": "*", "Resource": "*"}, )";
+  const std::string stray = R"(" elasticfilesystem:Delete*", "Resource": "*"})";
+  for (const std::string& statements :
+       {all + R"({"Effect": "Deny", "Action": )" + stray,
+        R"({"Effect": "Allow", "NotAction": )" + stray,
+        all + R"({"Effect": "Deny", "Action": "*:Delete*", "Resource": "* "})"}) {
+    CHECK(allows(statements, "DescribeFileSystems"));
+    CHECK_FALSE(allows(statements, "DeleteFileSystem"));
+  }
+  CHECK_FALSE(allows(R"({"Effect": "Allow", "Action": )" + stray, "DeleteFileSystem"));
+  CHECK_FALSE(allows(all + R"({"Effect": "Deny", "NotAction": )" + stray, "DeleteFileSystem"));
+}
+
+TEST_CASE("an unreadable policy denies what the other policy allows") {
+  const Request mount = RequestOf("alice ClientMount");
+  CHECK_FALSE(Decide(mount, Policy::Default(Kind::kIdentity), Policy::Load(Kind::kFileSystem, "{"))
+                  .allowed);
+  CHECK_FALSE(Decide(mount, Policy::Load(Kind::kIdentity, "{}"), Policy::Default(Kind::kFileSystem))
+                  .allowed);
 }
 
 TEST_CASE("what clients may do when they mount") {
