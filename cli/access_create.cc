@@ -3,11 +3,14 @@
 #include <cstdio>
 #include <memory>
 
+#include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/find_root_key.h"
+#include "cli/roles/not_empty.h"
 #include "cli/roles/report.h"
-#include "common/files.h"
+#include "common/policy/checks.h"
+#include "common/text_file.h"
 #include "control/access_key_admin.h"
 
 namespace openefs::cli {
@@ -20,9 +23,23 @@ struct NewKeyOptions {
   bool once = false;
 };
 
+// Parsed here because an empty text would later pass for no policy, which allows everything.
+absl::StatusOr<std::string> ReadPolicyFile(const std::string& path) {
+  absl::StatusOr<std::string> text = ReadTextFile(path);
+  if (!text.ok()) return text;
+  const auto parsed = policy::Policy::Parse(policy::Kind::kIdentity, *text);
+  if (!parsed.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(path, ": ", parsed.status().message()));
+  }
+  for (const std::string& warning : policy::Warnings(*parsed)) {
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  }
+  return text;
+}
+
 int RunCreate(NewKeyOptions options) {
   if (!options.policy_file.empty()) {
-    auto policy = ReadSmallFile(options.policy_file);
+    auto policy = ReadPolicyFile(options.policy_file);
     if (!policy.ok()) return ReportError(policy.status());
     options.key.policy = *std::move(policy);
   }
@@ -49,8 +66,12 @@ void AddAccessCreateCommand(CLI::App& access, int* exit_code) {
   create->add_option("user", options->key.user, "Who it is for")->required();
   create->add_option("--account", options->key.account, "Whose things it may see, 12 digits")
       ->capture_default_str();
-  create->add_option("--policy", options->policy_file,
-                     "File with what it may do (docs/policies.md); everything if left out");
+  create
+      ->add_option("--policy", options->policy_file,
+                   "File with what it may do (docs/policies.md); everything if left out")
+      ->check(NotEmpty);
+  create->add_flag("--role", options->key.is_role,
+                   "The name is that of an IAM role: arn:aws:iam::ACCOUNT:role/NAME");
   create->add_flag("--once", options->once, "Print the key that the user has, if there is one");
   AddClusterLocationOptions(*create, &options->location);
   create->callback([options, exit_code] { *exit_code = RunCreate(*options); });

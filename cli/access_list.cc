@@ -22,7 +22,8 @@ int RunList(const ClusterLocation& location) {
     const char* may = key.disabled()         ? "nothing"
                       : key.policy().empty() ? "everything"
                                              : "its policy";
-    table.Add({key.id(), key.user(), key.account(), may});
+    table.Add(
+        {key.id(), key.role().empty() ? key.user() : "role/" + key.role(), key.account(), may});
   }
   table.Print();
   return 0;

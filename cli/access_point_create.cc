@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
+#include "cli/roles/not_empty.h"
 #include "common/random.h"
 
 namespace openefs::cli {
@@ -69,11 +70,13 @@ void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code) {
       ->capture_default_str();
   create->add_option("--user", options->user, "UID,GID[,GID...] of whoever comes this way")
       ->delimiter(',')
+      ->check(NotEmpty)
       ->expected(2, 18);
   create
       ->add_option("--owner", options->owner,
                    "UID,GID of the directory, which the first mount makes if it is not there")
       ->delimiter(',')
+      ->check(NotEmpty)
       ->expected(2);
   create->add_option("--permissions", options->permissions, "Of the directory, with --owner")
       ->capture_default_str();

@@ -9,6 +9,7 @@
 #include "cli/roles/efs_command.h"
 #include "cli/roles/fs_settings.h"
 #include "cli/roles/mount_targets.h"
+#include "cli/roles/not_empty.h"
 #include "common/random.h"
 #include "control/groups/group_choice.h"
 #include "proto/efs_keys.h"
@@ -30,7 +31,7 @@ struct NewFsOptions : EfsOptions {
   FsSettings settings;
 };
 
-json::object Request(const NewFsOptions& options) {
+json::object Request(const NewFsOptions& options, bool can_encrypt) {
   json::object request = ModeMembers(options.settings);
   request["CreationToken"] = absl::BytesToHexString(SystemRandom::Get()->Bytes(16));
   if (!options.zone.empty()) request["AvailabilityZoneName"] = options.zone;
@@ -43,7 +44,7 @@ json::object Request(const NewFsOptions& options) {
   if (!options.shards.empty())
     tags.push_back({{"Key", control::kShardsTag}, {"Value", options.shards}});
   if (!tags.empty()) request["Tags"] = std::move(tags);
-  if (options.no_encryption) request["Encrypted"] = false;
+  request["Encrypted"] = can_encrypt && !options.no_encryption;
   if (!options.kms_key.empty()) {
     request["Encrypted"] = true;
     request["KmsKeyId"] = options.kms_key;
@@ -76,7 +77,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
-  const auto created = calls.Call("CreateFileSystem", Request(options));
+  const auto created = calls.Call("CreateFileSystem", Request(options, calls.can_encrypt()));
   if (!created.ok()) return created.status();
   const std::string id = TextOf(*created, "FileSystemId");
   auto available =
@@ -115,6 +116,7 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->add_option("--kms-key", options->kms_key,
                    "Id, ARN or alias of the key that protects it (aws kms), instead of the usual "
                    "one")
+      ->check(NotEmpty)
       ->excludes(plain);
   create->add_option("--zone", options->zone,
                      "One Zone: keep its data in this zone alone, and lose it with the zone");

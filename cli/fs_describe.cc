@@ -59,7 +59,8 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
     PrintJson(file_system);
     return absl::OkStatus();
   }
-  const std::string key = TextOf(file_system, "KmsKeyId");
+  const std::string key =
+      TextOf(file_system, file_system.contains("KmsKeyId") ? "KmsKeyId" : "DefaultKmsKeyId");
   std::printf("id      %s\nname    %s\nstate   %s\nbytes   %s\nkey     %s\ntags    %s\n",
               id->c_str(), TextOf(file_system, "Name").c_str(),
               TextOf(file_system, "LifeCycleState").c_str(), SizeOf(file_system).c_str(),

@@ -87,6 +87,11 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddAccessPointUpdateCommand(*access_point, exit_code);
   AddAccessPointDeleteCommand(*access_point, exit_code);
 
+  CLI::App* security_group =
+      app.add_subcommand("security-group", "Which clients may connect to mount targets");
+  security_group->require_subcommand(1);
+  AddSecurityGroupMembersCommand(*security_group, exit_code);
+
   CLI::App* access = app.add_subcommand("access", "Keys of those who call the API");
   access->require_subcommand(1);
   AddAccessCreateCommand(*access, exit_code);

@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/mount_targets.h"
+#include "cli/roles/not_empty.h"
 #include "control/api/network.h"
 
 namespace openefs::cli {
@@ -67,9 +68,10 @@ void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
   CLI::Option* zone = create->add_option("--zone", options->zone, "Only there");
   create->add_option("--address", options->address, "A free address of the zone's subnet")
       ->needs(zone);
-  create->add_option(
-      "--access-point", options->access_point,
-      "fsap-...: at the address only this access point is mounted, also without TLS");
+  create
+      ->add_option("--access-point", options->access_point,
+                   "fsap-...: at the address only this access point is mounted, also without TLS")
+      ->check(NotEmpty);
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });

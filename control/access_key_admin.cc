@@ -47,6 +47,11 @@ absl::Status Check(const NewAccessKey& wanted) {
   if (wanted.user.empty() || wanted.user.size() > kMaxUserBytes) {
     return absl::InvalidArgumentError("a key needs the name of its user, of at most 64 bytes");
   }
+  if (wanted.is_role && (!IsMadeOf("+=,.@_-/", wanted.user) || wanted.user.starts_with('/') ||
+                         wanted.user.ends_with('/'))) {
+    return absl::InvalidArgumentError(
+        "a role is NAME or PATH/NAME, of letters, digits and +=,.@_-");
+  }
   if (wanted.policy.empty()) return absl::OkStatus();
   return policy::Policy::Parse(policy::Kind::kIdentity, wanted.policy).status();
 }
@@ -55,7 +60,7 @@ pb::EfsAccessKey NewKey(const NewAccessKey& wanted, const std::string& id) {
   pb::EfsAccessKey key;
   key.set_id(id);
   key.set_account(wanted.account);
-  key.set_user(wanted.user);
+  *(wanted.is_role ? key.mutable_role() : key.mutable_user()) = wanted.user;
   key.set_policy(wanted.policy);
   key.set_created_ms(static_cast<uint64_t>(SystemClock::Get()->WallMs()));
   return key;
@@ -89,8 +94,9 @@ absl::StatusOr<pb::EfsAccessKey> FindOrMakeAccessKey(metadata::RecordStore& reco
   auto keys = ListAccessKeys(records);
   if (!keys.ok()) return keys.status();
   for (pb::EfsAccessKey& key : *keys) {
-    const bool is_wanted = key.user() == wanted.user && key.account() == wanted.account &&
-                           key.policy() == wanted.policy && !key.disabled();
+    const bool is_wanted = (wanted.is_role ? key.role() : key.user()) == wanted.user &&
+                           key.account() == wanted.account && key.policy() == wanted.policy &&
+                           !key.disabled();
     if (!is_wanted) continue;
     const auto secret = metadata::SecretOf(root, key);
     if (!secret.ok()) return secret.status();

@@ -16,7 +16,8 @@ namespace openefs::control {
 struct NewAccessKey {
   std::string user;
   std::string account = efs_keys::kUsualAccount;
-  std::string policy;  // JSON; empty: everything in the account
+  std::string policy;    // JSON; empty: everything in the account
+  bool is_role = false;  // `user` names a role, with its path if it has one
 };
 
 // `root` seals the secrets in the records; null: the cluster has no root key. Functions that make

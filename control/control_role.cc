@@ -25,6 +25,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeSampleMetersJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
+  jobs.push_back(MakeRotateMasterKeysJob(root_key));
   jobs.push_back(MakeRewrapDataKeysJob(root_key));
   jobs.push_back(MakeMigrateFileSystemsJob());
   jobs.push_back(MakeTendShardsJob());

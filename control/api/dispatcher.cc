@@ -12,7 +12,8 @@
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "control/api/cloudwatch/cloudwatch.h"
-#include "control/api/efs/model.h"
+#include "control/api/ec2/access_checks.h"
+#include "control/api/efs/access_checks.h"
 #include "control/api/kms/kms.h"
 #include "control/api/metadata_error.h"
 #include "control/api/permission.h"
@@ -100,13 +101,6 @@ ApiError NeedsTls(const std::string& action) {
           {}};
 }
 
-bool IsAllowed(const Permission& permission) {
-  const std::string& action = permission.asked.action;
-  return permission.decision.allowed ||
-         std::find(std::begin(kAlwaysAllowed), std::end(kAlwaysAllowed), action) !=
-             std::end(kAlwaysAllowed);
-}
-
 // In the words of AWS, and which statement has decided.
 ApiError Denied(Protocol protocol, const Permission& permission) {
   const policy::Request& asked = permission.asked;
@@ -114,6 +108,18 @@ ApiError Denied(Protocol protocol, const Permission& permission) {
       protocol,
       absl::StrCat("User: ", asked.principal, " is not authorized to perform: ", asked.action,
                    " on resource: ", asked.resource, " (", permission.decision.reason, ")"));
+}
+
+std::optional<ApiError> CheckAccess(Protocol protocol, const Caller& caller,
+                                    const std::string& key_policy,
+                                    const absl::StatusOr<AccessChecks>& checks) {
+  if (!checks.ok()) return ErrorOf(checks.status());
+  const std::optional<Permission> denied = FindDenied(caller, key_policy, *checks);
+  if (!denied ||
+      std::count(std::begin(kAlwaysAllowed), std::end(kAlwaysAllowed), denied->asked.action) > 0) {
+    return std::nullopt;
+  }
+  return Denied(protocol, *denied);
 }
 
 // The name of an action comes from a table of ours, or has proved that it is one by succeeding:
@@ -206,7 +212,8 @@ std::optional<ApiError> Dispatcher::Authenticate(Call& call) {
     return ErrorOf(call.protocol, *error);
   }
   call.key = *key;
-  call.caller = {(*key)->account(), (*key)->user(), (*key)->id(), call.request.client};
+  call.caller = {(*key)->account(), (*key)->user(), (*key)->id(), call.request.client,
+                 (*key)->role()};
   return CheckService(call.protocol, call.service);
 }
 
@@ -223,11 +230,10 @@ ApiResult Dispatcher::RunAction(Call& call) {
   auto body = ParseBody(call.request.body);
   if (const auto* error = std::get_if<ApiError>(&body)) return *error;
   request.body = std::move(std::get<boost::json::object>(body));
-  const auto permission =
-      DecideAction(request, efs::FindMembers(request, match->action->members),
-                   absl::StrCat(match->action->service, ":", call.action), call.key->policy());
-  if (!permission.ok()) return ErrorOf(permission.status());
-  if (!IsAllowed(*permission)) return Denied(call.protocol, *permission);
+  const auto checks = efs::AccessChecksOf(request, *match->action);
+  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+    return *error;
+  }
   return match->action->run(request);
 }
 
@@ -245,12 +251,9 @@ ApiResult Dispatcher::RunKms(Call& call) {
     return *std::move(error);
   }
   request.body = std::move(std::get<boost::json::object>(body));
-  const auto resources = kms::ResourcesOf(request);
-  if (!resources.ok()) return ErrorOf(resources.status());
-  for (const std::string& resource : *resources) {
-    const Permission permission =
-        DecideQuery(call.caller, absl::StrCat("kms:", call.action), resource, call.key->policy());
-    if (!IsAllowed(permission)) return Denied(call.protocol, permission);
+  const auto checks = kms::AccessChecksOf(request, *action);
+  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+    return *error;
   }
   return kms::RunAction(request, *action);
 }
@@ -262,9 +265,10 @@ ApiResult Dispatcher::RunCloudWatch(Call& call) {
   if (const auto* error = std::get_if<ApiError>(&decoded)) return *error;
   auto& [action, body] = std::get<cloudwatch::Request>(decoded);
   call.action = action->name;
-  const Permission permission =
-      DecideQuery(call.caller, "cloudwatch:" + call.action, "*", call.key->policy());
-  if (!IsAllowed(permission)) return Denied(call.protocol, permission);
+  const AccessChecks checks = {{.action = "cloudwatch:" + call.action}};
+  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+    return *error;
+  }
   return cloudwatch::RunAction({services_, call.caller, {}, {}, std::move(body)}, *action);
 }
 
@@ -286,12 +290,12 @@ HttpResponse Dispatcher::RunForm(Call& call) {
         {400, "InvalidAction", absl::StrCat("There is no action '", action, "' here."), {}},
         call.id);
   }
-  const std::string name = absl::StrCat(call.service, ":", action);
-  const Permission permission = DecideQuery(call.caller, name, "*", call.key->policy());
-  if (!IsAllowed(permission)) {
-    const ApiError error = Denied(call.protocol, permission);
-    LogRefusal(call, error);
-    return RenderError(call.protocol, error, call.id);
+  absl::StatusOr<AccessChecks> checks = AccessChecks{{.action = call.service + ":" + action}};
+  if (call.protocol == Protocol::kEc2)
+    checks = ec2::AccessChecksOf(Form(&form), call.caller, services_);
+  if (const auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+    LogRefusal(call, *error);
+    return RenderError(call.protocol, *error, call.id);
   }
   HttpResponse response = forms_(call.request, form, call.caller);
   if (response.status < 400) call.action = action;

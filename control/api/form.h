@@ -20,6 +20,8 @@ class Form {
   bool HasPart(const std::string& name) const;      // some field begins with the name and a dot
   std::string Text(const std::string& name) const;  // empty: there is none
 
+  Form Part(const std::string& name) const { return Form(fields_, prefix_ + name + "."); }
+
   // Lists are numbered from 1 on without a gap. What is listed twice comes once.
   std::vector<std::string> Texts(const std::string& name) const;
   std::vector<Form> Parts(const std::string& name) const;

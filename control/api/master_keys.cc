@@ -117,6 +117,11 @@ void StoreMasterKey(Draft& records, const pb::KmsKey& key) {
   records.Put(efs_keys::KmsKey(key.id()), key);
 }
 
+void ScheduleRotation(int64_t now_ms, pb::KmsKey* key) {
+  constexpr uint64_t kMsPerDay = 86'400'000;
+  key->set_next_rotation_ms(static_cast<uint64_t>(now_ms) + key->rotation_days() * kMsPerDay);
+}
+
 void RemoveMasterKey(Draft& records, const pb::KmsKey& key) {
   for (const std::string& alias : AliasesOf(records, key)) records.Remove(alias);
   records.Remove(efs_keys::KmsKeyOf(key.account(), key.id()));

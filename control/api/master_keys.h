@@ -36,6 +36,8 @@ pb::KmsKey MakeMasterKey(const ApiServices& services, const std::string& account
 void AddMasterKey(Draft& records, const pb::KmsKey& key);
 // Instead of the one that was found.
 void StoreMasterKey(Draft& records, const pb::KmsKey& key);
+// Sets the next automatic rotation to one period after `now_ms`, the time of the cluster.
+void ScheduleRotation(int64_t now_ms, pb::KmsKey* key);
 // With its aliases.
 void RemoveMasterKey(Draft& records, const pb::KmsKey& key);
 

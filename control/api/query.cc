@@ -30,8 +30,11 @@ constexpr QueryAction kEc2Actions[] = {
     {"DescribeSubnets", ec2::DescribeSubnets},
     {"DescribeVpcAttribute", ec2::DescribeVpcAttribute},
     {"DescribeVpcs", ec2::DescribeVpcs},
+    {"ModifySecurityGroupRules", ec2::ModifySecurityGroupRules},
     {"RevokeSecurityGroupEgress", ec2::RevokeSecurityGroupEgress},
     {"RevokeSecurityGroupIngress", ec2::RevokeSecurityGroupIngress},
+    {"UpdateSecurityGroupRuleDescriptionsEgress", ec2::UpdateSecurityGroupRuleDescriptionsEgress},
+    {"UpdateSecurityGroupRuleDescriptionsIngress", ec2::UpdateSecurityGroupRuleDescriptionsIngress},
 };
 
 constexpr char kStsXmlns[] = "https://sts.amazonaws.com/doc/2011-06-15/";
@@ -81,6 +84,9 @@ QueryResult Run(Protocol protocol, const Form::Fields& fields, const Caller& cal
 }
 
 }  // namespace
+
+std::span<const QueryAction> Ec2Actions() { return kEc2Actions; }
+std::span<const QueryAction> StsActions() { return kStsActions; }
 
 HttpResponse HandleQuery(const HttpRequest& request,
                          const std::multimap<std::string, std::string>& fields,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 #include <variant>
 
@@ -35,5 +36,8 @@ struct QueryAction {
   const char* name;
   QueryResult (*run)(const QueryCall& call);
 };
+
+std::span<const QueryAction> Ec2Actions();
+std::span<const QueryAction> StsActions();
 
 }  // namespace openefs::control

@@ -134,8 +134,10 @@ export class Api {
     });
   deleteFileSystem = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}`);
 
-  mountTargets = async (id) =>
-    (await this.#list('/mount-targets', 'MountTargets', { FileSystemId: id, WithAccessPoints: true })).all;
+  mountTargets = async (id) => {
+    const query = { FileSystemId: id, WithAccessPoints: true, WithEmptySourceGroups: true };
+    return (await this.#list('/mount-targets', 'MountTargets', query)).all;
+  };
   createMountTarget = (id, subnet) =>
     this.#change('POST', `${EFS}/mount-targets`, { FileSystemId: id, SubnetId: subnet }).catch(
       (error) => {

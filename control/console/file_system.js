@@ -53,6 +53,7 @@ function DeleteDialog({ api, fileSystem, clients, close }) {
 
 function Facts({ fileSystem }) {
   const { SizeInBytes: size, AvailabilityZoneName: zone } = fileSystem;
+  const key = fileSystem.KmsKeyId ?? fileSystem.DefaultKmsKeyId;
   return html`
     <div class="facts">
       <${LifeCycle} state=${fileSystem.LifeCycleState} />
@@ -61,7 +62,7 @@ function Facts({ fileSystem }) {
       <span>${zone ? `One Zone, in ${zone}` : 'Regional'}</span>
       ${fileSystem.PerformanceMode === 'maxIO' && html`<span>Max I/O</span>`}
       <span>created ${day(fileSystem.CreationTime)}</span>
-      <span title=${fileSystem.KmsKeyId}>${fileSystem.Encrypted ? 'encrypted' : 'in clear'}</span>
+      <span title=${key}>${key ? 'encrypted' : 'in clear'}</span>
     </div>
   `;
 }

@@ -41,6 +41,7 @@ function CreateDialog({ api, caller, close }) {
   const [token] = useState(newToken);
   const submit = async () => {
     const members = { ...modeMembers(choice), AvailabilityZoneName: zone || undefined };
+    if (caller.CanEncrypt) members.Encrypted = true;
     if (!zone) members.PerformanceMode = performance;
     const { FileSystemId: id } = await api.createFileSystem(name.trim(), token, members);
     awaitsAddresses.add(id);

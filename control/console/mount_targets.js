@@ -65,6 +65,16 @@ function Hint({ caller, id, efs }) {
   </p>`;
 }
 
+function EmptySourceGroups({ targets }) {
+  const ids = new Set(targets.flatMap((target) => target.EmptySourceGroups ?? []));
+  return [...ids].map(
+    (id) => html`<p class="problem" key=${id}>
+      Security group ${id} has no members, so rules with it as their source admit nobody. Add
+      clients with <code>openefs security-group members ${id} --set ADDRESSES</code>.
+    </p>`,
+  );
+}
+
 export function MountTargets({ api, caller, fileSystem, targets, reload }) {
   const id = fileSystem.FileSystemId;
   const [client, setClient] = useState('nfs');
@@ -107,6 +117,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
         <${Choice} chosen=${client} choose=${setClient} />
       </header>
       <${Problem} error=${error} />
+      <${EmptySourceGroups} targets=${targets} />
       ${
         available
           ? html`<ul class="panel rows">

@@ -29,6 +29,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   });
   ApiRequest request{services, {efs_keys::kUsualAccount, "admin", ""}, {}, {}, {}};
   request.body["CreationToken"] = kCreationToken;
+  request.body["Encrypted"] = services.root_key != nullptr;
   const ApiResult result = create->run(request);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {
     return std::string(reply->body->at("FileSystemId").as_string());

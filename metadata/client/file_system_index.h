@@ -16,7 +16,7 @@ namespace openefs::metadata {
 class FileSystemIndex {
  public:
   // A record of a file system is new, changed or gone. Whether that may matter to somebody who has
-  // mounted it: its counts and tags change with every access point that is made.
+  // mounted it: its counts change with every access point that is made. Policies may test its tags.
   bool Take(const Record& record);
 
   // Empty: there is none.

@@ -63,7 +63,7 @@ awaitable<bool> ClientIdentifier::Identify(const pb::EfsFileSystem& reached,
       arrival->refused = std::string(key.status().message());
     if (!key.ok()) co_return !arrival->refused.empty();
     arrival->access_key = key->id();
-    arrival->principal = policy::UserArn(key->account(), key->user());
+    arrival->principal = policy::PrincipalArn(key->account(), key->user(), key->role());
   }
   arrival->access_point = claim->access_point;
   co_return true;

@@ -12,6 +12,7 @@
 
 #include "common/address_pool.h"
 #include "common/policy/arn.h"
+#include "common/policy/context.h"
 #include "metadata/client/data_key.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
@@ -110,16 +111,10 @@ absl::Status ExportTable::Accept(const Arrival& arrival) const {
   const std::optional<Destination> to = DestinationOf(arrival.address);
   if (!to) return absl::NotFoundError("nothing is exported at this address");
   const pb::EfsMountTarget& target = to->mount_target;
-  const auto lets_in = [&](const std::string& id) {
-    const auto group =
-        FindRecord<pb::EfsSecurityGroup>(records_, efs_keys::SecurityGroup(target.account(), id));
-    return group && LetsIn(*group, nfs_port_, arrival.peer);
-  };
-  const auto& groups = target.security_groups();
-  if (groups.empty() || std::any_of(groups.begin(), groups.end(), lets_in)) {
-    return absl::OkStatus();
-  }
-  return absl::PermissionDeniedError("no security group of " + target.id() + " lets it in");
+  return CheckSecurityGroups(target, nfs_port_, arrival.peer, [&](const std::string& id) {
+    return FindRecord<pb::EfsSecurityGroup>(records_,
+                                            efs_keys::SecurityGroup(target.account(), id));
+  });
 }
 
 boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> certificate,
@@ -259,6 +254,7 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
   mount.source_ip = arrival.peer;
   mount.secure_transport = arrival.secure;
   mount.via_mount_target = true;
+  policy::AddResourceTags(file_system.tags(), &mount.context);
   if (!arrival.access_point.empty()) {
     mount.access_point = policy::AccessPointArn(region, account, arrival.access_point);
   }

@@ -8,8 +8,7 @@ policy::Policy PolicyCache::Get(const std::string& document) {
   const auto known = policies_.find(document);
   if (known != policies_.end()) return known->second;
   if (policies_.size() >= kMaxPolicies) policies_.clear();
-  const auto parsed = policy::Policy::Parse(kind_, document);
-  return policies_[document] = parsed.value_or(policy::Policy());
+  return policies_[document] = policy::Policy::Load(kind_, document);
 }
 
 }  // namespace openefs::nfs4

@@ -14,8 +14,8 @@ class PolicyCache {
  public:
   explicit PolicyCache(policy::Kind kind) : kind_(kind) {}
 
-  // Empty: the policy that holds where nobody has put one. One that cannot be read allows nothing;
-  // none is stored that cannot.
+  // Empty: the policy that holds where nobody has put one. One that cannot be read denies
+  // everything.
   policy::Policy Get(const std::string& document);
 
  private:

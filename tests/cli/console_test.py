@@ -5,6 +5,7 @@ mount it, makes an access point, and deletes it all.
 usage: console_test.py OPENEFS_BINARY
 """
 
+import json
 import os
 import re
 import shutil
@@ -118,6 +119,7 @@ class ConsoleTest(unittest.TestCase):
             self.see("mount -t nfs4 ", f".zone-line:nth-child({ord(zone[-1]) - ord('a') + 1})")
             self.assertRegex(self.command_in(zone), rf"port={self.dev.nfs_port}.* 127\.\d+\.\d+\.\d+:/ /mnt$")
         self.see("encrypted", ".facts")
+        self.assertTrue(json.loads(self.dev.run("fs", "describe", "photos", "--json").stdout)["Encrypted"])
         self.press("Copy the command for az-b")
         self.see("Copied", ".zone-line")
         address = re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)
@@ -196,6 +198,22 @@ class ConsoleTest(unittest.TestCase):
         self.see(f"its key {key} is disabled")
         kms.enable_key(KeyId=key)
         self.gone("is disabled")
+
+    def test_a_source_group_without_members_is_reported(self):
+        ec2, efs = self.dev.client("ec2"), self.dev.client("efs")
+        group = ec2.create_security_group(GroupName="peers", Description="d")["GroupId"]
+        ec2.authorize_security_group_ingress(GroupId=group, IpPermissions=[
+            {"IpProtocol": "-1", "UserIdGroupPairs": [{"GroupId": group}]}])
+        made = efs.create_file_system(CreationToken="grouped")["FileSystemId"]
+        dev.wait(lambda: efs.describe_file_systems(FileSystemId=made)["FileSystems"][0]["LifeCycleState"] == "available")
+        efs.create_mount_target(FileSystemId=made, SecurityGroups=[group], SubnetId=ec2.describe_subnets()["Subnets"][0]["SubnetId"])
+        self.sign_in()
+        self.see("File systems")
+        self.browser.execute_script(f"location.hash = '#/file-systems/{made}'")
+        self.see(f"{group} has no members")
+        self.see("encrypted", ".facts")
+        self.dev.run("security-group", "members", group, "--set", "127.0.0.1")
+        self.gone("has no members")
 
     def test_zones_are_shown(self):
         self.sign_in()

@@ -6,6 +6,7 @@ usage: efs_test.py OPENEFS_BINARY
 """
 
 import json
+import pathlib
 import struct
 import subprocess
 import tempfile
@@ -63,6 +64,69 @@ class EfsTest(unittest.TestCase):
             except (OSError, struct.error):
                 return True
         dev.wait(silent)
+
+    def file_with(self, content):
+        path = pathlib.Path(self.dev.directory, "input")
+        path.write_bytes(content)
+        return str(path)
+
+    def refused(self, cause, *command):
+        done = self.dev.run(*command)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), command)
+        self.assertIn(cause, done.stderr)
+
+    def test_an_empty_restriction_is_refused(self):
+        for content in b"", b"\n", b"\xef\xbb\xbf", b"\xff\xfe":
+            self.refused("the policy is empty", "access", "create", "nobody", "--policy", self.file_with(content))
+        self.refused("--policy", "access", "create", "nobody", "--policy", "")
+        self.assertNotIn("nobody", self.dev.run("access", "list").stdout)
+        fs = self.create("restricted")
+        self.refused("--access-point", "mount-target", "create", fs, "--access-point", "")
+        self.refused("--user", "access-point", "create", fs, "--user", "")
+        self.refused("--user", "access-point", "create", fs, "--user", ",")
+        self.refused("Path", "access-point", "create", fs, "--path", "")
+        self.refused("--kms-key", "fs", "create", "--kms-key", "")
+
+    def test_files_in_any_encoding(self):
+        policy = json.dumps({"Statement": {"Sid": "é𝄞", "Effect": "Deny", "Action": "*", "Resource": "*"}},
+                            indent=1, ensure_ascii=False)
+        for encoding, end in ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-32", "\r"):
+            path = self.file_with(policy.replace("\n", end).encode(encoding))
+            made = self.dev.run("access", "create", "apps/web", "--role", "--policy", path)
+            self.assertEqual(made.returncode, 0, made.stderr)
+            key = {name.lower(): value for name, value in (word.split("=", 1) for word in made.stdout.split()[1:])}
+            with self.assertRaisesRegex(ClientError, ":role/apps/web .*é𝄞"):
+                self.dev.client("efs", **key).describe_file_systems()
+            path = self.file_with(f"# note{end}az: a{end}log_level: a: b{end}".encode(encoding))
+            started = subprocess.run([dev.OPENEFS, "control", "--config", path], capture_output=True, text=True)
+            self.assertIn(":3: not YAML: column 13: ", started.stderr)
+        self.assertIn(":assumed-role/web/", self.dev.client("sts", **key).get_caller_identity()["Arn"])
+        self.refused("invalid UTF-16", "access", "create", "cut", "--policy", self.file_with(policy.encode("utf-16")[:-1]))
+
+    def test_a_source_group_admits_its_members(self):
+        nfs, web = (self.ec2.create_security_group(GroupName=name, Description="d")["GroupId"] for name in ("nfs", "web"))
+        self.ec2.authorize_security_group_ingress(GroupId=nfs, IpPermissions=[
+            {"IpProtocol": "tcp", "FromPort": 2049, "ToPort": 2049, "UserIdGroupPairs": [{"GroupId": web}]}])
+        fs = self.create("grouped")
+        target = self.efs.create_mount_target(FileSystemId=fs, SecurityGroups=[nfs],
+                                              SubnetId=self.ec2.describe_subnets()["Subnets"][0]["SubnetId"])
+        dev.wait(lambda: self.efs.describe_mount_targets(FileSystemId=fs)["MountTargets"][0]["LifeCycleState"] == "available")
+
+        def admitted():
+            try:
+                return dev.nfs_null(target["IpAddress"], self.dev.nfs_port) == 0
+            except (OSError, struct.error):
+                return False
+        self.assertFalse(admitted())
+        dev.wait(lambda: not admitted() and f"{web} has no members" in pathlib.Path(self.dev.log.name).read_text())
+        members = ("security-group", "members", "web")
+        self.refused("CIDR block", *members, "--set", "10.0.0.0/33")
+        self.dev.run(*members, "--set", "192.0.2.1,127.0.0.0/8")
+        self.assertEqual(self.dev.run(*members).stdout, "192.0.2.1\n127.0.0.0/8\n")
+        dev.wait(admitted)
+        self.dev.run(*members, "--set", "192.0.2.1")
+        dev.wait(lambda: not admitted())
+        self.assertEqual(json.loads(self.dev.run(*members, "--clear", "--json").stdout), {"Members": []})
 
     def test_wrong_credentials(self):
         stranger = self.dev.client("efs", aws_secret_access_key="wrong")

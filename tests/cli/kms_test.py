@@ -127,7 +127,7 @@ class KmsTest(unittest.TestCase):
         self.refused("InvalidSignatureException", stranger.list_keys)
 
     def test_file_systems(self):
-        usual = self.efs.create_file_system(CreationToken="usual")
+        usual = self.efs.create_file_system(CreationToken="usual", Encrypted=True)
         managed = self.kms.describe_key(KeyId=MANAGED)["KeyMetadata"]
         self.assertEqual((usual["Encrypted"], usual["KmsKeyId"]), (True, managed["Arn"]))
         self.refused("AccessDeniedException", self.kms.disable_key, KeyId=managed["KeyId"])
@@ -138,6 +138,9 @@ class KmsTest(unittest.TestCase):
         self.assertEqual(found["KmsKeyId"], made["Arn"])
         plain = self.efs.create_file_system(CreationToken="plain", Encrypted=False)
         self.assertEqual((plain["Encrypted"], "KmsKeyId" in plain), (False, False))
+        omitted = self.efs.create_file_system(CreationToken="omitted")
+        self.assertEqual((omitted["Encrypted"], "KmsKeyId" in omitted), (False, False))
+        self.assertIn(managed["Arn"], self.dev.run("fs", "describe", omitted["FileSystemId"]).stdout)
 
     def test_own_commands(self):
         made = self.kms.create_key()["KeyMetadata"]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Terraform with the provider for AWS before `openefs dev`: apply, a plan without changes, destroy.
+"""Terraform with the provider for AWS before `openefs dev`: apply, a change, a plan without changes, destroy.
 
 usage: terraform_test.py OPENEFS_BINARY
 """
@@ -42,19 +42,21 @@ class TerraformTest(unittest.TestCase):
 
     def terraform(self, *arguments):
         environment = {**os.environ, **self.dev.environment, "TF_IN_AUTOMATION": "1", "CHECKPOINT_DISABLE": "1",
-                       "TF_VAR_endpoint": self.dev.environment["AWS_ENDPOINT_URL"]}
+                       "TF_VAR_revision": "2", "TF_VAR_endpoint": self.dev.environment["AWS_ENDPOINT_URL"]}
         return subprocess.run(["terraform", *arguments, "-no-color"], cwd=self.directory, env=environment,
                               capture_output=True, text=True, timeout=PATIENCE_S)
 
     def test_apply_plan_destroy(self):
         ready = self.terraform("init", "-input=false", *plugin_options())
         self.assertEqual(ready.returncode, 0, ready.stdout + ready.stderr)
-        applied = self.terraform("apply", "-auto-approve", "-input=false")
+        applied = self.terraform("apply", "-auto-approve", "-input=false", "-var=revision=1")
         self.assertEqual(applied.returncode, 0, applied.stdout + applied.stderr)
         addresses = json.loads(self.terraform("output", "-json", "addresses").stdout)
         self.assertEqual(len(addresses), 3)
         for address in addresses:
             self.assertEqual(dev.nfs_null(address, self.dev.nfs_port), 0)
+        changed = self.terraform("apply", "-auto-approve", "-input=false")
+        self.assertIn("0 added, 3 changed, 0 destroyed", changed.stdout, changed.stderr)
         # 0: nothing to change, 2: something.
         planned = self.terraform("plan", "-detailed-exitcode", "-input=false")
         self.assertEqual(planned.returncode, 0, planned.stdout + planned.stderr)

@@ -99,6 +99,8 @@ std::variant<Request, ApiError> Decode(const HttpRequest& request) {
   return DecodeJson(*request.Header("x-amz-target"), request.body);
 }
 
+std::span<const Action> AllActions() { return kActions; }
+
 ApiResult RunAction(const ApiRequest& request, const Action& action) {
   const auto read = GetModel().Read(request, action.members);
   if (const auto* error = std::get_if<ApiError>(&read)) return *error;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <span>
 #include <string>
 #include <variant>
 #include "control/api/efs/call.h"
@@ -15,6 +16,8 @@ struct Action {
   const char* members;  // of the request, as control/api/model.h has them
   efs::Meaning meaning;
 };
+
+std::span<const Action> AllActions();
 
 struct Request {
   const Action* action;

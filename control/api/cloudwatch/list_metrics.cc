@@ -4,6 +4,7 @@
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/history.h"
 #include "control/api/efs/listing.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::cloudwatch {
@@ -58,7 +59,7 @@ ApiReply ReplyWith(const std::vector<Metric>& metrics,
 
 ApiResult ListMetrics(const efs::Call& call) {
   const std::string token = call.input.Text("NextToken");
-  if (!token.empty() && !token.starts_with("fs-")) return InvalidValue("NextToken is not valid.");
+  if (!IsIdMarker(token, "fs-")) return InvalidValue("NextToken is not valid.");
   std::vector<Metric> metrics(AllMetrics().begin(), AllMetrics().end());
   std::erase_if(metrics, [&](const Metric& metric) { return !IsWanted(call.input, metric); });
   if (metrics.empty()) return ReplyWith({}, {});

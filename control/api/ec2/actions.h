@@ -18,7 +18,10 @@ QueryResult DescribeSecurityGroups(const QueryCall& call);
 QueryResult DescribeSubnets(const QueryCall& call);
 QueryResult DescribeVpcAttribute(const QueryCall& call);
 QueryResult DescribeVpcs(const QueryCall& call);
+QueryResult ModifySecurityGroupRules(const QueryCall& call);
 QueryResult RevokeSecurityGroupEgress(const QueryCall& call);
 QueryResult RevokeSecurityGroupIngress(const QueryCall& call);
+QueryResult UpdateSecurityGroupRuleDescriptionsEgress(const QueryCall& call);
+QueryResult UpdateSecurityGroupRuleDescriptionsIngress(const QueryCall& call);
 
 }  // namespace openefs::control::ec2

@@ -59,13 +59,6 @@ std::optional<ApiError> CheckNew(const QueryCall& call, const std::string& name)
                   {}};
 }
 
-std::optional<ApiError> SetTags(const QueryCall& call, pb::EfsSecurityGroup* group) {
-  for (const Form& specification : call.form.Parts("TagSpecification")) {
-    if (auto error = AddTags(call, specification.Parts("Tag"), group)) return error;
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 QueryResult CreateSecurityGroup(const QueryCall& call) {
@@ -78,7 +71,7 @@ QueryResult CreateSecurityGroup(const QueryCall& call) {
   group.set_account(account);
   group.set_name(name);
   group.set_description(call.form.Text("GroupDescription"));
-  if (auto error = SetTags(call, &group)) return *error;
+  if (auto error = AddTags(call, SpecifiedTags(call.form), group.mutable_tags())) return *error;
   call.records.Create(efs_keys::SecurityGroup(account, group.id()), group);
   call.records.PutText(efs_keys::SecurityGroupName(account, name), group.id());
   Item tags;

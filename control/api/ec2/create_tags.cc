@@ -5,8 +5,7 @@ namespace openefs::control::ec2 {
 
 QueryResult CreateTags(const QueryCall& call) {
   const std::vector<Form> tags = call.form.Parts("Tag");
-  return ChangeTagged(call,
-                      [&](pb::EfsSecurityGroup* group) { return AddTags(call, tags, group); });
+  return ChangeTagged(call, [&](Tags* to) { return AddTags(call, tags, to); });
 }
 
 }  // namespace openefs::control::ec2

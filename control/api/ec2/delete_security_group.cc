@@ -14,16 +14,22 @@ bool Has(const pb::EfsMountTarget& mount_target, const std::string& group) {
   return std::find(groups.begin(), groups.end(), group) != groups.end();
 }
 
-// There are some thousand mount targets in an account at most, a few for each file system.
-bool IsUsed(const QueryCall& call, const std::string& group) {
+bool Has(const pb::EfsSecurityGroup& other, const std::string& group) {
+  return other.id() != group &&
+         std::any_of(other.ingress().begin(), other.ingress().end(),
+                     [&](const Rule& rule) { return rule.referenced_group() == group; });
+}
+
+// An account has some thousand mount targets and security groups at most.
+template <typename Message>
+bool IsUsed(const QueryCall& call, const std::string& prefix, const std::string& group) {
   constexpr uint32_t kAtOnce = 1'000;
-  const std::string prefix = efs_keys::MountTargets(call.caller.account);
   std::string after;
   while (true) {
     const metadata::RecordStore::Page page = call.records.List(prefix, after, kAtOnce);
     for (const metadata::Record& record : page.records) {
-      const auto mount_target = call.records.Parse<pb::EfsMountTarget>(record);
-      if (mount_target && Has(*mount_target, group)) return true;
+      const auto user = call.records.Parse<Message>(record);
+      if (user && Has(*user, group)) return true;
     }
     if (page.end) return false;
     after = page.records.back().key;
@@ -49,10 +55,12 @@ QueryResult DeleteSecurityGroup(const QueryCall& call) {
         "the specified group: \"" + group.id() + "\" name: \"default\" cannot be deleted by a user",
         {}};
   }
-  // Read before it is looked for, so that no mount target can get the group behind the search.
+  // Read before it is looked for, so that nothing can get the group behind the search.
   const std::string& account = group.account();
   call.records.FindText(efs_keys::SecurityGroupUse(account));
-  if (IsUsed(call, group.id())) {
+  if (IsUsed<pb::EfsMountTarget>(call, efs_keys::MountTargets(account), group.id()) ||
+      IsUsed<pb::EfsSecurityGroup>(call, efs_keys::SecurityGroups(account), group.id()) ||
+      IsUsed<pb::EfsSecurityGroup>(call, efs_keys::SecurityGroupEgress(account, ""), group.id())) {
     return ApiError{
         400, "DependencyViolation", "resource " + group.id() + " has a dependent object", {}};
   }

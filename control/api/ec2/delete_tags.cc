@@ -16,8 +16,7 @@ bool Names(const Form& named, const pb::EfsTag& tag) {
 
 QueryResult DeleteTags(const QueryCall& call) {
   const std::vector<Form> named = call.form.Parts("Tag");
-  return ChangeTagged(call, [&](pb::EfsSecurityGroup* group) -> std::optional<ApiError> {
-    auto* tags = group->mutable_tags();
+  return ChangeTagged(call, [&](Tags* tags) -> std::optional<ApiError> {
     const auto gone = std::remove_if(tags->begin(), tags->end(), [&](const pb::EfsTag& tag) {
       return named.empty() || std::any_of(named.begin(), named.end(),
                                           [&](const Form& one) { return Names(one, tag); });

@@ -70,6 +70,7 @@ RecordPage FindMountTargets(const QueryCall& call) {
 
 // Those of mount targets. Terraform asks which ones use a security group before it deletes it.
 QueryResult DescribeNetworkInterfaces(const QueryCall& call) {
+  if (auto error = CheckNextToken(call.form, "fsmt-")) return *error;
   const RecordPage found = FindMountTargets(call);
   std::vector<Item> items;
   for (const metadata::Record& record : found.records) {

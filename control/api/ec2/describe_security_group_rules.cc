@@ -11,18 +11,10 @@
 namespace openefs::control::ec2 {
 namespace {
 
-// A rule's id begins like that of its group. Few groups begin alike, mostly one.
 GroupPage FindGroups(const QueryCall& call, const std::vector<std::string>& rule_ids) {
-  constexpr uint32_t kAlike = 100;
   GroupPage page;
   for (const std::string& id : rule_ids) {
-    const std::string digits = id.substr(std::min(id.find('-') + 1, id.size()), kGroupDigits);
-    const std::string prefix = efs_keys::SecurityGroup(call.caller.account, "sg-" + digits);
-    for (const metadata::Record& record : call.records.List(prefix, "", kAlike).records) {
-      if (auto group = call.records.Parse<pb::EfsSecurityGroup>(record)) {
-        page.groups.push_back(*std::move(group));
-      }
-    }
+    for (auto& group : GroupsOfRuleId(call, id)) page.groups.push_back(std::move(group));
   }
   return page;
 }
@@ -31,6 +23,7 @@ GroupPage FindGroups(const QueryCall& call, const std::vector<std::string>& rule
 
 // Terraform keeps every rule as a resource of its own.
 QueryResult DescribeSecurityGroupRules(const QueryCall& call) {
+  if (auto error = CheckNextToken(call.form, "sg-")) return *error;
   const std::vector<std::string> ids = call.form.Texts("SecurityGroupRuleId");
   const GroupPage page = ids.empty() ? ListGroups(call) : FindGroups(call, ids);
   const std::vector<BothSides> rules = RulesOf(call, page.groups);
@@ -38,10 +31,10 @@ QueryResult DescribeSecurityGroupRules(const QueryCall& call) {
   for (size_t i = 0; i < rules.size(); ++i) {
     const pb::EfsSecurityGroup& group = page.groups[i];
     for (const Rule& rule : rules[i].ingress) {
-      items.push_back(DescribeRule(group, Side::kIngress, rule));
+      items.push_back(DescribeRule(call, group, Side::kIngress, rule));
     }
     for (const Rule& rule : rules[i].egress) {
-      items.push_back(DescribeRule(group, Side::kEgress, rule));
+      items.push_back(DescribeRule(call, group, Side::kEgress, rule));
     }
   }
   const Wanted wanted = {"SecurityGroupRuleId", "security-group-rule-id",

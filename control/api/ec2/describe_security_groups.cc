@@ -10,6 +10,12 @@
 namespace openefs::control::ec2 {
 namespace {
 
+// Terraform finds the rules that keep it from deleting a group by these filters.
+void AddReferenceFilter(const char* filter, const Rules& rules, Item* item) {
+  item->AddProperty(filter, "");  // the filter is valid even if no group has a rule
+  for (const Rule& rule : rules) item->AddProperty(filter, rule.referenced_group());
+}
+
 Item Describe(const QueryCall& call, const pb::EfsSecurityGroup& group, const BothSides& rules) {
   Item item;
   item.Add("ownerId", group.account())
@@ -19,9 +25,11 @@ Item Describe(const QueryCall& call, const pb::EfsSecurityGroup& group, const Bo
       .Add("vpcId", call.services.network.vpc)
       .Add("securityGroupArn", GroupArn(call, group.id()))
       .AddProperty("description", group.description())
-      .AddXml(XmlTree("ipPermissions", DescribeRules(rules.ingress)))
-      .AddXml(XmlTree("ipPermissionsEgress", DescribeRules(rules.egress)))
+      .AddXml(XmlTree("ipPermissions", DescribeRules(group.account(), rules.ingress)))
+      .AddXml(XmlTree("ipPermissionsEgress", DescribeRules(group.account(), rules.egress)))
       .AddTags(group.tags());
+  AddReferenceFilter("ip-permission.group-id", rules.ingress, &item);
+  AddReferenceFilter("egress.ip-permission.group-id", rules.egress, &item);
   return item;
 }
 
@@ -44,6 +52,7 @@ std::variant<GroupPage, ApiError> FindNamed(const QueryCall& call) {
 }  // namespace
 
 QueryResult DescribeSecurityGroups(const QueryCall& call) {
+  if (auto error = CheckNextToken(call.form, "sg-")) return *error;
   const auto named = FindNamed(call);
   if (const auto* error = std::get_if<ApiError>(&named)) return *error;
   GroupPage page = std::get<GroupPage>(named);

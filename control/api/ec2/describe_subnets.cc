@@ -32,6 +32,7 @@ Item Describe(const QueryCall& call, const Subnet& subnet) {
 
 // Terraform asks before it creates a mount target.
 QueryResult DescribeSubnets(const QueryCall& call) {
+  if (auto error = CheckNextToken(call.form, "subnet-")) return *error;
   std::vector<Item> items;
   for (const Subnet& subnet : call.services.network.subnets) {
     items.push_back(Describe(call, subnet));

@@ -18,6 +18,7 @@ std::string DescribeRange(const Network& network) {
 
 // There is one, which everybody has as the default.
 QueryResult DescribeVpcs(const QueryCall& call) {
+  if (auto error = CheckNextToken(call.form, "vpc-")) return *error;
   const Network& network = call.services.network;
   Item vpc;
   vpc.Add("vpcId", network.vpc)

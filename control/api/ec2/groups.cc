@@ -40,9 +40,13 @@ std::string GroupIdOf(const QueryCall& call, const std::string& name) {
   return call.records.FindText(efs_keys::SecurityGroupName(account, name));
 }
 
+std::string Ec2Arn(const Network& network, const std::string& account,
+                   const std::string& resource) {
+  return absl::StrCat("arn:aws:ec2:", network.region, ":", account, ":", resource);
+}
+
 std::string GroupArn(const QueryCall& call, const std::string& id) {
-  return absl::StrCat("arn:aws:ec2:", call.services.network.region, ":", call.caller.account,
-                      ":security-group/", id);
+  return Ec2Arn(call.services.network, call.caller.account, "security-group/" + id);
 }
 
 std::variant<pb::EfsSecurityGroup, ApiError> FindGroup(const QueryCall& call) {

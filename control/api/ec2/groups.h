@@ -22,6 +22,8 @@ std::variant<pb::EfsSecurityGroup, ApiError> FindGroup(const QueryCall& call);
 ApiError GroupNotFound(const std::string& id_or_name);
 // Empty: there is none with this name.
 std::string GroupIdOf(const QueryCall& call, const std::string& name);
+// `resource`: "vpc/vpc-0123456789abcdef0".
+std::string Ec2Arn(const Network& network, const std::string& account, const std::string& resource);
 std::string GroupArn(const QueryCall& call, const std::string& id);
 
 // A page of the account's groups, as the request's `MaxResults` and `NextToken` say.

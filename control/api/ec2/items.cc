@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/policy/wildcard.h"
+#include "control/api/page_marker.h"
 #include "control/api/xml.h"
 
 namespace openefs::control::ec2 {
@@ -101,6 +102,11 @@ QueryResult ListItems(const Form& form, const char* name, const std::vector<Item
     if (passes) all += XmlTree("item", item.xml());
   }
   return XmlTree(name, all) + (next.empty() ? "" : XmlText("nextToken", next));
+}
+
+std::optional<ApiError> CheckNextToken(const Form& form, const char* type) {
+  if (IsIdMarker(form.Text("NextToken"), type)) return std::nullopt;
+  return InvalidMarker("NextToken", "InvalidPaginationToken");
 }
 
 RecordPage ListRecords(const QueryCall& call, const std::string& prefix, uint32_t most) {

@@ -48,6 +48,9 @@ std::optional<ApiError> ChooseWanted(const Form& form, const Wanted& wanted,
 QueryResult ListItems(const Form& form, const char* name, const std::vector<Item>& items,
                       const std::string& next = "");
 
+// InvalidPaginationToken: the request has a `NextToken` that is no id of this type, such as "sg-".
+std::optional<ApiError> CheckNextToken(const Form& form, const char* type);
+
 // The records whose keys begin with `prefix`, a page at a time, as the request's `MaxResults` and
 // `NextToken` say.
 struct RecordPage {

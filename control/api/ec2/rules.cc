@@ -6,11 +6,15 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/ip_range.h"
+#include "control/api/permission.h"
+#include "control/api/security_groups.h"
 #include "control/api/xml.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {
 namespace {
@@ -30,11 +34,14 @@ std::optional<std::string> ProtocolName(const std::string& protocol) {
   static const std::map<std::string, std::string> kNames = {
       {"-1", "-1"},  {"all", "-1"},    {"tcp", "tcp"}, {"6", "tcp"},         {"udp", "udp"},
       {"17", "udp"}, {"icmp", "icmp"}, {"1", "icmp"},  {"icmpv6", "icmpv6"}, {"58", "icmpv6"}};
-  const auto found = kNames.find(protocol);
+  const auto found = kNames.find(absl::AsciiStrToLower(protocol));
   return found == kNames.end() ? std::nullopt : std::optional(found->second);
 }
 
-Error SetPorts(const Form& permission, Rule* rule) {
+Error SetProtocolAndPorts(const Form& permission, Rule* rule) {
+  const auto protocol = ProtocolName(permission.Text("IpProtocol"));
+  if (!protocol) return Invalid("Invalid value for IP protocol. Unknown protocol.");
+  rule->set_protocol(*protocol);
   int from = kNoPort;
   int to = kNoPort;
   const bool all = rule->protocol() == kAllProtocols;
@@ -62,15 +69,45 @@ Error AddRange(Rule rule, const std::string& cidr, const std::string& descriptio
   return std::nullopt;
 }
 
-Error AddRules(const Form& permission, std::vector<Rule>* rules) {
-  if (!permission.Parts("Groups").empty() || !permission.Parts("PrefixListIds").empty()) {
-    return Invalid("Rules have ranges of IP addresses; groups and prefix lists are not offered");
+Error AddReference(Rule rule, const std::string& group, const std::string& description,
+                   std::vector<Rule>* rules) {
+  if (!MayNameResource(group)) return Invalid("The id or name of a source group is malformed");
+  rule.set_referenced_group(group);
+  rule.set_description(description);
+  rules->push_back(std::move(rule));
+  return std::nullopt;
+}
+
+// The name itself if no group has it, so that the error names it later.
+std::string ResolveGroupName(const QueryCall& call, const std::string& name) {
+  if (name == kDefaultSecurityGroup) return DefaultSecurityGroupId(call.caller.account);
+  if (!MayNameResource(name)) return name;
+  const auto found = call.records.Look({efs_keys::SecurityGroupName(call.caller.account, name)});
+  return found.empty() || found.front().revision == 0 ? name : found.front().value;
+}
+
+Error AddReferences(const QueryCall& call, const Form& permission, const Rule& rule,
+                    std::vector<Rule>* rules) {
+  for (const Form& pair : permission.Parts("Groups")) {
+    if (rules->size() > kMaxRules) return Invalid("The request names too many rules");
+    if (pair.Has("UserId") && pair.Text("UserId") != call.caller.account) {
+      return Invalid("A rule cannot name a security group of another account");
+    }
+    const std::string id =
+        pair.Has("GroupId") ? pair.Text("GroupId") : ResolveGroupName(call, pair.Text("GroupName"));
+    if (auto error = AddReference(rule, id, pair.Text("Description"), rules)) return error;
   }
-  const auto protocol = ProtocolName(permission.Text("IpProtocol"));
-  if (!protocol) return Invalid("Invalid value for IP protocol. Unknown protocol.");
+  return std::nullopt;
+}
+
+Error AddRules(const QueryCall& call, const Form& permission, std::vector<Rule>* rules) {
+  if (permission.HasPart("PrefixListIds")) return Invalid("Prefix lists are not offered");
+  if (permission.Has("SourceSecurityGroupName")) {
+    return Invalid("Name a source group in IpPermissions, not in SourceSecurityGroupName");
+  }
   Rule rule;
-  rule.set_protocol(*protocol);
-  if (auto error = SetPorts(permission, &rule)) return error;
+  if (auto error = SetProtocolAndPorts(permission, &rule)) return error;
+  if (auto error = AddReferences(call, permission, rule, rules)) return error;
   for (const Form& range : permission.Parts("IpRanges")) {
     auto error = AddRange(rule, range.Text("CidrIp"), range.Text("Description"), rules);
     if (error) return error;
@@ -91,34 +128,61 @@ std::string DescribeRange(const Rule& rule, const std::string& cidr) {
   return XmlTree("item", range);
 }
 
+std::string DescribeReference(const std::string& account, const Rule& rule) {
+  std::string pair = XmlText("userId", account) + XmlText("groupId", rule.referenced_group());
+  if (!rule.description().empty()) pair += XmlText("description", rule.description());
+  return XmlTree("item", pair);
+}
+
 }  // namespace
 
-std::variant<std::vector<Rule>, ApiError> ReadRules(const Form& form) {
+std::variant<std::vector<Rule>, ApiError> ReadRules(const QueryCall& call) {
+  const Form& form = call.form;
   std::vector<Form> permissions = form.Parts("IpPermissions");
   if (permissions.empty()) permissions.push_back(form);
   std::vector<Rule> rules;
   for (const Form& permission : permissions) {
-    if (auto error = AddRules(permission, &rules)) return *std::move(error);
+    if (auto error = AddRules(call, permission, &rules)) return *std::move(error);
   }
-  if (rules.empty()) return Invalid("The request names no range of IP addresses");
+  if (rules.empty())
+    return Invalid("The request names no range of IP addresses and no security group");
   return rules;
+}
+
+std::variant<Rule, ApiError> ReadRuleUpdate(const Form& update) {
+  Rule rule;
+  if (auto error = SetProtocolAndPorts(update, &rule)) return *error;
+  if (update.Has("PrefixListId") ||
+      update.Has("CidrIpv4") + update.Has("CidrIpv6") + update.Has("ReferencedGroupId") != 1) {
+    return Invalid("A rule has exactly one of CidrIpv4, CidrIpv6 and ReferencedGroupId");
+  }
+  std::vector<Rule> rules;
+  const std::string description = update.Text("Description");
+  const Error error =
+      update.Has("ReferencedGroupId")
+          ? AddReference(rule, update.Text("ReferencedGroupId"), description, &rules)
+          : AddRange(rule, update.Text("CidrIpv4") + update.Text("CidrIpv6"), description, &rules);
+  if (error) return *error;
+  return rules.front();
 }
 
 bool IsSame(const Rule& one, const Rule& other) {
   return one.protocol() == other.protocol() && one.from_port() == other.from_port() &&
-         one.to_port() == other.to_port() &&
+         one.to_port() == other.to_port() && one.referenced_group() == other.referenced_group() &&
          std::equal(one.cidrs().begin(), one.cidrs().end(), other.cidrs().begin(),
                     other.cidrs().end());
 }
 
-std::string DescribeRules(const Rules& rules) {
+std::string DescribeRules(const std::string& account, const Rules& rules) {
   struct Ranges {
     std::string ipv4;
     std::string ipv6;
+    std::string groups;
   };
   std::map<std::tuple<std::string, int, int>, Ranges> permissions;
   for (const Rule& rule : rules) {
     Ranges& ranges = permissions[{rule.protocol(), rule.from_port(), rule.to_port()}];
+    if (!rule.referenced_group().empty()) ranges.groups += DescribeReference(account, rule);
     for (const std::string& cidr : rule.cidrs()) {
       (absl::StrContains(cidr, ':') ? ranges.ipv6 : ranges.ipv4) += DescribeRange(rule, cidr);
     }
@@ -130,7 +194,8 @@ std::string DescribeRules(const Rules& rules) {
     if (protocol != kAllProtocols) {
       permission += XmlText("fromPort", absl::StrCat(from)) + XmlText("toPort", absl::StrCat(to));
     }
-    all += XmlTree("item", permission + XmlTree("groups", "") + XmlTree("ipRanges", ranges.ipv4) +
+    all += XmlTree("item", permission + XmlTree("groups", ranges.groups) +
+                               XmlTree("ipRanges", ranges.ipv4) +
                                XmlTree("ipv6Ranges", ranges.ipv6) + XmlTree("prefixListIds", ""));
   }
   return all;

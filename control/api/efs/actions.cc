@@ -62,7 +62,8 @@ constexpr Action kActions[] = {
      "/2015-02-01/mount-targets/{MountTargetId}/security-groups", "MountTargetId!",
      DescribeMountTargetSecurityGroups},
     {"DescribeMountTargets", "GET", "/2015-02-01/mount-targets",
-     "MaxItems Marker FileSystemId MountTargetId AccessPointId WithAccessPoints",
+     "MaxItems Marker FileSystemId MountTargetId AccessPointId WithAccessPoints "
+     "WithEmptySourceGroups",
      DescribeMountTargets},
     {"DescribeReplicationConfigurations", "GET",
      "/2015-02-01/file-systems/replication-configurations", "FileSystemId NextToken MaxResults",

@@ -6,6 +6,7 @@
 #include "common/policy/arn.h"
 #include "common/policy/checks.h"
 #include "common/policy/policy.h"
+#include "control/api/permission.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -24,7 +25,9 @@ std::set<std::string> KnownPrincipals(Draft& records) {
     page = records.List(efs_keys::AccessKeys(), after, kAtOnce);
     for (const metadata::Record& record : page.records) {
       const auto key = records.Parse<pb::EfsAccessKey>(record);
-      if (key) known.insert({key->account(), policy::UserArn(key->account(), key->user())});
+      if (key)
+        known.insert(
+            {key->account(), policy::PrincipalArn(key->account(), key->user(), key->role())});
       after = record.key;
     }
   } while (!page.end);
@@ -45,36 +48,31 @@ absl::Status CheckPrincipals(const Call& call, const Policy& policy) {
 Policy IdentityOf(const Call& call) {
   const auto key = call.records.Find<pb::EfsAccessKey>(efs_keys::AccessKey(call.caller.access_key));
   if (!key || key->policy().empty()) return Policy::Default(Kind::kIdentity);
-  return Policy::Parse(Kind::kIdentity, key->policy()).value_or(Policy());
+  return Policy::Load(Kind::kIdentity, key->policy());
 }
 
-absl::Status CheckLockout(const Call& call, const Policy& policy, const std::string& arn) {
+absl::Status CheckLockout(const Call& call, const Policy& policy, const AccessCheck& put) {
   if (call.input.Flag("BypassPolicyLockoutSafetyCheck")) return absl::OkStatus();
-  policy::Request put;
-  put.action = "elasticfilesystem:PutFileSystemPolicy";
-  put.resource = arn;
-  put.principal = policy::UserArn(call.caller.account, call.caller.user);
-  put.source_ip = call.caller.address;
-  // What policies say about TLS is meant for mounts: AWS's own API has nothing else.
-  put.secure_transport = true;
-  return policy::CheckLockout(policy, put, IdentityOf(call));
+  return policy::CheckLockout(policy, PolicyRequestOf(call.caller, put), IdentityOf(call));
 }
 
-absl::Status Check(const Call& call, const std::string& arn) {
+absl::Status Check(const Call& call, const AccessCheck& put) {
   const absl::StatusOr<Policy> policy = Policy::Parse(Kind::kFileSystem, call.input.Text("Policy"));
   if (!policy.ok()) return policy.status();
-  absl::Status status = policy::CheckResources(*policy, arn);
+  absl::Status status = policy::CheckResources(*policy, put.resource);
   if (status.ok()) status = CheckPrincipals(call, *policy);
-  if (status.ok()) status = CheckLockout(call, *policy, arn);
+  if (status.ok()) status = CheckLockout(call, *policy, put);
   return status;
 }
 
 }  // namespace
 
 std::optional<ApiError> CheckPolicy(const Call& call, const pb::EfsFileSystem& file_system) {
-  const absl::Status status = Check(
-      call,
-      policy::FileSystemArn(call.services.network.region, file_system.account(), file_system.id()));
+  AccessCheck put{
+      "elasticfilesystem:PutFileSystemPolicy",
+      policy::FileSystemArn(call.services.network.region, file_system.account(), file_system.id())};
+  policy::AddResourceTags(file_system.tags(), &put.context);
+  const absl::Status status = Check(call, put);
   if (status.ok()) return std::nullopt;
   return ApiError{400, "InvalidPolicyException", std::string(status.message()), {}};
 }

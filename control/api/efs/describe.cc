@@ -80,7 +80,7 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
   json::object description = {
       {"CreationTime", Seconds(file_system.created_ms())},
       {"CreationToken", file_system.creation_token()},
-      {"Encrypted", !file_system.master_key().empty()},
+      {"Encrypted", !file_system.master_key().empty() && !file_system.encrypted_by_default()},
       {"FileSystemArn", arn},
       {"FileSystemId", file_system.id()},
       {"FileSystemProtection", DescribeProtection(file_system)},
@@ -93,7 +93,9 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
   AddZone(call, file_system.zone(), &description);
   if (!file_system.master_key().empty()) {
     const std::string& key = file_system.master_key();  // an ARN where it is not the cluster's own
-    description["KmsKeyId"] =
+    // Terraform replaces a file system that reports encryption which it did not ask for.
+    // DefaultKmsKeyId is beyond EFS, so only our own clients see it.
+    description[file_system.encrypted_by_default() ? "DefaultKmsKeyId" : "KmsKeyId"] =
         file_system.kms().empty() ? KeyArn(call.services.network, file_system.account(), key) : key;
   }
   AddTags(file_system.tags(), &description);

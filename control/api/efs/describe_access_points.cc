@@ -7,6 +7,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -40,6 +41,7 @@ ApiResult DescribeAccessPoints(const Call& call) {
     return FileSystemNotFound(file_system);
   }
   const PageWanted wanted = WantedPage(call, "NextToken", "MaxResults", kItems, kMostItems);
+  if (!IsIdMarker(wanted.marker, "fsap-")) return InvalidMarker("NextToken");
   const Listing listing =
       file_system.empty()
           ? ListRecords(call, efs_keys::AccessPoints(call.caller.account), wanted)

@@ -1,8 +1,12 @@
 #include "control/api/efs/account_preferences.h"
 #include "control/api/efs/actions.h"
+#include "control/api/page_marker.h"
 
 namespace openefs::control::efs {
 
-ApiResult DescribeAccountPreferences(const Call&) { return Reply(200, AccountPreferences()); }
+ApiResult DescribeAccountPreferences(const Call& call) {
+  if (call.input.Has("NextToken")) return InvalidMarker("NextToken");
+  return Reply(200, AccountPreferences());
+}
 
 }  // namespace openefs::control::efs

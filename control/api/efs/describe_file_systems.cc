@@ -6,6 +6,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -19,13 +20,10 @@ ApiResult DescribeOne(const Call& call) {
   if (!token.empty()) {
     const std::string named = id;
     id = call.records.FindText(efs_keys::CreationToken(call.caller.account, token));
-    if (id.empty()) {
-      return ApiError{404,
-                      "FileSystemNotFound",
-                      "There is no file system that was created with this CreationToken.",
-                      {}};
-    }
     if (!named.empty() && IdOf(call, named) != id) return FileSystemNotFound(named);
+    const auto found = FindFileSystem(call, id);
+    return Reply(
+        200, {{"FileSystems", found ? Describe(call, std::vector{*found}) : boost::json::array()}});
   }
   const auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
@@ -37,6 +35,10 @@ ApiResult DescribeOne(const Call& call) {
 ApiResult DescribeFileSystems(const Call& call) {
   if (call.input.Has("FileSystemId") || call.input.Has("CreationToken")) return DescribeOne(call);
   const PageWanted wanted = WantedPage(call, "Marker", "MaxItems", kItems, kItems);
+  if (!IsIdMarker(wanted.marker, "fs-") &&
+      call.records.FindText(efs_keys::FileSystem(call.caller.account, wanted.marker)).empty()) {
+    return InvalidMarker("Marker");
+  }
   const Listing listing = ListRecords(call, efs_keys::FileSystems(call.caller.account), wanted);
   boost::json::object body = {
       {"FileSystems", Describe(call, ParseAll<pb::EfsFileSystem>(call, listing))}};

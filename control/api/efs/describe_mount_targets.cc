@@ -8,6 +8,9 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
+#include "control/api/efs/security_groups.h"
+#include "control/api/network.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -17,7 +20,14 @@ constexpr uint32_t kItems = 100;
 
 boost::json::array DescribeAll(const Call& call, const std::vector<pb::EfsMountTarget>& all) {
   boost::json::array descriptions;
-  for (const pb::EfsMountTarget& one : all) descriptions.push_back(Describe(call, one));
+  for (const pb::EfsMountTarget& one : all) {
+    boost::json::object description = Describe(call, one);
+    if (call.input.Flag("WithEmptySourceGroups")) {  // beyond EFS
+      const std::vector<std::string> ids = FindEmptySourceGroups(call, one);
+      description["EmptySourceGroups"] = boost::json::array(ids.begin(), ids.end());
+    }
+    descriptions.push_back(std::move(description));
+  }
   return descriptions;
 }
 
@@ -52,6 +62,13 @@ std::variant<std::string, ApiError> FindFileSystemId(const Call& call) {
   return file_system->id();
 }
 
+// A marker ends in the zone of a mount target (efs_keys::MountTargetIn).
+bool IsZoneMarker(const Call& call, const std::string& prefix, const std::string& marker) {
+  const std::string zone = marker.substr(marker.starts_with("~fsap-") ? marker.find('/') + 1 : 0);
+  return marker.empty() || SubnetIn(call.services.network, zone) != nullptr ||
+         !call.records.FindText(prefix + marker).empty();
+}
+
 }  // namespace
 
 ApiResult DescribeMountTargets(const Call& call) {
@@ -64,8 +81,9 @@ ApiResult DescribeMountTargets(const Call& call) {
   const auto file_system = FindFileSystemId(call);
   if (const auto* error = std::get_if<ApiError>(&file_system)) return *error;
   const PageWanted wanted = WantedPage(call, "Marker", "MaxItems", kItems, kItems);
-  Listing listing =
-      ListByIndex(call, efs_keys::MountTargetsOf(std::get<std::string>(file_system)), wanted);
+  const std::string prefix = efs_keys::MountTargetsOf(std::get<std::string>(file_system));
+  if (!IsZoneMarker(call, prefix, wanted.marker)) return InvalidMarker("Marker");
+  Listing listing = ListByIndex(call, prefix, wanted);
   if (!call.input.Flag("WithAccessPoints")) LeaveOutAccessPoints(call, &listing);
   boost::json::object body = {
       {"MountTargets", DescribeAll(call, ParseAll<pb::EfsMountTarget>(call, listing))}};

@@ -55,6 +55,7 @@ std::optional<ApiError> AddEncryption(const Call& call, pb::EfsFileSystem* file_
   }
   const bool usual = call.services.root_key != nullptr && !call.input.Has("Encrypted");
   if (!asked && !usual) return std::nullopt;
+  file_system->set_encrypted_by_default(usual);
   if (auto error = CheckRootKey(call.services, "BadRequest")) {
     if (error->status == 400) error->message.insert(0, "Encrypted can't be true: ");
     return error;

@@ -8,6 +8,10 @@
 
 namespace openefs::control::efs {
 
+ApiError SecurityGroupNotFound(const std::string& id) {
+  return {400, "SecurityGroupNotFound", "Security group '" + id + "' does not exist.", {}};
+}
+
 std::optional<ApiError> SetSecurityGroups(const Call& call, pb::EfsMountTarget* mount_target) {
   const std::string& account = call.caller.account;
   const std::vector<std::string> named = call.input.Texts("SecurityGroups");
@@ -23,13 +27,35 @@ std::optional<ApiError> SetSecurityGroups(const Call& call, pb::EfsMountTarget* 
   mount_target->clear_security_groups();
   for (const std::string& id : groups) {
     if (!FindSecurityGroup(call.records, account, id)) {
-      return ApiError{
-          400, "SecurityGroupNotFound", "Security group '" + id + "' does not exist.", {}};
+      return SecurityGroupNotFound(id);
     }
     mount_target->add_security_groups(id);
   }
   call.records.PutText(efs_keys::SecurityGroupUse(account), call.fresh_id);
   return std::nullopt;
+}
+
+std::vector<std::string> FindEmptySourceGroups(const Call& call,
+                                               const pb::EfsMountTarget& mount_target) {
+  const std::string prefix = efs_keys::SecurityGroups(mount_target.account());
+  const auto read = [&](const auto& ids) {
+    std::vector<std::string> keys;
+    for (const std::string& id : ids) keys.push_back(prefix + id);
+    return keys.empty() ? std::vector<metadata::Record>() : call.records.Look(keys);
+  };
+  std::set<std::string> sources;
+  for (const metadata::Record& record : read(mount_target.security_groups())) {
+    const auto group = call.records.Parse<pb::EfsSecurityGroup>(record);
+    if (!group) continue;
+    for (const auto& rule : group->ingress()) sources.insert(rule.referenced_group());
+  }
+  sources.erase("");
+  std::vector<std::string> empty;
+  for (const metadata::Record& record : read(sources)) {
+    const auto source = call.records.Parse<pb::EfsSecurityGroup>(record);
+    if (!source || source->members().empty()) empty.push_back(record.key.substr(prefix.size()));
+  }
+  return empty;
 }
 
 }  // namespace openefs::control::efs

@@ -92,8 +92,11 @@ inline constexpr Shape kShapes[] = {
     {"GuaranteedMibps", Kind::kReal, 0, kMaxMibps},
     {"HighestMibps", Kind::kReal, 0, kMaxMibps},
     Choice("Limits", "on|off|default"),
+    Text("Member", 1, 49),
+    List("Members", "Member", 0, 1'000),
     Text("OwnerId", 12, 12, "[0-9]+", "the 12 digits of an account"),
     Flag("WithAccessPoints"),
+    Flag("WithEmptySourceGroups"),
 };
 
 }  // namespace openefs::control::efs

@@ -12,6 +12,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
+#include "control/api/page_marker.h"
 
 namespace openefs::control::efs {
 namespace {
@@ -90,12 +91,14 @@ ApiResult ListTags(const Call& call, const std::string& id, const TagListNames& 
   const uint32_t most = call.services.limits.tags;
   const PageWanted wanted = WantedPage(call, names.marker, names.limit, most, most);
   int begin = 0;
-  if (!wanted.marker.empty() && !absl::SimpleAtoi(wanted.marker, &begin)) {
-    return BadRequest(absl::StrCat(names.marker, " must be one that an earlier answer gave."));
+  if (!wanted.marker.empty() && (!absl::SimpleAtoi(wanted.marker, &begin) || begin < 1 ||
+                                 begin >= std::max<int64_t>(most, tags.size()))) {
+    return InvalidMarker(names.marker);
   }
   begin = std::clamp(begin, 0, tags.size());
   const int end = std::min<int64_t>(tags.size(), int64_t{begin} + wanted.limit);
   boost::json::object body = {{"Tags", Describe(Tags(tags.begin() + begin, tags.begin() + end))}};
+  if (call.input.Has("Marker")) body["Marker"] = wanted.marker;
   if (end < tags.size()) body[names.next] = absl::StrCat(end);
   return Reply(200, std::move(body));
 }

@@ -49,6 +49,7 @@ ApiResult CreateKey(const Call& call) {
   }
   pb::KmsKey key = MakeMasterKey(call.services, account, call.fresh_id);
   key.set_description(call.input.Text("Description"));
+  key.set_policy(call.input.Text("Policy"));
   if (auto error = AddTags(call, &key)) return *std::move(error);
   AddMasterKey(call.records, key);
   return Reply(200, {{"KeyMetadata", Describe(call, key)}});

@@ -5,11 +5,13 @@
 
 namespace openefs::control::kms {
 
-// No key is rotated by itself.
 ApiResult DisableKeyRotation(const Call& call) {
   FoundKey found = FindKeyToChange(call, call.input.Text("KeyId"));
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
-  return Reply(200, {});
+  auto& key = std::get<pb::KmsKey>(found);
+  key.clear_rotation_days();
+  key.clear_next_rotation_ms();
+  return Store(call, key, {});
 }
 
 }  // namespace openefs::control::kms

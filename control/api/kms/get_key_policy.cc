@@ -12,7 +12,9 @@ ApiResult GetKeyPolicy(const Call& call) {
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
   const std::string name = call.input.Text("PolicyName");
   if (!name.empty() && name != "default") return NotFound("The policy of a key is named default.");
-  return Reply(200, {{"Policy", DefaultKeyPolicy(call.caller.account)}, {"PolicyName", "default"}});
+  const std::string& stored = std::get<pb::KmsKey>(found).policy();
+  return Reply(200, {{"Policy", stored.empty() ? DefaultKeyPolicy(call.caller.account) : stored},
+                     {"PolicyName", "default"}});
 }
 
 }  // namespace openefs::control::kms

@@ -38,7 +38,7 @@ constexpr Action kActions[] = {
     {"DisableKey", "KeyId!", DisableKey},
     {"DisableKeyRotation", "KeyId!", DisableKeyRotation},
     {"EnableKey", "KeyId!", EnableKey},
-    {"EnableKeyRotation", "KeyId!", EnableKeyRotation},
+    {"EnableKeyRotation", "KeyId! RotationPeriodInDays", EnableKeyRotation},
     {"Encrypt", "KeyId! Plaintext! EncryptionContext EncryptionAlgorithm DryRun", Encrypt, true},
     {"GenerateDataKey", "KeyId! EncryptionContext NumberOfBytes KeySpec Recipient DryRun",
      GenerateDataKey, true},
@@ -58,17 +58,22 @@ constexpr Action kActions[] = {
     {"UpdateKeyDescription", "KeyId! Description!", UpdateKeyDescription},
 };
 
+const Model& KmsModel() {
+  static const auto* model = new Model(kShapes, "ValidationException");
+  return *model;
+}
+
 // Another KMS has taken this one's place for all but the keys that were made here before. Those are
 // what the lists are of.
 std::optional<ApiError> CheckOwn(const ApiRequest& request, const Action& action) {
   const std::string& elsewhere = request.services.network.kms;
   const std::string name = action.name;
   if (elsewhere.empty() || name == "ListKeys" || name == "ListAliases") return std::nullopt;
-  const auto resources = ResourcesOf(request);
+  const auto resources = AccessChecksOf(request, action);
   if (!resources.ok()) return ErrorOf(resources.status());
-  const bool names_key =
-      std::any_of(resources->begin(), resources->end(),
-                  [](const std::string& arn) { return arn.find(":key/") != arn.npos; });
+  const bool names_key = std::any_of(
+      resources->begin(), resources->end(),
+      [](const AccessCheck& check) { return check.resource.find(":key/") != std::string::npos; });
   if (names_key) return std::nullopt;
   return Unsupported(absl::StrCat("The keys of this cluster are in the KMS at ", elsewhere,
                                   "; ask there. Here only keys can be used that were made here "
@@ -76,6 +81,8 @@ std::optional<ApiError> CheckOwn(const ApiRequest& request, const Action& action
 }
 
 }  // namespace
+
+std::span<const Action> AllActions() { return kActions; }
 
 const Action* FindAction(const std::string& target) {
   const auto* found =
@@ -85,28 +92,37 @@ const Action* FindAction(const std::string& target) {
   return found == std::end(kActions) ? nullptr : found;
 }
 
-absl::StatusOr<std::vector<std::string>> ResourcesOf(const ApiRequest& request) {
+absl::StatusOr<AccessChecks> AccessChecksOf(const ApiRequest& request, const Action& action) {
+  // A member that the action ignores must not make it about another resource.
+  const boost::json::object members = KmsModel().Find(request, action.members);
+  const std::string permission = absl::StrCat("kms:", action.name);
+  const policy::Context tags = RequestTagsOf(members, "TagKey", "TagValue");
   const Network& network = request.services.network;
   const std::string& account = request.caller.account;
   Draft records(request.services.records, /*again=*/false);
-  std::vector<std::string> arns;
+  AccessChecks checks;
   const auto add_key = [&](const std::string& name) {
     const auto key = FindMasterKey(records, network, account, name);
-    if (key) arns.push_back(KeyArn(network, account, key->id()));
+    if (!key) return;
+    checks.push_back({permission, KeyArn(network, account, key->id()), tags});
+    policy::AddResourceTags(key->tags(), &checks.back().context);
   };
-  const std::string alias = TextIn(request.body, "AliasName");
+  const std::string alias = TextIn(members, "AliasName");
   if (PlainKeyName(network, account, alias) == alias && !alias.empty()) {
-    arns.push_back(AliasArn(network, account, alias));
+    checks.push_back({permission, AliasArn(network, account, alias)});
   }
   add_key(alias);
-  add_key(TextIn(request.body, "TargetKeyId"));
-  add_key(TextIn(request.body, "KeyId"));
+  add_key(TextIn(members, "TargetKeyId"));
+  add_key(TextIn(members, "KeyId"));
   std::string blob;
-  absl::Base64Unescape(TextIn(request.body, "CiphertextBlob"), &blob);
+  absl::Base64Unescape(TextIn(members, "CiphertextBlob"), &blob);
   if (const auto ciphertext = ReadCiphertext(blob)) add_key(ciphertext->key);
   if (!records.status().ok()) return records.status();
-  if (arns.empty()) arns.emplace_back("*");
-  return arns;
+  if (checks.empty()) checks.push_back({permission, "*", tags});
+  if (action.meaning == CreateKey && !tags.empty()) {
+    checks.push_back({.action = "kms:TagResource", .context = tags, .implied = true});
+  }
+  return checks;
 }
 
 ApiResult RunAction(const ApiRequest& request, const Action& action) {
@@ -114,8 +130,7 @@ ApiResult RunAction(const ApiRequest& request, const Action& action) {
     return *std::move(error);
   }
   if (auto error = CheckOwn(request, action)) return *std::move(error);
-  static const auto* model = new Model(kShapes, "ValidationException");
-  const auto read = model->Read(request, action.members);
+  const auto read = KmsModel().Read(request, action.members);
   if (const auto* error = std::get_if<ApiError>(&read)) return *error;
   const efs::Input input(&std::get<boost::json::object>(read));
   ApiResult result =

@@ -2,12 +2,14 @@
 // request's head, and say the rest as JSON (docs/kms.md).
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "control/api/action.h"
 #include "control/api/efs/call.h"
+#include "control/api/permission.h"
 
 namespace openefs::control::kms {
 
@@ -18,12 +20,13 @@ struct Action {
   bool has_plaintext = false;  // in its request or its answer
 };
 
+std::span<const Action> AllActions();
 // `target`: "TrentService.CreateKey". Null: there is no such action.
 const Action* FindAction(const std::string& target);
 
-// What policies are asked about, as ARNs: all keys and aliases that the request names. "*" alone:
+// What policies are asked about: all keys and aliases that the request names. "*" alone:
 // it names none that exists. Statuses are those of RecordStore::Read.
-absl::StatusOr<std::vector<std::string>> ResourcesOf(const ApiRequest& request);
+absl::StatusOr<AccessChecks> AccessChecksOf(const ApiRequest& request, const Action& action);
 
 ApiResult RunAction(const ApiRequest& request, const Action& action);
 

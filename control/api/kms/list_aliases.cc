@@ -5,6 +5,7 @@
 #include "control/api/kms/keys.h"
 #include "control/api/kms/page.h"
 #include "control/api/master_keys.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {
@@ -25,6 +26,11 @@ ApiResult ListAliases(const Call& call) {
     wanted = std::get<pb::KmsKey>(found).id();
   }
   const std::string& account = call.caller.account;
+  const std::string marker = call.input.Text("Marker");
+  if (!marker.empty() && (!marker.starts_with("alias/") ||
+                          PlainKeyName(call.services.network, account, marker) != marker)) {
+    return InvalidMarker("Marker", "InvalidMarkerException");
+  }
   const std::string prefix = efs_keys::KmsAliases(account);
   const efs::Listing listing =
       efs::ListRecords(call, prefix, efs::WantedPage(call, "Marker", "Limit", kUsual, kMost));

@@ -4,6 +4,7 @@
 #include "control/api/kms/actions.h"
 #include "control/api/kms/page.h"
 #include "control/api/master_keys.h"
+#include "control/api/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {
@@ -16,6 +17,11 @@ constexpr uint32_t kMost = 1'000;
 
 ApiResult ListKeys(const Call& call) {
   const std::string& account = call.caller.account;
+  const std::string marker = call.input.Text("Marker");
+  if (!marker.empty() && (marker.starts_with("alias/") ||
+                          PlainKeyName(call.services.network, account, marker) != marker)) {
+    return InvalidMarker("Marker", "InvalidMarkerException");
+  }
   const std::string prefix = efs_keys::KmsKeysOf(account);
   const efs::Listing listing =
       efs::ListRecords(call, prefix, efs::WantedPage(call, "Marker", "Limit", kUsual, kMost));

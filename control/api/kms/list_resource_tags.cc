@@ -3,11 +3,13 @@
 #include "control/api/kms/actions.h"
 #include "control/api/kms/keys.h"
 #include "control/api/kms/page.h"
+#include "control/api/page_marker.h"
 
 namespace openefs::control::kms {
 
-// There are so few that one page has them all; `Limit` and `Marker` have nothing to do.
+// There are so few that one page has them all; `Limit` has nothing to do.
 ApiResult ListResourceTags(const Call& call) {
+  if (call.input.Has("Marker")) return InvalidMarker("Marker", "InvalidMarkerException");
   FoundKey found = FindKey(call, call.input.Text("KeyId"));
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
   boost::json::array tags;

@@ -10,7 +10,9 @@ ApiResult PutKeyPolicy(const Call& call) {
   FoundKey found = FindKeyToChange(call, call.input.Text("KeyId"));
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
   if (auto error = CheckKeyPolicy(call)) return *std::move(error);
-  return Reply(200, {});
+  auto& key = std::get<pb::KmsKey>(found);
+  key.set_policy(call.input.Text("Policy"));
+  return Store(call, key, {});
 }
 
 }  // namespace openefs::control::kms

@@ -21,9 +21,9 @@ ApiResult RotateKeyOnDemand(const Call& call) {
   pb::KmsKey& key = std::get<pb::KmsKey>(found);
   if (auto error = CheckUsable(call, key)) return *std::move(error);
   const int count = key.materials_size();
-  if (count >= kMaxMaterials) {
+  if (count - static_cast<int>(key.automatic_rotations()) >= kMaxMaterials) {
     return LimitExceeded(
-        absl::StrCat("The key was rotated ", count - 1, " times; it cannot be rotated again."));
+        absl::StrCat("A key can be rotated on demand ", kMaxMaterials - 1, " times."));
   }
   key.add_materials(metadata::MasterKey::MakeMaterial(*call.services.root_key, key.id(),
                                                       static_cast<size_t>(count)));

@@ -31,6 +31,7 @@ inline constexpr Shape kShapes[] = {
     {"Policy", Kind::kFreeText, 1, 32'768},
     Text("PolicyName", 1, 128),
     Structure("Recipient", ""),
+    Whole("RotationPeriodInDays", 90, 2'560),
     Structure("Tag", "TagKey! TagValue!"),
     Text("TagKey", 1, 128),
     List("TagKeys", "TagKey", 0, kAny),

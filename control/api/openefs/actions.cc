@@ -12,6 +12,10 @@ constexpr char kAnyFileSystem[] = "FileSystemId";
 constexpr char kOneFileSystem[] = "FileSystemId!";
 constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
+constexpr char kOneSecurityGroup[] = "SecurityGroup!";
+constexpr char kGroupMembers[] = "SecurityGroup! Members!";
+
+constexpr char kGroupMembersUri[] = "/openefs/2026-12-01/security-groups/{SecurityGroup}/members";
 
 template <efs::Meaning kMeaning, const char* kMembers = kNothing>
 ApiAction Action(const char* name, const char* method, const char* uri) {
@@ -48,7 +52,11 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::DescribeFrontEnds>("DescribeFrontEnds", "GET", "/openefs/2026-12-01/front-ends"),
       Action<api::DescribeMeter, kOneFileSystem>(
           "DescribeMeter", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/meter"),
+      Action<api::DescribeSecurityGroupMembers, kOneSecurityGroup>("DescribeSecurityGroupMembers",
+                                                                   "GET", kGroupMembersUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
+      Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",
+                                                          kGroupMembersUri),
       Action<api::UpdateAccessPointLimits, kAccessPointLimits>(
           "UpdateAccessPointLimits", "PUT",
           "/openefs/2026-12-01/access-points/{AccessPointId}/limits"),

@@ -13,7 +13,9 @@ ApiResult DescribeClients(const efs::Call& call);
 ApiResult DescribeCluster(const efs::Call& call);
 ApiResult DescribeFrontEnds(const efs::Call& call);
 ApiResult DescribeMeter(const efs::Call& call);
+ApiResult DescribeSecurityGroupMembers(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
+ApiResult PutSecurityGroupMembers(const efs::Call& call);
 ApiResult UpdateAccessPointLimits(const efs::Call& call);
 ApiResult UpdateFileSystemLimits(const efs::Call& call);
 

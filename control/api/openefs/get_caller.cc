@@ -13,12 +13,14 @@ ApiResult GetCaller(const efs::Call& call) {
   for (const Subnet& subnet : network.subnets) {
     zones.push_back({{"Name", subnet.zone}, {"SubnetId", subnet.id}});
   }
-  boost::json::object caller = {{"Account", call.caller.account},
-                                {"User", call.caller.user},
-                                {"Administrator", IsAdministrator(call.caller)},
-                                {"Region", network.region},
-                                {"NfsPort", network.nfs_port},
-                                {"AvailabilityZones", std::move(zones)}};
+  boost::json::object caller = {
+      {"Account", call.caller.account},
+      {"User", call.caller.role.empty() ? call.caller.user : "role/" + call.caller.role},
+      {"CanEncrypt", call.services.root_key != nullptr},
+      {"Administrator", IsAdministrator(call.caller)},
+      {"Region", network.region},
+      {"NfsPort", network.nfs_port},
+      {"AvailabilityZones", std::move(zones)}};
   // It can't be deleted, and has addresses besides its mount targets.
   const std::string first = call.records.FindText(efs_keys::FirstFileSystem());
   if (IsAdministrator(call.caller) && !first.empty()) caller["FirstFileSystemId"] = first;

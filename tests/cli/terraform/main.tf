@@ -6,6 +6,7 @@ terraform {
 }
 
 variable "endpoint" { type = string }
+variable "revision" { type = number }
 
 provider "aws" {
   skip_metadata_api_check     = true
@@ -40,11 +41,51 @@ resource "aws_security_group" "nfs" {
     to_port     = 2049
     cidr_blocks = ["127.0.0.0/8"]
   }
+  ingress {
+    description     = "web servers ${var.revision}"
+    protocol        = "tcp"
+    from_port       = 2049
+    to_port         = 2049
+    security_groups = [aws_security_group.web.id]
+  }
+}
+
+resource "aws_security_group" "web" {
+  name = "web"
+}
+
+resource "aws_vpc_security_group_ingress_rule" "peers" {
+  security_group_id            = aws_security_group.web.id
+  referenced_security_group_id = aws_security_group.web.id
+  ip_protocol                  = "tcp"
+  from_port                    = 8000
+  to_port                      = 8000 + var.revision
+  tags                         = { Revision = var.revision }
+}
+
+resource "aws_security_group_rule" "out" {
+  type              = "egress"
+  description       = "everywhere ${var.revision}"
+  security_group_id = aws_security_group.web.id
+  protocol          = "-1"
+  from_port         = 0
+  to_port           = 0
+  cidr_blocks       = ["0.0.0.0/0"]
+}
+
+# The provider omits a false value from the request, and replaces a file system that reports true.
+resource "aws_efs_file_system" "plain" {
+  encrypted = false
+}
+
+resource "aws_efs_access_point" "defaults" {
+  file_system_id = aws_efs_file_system.plain.id
 }
 
 resource "aws_kms_key" "web" {
   description             = "files of the web servers"
   deletion_window_in_days = 7
+  enable_key_rotation     = true
   tags                    = { Name = "web" }
 }
 

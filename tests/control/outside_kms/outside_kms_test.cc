@@ -326,7 +326,7 @@ TEST_CASE("a cluster with an outside KMS keeps the keys that it has made itself"
   own.services.outside_kms = &outside;
   const std::string arn = "arn:aws:kms:us-east-1:123456789012:key/" + other.settings.key;
   const json::object usual = own.Ok("CreateFileSystem", {{"CreationToken", "b"}}, 201);
-  CHECK(TextOf(usual, "KmsKeyId") == arn);
+  CHECK(TextOf(usual, "DefaultKmsKeyId") == arn);
   CHECK(own.FileSystem(TextOf(usual, "FileSystemId")).kms() == other.settings.endpoint);
   const ApiResult strange = create("c", {{"Encrypted", true}, {"KmsKeyId", key}});
   CHECK(std::get<ApiError>(strange).code == "BadRequest");

@@ -18,8 +18,9 @@ TEST_CASE("only some news of a file system matter to those who have mounted it")
   CHECK(takes());
   CHECK(index.KeyOf(7) == "key");
   fs.set_access_points(5);
-  fs.add_tags()->set_key("Name");
   CHECK_FALSE(takes());
+  fs.add_tags()->set_key("Name");
+  CHECK(takes());
   fs.set_policy("{}");
   CHECK(takes());
   fs.add_data_keys("encrypted");

@@ -302,6 +302,23 @@ TEST_CASE("policies say what a user may do, and through which access point") {
   Await([&] { return admin.Stat("d").status == NFS4ERR_ACCESS; });
 }
 
+TEST_CASE("a mount follows the role of its key and the tags of its file system") {
+  SecureZone zone;
+  zone.SetPolicy("fs-1", Allow(kAll, R"({"Null": {"aws:ResourceTag/closed": "true"},
+      "ArnLike": {"aws:PrincipalArn": "arn:aws:iam::*:role/web"}})"));
+  zone.AddKey("web", R"({"Statement": []})");
+  Await([&] { return zone.Root(Mount()) == NFS4ERR_ACCESS; });
+  CHECK(zone.Root(Mount("", "web")) == NFS4ERR_ACCESS);
+  zone.Edit<pb::EfsAccessKey>(efs_keys::AccessKey("AKIAweb"),
+                              [](auto& key) { key.set_role("web"); });
+  Await([&] { return zone.Root(Mount("", "web")) == NFS4_OK; });
+  FileClient client = zone.Files(Mount("", "web"));
+  CHECK(client.MakeDirectory("d") == NFS4_OK);
+  zone.Edit<pb::EfsFileSystem>(efs_keys::FileSystem(kAccount, "fs-1"),
+                               [](auto& fs) { fs.add_tags()->set_key("closed"); });
+  Await([&] { return client.Stat("d").status == NFS4ERR_ACCESS; });
+}
+
 TEST_CASE("nothing is made for somebody who may not mount") {
   SecureZone zone;
   const std::string point = zone.AddAccessPoint('1', "/home", 1001, 0700);

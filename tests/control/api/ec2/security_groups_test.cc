@@ -143,7 +143,7 @@ TEST_CASE("rules that cannot be") {
   CHECK(refused("IpRanges.1.CidrIp", "10.0.0.0"));
   CHECK(refused("IpRanges.1.CidrIp", "10.0.0.0/33"));
   CHECK(refused("IpRanges.1.CidrIp", nullptr));
-  CHECK(refused("Groups.1.GroupId", kDefault));
+  CHECK(refused("Groups.1.UserId", "999999999999"));
   CHECK(refused("PrefixListIds.1.PrefixListId", "pl-1"));
   CHECK(aws.Ec2Error("AuthorizeSecurityGroupIngress", {{"IpProtocol", "-1"}}) ==
         "MissingParameter");
@@ -265,6 +265,80 @@ TEST_CASE("security groups are listed page by page") {
     fields.emplace("NextToken", next);
   }
   CHECK(seen == 4);
+}
+
+TEST_CASE("a rule keeps its id and its tags when it is modified") {
+  QueryFixture aws;
+  const std::string id = Create(aws, "nfs");
+  const std::string side = GENERATE("Ingress", "Egress");
+  Fields fields = Rule(id, "10.0.0.0/16");
+  fields.emplace("TagSpecification.1.Tag.1.Key", "first");
+  const auto authorize = [&] {
+    return aws.Between(aws.Ec2("AuthorizeSecurityGroup" + side, fields), "<securityGroupRuleId>",
+                       "<");
+  };
+  const std::string rule = authorize();
+  const auto describe = [&] {
+    return aws.Ec2("DescribeSecurityGroupRules", {{"SecurityGroupRuleId.1", rule}});
+  };
+  const auto update = [&](const char* cidr) {
+    const std::string part = "SecurityGroupRule.1.SecurityGroupRule";
+    return Fields{{"GroupId", id},
+                  {part + "Id", rule},
+                  {part + ".IpProtocol", "tcp"},
+                  {part + ".FromPort", "2049"},
+                  {part + ".ToPort", "2049"},
+                  {part + ".CidrIpv4", cidr}};
+  };
+  aws.Ec2("ModifySecurityGroupRules", update("10.1.0.0/16"));
+  CHECK(aws.Between(describe(), "<cidrIpv4>", "<") == "10.1.0.0/16");
+  CHECK(aws.Between(describe(), "<key>", "<") == "first");
+  CHECK(aws.Items(describe(), "description") == 0);
+  const std::string second = authorize();
+  CHECK(second != rule);
+  CHECK(aws.Ec2Error("ModifySecurityGroupRules", update("10.0.0.0/16")) ==
+        "InvalidPermission.Duplicate");
+  CHECK(aws.Ec2Error("ModifySecurityGroupRules", update("")) == "InvalidParameterValue");
+
+  const std::string redescribe = "UpdateSecurityGroupRuleDescriptions" + side;
+  aws.Ec2(redescribe, Rule(id, "10.1.0.0/16"));
+  CHECK(aws.Between(describe(), "<description>", "<") == "here");
+  aws.Ec2(redescribe, {{"GroupId", id},
+                       {"SecurityGroupRuleDescription.1.SecurityGroupRuleId", rule},
+                       {"SecurityGroupRuleDescription.1.Description", "there"}});
+  CHECK(aws.Between(describe(), "<description>", "<") == "there");
+  CHECK(aws.Ec2Error(redescribe, Rule(id, "10.2.0.0/16")) == "InvalidPermission.NotFound");
+
+  aws.Ec2("CreateTags", {{"ResourceId.1", rule},
+                         {"ResourceId.2", second},
+                         {"ResourceId.3", id},
+                         {"Tag.1.Key", "all"}});
+  CHECK(aws.Items(aws.Ec2("DescribeSecurityGroupRules"), "key") == 4);
+  aws.Ec2("DeleteTags", {{"ResourceId.1", rule}, {"Tag.1.Key", "first"}});
+  CHECK(aws.Between(describe(), "<key>", "<") == "all");
+}
+
+TEST_CASE("a security group stays while a rule of another one names it") {
+  QueryFixture aws;
+  const std::string id = Create(aws, "nfs");
+  const std::string clients = Create(aws, "clients");
+  const std::string side = GENERATE("Ingress", "Egress");
+  const auto from = [](const std::string& group, const char* name) {
+    return Fields{{"GroupId", group},
+                  {"IpPermissions.1.IpProtocol", "-1"},
+                  {"IpPermissions.1.Groups.1.GroupName", name}};
+  };
+  CHECK(aws.Ec2Error("AuthorizeSecurityGroup" + side, from(id, "none")) == "InvalidGroup.NotFound");
+  aws.Ec2("AuthorizeSecurityGroup" + side, from(clients, "clients"));
+  aws.cluster.before_change = [&] {
+    aws.Ec2("AuthorizeSecurityGroup" + side, from(id, "clients"));
+  };
+  CHECK(aws.Ec2Error("DeleteSecurityGroup", {{"GroupId", clients}}) == "DependencyViolation");
+  CHECK(aws.Between(Ingress(aws, id) + Egress(aws, id), "<groupId>", "<") == clients);
+  aws.Ec2("RevokeSecurityGroup" + side, from(id, "clients"));
+  aws.cluster.before_change = [&] { aws.Ec2("DeleteSecurityGroup", {{"GroupId", clients}}); };
+  CHECK(aws.Ec2Error("AuthorizeSecurityGroup" + side, from(id, "clients")) ==
+        "InvalidGroup.NotFound");
 }
 
 }  // namespace openefs::control

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "control/api/master_keys.h"
+#include "control/change_data_key.h"
 #include "metadata/client/master_key.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"
@@ -30,7 +31,7 @@ std::string DataKeyOf(KmsFixture& kms, const pb::EfsFileSystem& file_system) {
 
 TEST_CASE("a new file system is encrypted by the key of EFS, which is made once") {
   KmsFixture kms;
-  const json::object first = Create(kms, {});
+  const json::object first = Create(kms, {{"Encrypted", true}});
   const json::object second = Create(kms, {{"Encrypted", true}});
   CHECK(first.at("Encrypted") == true);
   CHECK(first.at("KmsKeyId") == second.at("KmsKeyId"));
@@ -46,7 +47,32 @@ TEST_CASE("a new file system is encrypted by the key of EFS, which is made once"
     CHECK(kms.KmsError(action, {{"KeyId", id}}) == "AccessDeniedException");
   }
   kms.caller.account = "999999999999";
-  CHECK(Create(kms, {}).at("KmsKeyId") != first.at("KmsKeyId"));
+  CHECK(Create(kms, {}).at("DefaultKmsKeyId") != first.at("KmsKeyId"));
+}
+
+TEST_CASE("an omitted Encrypted reads back false, and the data has a key all the same") {
+  KmsFixture kms;
+  const json::object made = Create(kms, {});
+  const std::string id = TextOf(made, "FileSystemId");
+  const auto describe = [&] {
+    return kms.Ok("DescribeFileSystems", {{"FileSystemId", id}})
+        .at("FileSystems")
+        .at(0)
+        .as_object();
+  };
+  CHECK(DataKeyOf(kms, kms.FileSystem(id)).size() == 32);
+  CHECK(kms.ErrorCode("CreateFileSystem", {{"CreationToken", "0"}, {"Encrypted", true}}) ==
+        "FileSystemAlreadyExists");
+  REQUIRE(ChangeDataKey(kms.records, kms.cluster, kms.root, nullptr, kms.kAccount, id).ok());
+  for (const json::object& description : {made, describe()}) {
+    CHECK(description.at("Encrypted") == false);
+    CHECK_FALSE(description.contains("KmsKeyId"));
+  }
+  pb::EfsFileSystem released = kms.FileSystem(id);  // as release dfcfc7c9 stored it
+  released.clear_encrypted_by_default();
+  kms.Put(released);
+  CHECK(describe().at("Encrypted") == true);
+  CHECK(describe().at("KmsKeyId") == made.at("DefaultKmsKeyId"));
 }
 
 TEST_CASE("a file system is encrypted as its request says") {
@@ -96,9 +122,9 @@ TEST_CASE("a file system tells what is wrong with its key") {
 TEST_CASE("two who need the key of EFS first get the same one") {
   KmsFixture kms;
   std::string faster;
-  kms.cluster.before_change = [&] { faster = TextOf(Create(kms, {}), "KmsKeyId"); };
+  kms.cluster.before_change = [&] { faster = TextOf(Create(kms, {}), "DefaultKmsKeyId"); };
   const json::object slower = kms.Ok("CreateFileSystem", {{"CreationToken", "slower"}}, 201);
-  CHECK(TextOf(slower, "KmsKeyId") == faster);
+  CHECK(TextOf(slower, "DefaultKmsKeyId") == faster);
   CHECK(kms.Count("kms-key/") == 1);
 }
 

@@ -187,7 +187,10 @@ TEST_CASE("DescribeFileSystems finds one by its id, its ARN or its token") {
         id);
   CHECK(efs.ErrorCode("DescribeFileSystems", {{"CreationToken", "two"}, {"FileSystemId", id}}) ==
         "FileSystemNotFound");
-  CHECK(efs.ErrorCode("DescribeFileSystems", {{"CreationToken", "none"}}) == "FileSystemNotFound");
+  CHECK(efs.Ok("DescribeFileSystems", {{"CreationToken", "none"}})
+            .at("FileSystems")
+            .as_array()
+            .empty());
 }
 
 TEST_CASE("file systems of others are not found") {

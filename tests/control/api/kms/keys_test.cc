@@ -241,6 +241,50 @@ TEST_CASE("requests whose answers got lost between nodes have succeeded once") {
   CHECK(CheckRecords(kms.records)->problems.empty());
 }
 
+TEST_CASE("a key is rotated once in each period while rotation is enabled") {
+  KmsFixture kms;
+  Remover rotator{.kms = kms, .job = MakeRotateMasterKeysJob(RootKeyPtr(RootKeyPtr(), &kms.root))};
+  const std::string id = kms.CreateKey();
+  const json::object key = {{"KeyId", id}};
+  const auto materials_after = [&](int days) {
+    kms.cluster.system.AdvanceMs(days * kDayMs);
+    rotator.Run();
+    pb::KmsKey record;
+    REQUIRE(record.ParseFromString(kms.records.Read(efs_keys::KmsKey(id))->value));
+    return record.materials_size();
+  };
+  const json::object sealed = kms.Kms("Encrypt", {{"KeyId", id}, {"Plaintext", "AAAA"}});
+  kms.Kms("EnableKeyRotation", key);
+  CHECK(kms.Kms("GetKeyRotationStatus", key).at("RotationPeriodInDays") == 365);
+  CHECK(materials_after(364) == 1);
+  kms.Kms("EnableKeyRotation", key);
+  CHECK(materials_after(2) == 2);
+  CHECK(materials_after(2) == 2);
+  CHECK(kms.KmsError("EnableKeyRotation", {{"KeyId", id}, {"RotationPeriodInDays", 89}}) ==
+        "ValidationException");
+  kms.Kms("EnableKeyRotation", {{"KeyId", id}, {"RotationPeriodInDays", 90}});
+  kms.Kms("DisableKey", key);
+  CHECK(materials_after(91) == 2);
+  kms.Kms("EnableKey", key);
+  CHECK(materials_after(0) == 3);
+  kms.Kms("DisableKeyRotation", key);
+  CHECK(kms.Kms("GetKeyRotationStatus", key).at("KeyRotationEnabled") == false);
+  CHECK(materials_after(400) == 3);
+  for (int i = 0; i < 10; ++i) kms.Kms("RotateKeyOnDemand", key);  // they have their own quota
+  CHECK(kms.Kms("Decrypt", sealed).at("Plaintext") == "AAAA");
+}
+
+TEST_CASE("the policy of a key reads back as it was sent") {
+  KmsFixture kms;
+  const std::string sent = R"({"Statement": {"Sid": "Mine", "Effect": "Allow", "Action": "kms:*",
+      "Resource": "*", "Principal": {"AWS": "arn:aws:iam::123456789012:root"}}})";
+  const std::string id =
+      kms.TextOf(kms.Kms("CreateKey", {{"Policy", sent}}).at("KeyMetadata"), "KeyId");
+  CHECK(TextOf(kms.Kms("GetKeyPolicy", {{"KeyId", id}}), "Policy") == sent);
+  kms.Kms("PutKeyPolicy", {{"KeyId", id}, {"Policy", sent + " "}});
+  CHECK(TextOf(kms.Kms("GetKeyPolicy", {{"KeyId", id}}), "Policy") == sent + " ");
+}
+
 TEST_CASE("what keys do not have here is refused by name") {
   KmsFixture kms;
   const std::string unsupported = "UnsupportedOperationException";
@@ -251,7 +295,6 @@ TEST_CASE("what keys do not have here is refused by name") {
     CHECK(kms.KmsError("CreateKey", wrong) == unsupported);
   }
   const std::string id = kms.CreateKey();
-  CHECK(kms.KmsError("EnableKeyRotation", {{"KeyId", id}}) == unsupported);
   CHECK(kms.Kms("GetKeyRotationStatus", {{"KeyId", id}}).at("KeyRotationEnabled") == false);
   const json::object policy = kms.Kms("GetKeyPolicy", {{"KeyId", id}});
   CHECK(kms.KmsError("PutKeyPolicy", {{"KeyId", id}, {"Policy", policy.at("Policy")}}).empty());

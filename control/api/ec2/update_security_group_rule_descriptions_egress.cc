@@ -1,0 +1,10 @@
+#include "control/api/ec2/actions.h"
+#include "control/api/ec2/change_rules.h"
+
+namespace openefs::control::ec2 {
+
+QueryResult UpdateSecurityGroupRuleDescriptionsEgress(const QueryCall& call) {
+  return UpdateDescriptions(call, Side::kEgress);
+}
+
+}  // namespace openefs::control::ec2

@@ -1,0 +1,181 @@
+#include "control/api/efs/access_checks.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "common/policy/arn.h"
+#include "control/api/ec2/access_checks.h"
+#include "control/api/efs/model.h"
+#include "control/api/json_text.h"
+#include "control/api/master_keys.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control::efs {
+namespace {
+
+constexpr size_t kMaxNamedGroups = 100;  // the model refuses a request with more
+
+// What EC2 calls a change of the security groups that an address belongs to.
+constexpr char kChangeMembership[] = "ec2:ModifyNetworkInterfaceAttribute";
+
+class CheckFinder {
+ public:
+  CheckFinder(const ApiRequest& request, const ApiAction& action)
+      : network_(request.services.network),
+        account_(request.caller.account),
+        name_(action.name),
+        action_(absl::StrCat(action.service, ":", action.name)),
+        members_(FindMembers(request, action.members)),
+        records_(request.services.records, /*again=*/false) {}
+
+  absl::StatusOr<AccessChecks> Find() {
+    checks_.push_back(OnMainResource());
+    AddRequestContext();
+    AddRelatedResource();
+    AddSecurityGroups();
+    AddKmsKey();
+    if (!records_.status().ok()) return records_.status();
+    return std::move(checks_);
+  }
+
+ private:
+  // A member may be an id or an ARN. However it is written, a policy must meet the same name.
+  std::string IdIn(const char* member) const {
+    const std::string text = TextIn(members_, member);
+    const std::string id = text.substr(text.rfind('/') + 1);
+    return MayNameResource(id) ? id : "";
+  }
+
+  // An empty message if there is no such record.
+  template <typename Message>
+  Message Read(const std::string& key) {
+    return records_.Find<Message>(key).value_or(Message());
+  }
+
+  void AddImplied(AccessCheck check) {
+    check.implied = true;
+    checks_.push_back(std::move(check));
+  }
+
+  AccessCheck OnFileSystem(const std::string& id);
+  AccessCheck OnAccessPoint(const std::string& id);
+  AccessCheck OnMainResource();
+  void AddRequestContext();
+  void AddRelatedResource();
+  void AddSecurityGroups();
+  void AddKmsKey();
+
+  const Network& network_;
+  const std::string& account_;
+  const std::string name_;
+  const std::string action_;
+  const boost::json::object members_;  // all that the action has; null where they were omitted
+  Draft records_;
+  AccessChecks checks_;
+};
+
+// Without an id: any file system, as for creating or listing them.
+AccessCheck CheckFinder::OnFileSystem(const std::string& id) {
+  if (id.empty()) return {action_, policy::FileSystemArn(network_.region, account_, "*")};
+  const bool names_owner = account_ == efs_keys::kUsualAccount && !IdIn("OwnerId").empty();
+  const std::string owner = names_owner ? IdIn("OwnerId") : account_;
+  const auto file_system = Read<pb::EfsFileSystem>(efs_keys::FileSystem(owner, id));
+  AccessCheck check{
+      action_, policy::FileSystemArn(network_.region, owner, id), {}, file_system.policy()};
+  policy::AddResourceTags(file_system.tags(), &check.context);
+  if (owner != account_) {  // a tenant has no say in the limits that administrators set
+    check.resource_policy =
+        absl::StrCat(R"({"Statement": {"Effect": "Allow", "Action": "*", "Principal": {"AWS": ")",
+                     account_, R"("}}})");
+  }
+  return check;
+}
+
+AccessCheck CheckFinder::OnAccessPoint(const std::string& id) {
+  if (id.empty()) return {action_, policy::AccessPointArn(network_.region, account_, "*")};
+  const auto access_point = Read<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id));
+  AccessCheck check{action_, policy::AccessPointArn(network_.region, account_, id)};
+  check.resource_policy = OnFileSystem(access_point.file_system()).resource_policy;
+  policy::AddResourceTags(access_point.tags(), &check.context);
+  return check;
+}
+
+AccessCheck CheckFinder::OnMainResource() {
+  if (name_ == "CreateFileSystem") return OnFileSystem("");
+  if (const std::string id = IdIn("MountTargetId"); !id.empty()) {
+    return OnFileSystem(
+        Read<pb::EfsMountTarget>(efs_keys::MountTarget(account_, id)).file_system());
+  }
+  for (const char* member : {"FileSystemId", "AccessPointId", "SourceFileSystemId", "ResourceId"}) {
+    const std::string id = IdIn(member);
+    if (!id.empty()) return id.starts_with("fsap-") ? OnAccessPoint(id) : OnFileSystem(id);
+  }
+  if (const std::string token = TextIn(members_, "CreationToken"); MayNameResource(token)) {
+    return OnFileSystem(records_.FindText(efs_keys::CreationToken(account_, token)));
+  }
+  if (members_.contains("SecurityGroup")) {
+    return ec2::CheckOnGroup(records_, network_, account_, action_, IdIn("SecurityGroup"));
+  }
+  if (name_ == "DescribeAccessPoints") return OnAccessPoint("");
+  return members_.contains("FileSystemId") ? OnFileSystem("") : AccessCheck{action_};
+}
+
+void CheckFinder::AddRequestContext() {
+  policy::Context context = RequestTagsOf(members_, "Key", "Value");
+  const bool has_tags = !context.empty();
+  if (const boost::json::value* encrypted = members_.if_contains("Encrypted")) {
+    context.emplace(policy::kEncryptedKey,
+                    encrypted->is_bool() && encrypted->get_bool() ? "true" : "false");
+  }
+  checks_.front().context.merge(context);
+  if (!has_tags || (name_ != "CreateFileSystem" && name_ != "CreateAccessPoint")) return;
+  AccessCheck tagging = checks_.front();
+  tagging.action = "elasticfilesystem:TagResource";
+  tagging.context.emplace(policy::kEfsCreateActionKey, name_);
+  AddImplied(std::move(tagging));
+}
+
+// Mount targets can be reached by way of an access point.
+void CheckFinder::AddRelatedResource() {
+  const std::string id = IdIn("AccessPointId");
+  if (id.empty()) return;
+  if (name_ == "CreateMountTarget") AddImplied(OnAccessPoint(id));
+  if (name_ == "DescribeMountTargets") {
+    AddImplied(
+        OnFileSystem(Read<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id)).file_system()));
+  }
+}
+
+void CheckFinder::AddSecurityGroups() {
+  std::vector<std::string> ids = TextsIn(members_, "SecurityGroups");
+  if (ids.size() > kMaxNamedGroups) ids.resize(kMaxNamedGroups);
+  if (name_ == "PutSecurityGroupMembers") ids.push_back(IdIn("SecurityGroup"));
+  const char* action =
+      name_ == "CreateMountTarget" ? "ec2:CreateNetworkInterface" : kChangeMembership;
+  for (const std::string& id : ids)
+    AddImplied(ec2::CheckOnGroup(records_, network_, account_, action, id));
+}
+
+void CheckFinder::AddKmsKey() {
+  const std::string name = TextIn(members_, "KmsKeyId");
+  AccessCheck check{"", name};  // a key of an external KMS is known only by the ARN that was sent
+  if (const auto key = FindMasterKey(records_, network_, account_, name)) {
+    check.resource = KeyArn(network_, account_, key->id());
+    policy::AddResourceTags(key->tags(), &check.context);
+  }
+  if (!check.resource.starts_with("arn:") || !MayNameResource(check.resource)) return;
+  for (const char* action : {"kms:CreateGrant", "kms:GenerateDataKeyWithoutPlaintext"}) {
+    check.action = action;
+    AddImplied(check);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<AccessChecks> AccessChecksOf(const ApiRequest& request, const ApiAction& action) {
+  return CheckFinder(request, action).Find();
+}
+
+}  // namespace openefs::control::efs
