@@ -15,6 +15,7 @@
 #include "cli/host/host_roles.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
+#include "cli/legacy/init.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
@@ -274,7 +275,24 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
       ->capture_default_str();
   init->add_flag("--keep-root-key", options->keep_root_key,
                  "Takes the file root-key that is in the directory of the configuration already");
-  init->callback([options, exit_code] { *exit_code = RunClusterInit(*options); });
+  auto old = std::make_shared<legacy::InitOptions>();
+  init->add_option("--metadata", old->metadata,
+                   "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
+                   "metadata node, this host's first. Writes one file and starts nothing");
+  SelectLegacyFormBy(*init, "--metadata", {"--data-dir", "--lease-seconds"});
+  init->add_option("--output", old->output, "Configuration to write")
+      ->capture_default_str()
+      ->needs("--metadata");
+  init->callback([init, options, old, exit_code] {
+    if (old->metadata.empty()) {
+      if (init->count("--az") == 0) throw CLI::RequiredError("--az");
+      *exit_code = RunClusterInit(*options);
+      return;
+    }
+    if (init->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
+    old->lease_seconds = options->lease_seconds;
+    *exit_code = legacy::RunInit(*old);
+  });
 }
 
 }  // namespace openefs::cli

@@ -20,6 +20,7 @@
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
+#include "cli/legacy/join.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/id_file.h"
 #include "cli/roles/mount_line.h"
@@ -343,7 +344,31 @@ void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
                    "As `openefs cluster init` or `openefs cluster token create` printed it")
       ->required();
   AddHostOptions(*join, &options->host);
-  join->callback([options, exit_code] { *exit_code = RunClusterJoin(*options); });
+  auto old = std::make_shared<legacy::JoinOptions>();
+  join->add_option("--member", old->members,
+                   "Legacy form, for clusters WITHOUT ENCRYPTION: HOST[:PORT] of a metadata node. "
+                   "Name a role instead of a token. Writes one file and starts nothing")
+      ->needs("--address");
+  SelectLegacyFormBy(*join, "--member", {"token", "--az", "--address", "--data-dir", "--nfs-port"});
+  join->add_option("--node-id", old->node_id, "Never used before; the next free one if left out")
+      ->needs("--member");
+  join->add_option("--cluster-id", old->cluster_id, "Refuse to join any other cluster")
+      ->needs("--member");
+  join->add_option("--output", old->output, "Configuration to write (/etc/openefs/ROLE.yaml)")
+      ->needs("--member");
+  join->callback([join, options, old, exit_code] {
+    if (old->members.empty()) {
+      if (join->count("--az") == 0) throw CLI::RequiredError("--az");
+      *exit_code = RunClusterJoin(*options);
+      return;
+    }
+    old->role = options->token;
+    old->az = options->host.az;
+    old->address = options->host.address;
+    old->nfs_port = options->host.nfs_port;
+    if (join->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
+    *exit_code = legacy::RunJoin(*old);
+  });
 }
 
 }  // namespace openefs::cli

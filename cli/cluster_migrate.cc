@@ -11,6 +11,7 @@
 #include "cli/roles/report.h"
 #include "common/shards.h"
 #include "control/groups/migration.h"
+#include "metadata/client/legacy_paths.h"
 
 namespace openefs::cli {
 namespace {
@@ -108,6 +109,13 @@ absl::Status Migrate(const MigrateOptions& options) {
           control::CheckDestination(*state, *fs, options.group, options.fewer_replicas);
       !fits.ok())
     return fits;
+  const auto paths = metadata::LegacyPaths(*state);
+  if (paths.size() > 1 && paths.contains(fs->fs_id())) {
+    std::fprintf(stderr,
+                 "WARNING: SERVER:/fs-ID reaches only file systems in the group of %s. Such mounts "
+                 "of others become stale: use mount targets, or migrate back.\n",
+                 metadata::OldestFileSystem(*state).name().c_str());
+  }
   return Begin(*cluster->client, *fs, options);
 }
 

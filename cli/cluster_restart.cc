@@ -14,6 +14,7 @@
 #include "cli/host/host_roles.h"
 #include "cli/host/start_roles.h"
 #include "cli/host/units.h"
+#include "cli/legacy/plaintext.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_security.h"
@@ -100,7 +101,7 @@ absl::Status Restart(const RestartOptions& options) {
   for (const auto& [role, runs] : roles) {  // one that would not start again is not stopped
     const absl::Status fit =
         CheckEncrypts(role.config, ConfigPath(options.host.config_dir, role.name));
-    if (!fit.ok()) return fit;
+    if (!fit.ok() && !legacy::IsOfPlaintextCluster(role.config)) return fit;
   }
   const std::string config = SpeakerConfig(options.host.config_dir, all->back());
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});

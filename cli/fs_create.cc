@@ -1,11 +1,14 @@
 // `openefs fs create`: a file system, ready to be mounted in each of its zones.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
+#include <set>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
+#include "cli/legacy/file_systems.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/fs_settings.h"
 #include "cli/roles/mount_targets.h"
@@ -26,6 +29,7 @@ struct NewFsOptions : EfsOptions {
   std::string kms_key;
   std::string zone;
   std::string metadata_replicas;
+  bool quiet = false;
   bool max_io = false;
   std::string shards;
   FsSettings settings;
@@ -97,8 +101,22 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     return absl::OkStatus();
   }
   std::printf("%s\n", id.c_str());
-  PrintMountLines(targets, calls.network().nfs_port);
+  if (!options.quiet) PrintMountLines(targets, calls.network().nfs_port);
   return absl::OkStatus();
+}
+
+int RunFsCreate(const CLI::App& command, const NewFsOptions& options) {
+  const auto with_api = [&](EfsCalls& calls) { return Create(calls, options); };
+  const std::set<std::string> basic = {"--config", "--data-dir", "--json", "--no-encryption",
+                                       "--quiet"};
+  const auto needs_api = [&](const CLI::Option* given) {
+    return !basic.contains(given->get_name());
+  };
+  if (std::ranges::any_of(command.parse_order(), needs_api))
+    return RunEfsCommand(options, with_api);
+  return legacy::RunWithOrWithoutApi(options, with_api, [&](metadata::MetadataClient& client) {
+    return legacy::CreateFileSystem(client, options, options.no_encryption);
+  });
 }
 
 }  // namespace
@@ -134,9 +152,8 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
       ->needs(max_io);
   AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());
-  create->callback([options, exit_code] {
-    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });
-  });
+  create->add_flag("-q,--quiet", options->quiet, "Print only the id")->excludes("--json");
+  create->callback([create, options, exit_code] { *exit_code = RunFsCreate(*create, *options); });
 }
 
 }  // namespace openefs::cli

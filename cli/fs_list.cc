@@ -1,19 +1,25 @@
 // `openefs fs list`: the file systems of a cluster.
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <memory>
 
 #include "cli/command.h"
+#include "cli/legacy/file_systems.h"
 #include "cli/roles/efs_command.h"
 #include "cli/roles/table.h"
 
 namespace openefs::cli {
 namespace {
 
-absl::Status List(EfsCalls& calls, bool as_json) {
+absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
   const auto all = calls.List("DescribeFileSystems", "FileSystems", {});
   if (!all.ok()) return all.status();
   if (as_json) {
     PrintJson(*all);
+    return absl::OkStatus();
+  }
+  if (quiet) {
+    for (const auto& each : *all) std::printf("%s\n", TextOf(each, "FileSystemId").c_str());
     return absl::OkStatus();
   }
   Table table({"ID", "NAME", "STATE", "BYTES", "MOUNT TARGETS"});
@@ -31,9 +37,14 @@ void AddFsListCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<EfsOptions>();
   CLI::App* list = fs.add_subcommand("list", "Lists all file systems");
   AddEfsOptions(*list, options.get());
-  list->callback([options, exit_code] {
-    *exit_code =
-        RunEfsCommand(*options, [&](EfsCalls& calls) { return List(calls, options->json); });
+  auto quiet = std::make_shared<bool>(false);
+  list->add_flag("-q,--quiet", *quiet, "Print only the ids")->excludes("--json");
+  list->callback([options, quiet, exit_code] {
+    *exit_code = legacy::RunWithOrWithoutApi(
+        *options, [&](EfsCalls& calls) { return List(calls, options->json, *quiet); },
+        [&](metadata::MetadataClient& client) {
+          return legacy::ListFileSystems(client, *options);
+        });
   });
 }
 

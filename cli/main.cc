@@ -38,6 +38,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterReplaceDiskCommand(*cluster, exit_code);
   AddClusterAddNodeCommand(*cluster, exit_code);
   AddClusterAddReplicaCommand(*cluster, exit_code);
+  AddClusterReplaceReplicaCommand(*cluster, exit_code);
   AddClusterRemoveReplicaCommand(*cluster, exit_code);
   AddClusterMigrateCommand(*cluster, exit_code);
   AddClusterTransferCommand(*cluster, exit_code);

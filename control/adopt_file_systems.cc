@@ -9,9 +9,8 @@
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
-namespace {
 
-absl::Status Adopt(metadata::RecordStore& records, const pb::FileSystem& found) {
+absl::Status AdoptFileSystem(metadata::RecordStore& records, const pb::FileSystem& found) {
   const std::string account = efs_keys::kUsualAccount;
   return Decide(records, [&](Draft& draft) {
     const std::string key = efs_keys::FileSystem(account, found.name());
@@ -30,6 +29,8 @@ absl::Status Adopt(metadata::RecordStore& records, const pb::FileSystem& found) 
   });
 }
 
+namespace {
+
 absl::Status NoteFirst(metadata::RecordStore& records, const std::string& id) {
   return Decide(records, [&](Draft& draft) {
     if (!draft.FindText(efs_keys::FirstFileSystem()).empty()) return false;
@@ -45,7 +46,7 @@ absl::Status AdoptFileSystems(metadata::RecordStore& records,
   const auto first = records.Read(efs_keys::FirstFileSystem());
   if (!first.ok() || first->revision != 0 || file_systems.empty()) return first.status();
   for (const pb::FileSystem& file_system : file_systems) {
-    if (absl::Status adopted = Adopt(records, file_system); !adopted.ok()) return adopted;
+    if (absl::Status adopted = AdoptFileSystem(records, file_system); !adopted.ok()) return adopted;
   }
   const auto oldest = std::min_element(
       file_systems.begin(), file_systems.end(),

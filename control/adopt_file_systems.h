@@ -9,6 +9,9 @@
 
 namespace openefs::control {
 
+// Gives one file system its record, unless it has one. Statuses as below.
+absl::Status AdoptFileSystem(metadata::RecordStore& records, const pb::FileSystem& found);
+
 // Once in a cluster's life: the oldest of them is noted as the cluster's first file system, which
 // front-ends serve at the addresses that they are configured with, and from then on this does
 // nothing. Done again after a failure it goes on. `file_systems` have ids as names. Statuses are

@@ -1,6 +1,7 @@
 #include "cli/host/host_options.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 
 #include "common/config/storage_classes.h"
 
@@ -10,6 +11,17 @@ void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std:
   command.add_option("--roles", *roles, help)
       ->delimiter(',')
       ->check(CLI::IsMember({"metadata", "datanode", "frontend", "control"}));
+}
+
+void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
+                        const std::vector<std::string>& shared) {
+  command.get_option("--az")->required(false);
+  CLI::Option* const chosen = command.get_option(selector);
+  for (CLI::Option* option : command.get_options()) {
+    if (option == chosen) return;
+    const bool is_shared = std::ranges::find(shared, option->get_name()) != shared.end();
+    if (!is_shared && option != command.get_help_ptr()) chosen->excludes(option);
+  }
 }
 
 void AddHostOptions(CLI::App& command, HostOptions* options) {

@@ -26,6 +26,12 @@ struct HostOptions {
 
 void AddHostOptions(CLI::App& command, HostOptions* options);
 
+// `selector` chooses the command's form of release 4417d8a, which writes one file and starts
+// nothing. It excludes the options that were added before it, but for `shared`. The caller requires
+// --az.
+void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
+                        const std::vector<std::string>& shared);
+
 // --roles, which takes names of roles.
 void AddRolesOption(CLI::App& command, const std::string& help, std::vector<std::string>* roles);
 

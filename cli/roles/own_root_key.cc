@@ -70,6 +70,20 @@ absl::Status CheckApart(const std::string& path, const std::string& data_dir) {
   return absl::OkStatus();
 }
 
+bool HoldsData(const std::string& data_dir) {
+  std::error_code error;
+  return std::filesystem::exists(data_dir + "/az-a", error);
+}
+
+// The owner of a store of release 4417d8a has backed up the directory alone so far.
+void WarnToSaveKey(const std::string& path, const std::string& data_dir) {
+  Log(LogLevel::kWarning, "cli.store_now_encrypted",
+      {{"directory", data_dir},
+       {"root_key_file", path},
+       {"what_to_do",
+        "SAVE THE KEY FILE TOO: from now on the directory cannot be read without it"}});
+}
+
 }  // namespace
 
 std::string UsualRootKeyFile(const std::string& data_dir) {
@@ -85,6 +99,11 @@ absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::strin
   if (!had.ok()) return had.status();
   if (had->empty()) {
     const absl::Status made = named.empty() ? MakeUsual(path, data_dir) : MakeUnlessThere(path);
+    // An unencrypted store must still open where its key has no place beside it.
+    if (!made.ok() && named.empty() && HoldsData(data_dir) &&
+        MakeUnlessThere(FileInside(data_dir)).ok()) {
+      return OwnRootKey(FileInside(data_dir), data_dir);
+    }
     if (!made.ok()) return made;
   }
   absl::StatusOr<RootKeyPtr> key = LoadRootKey(path);
@@ -95,6 +114,7 @@ absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::strin
   if (!newest.empty() && newest == *had) return key;
   const auto written = WriteRootKeyProofs(data_dir, **key, /*older=*/false);
   if (!written.ok()) return written.status();
+  if (had->empty() && HoldsData(data_dir)) WarnToSaveKey(path, data_dir);
   return key;
 }
 

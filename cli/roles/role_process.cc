@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <utility>
 
+#include "cli/legacy/plaintext.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_security.h"
 #include "cli/roles/shutdown.h"
@@ -55,7 +56,7 @@ int LoadAndRun(Role role, const std::string& file, const StartRole& start) {
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(role, file);
   if (!config.ok()) return ReportError(config.status());
   absl::Status status = CheckEncrypts(*config, file);
-  if (status.ok()) status = RunRole(*config, start);
+  if (status.ok() || legacy::AwaitPlaintextCluster(*config)) status = RunRole(*config, start);
   return status.ok() ? 0 : ReportError(status);
 }
 

@@ -59,7 +59,7 @@ absl::StatusOr<bool> TakeMetadataPlace(metadata::RecordStore& records, const std
 }
 
 absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::string& address) {
-  return Decide(records, [&](Draft& draft) {
+  const absl::Status decided = Decide(records, [&](Draft& draft) {
     Places places = Parse(draft.FindText(efs_keys::MetadataPlaces()));
     const size_t left =
         std::erase_if(places, [&](const auto& place) { return place.second == address; });
@@ -67,6 +67,8 @@ absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::strin
     draft.PutText(efs_keys::MetadataPlaces(), Print(places));
     return true;
   });
+  // Under rules without records no place was ever taken.
+  return absl::IsFailedPrecondition(decided) ? absl::OkStatus() : decided;
 }
 
 }  // namespace openefs::control

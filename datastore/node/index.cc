@@ -303,7 +303,7 @@ absl::Status Index::Checked(const rocksdb::Status& status) const {
   return FromRocks(status);
 }
 
-// DATA_LOSS: it is damaged, or of another version.
+// DATA_LOSS: it is damaged. UNIMPLEMENTED: it is of another version.
 absl::StatusOr<std::unique_ptr<Index::Database>> Index::OpenDatabase(const std::string& directory,
                                                                      rocksdb::Env* env) {
   rocksdb::DB* db = nullptr;
@@ -325,7 +325,7 @@ absl::StatusOr<std::unique_ptr<Index::Database>> Index::OpenDatabase(const std::
   }
   if (status.ok()) status = db->Get(RocksReadOptions(), kVersionKey, &value);
   if (status.IsNotFound() || (status.ok() && value != kVersion)) {
-    return absl::DataLossError("an index of another version");
+    return absl::UnimplementedError("an index of another version");
   }
   if (status.IsCorruption()) return absl::DataLossError(status.ToString());
   if (!status.ok()) return FromRocks(status);
@@ -337,9 +337,11 @@ absl::StatusOr<std::unique_ptr<Index>> Index::Open(const std::string& directory,
   absl::StatusOr<std::unique_ptr<Database>> database =
       std::filesystem::exists(MarkOf(directory)) ? absl::DataLossError("was found damaged")
                                                  : OpenDatabase(directory, env);
-  if (absl::IsDataLoss(database.status())) {
-    Log(LogLevel::kError, "datastore.index_rebuilt",
-        {{"directory", directory}, {"why", database.status().ToString()}});
+  const bool is_damaged = absl::IsDataLoss(database.status());
+  if (is_damaged || absl::IsUnimplemented(database.status())) {
+    Log(is_damaged ? LogLevel::kError : LogLevel::kInfo, "datastore.index_rebuilt",
+        {{"directory", directory},
+         {"why", is_damaged ? database.status().ToString() : "its format has changed"}});
     const rocksdb::Status destroyed = rocksdb::DestroyDB(directory, IndexOptions(env));
     if (!destroyed.ok()) return FromRocks(destroyed);
     std::filesystem::remove(MarkOf(directory));

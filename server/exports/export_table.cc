@@ -7,7 +7,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <chrono>
-#include <tuple>
 #include <utility>
 
 #include "common/address_pool.h"
@@ -16,6 +15,7 @@
 #include "metadata/client/data_key.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
+#include "metadata/client/legacy_paths.h"
 #include "server/exports/access_point.h"
 #include "server/exports/security_group.h"
 #include "server/nfs4/services.h"
@@ -30,23 +30,19 @@ namespace {
 // a Linux client would join such a mount with one that is allowed.
 constexpr char kRefused[] = "refused";
 
-// Without an id: there is none.
-pb::FileSystem OldestOf(const pb::ClusterState& cluster) {
-  const auto& all = cluster.file_systems();
-  const auto oldest = std::min_element(all.begin(), all.end(),
-                                       [](const pb::FileSystem& a, const pb::FileSystem& b) {
-                                         return std::make_tuple(a.created_ms(), a.fs_id()) <
-                                                std::make_tuple(b.created_ms(), b.fs_id());
-                                       });
-  return oldest == all.end() ? pb::FileSystem() : *oldest;
-}
-
 // The address leads to it, whatever the client asks for.
 void TakeAccessPoint(const std::string& id, Arrival* arrival) {
   if (arrival->access_point.empty()) arrival->access_point = id;
   if (arrival->access_point == id || !arrival->refused.empty()) return;
   arrival->refused =
       "the certificate is for " + arrival->access_point + ", but the address leads to " + id;
+}
+
+void GrantRights(policy::MountRights rights, Export* exported) {
+  exported->may_mount = rights.mount;
+  exported->may_write = rights.write;
+  exported->may_be_root = rights.root;
+  exported->reason = std::move(rights.reason);
 }
 
 }  // namespace
@@ -83,8 +79,10 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
 }
 
 void ExportTable::SetCluster(const pb::ClusterState& cluster) {
-  const pb::FileSystem oldest = OldestOf(cluster);
+  const pb::FileSystem oldest = metadata::OldestFileSystem(cluster);
+  const std::map<FileSystemId, std::string> paths = metadata::LegacyPaths(cluster);
   MutexLock lock(mu_);
+  if (std::exchange(legacy_paths_, paths) != paths) ++version_;
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
   oldest_since_ms_ = oldest_since_ms_ ? services_->clock().MonotonicMs() : 0;
@@ -185,10 +183,57 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   exported->identity = arrival.identity;
   SetDataKey(to->file_system, exported.get());
   SetTraffic(to->file_system, exported.get());
-  exported->may_mount = rights.mount;
-  exported->may_write = rights.write;
-  exported->may_be_root = rights.root;
-  exported->reason = std::move(rights.reason);
+  GrantRights(std::move(rights), exported.get());
+  // A mount target, like a client's certificate, stands for one file system.
+  if (exported->may_mount && exported->mount_target.empty() && arrival.file_system == 0) {
+    MutexLock lock(mu_);
+    exported->has_legacy_paths = !legacy_paths_.empty();
+  }
+  return exported;
+}
+
+FileSystemId ExportTable::ResolveLegacyPath(std::string_view name) const {
+  if (!name.starts_with("fs-")) return 0;
+  MutexLock lock(mu_);
+  for (const auto& [id, path] : legacy_paths_) {
+    if (path == name) return id;
+  }
+  return 0;
+}
+
+// To the client it is the same server, so the scope stays. All else is the file system's own.
+std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival,
+                                                          const Export& parent,
+                                                          FileSystemId file_system) const {
+  if (file_system == parent.fs_id()) {
+    // Linux refuses a directory that contains itself, so the alias has its own handles and fsid.
+    auto alias = std::make_shared<Export>(parent);
+    alias->handle_realm = kRootAliasRealm;
+    alias->is_legacy_path = true;
+    return alias;
+  }
+  std::string name;
+  {
+    MutexLock lock(mu_);
+    const auto found = legacy_paths_.find(file_system);
+    if (found == legacy_paths_.end()) return nullptr;
+    name = found->second;
+  }
+  // It has no record, and so no policy, until it is adopted after `openefs cluster upgrade`.
+  pb::EfsFileSystem fs;
+  const metadata::Record record =
+      records_.Find(efs_keys::FileSystem(efs_keys::kUsualAccount, name));
+  if (!fs.ParseFromString(record.value) || fs.state() == pb::EFS_DELETING) return nullptr;
+  auto exported = std::make_shared<Export>(
+      services_->secrets(),
+      ExportIdentity{.file_system = parent.fs_id(), .secure = arrival.secure});
+  exported->client = arrival.peer;
+  exported->root.set_fs_id(file_system);
+  exported->flow.fs_id = file_system;
+  SetDataKey(fs, exported.get());
+  SetTraffic(fs, exported.get());
+  GrantRights(RightsOf(arrival, fs), exported.get());
+  exported->is_legacy_path = true;
   return exported;
 }
 

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -56,6 +57,9 @@ class ExportTable final : public ExportSource {
   boost::asio::awaitable<bool> Identify(std::optional<std::string> certificate,
                                         Arrival* arrival) override;
   std::shared_ptr<const Export> Find(const Arrival& arrival) const override;
+  FileSystemId ResolveLegacyPath(std::string_view name) const override;
+  std::shared_ptr<const Export> FindLegacyPath(const Arrival& arrival, const Export& parent,
+                                               FileSystemId file_system) const override;
   bool MayBeOutdated(const std::string& address) const override;
   bool IsReady() const override;
   bool stopping() const override { return stopping_; }
@@ -91,6 +95,7 @@ class ExportTable final : public ExportSource {
   mutable Mutex mu_;
   FileSystemId oldest_ ABSL_GUARDED_BY(mu_) = 0;  // 0: there is none
   std::string oldest_name_ ABSL_GUARDED_BY(mu_);
+  std::map<FileSystemId, std::string> legacy_paths_ ABSL_GUARDED_BY(mu_);
   // Monotonic; 0: before records were first asked for. Unset: the cluster was not heard of yet.
   std::optional<int64_t> oldest_since_ms_ ABSL_GUARDED_BY(mu_);
   metadata::FileSystemIndex file_systems_;

@@ -115,7 +115,7 @@ void EncodeType(const AttributeSource& source, xdr::Writer& writer) {
 }
 void EncodeFsid(const AttributeSource& source, xdr::Writer& writer) {
   writer.U64(WholeFileSystem(source.attributes.file().fs_id()));
-  writer.U64(0);
+  writer.U64(source.handle_realm == kRootAliasRealm ? 1 : 0);
 }
 void EncodeLeaseTime(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(source.lease_seconds);

@@ -15,6 +15,7 @@
 #include "server/nfs4/compound_reply.h"
 #include "server/nfs4/compound_runner.h"
 #include "server/nfs4/find_session.h"
+#include "server/nfs4/legacy_mounts.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/ops/sequence.h"
 #include "server/nfs4/services.h"
@@ -170,14 +171,17 @@ awaitable<ReplyBody> ExecuteInSlot(CompoundContext& context, DecodedCompound& co
 }
 
 awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& compound,
-                                  uint64_t connection_id, size_t record_bytes) {
+                                  CompoundCall& call) {
   const SequenceArguments sequence = SequenceArgumentsOf(*compound.operations.front().operation);
   FoundSession found = co_await FindSession(context, sequence.session_id);
   if (found.status != NFS4_OK) co_return FirstFailed(compound, found.status);
-  nfsstat4 refused = CheckSize(*found.session, compound, record_bytes);
+  nfsstat4 refused = CheckSize(*found.session, compound, call.record_bytes);
   if (refused == NFS4_OK) refused = CheckSlots(*found.session, sequence);
   if (refused != NFS4_OK) co_return FirstFailed(compound, refused);
 
+  // Only now, because the session belongs to the export of "/".
+  if (call.legacy_mounts != nullptr) call.legacy_mounts->Route(&compound, &context);
+  context.credentials = context.exported->CredentialsFor(std::move(call.credentials));
   context.session = found.session;
   context.client_id = found.session->client_id;
   context.slot.emplace();
@@ -185,7 +189,7 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
   context.slot->set_slot(sequence.slot);
   context.slot->set_sequence_id(sequence.sequence_id);
   const uint64_t fingerprint = Crc64(uint64_t{context.credentials.uid()}, compound.Fingerprint());
-  const SlotRequest request{sequence.slot, sequence.sequence_id, fingerprint, connection_id};
+  const SlotRequest request{sequence.slot, sequence.sequence_id, fingerprint, call.connection_id};
   for (int look = 0; look < kMaxSlotLooks; ++look) {
     SlotVerdict verdict = found.session->Begin(request);
     switch (verdict.kind) {
@@ -230,14 +234,13 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   context.io.message_bytes = call.record_bytes;
   const DecodedOperation& first = compound->operations.front();
   if (compound->minor_version == 0) {
+    if (call.legacy_mounts != nullptr) call.legacy_mounts->Route(&*compound, &context);
     context.claimed = std::move(call.credentials);
     context.slot = ReplayKeyOf(context, *compound, {call.xid, std::move(call.peer)});
     co_return co_await RunMinorZero(context, *compound);
   }
   if (first.opcode == OP_SEQUENCE && first.status == NFS4_OK) {
-    context.credentials = context.exported->CredentialsFor(std::move(call.credentials));
-    co_return CompoundAnswer{
-        co_await RunInSession(context, *compound, call.connection_id, call.record_bytes)};
+    co_return CompoundAnswer{co_await RunInSession(context, *compound, call)};
   }
   // Clients and sessions are who they say they are, also when a policy changes as whom they act.
   context.credentials = std::move(call.credentials);

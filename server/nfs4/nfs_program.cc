@@ -10,6 +10,7 @@
 #include <optional>
 #include "proto/nfs4.h"
 #include "server/nfs4/compound.h"
+#include "server/nfs4/legacy_mounts.h"
 #include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
@@ -34,12 +35,17 @@ class Mount final : public rpc::ConnectionState {
   // Null while the client has never had the right to mount.
   traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
 
+  LegacyMounts* legacy_mounts() { return &legacy_mounts_; }
+
   void End() override {
     ConnectionState::End();
     if (traffic_.has_value()) traffic_->End();
+    legacy_mounts_.End();
   }
 
-  bool CrowdsWaiters() const override { return traffic_->flow().HasParkedMuch(); }
+  bool CrowdsWaiters() const override {
+    return traffic_->flow().HasParkedMuch() || legacy_mounts_.CrowdsWaiters();
+  }
 
   bool MayGoOn() override {
     // What it gets is not decided before the first request: it may be about to begin with TLS.
@@ -87,6 +93,7 @@ class Mount final : public rpc::ConnectionState {
   traffic::FlowTable* const flows_;
   std::optional<traffic::Connection> traffic_;
   Arrival arrival_;
+  LegacyMounts legacy_mounts_{exports_, &arrival_, log_, flows_, this};
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
   bool ended_ = false;
@@ -148,7 +155,8 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         std::move(exported),       call.connection_id,
                         call.record_bytes,         call.xid,
                         mount->arrival()->peer,    std::move(call.client),
-                        mount->traffic(),          [mount] { return mount->exported(); }};
+                        mount->traffic(),          [mount] { return mount->exported(); },
+                        mount->legacy_mounts()};
   const int64_t began_ns = services_->clock().MonotonicNs();
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};

@@ -27,6 +27,7 @@ import hosts as lab
 BUILD = OPENEFS = ""
 HOSTS = 3
 NFS_PORT = 2049
+OLD_PROGRAM, OLD_UNIT = "/usr/local/bin/openefs", "/etc/systemd/system/openefs-control.service"
 GUEST = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "guest", "guest")
 SKIPPED = 77
 
@@ -199,7 +200,15 @@ class PackageTest(unittest.TestCase):
         try:
             for host in everybody:
                 before = self.pids(host)
+                has_old_installation = host is everybody[-1]
+                if has_old_installation:
+                    host.run("install", "-D", "/bin/false", OLD_PROGRAM)
+                    host.run("sh", "-c", 'printf "[Service]\\nExecStart=$0 control\\n" >"$1"', OLD_PROGRAM, OLD_UNIT)
                 said = host.install(package)
+                for path in (OLD_PROGRAM, OLD_UNIT):
+                    self.assertEqual(path + " hides" in said.stderr, has_old_installation, said.stderr)
+                if has_old_installation:
+                    host.run("rm", OLD_PROGRAM, OLD_UNIT)
                 self.assertFalse(before & self.pids(host), said.stdout + said.stderr + host.log())
                 self.assertEqual(host.run("openefs", "--version").stdout.strip(), "openefs " + version)
                 self.assertIsNone(load.poll(), "the client has ended")

@@ -203,6 +203,8 @@ bool Open::AsksForDelegation(CompoundContext& context) {
     return false;
   }
   if (IsSharded(context.exported->fs_id())) return false;
+  // A recall would name the file by a handle of the session's export.
+  if (context.exported->is_legacy_path) return false;
   const bool may_be_called = context.session->back->up();
   if (wanted != 0 && !may_be_called) return false;
   if (wanted == kWantReadDelegation || wanted == kWantAnyDelegation) return true;
