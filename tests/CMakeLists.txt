@@ -193,4 +193,6 @@ add_subdirectory(deploy)
 
 add_subdirectory(net)
 
+add_subdirectory(releases)
+
 add_subdirectory(lint)

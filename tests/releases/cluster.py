@@ -1,0 +1,220 @@
+"""A cluster of separate processes on loopback addresses, each of which may run another build."""
+
+import json
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+
+from shared import FIRST, HERE, SECOND, wait_for
+
+# Stores hold the addresses of their nodes, so each release has a range of its own.
+NETWORKS = {FIRST: "127.9", SECOND: "127.10"}
+NFS_PORT, API_PORT = 12049, 12999
+ROLES = ("metadata", "datanode", "frontend", "control")
+METADATA = [f"metadata-{n}" for n in (1, 2, 3)]
+DATA = [f"datanode-{n}" for n in range(1, 7)]
+NODES = [*METADATA, *DATA, "frontend-1", "control-1"]
+PLACEHOLDER = "/DIRECTORY"
+
+
+def role_of(node):
+    return node.split("-")[0]
+
+
+def id_of(node):
+    return int(node.split("-")[1])
+
+
+def zone_of(node):
+    return "az-" + "abc"[(id_of(node) - 1) % 3]
+
+
+class Cluster:
+    def __init__(self, program, release):
+        self.program, self.release, self.network = program, release, NETWORKS[release]
+        self.processes = {}
+        self.claim = socket.socket(socket.AF_UNIX)
+        wait_for(self.claim_network, "no other test uses " + self.network, 600)
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-release-"))
+        self.server = (self.address("frontend-1"), NFS_PORT)
+
+    def claim_network(self):
+        try:
+            self.claim.bind("\0openefs-test-network-" + self.network)
+        except OSError:
+            return False
+        return True
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, failure, *_):
+        self.kill()
+        if failure:
+            for log in sorted(self.directory.glob("*.log")):
+                print(log.name, *log.read_text().splitlines()[-5:], sep="\n  ")
+        shutil.rmtree(self.directory)
+        self.claim.close()
+
+    def address(self, node):
+        return f"{self.network}.{ROLES.index(role_of(node)) + 1}.{id_of(node)}"
+
+    def metrics_address(self, node):
+        return f"{self.address(node)}:{9101 + ROLES.index(role_of(node))}"
+
+    def config(self, node):
+        return self.directory / f"{node}.yaml"
+
+    def log(self, node):
+        return (self.directory / f"{node}.log").read_text()
+
+    def attempt(self, *words):
+        return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120)
+
+    def run(self, *words):
+        done = self.attempt(*words)
+        assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def admin(self, *words):
+        return self.run(*words, "--config", self.config("control-1"))
+
+    def status(self):
+        return json.loads(self.attempt("cluster", "status", "--json", "--config", self.config("metadata-1")).stdout or "{}")
+
+    def rules(self):
+        return {group["rules"] for group in self.await_healthy()["groups"]}
+
+    def await_healthy(self):
+        return wait_for(lambda: (status := self.status()).get("whole") and status, "the cluster is healthy")
+
+    def spawn(self, name, *words):
+        with open(self.directory / f"{name}.log", "w") as log:
+            self.processes[name] = subprocess.Popen([self.program, *map(str, words)], stdout=log, stderr=log)
+
+    def await_line(self, name, line):
+        def look():
+            has_ended = self.processes[name].poll() is not None
+            assert line in self.log(name) or not has_ended, self.log(name)
+            return line in self.log(name)
+        wait_for(look, f"{name} logs {line}")
+
+    def launch(self, *nodes):
+        for node in nodes:
+            self.spawn(node, role_of(node), "--config", self.config(node))
+
+    def start(self, *nodes):
+        self.launch(*nodes)
+        for node in nodes:
+            self.await_line(node, "cli.serving")
+
+    def start_dev(self, *options):
+        self.spawn("dev", "dev", "--data-dir", self.directory / "dev", "--listen", self.server[0], "--nfs-port", NFS_PORT,
+                   "--metrics-listen", "", *options)
+        self.await_line("dev", "mount -t")
+
+    def stop(self, *names):
+        for name in names:
+            self.processes[name].terminate()
+        for name in names:
+            assert self.processes[name].wait(60) == 0, self.log(name)
+            del self.processes[name]
+
+    def kill(self, *names):
+        processes = [self.processes.pop(name) for name in names or list(self.processes)]
+        for process in processes:
+            process.send_signal(signal.SIGKILL)
+        for process in processes:
+            process.wait()
+
+    def places(self, node):
+        return "--output", self.config(node), "--data-dir", self.directory / node
+
+    def join(self, node, *options):
+        self.run("cluster", "join", role_of(node), "--member", self.address("metadata-1"), "--address", self.address(node),
+                 "--az", zone_of(node), "--node-id", id_of(node), "--nfs-port", NFS_PORT, *self.places(node), *options)
+
+    def create_plaintext(self):
+        """As the README of 4417d8a says. Returns the id of the first file system."""
+        members = [word for node in METADATA for word in ("--metadata", f"{zone_of(node)}={self.address(node)}")]
+        cluster_id = self.run("cluster", "init", *members, *self.places("metadata-1")).split()[1]
+        self.start("metadata-1")
+        for node in METADATA[1:]:
+            self.join(node, "--cluster-id", cluster_id)
+        self.start(*METADATA[1:])
+        wait_for(lambda: any("raft.leads" in self.log(node) for node in METADATA), "the cluster has formed")
+        for node in NODES[3:]:
+            self.join(node)
+        return self.format()
+
+    def create_encrypted(self):
+        """With TLS, a root key and an API. Returns the id of the first file system."""
+        members = [{"id": id_of(node), "az": zone_of(node), "address": self.address(node) + ":7001"} for node in METADATA]
+        for node in NODES:
+            role, address = role_of(node), self.address(node)
+            keys = {"cluster_id": "5f0c2e7a9b1d4c3e8f60718293a4b5c6", "az": zone_of(node), "node_id": id_of(node),
+                    "metadata_nodes": members, "metrics_listen": self.metrics_address(node), "nfs_port": NFS_PORT,
+                    "certificate": f"{self.directory}/certificates/{node}.pem", "cluster_ca": f"{self.directory}/certificates/ca.pem"}
+            if role in ("metadata", "control"):
+                keys.update(root_key_file=f"{self.directory}/root-key")
+            if role in ("metadata", "datanode"):
+                keys.update(data_dir=f"{self.directory}/{node}", calls_listen=address + ":7001")
+            if role == "frontend":
+                keys.update(nfs_listen=[address])
+            if role == "control":
+                keys.update(self.api_keys())
+            self.configure(node, keys)
+        self.certify()
+        self.start(*METADATA)
+        return self.format()
+
+    def api_keys(self):
+        return {"api_listen": f"{self.address('control-1')}:{API_PORT}", "subnets": {"az-a": self.network + ".100.0/24"}}
+
+    def configure(self, node, keys):
+        with open(self.config(node), "a") as file:
+            file.writelines(f"{key}: {json.dumps(value)}\n" for key, value in keys.items())
+
+    def certify(self):
+        """Certificates expire, so no archive holds them."""
+        key = self.directory / "root-key"
+        key.touch(0o600)
+        key.write_text(bytes(range(32)).hex())
+        for node in NODES:
+            self.run("cluster", "certificates", "renew", role_of(node), "--config", self.config(node), "--root-key-file", key)
+
+    def format(self):
+        self.start(*DATA)
+        first = self.admin("cluster", "format", "--data-nodes", len(DATA)).strip()
+        self.start("frontend-1", "control-1")
+        return first
+
+    def create_file_system(self, *options):
+        """Through the API. Returns its id and the address of its mount target."""
+        wait_for(lambda: self.attempt("fs", "usage", "--config", self.config("control-1")).returncode == 0, "the API is there")
+        made = json.loads(self.admin("fs", "create", "--json", *options))
+        return made["FileSystemId"], made["MountTargets"][0]["IpAddress"]
+
+    def move_configs(self, old, new):
+        for config in self.directory.glob("*.yaml"):
+            config.write_text(config.read_text().replace(str(old), str(new)))
+
+    def pack(self, name, manifest):
+        self.move_configs(self.directory, PLACEHOLDER)
+        stores = sorted(path.name for path in self.directory.iterdir() if path.suffix == ".yaml" or (path / "STORE").exists())
+        subprocess.run(["tar", "--create", "--xz", "--sparse", "--hole-detection=raw", "--owner=0", "--group=0", "--sort=name",
+                        "--exclude=LOG", "--exclude=LOG.old.*", "--file", HERE / self.release / f"{name}.tar.xz", *stores],
+                       cwd=self.directory, check=True)
+        (HERE / self.release / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
+
+    def unpack(self, name):
+        """Returns the manifest."""
+        subprocess.run(["tar", "--extract", "--no-same-owner", "--file", HERE / self.release / f"{name}.tar.xz"],
+                       cwd=self.directory, check=True)
+        self.move_configs(PLACEHOLDER, self.directory)
+        if self.release != FIRST:
+            self.certify()
+        return json.loads((HERE / self.release / f"{name}.json").read_text())

@@ -1,0 +1,82 @@
+"""What a build offers to programs, as sets of lines: commands, flags, JSON fields and metrics."""
+
+import contextlib
+import http.client
+import json
+import re
+
+from cluster import NODES, role_of
+from shared import FIRST
+
+JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
+
+
+def commands(cluster, *path):
+    name = " ".join(["openefs", *path])
+    options, _, subcommands = cluster.run(*path, "--help").partition("\nSubcommands:\n")
+    lines = {f"command {name}"}
+    for names in re.findall(r"^ {2,6}(-\S+)", options, re.M):
+        lines |= {f"flag {name} {flag}" for flag in re.findall(r"-[\w-]+", names) if flag not in ("-h", "--help")}
+    lines |= {f"variable {name} {variable}" for variable in re.findall(r"\(Env:(\w+)\)", options)}
+    for subcommand in re.findall(r"^  ([a-z][\w-]*)", subcommands.split("\n\n")[0], re.M):
+        lines |= commands(cluster, *path, subcommand)
+    return lines
+
+
+def fields(value, path):
+    lines = set() if value is None else {f"{path} {JSON_TYPES[type(value)]}"}
+    if isinstance(value, dict):
+        for key, member in value.items():
+            lines |= fields(member, path + "." + ("fs-ID" if key.startswith("fs-") else key))
+    if isinstance(value, list):
+        for item in value:
+            lines |= fields(item, path + "[]")
+    return lines
+
+
+def answer(cluster, command, *arguments):
+    return fields(json.loads(cluster.admin(*command.split(), *arguments, "--json")), f"json {command} $")
+
+
+def changes(cluster):
+    """The JSON of the commands that create and change things."""
+    if cluster.release == FIRST:
+        return set()
+    lines = answer(cluster, "fs create", "new") | answer(cluster, "access-point create", "new", "--name", "new", "--user", "1,2,3",
+                                                        "--path", "/new", "--owner", "1,2")
+    point = json.loads(cluster.admin("access-point", "list", "new", "--json"))[0]["AccessPointId"]
+    lines |= answer(cluster, "access-point update", point, "--highest-mibps", "5")
+    return lines | answer(cluster, "mount-target create", "new", "--access-point", point)
+
+
+def metrics(cluster, node):
+    with contextlib.closing(http.client.HTTPConnection(cluster.metrics_address(node), timeout=60)) as connection:
+        connection.request("GET", "/metrics")
+        page = connection.getresponse().read().decode()
+    lines = {f"metric {role_of(node)} {name} {kind}" for name, kind in re.findall(r"^# TYPE (openefs\w+) (\w+)", page, re.M)}
+    for name, labels in re.findall(r"^(openefs\w+?)(?:_bucket|_sum|_count)?\{(.*)\}", page, re.M):
+        lines |= {f"label {name} {label}" for label in re.findall(r'(\w+)="', labels) if label != "le"}
+    return lines
+
+
+def observe(cluster, first):
+    """The JSON and the metrics of a cluster under a short load. Some of them take a few calls to appear."""
+    report = cluster.run("bench", "small-write", "--server", "%s:%d" % cluster.server, "--seconds", "0.5", "--warmup-seconds", "0",
+                         "--sessions", "1", "--rate", "40", "--io-size", "32K", "--quiet", "--json", "-",
+                         "--server-pid", cluster.processes["frontend-1"].pid, "--server-dir", cluster.directory / "datanode-1",
+                         *(["--path", first] if cluster.release == FIRST else []))
+    lines = fields(json.loads(report), "json bench $") | answer(cluster, "cluster status")
+    if cluster.release != FIRST:
+        lines |= answer(cluster, "top", "--once") | answer(cluster, "fs list") | answer(cluster, "fs usage")
+        for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
+            lines |= answer(cluster, command, "plain")
+    return lines.union(*(metrics(cluster, node) for node in NODES))
+
+
+def records(cluster):
+    """What the API has stored, without what changes by itself."""
+    file_systems = json.loads(cluster.admin("fs", "list", "--json"))
+    for file_system in file_systems:
+        del file_system["SizeInBytes"]
+    return {"file systems": file_systems, "access keys": re.findall(r"AKIA\w+", cluster.admin("access", "list")),
+            **{kind: json.loads(cluster.admin(kind, "list", "plain", "--json")) for kind in ("mount-target", "access-point")}}

@@ -1,0 +1,290 @@
+#!/usr/bin/python3
+"""What a release stored opens whole, and what it offered to programs is still there.
+
+usage: releases_test.py OPENEFS
+"""
+
+import contextlib
+import json
+import os
+import re
+import sys
+import time
+import unittest
+
+import boto3
+
+import interface
+from client import ACCESS, NOENT, ROFS, STALE, Client, status_of
+from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of
+from shared import FIRST, HERE, SECOND, SOURCE, wait_for
+
+OPENEFS = ""
+
+
+class Release(unittest.TestCase):
+    maxDiff = None
+    release = ""
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(OPENEFS, self.release))
+
+    def promised(self, *kinds):
+        lines = {line for line in (HERE / self.release / "interface.txt").read_text().splitlines() if line.split()[0] in kinds}
+        self.assertTrue(lines)
+        return lines
+
+    def assert_refused(self, why, *words):
+        done = self.cluster.attempt(*words)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn(why, done.stderr)
+
+    def assert_does_not_start(self, node):
+        self.assert_refused("allow_plaintext: true", role_of(node), "--config", self.cluster.config(node))
+
+    def check_names(self):
+        self.assertEqual(self.promised("command", "flag", "variable") - interface.commands(self.cluster), set())
+        config = self.cluster.config("control-1")
+        for key in [line.split()[1] for line in self.promised("key")] + ["wrong", "kms.wrong", "api_limits.wrong"]:
+            outer, _, inner = key.partition(".")
+            config.write_text(f"{outer}: {{{inner}: 1}}" if inner else f"{outer}: 1")
+            said = self.cluster.attempt("control", "--config", config).stderr
+            self.assertEqual(bool(re.search("unknown key|there is no", said)), "wrong" in key, said)
+        source = "".join(file.read_text() for folder in ("cli", "common", "control", "datastore", "metadata", "replication", "server")
+                         for pattern in ("*.cc", "*.h") for file in (SOURCE / folder).rglob(pattern))
+        self.assertEqual([line for line in self.promised("rare-metric") if f'"{line.split()[1]}"' not in source], [])
+
+    def check_json_and_metrics(self, first):
+        client = Client(self.cluster.server)
+        self.assertEqual(status_of(client.mount, "/missing"), NOENT)
+        missing = self.promised("json", "metric", "label") - interface.changes(self.cluster)
+        deadline = time.monotonic() + 120
+        while missing and time.monotonic() < deadline:
+            missing -= interface.observe(self.cluster, first)
+        self.assertEqual(missing, set())
+
+    def check_files(self, mounts):
+        """By path, and by the handle that a client kept from the release."""
+        for mount in mounts:
+            client = Client((mount["address"], NFS_PORT))
+            for root in {client.mount(mount["path"]), bytes.fromhex(mount["handle"])}:
+                self.assertEqual(client.tree(root), mount["tree"])
+
+    def add_files(self, mounts, name):
+        data = name.encode() * 5000
+        for mount in mounts:
+            client = Client((mount["address"], NFS_PORT))
+            root = client.mount(mount["path"])
+            self.assertEqual(client.read(client.put(root, name, data)), data)
+            mount["tree"][name] = client.tree(root)[name]
+
+    def assert_no_alarm(self, *names):
+        for name in names:
+            self.assertNotRegex(self.cluster.log(name), r"DATA_LOSS|Z error ")
+
+    def check_upgrade(self, mounts, rules):
+        cluster = self.cluster
+        self.assertEqual(cluster.rules(), {rules})
+        self.add_files(mounts, "before")
+        cluster.admin("cluster", "upgrade")
+        newest = cluster.status()["metadata_nodes"][0]["max_rules"]
+        self.assertGreaterEqual(newest, 28)
+        self.assertEqual(cluster.rules(), {newest})
+        self.assert_no_alarm(*NODES)
+        cluster.kill("frontend-1")  # and its cache of file data
+        cluster.start("frontend-1")
+        self.check_files(mounts)
+        self.add_files(mounts, "after")
+        cluster.admin("fsck")
+        cluster.admin("fsck", "--data")
+
+
+class FirstRelease(Release):
+    release = FIRST
+
+    def test_commands_flags_and_keys(self):
+        self.check_names()
+
+    def test_cluster(self):
+        cluster = self.cluster
+        mounts = cluster.unpack("cluster")["mounts"]
+        cluster.launch(*NODES[3:])  # hosts boot in any order
+        for node in NODES[3:]:
+            cluster.await_line(node, "cli.waits_for_plaintext_cluster")
+        cluster.launch(*METADATA)
+        for node in NODES:
+            cluster.await_line(node, "cli.serving")
+            self.assertIn("NOT ENCRYPTED", cluster.log(node))
+        self.check_files(mounts)
+        self.check_paths(mounts)
+        self.check_json_and_metrics(mounts[0]["id"])
+        self.check_fs_commands(mounts)
+        self.check_replica_commands()
+        self.check_upgrade(mounts, 1)
+        self.check_fs_commands(mounts)
+        self.check_policies(mounts)
+
+    def check_paths(self, mounts):
+        """Linux needs an fsid for each. "/" is the oldest file system, and lists no other."""
+        client = Client(self.cluster.server)
+        paths = ["/", *(mount["path"] for mount in mounts)]
+        self.assertEqual(len({client.fsid(client.mount(path)) for path in paths}), len(paths))
+        self.assertEqual(client.tree(client.mount()), mounts[0]["tree"])
+        self.assertEqual(client.lookup(client.mount(), mounts[1]["id"]), client.mount(mounts[1]["path"]))
+        for directory in ("/flushed", *paths[1:]):
+            self.assertEqual(status_of(client.lookup, client.mount(directory), mounts[1]["id"]), NOENT)
+
+    def check_fs_commands(self, mounts):
+        made, = self.cluster.admin("fs", "create").split()
+        client = Client(self.cluster.server)
+        wait_for(lambda: status_of(client.mount, made) == 0, "the new file system is served")
+        mounts.append({"id": made, "address": self.cluster.server[0], "path": "/" + made, "handle": client.mount(made).hex(), "tree": {}})
+        self.assertCountEqual(self.cluster.admin("fs", "list").split(), [mount["id"] for mount in mounts])
+        self.assert_refused("`openefs c", "fs", "create", "--max-io", "--config", self.cluster.config("control-1"))
+
+    def check_replica_commands(self):
+        cluster = self.cluster
+        cluster.stop("metadata-3")
+        cluster.join("metadata-6")
+        config = cluster.config("metadata-6")
+        config.write_text(config.read_text().replace("allow_plaintext: true\n", "").replace("calls_listen", "rpc_listen"))
+        cluster.start("metadata-6")
+        self.assert_refused("no metadata node 9", "cluster", "replace-replica", "--node", 9, "--with", 6, "--config", config)
+        for _ in range(2):
+            cluster.admin("cluster", "replace-replica", "--node", 3, "--with", 6, "--address", cluster.address("metadata-6") + ":7001")
+        cluster.admin("cluster", "remove-replica", "--node", 3)
+        self.assertEqual([sorted(group["voters"]) for group in cluster.await_healthy()["groups"]], [[1, 2, 6]] * 2)
+
+    def start_api(self):
+        cluster = self.cluster
+        cluster.stop("control-1")
+        cluster.configure("control-1", {"allow_plaintext": True, **cluster.api_keys()})
+        cluster.start("control-1")
+        key = dict(re.findall(r"(AWS_\w+)=(\S+)", cluster.admin("access", "create", "admin")))
+        return self.enterContext(contextlib.closing(boto3.client(
+            "efs", endpoint_url=f"http://{cluster.address('control-1')}:{API_PORT}", region_name="us-east-1",
+            aws_access_key_id=key["AWS_ACCESS_KEY_ID"], aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"])))
+
+    def check_policies(self, mounts):
+        cluster, efs = self.cluster, self.start_api()
+        ids = [mount["id"] for mount in mounts]
+        new, address = cluster.create_file_system()
+        self.assertCountEqual(cluster.admin("fs", "list", "--quiet").split(), [*ids, new])
+        client, at_mount_target = Client(cluster.server), Client((address, NFS_PORT))
+        roots = [client.mount(each) for each in ids]
+        self.assertEqual(status_of(client.mount, new), NOENT)
+        self.assertEqual(status_of(client.names, at_mount_target.mount()), STALE)
+        self.assertEqual(status_of(at_mount_target.mount, ids[1]), NOENT)
+        self.assertEqual(status_of(at_mount_target.names, roots[1]), STALE)
+
+        def allow(file_system, *rights):
+            efs.put_file_system_policy(FileSystemId=file_system, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+                {"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": ["elasticfilesystem:Client" + right for right in rights]}]}))
+        allow(ids[0], "Mount")
+        allow(ids[1], "Mount", "Write")
+        allow(ids[2], "Write")
+        wait_for(lambda: status_of(client.mount, ids[2]) == ACCESS, "the policies hold")
+        self.assertEqual(status_of(client.names, roots[2]), ACCESS)
+        self.assertEqual(status_of(client.mkdir, roots[0], "new"), ROFS)
+        self.assertEqual(client.owner_of(client.mkdir(client.lookup(roots[1], "logged"), "new")), "65534")
+        self.assertEqual(client.owner_of(client.mkdir(roots[3], "new")), "0")
+        efs.delete_file_system(FileSystemId=ids[4])
+        wait_for(lambda: status_of(client.mount, ids[4]) == NOENT, "a deleted file system is gone")
+
+    def test_dev(self):
+        cluster = self.cluster
+        mounts = cluster.unpack("dev")["mounts"]
+        for is_first_start in (True, False):
+            cluster.start_dev("--api-listen", "")
+            self.check_files(mounts)
+            self.assertEqual(bool(re.search(r"dev\.root-key.*SAVE THE KEY FILE", cluster.log("dev"))), is_first_start)
+            self.assert_no_alarm("dev")
+            self.assert_refused("--no-encryption", "fs", "create", "--data-dir", cluster.directory / "dev")
+            cluster.stop("dev")
+
+    def test_dev_without_room_for_a_key_beside_it(self):
+        cluster = self.cluster
+        mounts = cluster.unpack("dev")["mounts"]
+        longest = (cluster.directory / "dev").rename(cluster.directory / ("d" * 255))
+        (cluster.directory / "dev").symlink_to(longest)
+        cluster.start_dev("--api-listen", "")
+        self.check_files(mounts)
+        self.assertIn("cli.root_key_among_data", cluster.log("dev"))
+
+    def test_its_configurations_start_no_new_cluster(self):
+        cluster = self.cluster
+        cluster.unpack("cluster")
+        for node in ("metadata-1", "datanode-1"):
+            (cluster.directory / node).rename(cluster.directory / ("former-" + node))
+            self.assert_does_not_start(node)
+            self.assertFalse((cluster.directory / node).exists())
+        cluster.configure("metadata-2", {"allow_plaintext": False})
+        self.assert_does_not_start("metadata-2")
+
+    def test_its_init_and_join_make_a_cluster(self):
+        cluster = self.cluster
+        first = cluster.create_plaintext()
+        self.add_files([{"address": cluster.server[0], "path": "/", "tree": {}}], "file")
+        self.assertEqual(cluster.admin("fs", "list"), first + "\n")
+        join = ("cluster", "join", "datanode", "--member", cluster.address("metadata-1"), "--az", "az-a",
+                "--address", cluster.address("datanode-7"), *cluster.places("datanode-7"))
+        self.assert_refused("belongs to cluster", *join, "--cluster-id", "0" * 32)
+        self.assert_refused("there already", *join, "--node-id", len(DATA))
+        self.assert_refused("excludes", *join, "--disk", cluster.directory)
+        self.assertIn("WARNING", cluster.attempt(*join).stderr)
+        self.assertIn("node_id: 7\n", cluster.config("datanode-7").read_text())
+        self.assert_refused("there already", *join)
+        self.assert_refused("--az is required", "cluster", "init", "--config-dir", cluster.directory, "--no-start")
+
+
+class SecondRelease(Release):
+    release = SECOND
+
+    def test_commands_flags_and_keys(self):
+        self.check_names()
+
+    def test_cluster(self):
+        cluster = self.cluster
+        manifest = cluster.unpack("cluster")
+        mounts = manifest["mounts"]
+        cluster.start(*NODES)
+        self.check_files(mounts)
+        self.assert_contains(interface.records(cluster), manifest["records"])
+        self.check_upgrade(mounts, 27)
+        self.assert_contains(interface.records(cluster), manifest["records"])
+        self.check_json_and_metrics(mounts[0]["id"])
+        for mount in mounts:
+            self.assertEqual(status_of(Client(cluster.server).mount, mount["id"]), NOENT)
+        self.assertRegex(cluster.admin("fs", "create", "--quiet"), r"\Afs-\w{17}\n\Z")
+        self.check_no_downgrade()
+
+    def assert_contains(self, now, then):
+        """Objects may have gained members."""
+        if isinstance(then, dict):
+            for key in then:
+                self.assert_contains(now[key], then[key])
+        elif isinstance(then, list):
+            for pair in zip(now, then, strict=True):
+                self.assert_contains(*pair)
+        else:
+            self.assertEqual(now, then)
+
+    def check_no_downgrade(self):
+        """No role serves with a file that was cut down to the keys of the first release."""
+        cluster, askers = self.cluster, ("datanode-1", "frontend-1", "control-1")
+        cluster.kill("metadata-1", *askers)
+        for node in ("metadata-1", *askers):
+            text = cluster.config(node).read_text().replace("calls_listen", "rpc_listen")
+            cluster.config(node).write_text(re.sub(r"(?m)^(certificate|cluster_ca|root_key_file|api_listen|subnets):.*\n", "", text))
+        self.assert_does_not_start("metadata-1")
+        cluster.launch(*askers)
+        for node in askers:
+            cluster.await_line(node, "cli.waits_for_plaintext_cluster")
+            cluster.processes[node].terminate()
+            self.assertEqual(cluster.processes[node].wait(60), 1)
+            self.assertNotIn("cli.serving", cluster.log(node))
+
+
+if __name__ == "__main__":
+    OPENEFS = os.path.abspath(sys.argv.pop(1))
+    unittest.main()
