@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/host/addresses.h"
@@ -131,7 +132,7 @@ absl::StatusOr<Role> ParseRole(const std::string& name) {
   for (const Role role : {Role::kMetadata, Role::kDataNode, Role::kFrontend, Role::kControl}) {
     if (name == RoleName(role)) return role;
   }
-  if (name.starts_with(control::JoinToken::kPrefix)) {
+  if (absl::StartsWith(name, control::JoinToken::kPrefix)) {
     return absl::InvalidArgumentError("--member goes with a role, not with a token");
   }
   return absl::InvalidArgumentError(absl::StrCat("\"", name, "\" is no role"));

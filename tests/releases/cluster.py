@@ -35,7 +35,7 @@ def zone_of(node):
 class Cluster:
     def __init__(self, program, release):
         self.program, self.release, self.network = program, release, NETWORKS[release]
-        self.processes = {}
+        self.processes, self.launcher = {}, []
         self.claim = socket.socket(socket.AF_UNIX)
         wait_for(self.claim_network, "no other test uses " + self.network, 600)
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-release-"))
@@ -93,7 +93,7 @@ class Cluster:
 
     def spawn(self, name, *words):
         with open(self.directory / f"{name}.log", "w") as log:
-            self.processes[name] = subprocess.Popen([self.program, *map(str, words)], stdout=log, stderr=log)
+            self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log)
 
     def await_line(self, name, line):
         def look():

@@ -5,7 +5,7 @@ import http.client
 import json
 import re
 
-from cluster import NODES, role_of
+from cluster import NODES
 from shared import FIRST
 
 JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
@@ -53,7 +53,7 @@ def metrics(cluster, node):
     with contextlib.closing(http.client.HTTPConnection(cluster.metrics_address(node), timeout=60)) as connection:
         connection.request("GET", "/metrics")
         page = connection.getresponse().read().decode()
-    lines = {f"metric {role_of(node)} {name} {kind}" for name, kind in re.findall(r"^# TYPE (openefs\w+) (\w+)", page, re.M)}
+    lines = {f"metric {name} {kind}" for name, kind in re.findall(r"^# TYPE (openefs\w+) (\w+)", page, re.M)}
     for name, labels in re.findall(r"^(openefs\w+?)(?:_bucket|_sum|_count)?\{(.*)\}", page, re.M):
         lines |= {f"label {name} {label}" for label in re.findall(r'(\w+)="', labels) if label != "le"}
     return lines

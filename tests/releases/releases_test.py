@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import re
+import subprocess
 import sys
 import time
 import unittest
@@ -20,6 +21,7 @@ from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of
 from shared import FIRST, HERE, SECOND, SOURCE, wait_for
 
 OPENEFS = ""
+BRIDGE = "10.77.0.1"
 
 
 class Release(unittest.TestCase):
@@ -80,7 +82,9 @@ class Release(unittest.TestCase):
 
     def assert_no_alarm(self, *names):
         for name in names:
-            self.assertNotRegex(self.cluster.log(name), r"DATA_LOSS|Z error ")
+            alarms = re.findall(r"(?m)^.*(?:DATA_LOSS|Z error ).*", self.cluster.log(name))
+            # The replacement of a replica is refused until it is added.
+            self.assertEqual([line for line in alarms if "node 6 is not a member" not in line], [], name)
 
     def check_upgrade(self, mounts, rules):
         cluster = self.cluster
@@ -190,6 +194,35 @@ class FirstRelease(Release):
         self.assertEqual(client.owner_of(client.mkdir(roots[3], "new")), "0")
         efs.delete_file_system(FileSystemId=ids[4])
         wait_for(lambda: status_of(client.mount, ids[4]) == NOENT, "a deleted file system is gone")
+
+    def enter_network(self):
+        """A network namespace for the cluster's processes, where guests reach the front-end."""
+        cluster, net = self.cluster, f"efs-release-{os.getpid()}"
+        if subprocess.run(["ip", "netns", "add", net]).returncode:
+            self.skipTest("network namespaces cannot be made here")
+        self.addCleanup(subprocess.run, ["ip", "netns", "delete", net], check=True)
+        for command in ("link set lo up", "link add br0 type bridge", f"addr add {BRIDGE}/16 dev br0", "link set br0 up"):
+            subprocess.run(["ip", "-n", net, *command.split()], check=True)
+        cluster.launcher = ["nsenter", f"--net=/run/netns/{net}"]
+        config = cluster.config("frontend-1")
+        config.write_text(config.read_text().replace(cluster.server[0], BRIDGE).replace(f"nfs_port: {NFS_PORT}", ""))
+        return net
+
+    def test_linux_mounts_each_by_its_id(self):
+        mounts, net = self.cluster.unpack("cluster")["mounts"], self.enter_network()
+        self.cluster.start(*NODES)
+        script = []
+        for mount in mounts:
+            here = "/tmp" + mount["path"]
+            script += [f"mkdir {here}", f"mount -t nfs4 -o vers=4.1,addr={BRIDGE} {BRIDGE}:{mount['path']} {here}", f"cd {here}",
+                       "test ! -e new", "seq 20000 >new", "flock new true", "dd if=new iflag=direct bs=1M | cmp - <(seq 20000)"]
+            script += [f"echo {line.split('sha256=')[1]} {path} | sha256sum -c" for path, line in mount["tree"].items() if "type=1" in line]
+        script.append("seq 20000 | cmp - /mnt/nfs/new")
+        guest = subprocess.run([SOURCE / "tests/guest/guest", "--net", net, BRIDGE + ":/", "bash", "-ec", "; ".join(script)],
+                               capture_output=True, text=True, env={**os.environ, "GUEST_TIMEOUT_S": "120"})
+        if guest.returncode == 77:
+            self.skipTest(guest.stderr.strip())
+        self.assertEqual(guest.returncode, 0, guest.stdout + guest.stderr)
 
     def test_dev(self):
         cluster = self.cluster
