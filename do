@@ -134,6 +134,7 @@ case $command in
     setup
     cmake --preset release >/dev/null  # files get the batches that a clean checkout would have (cmake/Unity.cmake)
     build release
+    tests/tools/get terraform >/dev/null || true  # a large download, kept out of the time limit of the test that reports its failure
     run_tests release test "$@"
     ;;
   test-long) if (($#)); then long_part "$@"; else long_run; fi ;;
