@@ -1,6 +1,7 @@
 // cpu_time COMMAND [ARGUMENT...] runs a test and prints the processor time of all its processes.
 // Unlike time(1) it counts servers and guests whose parents have exited, because it adopts them.
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -35,7 +36,11 @@ int main(int argc, char** argv) {
   }
   struct rusage usage;
   getrusage(RUSAGE_CHILDREN, &usage);
-  fprintf(stderr, "\nprocessor seconds: %.2f\n", Seconds(usage.ru_utime) + Seconds(usage.ru_stime));
+  // CTest sets the variable. The build also comes through here, to list the test cases.
+  if (getenv("CTEST_INTERACTIVE_DEBUG_MODE") != NULL) {
+    fprintf(stderr, "\nprocessor seconds: %.2f\n",
+            Seconds(usage.ru_utime) + Seconds(usage.ru_stime));
+  }
   if (WIFEXITED(status)) return WEXITSTATUS(status);
   psignal(WTERMSIG(status), argv[1]);
   return kSignalled + WTERMSIG(status);

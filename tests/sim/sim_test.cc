@@ -1,7 +1,6 @@
 // The cluster simulator itself: a fixed budget of seeds, and that a seed is the same run every
 // time. A failing seed is run again with openefs-sim --seeds 1 --from SEED.
 #include <catch2/catch.hpp>
-#include <chrono>
 #include <set>
 
 #include "common/log.h"
@@ -10,29 +9,24 @@
 namespace openefs::sim {
 namespace {
 
-// Runs in this time decide how long the test takes; how many seeds fit is no condition.
-constexpr auto kBudget = std::chrono::seconds(45);
-constexpr uint64_t kFewestSeeds = 5;
+// Enough for every event below to happen. `./do test-long simulators` runs thousands.
+constexpr uint64_t kSeeds = 100;
 
 TEST_CASE("a cluster keeps its promises under faults", "[seeds]") {
   SetLogLevel(LogLevel::kError);
   Counts counts;
-  const auto end = std::chrono::steady_clock::now() + kBudget;
-  uint64_t seed = 0;
-  while (seed < kFewestSeeds || std::chrono::steady_clock::now() < end) {
-    const SimOptions options = SimOptions::FromSeed(++seed);
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const SimOptions options = SimOptions::FromSeed(seed);
     const RunResult result = RunSeed(options);
     INFO(options.ToString());
     REQUIRE(result.violation == "");
     counts.Add(result.counts);
   }
-  WARN("seeds " << seed << "\n" << counts.ToString());
-  CHECK(counts["leaders elected"] >= seed);
-  CHECK(counts["operations linearized"] > 10 * seed);
+  WARN("seeds " << kSeeds << "\n" << counts.ToString());
+  CHECK(counts["leaders elected"] >= kSeeds);
+  CHECK(counts["operations linearized"] > 10 * kSeeds);
   CHECK(counts["crashes"] > 0);
   CHECK(counts["retries of clients"] > 0);
-  // What chance may leave out of a few seeds on a slow machine.
-  if (seed < 50) return;
   for (const char* event : {"snapshots installed",
                             "snapshots installed by a new replica",
                             "joint changes completed",
