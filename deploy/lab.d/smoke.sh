@@ -1,6 +1,6 @@
 # lab smoke: a file system made with Amazon's program is mounted by whom its security group lets in; a real Linux client works while another zone dies, while its own front-ends die, while a zone is cut off, and a
 # client with empty caches finds everything afterwards.
-# Sourced by deploy/lab. Guests and the load that knows what it was promised come from tests/guest (docs/testing.md).
+# Sourced by deploy/lab. Guests and the load that knows what it was promised come from tests/guest (docs/internals/testing.md).
 #
 # OPENEFS_DOCKER_NETNS names the network namespace in which Docker's bridges are, when it is not that of this host.
 

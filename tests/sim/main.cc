@@ -1,4 +1,4 @@
-// openefs-sim: runs seeds of the cluster simulator. See docs/testing.md.
+// openefs-sim: runs seeds of the cluster simulator. See docs/internals/testing.md.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
