@@ -74,7 +74,8 @@ unit() {
   local preset=${1:-release}; shift || true
   install_missing python3 iproute2 openssl
   build "$preset"
-  run_tests "$preset" unit -L unit "$@"
+  # Two tests for each processor, because many wait for elections.
+  run_tests "$preset" unit -L unit -j "$((4 * $(nproc)))" "$@"
 }
 
 # What the program itself logs is not shown; run it again on the file that a failure leaves to see that.
@@ -108,7 +109,7 @@ long_part() {  # PART [CTEST_ARGUMENT...]
       ;;
     tsan)
       build tsan
-      run_tests tsan tsan -L unit -R '^(common|replication|metadata|datastore|server): ' "$@"
+      run_tests tsan tsan -L unit -R '^(common|replication|metadata|datastore|server):' "$@"
       ;;
     *)
       if [[ $part == simulators ]]; then build release; else build release openefs; fi
