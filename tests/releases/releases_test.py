@@ -213,7 +213,7 @@ class FirstRelease(Release):
         self.cluster.start(*NODES)
         script = []
         for mount in mounts:
-            here = "/tmp" + mount["path"]
+            here = "/run" + mount["path"]
             script += [f"mkdir {here}", f"mount -t nfs4 -o vers=4.1,addr={BRIDGE} {BRIDGE}:{mount['path']} {here}", f"cd {here}",
                        "test ! -e new", "seq 20000 >new", "flock new true", "dd if=new iflag=direct bs=1M | cmp - <(seq 20000)"]
             script += [f"echo {line.split('sha256=')[1]} {path} | sha256sum -c" for path, line in mount["tree"].items() if "type=1" in line]
