@@ -90,6 +90,8 @@ class Classes(unittest.TestCase):
         return found
 
     def expect_overhead(self, what, factor):
+        # A write is acknowledged before its last fragment is stored, which must not count towards the next class.
+        dev.wait(lambda: sum(self.bytes_by_node().values()) - self.logged >= (factor - 0.005) * ALL_BYTES)
         before, self.logged = self.logged, sum(self.bytes_by_node().values())
         measured = (self.logged - before) / ALL_BYTES
         print(f"{what}: {measured:.3f} bytes on disk for one")
