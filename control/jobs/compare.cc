@@ -4,6 +4,7 @@
 // nor one whose node was down when its blob was collected.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "control/fragment_places.h"
 #include "control/jobs/check_blobs.h"
 #include "control/jobs/job.h"
+#include "control/test_scale.h"
 
 namespace openefs::control {
 namespace {
@@ -22,6 +24,8 @@ constexpr int64_t kLookMs = 2'000;  // how often it looks whether a pass is due
 constexpr int64_t kPassIntervalMs = 6 * 60 * 60 * 1'000;  // from one beginning to the next
 constexpr int64_t kDamageLookMs = 60 * 1'000;             // whether a node has met damage since
 constexpr int64_t kRetryMs = 10 * 60 * 1'000;  // after a pass that did not hear everybody
+// By then front-ends have the map of the last move, which they poll twice a second.
+constexpr int64_t kAfterRebalancingMs = 10'000;
 // It rests so many times as long as it worked: nodes and metadata belong to the clients.
 constexpr int64_t kRest = 9;
 constexpr int64_t kMaxRestMs = 5'000;
@@ -34,6 +38,7 @@ class CompareJob final : public Job {
 
  private:
   void NoticeReturns(const pb::ClusterMap& map);
+  void NoticeRebalancing(JobContext& context);
   void NoticeDamage(JobContext& context);
   absl::StatusOr<RoundEnd> CompareStretch(JobContext& context);
   void EndPass(JobContext& context);
@@ -51,6 +56,8 @@ class CompareJob final : public Job {
   int64_t next_damage_look_ms_ = 0;
   std::map<NodeId, uint64_t> damage_;            // as the nodes counted it then
   std::set<std::pair<NodeId, std::string>> up_;  // nodes and their stores, when it last looked
+  std::optional<uint64_t> memberships_;          // their sum over all placement groups
+  std::optional<int64_t> rebalanced_ms_;         // monotonic; unset once a pass is due for it
 
   metrics::Counter& fragments_ =
       metrics::GetCounter("openefs_compare_fragments_total",
@@ -68,6 +75,7 @@ class CompareJob final : public Job {
 
 absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {
   NoticeReturns(context.cluster->map());
+  NoticeRebalancing(context);
   NoticeDamage(context);
   if (!passing_ && context.clock.MonotonicMs() < next_pass_ms_) return RoundEnd::kIdle;
   if (!passing_) {
@@ -93,6 +101,20 @@ void CompareJob::NoticeReturns(const pb::ClusterMap& map) {
   }
   if (!std::includes(up_.begin(), up_.end(), up.begin(), up.end())) next_pass_ms_ = 0;
   up_ = std::move(up);
+}
+
+// A front-end with an older map may write to a slot's former node after the move has emptied it.
+void CompareJob::NoticeRebalancing(JobContext& context) {
+  const int64_t now_ms = context.clock.MonotonicMs();
+  uint64_t memberships = 0;
+  for (const pb::PlacementGroup& group : context.cluster->map().placement_groups()) {
+    memberships += group.membership();
+  }
+  if (memberships_.has_value() && *memberships_ != memberships) rebalanced_ms_ = now_ms;
+  memberships_ = memberships;
+  if (!rebalanced_ms_.has_value() || now_ms < *rebalanced_ms_ + kAfterRebalancingMs) return;
+  rebalanced_ms_.reset();
+  next_pass_ms_ = 0;
 }
 
 // Nodes count what reads and scrubbers find damaged, and what a start finds gone.
@@ -141,7 +163,7 @@ void CompareJob::EndPass(JobContext& context) {
   if (heard_all_) {
     last_pass_.Set(context.clock.WallMs() / 1'000);
   } else {
-    next_pass_ms_ = std::min(next_pass_ms_, context.clock.MonotonicMs() + kRetryMs);
+    next_pass_ms_ = std::min(next_pass_ms_, context.clock.MonotonicMs() + ScaledWaitMs(kRetryMs));
   }
 }
 

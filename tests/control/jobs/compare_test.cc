@@ -306,6 +306,22 @@ TEST_CASE("compare: a node that comes back is compared at once, others after hou
   CHECK(fixture.records.queued.size() == 1);
 }
 
+TEST_CASE("compare: a late write to a slot's former node is deleted soon after rebalancing") {
+  const auto cluster = Cluster({kUp, kUp, kUp});
+  cluster->mutable_map()->add_data_nodes()->set_node_id(4);
+  CompareFixture fixture(cluster);
+  fixture.job.nodes[4]->fragment = 2;
+  fixture.Pass();
+  cluster->mutable_map()->mutable_placement_groups(0)->set_membership(5);
+  fixture.Pass();
+  for (const uint64_t i : {1, 2}) {  // One pass follows, and no second one.
+    fixture.Store(fixture.Young(i));
+    fixture.job.clock.AdvanceMs(10'000);
+    fixture.Pass();
+    CHECK(fixture.job.nodes[4]->deleted == std::vector<BlobId>{fixture.Young(1)});
+  }
+}
+
 TEST_CASE("compare: damage that a node counts is looked for within a minute") {
   CompareFixture fixture({kUp, kUp, kUp});
   fixture.Store(fixture.Old(1));
