@@ -41,6 +41,7 @@ done
 cat "$LAB_DIR"/shuffle-*.times | report_stalls "longest call across shards"
 is_short || (( $(migrations) > migrations_before )) || fault_fail "no shard has migrated: $(tail -n 3 "$LAB_DIR/churn")"
 load_stop
+is_short && churn_stop  # migrations slow the checks down
 load_check checker 2
 for owner in "${!jobs[@]}"; do guest_exec checker "$(shuffle check "$owner")" || fault_fail "the names of $owner are wrong"; done
 churn_stop
