@@ -15,7 +15,7 @@ constexpr size_t kMaxIdBytes = 128;  // as AWS
 // What is no id need not be asked for, and must not reach into other records' keys.
 bool MayBeId(const std::string& id) {
   return !id.empty() && id.size() <= kMaxIdBytes && std::all_of(id.begin(), id.end(), [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c));
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_';
   });
 }
 

@@ -169,11 +169,11 @@ class OtherAddressesTest(unittest.TestCase):
     """As in a container: all addresses of the machine, a range of them for mount targets, a key that others know."""
 
     def test_addresses_and_key(self):
-        running = dev.Dev("--listen", "0.0.0.0", "--subnet", "127.200.0.0/20", OPENEFS_ACCESS_KEY_ID="tests",
+        running = dev.Dev("--listen", "0.0.0.0", "--subnet", "127.200.0.0/20", OPENEFS_ACCESS_KEY_ID="our-tests_1",
                           OPENEFS_SECRET_ACCESS_KEY="known-to-all")
         self.addCleanup(running.stop)
         self.assertIn(" 127.0.0.1:/ ", running.mount_line)
-        self.assertEqual(running.environment["AWS_ACCESS_KEY_ID"], "tests")
+        self.assertEqual(running.environment["AWS_ACCESS_KEY_ID"], "our-tests_1")
         efs = running.client("efs", aws_secret_access_key="known-to-all")
         self.assertEqual(efs.describe_file_systems()["FileSystems"][0]["LifeCycleState"], "available")
         created = running.run("fs", "create", "web")
