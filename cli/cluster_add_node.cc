@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/utf8_option.h"
 #include "control/groups/draining.h"
 
 namespace openefs::cli {
@@ -40,7 +41,8 @@ void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code) {
   AddClusterLocationOptions(*add, &options->location);
   add->add_option("--node", options->node, "Id of the new node, never used before")->required();
   add->add_option("--address", options->address,
-                  "host:port of its calls_listen, if the configuration does not list it");
+                  "host:port of its calls_listen, if the configuration does not list it")
+      ->check(CheckUtf8Option);
   add->callback([options, exit_code] {
     const absl::Status status = AddNode(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

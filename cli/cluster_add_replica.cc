@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/utf8_option.h"
 
 namespace openefs::cli {
 namespace {
@@ -37,7 +38,8 @@ void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code) {
   add->add_option("--node", options->node, "Id of a new node, or of one that add-node has brought")
       ->required();
   add->add_option("--address", options->address,
-                  "host:port of its calls_listen, if the configuration does not list it");
+                  "host:port of its calls_listen, if the configuration does not list it")
+      ->check(CheckUtf8Option);
   add->callback([options, exit_code] { *exit_code = RunAddReplica(*options); });
 }
 

@@ -18,6 +18,7 @@
 #include "cli/roles/find_root_key.h"
 #include "cli/roles/passphrase.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/crypto/passphrase.h"
 #include "common/files.h"
 #include "control/root_key_state.h"
@@ -96,7 +97,7 @@ absl::Status Backup(const BackupOptions& options) {
   const auto passphrase = ReadPassphrase(options.passphrase_file, /*fresh=*/true);
   if (!passphrase.ok()) return passphrase.status();
   if (absl::Status saved = Save(options, text, *passphrase); !saved.ok()) return saved;
-  std::printf("saved the root key in %s\n", options.file.c_str());
+  SafePrintf("saved the root key in %s\n", options.file);
   std::printf("Keep it where no disk of the cluster is, and the passphrase elsewhere.\n");
   if (is_down) {
     std::fprintf(stderr,

@@ -11,6 +11,7 @@
 #include "cli/roles/role_certificate.h"
 #include "cli/roles/role_process.h"
 #include "cli/roles/role_security.h"
+#include "cli/roles/safe_printf.h"
 #include "control/enrolment/renewal.h"
 
 namespace openefs::cli {
@@ -47,7 +48,7 @@ absl::Status Renew(const RenewOptions& options) {
   if (options.root_key_file.empty()) {
     const absl::Status asked = AskCluster(*config);
     if (asked.ok()) {
-      std::printf("wrote %s\n", config->certificate.c_str());
+      SafePrintf("wrote %s\n", config->certificate);
       return asked;
     }
     if (config->root_key_file.empty()) {
@@ -60,7 +61,7 @@ absl::Status Renew(const RenewOptions& options) {
   if (absl::Status made = MakeFirstCertificates(root_key, options.config, &*config); !made.ok()) {
     return made;
   }
-  std::printf("wrote %s and %s\n", config->certificate.c_str(), config->cluster_ca.c_str());
+  SafePrintf("wrote %s and %s\n", config->certificate, config->cluster_ca);
   return absl::OkStatus();
 }
 

@@ -19,12 +19,14 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_certificate.h"
+#include "cli/roles/utf8_option.h"
 #include "cli/roles/zone_ranges.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "control/api/network.h"
 #include "control/bootstrap.h"
 #include "control/enrolment/join_tokens.h"
@@ -218,7 +220,7 @@ absl::Status Init(const InitOptions& options) {
     std::fprintf(stderr,
                  "wrote the configuration in %s; without --no-start the same command "
                  "starts the roles\n",
-                 options.host.config_dir.c_str());
+                 EscapeUnprintable(options.host.config_dir).c_str());
     return absl::OkStatus();
   }
   if (absl::Status started = StartRoles(options.host, *roles); !started.ok()) return started;
@@ -234,7 +236,7 @@ absl::Status Init(const InitOptions& options) {
                "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n"
                "On each of the %u other hosts, within %lld hours, with its own zone "
                "(for more hosts: `openefs cluster token create`):\n",
-               metadata.config.root_key_file.c_str(), options.hosts - 1,
+               EscapeUnprintable(metadata.config.root_key_file).c_str(), options.hosts - 1,
                static_cast<long long>(options.token_hours));
   std::printf("openefs cluster join %s --az AZ\n", token->c_str());
   return absl::OkStatus();
@@ -266,6 +268,7 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
       ->check(CLI::Range(control::kFewestHosts, 1'000u))
       ->capture_default_str();
   init->add_option("--region", options->region, "Region that clients of the EFS API name")
+      ->check(CheckUtf8Option)
       ->capture_default_str();
   init->add_option("--lease-seconds", options->lease_seconds, "Lease of NFS clients")
       ->check(CLI::Range(kMinLeaseSeconds, kMaxLeaseSeconds))
@@ -278,7 +281,8 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   auto old = std::make_shared<legacy::InitOptions>();
   init->add_option("--metadata", old->metadata,
                    "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
-                   "metadata node, this host's first. Writes one file and starts nothing");
+                   "metadata node, this host's first. Writes one file and starts nothing")
+      ->check(CheckUtf8Option);
   SelectLegacyFormBy(*init, "--metadata", {"--data-dir", "--lease-seconds"});
   init->add_option("--output", old->output, "Configuration to write")
       ->capture_default_str()

@@ -31,6 +31,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "common/tls/authority.h"
 #include "control/api/network.h"
 #include "control/enrolment/enrol.h"
@@ -118,7 +119,7 @@ class Join {
       std::fprintf(stderr,
                    "wrote the configuration in %s; without --no-start the same command "
                    "starts the roles\n",
-                   options_.host.config_dir.c_str());
+                   EscapeUnprintable(options_.host.config_dir).c_str());
       return absl::OkStatus();
     }
     if (absl::Status known = CheckKms(); !known.ok()) return known;

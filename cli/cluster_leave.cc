@@ -20,6 +20,7 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/place_progress.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "control/fragment_places.h"
@@ -54,10 +55,10 @@ absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& r
   std::printf(
       "this host is out of the cluster; once `openefs cluster status` shows its data nodes as "
       "GONE, nobody needs what is in\n");
-  for (const std::string& directory : left) std::printf("  %s\n", directory.c_str());
+  for (const std::string& directory : left) SafePrintf("  %s\n", directory);
   if (!root_key.empty()) {
-    std::printf("%s opens all that the cluster has: remove it before you give this host away\n",
-                root_key.c_str());
+    SafePrintf("%s opens all that the cluster has: remove it before you give this host away\n",
+               root_key);
   }
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/shards.h"
 #include "control/groups/migration.h"
 #include "metadata/client/legacy_paths.h"
@@ -57,7 +58,7 @@ absl::StatusOr<pb::FileSystem> Await(metadata::MetadataClient& client, const std
     const auto fs = FindIn(*state, id);
     if (!fs.ok() || fs->migration().number() != number) return fs;
     const std::string now = control::DescribeMigration(*fs);
-    if (std::exchange(told, now) != now) std::printf("%s %s\n", id.c_str(), now.c_str());
+    if (std::exchange(told, now) != now) SafePrintf("%s %s\n", id, now);
     std::fflush(stdout);
     std::this_thread::sleep_for(kLookEvery);
   }
@@ -71,7 +72,7 @@ absl::Status Cancel(metadata::MetadataClient& client, const pb::FileSystem& fs) 
     return absl::FailedPreconditionError(
         absl::StrCat("it is too late: ", fs.name(), " is in group ", now->groups(0)));
   }
-  std::printf("%s stays in group %u\n", fs.name().c_str(), now->groups(0));
+  SafePrintf("%s stays in group %u\n", fs.name(), now->groups(0));
   return absl::OkStatus();
 }
 
@@ -80,7 +81,7 @@ absl::Status Begin(metadata::MetadataClient& client, const pb::FileSystem& fs,
   const auto number = control::BeginMigration(client, fs.fs_id(), options.group);
   if (!number.ok()) return number.status();
   if (options.no_wait) {
-    std::printf("%s migrates; `openefs cluster status` shows how far it is\n", fs.name().c_str());
+    SafePrintf("%s migrates; `openefs cluster status` shows how far it is\n", fs.name());
     return absl::OkStatus();
   }
   const auto ended = Await(client, fs.name(), *number);
@@ -89,7 +90,7 @@ absl::Status Begin(metadata::MetadataClient& client, const pb::FileSystem& fs,
     return absl::FailedPreconditionError(absl::StrCat(
         fs.name(), " stays in group ", ended->groups(0), ": ", ended->migration_failure()));
   }
-  std::printf("%s is in group %u\n", fs.name().c_str(), options.group);
+  SafePrintf("%s is in group %u\n", fs.name(), options.group);
   return absl::OkStatus();
 }
 
@@ -102,7 +103,7 @@ absl::Status Migrate(const MigrateOptions& options) {
   if (!fs.ok()) return fs.status();
   if (options.cancel) return Cancel(*cluster->client, *fs);
   if (fs->groups(0) == options.group && !fs->has_migration()) {
-    std::printf("%s is in group %u already\n", fs->name().c_str(), options.group);
+    SafePrintf("%s is in group %u already\n", fs->name(), options.group);
     return absl::OkStatus();
   }
   if (absl::Status fits =

@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/utf8_option.h"
 #include "control/membership/metadata_places.h"
 
 namespace openefs::cli {
@@ -54,8 +55,10 @@ void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code) {
   AddClusterLocationOptions(*replace, &options->location);
   replace->add_option("--node", options->node, "Id of the node that goes")->required();
   replace->add_option("--with", options->with, "Id of the new node, never used before")->required();
-  replace->add_option("--address", options->address,
-                      "host:port of its calls_listen, if the configuration does not list it");
+  replace
+      ->add_option("--address", options->address,
+                   "host:port of its calls_listen, if the configuration does not list it")
+      ->check(CheckUtf8Option);
   replace->callback([options, exit_code] { *exit_code = RunReplaceReplica(*options); });
 }
 

@@ -18,6 +18,7 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_security.h"
+#include "cli/roles/safe_printf.h"
 #include "common/clock.h"
 #include "common/host_port.h"
 #include "common/log.h"
@@ -124,7 +125,7 @@ absl::Status Restart(const RestartOptions& options) {
       (void)control::HaltRestarts(records, host, each.role.name);  // the error is told in any case
       return restarted;
     }
-    std::printf("%s serves again\n", each.role.name.c_str());
+    SafePrintf("%s serves again\n", each.role.name);
     std::fflush(stdout);
   }
   return control::ResumeRestarts(records, host);

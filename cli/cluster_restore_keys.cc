@@ -11,6 +11,7 @@
 #include "cli/host/root_key_file.h"
 #include "cli/roles/passphrase.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/crypto/passphrase.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
@@ -37,12 +38,12 @@ absl::Status Restore(const RestoreOptions& options) {
   }
   if (const auto key = ParseRootKey(*text); !key.ok()) return key.status();
   for (const absl::string_view line : absl::StrSplit(*text, '\n', absl::SkipWhitespace())) {
-    if (line.front() == '#') std::printf("%s\n", std::string(line.substr(2)).c_str());
+    if (line.front() == '#') SafePrintf("%s\n", std::string(line.substr(2)));
   }
   if (options.check) return absl::OkStatus();
   absl::Status written = WriteNewSecret(options.output, *text);
   if (written.ok()) written = GiveToRoles(options.output);
-  if (written.ok()) std::printf("wrote %s\n", options.output.c_str());
+  if (written.ok()) SafePrintf("wrote %s\n", options.output);
   return written;
 }
 

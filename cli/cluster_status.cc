@@ -20,9 +20,11 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/clock.h"
 #include "common/config/storage_classes.h"
 #include "common/shards.h"
+#include "common/text.h"
 #include "control/fragment_places.h"
 #include "control/groups/migration.h"
 #include "control/name_clashes.h"
@@ -77,11 +79,11 @@ void PrintGroups(const MetadataNodes& metadata) {
       continue;
     }
     const pb::MetadataNodeStatus::Group& group = view->second;
-    std::printf("  group %-3u node %u leads, term %llu, applied %llu of %llu, rules %u, %s%s\n", id,
-                group.leader(), static_cast<unsigned long long>(group.term()),
-                static_cast<unsigned long long>(group.applied_index()),
-                static_cast<unsigned long long>(group.last_index()), group.rules(),
-                DescribeMembers(group).c_str(), DescribeLag(group).c_str());
+    SafePrintf("  group %-3u node %u leads, term %llu, applied %llu of %llu, rules %u, %s%s\n", id,
+               group.leader(), static_cast<unsigned long long>(group.term()),
+               static_cast<unsigned long long>(group.applied_index()),
+               static_cast<unsigned long long>(group.last_index()), group.rules(),
+               DescribeMembers(group), DescribeLag(group));
   }
 }
 
@@ -120,8 +122,8 @@ bool PrintMetadata(const MetadataNodes& metadata) {
   for (const auto& [node, address] : metadata.addresses()) {
     const auto status = metadata.nodes().find(node);
     const bool answers = status != metadata.nodes().end();
-    std::printf("  node %-3u %-8s %-22s  %s\n", node, metadata.AzOf(node).c_str(), address.c_str(),
-                answers ? DescribeNode(status->second).c_str() : "DOES NOT ANSWER");
+    SafePrintf("  node %-3u %-8s %-22s  %s\n", node, metadata.AzOf(node), address,
+               answers ? DescribeNode(status->second) : "DOES NOT ANSWER");
   }
   PrintGroups(metadata);
   return metadata.Serve();
@@ -146,11 +148,10 @@ std::string DescribeClasses(const pb::DataNode& node) {
 void PrintDataNodes(const pb::ClusterMap& map) {
   std::printf("data nodes (map epoch %llu)\n", static_cast<unsigned long long>(map.epoch()));
   for (const pb::DataNode& node : map.data_nodes()) {
-    std::printf("  node %-3u %-8s %-22s  %s, %u places%s%s%s\n", node.node_id(), node.az().c_str(),
-                node.address().empty() ? "in this process" : node.address().c_str(),
-                Describe(node.status()), control::PlacesOn(map, node.node_id()),
-                DescribeClasses(node).c_str(), node.draining() ? ", drains" : "",
-                node.full() ? ", DISK FULL" : "");
+    SafePrintf("  node %-3u %-8s %-22s  %s, %u places%s%s%s\n", node.node_id(), node.az(),
+               node.address().empty() ? "in this process" : node.address(), Describe(node.status()),
+               control::PlacesOn(map, node.node_id()), DescribeClasses(node),
+               node.draining() ? ", drains" : "", node.full() ? ", DISK FULL" : "");
   }
 }
 
@@ -158,8 +159,7 @@ void PrintImpossiblePools(const pb::ClusterMap& map) {
   for (const Pool& pool : {Pool{StorageClass::kInfrequentAccess}, Pool{StorageClass::kArchive}}) {
     const absl::Status why = control::CodeOfPool(map, pool).status();
     if (why.ok()) continue;
-    std::printf("  no file can move to %s: %s\n", pool.Name().c_str(),
-                std::string(why.message()).c_str());
+    SafePrintf("  no file can move to %s: %s\n", pool.Name(), std::string(why.message()));
   }
 }
 
@@ -177,11 +177,11 @@ void PrintPlacementGroups(const pb::ClusterMap& map, uint64_t now_ms) {
     moving += group.has_move() ? 1 : 0;
   }
   std::printf("placement groups\n");
-  for (const auto& [what, groups] : alike) std::printf("  %d of %s\n", groups, what.c_str());
+  for (const auto& [what, groups] : alike) SafePrintf("  %d of %s\n", groups, what);
   PrintImpossiblePools(map);
   for (const auto& [pool, code] : control::FindWiderCodes(map)) {
-    std::printf("  new data of %s could take less room with %s: openefs cluster widen\n",
-                pool.Name().c_str(), pb::Code_Name(code).c_str());
+    SafePrintf("  new data of %s could take less room with %s: openefs cluster widen\n",
+               pool.Name(), pb::Code_Name(code));
   }
   const control::MovePlan plan = control::PlanMoves(map, {.now_ms = now_ms});
   if (moving > 0 || plan.places_waiting > 0) {
@@ -189,7 +189,7 @@ void PrintPlacementGroups(const pb::ClusterMap& map, uint64_t now_ms) {
                 plan.places_waiting);
   }
   for (const auto& [az, nodes] : plan.nodes_needed) {
-    std::printf("  %s NEEDS %u MORE DATA NODES to take what was lost\n", az.c_str(), nodes);
+    SafePrintf("  %s NEEDS %u MORE DATA NODES to take what was lost\n", az, nodes);
   }
 }
 
@@ -199,8 +199,8 @@ void PrintAbsent(const RepairBacklog& backlog, const pb::ClusterMap& map) {
   for (const auto& [node, groups] : backlog.absent) {
     const std::string who =
         node == 0 ? "NOBODY holds a place" : absl::StrCat("node ", node, " IS NOT THERE");
-    std::printf("  %s: all blobs of %llu of %d placement groups have a fragment less\n",
-                who.c_str(), static_cast<unsigned long long>(groups), map.placement_groups_size());
+    SafePrintf("  %s: all blobs of %llu of %d placement groups have a fragment less\n", who,
+               static_cast<unsigned long long>(groups), map.placement_groups_size());
   }
 }
 
@@ -234,12 +234,12 @@ void PrintNameClashes(const std::vector<pb::NameClash>& clashes) {
   if (clashes.empty()) return;
   std::printf("clients\n");
   for (const pb::NameClash& clash : clashes) {
-    std::printf(
+    SafePrintf(
         "  %s and %s HAVE THE SAME NAME, \"%s\", and end each other's sessions (%u s ago): give "
         "each "
         "its own host name or nfs4_unique_id\n",
-        clash.address().c_str(), clash.other_address().c_str(),
-        absl::CHexEscape(clash.owner()).c_str(), clash.seconds_ago());
+        clash.address(), clash.other_address(), absl::CHexEscape(clash.owner()),
+        clash.seconds_ago());
   }
 }
 
@@ -254,16 +254,16 @@ void PrintRootKey(const control::RootKeyState& state) {
         "  NOBODY HAS SAVED IT: whoever loses it loses everything (openefs cluster backup-keys)\n");
   }
   if (state.records_need_old || !state.nodes_need_old.empty()) {
-    std::printf("  is being changed: the old one is still needed by%s%s%s\n",
-                state.records_need_old ? " records of the cluster" : "",
-                state.nodes_need_old.empty() ? "" : " metadata nodes ",
-                absl::StrJoin(state.nodes_need_old, ",").c_str());
+    SafePrintf("  is being changed: the old one is still needed by%s%s%s\n",
+               state.records_need_old ? " records of the cluster" : "",
+               state.nodes_need_old.empty() ? "" : " metadata nodes ",
+               absl::StrJoin(state.nodes_need_old, ","));
   } else if (state.silent_nodes.empty()) {
     std::printf("  one, for everything\n");
   }
   if (!state.silent_nodes.empty()) {
-    std::printf("  keep older ones: metadata nodes %s do not answer, and may need them\n",
-                absl::StrJoin(state.silent_nodes, ",").c_str());
+    SafePrintf("  keep older ones: metadata nodes %s do not answer, and may need them\n",
+               absl::StrJoin(state.silent_nodes, ","));
   }
 }
 
@@ -322,12 +322,12 @@ void PrintFileSystems(const MetadataNodes& metadata, const pb::ClusterState& clu
           ShardNumber(fs.fs_id()));
       continue;
     }
-    std::printf("  %s  in group %u%s%s%s\n", fs.name().c_str(), fs.groups(0), trouble(fs.groups(0)),
-                fs.has_migration() ? "; it " : "", control::DescribeMigration(fs).c_str());
+    SafePrintf("  %s  in group %u%s%s%s\n", fs.name(), fs.groups(0), trouble(fs.groups(0)),
+               fs.has_migration() ? "; it " : "", control::DescribeMigration(fs));
   }
   for (const auto& [place, numbers] : shards) {
-    std::printf("  %s  in group %u%s: shards %s\n", place.first.c_str(), place.second,
-                trouble(place.second), absl::StrJoin(numbers, " ").c_str());
+    SafePrintf("  %s  in group %u%s: shards %s\n", place.first, place.second, trouble(place.second),
+               absl::StrJoin(numbers, " "));
   }
 }
 
@@ -355,7 +355,7 @@ absl::Status PrintStatusJson(const MetadataNodes& metadata, ClusterConnection& c
           ? control::DescribeCluster(metadata, &state->cluster, &state->backlog, state->clashes)
           : control::DescribeCluster(metadata, nullptr, nullptr);
   if (state.ok()) status["root_key"] = control::Describe(state->root_key);
-  std::printf("%s\n", boost::json::serialize(status).c_str());
+  std::printf("%s\n", EscapeUnprintableInJson(boost::json::serialize(status)).c_str());
   return state.status();
 }
 

@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "control/membership/data_node_admin.h"
 
 namespace openefs::cli {
@@ -19,8 +20,7 @@ absl::Status Widen(const ClusterLocation& location) {
   if (!wider.ok()) return wider.status();
   if (wider->empty()) std::printf("every pool has the widest code that its data nodes allow\n");
   for (const auto& [pool, code] : *wider) {
-    std::printf("%s: new data is written with %s\n", pool.Name().c_str(),
-                pb::Code_Name(code).c_str());
+    SafePrintf("%s: new data is written with %s\n", pool.Name(), pb::Code_Name(code));
   }
   return absl::OkStatus();
 }

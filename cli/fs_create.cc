@@ -14,6 +14,7 @@
 #include "cli/roles/mount_targets.h"
 #include "cli/roles/not_empty.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "control/groups/group_choice.h"
 #include "proto/efs_keys.h"
 
@@ -69,7 +70,7 @@ void WarnOfOneZone(const std::string& zone) {
   std::fprintf(stderr,
                "One Zone: the data is in %s alone. It cannot be read or written while that zone is "
                "down, and it is lost if the zone's disks are lost.\n",
-               zone.c_str());
+               EscapeUnprintable(zone).c_str());
 }
 
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {

@@ -10,6 +10,7 @@
 #include "cli/roles/efs_command.h"
 #include "cli/roles/meter_text.h"
 #include "cli/roles/mount_targets.h"
+#include "cli/roles/safe_printf.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -61,14 +62,13 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   }
   const std::string key =
       TextOf(file_system, file_system.contains("KmsKeyId") ? "KmsKeyId" : "DefaultKmsKeyId");
-  std::printf("id      %s\nname    %s\nstate   %s\nbytes   %s\nkey     %s\ntags    %s\n",
-              id->c_str(), TextOf(file_system, "Name").c_str(),
-              TextOf(file_system, "LifeCycleState").c_str(), SizeOf(file_system).c_str(),
-              key.empty() ? "none, it is not encrypted" : key.c_str(),
-              TextOf(file_system, "Tags").c_str());
+  SafePrintf("id      %s\nname    %s\nstate   %s\nbytes   %s\nkey     %s\ntags    %s\n",
+             id->c_str(), TextOf(file_system, "Name"), TextOf(file_system, "LifeCycleState"),
+             SizeOf(file_system), key.empty() ? "none, it is not encrypted" : key,
+             TextOf(file_system, "Tags"));
   const std::string problem = TextOf(file_system, "KeyProblem");
-  if (!problem.empty()) std::printf("PROBLEM %s\n", problem.c_str());
-  if (!key_change->empty()) std::printf("data key %s\n", key_change->c_str());
+  if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
+  if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());
   PrintMeter(file_system, *meter);
   PrintMountLines(*targets, calls.network().nfs_port);
   return absl::OkStatus();

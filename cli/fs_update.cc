@@ -14,6 +14,7 @@
 #include "cli/roles/find_kms.h"
 #include "cli/roles/find_root_key.h"
 #include "cli/roles/fs_settings.h"
+#include "cli/roles/safe_printf.h"
 #include "control/change_data_key.h"
 #include "proto/efs_keys.h"
 
@@ -37,8 +38,7 @@ absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const st
   const absl::Status changed = control::ChangeDataKey(calls.records(), calls.metadata(), **root_key,
                                                       kms->get(), efs_keys::kUsualAccount, id);
   if (!changed.ok()) return changed;
-  std::printf("what %s holds is being written anew: openefs fs describe %s\n", id.c_str(),
-              id.c_str());
+  SafePrintf("what %s holds is being written anew: openefs fs describe %s\n", id, id);
   return absl::OkStatus();
 }
 

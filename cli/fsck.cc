@@ -13,6 +13,7 @@
 #include "cli/roles/cluster_connection.h"
 #include "cli/roles/remote_blobs.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/calls/channel.h"
 #include "common/config/role_config.h"
 #include "common/crypto/root_key.h"
@@ -51,23 +52,23 @@ class Outcome {
   void Report(const std::string& what, const metadata::CheckReport& report) {
     if (!report.complete) return NotChecked(what, absl::UnavailableError("it ended early"));
     for (const std::string& problem : report.problems) {
-      std::printf("%s: %s\n", what.c_str(), problem.c_str());
+      SafePrintf("%s: %s\n", what, problem);
     }
-    std::printf(
+    SafePrintf(
         "%s: entry %llu: %llu problems in %llu rows: %llu file systems, %llu inodes, "
         "%llu names, %llu extents, %llu blobs, %llu clients, %llu opens and locks\n",
-        what.c_str(), Number(report.applied_index), Number(report.problem_count),
-        Number(report.rows), Number(report.file_systems), Number(report.inodes),
-        Number(report.entries), Number(report.extents), Number(report.blobs),
-        Number(report.clients), Number(report.states));
+        what, Number(report.applied_index), Number(report.problem_count), Number(report.rows),
+        Number(report.file_systems), Number(report.inodes), Number(report.entries),
+        Number(report.extents), Number(report.blobs), Number(report.clients),
+        Number(report.states));
     if (report.partial_file_systems != 0) {
-      std::printf("%s: not checked: %llu file systems that migrate, and all clients\n",
-                  what.c_str(), Number(report.partial_file_systems));
+      SafePrintf("%s: not checked: %llu file systems that migrate, and all clients\n", what,
+                 Number(report.partial_file_systems));
     }
     problems_ |= report.problem_count != 0;
   }
   void Damaged(const std::string& what, const absl::Status& status) {
-    std::printf("%s: %s\n", what.c_str(), std::string(status.message()).c_str());
+    SafePrintf("%s: %s\n", what, std::string(status.message()));
     problems_ = true;
   }
   void NotChecked(const std::string& what, const absl::Status& status) {
@@ -266,7 +267,7 @@ int CheckBlobData(const FsckOptions& options) {
                 static_cast<unsigned long long>(check->uncommitted),
                 static_cast<int>(kBlobOrphanMs / 3'600'000));
   }
-  std::printf("%s\n", Verdict(*check).c_str());
+  SafePrintf("%s\n", Verdict(*check));
   if (check->lacking + check->vacant > 0) return kProblems;
   const bool heard_all = std::all_of(check->unheard.begin(), check->unheard.end(),
                                      [](const auto& node) { return node.second == 0; });

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "cli/command.h"
 #include "cli/roles/shutdown.h"
+#include "common/text.h"
 #include "control/enrolment/join_token.h"
 
 namespace {
@@ -123,6 +124,10 @@ int main(int argc, char** argv) {
   app.name("openefs");
   app.set_version_flag("--version", "openefs " OPENEFS_VERSION);
   app.require_subcommand(1);
+  app.failure_message([](const CLI::App* failed, const CLI::Error& error) {
+    return CLI::FailureMessage::simple(
+        failed, CLI::Error(error.get_name(), openefs::EscapeUnprintable(error.what())));
+  });
   int exit_code = 0;
 
   openefs::cli::AddDevCommand(app, &exit_code);

@@ -6,6 +6,9 @@
 
 #include <memory>
 
+#include "absl/strings/str_replace.h"
+#include "common/text.h"
+
 namespace openefs {
 namespace {
 
@@ -38,17 +41,10 @@ spdlog::logger& Logger() {
 
 // A value with blanks, quotes or control characters is quoted, so that a line stays one line.
 void AppendValue(const std::string& value, std::string& line) {
-  const bool plain = value.find_first_of(" \"\\=\n\r\t") == std::string::npos && !value.empty();
-  if (plain) {
-    line += value;
-    return;
-  }
-  line += '"';
-  for (const char c : value) {
-    if (c == '"' || c == '\\') line += '\\';
-    line += static_cast<unsigned char>(c) < 0x20 ? ' ' : c;
-  }
-  line += '"';
+  const std::string escaped =
+      EscapeUnprintable(absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}}));
+  const bool plain = escaped.find_first_of(" \\=") == std::string::npos && !escaped.empty();
+  line += plain ? escaped : '"' + escaped + '"';
 }
 
 }  // namespace

@@ -9,7 +9,10 @@
 #include "common/clock.h"
 #include "common/policy/policy.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "control/api/draft.h"
+#include "control/api/text.h"
+#include "metadata/client/access_key_record.h"
 #include "metadata/client/access_secret.h"
 #include "metadata/client/each_record.h"
 
@@ -42,6 +45,11 @@ absl::Status Check(const NewAccessKey& wanted) {
   const bool digits = wanted.account.find_first_not_of("0123456789") == std::string::npos;
   if (wanted.account.size() != 12 || !digits) {
     return absl::InvalidArgumentError("an account is a number of 12 digits");
+  }
+  if (!IsValidUtf8(wanted.user) || HasControlCharacters(wanted.user)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the user name \"", EscapeUnprintable(wanted.user),
+                     "\" must be valid UTF-8 without control characters"));
   }
   constexpr size_t kMaxUserBytes = 64;  // as IAM
   if (wanted.user.empty() || wanted.user.size() > kMaxUserBytes) {
@@ -120,8 +128,7 @@ absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordSto
   std::vector<pb::EfsAccessKey> keys;
   const absl::Status read =
       metadata::ForEachRecord(records, efs_keys::AccessKeys(), [&](const metadata::Record& record) {
-        pb::EfsAccessKey key;
-        if (key.ParseFromString(record.value)) keys.push_back(std::move(key));
+        keys.push_back(metadata::ParseAccessKey(record.key, record.value));
         return absl::OkStatus();
       });
   if (!read.ok()) return read;
@@ -131,7 +138,7 @@ absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordSto
 absl::Status RemoveAccessKey(metadata::RecordStore& records, const std::string& id) {
   bool found = false;
   const absl::Status removed = Decide(records, [&](Draft& draft) {
-    found = draft.Find<pb::EfsAccessKey>(efs_keys::AccessKey(id)).has_value() || draft.again();
+    found = !draft.FindText(efs_keys::AccessKey(id)).empty() || draft.again();
     draft.Remove(efs_keys::AccessKey(id));
     return true;
   });

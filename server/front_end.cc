@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/client/features.h"
@@ -47,7 +48,7 @@ rpc::ServerOptions ServerOptionsOf(const FrontEndOptions& options) {
 
 std::string HostName() {
   char name[256] = {};
-  return ::gethostname(name, sizeof name - 1) == 0 ? name : "";
+  return ::gethostname(name, sizeof name - 1) == 0 ? ToValidUtf8(name) : "";
 }
 
 class FrontEndImpl final : public FrontEnd {

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "cli/roles/utf8_option.h"
 #include "common/config/storage_classes.h"
 
 namespace openefs::cli {
@@ -25,7 +26,9 @@ void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
 }
 
 void AddHostOptions(CLI::App& command, HostOptions* options) {
-  command.add_option("--az", options->az, "Zone of this host, such as az-a")->required();
+  command.add_option("--az", options->az, "Zone of this host, such as az-a")
+      ->check(CheckUtf8Option)
+      ->required();
   command.add_option("--disk", options->disks,
                      "Directory for data, such as the mount point of a disk; once for each disk "
                      "(one below --data-dir if left out)");
@@ -34,10 +37,11 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
                   "Storage classes that the new disks take (all if left out)")
       ->delimiter(',')
       ->check(CLI::IsMember(StorageClassNames(0)));
-  command.add_option(
-      "--address", options->address,
-      "Address under which other hosts and clients reach this one (found out if left "
-      "out)");
+  command
+      .add_option("--address", options->address,
+                  "Address under which other hosts and clients reach this one (found out if left "
+                  "out)")
+      ->check(CheckUtf8Option);
   AddRolesOption(command,
                  "What this host does (if left out all that the token admits, metadata where its "
                  "zone has none)",

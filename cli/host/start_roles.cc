@@ -12,6 +12,7 @@
 #include "cli/host/units.h"
 #include "cli/roles/cluster_connection.h"
 #include "common/clock.h"
+#include "common/text.h"
 #include "control/fragment_places.h"
 #include "control/system_client.h"
 
@@ -86,7 +87,7 @@ absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>&
   std::fprintf(stderr, "No systemd starts the roles of this host. They must run all the time:\n");
   for (const HostRole& role : roles) {
     std::fprintf(stderr, "  openefs %s --config %s\n", RoleName(role.config.role),
-                 ConfigPath(options.config_dir, role.name).c_str());
+                 EscapeUnprintable(ConfigPath(options.config_dir, role.name)).c_str());
   }
   return absl::OkStatus();
 }

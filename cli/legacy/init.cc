@@ -10,6 +10,7 @@
 #include "cli/host/addresses.h"
 #include "cli/legacy/new_role.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/random.h"
 
 namespace openefs::cli::legacy {
@@ -67,13 +68,13 @@ absl::StatusOr<RoleConfig> MakeFirst(const InitOptions& options) {
 
 void PrintNextSteps(const RoleConfig& config, const std::string& file) {
   const std::string member = config.metadata_nodes.front().address;
-  std::printf("cluster %s\n", absl::BytesToHexString(config.cluster_id).c_str());
-  std::printf("wrote %s; next:\n", file.c_str());
-  std::printf("  here                        openefs metadata --config %s\n", file.c_str());
+  SafePrintf("cluster %s\n", absl::BytesToHexString(config.cluster_id));
+  SafePrintf("wrote %s; next:\n", file);
+  SafePrintf("  here                        openefs metadata --config %s\n", file);
   for (const MetadataNodeConfig& node : config.metadata_nodes) {
     if (node.id == config.node_id) continue;
-    std::printf("  metadata node of %-9s  openefs cluster join metadata --member %s --address %s\n",
-                node.az.c_str(), member.c_str(), node.address.c_str());
+    SafePrintf("  metadata node of %-9s  openefs cluster join metadata --member %s --address %s\n",
+               node.az, member, node.address);
   }
 }
 

@@ -13,6 +13,7 @@
 #include "cli/legacy/cluster_facts.h"
 #include "cli/legacy/new_role.h"
 #include "cli/roles/report.h"
+#include "cli/roles/safe_printf.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "control/enrolment/join_token.h"
@@ -186,10 +187,9 @@ absl::Status WriteFile(const Join& join) {
 
 void PrintNextSteps(const Join& join) {
   const char* file = join.options.output.c_str();
-  std::printf("wrote %s; next:\n  openefs %s --config %s\n", file, RoleName(join.config.role),
-              file);
+  SafePrintf("wrote %s; next:\n  openefs %s --config %s\n", file, RoleName(join.config.role), file);
   if (join.config.role != Role::kMetadata || !join.facts.formed) return;
-  std::printf("  openefs cluster add-replica --node %u --config %s\n", join.config.node_id, file);
+  SafePrintf("  openefs cluster add-replica --node %u --config %s\n", join.config.node_id, file);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "common/config/print_role_config.h"
 #include "common/files.h"
 #include "common/host_port.h"
+#include "common/text.h"
 
 namespace openefs::cli::legacy {
 namespace {
@@ -90,7 +91,7 @@ absl::Status WriteNewRoleFile(RoleConfig config, const std::string& path) {
   std::fprintf(stderr,
                "WARNING: %s says `allow_plaintext: true`: this cluster neither encrypts nor "
                "authenticates anything. `openefs cluster init --az ZONE` creates one that does.\n",
-               path.c_str());
+               EscapeUnprintable(path).c_str());
   return absl::OkStatus();
 }
 

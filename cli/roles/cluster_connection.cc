@@ -9,6 +9,7 @@
 #include "cli/roles/dev_certificates.h"
 #include "cli/roles/metadata_members.h"
 #include "cli/roles/role_security.h"
+#include "cli/roles/safe_printf.h"
 #include "common/calls/channel.h"
 #include "common/config/members_file.h"
 #include "common/config/role_config.h"
@@ -71,7 +72,7 @@ absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& l
   std::map<NodeId, std::string> addresses;
   for (const RoleAddress& node : cluster->metadata_nodes) addresses[node.node_id] = node.address;
   control::ReplicaAdmin admin(addresses, cluster->security, [](const std::string& line) {
-    std::printf("%s\n", line.c_str());
+    SafePrintf("%s\n", line);
     std::fflush(stdout);
   });
   if (absl::Status found = admin.Find(); !found.ok()) return found;

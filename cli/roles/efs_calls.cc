@@ -12,6 +12,7 @@
 #include "cli/roles/find_root_key.h"
 #include "common/clock.h"
 #include "common/random.h"
+#include "common/text.h"
 #include "control/api/network.h"
 #include "proto/efs_keys.h"
 
@@ -79,6 +80,10 @@ absl::Status EfsCalls::FindKeys(const ClusterLocation& location) {
 }
 
 absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json::object& members) {
+  for (const auto& member : members) {
+    const std::string text = ToText(member.value());
+    if (!IsValidUtf8(text)) return absl::InvalidArgumentError(text + " is not valid UTF-8");
+  }
   const control::ApiServices services{
       records_,         network_, limits_,         *SystemClock::Get(), *SystemRandom::Get(),
       *cluster_.client, nullptr,  root_key_.get(), outside_kms_.get()};

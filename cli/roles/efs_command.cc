@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cli/roles/report.h"
+#include "common/text.h"
 
 namespace openefs::cli {
 
@@ -31,7 +32,7 @@ std::string SizeOf(const boost::json::value& file_system) {
 }
 
 void PrintJson(const boost::json::value& value) {
-  std::printf("%s\n", boost::json::serialize(value).c_str());
+  std::printf("%s\n", EscapeUnprintableInJson(boost::json::serialize(value)).c_str());
 }
 
 }  // namespace openefs::cli

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/roles/efs_command.h"
+#include "cli/roles/safe_printf.h"
 #include "cli/roles/table.h"
 
 namespace openefs::cli {
@@ -21,7 +22,7 @@ double NumberOf(const json::value& item, const char* member) {
 }
 
 void PrintLine(const char* label, const std::string& text) {
-  if (!text.empty()) std::printf("%-7s %s\n", label, text.c_str());
+  if (!text.empty()) SafePrintf("%-7s %s\n", label, text);
 }
 
 // Adds a phrase about a number, unless the number is 0.

@@ -6,6 +6,7 @@
 
 #include "cli/roles/efs_command.h"
 #include "cli/roles/mount_line.h"
+#include "cli/roles/safe_printf.h"
 
 namespace openefs::cli {
 
@@ -58,9 +59,9 @@ absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string&
 void PrintMountLines(const json::array& mount_targets, int port) {
   for (const json::value& target : mount_targets) {
     const std::string access_point = TextOf(target, "AccessPointId");
-    std::printf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName").c_str(),
-                MountLine(TextOf(target, "IpAddress"), port).c_str(),
-                access_point.empty() ? "" : "  # ", access_point.c_str());
+    SafePrintf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
+               MountLine(TextOf(target, "IpAddress"), port), access_point.empty() ? "" : "  # ",
+               access_point);
   }
 }
 

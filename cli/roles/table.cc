@@ -3,14 +3,18 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "common/text.h"
+
 namespace openefs::cli {
 
 void Table::Print() const {
   std::vector<size_t> widths(rows_.front().size());
-  for (const std::vector<std::string>& row : rows_) {
+  std::vector<std::vector<std::string>> rows = rows_;
+  for (std::vector<std::string>& row : rows) {
+    for (std::string& cell : row) cell = EscapeUnprintable(cell);
     for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
   }
-  for (const std::vector<std::string>& row : rows_) {
+  for (const std::vector<std::string>& row : rows) {
     std::string line;
     for (size_t i = 0; i < row.size(); ++i) {
       line += row[i];

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/text.h"
 
 namespace openefs {
 namespace {
@@ -43,6 +44,9 @@ absl::Status Set(const std::string& name, const std::string& value, KmsSettings*
         absl::StrCat("there is no setting ", name,
                      ": endpoint, region, key, ca_file, credentials_file, profile or "
                      "check_seconds"));
+  }
+  if (!name.ends_with("_file") && !IsValidUtf8(value)) {
+    return absl::InvalidArgumentError(name + " must be valid UTF-8");
   }
   settings->*setting->member = value;
   return absl::OkStatus();

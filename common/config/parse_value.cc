@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/host_port.h"
+#include "common/text.h"
 
 namespace openefs {
 namespace {
@@ -48,6 +49,12 @@ absl::Status ConfigError(const absl::Status& error, absl::string_view prefix) {
 absl::StatusOr<std::string> ParseText(const YAML::Node& node) {
   if (!node.IsScalar() || node.Scalar().empty()) return ConfigError(node, "must be text");
   return node.Scalar();
+}
+
+absl::StatusOr<std::string> ParseUtf8Text(const YAML::Node& node) {
+  absl::StatusOr<std::string> text = ParseText(node);
+  if (text.ok() && !IsValidUtf8(*text)) return ConfigError(node, "must be valid UTF-8");
+  return text;
 }
 
 absl::StatusOr<bool> ParseBool(const YAML::Node& node) {

@@ -36,4 +36,7 @@ absl::Status AssignOr(absl::StatusOr<T> value, T& out) {
   return value.status();
 }
 
+// For names that the cluster stores or sends. Paths may have any bytes.
+absl::StatusOr<std::string> ParseUtf8Text(const YAML::Node& node);
+
 }  // namespace openefs

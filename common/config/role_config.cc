@@ -136,7 +136,7 @@ absl::StatusOr<MetadataNodeConfig> ParseMetadataNode(const YAML::Node& node) {
       if (id.ok()) parsed.id = static_cast<NodeId>(*id);
       status = id.status();
     } else if (name == "az") {
-      status = AssignOr(ParseText(field.second), parsed.az);
+      status = AssignOr(ParseUtf8Text(field.second), parsed.az);
     } else if (name == "address") {
       status = AssignOr(ParseHostPort(field.second), parsed.address);
     } else {
@@ -171,7 +171,9 @@ absl::StatusOr<std::vector<SubnetConfig>> ParseSubnets(const YAML::Node& node) {
   for (const auto& field : node) {
     const absl::StatusOr<std::string> cidr = ParseRange(field.second);
     if (!cidr.ok()) return cidr.status();
-    subnets.push_back({field.first.Scalar(), *cidr});
+    const absl::StatusOr<std::string> zone = ParseUtf8Text(field.first);
+    if (!zone.ok()) return zone.status();
+    subnets.push_back({*zone, *cidr});
   }
   return subnets;
 }
@@ -207,7 +209,7 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
 const std::array<Key, 38>& Keys() {
   static const auto* keys = new std::array<Key, 38>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
-      {"az", kAll, Into(&RoleConfig::az, &ParseText)},
+      {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
       {"members_file", kOptional, Into(&RoleConfig::members_file, &ParsePath)},
       {"metrics_listen", kOptional, Into(&RoleConfig::metrics_listen, &ParseHostPort)},
@@ -232,9 +234,9 @@ const std::array<Key, 38>& Keys() {
       {"read_delegations", kOptional, Into(&RoleConfig::read_delegations, &ParseBool)},
       {"tls_certificate", kOptional, Into(&RoleConfig::tls_certificate, &ParseText)},
       {"tls_key", kOptional, Into(&RoleConfig::tls_key, &ParseText)},
-      {"dns_suffix", kOptional, Into(&RoleConfig::dns_suffix, &ParseText)},
+      {"dns_suffix", kOptional, Into(&RoleConfig::dns_suffix, &ParseUtf8Text)},
       {"api_listen", kOptional, Into(&RoleConfig::api_listen, &ParseHostPort)},
-      {"region", kOptional, Into(&RoleConfig::region, &ParseText)},
+      {"region", kOptional, Into(&RoleConfig::region, &ParseUtf8Text)},
       {"subnets", kOptional, Into(&RoleConfig::subnets, &ParseSubnets)},
       {"api_limits", kOptional, Into(&RoleConfig::api_limits, &ParseApiLimits)},
       {"lease_seconds", kOptional,
@@ -243,7 +245,7 @@ const std::array<Key, 38>& Keys() {
       {"joins", kOptional, Into(&RoleConfig::joins, &ParseBool)},
       {"metadata_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::metadata_cache_bytes, kMinMetadataCacheBytes, kMaxCacheBytes)},
-      {"host", kOptional, Into(&RoleConfig::host, &ParseText)},
+      {"host", kOptional, Into(&RoleConfig::host, &ParseUtf8Text)},
       {"class", kOptional, Into(&RoleConfig::storage_classes, &ParseClasses)},
       {"segment_bytes", kOptional,
        IntegerInto(&RoleConfig::segment_bytes, kMinSegmentBytes, kMaxSegmentBytes)},

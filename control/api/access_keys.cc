@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "metadata/client/access_key_record.h"
 #include "metadata/client/access_secret.h"
 #include "proto/efs_keys.h"
 
@@ -24,10 +25,8 @@ absl::StatusOr<AccessKeys::Key> ReadKey(metadata::RecordStore& records, const Se
   const auto record = records.Read(efs_keys::AccessKey(id));
   if (!record.ok()) return record.status();
   if (record->revision == 0) return nullptr;
-  auto key = std::make_shared<pb::EfsAccessKey>();
-  if (!key->ParseFromString(record->value)) {
-    return absl::DataLossError("the record of access key " + id + " does not parse");
-  }
+  auto key =
+      std::make_shared<pb::EfsAccessKey>(metadata::ParseAccessKey(record->key, record->value));
   if (key->disabled()) return nullptr;
   const auto secret = metadata::SecretOf(root_key, *key);
   if (!secret.ok()) return secret.status();

@@ -3,10 +3,14 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "common/text.h"
 #include "control/api/xml.h"
 
 namespace openefs::control {
@@ -72,8 +76,16 @@ ApiError ToError(const Code& code, const SignatureError& error) {
   return {code.status, code.code, error.message, {}};
 }
 
+// Messages quote the request, and clients print them. Some have several lines.
+std::string EscapeErrorMessage(const std::string& message) {
+  std::vector<std::string> lines = absl::StrSplit(message, '\n');
+  for (std::string& line : lines) line = EscapeUnprintable(line);
+  return absl::StrJoin(lines, "\n");
+}
+
 HttpResponse RenderJsonError(const ApiError& error) {
-  boost::json::object body{{"ErrorCode", error.code}, {"Message", error.message}};
+  boost::json::object body{{"ErrorCode", error.code},
+                           {"Message", EscapeErrorMessage(error.message)}};
   for (const auto& [name, value] : error.fields) body[name] = value;
   return {error.status,
           {{"Content-Type", "application/json"}, {kErrorType, error.code}},
@@ -81,7 +93,8 @@ HttpResponse RenderJsonError(const ApiError& error) {
 }
 
 HttpResponse RenderKmsError(const ApiError& error) {
-  const boost::json::object body{{"__type", error.code}, {"message", error.message}};
+  const boost::json::object body{{"__type", error.code},
+                                 {"message", EscapeErrorMessage(error.message)}};
   return {error.status,
           {{"Content-Type", JsonType(Protocol::kJson)}, {kErrorType, error.code}},
           boost::json::serialize(body)};
@@ -97,14 +110,17 @@ const char* FaultOf(const ApiError& error) { return error.status < 500 ? "Sender
 
 HttpResponse RenderQueryJsonError(const ApiError& error) {
   const boost::json::object body{{"__type", "com.amazonaws.cloudwatch#" + ShapeOfError(error.code)},
-                                 {"message", error.message}};
+                                 {"message", EscapeErrorMessage(error.message)}};
   return {error.status,
           {{"Content-Type", JsonType(Protocol::kQueryJson)},
            {"x-amzn-query-error", absl::StrCat(error.code, ";", FaultOf(error))}},
           boost::json::serialize(body)};
 }
 
-HttpResponse RenderXml(int status, const std::string& xml) {
+HttpResponse RenderXml(int status, const std::string& text) {
+  // XML 1.0 2.2 forbids these two characters. One in a tag would make a whole listing unreadable.
+  const std::string xml =
+      absl::StrReplaceAll(ToValidUtf8(text), {{"\ufffe", "\ufffd"}, {"\uffff", "\ufffd"}});
   return {status,
           {{"Content-Type", "text/xml;charset=UTF-8"}},
           absl::StrCat(R"(<?xml version="1.0" encoding="UTF-8"?>)", "\n", xml)};
@@ -119,13 +135,13 @@ std::string Element(const char* name, const std::string& text) {
 std::string QueryErrorBody(const ApiError& error, const std::string& request_id) {
   return absl::StrCat(R"(<ErrorResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Error>)",
                       Element("Type", FaultOf(error)), Element("Code", error.code),
-                      Element("Message", error.message), "</Error>",
+                      Element("Message", EscapeErrorMessage(error.message)), "</Error>",
                       Element("RequestId", request_id), "</ErrorResponse>");
 }
 
 std::string Ec2ErrorBody(const ApiError& error, const std::string& request_id) {
   return absl::StrCat("<Response><Errors><Error>", Element("Code", error.code),
-                      Element("Message", error.message), "</Error></Errors>",
+                      Element("Message", EscapeErrorMessage(error.message)), "</Error></Errors>",
                       Element("RequestID", request_id), "</Response>");
 }
 
@@ -147,8 +163,9 @@ Protocol ProtocolOf(const HttpRequest& request) {
 
 HttpResponse RenderReply(Protocol protocol, const ApiReply& reply) {
   if (!reply.body || reply.status == 204) return {reply.status, {}, ""};
-  return {
-      reply.status, {{"Content-Type", JsonType(protocol)}}, boost::json::serialize(*reply.body)};
+  return {reply.status,
+          {{"Content-Type", JsonType(protocol)}},
+          EscapeUnprintableInJson(boost::json::serialize(*reply.body))};
 }
 
 HttpResponse RenderQueryReply(const char* xmlns, const std::string& action,

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "control/groups/group_choice.h"
 
 namespace openefs::control {
@@ -56,7 +57,7 @@ pb::Operation AdvanceOf(FileSystemId fs_id, uint64_t number, pb::Migration::Step
   advance->set_fs_id(fs_id);
   advance->set_migration(number);
   advance->set_step(step);
-  advance->set_failure(failure.substr(0, kMostFailureBytes));
+  advance->set_failure(ToValidUtf8(failure, kMostFailureBytes));
   return operation;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::metadata {
 
@@ -31,6 +32,15 @@ absl::StatusOr<DataKey> OpenDataKey(KeyOpener* own, KeyService* outside,
     versions.push_back(*std::move(key));
   }
   return std::make_shared<const std::vector<std::string>>(std::move(versions));
+}
+
+void ForgetDeletedFileSystems(const std::vector<Record>& news, KeyService* outside) {
+  if (outside == nullptr) return;
+  for (const Record& record : news) {
+    if (record.revision == 0 && record.key.starts_with(efs_keys::AllFileSystems())) {
+      outside->Forget(record.key.substr(record.key.rfind('/') + 1));
+    }
+  }
 }
 
 }  // namespace openefs::metadata

@@ -15,6 +15,7 @@ DataKeys::DataKeys(MetadataClient* client, RootKeyPtr root, KeyServicePtr outsid
       own_kms_(MakeOwnKms(root_.get(), records_)),
       records_(client, {efs_keys::AllFileSystems(), efs_keys::KmsKeys()},
                [this](const std::vector<Record>& news) {
+                 ForgetDeletedFileSystems(news, outside_kms_.get());
                  for (const Record& record : news) {
                    if (record.key.starts_with(efs_keys::AllFileSystems())) {
                      (void)file_systems_.Take(record);
@@ -32,6 +33,9 @@ absl::StatusOr<DataHome> DataKeys::Find(FileSystemId file_system) const {
   }
   const auto record =
       FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(WholeFileSystem(file_system)));
+  if (!record && file_systems_.HasUnreadable()) {
+    return absl::UnavailableError("a file system's record is damaged: run `openefs fsck`");
+  }
   if (!record) return DataHome();
   absl::StatusOr<DataKey> key = OpenDataKey(own_kms_.get(), outside_kms_.get(), *record);
   if (!key.ok()) return key.status();

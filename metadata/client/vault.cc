@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "metadata/client/access_key_record.h"
 #include "metadata/client/access_secret.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/own_kms.h"
@@ -48,12 +49,14 @@ absl::StatusOr<pb::VaultReply> OpenDataKey(RecordStore& records, const SealingKe
 
 absl::StatusOr<pb::VaultReply> CheckSignature(RecordStore& records, const SealingKey* root_key,
                                               const pb::SignedRequest& asked) {
-  const auto key = Read<pb::EfsAccessKey>(records, efs_keys::AccessKey(asked.access_key()));
-  if (!key.ok()) return key.status();
+  const std::string name = efs_keys::AccessKey(asked.access_key());
+  const absl::StatusOr<Record> record = records.Read(name);
+  if (!record.ok()) return record.status();
+  const pb::EfsAccessKey key = ParseAccessKey(name, record->value);
   pb::VaultReply reply;
   reply.set_signature_holds(false);
-  if (!key->has_value() || (*key)->disabled()) return reply;
-  const absl::StatusOr<std::string> secret = SecretOf(root_key, **key);
+  if (record->revision == 0 || key.disabled()) return reply;
+  const absl::StatusOr<std::string> secret = SecretOf(root_key, key);
   if (!secret.ok()) return secret.status();
   reply.set_signature_holds(IsSignedWith(*secret, asked));
   return reply;

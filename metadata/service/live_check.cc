@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/random.h"
+#include "common/text.h"
 #include "metadata/store/check.h"
 
 namespace openefs::metadata {
@@ -23,7 +24,7 @@ void Fill(CheckReport report, pb::StoreCheckStatus* status) {
   status->set_lock_ranges(report.lock_ranges);
   status->set_complete(report.complete);
   status->set_problem_count(report.problem_count);
-  for (std::string& problem : report.problems) status->add_problems(std::move(problem));
+  for (const std::string& problem : report.problems) status->add_problems(ToValidUtf8(problem));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/random.h"
+#include "metadata/client/access_key_record.h"
 #include "metadata/state/shard_choice.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -106,17 +107,16 @@ bool FrontEndMayRead(const std::string& key) {
 
 // A secret stands in clear in a key that was made before the cluster had a root key. Front-ends of
 // earlier builds check signatures by that field, so it must not be one that can be guessed.
-std::string WithoutSecret(const std::string& access_key) {
+std::string WithoutSecret(const pb::RecordsResult::Record& record) {
   constexpr size_t kSecretBytes = 32;
-  pb::EfsAccessKey key;
-  if (!key.ParseFromString(access_key)) return "";
+  pb::EfsAccessKey key = ParseAccessKey(record.key(), record.value());
   key.set_secret(SystemRandom::Get()->Bytes(kSecretBytes));
   return key.SerializeAsString();
 }
 
 // Front-ends of earlier builds need the authority's certificate, behind which its key may stand.
 std::string ValueForFrontEnd(const pb::RecordsResult::Record& record) {
-  if (record.key().starts_with(efs_keys::AccessKeys())) return WithoutSecret(record.value());
+  if (record.key().starts_with(efs_keys::AccessKeys())) return WithoutSecret(record);
   if (record.key() != efs_keys::TlsAuthority()) return "";
   return record.value().substr(0, record.value().find(efs_keys::kAuthorityKeyBegins));
 }

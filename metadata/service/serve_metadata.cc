@@ -8,6 +8,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/parse.h"
 #include "common/calls/peer_rights.h"
+#include "common/text.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
 #include "metadata/service/metadata_service.h"
@@ -72,7 +73,7 @@ void FillGroup(const replication::GroupStatus& status, pb::MetadataNodeStatus::G
   }
   group->set_life(status.life);
   group->set_configuration_committed(status.configuration_committed);
-  group->set_rebuild(status.rebuild);
+  group->set_rebuild(ToValidUtf8(status.rebuild));
 }
 
 void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
@@ -80,7 +81,7 @@ void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
   answer->set_incarnation(node.incarnation);
   answer->set_formed(node.formed);
   answer->set_clock_off_ms(node.clock_ahead_ms.value_or(0));
-  answer->set_failure(std::string(node.fatal.message()));
+  answer->set_failure(ToValidUtf8(std::string(node.fatal.message())));
   std::map<NodeId, pb::MetadataNodeStatus::Peer> peers;
   for (const pb::ReplicaMember& member : node.formed ? node.members : status.configured) {
     pb::MetadataNodeStatus::Peer& peer = peers[member.node_id()];
@@ -93,7 +94,7 @@ void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
     pb::MetadataNodeStatus::Peer& peer = peers[view.node];
     peer.set_node_id(view.node);
     peer.set_connected(view.connected);
-    peer.set_trouble(view.trouble);
+    peer.set_trouble(ToValidUtf8(view.trouble));
     peer.set_clock_ahead_ms(view.clock_ahead_ms.value_or(0));
   }
   for (const pb::ReplicaMember& member : status.configured) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
+#include "common/text.h"
 
 namespace openefs::replication {
 namespace {
@@ -29,7 +30,7 @@ pb::GroupRebuild MarkToRebuild(const pb::GroupRebuild* before, GroupId group, st
   mark.set_group(group);
   mark.set_step(pb::GroupRebuild::ASKS);
   mark.set_life(before == nullptr ? 1 : before->life() + 1);
-  mark.set_why(std::move(why));
+  mark.set_why(ToValidUtf8(why));
   if (before != nullptr) {
     mark.set_placed(before->placed());
     const int first = std::max(0, before->begun_ms_size() - kMaxRebuilds);

@@ -63,6 +63,7 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
            efs_keys::Network(), efs_keys::Settings()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             own_keys_.Take(news);
+            metadata::ForgetDeletedFileSystems(news, outside_kms_.get());
             const auto matters = [this](const auto& record) { return Matters(record); };
             // Counting looks at all of them, as the index needs it.
             if (std::count_if(news.begin(), news.end(), matters) > 0) ++version_;
@@ -290,6 +291,10 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
       return {.reason = "the access key " + arrival.access_key + " is not valid any more"};
     }
     identity = identity_policies_.Get(key->policy());
+  }
+  // With a guessed region, a Deny would miss the file system's ARN.
+  if (!pb::EfsNetwork().ParseFromString(records_.Find(efs_keys::Network()).value)) {
+    return {.reason = "the cluster's network record is damaged: restart a control node"};
   }
   const std::string region = metadata::RegionOf(records_);
   const std::string& account = file_system.account();

@@ -95,8 +95,8 @@ absl::StatusOr<Signature> ReadSignature(const std::string& bytes) {
   const auto token = has_token ? tagged.Take(kUtf8String) : std::string_view();
   constexpr size_t kTimeBytes = 13;  // YYMMDDHHMMSSZ
   if (!access_key || !IsAccessKey(*access_key) || !signature || !time ||
-      time->size() != kTimeBytes || !token || !outer.empty() || !reader.empty() ||
-      !tagged.empty()) {
+      time->size() != kTimeBytes || !std::all_of(time->begin(), time->end(), absl::ascii_isalnum) ||
+      !token || !outer.empty() || !reader.empty() || !tagged.empty()) {
     return WrongExtension(kSignature);
   }
   return Signature{std::string(*access_key), std::string(*signature),

@@ -134,6 +134,35 @@ class EfsTest(unittest.TestCase):
             stranger.describe_file_systems()
         self.assertEqual(caught.exception.response["ResponseMetadata"]["HTTPStatusCode"], 403)
 
+    def test_names_that_are_not_utf8(self):
+        name = b"j\xf6rg"
+        for command in (("access", "create", name), ("fs", "create", name), ("cluster", "join", "token", "--az", name)):
+            with self.subTest(command):
+                done = self.dev.run(*command)
+                self.assertEqual(done.returncode, 1)
+                self.assertRegex(done.stderr, r"j\\xf6rg.* valid UTF-8")
+
+    def test_text_cannot_control_the_terminal(self):
+        name, escaped = "j\u00f6rg\u202e\u009b", "j\u00f6rg\\u202e\\u009b"
+        fs = self.create("escaped")
+        self.addCleanup(self.efs.delete_file_system, FileSystemId=fs)
+        self.efs.tag_resource(ResourceId=fs, Tags=[{"Key": "Name", "Value": name}])
+        self.dev.run("access", "create", name)
+        for command in (("fs", "list"), ("fs", "list", "--json"), ("fs", "describe", fs), ("access", "list"),
+                        ("fs", "describe", name + "\x1b"), ("fs", "list", name + "\x1b"), ("access", "create", name + "\x1b")):
+            with self.subTest(command):
+                done = self.dev.run(*command)
+                self.assertIn(escaped, done.stdout + done.stderr)
+                self.assertNotRegex(done.stdout + done.stderr, "[\x1b\u202e\u009b]")
+        self.assertEqual(json.loads(self.dev.run("fs", "describe", fs, "--json").stdout)["Name"], name)
+
+    def test_text_that_xml_forbids_breaks_no_listing(self):
+        group = self.ec2.create_security_group(GroupName="xml", Description="xml")["GroupId"]
+        self.addCleanup(self.ec2.delete_security_group, GroupId=group)
+        self.ec2.create_tags(Resources=[group], Tags=[{"Key": "a", "Value": "\uffff"}])
+        tags = {each["GroupId"]: each.get("Tags") for each in self.ec2.describe_security_groups()["SecurityGroups"]}
+        self.assertEqual(tags[group], [{"Key": "a", "Value": "\ufffd"}])
+
     def test_who_am_i(self):
         self.assertRegex(self.dev.client("sts").get_caller_identity()["Account"], "^[0-9]{12}$")
 

@@ -7,6 +7,7 @@
 #include "common/policy/checks.h"
 #include "common/policy/policy.h"
 #include "control/api/permission.h"
+#include "metadata/client/access_key_record.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -24,10 +25,10 @@ std::set<std::string> KnownPrincipals(Draft& records) {
   do {
     page = records.List(efs_keys::AccessKeys(), after, kAtOnce);
     for (const metadata::Record& record : page.records) {
-      const auto key = records.Parse<pb::EfsAccessKey>(record);
-      if (key)
-        known.insert(
-            {key->account(), policy::PrincipalArn(key->account(), key->user(), key->role())});
+      const pb::EfsAccessKey key = metadata::ParseAccessKey(record.key, record.value);
+      if (!key.account().empty()) {
+        known.insert({key.account(), policy::PrincipalArn(key.account(), key.user(), key.role())});
+      }
       after = record.key;
     }
   } while (!page.end);

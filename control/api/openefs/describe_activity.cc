@@ -3,12 +3,12 @@
 #include <set>
 #include <vector>
 #include "absl/strings/escaping.h"
+#include "common/text.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 #include "control/api/metadata_error.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
-#include "control/api/text.h"
 #include "control/system_client.h"
 #include "control/top_activity.h"
 #include "proto/efs_keys.h"
@@ -79,22 +79,10 @@ json::object DescribeClient(const TopRow& row, const Ids& ids) {
   return client;
 }
 
-// Beside ASCII's controls, terminals obey those of C1 and those that change the direction of text.
-bool IsPrintable(const std::string& text) {
-  const auto has = [&text](const std::string& lead, int first, int last) {
-    for (int byte = first; byte <= last; ++byte) {
-      if (text.find(lead + static_cast<char>(byte)) != std::string::npos) return true;
-    }
-    return false;
-  };
-  return IsUtf8(text) && !HasControlCharacters(text) && !has("\xc2", 0x80, 0x9f) &&
-         !has("\xe2\x80", 0xaa, 0xae) && !has("\xe2\x81", 0xa6, 0xa9);
-}
-
 // Clients choose the bytes of a path. Neither JSON nor a terminal may get all of them.
 json::object DescribeDirectory(const TopRow& row, const Ids& ids) {
   json::object directory = DescribeLoad(row, ids);
-  const bool is_plain = IsPrintable(row.name);
+  const bool is_plain = EscapeUnprintable(row.name) == row.name;
   if (!row.name.empty()) directory["Path"] = is_plain ? row.name : absl::CHexEscape(row.name);
   return directory;
 }

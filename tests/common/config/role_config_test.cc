@@ -237,4 +237,15 @@ TEST_CASE("the former names of keys are still read") {
   CHECK_THAT(ErrorWith("calls_listen", "rpc_listen: a:1\ncalls_listen"), Catch::Contains("twice"));
 }
 
+TEST_CASE("names must be UTF-8, and paths may have any bytes", "[text]") {
+  CHECK(ErrorWith("\naz: az-a", "\naz: k\xf6ln") == "3: az: must be valid UTF-8");
+  CHECK_THAT(ErrorWith("az-b", "k\xf6ln"), Catch::Contains("must be valid UTF-8"));
+  for (const char* line : {"region: \xf6", "host: \xf6", "dns_suffix: \xf6",
+                           "subnets: {\xf6: 10.0.1.0/24}", "kms: {region: a, key: \xf6}"}) {
+    CHECK_THAT(ErrorWith("log_level: debug", line), Catch::Contains("must be valid UTF-8"));
+  }
+  CHECK(ErrorWith("az-b", "k\u00f6ln").empty());
+  CHECK(ErrorWith("/var/lib/openefs", "/home/j\xf6rg").empty());
+}
+
 }  // namespace openefs

@@ -33,4 +33,13 @@ TEST_CASE("only some news of a file system matter to those who have mounted it")
 }
 
 }  // namespace
+TEST_CASE("a damaged record of a file system does not pass for a missing one", "[text]") {
+  FileSystemIndex index;
+  CHECK(index.Take({"file-system/1/fs-1", 1, "\xff"}));
+  CHECK(index.HasName("fs-1"));
+  CHECK(index.HasUnreadable());
+  index.Take({"file-system/1/fs-1", 0, ""});
+  CHECK_FALSE(index.HasUnreadable());
+}
+
 }  // namespace openefs::metadata

@@ -173,4 +173,13 @@ TEST_CASE("metadata and control nodes run every operation") {
   }
 }
 
+TEST_CASE("a front-end sees a damaged access key as disabled", "[text]") {
+  for (const char* record : {"\x1a\x04j\xf6rg", "\x1a\x04j"}) {
+    pb::EfsAccessKey key;
+    REQUIRE(key.ParseFromString(AsFrontEndSees(efs_keys::AccessKey("AKIA1"), record)));
+    CHECK(key.disabled());
+    CHECK_FALSE(key.secret().empty());
+  }
+}
+
 }  // namespace openefs::metadata

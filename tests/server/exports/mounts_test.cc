@@ -120,6 +120,18 @@ TEST_CASE("two access points, one client: two people, each in a directory of his
   CHECK(all.Stat("home/two/also mine").owner == "2001");
 }
 
+TEST_CASE("damaged records let no client in", "[text]") {
+  SecureZone zone;
+  zone.AddKey("ann");
+  Await([&] { return zone.Root(Mount("", "ann")) == NFS4_OK; });
+  zone.Edit<pb::EfsAccessKey>(efs_keys::AccessKey("AKIAann"),
+                              [](pb::EfsAccessKey& key) { key.set_user("j\xf6rg"); });
+  CHECK(zone.Root(Mount("", "ann")) == NFS4ERR_ACCESS);
+  CHECK(zone.Root(Mount()) == NFS4_OK);
+  zone.Change(metadata::RecordChange().Put(efs_keys::Network(), "\xff"));
+  Await([&] { return zone.Root(Mount()) == NFS4ERR_ACCESS; });
+}
+
 TEST_CASE("the root of an access point is made when it is missing, and only then") {
   SecureZone zone(2);
   FileClient all = zone.Clear();

@@ -167,6 +167,8 @@ TEST_CASE("certificates that efs-utils would not make are refused") {
                    "a = UTF8String:" + key + "\nb = OCTETSTRING:00\nc = " + time + "\n" + more);
   };
   CHECK(signature("AKIDOTHER", "UTCTIME:270115080000Z", "") == "wrong signature");
+  CHECK(signature("AKIDOTHER", "IMPLICIT:23U,FORMAT:HEX,OCTETSTRING:f637303131353038303030305a",
+                  "") == wrong(2));
   CHECK(signature("a key", "UTCTIME:270115080000Z", "") == wrong(2));
   CHECK(signature("AKIDOTHER", "GENERALIZEDTIME:20270115080000Z", "") == wrong(2));
   CHECK(signature("AKIDOTHER", "UTCTIME:270115080000Z", "d = UTF8String:more\n") == wrong(2));
