@@ -7,11 +7,11 @@
 
 namespace openefs::control {
 
-// Looked for as AWS's own programs do: in the file that the settings name; else in
-// AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN; else in
-// AWS_SHARED_CREDENTIALS_FILE or
-// ~/.aws/credentials. Files are read each time, for others may renew what is in them. NOT_FOUND:
-// none of them has any; one line says where they were looked for.
+// Reads only `credentials_file` if the settings name one. Otherwise follows botocore's order: the
+// environment (unless the settings name a profile), ~/.aws/credentials, ~/.aws/config. Files are
+// read each time, because another program may renew them.
+// NOT_FOUND: no identity is configured there. Any other error: one is configured but unusable, and
+// the machine's role must not take its place.
 absl::StatusOr<Credentials> FindCredentials(const KmsSettings& settings);
 
 }  // namespace openefs::control

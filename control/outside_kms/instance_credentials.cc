@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/clock.h"
@@ -26,7 +27,7 @@ constexpr int64_t kBeforeEndMs = 5 * 60 * 1'000;
 
 std::string FromEnvironment(const char* name, const char* otherwise = "") {
   const char* const value = std::getenv(name);
-  return value == nullptr ? otherwise : value;
+  return value == nullptr || *value == '\0' ? otherwise : value;
 }
 
 // What a container proves itself with.
@@ -45,8 +46,12 @@ absl::StatusOr<Credentials> InstanceCredentials::Get() {
   const int64_t now_ms = SystemClock::Get()->WallMs();
   if (now_ms < end_ms_ - kBeforeEndMs) return known_;
   const absl::StatusOr<std::string> text = Fetch();
+  if (!text.ok()) {
+    return absl::NotFoundError(
+        absl::StrCat("this machine has no role of AWS: ", text.status().message()));
+  }
   json::error_code error;
-  const json::value value = json::parse(text.value_or(""), error);
+  const json::value value = json::parse(*text, error);
   const json::object* const object = error ? nullptr : value.if_object();
   if (object == nullptr) return absl::NotFoundError("this machine has no role of AWS");
   Credentials found{TextIn(*object, "AccessKeyId"), TextIn(*object, "SecretAccessKey"),
@@ -69,7 +74,11 @@ absl::StatusOr<std::string> InstanceCredentials::Fetch() {
 }
 
 absl::StatusOr<std::string> InstanceCredentials::FetchOfInstance() {
-  const std::string service = FromEnvironment("AWS_EC2_METADATA_SERVICE_ENDPOINT", kInstances);
+  if (absl::EqualsIgnoreCase(FromEnvironment("AWS_EC2_METADATA_DISABLED"), "true")) {
+    return absl::NotFoundError("AWS_EC2_METADATA_DISABLED is true");
+  }
+  std::string service = FromEnvironment("AWS_EC2_METADATA_SERVICE_ENDPOINT", kInstances);
+  if (service.ends_with('/')) service.pop_back();
   const auto token =
       Ask("PUT", service + "/latest/api/token", "x-aws-ec2-metadata-token-ttl-seconds", "60");
   if (!token.ok()) return token;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
+#include "common/log.h"
 #include "control/api/json_text.h"
 #include "control/api/signature.h"
 #include "control/outside_kms/credentials.h"
@@ -70,10 +71,16 @@ KmsClient::KmsClient(KmsSettings settings, std::shared_ptr<StopSignal> signal)
       http_(settings_.ca_file, std::move(signal)) {}
 
 absl::StatusOr<Credentials> KmsClient::FindSigner() {
-  const absl::StatusOr<Credentials> found = FindCredentials(settings_);
-  if (found.ok() || !settings_.credentials_file.empty()) return found;
-  const absl::StatusOr<Credentials> of_instance = instance_.Get();
-  return of_instance.ok() ? of_instance : found;
+  absl::StatusOr<Credentials> found = FindCredentials(settings_);
+  expects_keys_ |= found.ok();
+  if (expects_keys_ || !absl::IsNotFound(found.status())) return found;
+  const std::string reason(found.status().message());
+  absl::StatusOr<Credentials> role = instance_.Get();
+  if (!role.ok()) return absl::NotFoundError(absl::StrCat(reason, "; ", role.status().message()));
+  if (!std::exchange(logged_role_, true)) {
+    Log(LogLevel::kInfo, "control.kms_uses_machine_role", {{"reason", reason}});
+  }
+  return role;
 }
 
 absl::StatusOr<json::object> KmsClient::Call(const std::string& action,

@@ -35,6 +35,9 @@ class KmsClient {
   const KmsSettings settings_;
   InstanceCredentials instance_;
   HttpClient http_;
+  // Also set once keys were found, so that a file that is being rewritten changes no identity.
+  bool expects_keys_ = !settings_.credentials_file.empty();
+  bool logged_role_ = false;
 };
 
 }  // namespace openefs::control

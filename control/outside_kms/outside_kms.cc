@@ -39,6 +39,10 @@ std::string BytesIn(const json::object& answer, const char* name) {
 
 bool IsOpened(const absl::StatusOr<std::string>& key) { return !absl::IsUnavailable(key.status()); }
 
+bool IsAboutKeyState(const std::string& error) {
+  return error.starts_with("DisabledException") || error.starts_with("KMSInvalidStateException");
+}
+
 }  // namespace
 
 OutsideKms::OutsideKms(KmsSettings settings)
@@ -85,17 +89,22 @@ absl::Status OutsideKms::AddDataKey(const std::string& master_key, pb::EfsFileSy
 absl::StatusOr<std::string> OutsideKms::OpenDataKey(const pb::EfsFileSystem& file_system,
                                                     int version) {
   MutexLock lock(mu_);
-  MasterKey& master = master_keys_[file_system.master_key()];
-  const auto [key, is_new] = master.data_keys.try_emplace(
-      Encrypted{file_system.id(), file_system.data_keys(version)},
+  KeyRing& ring = rings_[{file_system.id(), file_system.master_key()}];
+  const auto [key, is_new] = ring.data_keys.try_emplace(
+      file_system.data_keys(version),
       DataKey{file_system.kms(),
               absl::UnavailableError(
                   absl::StrCat("the KMS at ", settings_.endpoint, " is being asked for its key"))});
   if (is_new) {
-    master.ask_ms = 0;
+    ring.ask_ms = 0;
     changed_.SignalAll();
   }
-  return master.word.ok() ? key->second.opened : master.word;
+  return ring.word.ok() ? key->second.opened : ring.word;
+}
+
+void OutsideKms::Forget(const std::string& file_system) {
+  MutexLock lock(mu_);
+  std::erase_if(rings_, [&](const auto& each) { return each.first.file_system == file_system; });
 }
 
 void OutsideKms::Loop() {
@@ -109,9 +118,9 @@ void OutsideKms::Loop() {
 std::optional<OutsideKms::Question> OutsideKms::NextQuestion() {
   MutexLock lock(mu_);
   const auto next = std::min_element(
-      master_keys_.begin(), master_keys_.end(),
+      rings_.begin(), rings_.end(),
       [](const auto& a, const auto& b) { return a.second.ask_ms < b.second.ask_ms; });
-  const bool has_one = next != master_keys_.end();
+  const bool has_one = next != rings_.end();
   const int64_t wait_ms =
       has_one ? std::max(next->second.ask_ms, pause_until_ms_) - NowMs() : kWarnAgainMs;
   if (stopping_) return std::nullopt;
@@ -119,7 +128,7 @@ std::optional<OutsideKms::Question> OutsideKms::NextQuestion() {
     changed_.WaitForMs(mu_, wait_ms);
     return std::nullopt;
   }
-  // Those that are not known yet come first, each in its turn, unless the master key is in doubt. A
+  // Those that are not known yet come first, each in its turn, unless the permission is in doubt. A
   // damaged one tells nothing of that, and comes last.
   const auto rank = [&](const DataKey& key) -> std::pair<int, int64_t> {
     if (key.opened.ok()) return {next->second.in_doubt ? 0 : 2, 0};
@@ -135,9 +144,9 @@ std::optional<OutsideKms::Question> OutsideKms::NextQuestion() {
 // The codes are those of KmsClient::Call.
 absl::StatusOr<std::string> OutsideKms::Ask(const Question& question) {
   absl::StatusOr<json::object> answer =
-      client_.Call("Decrypt", {{"CiphertextBlob", absl::Base64Escape(question.data_key.bytes)},
-                               {"KeyId", question.master_key},
-                               {"EncryptionContext", ContextOf(question.data_key.file_system)}});
+      client_.Call("Decrypt", {{"CiphertextBlob", absl::Base64Escape(question.ciphertext)},
+                               {"KeyId", question.subject.master_key},
+                               {"EncryptionContext", ContextOf(question.subject.file_system)}});
   if (answer.ok()) {
     std::string key = BytesIn(*answer, "Plaintext");
     if (key.size() == StreamCipher::kKeyBytes) return key;
@@ -145,7 +154,7 @@ absl::StatusOr<std::string> OutsideKms::Ask(const Question& question) {
   }
   // A KMS may say so of a ciphertext whose key is gone, too.
   if (absl::StartsWith(answer.status().message(), "AccessDenied")) {
-    const auto described = client_.Call("DescribeKey", {{"KeyId", question.master_key}});
+    const auto described = client_.Call("DescribeKey", {{"KeyId", question.subject.master_key}});
     if (absl::IsNotFound(described.status())) answer = described.status();
   }
   // Only the KMS that has made a key knows that it is gone. Another may have been configured by
@@ -160,30 +169,36 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
   const std::string where = absl::StrCat("the KMS at ", settings_.endpoint);
   const std::string message(answer.status().message());
   MutexLock lock(mu_);
-  MasterKey& master = master_keys_.at(question.master_key);
-  DataKey& key = master.data_keys.at(question.data_key);
+  const auto found = rings_.find(question.subject);
+  // The file system may have been forgotten while the KMS was asked.
+  if (found == rings_.end() || !found->second.data_keys.contains(question.ciphertext)) return;
+  KeyRing& ring = found->second;
+  DataKey& key = ring.data_keys.at(question.ciphertext);
   key.asked_ms = NowMs();
-  master.ask_ms = key.asked_ms + settings_.check_seconds * 1'000;
+  ring.ask_ms = key.asked_ms + settings_.check_seconds * 1'000;
   // What was opened once was not damaged: such an answer is the KMS's own trouble.
   if (key.opened.ok() && absl::IsDataLoss(answer.status())) {
     answer = absl::UnavailableError(message);
   }
   const auto any_key = [&](const auto& holds) {
-    return std::any_of(master.data_keys.begin(), master.data_keys.end(),
+    return std::any_of(ring.data_keys.begin(), ring.data_keys.end(),
                        [&](const auto& each) { return holds(each.second); });
   };
-  const bool was_in_doubt = std::exchange(master.in_doubt, false);
+  const bool was_in_doubt = std::exchange(ring.in_doubt, false);
   switch (answer.status().code()) {
     case absl::StatusCode::kFailedPrecondition:
       answer = absl::UnavailableError(absl::StrCat(where, " refuses its key: ", message));
-      master.in_doubt =
+      if (key.opened.ok() && IsAboutKeyState(message)) {
+        RefuseAllUnder(question.subject.master_key, answer.status());
+      }
+      ring.in_doubt =
           !key.opened.ok() && any_key([](const DataKey& other) { return other.opened.ok(); });
-      if (!master.in_doubt) return TakeWord(question.master_key, &master, answer.status());
+      if (!ring.in_doubt) return TakeWord(question.subject, &ring, answer.status());
       key.opened = std::move(answer);
-      master.ask_ms = key.asked_ms;
+      ring.ask_ms = key.asked_ms;
       return;
     case absl::StatusCode::kNotFound:
-      return TakeWord(question.master_key, &master,
+      return TakeWord(question.subject, &ring,
                       absl::DataLossError(absl::StrCat(where, " has deleted its key: ", message)));
     case absl::StatusCode::kDataLoss:
       answer = absl::DataLossError(absl::StrCat("its data key is damaged: ", message));
@@ -195,7 +210,7 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
         key.opened =
             absl::UnavailableError(absl::StrCat(where, " does not tell its key: ", message));
       }
-      master.ask_ms = key.asked_ms;
+      ring.ask_ms = key.asked_ms;
       return TakeSilence(answer.status());
   }
   if (!IsOpened(key.opened)) ++version_;
@@ -204,22 +219,36 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
   const bool more = any_key([&](const DataKey& other) {
     return !IsOpened(other.opened) && (!was_in_doubt || other.asked_ms == 0);
   });
-  if (more) master.ask_ms = key.asked_ms;
-  TakeWord(question.master_key, &master, absl::OkStatus());
+  if (more) ring.ask_ms = key.asked_ms;
+  // A damaged version does not lift the refusal of versions that were opened.
+  const bool keeps_word =
+      !key.opened.ok() && any_key([](const DataKey& other) { return other.opened.ok(); });
+  TakeWord(question.subject, &ring, keeps_word ? ring.word : absl::OkStatus());
 }
 
-void OutsideKms::TakeWord(const std::string& name, MasterKey* key, absl::Status word) {
+// A disabled key stops all of its file systems at once, however long their own checks are queued.
+// Each resumes only after its own check.
+void OutsideKms::RefuseAllUnder(const std::string& master_key, const absl::Status& word) {
+  for (auto& [subject, ring] : rings_) {
+    if (subject.master_key == master_key && ring.word.ok()) TakeWord(subject, &ring, word);
+  }
+}
+
+void OutsideKms::TakeWord(const Subject& subject, KeyRing* ring, absl::Status word) {
   if (std::exchange(pause_ms_, 0) != 0) {
     Log(LogLevel::kInfo, "control.kms_answers", {{"kms", settings_.endpoint}});
   }
-  if (word == key->word) return;
+  if (word == ring->word) return;
   if (word.ok()) {
-    Log(LogLevel::kInfo, "control.kms_key_is_back", {{"key", name}});
+    Log(LogLevel::kInfo, "control.kms_key_is_back",
+        {{"key", subject.master_key}, {"file_system", subject.file_system}});
   } else {
     Log(LogLevel::kWarning, "control.kms_key_refused",
-        {{"key", name}, {"reason", std::string(word.message())}});
+        {{"key", subject.master_key},
+         {"file_system", subject.file_system},
+         {"reason", std::string(word.message())}});
   }
-  key->word = std::move(word);
+  ring->word = std::move(word);
   ++version_;
 }
 

@@ -1,10 +1,9 @@
 // The data keys of file systems from another KMS than the cluster's own: one that speaks AWS KMS
 // (docs/kms.md).
 //
-// Data keys that it has decrypted stay in memory. It is asked again and again whether each master
-// key may still be used, by having it decrypt one of that key's data keys. What it said last holds
-// until it says something else: without a limit, for a KMS that is away must not take the file
-// systems with it.
+// Decrypted data keys stay in memory. A key policy can allow or deny single file systems by their
+// encryption context, so one data key of each file system is decrypted again periodically. The
+// last answer holds without a time limit: an outage of the KMS must not stop the file systems.
 #pragma once
 
 #include <atomic>
@@ -36,35 +35,36 @@ class OutsideKms final : public metadata::KeyService {
   // The KMS is asked in the background. Until it has answered for the first time: UNAVAILABLE.
   absl::StatusOr<std::string> OpenDataKey(const pb::EfsFileSystem& file_system,
                                           int version) override ABSL_LOCKS_EXCLUDED(mu_);
+  void Forget(const std::string& file_system) override ABSL_LOCKS_EXCLUDED(mu_);
   uint64_t version() const override { return version_; }
 
   // Ends the calls under way. What is known stays known.
   void Stop() ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  // The same text in the record of another file system is another one: it does not open there.
-  struct Encrypted {
+  // What the KMS allows or denies as a whole.
+  struct Subject {
     std::string file_system;
-    std::string bytes;
-    auto operator<=>(const Encrypted&) const = default;
+    std::string master_key;  // ARN
+    auto operator<=>(const Subject&) const = default;
   };
   struct DataKey {
     std::string kms;                     // that has made it
     absl::StatusOr<std::string> opened;  // UNAVAILABLE: not yet
     int64_t asked_ms = 0;
   };
-  struct MasterKey {
+  struct KeyRing {
     // Why its data keys are not to be used, as the KMS has said last.
     absl::Status word;
-    std::map<Encrypted, DataKey> data_keys;
-    int64_t ask_ms = 0;  // when the KMS is asked again
-    // A data key was refused that was never opened, perhaps by a policy about its file system
-    // alone. One that was opened is asked for next, and speaks for the master key.
+    std::map<std::string, DataKey> data_keys;  // by ciphertext
+    int64_t ask_ms = 0;                        // when the KMS is asked again
+    // A version was refused that was never opened, perhaps because it is damaged. One that was
+    // opened is asked for next, and speaks for the file system.
     bool in_doubt = false;
   };
   struct Question {
-    std::string master_key;
-    Encrypted data_key;
+    Subject subject;
+    std::string ciphertext;
     std::string kms;  // that has made it
   };
 
@@ -72,7 +72,9 @@ class OutsideKms final : public metadata::KeyService {
   std::optional<Question> NextQuestion() ABSL_LOCKS_EXCLUDED(mu_);
   absl::StatusOr<std::string> Ask(const Question& question);
   void Take(const Question& question, absl::StatusOr<std::string> answer) ABSL_LOCKS_EXCLUDED(mu_);
-  void TakeWord(const std::string& name, MasterKey* key, absl::Status word)
+  void TakeWord(const Subject& subject, KeyRing* ring, absl::Status word)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void RefuseAllUnder(const std::string& master_key, const absl::Status& word)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TakeSilence(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -84,7 +86,7 @@ class OutsideKms final : public metadata::KeyService {
   Mutex mu_;
   CondVar changed_;  // there is something to ask, or to stop for
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
-  std::map<std::string, MasterKey> master_keys_ ABSL_GUARDED_BY(mu_);  // by ARN
+  std::map<Subject, KeyRing> rings_ ABSL_GUARDED_BY(mu_);
   // While the KMS gives no answers that say anything.
   int64_t pause_ms_ ABSL_GUARDED_BY(mu_) = 0;  // between two questions; 0: it does
   int64_t pause_until_ms_ ABSL_GUARDED_BY(mu_) = 0;

@@ -12,6 +12,7 @@ import unittest.mock
 
 import dev
 import nfs
+from aws_mock import AwsMock
 
 try:
     from botocore.exceptions import ClientError
@@ -23,6 +24,8 @@ DATA = os.urandom(100_000)  # more than lies in the metadata
 
 class OutsideKmsTest(unittest.TestCase):
     def setUp(self):
+        metadata_service = self.enterContext(AwsMock()).url
+        self.enterContext(unittest.mock.patch.dict(os.environ, AWS_EC2_METADATA_SERVICE_ENDPOINT=metadata_service))
         self.other = dev.Dev(OPENEFS_KMS="")
         self.addCleanup(self.other.stop)
         self.kms = self.other.client("kms")

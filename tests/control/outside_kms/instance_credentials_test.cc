@@ -26,6 +26,9 @@ struct Machine {
     REQUIRE(server->Start().ok());
     const std::string endpoint = "http://127.0.0.1:" + std::to_string(server->port());
     ::setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", endpoint.c_str(), 1);
+    ::unsetenv("AWS_EC2_METADATA_DISABLED");
+    ::unsetenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+    ::unsetenv("AWS_CONTAINER_CREDENTIALS_FULL_URI");
   }
   ~Machine() { ::unsetenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"); }
 

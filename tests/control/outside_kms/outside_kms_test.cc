@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <cstdlib>
 #include <fstream>
 #include <optional>
 #include <thread>
@@ -43,6 +44,8 @@ class OtherCluster : public Fixture {
         << "\n";
     Start(0);
     settings.endpoint = "http://127.0.0.1:" + std::to_string(server_->port());
+    // A fall-back to the machine's role must not reach a real metadata service.
+    ::setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", settings.endpoint.c_str(), 1);
     settings.region = "us-east-1";
     settings.credentials_file = directory_ / "credentials";
     settings.check_seconds = 1;
@@ -207,6 +210,20 @@ TEST_CASE("a data key that is refused stops no other of its master key", "[outsi
   Await([&] { return absl::IsUnavailable(kms.OpenDataKey(good, 0).status()); });
   other.SetState(pb::KmsKey::ENABLED);
   AwaitKey(kms, good);
+}
+
+TEST_CASE("one answer stops all file systems of a disabled master key", "[outside_kms]") {
+  OtherCluster other;
+  other.settings.check_seconds = 3'600;
+  OutsideKms kms(other.settings);
+  pb::EfsFileSystem asked = NewFileSystem(kms);
+  const pb::EfsFileSystem idle = NewFileSystem(kms, "fs-2");
+  AwaitKey(kms, asked);
+  AwaitKey(kms, idle);
+  REQUIRE(kms.AddDataKey("", &asked).ok());
+  other.SetState(pb::KmsKey::DISABLED);
+  CHECK(absl::IsUnavailable(kms.OpenDataKey(asked, 1).status()));
+  Await([&] { return absl::IsUnavailable(kms.OpenDataKey(idle, 0).status()); });
 }
 
 TEST_CASE("a damaged data key does not hide that its master key is disabled", "[outside_kms]") {
