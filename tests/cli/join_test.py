@@ -19,8 +19,10 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 import nfs
+from aws_mock import AwsMock
 from ports import free_port
 from waiting import wait_for
 
@@ -246,6 +248,8 @@ class JoinTest(Hosts):
         self.assert_refused(second.set_up("join", token, *second.options(ZONES[0]), "--roles", "control"), "part of cluster")
 
     def test_a_host_gets_what_its_token_names_and_what_the_cluster_needs(self):
+        metadata_service = self.enterContext(AwsMock()).url
+        self.enterContext(unittest.mock.patch.dict(os.environ, AWS_EC2_METADATA_SERVICE_ENDPOINT=metadata_service))
         first, second, third = self.hosts[:3]
         self.init(first, "--roles", "metadata,control")
         self.join(second, self.token(first, "create", "--roles", "metadata,datanode"), ZONES[1])
