@@ -90,7 +90,10 @@ class Host:
         if running is not None and running.poll() is None:
             return
         with open(config + ".log", "a") as log:
-            self.roles[config] = subprocess.Popen([OPENEFS, role, "--config", config], stdout=log, stderr=log)
+            # Linux shares the processors between sessions. In the test's session all roles together would get as much
+            # as one process of another test's cluster, and time out. They still end with the test.
+            self.roles[config] = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", OPENEFS, role, "--config", config],
+                                                  stdout=log, stderr=log, start_new_session=True)
 
     def stop(self, number=signal.SIGTERM):
         for process in self.roles.values():
