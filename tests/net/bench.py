@@ -126,10 +126,11 @@ class BenchTest(unittest.TestCase):
 
     def run_bench(self, workloads, *options, seconds):
         """The same, and each workload must have made a step. One slow sync can outlast a short
-        measurement, so a workload that has made none gets a long one."""
+        measurement, so a workload that has made none gets a long one. So does a workload whose
+        only steps of some kind began in the warm-up: they are counted, but have no latency."""
         runs = self.run_once(*workloads, *options, "--seconds", str(seconds))
         for index, run in enumerate(runs):
-            if run["steps_per_second"] == 0:
+            if run["steps_per_second"] == 0 or any(step["count"] and not step["max_us"] for step in run["steps"]):
                 runs[index], = self.run_once(run["workload"], *options, "--seconds", str(PATIENT_SECONDS))
             self.assertGreater(runs[index]["steps_per_second"], 0, runs[index])
         return runs
