@@ -29,6 +29,19 @@ bool IsAccount(std::string_view text) {
 
 bool IsStrayInArn(char c) { return !absl::ascii_isgraph(c); }
 
+// Whether it is meant for EFS, but no ARN of EFS can match it.
+bool IsMisspeltEfsArn(const std::string& resource) {
+  const std::optional<ArnParts> parts = SplitArn(resource);
+  if (!parts || (*parts)[2] != "elasticfilesystem") return parts && (*parts)[2] == "efs";
+  const std::string name(parts->back());
+  const std::string fixed = name.substr(0, name.find_first_of("*?$"));
+  const auto may_be = [&](const std::string& type) {
+    return fixed.starts_with(type) || (fixed != name && type.starts_with(fixed));
+  };
+  return (*parts)[3].empty() || (*parts)[kArnAccount].empty() ||
+         !(may_be("file-system/") || may_be("access-point/"));
+}
+
 // A stray blank makes a pattern match nothing. It is removed where that narrows access.
 void RemoveStrayCharacters(Statement& statement) {
   if (statement.allows == statement.actions.inverted) {
@@ -171,7 +184,13 @@ Statement Reader::ReadStatement(const json::value& value, size_t number) {
     absl::AsciiStrToLower(&action);
   }
   statement.resources = ReadPatterns(object, "Resource");
-  for (const std::string& resource : statement.resources.patterns) CheckResource(resource);
+  for (const std::string& resource : statement.resources.patterns) {
+    CheckResource(resource);
+    if (statement.allows == statement.resources.inverted && IsMisspeltEfsArn(resource)) {
+      RefuseNew("Resource " + Quoted(resource) +
+                " matches nothing: write arn:aws:elasticfilesystem:REGION:ACCOUNT:file-system/ID");
+    }
+  }
   statement.conditions = ReadConditions(object);
   if (stored_) RemoveStrayCharacters(statement);
   statement.unsupported = std::exchange(unsupported_, "");
@@ -276,8 +295,13 @@ std::vector<Condition> Reader::ReadConditions(const json::object& statement) {
       RefuseNew("condition operator " + Quoted(Text(name)) + " is empty");
     }
     for (const auto& [key, values] : ReadObject(keys, "each operator of Condition")) {
-      absl::StatusOr<Condition> condition =
-          Condition::Make(Text(name), Text(key), ReadStrings(values, Text(key)));
+      const std::vector<std::string> wanted = ReadStrings(values, Text(key));
+      for (const std::string& text : wanted) {
+        const std::string bare(absl::StripAsciiWhitespace(text));
+        if (bare != text && bare.starts_with("arn:"))
+          RefuseNew(Quoted(text) + " begins or ends with a blank");
+      }
+      absl::StatusOr<Condition> condition = Condition::Make(Text(name), Text(key), wanted);
       if (condition.ok()) {
         conditions.push_back(*std::move(condition));
       } else if (absl::IsUnimplemented(condition.status()) || !unsupported_.empty()) {

@@ -10,6 +10,7 @@
 #include "control/api/efs/model.h"
 #include "control/api/json_text.h"
 #include "control/api/master_keys.h"
+#include "control/api/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -151,6 +152,14 @@ void CheckFinder::AddRelatedResource() {
 void CheckFinder::AddSecurityGroups() {
   std::vector<std::string> ids = TextsIn(members_, "SecurityGroups");
   if (ids.size() > kMaxNamedGroups) ids.resize(kMaxNamedGroups);
+  // No group means the default one. The groups that a mount target leaves change too.
+  if (ids.empty() && members_.contains("SecurityGroups"))
+    ids.push_back(DefaultSecurityGroupId(account_));
+  if (name_ == "ModifyMountTargetSecurityGroups") {
+    const auto target =
+        Read<pb::EfsMountTarget>(efs_keys::MountTarget(account_, IdIn("MountTargetId")));
+    ids.insert(ids.end(), target.security_groups().begin(), target.security_groups().end());
+  }
   if (name_ == "PutSecurityGroupMembers") ids.push_back(IdIn("SecurityGroup"));
   const char* action =
       name_ == "CreateMountTarget" ? "ec2:CreateNetworkInterface" : kChangeMembership;

@@ -13,6 +13,7 @@
 #include "common/policy/policy.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/dispatcher.h"
+#include "control/api/security_groups.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/ec2/query_fixture.h"
 #include "tests/control/api/kms/kms_fixture.h"
@@ -253,6 +254,20 @@ TEST_CASE("a Deny also stops what a request does on the side", "[api]") {
     account.SetPolicy({Says("Allow", one[1])});
     CHECK(account.Succeeds(one[1], one[2]));
   }
+}
+
+TEST_CASE("a Deny holds for the security groups that a request does not name", "[api]") {
+  const std::string modify = "elasticfilesystem:ModifyMountTargetSecurityGroups";
+  TaggedAccount account;
+  account.SetPolicy({Says("Allow", modify)});
+  REQUIRE(account.Succeeds(modify, R"(MountTargetId=$MT&SecurityGroups=["$SG"])"));
+  for (const std::string& group :
+       {std::string("$SG"), DefaultSecurityGroupId(account.caller.account)}) {
+    account.SetPolicy({Says("Allow", modify), Says("Deny", "ec2:*", "security-group/" + group)});
+    CHECK_FALSE(account.Succeeds(modify, "MountTargetId=$MT&SecurityGroups=[]"));
+  }
+  account.SetPolicy({Says("Allow", modify)});
+  CHECK(account.Succeeds(modify, "MountTargetId=$MT&SecurityGroups=[]"));
 }
 
 TEST_CASE("an administrator's policy names a tenant's file system by its own ARN", "[api]") {
