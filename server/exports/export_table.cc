@@ -103,13 +103,23 @@ uint64_t ExportTable::version() const {
 
 bool ExportTable::Matters(const metadata::Record& record) {
   if (record.key.starts_with(efs_keys::AllFileSystems())) return file_systems_.Take(record);
-  return !record.key.starts_with(efs_keys::AllSecurityGroups());  // who was let in stays
+  MutexLock lock(mu_);
+  if (record.revision == 0) {
+    mount_target_keys_.erase(record.key);
+  } else if (record.key.starts_with(efs_keys::MountTargets(efs_keys::kUsualAccount))) {
+    mount_target_keys_.insert(record.key);
+  }
+  // Who was let in at a mount target stays.
+  return !record.key.starts_with(efs_keys::AllSecurityGroups()) || !legacy_paths_.empty();
 }
 
 absl::Status ExportTable::Accept(const Arrival& arrival) const {
   const std::optional<Destination> to = DestinationOf(arrival.address);
   if (!to) return absl::NotFoundError("nothing is exported at this address");
-  const pb::EfsMountTarget& target = to->mount_target;
+  return Admits(to->mount_target, arrival);
+}
+
+absl::Status ExportTable::Admits(const pb::EfsMountTarget& target, const Arrival& arrival) const {
   return CheckSecurityGroups(target, nfs_port_, arrival.peer, [&](const std::string& id) {
     return FindRecord<pb::EfsSecurityGroup>(records_,
                                             efs_keys::SecurityGroup(target.account(), id));
@@ -202,6 +212,23 @@ FileSystemId ExportTable::ResolveLegacyPath(std::string_view name) const {
   return 0;
 }
 
+// Whether the file system has mount targets, and none of them would give the client all of it.
+bool ExportTable::IsShutOut(const Arrival& arrival, const std::string& file_system) const {
+  std::set<std::string> keys;
+  {
+    MutexLock lock(mu_);
+    keys = mount_target_keys_;
+  }
+  bool has_targets = false;
+  for (const std::string& key : keys) {
+    const auto target = FindRecord<pb::EfsMountTarget>(records_, key);
+    if (!target || target->file_system() != file_system) continue;
+    if (target->access_point().empty() && Admits(*target, arrival).ok()) return false;
+    has_targets = true;
+  }
+  return has_targets;
+}
+
 // To the client it is the same server, so the scope stays. All else is the file system's own.
 std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival,
                                                           const Export& parent,
@@ -233,7 +260,10 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   exported->flow.fs_id = file_system;
   SetDataKey(fs, exported.get());
   SetTraffic(fs, exported.get());
-  GrantRights(RightsOf(arrival, fs), exported.get());
+  GrantRights(IsShutOut(arrival, name) ? policy::MountRights{.reason = "no mount target of " +
+                                                                       name + " admits the client"}
+                                       : RightsOf(arrival, fs),
+              exported.get());
   exported->is_legacy_path = true;
   return exported;
 }

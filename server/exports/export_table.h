@@ -82,6 +82,9 @@ class ExportTable final : public ExportSource {
   void SetDataKey(const pb::EfsFileSystem& file_system, Export* exported) const;
   void SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const;
   policy::MountRights RightsOf(const Arrival& arrival, const pb::EfsFileSystem& file_system) const;
+  absl::Status Admits(const pb::EfsMountTarget& target, const Arrival& arrival) const;
+  bool IsShutOut(const Arrival& arrival, const std::string& file_system) const
+      ABSL_LOCKS_EXCLUDED(mu_);
 
   // Constant.
   Services* const services_;
@@ -96,6 +99,7 @@ class ExportTable final : public ExportSource {
   FileSystemId oldest_ ABSL_GUARDED_BY(mu_) = 0;  // 0: there is none
   std::string oldest_name_ ABSL_GUARDED_BY(mu_);
   std::map<FileSystemId, std::string> legacy_paths_ ABSL_GUARDED_BY(mu_);
+  std::set<std::string> mount_target_keys_ ABSL_GUARDED_BY(mu_);  // of the default account
   // Monotonic; 0: before records were first asked for. Unset: the cluster was not heard of yet.
   std::optional<int64_t> oldest_since_ms_ ABSL_GUARDED_BY(mu_);
   metadata::FileSystemIndex file_systems_;

@@ -165,12 +165,13 @@ class FirstRelease(Release):
         cluster.configure("control-1", {"allow_plaintext": True, **cluster.api_keys()})
         cluster.start("control-1")
         key = dict(re.findall(r"(AWS_\w+)=(\S+)", cluster.admin("access", "create", "admin")))
-        return self.enterContext(contextlib.closing(boto3.client(
-            "efs", endpoint_url=f"http://{cluster.address('control-1')}:{API_PORT}", region_name="us-east-1",
+        return [self.enterContext(contextlib.closing(boto3.client(
+            service, endpoint_url=f"http://{cluster.address('control-1')}:{API_PORT}", region_name="us-east-1",
             aws_access_key_id=key["AWS_ACCESS_KEY_ID"], aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"])))
+            for service in ("efs", "ec2")]
 
     def check_policies(self, mounts):
-        cluster, efs = self.cluster, self.start_api()
+        cluster, (efs, ec2) = self.cluster, self.start_api()
         ids = [mount["id"] for mount in mounts]
         new, address = cluster.create_file_system()
         self.assertCountEqual(cluster.admin("fs", "list", "--quiet").split(), [*ids, new])
@@ -194,6 +195,15 @@ class FirstRelease(Release):
         self.assertEqual(client.owner_of(client.mkdir(roots[3], "new")), "0")
         efs.delete_file_system(FileSystemId=ids[4])
         wait_for(lambda: status_of(client.mount, ids[4]) == NOENT, "a deleted file system is gone")
+
+        subnet = ec2.describe_subnets()["Subnets"][0]
+        closed = ec2.create_security_group(GroupName="closed", Description="closed", VpcId=subnet["VpcId"])["GroupId"]
+        efs.create_mount_target(FileSystemId=ids[3], SubnetId=subnet["SubnetId"], SecurityGroups=[closed])
+        wait_for(lambda: status_of(client.mount, ids[3]) == ACCESS, "the security group holds")
+        self.assertEqual(status_of(client.names, roots[3]), ACCESS)
+        ec2.authorize_security_group_ingress(GroupId=closed, IpProtocol="tcp", FromPort=2049, ToPort=2049, CidrIp="127.0.0.0/8")
+        wait_for(lambda: status_of(client.mount, ids[3]) != ACCESS, "the security group admits the client")
+        self.assertIn("new", client.names(roots[3]))
 
     def enter_network(self):
         """A network namespace for the cluster's processes, where guests reach the front-end."""
