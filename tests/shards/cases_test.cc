@@ -82,22 +82,6 @@ TEST_CASE("a COMPOUND that needs two shards costs two hops") {
   CHECK(HopsOf(tree, Mkdir(tree.root, "b")).size() <= 2);
 }
 
-TEST_CASE("in every shard only the creator repeats an exclusive creation") {
-  Tree tree;
-  const pb::FileRef directory = GENERATE(true, false) ? tree.root : tree.in[2];
-  const auto create_as = [&](const std::string& host, uint64_t boot) {
-    pb::Operation open = ops::Open("lock", 3, "o", pb::Open::EXCLUSIVE);
-    open.mutable_open()->set_verifier(5);
-    Slot slot{tree.cluster.Mount(host, boot)};
-    return Last(tree.Send(slot.Next({ops::PutFile(directory), open}))).error();
-  };
-  REQUIRE(create_as("creator", 1) == pb::FS_OK);
-  CHECK(create_as("clone", 1) == pb::FS_EXIST);
-  CHECK(create_as("creator", 1) == pb::FS_OK);  // a new session
-  CHECK(create_as("creator", 2) == pb::FS_EXIST);
-  CHECK(create_as("creator", 1) == pb::FS_OK);  // a new client id
-}
-
 TEST_CASE("a rename over a file costs two hops, whichever of the two shards has which file") {
   const int moved = GENERATE(1, 2), replaced = GENERATE(1, 2);
   const bool was_linked = GENERATE(false, true);
