@@ -179,6 +179,8 @@ inline constexpr uint32_t kRulesReplayedDenials = 27;
 
 // Only the client that created a file exclusively can repeat that creation.
 inline constexpr uint32_t kRulesExclusiveCreator = 28;
+// Partly overwritten blobs are rewritten, also in files that are never idle (store/merges.h).
+inline constexpr uint32_t kRulesReclaimedSpace = 28;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesExclusiveCreator;

@@ -41,6 +41,8 @@ struct FileData {
   pb::InodeRecord& record;
   uint64_t now_ms;     // of the entry, for the collect queue
   uint32_t rules = 0;  // of the entry, for the life cycle
+  // If given, it is set when bytes of a blob are dropped while others of it may stay in use.
+  bool* trimmed_blob = nullptr;
 };
 
 // Puts `bytes` (1 to kInlineBytes) at `offset` in place of what was there. Inline neighbours are
