@@ -47,6 +47,8 @@ enum class Method : uint32_t {
   kListFragments = 23,    // ListFragmentsRequest -> ListFragmentsResponse
   kAdoptPlaces = 25,      // AdoptPlacesRequest -> empty
   kDataNodeStatus = 24,   // empty -> DataNodeStatus
+  kRelay = 30,            // RelayRequest + bytes -> what the target answers
+  kRelayProbe = 31,       // RelayProbe -> RelayProbe
 };
 
 // For logs and metrics; "unknown" for other numbers.

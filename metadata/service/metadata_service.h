@@ -24,6 +24,8 @@ class Server;
 
 namespace openefs::metadata {
 
+class RelayService;
+
 struct MetadataServiceOptions {
   NodeId node_id = 0;
   std::string az;
@@ -73,6 +75,7 @@ struct MetadataStatus {
   bool full = false;  // less than the reserve is free
   uint64_t free_bytes = 0;
   size_t root_keys = 0;  // that its files need: 2 while the root key is being changed
+  std::map<NodeId, std::string> sick_data_disks;  // and why, if it leads the system group
 };
 
 class MetadataService {
@@ -114,5 +117,7 @@ std::unique_ptr<MetadataService> MakeMetadataService(MetadataServiceOptions opti
 // Registers kMetadataExecute, kMetadataRun, kMetadataStatus, kMetadataCheck and kMetadataAdmin;
 // `service` must outlive the server.
 void ServeMetadata(MetadataService* service, calls::Server* server);
+// The same for a node that also relays calls. `relay` must outlive the server too.
+void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server);
 
 }  // namespace openefs::metadata
