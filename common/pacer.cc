@@ -46,7 +46,12 @@ double Pacer::TakePaid(int64_t now_ns) {
 }
 
 SleepingPacer::SleepingPacer(uint64_t per_second, const Clock* clock) : clock_(clock) {
-  pacer_.SetRate(std::max<uint64_t>(per_second, 1), clock->MonotonicNs());
+  SetRate(per_second);
+}
+
+void SleepingPacer::SetRate(uint64_t per_second) {
+  MutexLock lock(pacer_mu_);
+  pacer_.SetRate(std::max<uint64_t>(per_second, 1), clock_->MonotonicNs());
 }
 
 bool SleepingPacer::Spend(uint64_t amount) {

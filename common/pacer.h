@@ -42,6 +42,7 @@ class SleepingPacer : public StopSignal {
 
   // Waits until what was spent before has had its time. False: told to stop.
   [[nodiscard]] bool Spend(uint64_t amount);
+  void SetRate(uint64_t per_second) ABSL_LOCKS_EXCLUDED(pacer_mu_);
 
  private:
   int64_t TakeTurnMs(uint64_t amount) ABSL_LOCKS_EXCLUDED(pacer_mu_);

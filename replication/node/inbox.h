@@ -114,6 +114,8 @@ struct SnapshotArrival {
   BufferList bytes;
   Transport::SnapshotCallback reply;
   uint64_t applied_index = 0;  // of the group here; set by the loop
+  // What a rebuild of this replica would free; 0: the group cannot do without it. Set by the loop.
+  uint64_t replaceable_bytes = 0;
 };
 
 // What became of a snapshot that this node sends or takes.

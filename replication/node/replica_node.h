@@ -56,11 +56,15 @@ struct ReplicaNodeOptions {
   // any more; the process should end with this one line.
   std::function<void(absl::Status)> on_fatal;
   // Log that is kept for followers that lack it: of each group, and in all files together. Who is
-  // further behind gets a snapshot. While one is on its way four times as much is kept for it.
+  // further behind gets a snapshot. While one is on its way four times as much is kept for it, and
+  // more as long as the disk has as much free again.
   uint64_t retain_log_bytes = uint64_t{256} << 20;
   uint64_t retain_total_log_bytes = uint64_t{1} << 30;
   uint64_t snapshot_bytes_per_second = uint64_t{128} << 20;  // of all that this node sends
-  size_t snapshot_part_bytes = size_t{1} << 20;              // at most 1 MiB
+  uint64_t snapshot_reserve_bytes = uint64_t{256} << 20;     // stay free beside one that comes
+  // What a group's state machine takes on the disk. Any thread; must not block. Null: unknown.
+  std::function<uint64_t(GroupId)> machine_bytes;
+  size_t snapshot_part_bytes = size_t{1} << 20;  // at most 1 MiB
   int64_t snapshot_patience_ms = 30'000;  // a follower that takes nothing for so long is given up
   SnapshotFaultHook snapshot_fault;       // tests only: see snapshot_step.h
   FileSystem* log_files = PosixFileSystem();  // of the log's segments
