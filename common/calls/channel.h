@@ -47,7 +47,7 @@ enum class Method : uint32_t {
   kListFragments = 23,    // ListFragmentsRequest -> ListFragmentsResponse
   kAdoptPlaces = 25,      // AdoptPlacesRequest -> empty
   kDataNodeStatus = 24,   // empty -> DataNodeStatus
-  kRelay = 30,            // RelayRequest + bytes -> what the target answers
+  kRelay = 30,            // RelayRequest + bytes -> RelayReply + bytes
   kRelayProbe = 31,       // RelayProbe -> RelayProbe
 };
 

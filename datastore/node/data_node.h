@@ -26,6 +26,7 @@ struct DataNodeOptions {
   std::string cluster_id;  // 16 bytes: another cluster's directory is refused
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space below this: RESOURCE_EXHAUSTED
+  bool watch_disk = false;  // measure DataNodeStatus.disk_latency_ms, at one sync a second
 };
 
 // Same calls and same promises as DataNodeClient (datastore/client/data_node_client.h).

@@ -86,14 +86,12 @@ struct NodeState {
     bool connected = false;
     std::string trouble;                    // one line, if it is known why not
     std::optional<int64_t> clock_ahead_ms;  // of this node's; unset: it was never heard
-    int64_t silent_ms = 0;                  // for how long it has not been connected
   };
   std::vector<Peer> peers;
   std::vector<pb::ReplicaMember> members;  // everybody on record, also the removed
   // How far this host's clock stands ahead of what the voters' clocks come to; unset: not known.
   std::optional<int64_t> clock_ahead_ms;
   std::string sick_disk;  // what is wrong with this node's disk; empty: nothing
-  int64_t uptime_ms = 0;  // since the last start or pause of the loop
 };
 
 struct GroupStatus {
