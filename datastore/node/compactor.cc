@@ -1,5 +1,6 @@
 #include "datastore/node/compactor.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/log.h"
@@ -9,6 +10,12 @@ namespace openefs::datastore {
 namespace {
 // Records looked up at a time.
 constexpr size_t kPage = 256;
+// Dead records are kept below this share of a node's segments, which therefore take at most 1.2
+// times their live bytes. Fewer dead bytes than kSlackSegments hold are not worth the copying.
+constexpr uint64_t kSteadyDeadPercent = 16;
+constexpr uint64_t kSlackSegments = 16;
+// The same share on a disk that is short of space. Each byte freed may cost 19 bytes copied.
+constexpr uint64_t kScarceDeadPercent = 5;
 }  // namespace
 
 absl::StatusOr<bool> Compactor::Step(SleepingPacer* pace) {
@@ -29,9 +36,10 @@ absl::StatusOr<bool> Compactor::Step(SleepingPacer* pace) {
   return status;
 }
 
-// On a full disk less dead segments are worth it too, as long as there is room to write again what
-// is alive in them; and so is the one that is written to, which else would wait for puts that are
-// refused.
+// Greedy cleaning (Rosenblum and Ousterhout, 1992). Segments that are half dead always go. Others
+// go when the node wastes too much in all, or when dead records hold more than puts may still use,
+// so that space comes back before the disk is full. A full disk also gives up its active segment,
+// which else would wait for puts that are refused.
 std::optional<uint64_t> Compactor::Choose() {
   const SegmentSet::Skip is_stuck = [this](uint64_t segment, const SegmentTotals& totals) {
     const auto stuck = stuck_.find(segment);
@@ -39,10 +47,20 @@ std::optional<uint64_t> Compactor::Choose() {
   };
   const uint64_t active = writer_->active_segment();
   std::optional<uint64_t> segment = segments_->MostlyDead(active, is_stuck, {});
-  if (segment || !writer_->full()) return segment;
-  if (segments_->IsMostlyDead(active) && SubmitAndWait(writer_, SealWork{}).ok()) return active;
+  if (segment) return segment;
+  if (writer_->full() && segments_->IsMostlyDead(active) && SubmitAndWait(writer_, SealWork{}).ok())
+    return active;
+  const SegmentWriterOptions& options = writer_->options();
+  const SegmentTotals all = segments_->Totals();
+  const uint64_t dead = all.size - std::min(all.size, all.live_bytes);
+  const uint64_t free_bytes = writer_->CheckSpace();
+  const bool is_scarce = writer_->full() || free_bytes < options.reserve_bytes + dead;
+  const bool is_wasteful =
+      100 * dead > kSteadyDeadPercent * all.size && dead > kSlackSegments * options.segment_bytes;
+  if (!is_scarce && !is_wasteful) return std::nullopt;
   return segments_->MostlyDead(active, is_stuck,
-                               {.dead_of_four = 1, .max_moved = writer_->CheckSpace() / 4});
+                               {.dead_percent = is_scarce ? kScarceDeadPercent : kSteadyDeadPercent,
+                                .max_moved = free_bytes / 4});
 }
 
 absl::Status Compactor::Empty(uint64_t segment, SleepingPacer* pace) {

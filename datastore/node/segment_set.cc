@@ -104,7 +104,7 @@ std::optional<uint64_t> SegmentSet::MostlyDead(uint64_t active, const Skip& skip
     const uint64_t needed = NeededBytes(id, state);
     const uint64_t dead = size - std::min(size, needed);
     const bool worth_it =
-        needed == 0 || (4 * dead > worth.dead_of_four * size && needed <= worth.max_moved);
+        needed == 0 || (100 * dead > worth.dead_percent * size && needed <= worth.max_moved);
     if (worth_it && (!best || dead > best_dead) && !skip(id, state.totals)) {
       best = id;
       best_dead = dead;

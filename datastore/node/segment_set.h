@@ -33,7 +33,7 @@ class SegmentSet {
 
   // Which segments are worth being emptied.
   struct Worth {
-    uint64_t dead_of_four = 2;        // more than this many quarters of it are dead
+    uint64_t dead_percent = 50;       // more than this much of it is dead
     uint64_t max_moved = UINT64_MAX;  // bytes that would have to be written again
   };
   using Skip = std::function<bool(uint64_t segment, const SegmentTotals&)>;

@@ -88,6 +88,7 @@ class SegmentWriter {
   // cannot tell.
   uint64_t CheckSpace();
   bool full() const { return reserve_.full(); }
+  const SegmentWriterOptions& options() const { return options_; }
 
   uint64_t active_segment() const { return active_id_; }
 

@@ -282,6 +282,32 @@ TEST_CASE("a full disk gives back what is not worth it otherwise") {
   }
 }
 
+TEST_CASE("space comes back when every fifth fragment goes, also before the disk is full") {
+  constexpr uint64_t kReserve = 1 << 20, kFragments = 3'000;
+  const uint64_t free_bytes = GENERATE_COPY(kReserve - 1, kReserve + 1, 1'000 * kReserve);
+  CAPTURE(free_bytes);
+  TestDirectory directory;
+  MemoryFileSystem files;
+  LocalDataNodeOptions options = CrashOptions(directory, &files);
+  options.node.reserve_bytes = kReserve;
+  auto node = OpenNode(options);
+  const auto bytes_of = [](uint64_t i) { return TestBytes(kSegmentBytes / 21, i); };
+  std::vector<FragmentId> fifths;
+  for (uint64_t i = 0; i < kFragments; ++i) {
+    REQUIRE(Put(*node, Fragment(i), bytes_of(i)).ok());
+    if (i % 5 == 0) fifths.push_back(Fragment(i));
+  }
+  REQUIRE(Delete(*node, fifths).ok());
+  files.SetFreeBytes(free_bytes);
+  REQUIRE(node->Status().dead_bytes() > node->Status().live_bytes() / 5);
+  Compact(*node);
+  CHECK(node->Status().dead_bytes() <
+        node->Status().live_bytes() / (free_bytes > 2 * kReserve ? 5 : 18));
+  for (uint64_t i = 0; i < kFragments; ++i) {
+    if (i % 5 != 0) REQUIRE(Get(*node, Fragment(i), 0, bytes_of(i).size()).value() == bytes_of(i));
+  }
+}
+
 TEST_CASE("a full disk gives back the segment that is written to") {
   TestDirectory directory;
   MemoryFileSystem files;
