@@ -282,6 +282,7 @@ class Service final : public MetadataService {
                   : unknown           ? UINT64_MAX
                                       : space.available;
     ShowSpace(options_.node_id, free_bytes_, reserve_.full());
+    CompactDeletedRows(free_bytes_ / 2 < options_.reserve_bytes);  // before writers are refused
     if (!reserve_.Note(free_bytes_)) return;
     const bool full = reserve_.full();
     Log(full ? LogLevel::kWarning : LogLevel::kInfo,
@@ -290,7 +291,6 @@ class Service final : public MetadataService {
          {"directory", options_.directory},
          {"free_bytes", free_bytes_.load()},
          {"reserve_bytes", options_.reserve_bytes}});
-    CompactDeletedRows(full);
     node_->SetFull(full);
   }
 

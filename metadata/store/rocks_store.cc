@@ -21,6 +21,7 @@
 #include "common/log.h"
 #include "common/rocks_read_options.h"
 #include "common/thread_priority.h"
+#include "metadata/store/blob_file_collector.h"
 #include "metadata/store/encrypted_files.h"
 #include "metadata/store/plain_tables.h"
 #include "metadata/store/rocks_snapshot.h"
@@ -137,6 +138,13 @@ class WorkInBackground final : public rocksdb::EventListener {
   }
 };
 
+// A disk that does not say is taken to have room, as the reserve takes it.
+uint64_t FreeBytesAt(const std::string& directory) {
+  std::error_code unknown;
+  const std::filesystem::space_info space = std::filesystem::space(directory, unknown);
+  return unknown ? UINT64_MAX : space.available;
+}
+
 // Null where files are plain: RocksDB has an environment of its own for them.
 std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key) {
   return node_key == nullptr ? nullptr : MakeEncryptedEnv(node_key);
@@ -193,6 +201,7 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
       rocksdb::NewFixedPrefixTransform(kKindBytes));
   options.enable_blob_files = true;
   options.min_blob_size = kMinBlobBytes;
+  options.blob_file_size = kWriteBufferBytes;  // the unit of garbage collection
   options.blob_cache = SharedBlockCache();
   options.enable_blob_garbage_collection = true;
   options.blob_garbage_collection_force_threshold = kBlobGarbageShare;
@@ -218,10 +227,15 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& 
   rocksdb::Options options = RocksStoreOptions(env.get());
   const auto cursors = std::make_shared<SpareCursors>();
   options.listeners.push_back(cursors);
+  const auto collector = std::make_shared<BlobFileCollector>(BlobFileCollector::Host{
+      [directory] { return FreeBytesAt(directory); }, [cursors] { cursors->Clear(); }});
+  options.listeners.push_back(collector);
+  options.blob_garbage_collection_age_cutoff = 0;
   rocksdb::DB* raw = nullptr;
   rocksdb::Status status = rocksdb::DB::Open(options, directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
   if (!status.ok()) return ToStatus(status, absl::StrCat("open ", directory));
+  collector->Start(db.get());
   return std::shared_ptr<RocksStore>(
       new RocksStore(directory, std::move(env), std::move(db), cursors));
 }
@@ -263,6 +277,7 @@ RocksStore::~RocksStore() {
   cursors_->Clear();
   for (const auto& listener : db_->GetDBOptions().listeners) {
     if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
+    if (auto* collector = dynamic_cast<BlobFileCollector*>(listener.get())) collector->Stop();
   }
   db_.reset();
   std::error_code ignored;  // see Abandon
