@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "control/fragment_places.h"
 #include "datastore/codes/code_table.h"
+#include "metadata/client/plan_digest.h"
 
 namespace openefs::control {
 namespace {
@@ -201,8 +202,10 @@ class Rewriting {
     const pb::ReadPlanResult& plan = task.rewrite.run.plan();
     const bool is_judged =
         old_data_ || PoolOf(task.rewrite).storage_class == StorageClass::kStandard;
-    if (is_judged && std::ranges::none_of(plan.pieces(), IsInline)) {
-      *commit->mutable_source() = plan;
+    if (is_judged) {
+      // Groups below feature version 28 know only `source`.
+      if (std::ranges::none_of(plan.pieces(), IsInline)) *commit->mutable_source() = plan;
+      commit->set_source_digest(metadata::DigestOfPlan(plan));
       commit->set_listed_ms(task.rewrite.run.listed_ms());
     }
     *commit->mutable_blob()->mutable_id() = ToProto(task.blob->id);

@@ -5,6 +5,7 @@
 #include "metadata/rules.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/lifecycle.h"
+#include "metadata/store/merges.h"
 
 namespace openefs::metadata {
 namespace {
@@ -131,8 +132,12 @@ pb::FsError TruncateFile(OperationContext& context, uint64_t size, Inode* inode)
   if (size > kMaxFileBytes) return pb::FS_FBIG;
   pb::InodeRecord& record = inode->record;
   if (size < record.size()) {
-    const FileData data = DataOf(context, inode);
+    bool trimmed_blob = false;
+    FileData data = DataOf(context, inode);
+    data.trimmed_blob = &trimmed_blob;
     if (!TruncateExtents(data, size)) return pb::FS_DELAY;
+    // What lies behind a cut has not been looked at.
+    if (size > 0 && (trimmed_blob || record.cuts_size() > 0)) NoteTrimmedBlob(data);
     if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   }
   record.set_size(size);

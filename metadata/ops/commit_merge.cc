@@ -1,9 +1,11 @@
 #include "metadata/ops/commit_merge.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
+#include "metadata/client/plan_digest.h"
 #include "metadata/ops/background.h"
 #include "metadata/ops/new_blob.h"
 #include "metadata/rules.h"
@@ -57,25 +59,36 @@ bool AreSameBytes(const pb::ReadPlanResult::Piece& a, const pb::ReadPlanResult::
          a.blob().blob_offset() == b.blob().blob_offset();
 }
 
-bool StillHasSource(const Transaction& txn, const Inode& inode, const pb::CommitMerge& request) {
+// The pieces that the blob would replace. Unset: the file is shorter now, or they are too many.
+std::optional<pb::ReadPlanResult> ReplacedPieces(const Transaction& txn, const Inode& inode,
+                                                 const pb::CommitMerge& request) {
   const uint64_t size = inode.record.size();
   const uint64_t length = request.blob().length();
-  if (length == 0 || request.offset() > size || length > size - request.offset()) return false;
+  if (length == 0 || request.offset() > size || length > size - request.offset())
+    return std::nullopt;
   pb::ReadPlanResult now;
-  return PlanExtents(txn, inode.fs, inode.id, inode.record, request.offset(), length,
-                     kMaxExtentsPerEntry, &now) == length &&
-         std::ranges::equal(now.pieces(), request.source().pieces(), AreSameBytes);
+  const uint64_t planned = PlanExtents(txn, inode.fs, inode.id, inode.record, request.offset(),
+                                       length, kMaxExtentsPerEntry, &now);
+  if (planned != length) return std::nullopt;
+  return now;
 }
 
-// A file that is written all the time would otherwise never get back, or to its new key.
+// A file that is written all the time would otherwise never get back, get its new key, or give back
+// space.
 bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                     const pb::CommitMerge& request) {
   if (context.environment.rules < kRulesUnchangedRuns) return false;
   // An earlier copy of this commit may have been refused, and its blob be deleted and forgotten.
   if (context.environment.WallMs() >= request.listed_ms() + kCollectDelayMs / 2) return false;
-  const bool goes_back = IsOnItsWayBack(inode.record) &&
-                         FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
-  return (request.old_data() || goes_back) && StillHasSource(context.txn, inode, request);
+  const bool stays_warm = ClassOfMerges(inode.record) == StorageClass::kStandard &&
+                          FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
+  const bool by_digest =
+      context.environment.rules >= kRulesReclaimedSpace && !request.source_digest().empty();
+  if (!request.old_data() && !(stays_warm && (by_digest || inode.record.moving()))) return false;
+  const std::optional<pb::ReadPlanResult> now = ReplacedPieces(context.txn, inode, request);
+  if (!now.has_value()) return false;
+  return by_digest ? DigestOfPlan(*now) == request.source_digest()
+                   : std::ranges::equal(now->pieces(), request.source().pieces(), AreSameBytes);
 }
 
 }  // namespace
@@ -95,6 +108,8 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
   const bool is_there =
       (old_data || txn.GetRecord(request.key(), &merge)) && FindInode(txn, fs, key.U64(), &inode);
   const bool unchanged = is_there && inode.record.data_generation() == request.data_generation();
+  const bool is_busy = context.environment.rules >= kRulesReclaimedSpace && is_there && !old_data &&
+                       IsBusy(inode.record, context.environment.WallMs());
   if (!request.has_blob()) {
     if (!is_there || old_data) return pb::FS_OK;
     const bool goes_back =
@@ -103,6 +118,10 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     const bool stays = context.environment.rules >= kRulesWholeWayBack;
     if (goes_back && (stays || !unchanged || IsSettled(inode.record))) {
       EndPassBack(txn, request.key(), &merge, &inode);
+    } else if (is_busy) {  // it stays queued for its next pass
+      merge.set_next_offset(0);
+      merge.set_due_ms(context.environment.WallMs());
+      txn.PutRecord(request.key(), merge);
     } else if (unchanged) {
       EndPass(txn, request.key(), &merge, &inode);
     }
@@ -111,6 +130,10 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
   const bool fits = unchanged || (is_there && OutlivesWrites(context, inode, request));
   if (!fits || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
     CollectIfUnknown(txn, request.blob(), context.environment.WallMs());
+    if (is_busy) {  // a range that is written all the time must not hold up the rest
+      merge.set_next_offset(request.offset() + request.blob().length());
+      txn.PutRecord(request.key(), merge);
+    }
     return pb::FS_OK;
   }
   const uint64_t written = WriteBlobExtent(DataOf(context, &inode), request.offset(),

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "metadata/ops/background.h"
+#include "metadata/rules.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/residence.h"
 #include "metadata/store/keys.h"
@@ -69,10 +70,11 @@ class Lister {
     return static_cast<uint32_t>(list_.merges_size()) < limit_ && bytes_ < kMostBytes;
   }
 
-  bool IsQuiet(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
+  bool IsDue(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
     if (file.moving()) return true;  // a chmod or a rename does not put off a move
-    const auto changed_ms = static_cast<uint64_t>(file.ctime().seconds()) * 1'000;
-    return now_ms_ >= merge.due_ms() && now_ms_ >= changed_ms + kQuietMs;
+    if (!IsBusy(file, now_ms_)) return now_ms_ >= merge.due_ms();
+    return context_.environment.rules >= kRulesReclaimedSpace &&
+           now_ms_ >= merge.due_ms() + BusyPassIntervalMs(file);
   }
 
   // False: it is too early, and there is no answer.
@@ -81,7 +83,7 @@ class Lister {
     key.SkipPrefix();
     const FileSystemId fs = key.U64();
     const Inode inode = MustLoad(txn_, fs, key.U64());
-    if (!IsQuiet(record, inode.record)) return false;
+    if (!IsDue(record, inode.record)) return false;
     // Its move ends first. Its small pieces are merged once it is quiet.
     const bool is_back = IsOnItsWayBack(inode.record) && IsSettled(inode.record);
     if (is_back) from = UINT64_MAX;
@@ -99,8 +101,8 @@ class Lister {
   // False: there is none up to where `from` stands now.
   bool AddRun(const std::string& queue_key, const Inode& inode, uint64_t* from) {
     const uint64_t left = last_row_ - std::min(last_row_, txn_.rows());
-    std::optional<ScatteredRun> run =
-        FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left, from);
+    std::optional<ScatteredRun> run = FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left,
+                                                       from, IsBusy(inode.record, now_ms_));
     if (!run.has_value()) return false;
     bytes_ += *from - run->offset;
     *Add(queue_key, inode, run->offset)->mutable_plan() = std::move(run->plan);

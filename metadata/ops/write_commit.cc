@@ -37,13 +37,16 @@ pb::FsError CheckWrite(OperationContext& context, const pb::Stateid& stateid, co
 
 // Returns how many bytes are written now.
 uint64_t PutData(OperationContext& context, const pb::WriteCommit& request, Inode* inode) {
-  const FileData data = DataOf(context, inode);
+  bool trimmed_blob = false;
+  FileData data = DataOf(context, inode);
+  data.trimmed_blob = &trimmed_blob;
   const uint64_t max_extents = Bounded(context.environment, kMaxExtentsPerEntry);
   const uint64_t written =
       request.has_blob()
           ? WriteBlobExtent(data, request.offset(), request.blob(), max_extents)
           : WriteInlineExtent(data, request.offset(), request.inline_data(), max_extents);
   if (context.environment.rules >= kRulesMerges) NoteWrite(data, request.length());
+  if (trimmed_blob) NoteTrimmedBlob(data);
   if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   return written;
 }

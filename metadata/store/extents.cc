@@ -137,6 +137,10 @@ struct Room {
 void Carve(const FileData& data, const Extent& extent, uint64_t begin, uint64_t end,
            Neighbours* left) {
   const bool dead = ExtentIsDead(data.record, extent.begin, extent.record);
+  if (data.trimmed_blob != nullptr && extent.record.has_blob()) {
+    const uint64_t dropped = std::min(end, extent.end) - std::max(begin, extent.begin);
+    *data.trimmed_blob |= dropped < extent.record.blob().blob_length();
+  }
   // The parts first: a blob that stays in use must not pass through zero references.
   if (!dead && extent.begin < begin) left->before = PutPart(data, extent, extent.begin, begin);
   const bool keeps_tail = !dead && extent.end > end;

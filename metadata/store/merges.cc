@@ -4,9 +4,11 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
+#include "metadata/rules.h"
 #include "metadata/store/extents.h"
 #include "metadata/store/keys.h"
 #include "metadata/store/lifecycle.h"
+#include "metadata/store/wasteful_runs.h"
 
 namespace openefs::metadata {
 namespace {
@@ -61,17 +63,39 @@ uint64_t BytesOf(const pb::ReadPlanResult& plan) {
   return bytes;
 }
 
+void QueueMerge(const FileData& data) {
+  std::string key = keys::Merge(data.fs, data.inode);
+  if (data.txn.Contains(key)) return;
+  pb::MergeRecord merge;
+  merge.set_due_ms(data.now_ms + kQuietMs);
+  data.txn.PutRecord(std::move(key), merge);
+}
+
 }  // namespace
 
 void NoteWrite(const FileData& data, uint64_t length) {
   if (length >= kSmallWriteBytes || data.record.data_generation() % kSmallWritesPerLook != 0) {
     return;
   }
-  std::string key = keys::Merge(data.fs, data.inode);
-  if (data.txn.Contains(key)) return;
-  pb::MergeRecord merge;
-  merge.set_due_ms(data.now_ms + kQuietMs);
-  data.txn.PutRecord(std::move(key), merge);
+  QueueMerge(data);
+}
+
+void NoteTrimmedBlob(const FileData& data) {
+  if (data.rules < kRulesReclaimedSpace) return;
+  // ForgetMerge takes a lower generation to mean that the file was never queued.
+  data.record.set_data_generation(std::max(data.record.data_generation(), kSmallWritesPerLook));
+  QueueMerge(data);
+}
+
+bool IsBusy(const pb::InodeRecord& file, uint64_t now_ms) {
+  const auto changed_ms = static_cast<uint64_t>(file.ctime().seconds()) * 1'000;
+  return !file.moving() && now_ms < changed_ms + kQuietMs;
+}
+
+// A pass reads every extent of the file, so large files get fewer: 4 MiB of file a second.
+uint64_t BusyPassIntervalMs(const pb::InodeRecord& file) {
+  constexpr uint64_t kBytesPerMs = 4 << 10;
+  return std::max(2 * kQuietMs, file.data_bytes() / kBytesPerMs);
 }
 
 StorageClass ClassOfMerges(const pb::InodeRecord& record) {
@@ -88,7 +112,7 @@ void ForgetMerge(const FileData& data) {
 
 std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemId fs, InodeId inode,
                                              const pb::InodeRecord& record, uint64_t max_rows,
-                                             uint64_t* from) {
+                                             uint64_t* from, bool only_wasteful) {
   const uint64_t last_row = txn.rows() + max_rows;
   while (txn.rows() < last_row) {
     const uint64_t begin = FirstExtentAt(txn, fs, inode, *from);
@@ -100,7 +124,10 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
     pb::ReadPlanResult plan;
     const uint64_t planned =
         PlanExtents(txn, fs, inode, record, begin, end - begin, kMaxExtentsPerEntry, &plan);
-    if (std::optional<ScatteredRun> run = FirstRun(record, plan, begin)) {
+    std::optional<ScatteredRun> run = only_wasteful ? std::nullopt : FirstRun(record, plan, begin);
+    if (!run.has_value() && !record.moving())
+      run = FirstWastefulRun(txn, fs, inode, record, plan, begin);
+    if (run.has_value()) {
       *from = run->offset + BytesOf(run->plan);
       return run;
     }

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "metadata/client/plan_digest.h"
 #include "metadata/ops/segment.h"
 #include "metadata/store/blobs.h"
 #include "metadata/store/keys.h"
@@ -66,6 +67,7 @@ pb::SegmentResponse Shell::Read(const pb::SegmentRequest& request) {
   ApplyEnvironment environment;
   environment.wall_time_ns = wall_time_ns;
   environment.group = kTestGroup;
+  environment.rules = machine_->rules();
   pb::SegmentResponse response;
   ReadSegment(txn, environment, request, &response);
   return response;
@@ -403,6 +405,8 @@ pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge) {
   commit->set_offset(merge.offset());
   commit->set_data_generation(merge.data_generation());
   if (merge.plan().pieces_size() > 0) {
+    commit->set_source_digest(DigestOfPlan(merge.plan()));
+    commit->set_listed_ms(merge.listed_ms());
     std::string bytes = Bytes(merge.plan());
     commit->mutable_blob()->set_length(static_cast<uint32_t>(bytes.size()));
     *commit->mutable_blob()->mutable_id() = StoreBlob(std::move(bytes));
