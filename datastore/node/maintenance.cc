@@ -10,8 +10,6 @@ namespace {
 constexpr uint64_t kCompactionBytesPerSecond = 50u << 20;
 constexpr int64_t kCompactionPauseMs = 1000;
 
-// 4 TiB in six days; not noticed beside clients.
-constexpr uint64_t kScrubBytesPerSecond = 8u << 20;
 constexpr int64_t kScrubStartMs = 60 * 1000;       // a process that starts has better things to do
 constexpr int64_t kScrubPauseMs = 60 * 60 * 1000;  // after each pass, and after an error
 
@@ -22,7 +20,7 @@ Maintenance::Maintenance(Compactor* compactor, Scrubber* scrubber, std::function
       scrubber_(scrubber),
       show_(std::move(show)),
       compaction_pace_(kCompactionBytesPerSecond),
-      scrub_pace_(kScrubBytesPerSecond),
+      scrub_pace_(scrubber->WantedRate()),
       compaction_([this] { Compact(); }),
       scrubbing_([this] { Scrub(); }) {}
 
@@ -46,6 +44,7 @@ void Maintenance::Compact() {
 void Maintenance::Scrub() {
   int64_t pause_ms = kScrubStartMs;
   while (scrub_pace_.Sleep(pause_ms)) {
+    scrub_pace_.SetRate(scrubber_->WantedRate());
     // ABORTED: stopping, which Sleep will see. Index errors show at every other call too.
     const absl::StatusOr<bool> ended = scrubber_->Step(&scrub_pace_);
     pause_ms = ended.ok() && !*ended ? 0 : kScrubPauseMs;

@@ -1,5 +1,6 @@
 #include "datastore/node/scrubber.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -15,6 +16,17 @@ namespace {
 constexpr size_t kPage = 256;
 constexpr size_t kProgressBytes = 32;
 }  // namespace
+
+uint64_t ScrubRate(uint64_t live_bytes, uint64_t disk_bytes_per_second) {
+  constexpr uint64_t kLeastRate = 8u << 20;
+  constexpr uint64_t kPassSeconds = 23 * 60 * 60;  // an hour's pause follows
+  return std::max(kLeastRate, std::min(live_bytes / kPassSeconds, disk_bytes_per_second / 4));
+}
+
+uint64_t Scrubber::WantedRate() const {
+  return ScrubRate(segments_->Totals().live_bytes,
+                   read_bytes_ * 1'000'000 / (read_ns_ / 1'000 + 1));
+}
 
 Scrubber::Scrubber(std::string path, const Index* index, const SegmentSet* segments,
                    const FragmentReader* reader, NodeMetrics* metrics)
@@ -47,6 +59,7 @@ absl::StatusOr<bool> Scrubber::Step(SleepingPacer* pace) {
 }
 
 absl::Status Scrubber::CheckSegment(uint64_t segment, SleepingPacer* pace) {
+  read_bytes_ = read_ns_ = 0;
   uint64_t offset = 0;
   while (true) {
     absl::StatusOr<std::vector<StoredRecord>> page = index_->StoredIn(segment, offset, kPage);
@@ -56,7 +69,10 @@ absl::Status Scrubber::CheckSegment(uint64_t segment, SleepingPacer* pace) {
       if (!pace->Spend(record.Bytes())) return absl::AbortedError("stopping");
       if (record.type != RecordType::kPut) continue;
       metrics_->scrubbed_bytes.Add(record.length);
+      const int64_t began_ns = SystemClock::Get()->MonotonicNs();
       const absl::StatusOr<FragmentReader::Raw> raw = reader_->ReadRaw(record.id, record.at);
+      read_ns_ += static_cast<uint64_t>(SystemClock::Get()->MonotonicNs() - began_ns);
+      read_bytes_ += record.Bytes();
       if (raw.ok() || absl::IsNotFound(raw.status()) || absl::IsDataLoss(raw.status())) continue;
       Log(LogLevel::kError, "datastore.scrub_read_failed",
           {{"segment", segment}, {"error", raw.status().ToString()}});

@@ -15,6 +15,10 @@
 
 namespace openefs::datastore {
 
+// Bytes a second that check `live_bytes` in a day. Never less than 8 MiB, and above that no more
+// than a quarter of the rate at which the disk reads: a slow or busy disk takes longer.
+uint64_t ScrubRate(uint64_t live_bytes, uint64_t disk_bytes_per_second);
+
 // One thread.
 class Scrubber {
  public:
@@ -26,6 +30,9 @@ class Scrubber {
   // beginning. Corrupt and unreadable fragments are reported by the reader. Stops early, with
   // ABORTED, when `pace` is told to stop.
   absl::StatusOr<bool> Step(SleepingPacer* pace);
+
+  // The ScrubRate for the next segment, by how fast the last one was read.
+  uint64_t WantedRate() const;
 
  private:
   struct Progress {
@@ -45,6 +52,9 @@ class Scrubber {
   const FragmentReader* const reader_;
   NodeMetrics* const metrics_;
   Progress progress_;
+  // Of the last segment.
+  uint64_t read_bytes_ = 0;
+  uint64_t read_ns_ = 0;
 };
 
 }  // namespace openefs::datastore
