@@ -8,6 +8,7 @@
 #include <climits>
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
+#include "control/fragment_places.h"
 #include "control/placement_view.h"
 #include "control/test_scale.h"
 #include "datastore/client/placement.h"
@@ -89,7 +90,7 @@ class MovePlanner {
         view_(Pointers(map.data_nodes()), groups_, pool),
         under_way_(static_cast<size_t>(
             std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
-                          [](const auto& group) { return group.has_move(); }))),
+                          [&map](const auto& group) { return TakesSlot(map, group); }))),
         plan_(*plan) {}
 
   // First step: gives up moves that lead nowhere, and adds the places that need another holder.
@@ -123,6 +124,13 @@ class MovePlanner {
   }
 
  private:
+  // A move to a full node copies nothing, and must not keep other moves from beginning.
+  static bool TakesSlot(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
+    if (!group.has_move()) return false;
+    const pb::DataNode* to = FindDataNode(map, group.move().to());
+    return to == nullptr || !to->full();
+  }
+
   bool Room() const { return under_way_ + plan_.moves.size() < policy_.max_moves; }
 
   // The node that a place goes to is lost itself, or has no room. A place that nobody else has or

@@ -312,6 +312,28 @@ TEST_CASE("a move to a node that was lost or is full is given up") {
   CHECK(plan.give_up[0].give_up());
 }
 
+TEST_CASE("moves that are stuck on a full node leave their slots to others") {
+  pb::ClusterMap map = Placed(Cluster(3, 2));
+  map.mutable_data_nodes(0)->set_status(pb::NODE_GONE);
+  pb::DataNode* small = Add(&map, "az-0");
+  const MovePlan first = PlanMoves(map, {});
+  REQUIRE(first.moves.size() == MovePolicy().max_moves);
+  for (const pb::BeginMoves::Move& move : first.moves) {
+    const auto group = std::ranges::find(*map.mutable_placement_groups(), move.placement_group(),
+                                         &pb::PlacementGroup::id);
+    group->mutable_move()->set_place(move.place());
+    group->mutable_move()->set_to(move.to());
+  }
+  map.mutable_data_nodes(2)->set_status(pb::NODE_GONE);
+  const uint32_t roomy = Add(&map, "az-1")->node_id();
+  REQUIRE(PlanMoves(map, {}).moves.empty());
+  small->set_full(true);
+  const MovePlan plan = PlanMoves(map, {});
+  CHECK(plan.give_up.empty());
+  CHECK(std::ranges::count(plan.moves, roomy, &pb::BeginMoves::Move::to) ==
+        std::ssize(first.moves));
+}
+
 TEST_CASE("a node that fills up keeps what it takes if nobody else has it or could") {
   pb::ClusterMap map = Placed(Cluster(3, 2));
   const uint32_t to = Add(&map, "az-0")->node_id();
