@@ -182,6 +182,10 @@ class Service final : public MetadataService {
     node_options.on_fatal = options_.on_fatal;
     node_options.read_leases = options_.read_leases;
     node_options.shares_disk = options_.shares_disk;
+    node_options.machine_bytes = [this](GroupId id) -> uint64_t {
+      const GroupTable::Entry* const entry = groups_.FindEntry(id);
+      return entry == nullptr ? 0 : entry->store_bytes.load();
+    };
     node_options.node_key = keys_.node;
     node_options.root_key = keys_.root;
     if (keys_.root != nullptr)

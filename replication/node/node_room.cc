@@ -14,7 +14,8 @@ constexpr int64_t kAbsentMs = 60'000;
 // Between two flushes for the sake of room: each writes small tables.
 constexpr int64_t kGiveBackMs = 5'000;
 
-// So many times as much log as otherwise is kept for a snapshot that is under way.
+// So many times as much log as otherwise is kept for a snapshot that is under way, also where the
+// disk is short of space.
 constexpr uint64_t kForSnapshots = 4;
 
 }  // namespace
@@ -61,7 +62,12 @@ void NodeRoom::LimitLogs(const LogStore& log, NodeGroups& groups) const {
   for (const GroupId id : groups.awake()) {  // to others nothing is added
     if (log.GroupBytes(id) <= bytes) continue;
     Group* group = groups.Touch(id);
-    group->LimitLog(log.IndexKeeping(id, bytes), log.IndexKeeping(id, kForSnapshots * bytes));
+    // Without the entries behind its snapshot a follower needs another one, and so on for ever.
+    const bool is_too_much =
+        log.GroupBytes(id) > kForSnapshots * bytes &&
+        (full_ || log.TotalBytes() > options_.log_files->FreeBytes(options_.directory).value_or(0));
+    group->LimitLog(log.IndexKeeping(id, bytes),
+                    is_too_much ? log.IndexKeeping(id, kForSnapshots * bytes) : 0);
     group->FlushIfItHelps();
   }
   if (log.TotalBytes() <= options_.retain_total_log_bytes) return;

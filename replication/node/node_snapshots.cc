@@ -24,6 +24,7 @@ SnapshotReceiver::Options ReceiverOptions(const ReplicaNodeOptions& options,
   SnapshotReceiver::Options receiver;
   receiver.cluster_id = options.cluster_id;
   receiver.log_directory = options.directory;
+  receiver.reserve_bytes = options.snapshot_reserve_bytes;
   receiver.fault = options.snapshot_fault;
   for (const auto& [id, machine] : groups) receiver.groups.push_back(id);
   return receiver;
@@ -65,7 +66,9 @@ absl::Status NodeSnapshots::Recover(GroupId group, const std::string& log_direct
 NodeSnapshots::NodeSnapshots(const ReplicaNodeOptions& options, NodeGroups* groups,
                              const Peers* peers, Transport* transport, Inbox* inbox,
                              const Clock* clock)
-    : groups_(groups),
+    : options_(options),
+      peers_(peers),
+      groups_(groups),
       sender_(
           options,
           [peers, transport](NodeId to, pb::SnapshotRequest request, BufferList bytes,
@@ -88,7 +91,17 @@ void NodeSnapshots::OnArrival(SnapshotArrival arrival) {
   if (group == nullptr) return arrival.reply(absl::NotFoundError("no such group here"));
   if (group->failed()) return arrival.reply(absl::UnavailableError("this replica has stopped"));
   arrival.applied_index = group->applied_index();
+  if (arrival.applied_index > 0) arrival.replaceable_bytes = ReplaceableBytes(arrival.request);
   receiver_.Submit(std::move(arrival));
+}
+
+// A replica that asks to be rebuilt stops voting. So it asks only while the others are a majority.
+uint64_t NodeSnapshots::ReplaceableBytes(const pb::SnapshotRequest& request) const {
+  if (request.step() != pb::SnapshotRequest::BEGIN || !options_.machine_bytes) return 0;
+  const auto& voters = request.manifest().configuration().voters();
+  const auto others = std::ranges::count_if(
+      voters, [this](NodeId voter) { return voter != options_.node_id && peers_->Alive(voter); });
+  return 2 * others > voters.size() ? options_.machine_bytes(request.group()) : 0;
 }
 
 void NodeSnapshots::OnNews(const SnapshotNews& news) {

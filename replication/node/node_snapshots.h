@@ -41,7 +41,10 @@ class NodeSnapshots {
  private:
   using Key = std::pair<GroupId, NodeId>;
   void OnCheckpoint(const SnapshotNews& news, Group* group);
+  uint64_t ReplaceableBytes(const pb::SnapshotRequest& request) const;
 
+  const ReplicaNodeOptions& options_;
+  const Peers* const peers_;
   NodeGroups* const groups_;
   SnapshotSender sender_;
   SnapshotReceiver receiver_;

@@ -136,6 +136,14 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::Begin(const SnapshotArrival&
     reply.add_have_bytes(have);
   }
   if (auto status = CheckSpace(group, incoming); !status.ok()) {
+    // The outdated state is in the way. A rebuild empties it once the leader has agreed.
+    if (absl::IsResourceExhausted(status) && arrival.replaceable_bytes > 0 &&
+        CheckSpace(group, incoming, arrival.replaceable_bytes).ok()) {
+      inbox_->AddFailure({.group = group,
+                          .why = absl::ResourceExhaustedError(
+                              "the disk has no room for a snapshot beside the outdated state"),
+                          .rebuild = true});
+    }
     Drop(group);
     return status;
   }
@@ -178,14 +186,15 @@ absl::Status SnapshotReceiver::KeepWhatMatches(const SnapshotPaths& paths,
   return absl::OkStatus();
 }
 
-absl::Status SnapshotReceiver::CheckSpace(GroupId group, const Incoming& incoming) const {
+absl::Status SnapshotReceiver::CheckSpace(GroupId group, const Incoming& incoming,
+                                          uint64_t freed_bytes) const {
   uint64_t have = 0;
   for (const FileState& file : incoming.files) have += file.have;
   const uint64_t lacks = BytesOf(incoming.manifest) - have;
   const SnapshotPaths paths(options_.log_directory, group);
   const absl::StatusOr<uint64_t> found = PosixFileSystem()->FreeBytes(paths.base());
   if (!found.ok()) return found.status();
-  const uint64_t free = *found;
+  const uint64_t free = *found + freed_bytes;
   if (free >= options_.reserve_bytes && lacks <= free - options_.reserve_bytes) {
     return absl::OkStatus();
   }

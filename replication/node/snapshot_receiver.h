@@ -88,7 +88,7 @@ class SnapshotReceiver {
   absl::Status Prepare(GroupId group, const pb::SnapshotManifest& manifest);
   absl::Status KeepWhatMatches(const SnapshotPaths& paths, const pb::SnapshotManifest& old,
                                const pb::SnapshotManifest& manifest);
-  absl::Status CheckSpace(GroupId group, const Incoming& incoming) const;
+  absl::Status CheckSpace(GroupId group, const Incoming& incoming, uint64_t freed_bytes = 0) const;
   absl::Status TakePart(GroupId group, Incoming& incoming, const SnapshotArrival& arrival);
   absl::Status OpenFile(GroupId group, Incoming& incoming, int number);
   absl::Status CloseFile(GroupId group, Incoming& incoming);

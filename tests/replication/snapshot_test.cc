@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "node_cluster.h"
+#include "tests/common/captured_log.h"
 #include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
@@ -247,6 +248,50 @@ TEST_CASE("a disk that is full takes one replica out, and the others go on") {
   cluster.machine(victim).LoseUnflushed();
   REQUIRE(cluster.Start(victim).ok());
   CHECK(cluster.WaitForValues(victim, cluster.machine(leader).Values()));
+}
+
+TEST_CASE("one snapshot is enough, however much is written while it is on its way") {
+  SnapshotCluster cluster;
+  cluster.LeaveBehind();
+  std::atomic<bool> begun{false}, written{false};
+  cluster.options.snapshot_fault = [&](SnapshotStep) {
+    begun = true;
+    (void)Eventually([&] { return written.load(); });
+    return absl::OkStatus();
+  };
+  REQUIRE(cluster.Start(cluster.away).ok());
+  REQUIRE(Eventually([&] { return begun.load(); }));
+  cluster.ProposeAll(cluster.leader, Values(700, 3'000));  // twenty times the retained log
+  REQUIRE(
+      Eventually([&] { return cluster.node(cluster.other).Status(kGroup).first_index > 2'000; }));
+  written = true;
+  CHECK(cluster.InStep());
+  CHECK(cluster.machine(cluster.away).installs() == 1);
+  cluster.KillAll();
+}
+
+TEST_CASE(
+    "an outdated replica makes room for its snapshot, but only if the others can do without it") {
+  SnapshotCluster cluster;
+  cluster.LeaveBehind();
+  const ReplicaNodeOptions roomy = cluster.options;
+  std::atomic<uint64_t> old_state_bytes{uint64_t{1} << 63};
+  cluster.options.snapshot_reserve_bytes = uint64_t{1} << 62;
+  cluster.options.machine_bytes = [&](GroupId) { return old_state_bytes.load(); };
+  bool is_emptied = false;
+  SECTION("all is well elsewhere") { is_emptied = true; }
+  SECTION("the snapshot would not fit either way") { old_state_bytes = 1'000; }
+  SECTION("another voter is down") { cluster.Kill(cluster.other); }
+  const CapturedLog log;
+  REQUIRE(cluster.Start(cluster.away).ok());
+  REQUIRE(Eventually([&] {
+    return is_emptied ? cluster.machine(cluster.away).clears() > 0 : log.Has("must stay free");
+  }));
+  cluster.Kill(cluster.away);
+  cluster.options = roomy;
+  REQUIRE(cluster.Start(cluster.away).ok());
+  CHECK(cluster.WaitForValues(cluster.away, cluster.proposed));
+  CHECK(log.Has("raft.rebuild_begins") == is_emptied);
 }
 
 }  // namespace
