@@ -31,6 +31,7 @@
 #include "control/placement_plan.h"
 #include "control/repair_backlog.h"
 #include "control/root_key_state.h"
+#include "control/sick_parts.h"
 #include "control/system_client.h"
 
 namespace openefs::cli {
@@ -126,6 +127,7 @@ bool PrintMetadata(const MetadataNodes& metadata) {
                answers ? DescribeNode(status->second) : "DOES NOT ANSWER");
   }
   PrintGroups(metadata);
+  std::printf("%s", control::SickParts(metadata).ToText().c_str());
   return metadata.Serve();
 }
 

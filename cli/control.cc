@@ -33,7 +33,7 @@ class ControlProcess final : public RunningRole {
   ControlProcess(const RoleConfig& config, calls::SecurityPtr security, RootKeyPtr root_key)
       : security_(std::move(security)),
         client_(ConnectToMetadata(config, security_)),
-        blobs_(MakeRemoteBlobClient(security_)),
+        blobs_(MakeRemoteBlobClient(security_, {}, client_->router())),
         root_key_(std::move(root_key)),
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
@@ -61,7 +61,7 @@ class ControlProcess final : public RunningRole {
 
  private:
   const calls::SecurityPtr security_;
-  const std::unique_ptr<metadata::MetadataClient> client_;
+  const std::unique_ptr<FollowingClient> client_;
   const std::unique_ptr<datastore::BlobClient> blobs_;
   const RootKeyPtr root_key_;
   const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone

@@ -27,6 +27,7 @@ class DataNodeRole final : public RunningRole {
     options.cluster_id = config.cluster_id;
     options.segment_bytes = config.segment_bytes;
     options.reserve_bytes = config.reserve_bytes;
+    options.watch_disk = true;
     absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);

@@ -29,7 +29,7 @@ class FrontEndRole final : public RunningRole {
   absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
     client_ = ConnectToMetadata(config, security, FrontEndMetadataOptions());
     blobs_ = datastore::MakeCachingBlobClient(
-        MakeRemoteBlobClient(security, FrontEndBlobOptions()),
+        MakeRemoteBlobClient(security, FrontEndBlobOptions(), client_->router()),
         std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
     nfs4::FrontEndOptions options;
     options.listen = config.nfs_listen;

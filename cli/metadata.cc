@@ -13,6 +13,7 @@
 #include "control/vault_service.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/service/relay_service.h"
 #include "replication/node/transport.h"
 
 namespace openefs::cli {
@@ -32,6 +33,7 @@ class MetadataRole final : public RunningRole {
     if (enrolment_) enrolment_->Stop();
     if (service_) service_->HandOver(kHandOverMs);
     if (service_) service_->Stop();
+    if (relay_) relay_->Stop();
     if (server_) server_->Stop();
   }
 
@@ -69,7 +71,9 @@ class MetadataRole final : public RunningRole {
     transport_ = replication::MakeRemoteTransport(server_.get(), config.node_id, peers, security);
     service_ =
         metadata::MakeMetadataService(std::move(options), transport_.get(), SystemClock::Get());
-    metadata::ServeMetadata(service_.get(), server_.get());
+    relay_ = std::make_unique<metadata::RelayService>(
+        security, [this](calls::Target target) { return Locate(target); }, SystemClock::Get());
+    metadata::ServeMetadata(service_.get(), relay_.get(), server_.get());
     if (security != nullptr) ServeEnrolment(config, security);
     // No key is told in clear, or to somebody who has not proven who it is.
     if (security != nullptr) vault_ = std::make_unique<control::VaultService>(*server_);
@@ -77,8 +81,11 @@ class MetadataRole final : public RunningRole {
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
     client_ = ConnectToMetadata(config, security);
     if (vault_) vault_->Open(metadata::MakeVault(client_.get(), *root_key));
-    watcher_ = std::make_unique<metadata::ClusterWatcher>(
-        client_.get(), [this](const auto& state) { service_->FollowPlacement(*state); });
+    watcher_ = std::make_unique<metadata::ClusterWatcher>(client_.get(), [this](const auto& state) {
+      service_->FollowPlacement(*state);
+      MutexLock lock(mu_);
+      cluster_ = state;
+    });
     if (config.joins) {
       for (const auto& node : config.metadata_nodes) peers[node.id] = node.address;
       own_replica_ =
@@ -88,6 +95,24 @@ class MetadataRole final : public RunningRole {
   }
 
  private:
+  std::optional<metadata::RelayService::Location> Locate(calls::Target target) const {
+    if (target.first == Role::kMetadata) {
+      const metadata::MetadataStatus status = service_->Status();
+      for (const pb::ReplicaMember& node : status.node.members) {
+        if (node.node_id() != target.second || node.removed()) continue;
+        return {{node.address(), node.az()}};
+      }
+      return std::nullopt;
+    }
+    MutexLock lock(mu_);
+    if (cluster_ == nullptr) return std::nullopt;
+    for (const pb::DataNode& node : cluster_->map().data_nodes()) {
+      if (node.node_id() != target.second || node.status() == pb::NODE_GONE) continue;
+      return {{node.address(), node.az()}};
+    }
+    return std::nullopt;
+  }
+
   void ServeEnrolment(const RoleConfig& config, const calls::SecurityPtr& security) {
     control::EnrolmentOptions options{.security = security,
                                       .root_key_file = config.root_key_file,
@@ -109,9 +134,11 @@ class MetadataRole final : public RunningRole {
 
   mutable Mutex mu_;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
+  metadata::ClusterStatePtr cluster_ ABSL_GUARDED_BY(mu_);
 
   std::unique_ptr<control::EnrolmentService> enrolment_;  // null: calls are in clear
   std::unique_ptr<control::VaultService> vault_;          // null: the same
+  std::unique_ptr<metadata::RelayService> relay_;
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<replication::Transport> transport_;
   std::unique_ptr<metadata::MetadataService> service_;

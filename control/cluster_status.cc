@@ -10,6 +10,7 @@
 #include "control/fragment_places.h"
 #include "control/groups/group_plan.h"
 #include "control/placement_plan.h"
+#include "control/sick_parts.h"
 
 namespace openefs::control {
 namespace {
@@ -153,7 +154,7 @@ bool IsWhole(const MetadataNodes& metadata, const pb::ClusterState& state,
     if (node.status() == pb::NODE_DOWN) return false;
   }
   return ReplicasFollow(metadata) && GroupsRest(metadata, state) && PlacesRest(state) &&
-         backlog.Nothing();
+         backlog.Nothing() && SickParts(metadata).empty();
 }
 
 void DescribeMoves(const pb::ClusterState& state, json::object& status) {
@@ -211,6 +212,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterSta
                          {"whole", serving && IsWhole(metadata, *state, *backlog)},
                          {"metadata_nodes", DescribeMetadataNodes(metadata)},
                          {"groups", DescribeGroups(metadata)}};
+  SickParts(metadata).AddTo(status);
   if (!serving) return status;
   status["cluster_id"] = absl::BytesToHexString(state->map().cluster_id());
   status["map_epoch"] = state->map().epoch();

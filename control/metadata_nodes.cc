@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include "common/calls/channel.h"
+#include "common/calls/relayed_call.h"
 
 namespace openefs::control {
 namespace {
@@ -38,6 +39,34 @@ std::string SaidOf(const std::map<NodeId, pb::MetadataNodeStatus>& nodes, NodeId
     }
   }
   return "";
+}
+
+// Asks the nodes that have not answered through nodes that are connected to them.
+std::map<NodeId, pb::MetadataNodeStatus> AskThroughPeers(
+    const MetadataNodes& known, const std::shared_ptr<StopSignal>& signal) {
+  std::map<NodeId, NodeId> relays;  // by target
+  for (const auto& [relay, status] : known.nodes()) {
+    for (const Peer& peer : status.peers()) {
+      const bool is_missing =
+          known.addresses().contains(peer.node_id()) && !known.nodes().contains(peer.node_id());
+      if (is_missing && peer.connected()) relays[peer.node_id()] = relay;
+    }
+  }
+  const auto replies = std::make_shared<Inbox<std::string>>(signal);
+  for (const auto& [node, relay] : relays) {
+    calls::CallThrough(*known.ChannelTo(relay), {Role::kMetadata, node},
+                       calls::Method::kMetadataStatus, {}, kAskMs,
+                       [replies](const absl::StatusOr<calls::Message>& reply) {
+                         replies->Put(reply.ok() ? reply->header : "");
+                       });
+  }
+  std::map<NodeId, pb::MetadataNodeStatus> found;
+  for (size_t i = 0; i < relays.size(); ++i) {
+    pb::MetadataNodeStatus status;
+    const bool parses = status.ParseFromString(replies->Take(kTakeMs).value_or(""));
+    if (parses && relays.contains(status.node_id())) found[status.node_id()] = status;
+  }
+  return found;
 }
 
 }  // namespace
@@ -94,6 +123,7 @@ void MetadataNodes::Refresh(const std::shared_ptr<StopSignal>& signal) {
     }
   }
   ForgetRemoved();
+  nodes_.merge(AskThroughPeers(*this, signal));
 }
 
 // Configurations name those that were replaced for as long as nobody edits them.

@@ -63,6 +63,7 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_address(self_.address());
   const pb::DataNodeStatus status = status_();
   heartbeat->set_failing(status.failing());
+  heartbeat->set_disk_latency_ms(status.disk_latency_ms());
   heartbeat->set_full(status.full());
   heartbeat->set_capacity_bytes(status.capacity_bytes());
   const absl::Status heard =

@@ -21,8 +21,10 @@ class Follower : public std::enable_shared_from_this<Follower> {
  public:
   Follower(metadata::GrowingMetadataClient* client,
            std::map<NodeId, std::shared_ptr<calls::Channel>> channels, std::string cluster_id,
-           calls::SecurityPtr security, std::string members_file)
-      : security_(std::move(security)),
+           calls::SecurityPtr security, std::string members_file,
+           std::shared_ptr<calls::Router> router)
+      : router_(std::move(router)),
+        security_(std::move(security)),
         members_file_(std::move(members_file)),
         client_(client),
         channels_(std::move(channels)),
@@ -106,13 +108,14 @@ class Follower : public std::enable_shared_from_this<Follower> {
       Log(LogLevel::kInfo, "cli.metadata_node_found",
           {{"node", peer.node_id()}, {"address", peer.address()}});
       channels_[peer.node_id()] =
-          calls::MakeChannel(peer.address(), nullptr, {security_, Role::kMetadata, peer.node_id()});
+          router_->Connect(peer.address(), {security_, Role::kMetadata, peer.node_id()});
       client_->AddEndpoint(peer.node_id(), metadata::MakeRemoteEndpoint(channels_[peer.node_id()]));
       news = true;
     }
     return news;
   }
 
+  const std::shared_ptr<calls::Router> router_;
   const calls::SecurityPtr security_;
   const std::string members_file_;
   Mutex file_mu_;  // one writer at a time
@@ -132,13 +135,13 @@ class FollowingClientImpl final : public FollowingClient {
     std::map<NodeId, std::shared_ptr<calls::Channel>> channels;
     std::map<NodeId, std::unique_ptr<metadata::MetadataEndpoint>> endpoints;
     for (const auto& [node, address] : addresses) {
-      channels[node] = calls::MakeChannel(address, nullptr, {security, Role::kMetadata, node});
+      channels[node] = router_->Connect(address, {security, Role::kMetadata, node});
       endpoints[node] = metadata::MakeRemoteEndpoint(channels[node]);
     }
     client_ = metadata::MakeMetadataClient(std::move(endpoints), options);
     follower_ =
         std::make_shared<Follower>(client_.get(), std::move(channels), std::move(cluster_id),
-                                   std::move(security), std::move(members_file));
+                                   std::move(security), std::move(members_file), router_);
     follower_->Start();
   }
   ~FollowingClientImpl() override { follower_->Detach(); }
@@ -151,8 +154,10 @@ class FollowingClientImpl final : public FollowingClient {
   metadata::MetadataChannels Channels() const override {
     return [follower = follower_] { return follower->Channels(); };
   }
+  std::shared_ptr<calls::Router> router() const override { return router_; }
 
  private:
+  const std::shared_ptr<calls::Router> router_ = calls::MakeRouter();
   std::unique_ptr<metadata::GrowingMetadataClient> client_;
   std::shared_ptr<Follower> follower_;
 };

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/calls/router.h"
 #include "common/calls/security.h"
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
@@ -18,6 +19,8 @@ class FollowingClient : public metadata::MetadataClient {
  public:
   // Tells the channels to the nodes that are known when it is called. It may outlive the client.
   virtual metadata::MetadataChannels Channels() const = 0;
+  // Makes channels that use these nodes as relays.
+  virtual std::shared_ptr<calls::Router> router() const { return nullptr; }
 };
 
 // Begins with `addresses` (host:port) and asks the nodes every few seconds who else there is. Nodes

@@ -5,19 +5,22 @@
 
 namespace openefs::cli {
 
-ConnectDataNode RemoteDataNodes(calls::SecurityPtr security) {
-  return [security = std::move(security)](const pb::DataNode& node) {
+ConnectDataNode RemoteDataNodes(calls::SecurityPtr security,
+                                std::shared_ptr<calls::Router> router) {
+  return [security = std::move(security), router = std::move(router)](const pb::DataNode& node) {
+    const calls::ExpectedPeer peer{security, Role::kDataNode, node.node_id(),
+                                   calls::Method::kPutFragment};
     return datastore::MakeRemoteDataNodeClient(
-        calls::MakeChannel(
-            node.address(), nullptr,
-            {security, Role::kDataNode, node.node_id(), calls::Method::kPutFragment}),
+        router != nullptr ? router->Connect(node.address(), peer)
+                          : calls::MakeChannel(node.address(), nullptr, peer),
         node.store_id());
   };
 }
 
 std::unique_ptr<datastore::BlobClient> MakeRemoteBlobClient(
-    calls::SecurityPtr security, const datastore::BlobClientOptions& options) {
-  return datastore::MakeBlobClient(RemoteDataNodes(std::move(security)), options,
+    calls::SecurityPtr security, const datastore::BlobClientOptions& options,
+    std::shared_ptr<calls::Router> router) {
+  return datastore::MakeBlobClient(RemoteDataNodes(std::move(security), std::move(router)), options,
                                    SystemClock::Get());
 }
 

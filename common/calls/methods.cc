@@ -44,8 +44,11 @@ constexpr std::array kTable = {
     Row{Method::kRaftMessages, "raft_messages", kExchange, kMetadata},
     Row{Method::kPeerHello, "peer_hello", kExchange, kMetadata},
     Row{Method::kSnapshot, "snapshot", kExchange, kMetadata},
-    Row{Method::kPutFragment, "put_fragment", kTransfer, kFrontend | kControl},
-    Row{Method::kGetFragment, "get_fragment", kTransfer, kFrontend | kControl},
+    Row{Method::kRelay, "relay", kExecute, kEveryRole},
+    Row{Method::kRelayProbe, "relay_probe", kExecute, kEveryRole},
+    // Metadata nodes put and get fragments as relays.
+    Row{Method::kPutFragment, "put_fragment", kTransfer, kMetadata | kFrontend | kControl},
+    Row{Method::kGetFragment, "get_fragment", kTransfer, kMetadata | kFrontend | kControl},
     Row{Method::kDeleteFragments, "delete_fragments", "/openefs.pb.DataNodes/DeleteFragments",
         kControl},
     Row{Method::kListFragments, "list_fragments", "/openefs.pb.DataNodes/ListFragments",

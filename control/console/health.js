@@ -34,6 +34,8 @@ export function troubles(status) {
       'Data nodes with a full disk',
       data.filter((node) => node.full),
     ),
+    ...(status.sick_disks ?? []).map((disk) => `Sick disk of ${disk.role} ${disk.id}: ${disk.why}.`),
+    ...(status.broken_links ?? []).map((link) => `Broken link from ${link.from} to ${link.to}.`),
   ];
   if (!status.serving)
     sentences.unshift('Too few metadata nodes answer: clients wait until a majority is back.');

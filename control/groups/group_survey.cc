@@ -42,7 +42,7 @@ void FindSuccessors(const MetadataNodes& nodes,
                     const std::map<GroupId, pb::MetadataNodeStatus::Group>& views,
                     GroupLayout* layout) {
   for (const auto& [id, node] : nodes.nodes()) {
-    if (IsCatchingUp(node)) continue;
+    if (IsCatchingUp(node) || !node.sick_disk().empty()) continue;
     for (const auto& replica : node.groups()) {
       const GroupId group = replica.group();
       const bool is_led = layout->groups.contains(group) && views.contains(group);
@@ -62,7 +62,8 @@ State GroupSurvey::Judge(const MetadataNodes& nodes, NodeId id, NodeId witness,
       status != nodes.nodes().end() && status->second.formed() && status->second.failure().empty();
   if (serves || Hears(nodes.nodes().at(witness), id)) {
     silent_ms_.erase(id);
-    return serves && !status->second.full() ? State::kUp : State::kTakesNothing;
+    const bool takes = serves && !status->second.full() && status->second.sick_disk().empty();
+    return takes ? State::kUp : State::kTakesNothing;
   }
   const auto [silent_ms, is_new] = silent_ms_.try_emplace(id);
   if (!is_new) silent_ms->second += elapsed_ms_;

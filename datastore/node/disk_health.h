@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "common/disk/io_timer.h"
 
 namespace openefs::datastore {
 
@@ -27,10 +28,14 @@ class DiskHealth {
   // others, and it says nothing about the fragment.
   [[nodiscard]] bool NoteUnreadable(const absl::Status& why);
 
+  // Times each batch of the segment writer.
+  IoTimer& write_timer() { return write_timer_; }
+
  private:
   void Forgive();
 
   const std::string directory_;
+  IoTimer write_timer_;
   std::atomic<bool> failing_{false};
   std::atomic<int> unreadable_{0};  // weighed: see disk_health.cc
 };

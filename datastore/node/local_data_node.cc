@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/blob_ids.h"
 #include "common/clock.h"
+#include "common/disk/sick_disk_detector.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "common/random.h"
@@ -93,6 +94,7 @@ absl::Status LocalDataNode::Start() {
   scrubber_ = std::make_unique<Scrubber>(absl::StrCat(node.directory, "/scrub_progress"),
                                          index_.get(), &segments_, reader_.get(), &metrics_);
   pool_ = std::make_unique<WorkerPool>(kReaderThreads, kMaxQueuedReads);
+  if (node.watch_disk) probe_ = std::make_unique<DiskProbe>(options_.files, node.directory);
   if (options_.maintain) {
     maintenance_ = std::make_unique<Maintenance>(compactor_.get(), scrubber_.get(),
                                                  [this] { metrics_.Show(Status()); });
@@ -241,6 +243,14 @@ pb::DataNodeStatus LocalDataNode::Status() {
   status.set_corrupt_blocks(corrupt_blocks_);
   status.set_failing(health_.failing());
   status.set_full(writer_->full());
+  if (probe_ != nullptr) {
+    // Batches differ in size, so only their stalls count. On a full disk the index waits for room,
+    // and the node must stay up for deletions.
+    const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+    const int64_t stall_ms = status.full() ? 0 : health_.write_timer().PendingMs(now_ms);
+    status.set_disk_latency_ms(static_cast<uint32_t>(
+        std::clamp<int64_t>(std::max(stall_ms, probe_->LatencyMs()), 1, kFailedDiskMs)));
+  }
   return status;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/disk/disk_probe.h"
 #include "common/disk/file_system.h"
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
@@ -81,6 +82,7 @@ class LocalDataNode final : public DataNode {
   std::unique_ptr<Compactor> compactor_;
   std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<WorkerPool> pool_;
+  std::unique_ptr<DiskProbe> probe_;  // null without watch_disk
   std::unique_ptr<Maintenance> maintenance_;
 
   std::atomic<uint64_t> corrupt_blocks_{0};

@@ -38,6 +38,7 @@ NodeMetrics::NodeMetrics(NodeId node)
       corrupt_blocks(
           Level(node, "corrupt_blocks", "Corrupt and unreadable fragments found since the start")),
       failing(Level(node, "failing", "1: the disk failed, nothing is acknowledged")),
+      disk_latency_ms(Level(node, "disk_latency_ms", "Duration of the latest disk operations")),
       full(Level(node, "full", "1: free space is below the reserve, nothing new is stored")),
       scrub_pass_seconds(Level(node, "scrub_pass_seconds",
                                "Time that the last check of everything stored took; 0: none yet")) {
@@ -50,6 +51,7 @@ void NodeMetrics::Show(const pb::DataNodeStatus& status) {
   free_bytes.Set(static_cast<int64_t>(status.free_bytes()));
   corrupt_blocks.Set(static_cast<int64_t>(status.corrupt_blocks()));
   failing.Set(status.failing() ? 1 : 0);
+  disk_latency_ms.Set(status.disk_latency_ms());
   full.Set(status.full() ? 1 : 0);
 }
 

@@ -30,6 +30,7 @@ struct NodeMetrics {
   metrics::Gauge& free_bytes;
   metrics::Gauge& corrupt_blocks;
   metrics::Gauge& failing;
+  metrics::Gauge& disk_latency_ms;
   metrics::Gauge& full;
   metrics::Gauge& scrub_pass_seconds;
 };

@@ -94,7 +94,9 @@ void SegmentWriter::Run() {
   while (true) {
     std::vector<Item> items = Take();
     if (items.empty()) return;
+    health_->write_timer().Begin(SystemClock::Get()->MonotonicMs());
     Commit(items);
+    health_->write_timer().End(SystemClock::Get()->MonotonicMs());
     for (Item& item : items) item.done(item.result);
   }
 }

@@ -55,6 +55,27 @@ groups:
         annotations:
           summary: "The disk of data node {{ $labels.node }} failed a write; it stores nothing more"
 
+      - alert: OpenefsMetadataDiskSick
+        expr: openefs_raft_disk_sick == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of metadata node {{ $labels.node }} hangs, fails or is very slow"
+
+      - alert: OpenefsDataDiskSick
+        expr: max(openefs_metadata_sick_data_disks) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Data disks hang, fail or are very slow: openefs cluster status names them"
+
+      - alert: OpenefsLinkBroken
+        expr: sum by (az) (openefs_peer_relayed_links) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Nodes of {{ $labels.az }} reach peers only through relays: openefs cluster status names them"
+
       - alert: OpenefsDiskNearlyFull
         expr: openefs_datanode_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_metadata_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 5m

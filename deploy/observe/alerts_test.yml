@@ -39,6 +39,35 @@ tests:
       - {alertname: OpenefsClockOff, eval_time: 9m, exp_alerts: []}
       - {alertname: OpenefsTimeAhead, eval_time: 9m, exp_alerts: []}
 
+  - name: sick disks and broken links are reported when they last
+    interval: 15s
+    input_series:
+      - {series: 'openefs_raft_disk_sick{node="2"}', values: '0 1 1 0 1x20'}
+      - {series: 'openefs_metadata_sick_data_disks{node="1"}', values: '0 1 1 0 1x20'}
+      - {series: 'openefs_peer_relayed_links{az="az-a", instance="f1"}', values: '0 1 1 0 1x20'}
+    alert_rule_test:
+      - {alertname: OpenefsMetadataDiskSick, eval_time: 90s, exp_alerts: []}
+      - eval_time: 3m
+        alertname: OpenefsMetadataDiskSick
+        exp_alerts:
+          - exp_labels: {severity: ticket, node: "2"}
+            exp_annotations:
+              summary: "The disk of metadata node 2 hangs, fails or is very slow"
+      - {alertname: OpenefsDataDiskSick, eval_time: 90s, exp_alerts: []}
+      - eval_time: 3m
+        alertname: OpenefsDataDiskSick
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Data disks hang, fail or are very slow: openefs cluster status names them"
+      - {alertname: OpenefsLinkBroken, eval_time: 90s, exp_alerts: []}
+      - eval_time: 3m
+        alertname: OpenefsLinkBroken
+        exp_alerts:
+          - exp_labels: {severity: ticket, az: az-a}
+            exp_annotations:
+              summary: "Nodes of az-a reach peers only through relays: openefs cluster status names them"
+
   - name: replicas that differ are told at once
     interval: 15s
     input_series:

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/metering/storage.h"
+#include "common/metrics/metrics.h"
 #include "metadata/ops/segment.h"
 #include "metadata/rules.h"
 #include "metadata/service/condemned_store.h"
@@ -318,6 +319,9 @@ void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationRe
 }
 
 void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
+  // A state machine that hangs or has failed never hears that its leadership has ended. Lease
+  // renewals and heartbeats must reach the new leader all the same.
+  if (!parts_.node->Status(parts_.id).is_leader) return done(NotLeader());
   const pb::Operation& operation = request->operations(0);
   if (operation.has_renew_leases()) {
     const int64_t now_ms = NowMs();
@@ -361,8 +365,13 @@ pb::FsError Group::OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat) {
     monitor_.HeardFailing(heartbeat.node_id(), NowMs());
     return pb::FS_OK;
   }
-  monitor_.Heard(heartbeat.node_id(), NowMs());
+  monitor_.Heard(heartbeat.node_id(), NowMs(), heartbeat.disk_latency_ms());
   return node->full() == heartbeat.full() ? pb::FS_OK : pb::FS_NOT_SAME;
+}
+
+std::map<NodeId, std::string> Group::SickDataDisks() {
+  if (!leads() || !parts_.node->Status(parts_.id).is_leader) return {};
+  return monitor_.SickDisks();
 }
 
 // The others elect a leader without this replica if it led, and give it their state anew.
@@ -441,6 +450,12 @@ void Group::Tend(size_t sharing) {
              .lapsed = lapsed,
              .leading = leading});
   WatchTime(leading);
+  if (parts_.id == kSystemGroup) {
+    metrics::GetGauge("openefs_metadata_sick_data_disks",
+                      "Sick disks of data nodes, as the system group's leader sees them",
+                      {{"node", absl::StrCat(node_id_)}})
+        .Set(std::ssize(SickDataDisks()));
+  }
   machine_.SetCacheBytes(leading ? leader_cache_bytes_ / sharing : kFollowerCacheBytes);
   if (!leading) return;
   ShowDelegations(*machine_.Snapshot());

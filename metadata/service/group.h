@@ -86,6 +86,8 @@ class Group {
   // `sharing`: among so many led groups the memory for rows is divided.
   void Tend(size_t sharing = 1);
   bool leads() const { return leading_; }
+  // Empty unless this replica leads the system group. Any thread.
+  std::map<NodeId, std::string> SickDataDisks();
 
  private:
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;

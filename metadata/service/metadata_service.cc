@@ -122,6 +122,7 @@ class Service final : public MetadataService {
       replication::GroupStatus group = node_->Status(entry->id);
       if (IsPlacedGroup(entry->id) && !group.placed) continue;  // its life is not known yet
       status.groups.push_back(std::move(group));
+      if (entry->id == kSystemGroup) status.sick_data_disks = entry->group->SickDataDisks();
       (status.machines[entry->id] = entry->group->Machine()).store_bytes = entry->store_bytes;
     }
     return status;

@@ -7,6 +7,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "common/mutex.h"
+#include "metadata/service/data_disk_monitor.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {
@@ -19,14 +20,18 @@ class NodeMonitor {
   // A term begins: every node has one full timeout to be heard before it is judged.
   void Reset(int64_t now_ms);
 
-  void Heard(uint32_t node_id, int64_t now_ms);
+  void Heard(uint32_t node_id, int64_t now_ms, int64_t disk_latency_ms = 0);
 
   // It is there, but of no use to writers: as one that has been silent for long.
-  void HeardFailing(uint32_t node_id, int64_t now_ms) { Heard(node_id, now_ms - timeout_ms_ - 1); }
+  void HeardFailing(uint32_t node_id, int64_t now_ms);
 
   // Status changes the map needs: DOWN for the silent, UP for those heard again. GONE is for ever.
-  // A node that has just registered has a full timeout for its first heartbeat.
+  // A node that has just registered has a full timeout for its first heartbeat. A node with a
+  // sick disk counts as silent (data_disk_monitor.h).
   std::vector<pb::SetNodeStatus> Judge(const std::vector<pb::DataNode>& nodes, int64_t now_ms);
+
+  // By node, with one line for each.
+  std::map<NodeId, std::string> SickDisks();
 
  private:
   const int64_t timeout_ms_;
@@ -35,6 +40,9 @@ class NodeMonitor {
   int64_t judged_ms_ ABSL_GUARDED_BY(mu_) = 0;                            // or when the term began
   absl::flat_hash_map<uint32_t, int64_t> known_ms_ ABSL_GUARDED_BY(mu_);  // in the map since then
   absl::flat_hash_map<uint32_t, int64_t> heard_ms_ ABSL_GUARDED_BY(mu_);
+  std::map<NodeId, int64_t> latencies_ms_ ABSL_GUARDED_BY(mu_);  // of nodes that are not silent
+  std::map<NodeId, int64_t> failing_ms_ ABSL_GUARDED_BY(mu_);    // when each said so last
+  DataDiskMonitor disks_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::metadata

@@ -13,6 +13,7 @@
 #include "metadata/rules.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/operation_rights.h"
+#include "metadata/service/relay_service.h"
 
 namespace openefs::metadata {
 namespace {
@@ -109,7 +110,22 @@ void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
   for (auto& [id, peer] : peers) *answer->add_peers() = std::move(peer);
 }
 
-void ServeStatus(const MetadataService* service, calls::ReplyCallback reply) {
+void FillFaults(const MetadataStatus& status, RelayService* relay, pb::MetadataNodeStatus* answer) {
+  answer->set_sick_disk(status.node.sick_disk);
+  for (const auto& [node, why] : status.sick_data_disks) {
+    pb::MetadataNodeStatus::SickDisk* disk = answer->add_sick_data_disks();
+    disk->set_node_id(node);
+    disk->set_why(why);
+  }
+  if (relay == nullptr) return;
+  for (const auto& [from, to] : relay->BrokenLinks()) {
+    pb::MetadataNodeStatus::BrokenLink* link = answer->add_relayed_links();
+    link->set_from(from);
+    link->set_to(to);
+  }
+}
+
+void ServeStatus(const MetadataService* service, RelayService* relay, calls::ReplyCallback reply) {
   const MetadataStatus status = service->Status();
   pb::MetadataNodeStatus answer;
   answer.set_node_id(status.node_id);
@@ -120,6 +136,7 @@ void ServeStatus(const MetadataService* service, calls::ReplyCallback reply) {
   answer.set_free_bytes(status.free_bytes);
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
+  FillFaults(status, relay, &answer);
   answer.set_max_rules(kNewestRules);
   for (const replication::GroupStatus& group : status.groups) {
     pb::MetadataNodeStatus::Group* added = answer.add_groups();
@@ -186,6 +203,11 @@ void ServeAdmin(MetadataService* service, const calls::Message& message,
 }  // namespace
 
 void ServeMetadata(MetadataService* service, calls::Server* server) {
+  ServeMetadata(service, nullptr, server);
+}
+
+void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server) {
+  if (relay != nullptr) relay->Serve(server);
   for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun,
                             calls::Method::kFormerExecute}) {
     server->RegisterWithOrigin(
@@ -199,8 +221,8 @@ void ServeMetadata(MetadataService* service, calls::Server* server) {
                      ServeAdmin(service, message, std::move(reply));
                    });
   server->Register(calls::Method::kMetadataStatus,
-                   [service](calls::Message, calls::ReplyCallback reply) {
-                     ServeStatus(service, std::move(reply));
+                   [service, relay](calls::Message, calls::ReplyCallback reply) {
+                     ServeStatus(service, relay, std::move(reply));
                    });
   server->Register(calls::Method::kMetadataCheck,
                    [service](calls::Message message, calls::ReplyCallback reply) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/check.h"
+#include "common/clock.h"
 #include "common/log.h"
 
 namespace openefs::replication {
@@ -135,7 +136,9 @@ void Applier::Apply(std::vector<ApplyTask::Item> items) {
 
 absl::Status Applier::Feed(absl::Span<const CommittedEntry> entries) {
   OPENEFS_CHECK(entries.front().index == applied_index() + 1);
+  timer_.Begin(SystemClock::Get()->MonotonicMs());
   absl::Status status = machine_->Apply(entries);
+  timer_.End(SystemClock::Get()->MonotonicMs());
   if (status.ok()) {
     applied_.store(entries.back().index, std::memory_order_release);
   } else {
@@ -153,7 +156,9 @@ void Applier::Finish(ApplyTask& task) {
 }
 
 void Applier::Flush() {
+  timer_.Begin(SystemClock::Get()->MonotonicMs());
   const auto index = machine_->Flush();
+  timer_.End(SystemClock::Get()->MonotonicMs());
   if (!index.ok()) return Fail(index.status());
   OPENEFS_CHECK(*index <= applied_index());
   inbox_->AddFlushed({group_, *index});

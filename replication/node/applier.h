@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "common/disk/io_timer.h"
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "common/worker_pool.h"
@@ -79,6 +80,8 @@ class Applier {
 
   // Any thread.
   uint64_t applied_index() const { return applied_.load(std::memory_order_acquire); }
+  // Times Apply and Flush. Snapshots are left out: they may take long on a healthy disk.
+  const IoTimer& timer() const { return timer_; }
 
  private:
   // Returns the pool in whose line this applier has to wait from now on, or null.
@@ -108,6 +111,7 @@ class Applier {
 
   std::atomic<uint64_t> done_{0};
   std::atomic<uint64_t> applied_;
+  IoTimer timer_;
 
   // The thread whose turn it is.
   bool failed_ = false;

@@ -115,6 +115,7 @@ class Group {
   GroupSnapshots& snapshots() { return snapshots_; }
   bool failed() const { return failed_; }
   uint64_t applied_index() const { return applier_.applied_index(); }
+  const IoTimer& apply_timer() const { return applier_.timer(); }
 
   // Until when (ReadLeaseTimeUs) the state machine may be read without a barrier; 0: not at all.
   // After Process. What it said before is void as soon as the messages of that turn are sent.

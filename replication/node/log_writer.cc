@@ -124,9 +124,11 @@ void LogWriter::Run() {
       sealed = true;
     }
     std::vector<WriteTask> tasks = Take();
+    timer_.Begin(SystemClock::Get()->MonotonicMs());
     if (tasks.empty() || !AwaitRoom(tasks)) return;
     sealed = false;
     if (healthy) healthy = WriteAll(tasks);
+    timer_.End(SystemClock::Get()->MonotonicMs());
     if (healthy) Acknowledge(std::move(tasks));
   }
 }

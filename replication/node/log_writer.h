@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "common/disk/io_timer.h"
 #include "common/ids.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
@@ -43,6 +44,9 @@ class LogWriter {
   // inbox. INTERNAL: the log has failed, or the writer stops. On a thread that has the time.
   absl::Status WriteAndWait(GroupWrite write);
 
+  // Times each write, including its wait for free space.
+  const IoTimer& timer() const { return timer_; }
+
  private:
   void Run();
   bool WorkComesSoon();
@@ -60,6 +64,8 @@ class LogWriter {
   metrics::Counter& fsyncs_;
   metrics::LatencyHistogram& fsync_latency_;
   metrics::Counter& entries_;
+
+  IoTimer timer_;
 
   // Writer thread only.
   Outbox outbox_;

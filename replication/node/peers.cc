@@ -130,14 +130,15 @@ void Peers::Broadcast(const pb::RaftMessage& message) {
   }
 }
 
-void Peers::Tick(int64_t now_ms, const std::function<QuietVouch(NodeId)>& vouch) {
+void Peers::Tick(int64_t now_ms, const std::function<QuietVouch(NodeId)>& vouch,
+                 const pb::RaftMessageBatch& report) {
   for (auto& [node, peer] : peers_) {
     if (peer.alive && now_ms - peer.heard_ms >= options_.silence_ms) SetAlive(node, peer, false);
     if (now_ms < peer.next_hello_ms) continue;
     peer.next_hello_ms = now_ms + options_.hello_ms;
     if (peer.welcomed) {
       const QuietVouch said = vouch(node);
-      pb::RaftMessageBatch sign;
+      pb::RaftMessageBatch sign = report;
       sign.set_alive(true);
       sign.set_quiet_groups(said.groups);
       sign.set_quiet_sum(said.sum);

@@ -83,8 +83,9 @@ class Peers final : public BatchSink {
   // ---- in a turn of the loop ----
 
   // Hellos, signs of life and complaints that are due. `vouch` says what a sign of life to a peer
-  // says of quiet groups.
-  void Tick(int64_t now_ms, const std::function<QuietVouch(NodeId)>& vouch);
+  // says of quiet groups; `report` has the fields that are the same for all peers.
+  void Tick(int64_t now_ms, const std::function<QuietVouch(NodeId)>& vouch,
+            const pb::RaftMessageBatch& report = {});
   // Whether the batch is of a peer that may say something; notes that it is alive.
   bool Accept(const pb::RaftMessageBatch& batch, int64_t now_ms);
   pb::PeerWelcome OnHello(const pb::PeerHello& hello, int64_t now_ms);

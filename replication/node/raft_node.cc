@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/crypto/root_key_proof.h"
 #include "common/log.h"
@@ -13,6 +14,12 @@
 #include "replication/node/read_lease.h"
 
 namespace openefs::replication {
+namespace {
+
+// A loop that has not ticked for this long is stuck, and the other nodes have elected new leaders.
+constexpr int64_t kStuckLoopMs = 2'000;
+
+}  // namespace
 
 RaftNode::RaftNode(ReplicaNodeOptions options, Transport* transport, const Clock* clock)
     : options_(std::move(options)),
@@ -44,6 +51,9 @@ absl::Status RaftNode::Start() {
   started_ = true;
   writer_->Start();
   snapshots_->Start();
+  if (!options_.shares_disk) {
+    probe_ = std::make_unique<DiskProbe>(options_.log_files, options_.directory);
+  }
   running_.store(true, std::memory_order_release);
   inbox_->SetGuestTurn([this](LoopInput& in) {
     BeginTurn(in);
@@ -127,6 +137,7 @@ absl::Status RaftNode::OpenGroups() {
 
 absl::Status RaftNode::OpenGroup(GroupId id) {
   if (auto status = groups_->Open(id); !status.ok()) return status;
+  store_failures_.erase(id);
   members_->OnOpened(*groups_->Find(id));
   MutexLock lock(status_mu_);
   PublishStatus(id);
@@ -152,6 +163,7 @@ void RaftNode::Stop() {
   transport_->SetReceiver({});
   inbox_->Close();
   loop_.join();
+  probe_ = nullptr;
   snapshots_->Stop();
   peers_->Leave();
   writer_->Stop();
@@ -255,7 +267,13 @@ void RaftNode::Rebuild(GroupId group, absl::Status why) {
 GroupStatus RaftNode::Status(GroupId group) const {
   MutexLock lock(status_mu_);
   const auto found = statuses_.find(group);
-  return found == statuses_.end() ? GroupStatus{.group = group} : found->second;
+  GroupStatus status = found == statuses_.end() ? GroupStatus{.group = group} : found->second;
+  if (status.is_leader && status.configuration.voters.size() > 1 &&
+      tick_timer_.PendingMs(SystemClock::Get()->MonotonicMs()) > kStuckLoopMs) {
+    status.is_leader = false;
+    status.leader = 0;
+  }
+  return status;
 }
 
 NodeState RaftNode::State() const {
@@ -293,7 +311,40 @@ void RaftNode::BeginTurn(LoopInput& in) {
   Dispatch(in);
 }
 
+// A busy state machine may be slow for want of processor time, so only its stalls count.
+int64_t RaftNode::DiskLatencyMs() const {
+  if (!log_failure_.ok()) return kFailedDiskMs;
+  if (probe_ == nullptr) return 0;
+  const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+  int64_t latency_ms = std::max(probe_->LatencyMs(), writer_->timer().LatencyMs(now_ms));
+  for (const GroupId id : groups_->awake()) {
+    if (const Group* const group = groups_->Find(id)) {
+      latency_ms = std::max(latency_ms, group->apply_timer().PendingMs(now_ms));
+    }
+  }
+  return latency_ms;
+}
+
+std::string RaftNode::DescribeDisk() const {
+  if (!log_failure_.ok()) return absl::StrCat("the log has failed: ", log_failure_.message());
+  for (const auto& [id, why] : store_failures_) {
+    if (rebuilds_->Contains(id)) continue;
+    return absl::StrCat("the store of group ", id, " has failed: ", why.message());
+  }
+  return absl::StrCat(health_.sick() && room_.full() ? "full, " : "", health_.Describe());
+}
+
+void RaftNode::TickHealth() {
+  tick_timer_.Begin(SystemClock::Get()->MonotonicMs());
+  health_.Observe(DiskLatencyMs(), clock_->MonotonicMs());
+  if (!health_.sick()) return;
+  for (const GroupId id : LedGroups()) {
+    if (Group* const group = groups_->Touch(id)) health_.MaybeHandOver(*group);
+  }
+}
+
 void RaftNode::Tick() {
+  TickHealth();
   if (!gave_up_) TickPeers();
   groups_->Tick([this](NodeId node) { return peers_->Alive(node); });
   room_.Tick(*store_, *groups_);
@@ -321,6 +372,7 @@ void RaftNode::OnProcessed(const LoopOutput& out) {
 
 void RaftNode::OnLocalNews(LoopInput& in) {
   if (!in.log_failure.ok()) {
+    log_failure_ = in.log_failure;
     for (const auto& [id, group] : groups_->all()) groups_->Touch(id)->Fail(in.log_failure);
   }
   for (const GroupFailure& failure : in.failures) OnFailure(failure);
@@ -344,6 +396,7 @@ void RaftNode::OnPeers(LoopInput& in) {
     if (!accepts(batch)) continue;
     const QuietVouch said{batch.quiet_groups(), batch.quiet_sum()};
     if (batch.alive()) quiet_->OnSignOfLife(batch.from(), said);
+    if (batch.alive()) health_.OnSignOfLife(batch);
     for (pb::RaftMessage& message : *batch.mutable_messages()) {
       if (message.from() == batch.from()) OnMessage(std::move(message));
     }
@@ -363,7 +416,7 @@ void RaftNode::OnMessage(pb::RaftMessage&& message) {
   if (message.type() == Type::REBUILD) return OnRebuildAsked(message);
   if (message.type() == Type::REBUILD_REPLY) return GiveUpIf(rebuilds_->OnReply(message));
   if (message.type() == Type::HEARTBEAT_REPLY) room_.OnHeartbeatReply(message);
-  Deliver(std::move(message));
+  if (!health_.Ignores(message)) Deliver(std::move(message));
 }
 
 StateMachine* RaftNode::MachineOf(GroupId id) {
@@ -381,6 +434,7 @@ void RaftNode::OnRebuildAsked(const pb::RaftMessage& asked) {
 void RaftNode::OnFailure(const GroupFailure& failure) {
   Group* const group = groups_->Touch(failure.group);
   if (group == nullptr) return;
+  if (!failure.rebuild) store_failures_.emplace(failure.group, failure.why);
   if (!failure.rebuild) return group->Fail(failure.why);
   const pb::GroupRebuild* const mark = peers_->identity().FindRebuild(failure.group);
   const bool has_left = mark != nullptr && mark->step() == pb::GroupRebuild::LEFT;
@@ -400,6 +454,7 @@ void RaftNode::OnMemberRequest(MemberRequest request) {
   Group* const group = groups_->Touch(request.group);
   if (group == nullptr) return request.Drop("no such group here");
   absl::Status status = members_->Check(*group, request.change);
+  if (status.ok()) status = health_.SteerTransfer(*group, &request);
   if (!status.ok()) return request.done(std::move(status));
   group->Add(std::move(request));
 }
@@ -415,7 +470,8 @@ void RaftNode::OnPlacement(const GroupPlacement& placement) {
 
 void RaftNode::TickPeers() {
   const int64_t now_ms = clock_->MonotonicMs();
-  peers_->Tick(now_ms, [this](NodeId peer) { return quiet_->VouchFor(peer); });
+  peers_->Tick(
+      now_ms, [this](NodeId peer) { return quiet_->VouchFor(peer); }, health_.Report());
   for (const NodeId peer : peers_->TakeLost()) {
     // Of one that was removed meanwhile nothing is known.
     const int64_t heard_ms = peers_->HeardMs(peer);
@@ -461,6 +517,7 @@ void RaftNode::PublishState(const absl::Status& fatal) {
   state.incarnation = peers_->identity().incarnation();
   state.formed = peers_->formed();
   state.fatal = fatal;
+  state.sick_disk = DescribeDisk();
   for (Peers::View& view : peers_->Views()) {
     state.peers.push_back({view.node, std::move(view.address), view.connected,
                            std::move(view.trouble), clocks_.PeerAheadMs(view.node)});

@@ -8,7 +8,7 @@
 //   Peers          who is who, who is alive        NodeSnapshots  which are sent, what has come
 //   NodeGroups     what is open, touched, awake    NodeRebuilds   groups here that are emptied
 //   NodeMembers    who may leave, who has left     NodeRoom       how much log is kept, full disks
-//   NodeQuiet      whose groups need no heartbeat
+//   NodeQuiet      whose groups need no heartbeat  NodeHealth     a sick disk must not lead
 #pragma once
 
 #include <atomic>
@@ -18,6 +18,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/disk/disk_probe.h"
 #include "common/mutex.h"
 #include "replication/node/event_loop.h"
 #include "replication/node/in_flight.h"
@@ -25,6 +26,7 @@
 #include "replication/node/log_reader.h"
 #include "replication/node/log_writer.h"
 #include "replication/node/node_groups.h"
+#include "replication/node/node_health.h"
 #include "replication/node/node_members.h"
 #include "replication/node/node_quiet.h"
 #include "replication/node/node_rebuilds.h"
@@ -83,6 +85,9 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   void OnFailure(const GroupFailure& failure);
   void OnPlacement(const GroupPlacement& placement);
   void TickPeers();
+  void TickHealth();
+  int64_t DiskLatencyMs() const;
+  std::string DescribeDisk() const;
   void PublishStatus(GroupId id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(status_mu_);
   void PublishStatuses();
   std::vector<GroupId> LedGroups() const;
@@ -116,6 +121,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   InFlight in_flight_;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();  // answers may come late
   NodeRoom room_;
+  IoTimer tick_timer_;  // from one tick to the next
 
   // Made by Start, each on those above it.
   std::unique_ptr<LogStore> store_;
@@ -127,11 +133,15 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   std::unique_ptr<NodeMembers> members_;
   std::unique_ptr<NodeSnapshots> snapshots_;
   std::unique_ptr<NodeRebuilds> rebuilds_;
+  std::unique_ptr<DiskProbe> probe_;  // null where all nodes share one disk
 
   // In a turn of the loop only, once it runs.
   bool gave_up_ = false;
   bool groups_opened_ = false;
   std::unique_ptr<Outbox> outbox_;
+  NodeHealth health_{options_.node_id};
+  absl::Status log_failure_;
+  std::map<GroupId, absl::Status> store_failures_;
 
   mutable Mutex status_mu_;
   std::map<GroupId, GroupStatus> statuses_ ABSL_GUARDED_BY(status_mu_);

@@ -182,12 +182,15 @@ class RemoteTransport final : public Transport {
   void Send(NodeId to, pb::RaftMessageBatch batch) override {
     const std::shared_ptr<calls::Caller> link = links_->ToSession(to, batch.to_session());
     if (link == nullptr) return;
-    pb::RaftMessageBatch part = WithoutMessages(batch);
+    // Every part carries all other fields of the batch.
+    google::protobuf::RepeatedPtrField<pb::RaftMessage> messages;
+    messages.Swap(batch.mutable_messages());
+    pb::RaftMessageBatch part = batch;
     size_t bytes = 0;
-    for (pb::RaftMessage& message : *batch.mutable_messages()) {
+    for (pb::RaftMessage& message : messages) {
       const size_t more = message.ByteSizeLong();
       if (bytes + more > kMaxBatchBytes && part.messages_size() > 0) {
-        SendPart(to, *link, std::exchange(part, WithoutMessages(batch)));
+        SendPart(to, *link, std::exchange(part, batch));
         bytes = 0;
       }
       bytes += more;
@@ -235,18 +238,6 @@ class RemoteTransport final : public Transport {
                  if (calls::Parse(reply->header, &answer)) return done(std::move(answer));
                  done(absl::InternalError("the answer does not parse"));
                });
-  }
-  static pb::RaftMessageBatch WithoutMessages(const pb::RaftMessageBatch& batch) {
-    pb::RaftMessageBatch part;
-    part.set_cluster_id(batch.cluster_id());
-    part.set_from(batch.from());
-    part.set_from_session(batch.from_session());
-    part.set_to_session(batch.to_session());
-    part.set_alive(batch.alive());
-    part.set_leaving(batch.leaving());
-    part.set_quiet_groups(batch.quiet_groups());
-    part.set_quiet_sum(batch.quiet_sum());
-    return part;
   }
   void SendPart(NodeId to, calls::Caller& link, pb::RaftMessageBatch part) const {
     calls::Message message;

@@ -46,6 +46,7 @@ class TestContext final : public ProposalContext {
 class MemoryMachine final : public StateMachine {
  public:
   absl::Status Apply(absl::Span<const CommittedEntry> entries) override {
+    if (!Eventually([this] { return !hung_; })) return absl::InternalError("left hung");
     std::lock_guard lock(mu_);
     for (const CommittedEntry& entry : entries) {
       if (entry.index != applied_ + 1) return absl::InternalError("gap");
@@ -142,6 +143,7 @@ class MemoryMachine final : public StateMachine {
     std::lock_guard lock(mu_);
     if (!values_.empty()) values_.back() = value;
   }
+  void SetHung(bool hung) { hung_ = hung; }
   void FailOn(std::string value) {
     std::lock_guard lock(mu_);
     fail_on_ = std::move(value);
@@ -174,6 +176,7 @@ class MemoryMachine final : public StateMachine {
   }
 
  private:
+  std::atomic<bool> hung_{false};
   mutable std::mutex mu_;
   uint64_t applied_ = 0;
   uint64_t flushed_ = 0;

@@ -114,12 +114,19 @@ TEST_CASE(
   }));
   pb::RaftMessageBatch batch;
   batch.set_to_session(to_session);
+  batch.set_disk_latency_ms(42);
+  batch.set_disk_sick(true);
   batch.add_messages()->add_entries()->set_data("a small write");
   transport->Send(2, batch);
   const calls::Message message = got.get_future().get();
   const bool is_beside = takes_payloads && to_session == 7;
   CHECK((message.header.find("a small write") == std::string::npos) == is_beside);
   CHECK(message.payload.empty() == !is_beside);
+  pb::RaftMessageBatch arrived;
+  REQUIRE(arrived.ParseFromString(message.header));
+  arrived.clear_messages();
+  batch.clear_messages();
+  CHECK(arrived.DebugString() == batch.DebugString());
 }
 
 TEST_CASE("three nodes elect and replicate over sockets, and send snapshots") {

@@ -11,6 +11,7 @@
 #include "tests/sim/checkers/linearizability.h"
 #include "tests/sim/checkers/log_matching.h"
 #include "tests/sim/faults/fault.h"
+#include "tests/sim/faults/lasting.h"
 
 namespace openefs::sim {
 namespace {
@@ -80,6 +81,7 @@ Cluster::~Cluster() { env_.scheduler.Clear(); }
 
 void Cluster::Run() {
   SetUp();
+  if (env_.options.lasting_fault != 0) RunLastingFault(*this);
   SafetyPhase();
   LivenessPhase();
   FinalChecks();

@@ -30,6 +30,7 @@ class Cluster {
   Environment& env() { return env_; }
   const FrontEnd::Nodes& nodes() const { return nodes_; }
   const FrontEnds& front_ends() const { return front_ends_; }
+  const std::vector<std::unique_ptr<Worker>>& workers() const { return workers_; }
   SimNode& RandomNode() { return *nodes_[env_.random.Below(nodes_.size())]; }
   SimNode* Find(NodeId id) const;  // null: there never was one
   // Of those that believe to lead the group the one of the latest term; null: none does.

@@ -80,6 +80,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(full_disks),
     OPENEFS_SIM_FIELD(failed_syncs),
     OPENEFS_SIM_FIELD(bit_rots),
+    OPENEFS_SIM_FIELD(lasting_fault),
 };
 #undef OPENEFS_SIM_FIELD
 

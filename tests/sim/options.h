@@ -93,6 +93,10 @@ struct SimOptions {
   int64_t failed_syncs = 0;
   int64_t bit_rots = 0;
 
+  // A LastingFault (faults/lasting.h) that comes before all others. With it, nodes also watch their
+  // disks for the whole run.
+  int64_t lasting_fault = 0;
+
   static SimOptions FromSeed(uint64_t seed);
 
   // All values that differ from the defaults: name=value, one after the other.

@@ -38,6 +38,16 @@ TEST_CASE("who does not lead says who does") {
   CHECK(h.Run(request).status() == absl::FailedPreconditionError("2"));
 }
 
+TEST_CASE("a deposed leader whose state machine hangs takes no lease renewals") {
+  Harness h;
+  h.node.Lead();
+  pb::SegmentRequest request;
+  *request.add_operations() = Renew(1);
+  CHECK(h.Run(request).ok());
+  h.node.leader = 2;  // the state machine is not told
+  CHECK(h.Run(request).status() == absl::FailedPreconditionError("2"));
+}
+
 TEST_CASE("reads that meet no quorum are not answered from what may be old") {
   Harness h;
   h.node.Lead();

@@ -20,6 +20,13 @@
 
 namespace openefs::sim {
 
+struct DiskSickness {
+  bool log_stalled = false;
+  bool store_stalled = false;
+  int64_t extra_ns = 0;  // for every write of the log
+  int64_t since_ms = 0;  // by the machine's clock
+};
+
 struct Machine {
   using Task = absl::AnyInvocable<void()>;
 
@@ -35,6 +42,7 @@ struct Machine {
   // Of every group: what the process before has left in memory (replication/node/volatile_file.h).
   std::map<GroupId, replication::raft::VolatileLog>* memories = nullptr;
   const int64_t* slowness = nullptr;  // of the disk: latencies are multiplied by it
+  const DiskSickness* sickness = nullptr;
   // Runs a task after a delay, if the process still lives, and not while it is paused.
   std::function<void(int64_t delay_ns, Task)> post;
   // A write of the log has begun that takes so long.

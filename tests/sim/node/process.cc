@@ -96,8 +96,27 @@ const replication::raft::Raft& Process::core(GroupId group) const {
 
 int64_t Process::time_ns(GroupId group) const { return Find(group).service().TimeNs(); }
 
+// As RaftNode::TickHealth, with the signs of life that Peers sends.
+void Process::TickHealth() {
+  const int64_t now_ms = machine_.clock->MonotonicMs();
+  const DiskSickness& disk = *machine_.sickness;
+  const int64_t stalled_ms = disk.log_stalled || disk.store_stalled ? now_ms - disk.since_ms : 0;
+  const int64_t probe_ms = std::max(stalled_ms, disk.extra_ns / kMs);
+  health_.Observe(std::max(probe_ms, write_timer_.LatencyMs(now_ms)), now_ms);
+  RaftMessageBatch sign = health_.Report();
+  sign.set_alive(true);
+  sign.set_from(machine_.id);
+  for (replication::Group* group : groups_) {
+    if (health_.sick()) health_.MaybeHandOver(*group);
+    for (const NodeId peer : group->core().configuration().Members()) {
+      if (peer != machine_.id) machine_.deliver(peer, sign);
+    }
+  }
+}
+
 void Process::Tick() {
   machine_.post(machine_.clock->TrueNs(kTickMs * kMs), [this] { Tick(); });
+  if (machine_.options->lasting_fault != 0) TickHealth();
   for (const auto& replica : replicas_) {
     replica->group().Tick();
     if (!failed_) replica->LimitLog();
@@ -148,7 +167,10 @@ void Process::OnLocalNews(replication::LoopInput& in) {
 
 void Process::OnPeers(replication::LoopInput& in) {
   for (RaftMessageBatch& batch : in.batches) {
-    for (pb::RaftMessage& message : *batch.mutable_messages()) Deliver(std::move(message));
+    if (batch.alive()) health_.OnSignOfLife(batch);
+    for (pb::RaftMessage& message : *batch.mutable_messages()) {
+      if (!health_.Ignores(message)) Deliver(std::move(message));
+    }
   }
   for (const replication::SnapshotNews& news : in.snapshot_news) {
     Replica& replica = Find(news.group);
@@ -158,6 +180,8 @@ void Process::OnPeers(replication::LoopInput& in) {
 
 void Process::OnMemberRequest(replication::MemberRequest request) {
   replication::Group* const group = Touch(request.group);
+  if (auto status = health_.SteerTransfer(*group, &request); !status.ok())
+    return request.done(status);
   group->Add(std::move(request));
 }
 
@@ -192,13 +216,17 @@ void Process::StartWrite() {
   writing_.assign(std::make_move_iterator(to_write_.begin()),
                   std::make_move_iterator(to_write_.end()));
   to_write_.clear();
-  const int64_t duration_ns = DiskDelay(machine_.options->sync_us);
+  const int64_t duration_ns = DiskDelay(machine_.options->sync_us) + machine_.sickness->extra_ns;
+  write_timer_.Begin(machine_.clock->MonotonicMs());
   machine_.post(duration_ns, [this] { FinishWrite(); });
   machine_.write_begun(duration_ns);
 }
 
 // As LogWriter::WriteAll.
 void Process::FinishWrite() {
+  if (machine_.sickness->log_stalled)
+    return machine_.post(kTickMs * kMs, [this] { FinishWrite(); });
+  write_timer_.End(machine_.clock->MonotonicMs());
   std::vector<replication::WriteTask> tasks = std::exchange(writing_, {});
   std::vector<replication::GroupWrite> writes;
   for (const replication::WriteTask& task : tasks) {

@@ -13,6 +13,7 @@
 #include "replication/node/event_loop.h"
 #include "replication/node/inbox.h"
 #include "replication/node/log_writer.h"
+#include "replication/node/node_health.h"
 #include "replication/node/outbox.h"
 #include "replication/node/replica_node.h"
 #include "replication/node/voter_clocks.h"
@@ -91,6 +92,7 @@ class Process final : public replication::ReplicaNode,
 
   Replica& Find(GroupId group) const;
   void Tick();
+  void TickHealth();
   void Tend();
   void Wake();
   void Turn();
@@ -115,6 +117,8 @@ class Process final : public replication::ReplicaNode,
   std::deque<replication::WriteTask> to_write_;
   std::vector<replication::WriteTask> writing_;
   bool failed_ = false;
+  IoTimer write_timer_;
+  replication::NodeHealth health_{machine_.id};
 
   uint64_t turns_ = 0;  // that the event loop took
 

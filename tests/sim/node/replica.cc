@@ -207,7 +207,7 @@ void Replica::WakeApplier() {
 
 void Replica::ApplyTurn() {
   apply_posted_ = false;
-  if (!group_->ApplyQueued()) return;
+  if (parts_.machine->sickness->store_stalled || !group_->ApplyQueued()) return;
   parts_.wake();  // a flush or a snapshot may have news for the loop
   WakeApplier();
 }

@@ -42,6 +42,7 @@ Machine SimNode::MachineOf() {
   machine.stores = &stores;
   machine.memories = &memories_;
   machine.slowness = &disk_slowness;
+  machine.sickness = &sickness;
   machine.post = [this](int64_t delay_ns, Process::Task task) { Post(delay_ns, std::move(task)); };
   machine.write_begun = [this](int64_t duration_ns) {
     if (!in_next_write_) return;

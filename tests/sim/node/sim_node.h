@@ -67,6 +67,7 @@ class SimNode {
   LogDisk log;
   std::map<GroupId, KvDisk> stores;
   int64_t disk_slowness = 1;
+  DiskSickness sickness;
   bool rotten = false;  // bits of its log were turned over
   // Crashes it for a while, unless the faults are over.
   std::function<void()> crash_for_a_while;

@@ -35,6 +35,8 @@ class Worker {
   // After `more` further operations it is done.
   void FinishAfter(int more) { left_ = more; }
   bool done() const { return done_; }
+  // Grows with each request, and a request follows the answer to the last one.
+  uint32_t sequence_id() const { return sequence_id_; }
 
  private:
   void Think();

@@ -1,0 +1,37 @@
+// Writes and syncs one page a second. This measures an idle disk too, and shows when a disk that
+// no longer gets work has recovered.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <thread>
+
+#include "common/disk/file_system.h"
+#include "common/disk/io_timer.h"
+#include "common/stop_signal.h"
+
+namespace openefs {
+
+class DiskProbe {
+ public:
+  // Uses the file `disk_probe` in `directory`. `files` outlives the probe.
+  DiskProbe(FileSystem* files, const std::string& directory);
+  ~DiskProbe();
+
+  // kFailedDiskMs while the probe's writes fail. Any thread; never waits for the disk.
+  int64_t LatencyMs() const;
+
+ private:
+  void Run();
+  absl::Status WritePage();
+
+  FileSystem* const files_;
+  const std::string path_;
+  IoTimer timer_;
+  std::atomic<bool> failing_{false};
+  StopSignal stop_;
+  std::thread thread_;  // last: it uses the rest
+};
+
+}  // namespace openefs

@@ -1,0 +1,173 @@
+#include "metadata/service/relay_service.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "common/calls/methods.h"
+#include "common/calls/parse.h"
+#include "common/calls/peer_rights.h"
+#include "common/calls/pending_calls.h"
+#include "common/log.h"
+#include "metadata/service/operation_rights.h"
+#include "proto/relay.pb.h"
+
+namespace openefs::metadata {
+namespace {
+
+// After a restart of the target, the relay may reconnect a few seconds before the caller.
+constexpr int64_t kLinkBrokenAfterMs = 5'000;
+// A caller that lacks a link probes at least every two seconds.
+constexpr int64_t kLinkHealedAfterMs = 5'000;
+// Enough to show the pattern. Further links are relayed but not listed.
+constexpr size_t kMaxListedLinks = 256;
+
+bool CarriesOperations(calls::Method method) {
+  return method == calls::Method::kMetadataExecute || method == calls::Method::kMetadataRun;
+}
+
+absl::Status CheckRelayedCall(const pb::RelayRequest& request, const calls::PeerRights& caller) {
+  const auto method = static_cast<calls::Method>(request.method());
+  if (!calls::MayRelay(method, calls::DecodeTarget(request.target()).first)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(calls::MethodName(method), " is not relayed to such a node"));
+  }
+  if (absl::Status allowed = caller.Check(method); !allowed.ok()) return allowed;
+  if (!CarriesOperations(method) || caller.identity() == nullptr) return absl::OkStatus();
+  pb::SegmentRequest operations;
+  if (!calls::Parse(request.header(), &operations))
+    return absl::InvalidArgumentError("the segment does not parse");
+  if (MayRun(*caller.identity(), operations)) return absl::OkStatus();
+  return caller.Refuse(method,
+                       absl::StrCat(tls::Describe(*caller.identity()), " may not run that"));
+}
+
+absl::StatusOr<calls::Message> RedactFor(Role caller, calls::Message reply) {
+  pb::SegmentResponse response;
+  if (!response.ParseFromString(reply.header))
+    return absl::UnknownError("the metadata node's answer does not parse");
+  HideSecrets(caller, &response);
+  reply.header = response.SerializeAsString();
+  return reply;
+}
+
+}  // namespace
+
+void RelayService::Serve(calls::Server* server) {
+  server->RegisterWithOrigin(
+      calls::Method::kRelay,
+      [this](calls::Message message, calls::ReplyCallback reply, calls::Origin& origin) {
+        Forward(std::move(message), std::move(reply), origin.rights());
+      });
+  server->RegisterWithOrigin(
+      calls::Method::kRelayProbe,
+      [this](const calls::Message& message, calls::ReplyCallback reply, calls::Origin& origin) {
+        reply(AnswerProbe(message, origin.rights()));
+      });
+}
+
+void RelayService::Stop() {
+  std::map<calls::Target, Connection> closed;  // after the lock
+  MutexLock lock(mu_);
+  stopped_ = true;
+  closed.swap(connections_);
+}
+
+RelayService::Connection RelayService::ConnectTo(calls::Target target) {
+  Connection replaced;  // closed after the lock
+  MutexLock lock(mu_);
+  if (stopped_) return {};
+  auto known = connections_.find(target);
+  // A node that does not answer may have a new address.
+  if (known == connections_.end() || !known->second.channel->IsUp()) {
+    const std::optional<Location> location = locate_(target);
+    if (!location.has_value() || location->address.empty()) return {};
+    known = connections_.try_emplace(target).first;
+    if (known->second.location.address != location->address) {
+      calls::ExpectedPeer peer{security_, target.first, target.second};
+      if (peer.role == Role::kDataNode) peer.stream_of = calls::Method::kPutFragment;
+      replaced = std::exchange(known->second,
+                               {*location, calls::MakeChannel(location->address, nullptr, peer)});
+    }
+  }
+  known->second.used_ms = clock_->MonotonicMs();
+  return known->second;
+}
+
+// The target's channel bounds the calls and bytes in flight. It is direct, so there are no loops.
+void RelayService::Forward(calls::Message message, calls::ReplyCallback reply,
+                           const calls::PeerRights& caller) {
+  pb::RelayRequest request;
+  if (!calls::Parse(message.header, &request))
+    return reply(absl::InvalidArgumentError("the request does not parse"));
+  if (absl::Status allowed = CheckRelayedCall(request, caller); !allowed.ok())
+    return reply(allowed);
+  const Connection connection = ConnectTo(calls::DecodeTarget(request.target()));
+  if (connection.channel == nullptr) {
+    return reply(calls::WrapOutcome(
+        calls::NotSent(absl::UnavailableError("the relay has no route to that node"))));
+  }
+  const auto method = static_cast<calls::Method>(request.method());
+  const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
+  connection.channel->Call(
+      method, {std::move(*request.mutable_header()), std::move(message.payload)},
+      std::clamp<int64_t>(request.timeout_ms(), 1, calls::kMaxRelayedCallMs),
+      [method, role, reply = std::move(reply)](absl::StatusOr<calls::Message> outcome) mutable {
+        if (outcome.ok() && CarriesOperations(method))
+          outcome = RedactFor(role, std::move(*outcome));
+        reply(calls::WrapOutcome(std::move(outcome)));
+      });
+}
+
+absl::StatusOr<calls::Message> RelayService::AnswerProbe(const calls::Message& message,
+                                                         const calls::PeerRights& caller) {
+  pb::RelayProbe asked;
+  if (!calls::Parse(message.header, &asked) || asked.targets_size() > calls::kMaxProbedTargets) {
+    return absl::InvalidArgumentError("the probe does not parse, or names too many nodes");
+  }
+  const std::string from = caller.identity() != nullptr ? tls::Describe(*caller.identity())
+                                                        : "a node without a certificate";
+  pb::RelayProbe reached;
+  for (const pb::RelayTarget& each : asked.targets()) {
+    const calls::Target target = calls::DecodeTarget(each);
+    const Connection connection = ConnectTo(target);
+    if (connection.channel == nullptr || !connection.channel->IsUp()) continue;
+    *reached.add_targets() = each;
+    NoteOutage({from, tls::Describe({.az = connection.location.az,
+                                     .role = target.first,
+                                     .node_id = target.second})});
+  }
+  return calls::Message{reached.SerializeAsString(), {}};
+}
+
+void RelayService::NoteOutage(const Link& link) {
+  const int64_t now_ms = clock_->MonotonicMs();
+  MutexLock lock(mu_);
+  if (outages_.size() >= kMaxListedLinks && !outages_.contains(link)) return;
+  Outage& outage = outages_.try_emplace(link, Outage{now_ms, now_ms}).first->second;
+  if (now_ms - outage.last_ms > kLinkHealedAfterMs) outage = {.first_ms = now_ms};
+  outage.last_ms = now_ms;
+  if (outage.confirmed || now_ms - outage.first_ms < kLinkBrokenAfterMs) return;
+  outage.confirmed = true;
+  Log(LogLevel::kWarning, "metadata.link_broken", {{"from", link.first}, {"to", link.second}});
+}
+
+std::vector<RelayService::Link> RelayService::BrokenLinks() {
+  const int64_t now_ms = clock_->MonotonicMs();
+  std::map<calls::Target, Connection> idle;  // closed after the lock
+  MutexLock lock(mu_);
+  for (auto next = connections_.begin(); next != connections_.end();) {
+    const auto each = next++;
+    if (now_ms - each->second.used_ms > 2 * calls::kMaxRelayedCallMs)
+      idle.insert(connections_.extract(each));
+  }
+  std::erase_if(outages_, [now_ms](const auto& each) {
+    return now_ms - each.second.last_ms > kLinkHealedAfterMs;
+  });
+  std::vector<Link> links;
+  for (const auto& [link, outage] : outages_) {
+    if (outage.confirmed) links.push_back(link);
+  }
+  return links;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Zones a and b lose their link while zone a leads. Then a data disk fails as well.
+
+usage: partition_test.py OPENEFS_BINARY
+
+The cluster is that of deploy/local/cluster, in namespaces of its own. Times are reported, never judged.
+"""
+
+import ctypes
+import glob
+import json
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+import nfs
+from waiting import wait_for
+
+CLUSTER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy", "local", "cluster")
+OPENEFS = ""
+SIZE = 65536  # too large to be stored inline
+
+
+class PartitionTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = self.enterContext(tempfile.TemporaryDirectory(prefix="openefs-partition-"))
+        self.addCleanup(subprocess.run, [CLUSTER, "down", self.directory])
+        self.addCleanup(subprocess.run, [CLUSTER, "kill", self.directory, "all"])
+        subprocess.run([CLUSTER, "up", self.directory, "--openefs", OPENEFS], check=True)
+        with open(glob.glob("/run/netns/*-hub")[0]) as hub:
+            self.assertEqual(ctypes.CDLL(None).setns(hub.fileno(), 0), 0)
+
+    def admin(self, *words):
+        """Runs `openefs cluster ...` on a host of zone b."""
+        host, = glob.glob("/run/netns/*-control-b")
+        command = ["nsenter", "--net=" + host, OPENEFS, "cluster", *words, "--config", self.directory + "/nodes/control-b.yaml"]
+        return subprocess.run(command, capture_output=True, text=True, timeout=120).stdout
+
+    def status(self):
+        return json.loads(self.admin("status", "--json") or "{}")
+
+    def zone_a_leads(self):
+        self.admin("transfer", "--to", "1")
+        return {group["leader"] for group in self.status().get("groups", [])} == {1}
+
+    def test_clients_go_on_and_status_names_the_faults(self):
+        clients = [self.enterContext(nfs.mount(f"10.77.{zone}.31", 2049)) for zone in (1, 2)]
+        wait_for(self.zone_a_leads, "zone a leads")
+        # One direction only: packets from zone a to zone b vanish.
+        for node in "metadata-a", "datanode-a1", "datanode-a2", "frontend-a", "control-a":
+            host, = glob.glob("/run/netns/*-" + node)
+            subprocess.run(["nsenter", "--net=" + host, "ip", "route", "add", "blackhole", "10.77.2.0/24"], check=True)
+        began = time.monotonic()
+        for number, client in enumerate(clients):
+            name, data = b"file %d" % number, random.Random(number).randbytes(SIZE)
+            wait_for(lambda: client.write(name, data) == nfs.OK, "a write succeeds")
+            wait_for(lambda: clients[1 - number].read(name, SIZE) == data, "the other zone reads it")
+        print(f"both zones wrote and read {time.monotonic() - began:.1f} s after the cut")
+
+        # From now on the probe of this disk fails.
+        os.symlink(".", self.directory + "/unwritable")
+        os.replace(self.directory + "/unwritable", self.directory + "/data/datanode-c1/disk_probe")
+
+        def names_all():
+            status = self.status()
+            links = {(link["from"].split()[0], link["to"]) for link in status.get("broken_links", [])}
+            down = [node["id"] for node in status.get("data_nodes", []) if node["status"] == "down"]
+            wanted = {("frontend", "metadata 1 of az-a"), ("frontend", "datanode 3 of az-b")}
+            disk = {"role": "datanode", "id": 5, "why": "writes fail"}
+            return status if wanted <= links and down == [5] and disk in status["sick_disks"] else None
+        self.assertFalse(wait_for(names_all, "status names the links and the disk")["whole"])
+        text = wait_for(lambda: (said := self.admin("status")).count("datanode 5 HAS A SICK DISK") and said, "the text names the disk")
+        self.assertIn("metadata 2 of az-b CANNOT REACH metadata 1 of az-a", text)
+        for client in clients:
+            wait_for(lambda: client.write(b"last", bytes(SIZE)) == nfs.OK, "a write reaches all five other data nodes")
+
+
+if __name__ == "__main__":
+    if "OPENEFS_OWN_NAMESPACES" not in os.environ:
+        os.environ.update(OPENEFS_OWN_NAMESPACES="1", PATH=os.environ["PATH"] + ":/usr/sbin:/sbin")
+        os.execvp("unshare", ["unshare", "-nm" if os.geteuid() == 0 else "-Urnm", "sh", "-c",
+                              'mount -t tmpfs tmpfs /run && exec "$@"', "sh", sys.executable, *sys.argv])
+    OPENEFS = os.path.abspath(sys.argv.pop(1))
+    unittest.main()

@@ -1,0 +1,101 @@
+#include "tests/sim/faults/lasting.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/sim/cluster.h"
+
+namespace openefs::sim {
+namespace {
+
+constexpr int64_t kLongestClientWait = 10 * kSecond;
+constexpr int64_t kLastingFaultStep = 100 * kMs;
+
+void InjectLasting(Cluster& cluster, LastingFault fault, SimNode& leader) {
+  Environment& env = cluster.env();
+  const NodeId follower = leader.id() % static_cast<NodeId>(env.options.nodes) + 1;
+  leader.sickness.since_ms = leader.clock.MonotonicMs();
+  switch (fault) {
+    case LastingFault::kStalledLog:
+      leader.sickness.log_stalled = true;
+      return;
+    case LastingFault::kStalledStore:
+      leader.sickness.store_stalled = true;
+      return;
+    case LastingFault::kSlowDisk:
+      leader.sickness.extra_ns = env.random.Between(kSecond, 5 * kSecond);
+      return;
+    case LastingFault::kSlowEverywhere:
+      for (const auto& node : cluster.nodes())
+        node->sickness.extra_ns = env.random.Between(400 * kMs, kSecond);
+      return;
+    case LastingFault::kPartialPartition:
+      env.network.Cut(leader.id(), follower);
+      return env.network.Cut(follower, leader.id());
+    case LastingFault::kDeafLeader:
+      for (const auto& node : cluster.nodes()) env.network.Cut(node->id(), leader.id());
+      return;
+  }
+  throw Violation("there is no such lasting_fault");
+}
+
+// Notes when each worker last made progress.
+class ProgressWatch {
+ public:
+  explicit ProgressWatch(Cluster& cluster)
+      : cluster_(cluster), seen_(cluster.workers().size(), {0, cluster.env().scheduler.now_ns()}) {}
+
+  void RunFor(int64_t duration_ns) {
+    Scheduler& scheduler = cluster_.env().scheduler;
+    for (; duration_ns > 0; duration_ns -= kLastingFaultStep) {
+      scheduler.RunUntil(scheduler.now_ns() + kLastingFaultStep);
+      for (size_t i = 0; i < seen_.size(); ++i) {
+        const uint32_t sequence_id = cluster_.workers()[i]->sequence_id();
+        if (sequence_id != seen_[i].first) seen_[i] = {sequence_id, scheduler.now_ns()};
+        longest_ns_ = std::max(longest_ns_, scheduler.now_ns() - seen_[i].second);
+      }
+    }
+  }
+  int64_t longest_ns() const { return longest_ns_; }
+
+ private:
+  Cluster& cluster_;
+  std::vector<std::pair<uint32_t, int64_t>> seen_;
+  int64_t longest_ns_ = 0;
+};
+
+}  // namespace
+
+void RunLastingFault(Cluster& cluster) {
+  Environment& env = cluster.env();
+  const auto fault = static_cast<LastingFault>(env.options.lasting_fault);
+  SimNode* const victim = cluster.Leader();
+  if (victim == nullptr) throw Violation("liveness: a healthy cluster has no leader");
+  uint64_t elected = env.counts["leaders elected"];
+  InjectLasting(cluster, fault, *victim);
+  ProgressWatch watch(cluster);
+  watch.RunFor(kLongestClientWait);
+  if (fault != LastingFault::kSlowEverywhere && fault != LastingFault::kPartialPartition) {
+    if (victim->leads_any()) throw Violation("liveness: the sick node still leads");
+    elected = env.counts["leaders elected"];
+    // As a leader balancer that knows nothing of the fault.
+    const GroupId group = env.AnyGroup();
+    SimNode* const leader = cluster.Leader(group);
+    if (leader != nullptr) leader->TransferLeadership(group, victim->id(), [](const auto&) {});
+  }
+  watch.RunFor(kLongestClientWait / 2);
+  if (env.counts["leaders elected"] != elected) throw Violation("leadership flaps");
+  // Where all disks are slow, so are clients.
+  if (fault != LastingFault::kSlowEverywhere && watch.longest_ns() > kLongestClientWait) {
+    throw Violation(absl::StrCat("liveness: a client waited ", watch.longest_ns() / kMs, " ms"));
+  }
+  for (const auto& node : cluster.nodes()) {
+    node->sickness = {};
+    env.network.Heal(node->id(), victim->id());
+    env.network.Heal(victim->id(), node->id());
+  }
+  env.counts.Add("lasting faults survived");
+}
+
+}  // namespace openefs::sim

@@ -1,0 +1,25 @@
+// Liveness while a disk stays sick or a link stays broken.
+#include <catch2/catch.hpp>
+
+#include "common/log.h"
+#include "tests/sim/cluster.h"
+#include "tests/sim/faults/lasting.h"
+
+namespace openefs::sim {
+
+TEST_CASE("clients go on within 10 s of a lasting fault, and leadership does not flap", "[seeds]") {
+  SetLogLevel(LogLevel::kError);
+  constexpr auto kinds = static_cast<int64_t>(LastingFault::kDeafLeader);
+  for (int64_t seed = 1; seed <= 3 * kinds; ++seed) {
+    SimOptions options = SimOptions::FromSeed(seed);
+    options.lasting_fault = seed % kinds + 1;
+    options.think_us = 200'000;
+    options.safety_ms = 3'000;
+    const RunResult result = RunSeed(options);
+    INFO(options.ToString());
+    CHECK(result.violation == "");
+    CHECK(result.counts["lasting faults survived"] == 1);
+  }
+}
+
+}  // namespace openefs::sim
