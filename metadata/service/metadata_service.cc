@@ -26,6 +26,7 @@
 #include "metadata/service/request_check.h"
 #include "metadata/service/root_key_use.h"
 #include "metadata/service/service_metrics.h"
+#include "metadata/service/store_scrubber.h"
 #include "metadata/store/rocks_kv.h"
 #include "metadata/store/rocks_store.h"
 #include "metadata/store/row_cache.h"
@@ -70,6 +71,7 @@ class Service final : public MetadataService {
     if (absl::Status started = node_->Start(); !started.ok()) return started;
     started_ = true;
     CheckSpace();
+    scrubber_.Start(node_.get());
     tender_ = std::thread([this] { Tend(); });
     serving_.store(true, std::memory_order_release);
     return absl::OkStatus();
@@ -84,6 +86,7 @@ class Service final : public MetadataService {
     }
     if (tender_.joinable()) tender_.join();
     check_.Stop();
+    scrubber_.Stop();
     // In this order everything under way is answered: proposals and barriers by the node, reads
     // that have passed their barrier by the workers.
     if (started_) node_->Stop();
@@ -211,19 +214,21 @@ class Service final : public MetadataService {
   }
 
   absl::Status AddGroup(GroupId id) {
-    const absl::Status usable = CheckNotCondemned(StoreOf(id));
+    absl::Status usable = CheckNotCondemned(StoreOf(id));
     if (!usable.ok() && !absl::IsFailedPrecondition(usable)) return usable;
-    const auto opened = OpenGroup(id);
+    const auto opened = OpenGroup(id, &usable);
     if (!opened.ok()) return opened.status();
     node_->AddGroup(id, (*opened)->group->machine());
     if (!usable.ok()) node_->Rebuild(id, usable);
     return absl::OkStatus();
   }
 
-  absl::StatusOr<GroupTable::Entry*> OpenGroup(GroupId id) {
+  // `damage`: as OpenScrubbableKv.
+  absl::StatusOr<GroupTable::Entry*> OpenGroup(GroupId id, absl::Status* damage = nullptr) {
     const std::string store = StoreOf(id);
-    absl::StatusOr<std::unique_ptr<KvEngine>> engine = OpenRocksKv(store, keys_);
+    auto engine = OpenScrubbableKv(store, keys_, damage);
     if (!engine.ok()) return engine.status();
+    ScrubbableKv* const rocks = engine->get();
     auto group = std::make_unique<Group>(Group::Parts{.id = id,
                                                       .node = node_.get(),
                                                       .workers = workers_.get(),
@@ -235,6 +240,7 @@ class Service final : public MetadataService {
                                                       .first_rules = FirstRulesOf(id)},
                                          WithRowCache(*std::move(engine)), options_);
     if (absl::Status able = group->CheckRules(); !able.ok()) return able;
+    scrubber_.Add(id, rocks);
     return groups_.Add(id, std::move(group));
   }
 
@@ -309,6 +315,8 @@ class Service final : public MetadataService {
       GroupTable::Entry* entry = groups_.FindEntry(id);
       if (entry != nullptr) entry->is_here = node_->Status(id).placed;
       if (belongs == (entry != nullptr && entry->is_here)) continue;
+      // A leader that this node does not follow may have been rolled back, and its placement too.
+      if (!belongs && node_->Status(kSystemGroup).leader == 0) continue;
       if (entry == nullptr && !has_opened) {
         entry = OpenPlacedGroup(id);
         has_opened = entry != nullptr;
@@ -377,6 +385,7 @@ class Service final : public MetadataService {
 
   std::atomic<bool> serving_{false};
   LiveCheck check_{clock_};
+  StoreScrubber scrubber_{options_.node_id, clock_};
 
   // The tender's thread only.
   ClockWatch clock_watch_;

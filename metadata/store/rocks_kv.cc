@@ -15,6 +15,7 @@
 #include "common/files.h"
 #include "common/mutex.h"
 #include "metadata/store/checkpoint_keys.h"
+#include "metadata/store/rocks_damage.h"
 #include "metadata/store/rocks_store.h"
 
 namespace openefs::metadata {
@@ -79,7 +80,7 @@ absl::Status RemoveOtherStores(const std::string& directory, uint64_t current) {
   return error ? IoError("list", directory, error) : absl::OkStatus();
 }
 
-class RocksKv final : public KvEngine {
+class RocksKv final : public ScrubbableKv {
  public:
   RocksKv(std::string directory, uint64_t number, std::shared_ptr<RocksStore> store, StoreKeys keys,
           InstallFaultHook fault)
@@ -90,20 +91,39 @@ class RocksKv final : public KvEngine {
         store_(std::move(store)) {
     if (keys_.node != nullptr) Store()->EncryptPlainTables(*keys_.node);
   }
+  // In place of a store that cannot be opened.
+  RocksKv(std::string directory, StoreKeys keys, absl::Status damage)
+      : directory_(std::move(directory)),
+        keys_(std::move(keys)),
+        damage_(std::move(damage)),
+        number_(ReadCurrent(directory_).value_or(0)) {}
 
   // The later ones count where a key is there twice.
   absl::Status Write(const KvWrites& writes) override {
     OrderedChanges changes;
     changes.reserve(writes.size());
     for (const Change& change : writes) changes.push_back(&change);
-    return Store()->Write(changes);
+    return WriteOrdered(changes);
   }
   absl::Status WriteOrdered(const OrderedChanges& changes) override {
-    return Store()->Write(changes);
+    const auto store = Store();
+    return store == nullptr ? damage_ : store->Write(changes);
   }
-  std::unique_ptr<KvSnapshot> Snapshot() override { return Store()->Snapshot(); }
-  absl::Status Flush() override { return Store()->Flush(); }
+  std::unique_ptr<KvSnapshot> Snapshot() override {
+    const auto store = Store();
+    return store == nullptr ? empty_->Snapshot() : store->Snapshot();
+  }
+  absl::Status Flush() override {
+    const auto store = Store();
+    return store == nullptr ? damage_ : store->Flush();
+  }
+  absl::StatusOr<ScrubStep> Scrub() override {
+    const auto store = Store();
+    if (store == nullptr) return damage_;
+    return store->Scrub();
+  }
   absl::Status Checkpoint(const std::string& directory) override {
+    if (Store() == nullptr) return damage_;
     const absl::Status made = Store()->Checkpoint(directory);
     if (!made.ok() || keys_.node == keys_.root) return made;
     return ExportFileKeys(directory, *keys_.node, *keys_.root);
@@ -126,6 +146,8 @@ class RocksKv final : public KvEngine {
   const std::string directory_;
   const StoreKeys keys_;
   const InstallFaultHook fault_;
+  const absl::Status damage_;  // why store_ is null
+  const std::unique_ptr<KvEngine> empty_ = damage_.ok() ? nullptr : MakeMemoryKv();
 
   // The writer's thread only.
   uint64_t number_;
@@ -162,6 +184,7 @@ absl::Status RocksKv::SwitchTo(std::shared_ptr<RocksStore> next) {
     MutexLock lock(mu_);
     old = std::exchange(store_, std::move(next));
   }
+  if (old == nullptr) return RemoveOtherStores(directory_, number_);
   old->Abandon();  // goes here, or with its last snapshot
   return absl::OkStatus();
 }
@@ -193,15 +216,9 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksKv::OpenCopy(const std::string&
   return store;
 }
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory,
-                                                      InstallFaultHook fault) {
-  return OpenRocksKv(directory, StoreKeys(), std::move(fault));
-}
-
-absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory, StoreKeys keys,
-                                                      InstallFaultHook fault) {
+absl::StatusOr<std::unique_ptr<ScrubbableKv>> OpenCurrentStore(const std::string& directory,
+                                                               StoreKeys keys,
+                                                               InstallFaultHook fault) {
   std::error_code error;
   const bool created = fs::create_directories(directory, error);
   if (error) return IoError("create", directory, error);
@@ -211,13 +228,48 @@ absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directo
   }
   const auto current = ChooseStore(directory);
   if (!current.ok()) return current.status();
-  auto store = RocksStore::Open(absl::StrCat(directory, "/", StoreName(*current)), keys.node);
+  const std::string path = absl::StrCat(directory, "/", StoreName(*current));
+  if (fs::exists(fs::path(directory) / kCurrentName, error) || error) {
+    if (auto status = CheckUndamaged(path, keys.node.get()); !status.ok()) return status;
+  }
+  auto store = RocksStore::Open(path, keys.node);
   if (!store.ok()) return store.status();
   // Before the others go: who wrote `current` may have been killed before that was durable.
   if (auto status = WriteCurrent(directory, *current); !status.ok()) return status;
   if (auto status = RemoveOtherStores(directory, *current); !status.ok()) return status;
   return std::make_unique<RocksKv>(directory, *current, *std::move(store), std::move(keys),
                                    std::move(fault));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory,
+                                                      InstallFaultHook fault) {
+  return OpenRocksKv(directory, StoreKeys(), std::move(fault));
+}
+
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directory, StoreKeys keys,
+                                                      InstallFaultHook fault) {
+  return OpenCurrentStore(directory, std::move(keys), std::move(fault));
+}
+
+absl::StatusOr<std::unique_ptr<ScrubbableKv>> OpenScrubbableKv(const std::string& directory,
+                                                               const StoreKeys& keys,
+                                                               absl::Status* damage) {
+  auto engine = OpenCurrentStore(directory, keys, nullptr);
+  if (damage == nullptr || !absl::IsDataLoss(engine.status())) return engine;
+  *damage = engine.status();
+  return std::make_unique<RocksKv>(directory, keys, *damage);
+}
+
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenVerifiedRocksKv(const std::string& directory,
+                                                              StoreKeys keys) {
+  const auto current = ReadCurrent(directory);
+  if (!current.ok()) return current.status();
+  const absl::Status removed =
+      RemoveDamageMarker(absl::StrCat(directory, "/", StoreName(*current)));
+  if (!removed.ok()) return removed;
+  return OpenRocksKv(directory, std::move(keys));
 }
 
 absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& directory) {

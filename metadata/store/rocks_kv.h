@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "common/crypto/node_key.h"
 #include "metadata/store/kv.h"
+#include "metadata/store/rocks_scrub.h"
 
 namespace openefs::metadata {
 
@@ -23,5 +24,22 @@ absl::StatusOr<std::unique_ptr<KvEngine>> OpenRocksKv(const std::string& directo
                                                       InstallFaultHook fault = nullptr);
 absl::StatusOr<std::unique_ptr<KvSnapshot>> ReadRocksKv(const std::string& directory,
                                                         const NodeKeyPtr& node_key);
+
+class ScrubbableKv : public KvEngine {
+ public:
+  // As RocksScrub::Step, of the current store. One thread, which need not be the writer's.
+  virtual absl::StatusOr<ScrubStep> Scrub() = 0;
+};
+
+// As OpenRocksKv. With `damage`, a damaged store is reported there and is no error. Its engine
+// looks empty and refuses writes, and its files stay until Clear or Install replaces them.
+absl::StatusOr<std::unique_ptr<ScrubbableKv>> OpenScrubbableKv(const std::string& directory,
+                                                               const StoreKeys& keys,
+                                                               absl::Status* damage);
+
+// As OpenRocksKv, for a store that ReadRocksKv has just verified: an earlier read error is
+// forgiven.
+absl::StatusOr<std::unique_ptr<KvEngine>> OpenVerifiedRocksKv(const std::string& directory,
+                                                              StoreKeys keys);
 
 }  // namespace openefs::metadata

@@ -24,6 +24,7 @@
 #include "metadata/store/blob_file_collector.h"
 #include "metadata/store/encrypted_files.h"
 #include "metadata/store/plain_tables.h"
+#include "metadata/store/rocks_damage.h"
 #include "metadata/store/rocks_snapshot.h"
 
 namespace openefs::metadata {
@@ -231,9 +232,15 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& 
       [directory] { return FreeBytesAt(directory); }, [cursors] { cursors->Clear(); }});
   options.listeners.push_back(collector);
   options.blob_garbage_collection_age_cutoff = 0;
+  // Before the listener that ends the process.
+  options.listeners.insert(options.listeners.begin(), MakeDamageListener(directory));
   rocksdb::DB* raw = nullptr;
   rocksdb::Status status = rocksdb::DB::Open(options, directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
+  if (IsStoreDamage(status)) {
+    return absl::DataLossError(
+        absl::StrCat("metadata store: open ", directory, ": ", status.ToString()));
+  }
   if (!status.ok()) return ToStatus(status, absl::StrCat("open ", directory));
   collector->Start(db.get());
   return std::shared_ptr<RocksStore>(
@@ -270,7 +277,8 @@ RocksStore::RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
     : directory_(std::move(directory)),
       env_(std::move(env)),
       db_(std::move(db)),
-      cursors_(std::move(cursors)) {}
+      cursors_(std::move(cursors)),
+      on_read_error_(std::bind_front(MarkIfDamaged, directory_)) {}
 
 RocksStore::~RocksStore() {
   plain_.reset();
@@ -307,7 +315,7 @@ absl::Status RocksStore::Flush() {
 }
 
 std::unique_ptr<KvSnapshot> RocksStore::Snapshot() {
-  return MakeRocksSnapshot({shared_from_this(), db_.get()}, cursors_.get());
+  return MakeRocksSnapshot({shared_from_this(), db_.get()}, cursors_.get(), &on_read_error_);
 }
 
 // Tables are linked, the rest is small. Flushes first: there is no log to copy.

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "common/crypto/node_key.h"
 #include "metadata/store/kv.h"
+#include "metadata/store/rocks_scrub.h"
 
 namespace rocksdb {
 class DB;
@@ -31,7 +33,7 @@ void CompactDeletedRows(bool soon);
 class RocksStore : public std::enable_shared_from_this<RocksStore> {
  public:
   // Opens or creates `directory`. New files are encrypted, unless `node_key` is null.
-  // FAILED_PRECONDITION, also of the next one: see CheckDatabaseKey.
+  // FAILED_PRECONDITION, also of the next one: see CheckDatabaseKey. DATA_LOSS: it is damaged.
   static absl::StatusOr<std::shared_ptr<RocksStore>> Open(const std::string& directory,
                                                           const NodeKeyPtr& node_key);
   // Opens what is there, writes nothing into it, and reads all of it once to verify every checksum.
@@ -48,6 +50,8 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
 
   // Reads all tables and compares their checksums. DATA_LOSS: one is damaged.
   absl::Status Verify();
+  // The same in steps, as RocksScrub::Step.
+  absl::StatusOr<ScrubStep> Scrub() { return scrub_.Step(*db_); }
 
   // Begins to write anew what is left from before there was this node key (plain_tables.h). Once,
   // for a store that is known to be sound.
@@ -69,6 +73,8 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   std::unique_ptr<PlainTables> plain_;  // since EncryptPlainTables
   std::atomic<bool> abandoned_{false};
   const std::shared_ptr<SpareCursors> cursors_;
+  const std::function<void(const rocksdb::Status&)> on_read_error_;
+  RocksScrub scrub_;
 };
 
 }  // namespace openefs::metadata
