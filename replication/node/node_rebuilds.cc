@@ -123,6 +123,14 @@ absl::Status NodeRebuilds::Begin(Group& group, const absl::Status& why, Outbox& 
   return marked;
 }
 
+absl::Status NodeRebuilds::Quarantine(const pb::GroupRebuild& mark) {
+  if (Group* const group = groups_->Touch(mark.group()))
+    group->Fail(absl::UnavailableError(mark.why()));
+  if (auto status = identity_->RecordRebuild(mark); !status.ok()) return status;
+  Add(mark.group());
+  return absl::OkStatus();
+}
+
 // A replica that its leader still counts on stays, whatever was decided elsewhere.
 absl::Status NodeRebuilds::Place(const GroupPlacement& placement) {
   const GroupId id = placement.group;

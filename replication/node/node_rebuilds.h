@@ -42,6 +42,8 @@ class NodeRebuilds {
   // A group of the running node is condemned; it takes no part from here on. Errors, here and
   // below: this node must not go on.
   absl::Status Begin(Group& group, const absl::Status& why, Outbox& outbox);
+  // The same with a given mark, whose step is ASKS. The group need not be open.
+  absl::Status Quarantine(const pb::GroupRebuild& mark);
   // As ReplicaNode::Place. NodeGroups has the machine.
   absl::Status Place(const GroupPlacement& placement);
   // Requests that are due go to everybody.

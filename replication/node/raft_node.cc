@@ -11,6 +11,7 @@
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
 #include "common/turn.h"
+#include "replication/node/quorum_recovery.h"
 #include "replication/node/read_lease.h"
 
 namespace openefs::replication {
@@ -54,6 +55,7 @@ absl::Status RaftNode::Start() {
   if (!options_.shares_disk) {
     probe_ = std::make_unique<DiskProbe>(options_.log_files, options_.directory);
   }
+  rollback_->Start();
   running_.store(true, std::memory_order_release);
   inbox_->SetGuestTurn([this](LoopInput& in) {
     BeginTurn(in);
@@ -123,6 +125,8 @@ void RaftNode::MakeParts(Identity* identity) {
                                                inbox, clock_);
   rebuilds_ = std::make_unique<NodeRebuilds>(options_, identity, store_.get(), writer_.get(),
                                              groups_.get(), inbox, clock_);
+  rollback_ = std::make_unique<RollbackGuard>(options_, identity, peers_.get(), groups_.get(),
+                                              rebuilds_.get(), clock_);
 }
 
 // Not before this node takes part: until then it must neither vote nor acknowledge anything.
@@ -169,6 +173,7 @@ void RaftNode::Stop() {
   writer_->Stop();
   reader_->Stop();
   rebuilds_->Stop();
+  rollback_->Stop();
   groups_->Stop();
 }
 
@@ -248,8 +253,11 @@ bool RaftNode::MayReadAtOnce(GroupId group) const {
 }
 
 void RaftNode::SendDigests(GroupId group, const std::vector<StateDigest>& digests) {
+  const GroupStatus status = Status(group);
+  // Quarantined replicas must not outvote the state of a sound one.
+  if (!status.rebuild.empty()) return;
   Outbox outbox(peers_.get());
-  SendDigestsTo(Status(group).configuration.Members(), options_.node_id, group, digests, &outbox);
+  SendDigestsTo(status.configuration.Members(), options_.node_id, group, digests, &outbox);
 }
 
 void RaftNode::Fail(GroupId group, absl::Status why) {
@@ -350,6 +358,7 @@ void RaftNode::Tick() {
   room_.Tick(*store_, *groups_);
   snapshots_->Tick();
   rebuilds_->Tick(*peers_);
+  rollback_->Tick();
 }
 
 void RaftNode::EndTurn() {
@@ -387,13 +396,16 @@ void RaftNode::OnPeers(LoopInput& in) {
     return !gave_up_ && peers_->Accept(batch, now_ms);
   };
   for (HelloRequest& request : in.hellos) {
-    if (!gave_up_) request.reply(peers_->OnHello(request.hello, now_ms));
+    if (gave_up_) break;
+    request.reply(
+        rollback_->WithEvidence(request.hello.node_id(), peers_->OnHello(request.hello, now_ms)));
   }
   for (HelloAnswer& answer : in.welcomes) {
-    if (!gave_up_) peers_->OnWelcome(answer.from, answer.welcome, now_ms);
+    if (!gave_up_) OnWelcome(answer, now_ms);
   }
   for (pb::RaftMessageBatch& batch : in.batches) {
     if (!accepts(batch)) continue;
+    rollback_->OnBatch(batch);
     const QuietVouch said{batch.quiet_groups(), batch.quiet_sum()};
     if (batch.alive()) quiet_->OnSignOfLife(batch.from(), said);
     if (batch.alive()) health_.OnSignOfLife(batch);
@@ -411,10 +423,28 @@ void RaftNode::OnPeers(LoopInput& in) {
   for (const SnapshotNews& news : in.snapshot_news) snapshots_->OnNews(news);
 }
 
+void RaftNode::OnWelcome(const HelloAnswer& answer, int64_t now_ms) {
+  const absl::StatusOr<bool> quarantined =
+      answer.welcome.ok() ? rollback_->CheckEvidence(answer.from, *answer.welcome) : false;
+  if (!quarantined.ok()) return GiveUpIf(quarantined.status());
+  if (*quarantined) {
+    for (const auto& [id, machine] : machines_) snapshots_->Release(id);
+    PublishStatuses();
+  }
+  peers_->OnWelcome(answer.from, answer.welcome, now_ms);
+  rollback_->SendStamp(answer.from);
+}
+
 void RaftNode::OnMessage(pb::RaftMessage&& message) {
   using Type = pb::RaftMessage;
   if (message.type() == Type::REBUILD) return OnRebuildAsked(message);
   if (message.type() == Type::REBUILD_REPLY) return GiveUpIf(rebuilds_->OnReply(message));
+  const Group* const group = groups_->Find(message.group());
+  if (group != nullptr && IsFencedBy(group->core(), message)) {
+    return OnFailure({message.group(),
+                      absl::UnavailableError("the group was recovered from another replica"),
+                      true});
+  }
   if (message.type() == Type::HEARTBEAT_REPLY) room_.OnHeartbeatReply(message);
   if (!health_.Ignores(message)) Deliver(std::move(message));
 }

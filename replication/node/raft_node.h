@@ -34,6 +34,7 @@
 #include "replication/node/node_snapshots.h"
 #include "replication/node/peers.h"
 #include "replication/node/replica_node.h"
+#include "replication/node/rollback_guard.h"
 
 namespace openefs::replication {
 
@@ -80,6 +81,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   void BeginTurn(LoopInput& in);
   void EndTurn();
   void Tick();
+  void OnWelcome(const HelloAnswer& answer, int64_t now_ms);
   void OnMessage(pb::RaftMessage&& message);
   void OnRebuildAsked(const pb::RaftMessage& asked);
   void OnFailure(const GroupFailure& failure);
@@ -134,6 +136,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   std::unique_ptr<NodeSnapshots> snapshots_;
   std::unique_ptr<NodeRebuilds> rebuilds_;
   std::unique_ptr<DiskProbe> probe_;  // null where all nodes share one disk
+  std::unique_ptr<RollbackGuard> rollback_;
 
   // In a turn of the loop only, once it runs.
   bool gave_up_ = false;

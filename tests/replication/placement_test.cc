@@ -3,6 +3,7 @@
 #include <random>
 #include <set>
 #include "node_cluster.h"
+#include "replication/node/quorum_recovery.h"
 #include "tests/common/wait.h"
 
 namespace openefs::replication::testing {
@@ -88,6 +89,41 @@ class Placing {
 };
 
 }  // namespace
+
+TEST_CASE_METHOD(Placing, "restored nodes do not take a group that they have forgotten for new") {
+  namespace fs = std::filesystem;
+  for (const NodeId id : {4, 5}) {
+    Await([&] { return cluster.node(id).Status(kGroup).configuration.Contains(5); });
+    cluster.Kill(id);
+    fs::copy(cluster.Directory(id), cluster.Directory(id) + ".image", fs::copy_options::recursive);
+    REQUIRE(cluster.Start(id).ok());
+    Place(id, true);
+    Replace(id - 3, id);
+  }
+  Write();
+  Await([&] { return HasAll(3); });
+  for (const NodeId id : {1, 2, 4, 5}) cluster.Kill(id);
+  for (const NodeId id : {4, 5}) {
+    fs::remove_all(cluster.Directory(id));
+    fs::rename(cluster.Directory(id) + ".image", cluster.Directory(id));
+    REQUIRE(machines[id].Clear().ok());
+    REQUIRE(cluster.machine(id).Clear().ok());
+    REQUIRE(cluster.Start(id).ok());
+    Await([&] { return !cluster.node(id).Status(kGroup).rebuild.empty(); });
+    Place(id, true);
+    CHECK(cluster.node(id).Status(kPlaced).life > 1);
+  }
+  cluster.Kill(3);
+  REQUIRE(QuorumRecovery::Open(
+              {.node_id = 3, .cluster_id = "0123456789abcdef", .directory = cluster.Directory(3)},
+              SystemClock::Get())
+              .value()
+              .Recover(kPlaced, &machines[3], [&] { return machines[3].Flush(); })
+              .ok());
+  REQUIRE(cluster.Start(3).ok());
+  Write();
+  Await([&] { return HasAll(4) && HasAll(5); });
+}
 
 TEST_CASE_METHOD(Placing, "a group moves from node to node and back while they are restarted") {
   std::mt19937 random(GENERATE(1, 2));
