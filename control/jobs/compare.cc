@@ -14,6 +14,7 @@
 #include "control/comparison.h"
 #include "control/fragment_places.h"
 #include "control/jobs/check_blobs.h"
+#include "control/jobs/deletion_guard.h"
 #include "control/jobs/job.h"
 #include "control/test_scale.h"
 
@@ -43,10 +44,15 @@ class CompareJob final : public Job {
   absl::StatusOr<RoundEnd> CompareStretch(JobContext& context);
   void EndPass(JobContext& context);
   absl::Status QueueLacking(JobContext& context, const std::vector<Stretch::Lacking>& blobs);
-  absl::Status DeleteGarbage(JobContext& context, const FragmentsByNode& unknown);
+  void NoticeApproval(JobContext& context);
+  absl::Status DeleteGarbage(JobContext& context, const Stretch& stretch);
+  absl::StatusOr<RoundEnd> DeleteDeferred(JobContext& context);
+  void Delete(JobContext& context, const FragmentsByNode& garbage);
   void BringHome(JobContext& context, const std::vector<Stretch::Astray>& astray);
 
   Comparison comparison_;
+  DeletionGuard guard_;
+  DeletionGuard::Decision decision_;  // of the last pass
   bool passing_ = false;
   bool heard_all_ = true;      // in this pass, of those that are up
   bool brought_home_ = false;  // in this pass: what was copied is to be deleted where it was
@@ -66,6 +72,8 @@ class CompareJob final : public Job {
       "openefs_compare_missing_total", "Blobs found to lack fragments, or to have damaged ones");
   metrics::Counter& garbage_ = metrics::GetCounter(
       "openefs_compare_garbage_total", "Fragments found that nothing refers to, and deleted");
+  metrics::Gauge& held_ = metrics::GetGauge("openefs_compare_held_blobs",
+                                            "Unreferenced blobs whose deletion waits for approval");
   metrics::Gauge& percent_ = metrics::GetGauge(
       "openefs_compare_pass_percent", "How far the comparison of data nodes and metadata is");
   metrics::Gauge& last_pass_ =
@@ -77,6 +85,8 @@ absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {
   NoticeReturns(context.cluster->map());
   NoticeRebalancing(context);
   NoticeDamage(context);
+  NoticeApproval(context);
+  if (!decision_.to_delete.empty()) return DeleteDeferred(context);
   if (!passing_ && context.clock.MonotonicMs() < next_pass_ms_) return RoundEnd::kIdle;
   if (!passing_) {
     passing_ = true;
@@ -130,6 +140,13 @@ void CompareJob::NoticeDamage(JobContext& context) {
   }
 }
 
+void CompareJob::NoticeApproval(JobContext& context) {
+  if (passing_ || decision_.held_blobs == 0) return;
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const absl::StatusOr<HeldDeletion> held = ReadHeldDeletion(records);
+  if (held.ok() && held->approved) next_pass_ms_ = 0;
+}
+
 absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
   const auto stretch = comparison_.Next(context);
   if (!stretch.ok()) return stretch.status();
@@ -137,12 +154,12 @@ absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
   percent_.Set(comparison_.Percent(map));
   if (!stretch->has_value()) {
     EndPass(context);
-    return RoundEnd::kDone;
+    return decision_.to_delete.empty() ? RoundEnd::kDone : RoundEnd::kMore;
   }
   fragments_.Add((*stretch)->fragments);
   for (const auto& [node, blobs] : (*stretch)->unheard) heard_all_ &= !IsUp(map, node);
   absl::Status done = QueueLacking(context, (*stretch)->lacking);
-  if (done.ok()) done = DeleteGarbage(context, (*stretch)->unknown);
+  if (done.ok()) done = DeleteGarbage(context, **stretch);
   for (const auto& [node, fragments] : (*stretch)->strays) {
     const size_t count = fragments.size();
     const bool left = comparison_.nodes().Leave(context, node, fragments, (*stretch)->membership);
@@ -159,7 +176,10 @@ absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
 
 void CompareJob::EndPass(JobContext& context) {
   passing_ = false;
-  if (brought_home_) next_pass_ms_ = 0;
+  metadata::RecordStore records(&context.metadata, context.signal);
+  decision_ = std::exchange(guard_, {}).Decide(records);
+  held_.Set(static_cast<int64_t>(decision_.held_blobs));
+  if (brought_home_ || decision_.more) next_pass_ms_ = 0;
   if (heard_all_) {
     last_pass_.Set(context.clock.WallMs() / 1'000);
   } else {
@@ -194,16 +214,29 @@ void CompareJob::BringHome(JobContext& context, const std::vector<Stretch::Astra
   Log(LogLevel::kInfo, "control.compare.brought_home", {{"fragments", brought}});
 }
 
-absl::Status CompareJob::DeleteGarbage(JobContext& context, const FragmentsByNode& unknown) {
-  const absl::StatusOr<FragmentsByNode> garbage = FindGarbage(context, unknown);
-  if (!garbage.ok() || garbage->empty()) return garbage.status();
-  const std::set<NodeId> forgotten = comparison_.nodes().Delete(context, *garbage);
-  for (const auto& [node, fragments] : *garbage) {
+absl::Status CompareJob::DeleteGarbage(JobContext& context, const Stretch& stretch) {
+  const absl::StatusOr<FragmentsByNode> garbage = FindGarbage(context, stretch.unknown);
+  if (garbage.ok()) Delete(context, guard_.Screen(context.cluster->map(), stretch, *garbage));
+  return garbage.status();
+}
+
+// The metadata is asked again, because it may have been recovered since the pass began.
+absl::StatusOr<RoundEnd> CompareJob::DeleteDeferred(JobContext& context) {
+  const absl::StatusOr<FragmentsByNode> garbage = FindGarbage(context, decision_.to_delete.back());
+  if (!garbage.ok()) return garbage.status();
+  Delete(context, *garbage);
+  decision_.to_delete.pop_back();
+  return decision_.to_delete.empty() ? RoundEnd::kDone : RoundEnd::kMore;
+}
+
+void CompareJob::Delete(JobContext& context, const FragmentsByNode& garbage) {
+  if (garbage.empty()) return;
+  const std::set<NodeId> forgotten = comparison_.nodes().Delete(context, garbage);
+  for (const auto& [node, fragments] : garbage) {
     if (!forgotten.contains(node)) continue;  // the next pass finds them again
     garbage_.Add(fragments.size());
     context.items.Add(fragments.size());
   }
-  return absl::OkStatus();
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
+#include "control/jobs/deletion_guard.h"
 #include "tests/control/fakes.h"
+#include "tests/metadata/state/test_group.h"
 
 namespace openefs::control {
 namespace {
@@ -17,6 +19,7 @@ struct Records {
   uint32_t page = ~0u;
   uint64_t time_ms = 0;
   std::map<BlobId, uint32_t> queued;
+  metadata::testing::TestGroup system{kSystemGroup};
 
   void List(GroupId group, const pb::ListPlacedBlobs& list, pb::PlacedBlobsResult* result) {
     const auto placement_group = static_cast<uint16_t>(list.placement_group());
@@ -54,6 +57,7 @@ struct Records {
     if (op.has_condemn_blobs()) {
       Condemn(group, op.condemn_blobs(), result.mutable_condemn_blobs());
     }
+    if (op.has_read_records() || op.has_change_records()) result = system.Run({op});
     if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *cluster;
     if (op.has_list_placed_blobs()) {
       List(group, op.list_placed_blobs(), result.mutable_placed_blobs());
@@ -156,6 +160,45 @@ TEST_CASE("compare: only what is old and no group knows is deleted, wherever it 
   CHECK(fixture.job.nodes[2]->deleted.empty());
   CHECK(fixture.job.nodes[4]->deleted.size() == 3);
   CHECK(fixture.records.queued.empty());
+}
+
+TEST_CASE("compare: an unusual share of unreferenced blobs is deleted only after approval") {
+  CompareFixture fixture({kUp, kUp, kUp});
+  metadata::RecordStore records(&fixture.job.context.metadata);
+  const auto forget = [&](uint64_t first, uint64_t count) {
+    for (uint64_t i = first; i < first + count; ++i) fixture.records.blobs[1].erase(fixture.Old(i));
+  };
+  for (uint64_t i = 1; i <= 1'000; ++i) fixture.Store(fixture.Old(i));
+  fixture.records.page = 20;
+  forget(1, 100);
+  fixture.Pass();
+  fixture.PassLater();
+  CHECK(fixture.Deleted() == 0);
+  HeldDeletion held = ReadHeldDeletion(records).value();
+  CHECK(held.unreferenced == 100);
+  CHECK(held.in_use == 900);
+  held.approved = true;
+  REQUIRE(WriteHeldDeletion(records, held).ok());
+  SECTION("the approval counts once") {
+    fixture.Pass();
+    CHECK(fixture.Deleted() == 300);
+    forget(101, 100);
+    fixture.PassLater();
+    CHECK(fixture.Deleted() == 300);
+  }
+  SECTION("it does not cover a larger loss") {
+    forget(101, 500);
+    fixture.Pass();
+    CHECK(fixture.Deleted() == 0);
+  }
+  CHECK(!ReadHeldDeletion(records).value().approved);
+}
+
+TEST_CASE("compare: what was collected while a node was down needs no approval") {
+  CompareFixture fixture({kUp, kUp, kUp});
+  for (uint64_t i = 1; i <= 1'000; ++i) fixture.job.nodes[3]->blobs.insert(fixture.Old(i));
+  fixture.Pass();
+  CHECK(fixture.Deleted() == 1'000);
 }
 
 // A disk that was given up came back: what it has may be all that is left.
