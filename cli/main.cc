@@ -41,6 +41,8 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterAddReplicaCommand(*cluster, exit_code);
   AddClusterReplaceReplicaCommand(*cluster, exit_code);
   AddClusterRemoveReplicaCommand(*cluster, exit_code);
+  AddClusterRecoverCommand(*cluster, exit_code);
+  AddClusterApproveDeletionCommand(*cluster, exit_code);
   AddClusterMigrateCommand(*cluster, exit_code);
   AddClusterTransferCommand(*cluster, exit_code);
   AddClusterUpgradeCommand(*cluster, exit_code);

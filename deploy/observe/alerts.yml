@@ -10,6 +10,30 @@ groups:
           summary: "Replicas of metadata group {{ $labels.group }} have different states"
           what_to_do: "openefs cluster status names the odd replica; replace it (docs/operations.md)"
 
+      - alert: OpenefsReplicaQuarantined
+        expr: max by (node) (openefs_raft_rebuilding) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Metadata node {{ $labels.node }} has a damaged or rolled-back replica that cannot be rebuilt"
+          what_to_do: "openefs cluster status says why; bring back a majority, or run openefs cluster recover"
+
+      - alert: OpenefsStoreDamaged
+        expr: max by (node) (openefs_metadata_store_damaged) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Metadata node {{ $labels.node }} has a damaged store that its group cannot do without"
+          what_to_do: "Bring back or replace the missing metadata nodes; the store is then rebuilt"
+
+      - alert: OpenefsDeletionHeld
+        expr: max(openefs_compare_held_blobs and on (instance) openefs_job_leading{exported_job="compare"} == 1) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Unusually many blobs belong to no file: metadata may have been lost"
+          what_to_do: "If no file is missing, run openefs cluster approve-deletion"
+
       - alert: OpenefsNoLeader
         expr: max by (group) (openefs_raft_leads) == 0 or absent(openefs_raft_leads)
         for: 1m

@@ -283,6 +283,39 @@ tests:
               summary: "fs-1 is near the limit on operations of its mode"
               what_to_do: "openefs top shows who sends them; the mode elastic permits the most"
 
+  - name: repairs and deletions that wait for an operator
+    interval: 15s
+    input_series:
+      - {series: 'openefs_raft_rebuilding{group="1", node="2"}', values: '1x19 0x20'}
+      - {series: 'openefs_metadata_store_damaged{group="1", node="2"}', values: '1x19 0x20'}
+      - {series: 'openefs_compare_held_blobs{instance="c1"}', values: '500x40'}
+      - {series: 'openefs_job_leading{instance="c1", exported_job="compare"}', values: '1x19 0x20'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: OpenefsReplicaQuarantined
+        exp_alerts:
+          - exp_labels: {severity: page, node: "2"}
+            exp_annotations:
+              summary: "Metadata node 2 has a damaged or rolled-back replica that cannot be rebuilt"
+              what_to_do: "openefs cluster status says why; bring back a majority, or run openefs cluster recover"
+      - {alertname: OpenefsReplicaQuarantined, eval_time: 9m, exp_alerts: []}
+      - eval_time: 3m
+        alertname: OpenefsStoreDamaged
+        exp_alerts:
+          - exp_labels: {severity: page, node: "2"}
+            exp_annotations:
+              summary: "Metadata node 2 has a damaged store that its group cannot do without"
+              what_to_do: "Bring back or replace the missing metadata nodes; the store is then rebuilt"
+      - {alertname: OpenefsStoreDamaged, eval_time: 9m, exp_alerts: []}
+      - eval_time: 3m
+        alertname: OpenefsDeletionHeld
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Unusually many blobs belong to no file: metadata may have been lost"
+              what_to_do: "If no file is missing, run openefs cluster approve-deletion"
+      - {alertname: OpenefsDeletionHeld, eval_time: 9m, exp_alerts: []}
+
   - name: groups without a leader count only where the job runs now
     interval: 15s
     input_series:

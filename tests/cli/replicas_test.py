@@ -77,10 +77,10 @@ class Cluster:
         process.wait(timeout=LIMIT_SECONDS)
         return process.returncode
 
-    def run(self, *arguments, config=None):
+    def run(self, *arguments, config=None, typed=None):
         config = config or os.path.join(self.directory, "metadata-1.yaml")
         return subprocess.run([OPENEFS, *arguments, "--config", config], capture_output=True, text=True,
-                              timeout=LIMIT_SECONDS)
+                              input=typed, timeout=LIMIT_SECONDS)
 
     def status(self):
         return self.run("cluster", "status").stdout
@@ -228,6 +228,41 @@ class ReplicasTest(unittest.TestCase):
         added = self.cluster.run("cluster", "add-replica", "--node", "4", config=config)
         self.assertEqual(added.returncode, 0, added.stderr)
         self.assertEqual(self.cluster.status().count("voters 1,2,4"), 2)
+
+    def test_one_replica_is_enough_to_recover(self):
+        cluster = self.cluster
+        for node in (1, 2, 3):
+            cluster.start("metadata", node)
+            cluster.start("datanode", node)
+        self.assertEqual(cluster.run("cluster", "format", "--data-nodes", "3").returncode, 0)
+        self.in_service(1, 2, 3)
+        self.assertIn("stop this metadata node first", cluster.run("cluster", "recover", "--yes").stderr)
+        cluster.stop("metadata", 3)
+        needless = cluster.run("cluster", "recover", "--yes", config=cluster.config("metadata", 3, (1, 2, 3)))
+        self.assertIn("no group to recover", needless.stderr)
+
+        # Node 1 has this key in its log alone, and may not know that it is committed.
+        key = re.search("AKIA[A-Z0-9]+", cluster.run("access", "create", "last").stdout).group()
+        for node in (1, 2):
+            cluster.stop("metadata", node, signal.SIGKILL)
+        for node in (2, 3):
+            shutil.rmtree(cluster.data_dir("metadata", node))
+        declined = cluster.run("cluster", "recover", typed="no\n")
+        self.assertIn("may be lost", declined.stdout)
+        self.assertIn("nothing was changed", declined.stderr)
+        recovered = cluster.run("cluster", "recover", typed="recover\r\n")
+        self.assertEqual(recovered.stdout.count("is recovered"), 2, recovered.stderr)
+
+        cluster.start("metadata", 1)
+        wait_for(lambda: key in cluster.run("access", "list").stdout, "the last key is back")
+        self.assertIn("no deletion waits", cluster.run("cluster", "approve-deletion").stdout)
+        for node in ("2", "3"):
+            removed = cluster.run("cluster", "remove-replica", "--node", node)
+            self.assertEqual(removed.returncode, 0, removed.stderr)
+        cluster.start("metadata", 4, members=(1, 4))
+        config = os.path.join(cluster.directory, "metadata-4.yaml")
+        wait_for(lambda: cluster.run("cluster", "add-replica", "--node", "4", config=config).returncode == 0, "node 4 votes")
+        self.assertEqual(cluster.status().count("voters 1,4"), 2)
 
     def test_a_wrong_id_removes_nobody(self):
         self.form()
