@@ -25,14 +25,38 @@ int64_t LatencyOfPeers(const pb::DataNode& node, const std::vector<pb::DataNode>
   return SickDiskDetector::Median(std::move(others));
 }
 
-// The default codes take writes without one zone, or without any two nodes.
-bool WritesGoOnWithout(const std::vector<const pb::DataNode*>& absent) {
-  return absent.size() <= 2 || std::ranges::all_of(absent, [&](const pb::DataNode* node) {
-           return node->az() == absent.front()->az();
-         });
+// Whether each placement group that has a slow node still takes writes without the `absent` nodes,
+// which include the slow ones.
+bool WritesGoOnWithout(const std::set<NodeId>& slow, const std::set<NodeId>& absent,
+                       const std::vector<pb::PlacementGroup>& groups) {
+  return std::ranges::all_of(groups, [&](const pb::PlacementGroup& group) {
+    const auto count = [&group](const std::set<NodeId>& nodes) {
+      const auto is_in = [&nodes](NodeId id) { return nodes.contains(id); };
+      return std::ranges::count_if(group.node_ids(), is_in);
+    };
+    return count(slow) == 0 || count(absent) <= SpareNodesOf(group.code());
+  });
 }
 
 }  // namespace
+
+// A test holds this to datastore/codes/code_table.h, which the metadata may not include.
+int SpareNodesOf(pb::Code code) {
+  switch (code) {
+    case pb::RS_7_5:
+      return 4;
+    case pb::RS_5_4:
+      return 3;
+    case pb::RS_3_3:
+      return 2;
+    case pb::RS_4_2:
+    case pb::RS_4_2_ONE_ZONE:
+    case pb::RS_1_2:
+      return 1;
+    default:
+      return 0;
+  }
+}
 
 bool DataDiskMonitor::IsSick(const pb::DataNode& node, int64_t latency_ms, int64_t peers_ms,
                              int64_t now_ms) {
@@ -50,16 +74,16 @@ bool DataDiskMonitor::IsSick(const pb::DataNode& node, int64_t latency_ms, int64
 
 std::set<NodeId> DataDiskMonitor::Judge(const std::vector<pb::DataNode>& nodes,
                                         const std::map<NodeId, int64_t>& latencies_ms,
-                                        int64_t now_ms) {
+                                        int64_t now_ms, const ReadPlacementGroups& groups) {
   std::erase_if(detectors_, [&](const auto& each) { return !latencies_ms.contains(each.first); });
   std::set<NodeId> avoided;
   std::set<NodeId> slow;
-  std::vector<const pb::DataNode*> absent;
+  std::set<NodeId> absent = {0};  // a slot that nobody holds
   for (const pb::DataNode& node : nodes) {
     const bool is_down = node.status() == pb::NODE_DOWN;
     const auto heard = latencies_ms.find(node.node_id());
     if (heard == latencies_ms.end()) {
-      if (is_down) absent.push_back(&node);
+      if (node.status() != pb::NODE_UP) absent.insert(node.node_id());
       continue;
     }
     const int64_t latency_ms = heard->second;
@@ -68,10 +92,10 @@ std::set<NodeId> DataDiskMonitor::Judge(const std::vector<pb::DataNode>& nodes,
     if (!IsSick(node, latency_ms, peers_ms, now_ms)) continue;
     if (!is_down && !SickDiskDetector::IsOutlier(latency_ms, peers_ms)) continue;
     (latency_ms >= kUselessDataDiskMs ? avoided : slow).insert(node.node_id());
-    absent.push_back(&node);
+    absent.insert(node.node_id());
   }
   // Slow writes are better than none.
-  if (WritesGoOnWithout(absent)) avoided.merge(slow);
+  if (!slow.empty() && (!groups || WritesGoOnWithout(slow, absent, groups()))) avoided.merge(slow);
   return avoided;
 }
 

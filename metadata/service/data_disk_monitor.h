@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -14,12 +15,19 @@
 
 namespace openefs::metadata {
 
+// Called only while a disk is slow. Null: there are none.
+using ReadPlacementGroups = std::function<std::vector<pb::PlacementGroup>()>;
+
+// How many nodes of a placement group may be down while it takes writes.
+int SpareNodesOf(pb::Code code);
+
 // Not thread-safe.
 class DataDiskMonitor {
  public:
   // `latencies_ms` has the nodes whose heartbeats arrive. Returns those that shall be DOWN.
   std::set<NodeId> Judge(const std::vector<pb::DataNode>& nodes,
-                         const std::map<NodeId, int64_t>& latencies_ms, int64_t now_ms);
+                         const std::map<NodeId, int64_t>& latencies_ms, int64_t now_ms,
+                         const ReadPlacementGroups& groups);
 
   // With one line for each, whether the node is DOWN or not.
   std::map<NodeId, std::string> SickDisks() const;

@@ -463,7 +463,8 @@ void Group::Tend(size_t sharing) {
   ExpireOverdue();
   if (parts_.id != kSystemGroup) return;
   const Transaction txn(machine_.Snapshot());
-  for (const pb::SetNodeStatus& change : monitor_.Judge(AllNodes(txn), NowMs())) {
+  const auto groups = [&txn] { return AllPlacementGroups(txn); };
+  for (const pb::SetNodeStatus& change : monitor_.Judge(AllNodes(txn), NowMs(), groups)) {
     Log(LogLevel::kWarning, "metadata.data_node_status",
         {{"node", change.node_id()}, {"status", pb::NodeStatus_Name(change.status())}});
     pb::Operation operation;

@@ -34,13 +34,14 @@ std::map<NodeId, std::string> NodeMonitor::SickDisks() {
 }
 
 std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode>& nodes,
-                                                  int64_t now_ms) {
+                                                  int64_t now_ms,
+                                                  const ReadPlacementGroups& groups) {
   MutexLock lock(mu_);
   std::erase_if(failing_ms_, [&](const auto& each) { return now_ms - each.second > timeout_ms_; });
   for (const auto& [node, ms] : heard_ms_) {
     if (now_ms - ms > timeout_ms_) latencies_ms_.erase(node);
   }
-  const std::set<NodeId> avoided = disks_.Judge(nodes, latencies_ms_, now_ms);
+  const std::set<NodeId> avoided = disks_.Judge(nodes, latencies_ms_, now_ms, groups);
   std::vector<pb::SetNodeStatus> changes;
   for (const pb::DataNode& node : nodes) {
     if (node.status() == pb::NODE_GONE) continue;

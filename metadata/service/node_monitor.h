@@ -28,7 +28,8 @@ class NodeMonitor {
   // Status changes the map needs: DOWN for the silent, UP for those heard again. GONE is for ever.
   // A node that has just registered has a full timeout for its first heartbeat. A node with a
   // sick disk counts as silent (data_disk_monitor.h).
-  std::vector<pb::SetNodeStatus> Judge(const std::vector<pb::DataNode>& nodes, int64_t now_ms);
+  std::vector<pb::SetNodeStatus> Judge(const std::vector<pb::DataNode>& nodes, int64_t now_ms,
+                                       const ReadPlacementGroups& groups = nullptr);
 
   // By node, with one line for each.
   std::map<NodeId, std::string> SickDisks();
