@@ -25,8 +25,9 @@ bool GroupCanSpare(NodeId self, const replication::GroupStatus& group,
                    const replication::NodeState& node) {
   const replication::raft::Configuration& members = group.configuration;
   if (group.leader == 0 || members.joint() || !group.configuration_committed) return false;
-  const size_t others = std::ranges::count_if(
-      node.peers, [&](const auto& peer) { return peer.connected && members.IsVoter(peer.node); });
+  const size_t others = std::ranges::count_if(node.peers, [&](const auto& peer) {
+    return peer.connected && !peer.unsound && members.IsVoter(peer.node);
+  });
   return !members.IsVoter(self) || others >= replication::raft::QuorumOf(members.voters.size());
 }
 

@@ -2,6 +2,7 @@
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
+#include <rocksdb/file_system.h>
 
 #include <algorithm>
 #include <memory>
@@ -10,6 +11,26 @@
 #include "metadata/store/rocks_damage.h"
 
 namespace openefs::metadata {
+namespace {
+
+// VerifySstFileChecksum of RocksDB 7.8 ignores an error of GetFileSize, such as a lack of file
+// descriptors, and then calls the table corrupt. So it is told the size that the MANIFEST has.
+class KnownFileSize final : public rocksdb::FileSystemWrapper {
+ public:
+  KnownFileSize(const std::shared_ptr<rocksdb::FileSystem>& disk, uint64_t bytes)
+      : FileSystemWrapper(disk), bytes_(bytes) {}
+  const char* Name() const override { return "KnownFileSize"; }
+  rocksdb::IOStatus GetFileSize(const std::string&, const rocksdb::IOOptions&, uint64_t* bytes,
+                                rocksdb::IODebugContext*) override {
+    *bytes = bytes_;
+    return rocksdb::IOStatus::OK();
+  }
+
+ private:
+  const uint64_t bytes_;
+};
+
+}  // namespace
 
 absl::StatusOr<ScrubStep> RocksScrub::Step(rocksdb::DB& db) {
   if (!damage_.ok()) return damage_;
@@ -38,8 +59,10 @@ std::vector<RocksScrub::TableFile> RocksScrub::LiveTables(rocksdb::DB& db) {
 
 rocksdb::Status RocksScrub::VerifyTable(rocksdb::DB& db, ScrubStep* step) {
   const TableFile& table = tables_.back();
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(
+      std::make_shared<KnownFileSize>(db.GetEnv()->GetFileSystem(), table.bytes));
   rocksdb::Options options;  // not the database's own, whose block cache would hide the file
-  options.env = db.GetEnv();
+  options.env = env.get();
   rocksdb::Status status = rocksdb::VerifySstFileChecksum(options, rocksdb::EnvOptions(),
                                                           RocksReadOptions(), table.path);
   // A compaction may have deleted the table since the pass began.

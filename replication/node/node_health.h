@@ -27,6 +27,7 @@ class NodeHealth {
   pb::RaftMessageBatch Report() const;
 
   bool sick() const { return detector_.sick(); }
+  bool IsPeerSick(NodeId node) const { return peers_.contains(node) && peers_.at(node).sick; }
   std::string Describe() const { return detector_.Describe(); }
 
   // With every tick of a sick node: transfers leadership if the others can do without this node.

@@ -55,6 +55,13 @@ bool NodeMembers::IsSound(const Group& group, NodeId voter) const {
   return !lately || group.LifeOf(voter) >= asked->second.life;
 }
 
+bool NodeMembers::AsksForRebuild(NodeId node) const {
+  const int64_t since_ms = clock_->MonotonicMs() - kAskedLatelyMs;
+  return std::ranges::any_of(asked_, [&](const auto& asked) {
+    return asked.first.second == node && asked.second.at_ms > since_ms;
+  });
+}
+
 std::optional<pb::RaftMessage> NodeMembers::OnRebuildAsked(const pb::RaftMessage& asked,
                                                            Group* group) {
   if (peers_->identity().Find(asked.from()) == nullptr || asked.life() == 0) return std::nullopt;

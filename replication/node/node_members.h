@@ -31,6 +31,8 @@ class NodeMembers {
   // A member asks to be rebuilt (group_rebuild.h). The answer to it; nothing: it shall ask again.
   // `group` is null while this node's own replica is rebuilt.
   std::optional<pb::RaftMessage> OnRebuildAsked(const pb::RaftMessage& asked, Group* group);
+  // Whether the node has asked lately, for any group.
+  bool AsksForRebuild(NodeId node) const;
 
   // `complete`: all groups of this node are there, so that who is in none of them is in none.
   // Errors: as Peers::Record.

@@ -549,8 +549,10 @@ void RaftNode::PublishState(const absl::Status& fatal) {
   state.fatal = fatal;
   state.sick_disk = DescribeDisk();
   for (Peers::View& view : peers_->Views()) {
-    state.peers.push_back({view.node, std::move(view.address), view.connected,
-                           std::move(view.trouble), clocks_.PeerAheadMs(view.node)});
+    state.peers.push_back(
+        {view.node, std::move(view.address), view.connected, std::move(view.trouble),
+         clocks_.PeerAheadMs(view.node),
+         health_.IsPeerSick(view.node) || (members_ && members_->AsksForRebuild(view.node))});
   }
   state.clock_ahead_ms = clocks_.OwnAheadMs();
   for (const auto& [node, member] : peers_->identity().members()) state.members.push_back(member);

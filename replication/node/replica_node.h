@@ -86,6 +86,7 @@ struct NodeState {
     bool connected = false;
     std::string trouble;                    // one line, if it is known why not
     std::optional<int64_t> clock_ahead_ms;  // of this node's; unset: it was never heard
+    bool unsound = false;  // its disk is sick, or it has lately asked for a rebuild
   };
   std::vector<Peer> peers;
   std::vector<pb::ReplicaMember> members;  // everybody on record, also the removed

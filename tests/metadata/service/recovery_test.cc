@@ -257,6 +257,11 @@ TEST_CASE("recovery: one lost disk and one broken store leave enough") {
   cluster.Start(2);
   Await([&] { return cluster.ReplicaOn(2).rebuild.find("waits") != std::string::npos; });
   CHECK(fs::exists(table));
+  // Node 3 must not count on node 2 if its own scrubber finds damage.
+  Await([&] {
+    return std::ranges::any_of(cluster.StatusOf(3).node.peers,
+                               [](const auto& peer) { return peer.node == 2 && peer.unsound; });
+  });
   REQUIRE(cluster.RecoverFrom(3) == absl::OkStatus());
   cluster.Start(3);
   Await([&] { return cluster.ReplicaOn(3).configuration.voters == std::vector<NodeId>{2, 3}; });
