@@ -30,6 +30,7 @@
 #include "metadata/store/rocks_kv.h"
 #include "metadata/store/rocks_store.h"
 #include "metadata/store/row_cache.h"
+#include "replication/node/quorum_recovery.h"
 #include "replication/node/snapshot_files.h"
 
 namespace openefs::metadata {
@@ -315,8 +316,10 @@ class Service final : public MetadataService {
       GroupTable::Entry* entry = groups_.FindEntry(id);
       if (entry != nullptr) entry->is_here = node_->Status(id).placed;
       if (belongs == (entry != nullptr && entry->is_here)) continue;
-      // A leader that this node does not follow may have been rolled back, and its placement too.
-      if (!belongs && node_->Status(kSystemGroup).leader == 0) continue;
+      if (!belongs && !replication::MayDropReplica(node_->Status(kSystemGroup), node_->Status(id),
+                                                   options_.node_id)) {
+        continue;
+      }
       if (entry == nullptr && !has_opened) {
         entry = OpenPlacedGroup(id);
         has_opened = entry != nullptr;

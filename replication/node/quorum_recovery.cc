@@ -13,14 +13,6 @@ namespace {
 
 constexpr int kEpochShift = 32;
 
-// Epochs count seconds since 2020, so the later of two recoveries wins even if it never heard of
-// the earlier one.
-uint64_t FirstTermOfNewEpoch(uint64_t term, int64_t wall_ms) {
-  constexpr int64_t kUnixSecondsAt2020 = 1'577'836'800;
-  const uint64_t seconds = std::max<int64_t>(wall_ms / 1'000 - kUnixSecondsAt2020, 0);
-  return std::max((term >> kEpochShift) + 1, seconds) << kEpochShift;
-}
-
 absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     CommittedEntry committed{.index = entry.index, .term = entry.term};
@@ -34,6 +26,22 @@ absl::Status ReplayInto(StateMachine* machine, const std::vector<raft::Entry>& e
 }
 
 }  // namespace
+
+uint64_t FirstTermOfNewEpoch(uint64_t term, int64_t wall_ms, NodeId self) {
+  constexpr int64_t kUnixSecondsAt2020 = 1'577'836'800;
+  constexpr uint64_t kResidues = 16;
+  const uint64_t seconds = std::max<int64_t>(wall_ms / 1'000 - kUnixSecondsAt2020, 0);
+  uint64_t epoch = std::max((term >> kEpochShift) + 1, seconds);
+  while (epoch % kResidues != self % kResidues) ++epoch;
+  return epoch << kEpochShift;
+}
+
+bool MayDropReplica(const GroupStatus& system, const GroupStatus& replica, NodeId self) {
+  if (system.leader == 0) return false;
+  const bool was_recovered = system.term >> kEpochShift != 0;
+  return !was_recovered ||
+         (replica.rebuild.empty() && !replica.configuration.IsIncomingVoter(self));
+}
 
 bool IsFencedBy(const raft::Raft& replica, const pb::RaftMessage& message) {
   if (message.term() >> kEpochShift <= replica.term() >> kEpochShift) return false;
@@ -124,7 +132,8 @@ raft::Configuration QuorumRecovery::AsOnlyVoter(raft::Configuration members, uin
 absl::Status QuorumRecovery::ResetLog(GroupId group, uint64_t index, raft::Configuration members) {
   const auto log = log_->Load(group, UINT64_MAX);
   if (!log.ok()) return log.status();
-  const uint64_t term = FirstTermOfNewEpoch(log->hard_state.term, clock_->WallMs());
+  const uint64_t term =
+      FirstTermOfNewEpoch(log->hard_state.term, clock_->WallMs(), options_.node_id);
   GroupWrite write;
   write.group = group;
   write.reset = raft::SnapshotMeta{index, term, std::move(members)};

@@ -18,6 +18,16 @@
 
 namespace openefs::replication {
 
+// Epochs count seconds since 2020, so the later of two recoveries wins even if it never heard of
+// the earlier one. They are rounded up by node id, so that of two simultaneous recoveries one
+// fences the other, unless the ids differ by a multiple of 16.
+uint64_t FirstTermOfNewEpoch(uint64_t term, int64_t wall_ms, NodeId self);
+
+// Whether a node may delete its `replica` of a placed group when the system group places that group
+// elsewhere. A system group without a leader here may have been rolled back, and a recovered one
+// may have forgotten a move. Then the group itself must have let the replica go.
+bool MayDropReplica(const GroupStatus& system, const GroupStatus& replica, NodeId self);
+
 bool IsFencedBy(const raft::Raft& replica, const pb::RaftMessage& message);
 
 class QuorumRecovery {
