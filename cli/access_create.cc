@@ -10,6 +10,7 @@
 #include "cli/roles/not_empty.h"
 #include "cli/roles/report.h"
 #include "common/policy/checks.h"
+#include "common/text.h"
 #include "common/text_file.h"
 #include "control/access_key_admin.h"
 
@@ -32,7 +33,7 @@ absl::StatusOr<std::string> ReadPolicyFile(const std::string& path) {
     return absl::InvalidArgumentError(absl::StrCat(path, ": ", parsed.status().message()));
   }
   for (const std::string& warning : policy::Warnings(*parsed)) {
-    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    std::fprintf(stderr, "warning: %s\n", EscapeUnprintable(warning).c_str());
   }
   return text;
 }

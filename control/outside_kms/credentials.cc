@@ -2,6 +2,7 @@
 
 #include <pwd.h>
 #include <unistd.h>
+#include <mutex>
 
 #include <array>
 #include <cstdlib>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "common/log.h"
 #include "control/outside_kms/ini_file.h"
 
 namespace openefs::control {
@@ -99,6 +101,12 @@ absl::StatusOr<Credentials> KeysOfProfile(const IniFile& profiles, const std::st
     }
     return absl::NotFoundError(
         absl::StrCat("no credentials for the KMS: ", path, " has none for the profile ", profile));
+  }
+  if (section.contains("role_arn")) {
+    static std::once_flag warned;
+    std::call_once(warned, [&where] {
+      Log(LogLevel::kWarning, "control.kms_role_not_assumed", {{"signs_with_the_keys_of", where}});
+    });
   }
   Credentials keys{section[kIdSetting], section[kSecretSetting],
                    OneOf(section["aws_security_token"], section["aws_session_token"])};
