@@ -68,8 +68,9 @@ void AddAccessCreateCommand(CLI::App& access, int* exit_code) {
   create->add_option("--account", options->key.account, "Whose things it may see, 12 digits")
       ->capture_default_str();
   create
-      ->add_option("--policy", options->policy_file,
-                   "File with what it may do (docs/policies.md); everything if left out")
+      ->add_option(
+          "--policy", options->policy_file,
+          "File with what it may do (docs/users/access-control.md); everything if left out")
       ->check(NotEmpty);
   create->add_flag("--role", options->key.is_role,
                    "The name is that of an IAM role: arn:aws:iam::ACCOUNT:role/NAME");

@@ -35,7 +35,7 @@ absl::StatusOr<control::JoinToken> Create(const TokenOptions& options) {
   if (cluster->security == nullptr) {
     return absl::FailedPreconditionError(
         "the roles of this cluster call each other in clear, so hosts cannot join by a token: see "
-        "certificates in docs/operations.md");
+        "certificates in docs/operators/keys.md");
   }
   metadata::RecordStore records(cluster->client.get());
   const absl::StatusOr<RootKeyPtr> root_key = FindRootKey(options.location, records);

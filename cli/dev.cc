@@ -73,7 +73,7 @@ void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
            options->kms = *settings;
          },
          "Another KMS that new file systems get their keys from, such as "
-         "region=eu-central-1,key=alias/files; see docs/kms.md")
+         "region=eu-central-1,key=alias/files; see docs/operators/keys.md")
       ->envname("OPENEFS_KMS");
 }
 

@@ -77,7 +77,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_mount_targets && calls.network().subnets.empty()) {
     return absl::FailedPreconditionError(
         "the cluster has no addresses for mount targets: set `subnets` of its control nodes "
-        "(docs/operations.md), or add --no-mount-targets");
+        "(docs/operators/installation.md), or add --no-mount-targets");
   }
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;

@@ -28,7 +28,7 @@
 namespace openefs::cli {
 namespace {
 
-// Exit codes, as docs/operations.md has them.
+// Exit codes, as docs/operators/recovery.md has them.
 constexpr int kClean = 0;
 constexpr int kProblems = 1;
 constexpr int kNotChecked = 2;

@@ -1,6 +1,6 @@
-// The ids of Max I/O file systems (docs/sharding.md). To stores, routes and migrations each shard
-// is a file system with an id of its own; shard 0 has the id of the whole. Everything here follows
-// from the bits of an id, and holds for General Purpose too, which has one shard.
+// The ids of Max I/O file systems (docs/internals/sharding.md). To stores, routes and migrations
+// each shard is a file system with an id of its own; shard 0 has the id of the whole. Everything
+// here follows from the bits of an id, and holds for General Purpose too, which has one shard.
 #pragma once
 
 #include <bit>

@@ -12,7 +12,7 @@
 namespace openefs::control {
 
 // `state` and `backlog` are null where no majority of metadata nodes answers; only what the nodes
-// say of themselves is told then. The keys are in docs/operations.md.
+// say of themselves is told then. The keys are in docs/operators/monitoring.md.
 boost::json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterState* state,
                                     const RepairBacklog* backlog,
                                     const std::vector<pb::NameClash>& clashes = {});

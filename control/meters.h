@@ -1,4 +1,4 @@
-// Reads the meters of file systems, and draws conclusions from them (docs/metering.md).
+// Reads the meters of file systems, and draws conclusions from them (docs/users/metering.md).
 #pragma once
 
 #include <cstdint>

@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
 // Other pools than Regional Standard are made when they are first needed, with so many groups.
 inline constexpr uint32_t kPoolGroups = 128;
 
-// The widest code that `pool` has, or would get now (docs/storage-classes.md). INVALID_ARGUMENT
+// The widest code that `pool` has, or would get now (docs/operators/sizing.md). INVALID_ARGUMENT
 // with a sentence for people: the data nodes are not enough for it.
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool);
 // The groups that `pool` lacks, under ids that are free. Errors as above.

@@ -13,7 +13,7 @@ namespace openefs::control {
 absl::Status ForEachMonth(metadata::MetadataClient& client, uint32_t month,
                           absl::FunctionRef<void(const pb::MeterMonth&)> visit);
 
-// One line of the report. docs/metering.md explains the members.
+// One line of the report. docs/users/metering.md explains the members.
 boost::json::object DescribeMonth(const pb::MeterMonth& month);
 
 }  // namespace openefs::control

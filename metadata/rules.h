@@ -5,8 +5,8 @@
 //   if (context.environment.rules >= kRulesShallowRenames) ...
 //
 // A group's version stands in its state. It begins with the newest that its first leader knows, and
-// `openefs cluster upgrade` raises it once every replica runs a build that can. docs/metadata.md
-// says how to add one.
+// `openefs cluster upgrade` raises it once every replica runs a build that can.
+// docs/internals/metadata.md says how to add one.
 #pragma once
 
 #include <cstdint>

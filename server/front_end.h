@@ -41,7 +41,7 @@ struct FrontEndOptions {
   // say who comes to which (rpc::ServerOptions).
   std::vector<IpRange> proxy_protocol_from;
   // PEM files of the certificate that clients with TLS see, and of its key. Empty: the cluster's
-  // authority makes one, for the names that end in this suffix, too (docs/tls.md).
+  // authority makes one, for the names that end in this suffix, too (docs/operators/keys.md).
   std::string tls_certificate;
   std::string tls_key;
   std::string dns_suffix;

@@ -11,7 +11,7 @@ namespace openefs::bench {
 // Several lines, ended by one.
 std::string ReportTable(const RunResult& result);
 
-// An object per run, in an array. The names are described in docs/bench.md.
+// An object per run, in an array. The names are described in docs/operators/benchmarking.md.
 std::string ReportJson(const std::vector<RunResult>& results);
 
 // One line of progress, without an end.

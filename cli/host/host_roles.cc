@@ -197,7 +197,7 @@ absl::Status WriteHostRole(const HostOptions& options, HostRole* role) {
   if (absl::Status told = WriteDropIn(options, *role); !told.ok()) return told;
   const absl::Status written = WriteFileDurably(
       path, absl::StrCat("# openefs ", RoleName(role->config.role),
-                         "; every key is in /usr/share/doc/openefs/operations.md\n",
+                         "; every key is in /usr/share/doc/openefs/operators/configuration.md\n",
                          PrintRoleConfig(role->config)));
   if (!written.ok()) return written;
   role->written = true;

@@ -66,7 +66,8 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
                     int* exit_code) {
   auto file = std::make_shared<std::string>();
   CLI::App* command = app.add_subcommand(RoleName(role), description);
-  command->add_option("--config", *file, "Configuration file (docs/operations.md)")->required();
+  command->add_option("--config", *file, "Configuration file (docs/operators/configuration.md)")
+      ->required();
   command->callback([role, file, start = std::move(start), exit_code] {
     *exit_code = LoadAndRun(role, *file, start);
   });

@@ -63,7 +63,7 @@ absl::Status CheckEncrypts(const RoleConfig& config, const std::string& file) {
     return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       file, ": has no ", lacks_key ? "root_key_file" : "certificate",
-      ": add it (docs/operations.md), or `allow_plaintext: true` to do without encryption"));
+      ": add it (docs/operators/keys.md), or `allow_plaintext: true` to do without encryption"));
 }
 
 absl::StatusOr<calls::SecurityPtr> LoadRoleSecurity(const RoleConfig& config) {

@@ -1,5 +1,5 @@
-// Another KMS that takes the place of the cluster's own (docs/kms.md): where it is, and who this
-// cluster is to it.
+// Another KMS that takes the place of the cluster's own (docs/operators/keys.md): where it is, and
+// who this cluster is to it.
 #pragma once
 
 #include <cstdint>

@@ -35,7 +35,8 @@ inline constexpr uint64_t kUsualReadCacheBytes = uint64_t{256} << 20;
 // name take some 250 bytes there, so that a directory of a million files stays in memory.
 inline constexpr uint64_t kUsualMetadataCacheBytes = uint64_t{512} << 20;
 
-// Every key has the name of its member. docs/operations.md has the same list for operators.
+// Every key has the name of its member. docs/operators/configuration.md has the same list for
+// operators.
 struct RoleConfig {
   Role role = Role::kMetadata;
   // All roles.

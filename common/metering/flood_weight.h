@@ -1,5 +1,5 @@
 // What a flood weighs, and what follows from that
-// (docs/decisions/0078-the-heaviest-flood-first.md).
+// (docs/decisions/0044-rates-and-concurrency-limits.md).
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Who may do what: the part of the IAM policy language that Amazon EFS understands
-// (docs/policies.md). Pure: a request and policies in, a decision and its reason out.
+// (docs/users/access-control.md). Pure: a request and policies in, a decision and its reason out.
 #pragma once
 
 #include <map>

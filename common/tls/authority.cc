@@ -281,7 +281,7 @@ absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::st
   return absl::FailedPreconditionError(
       "the cluster's certificate authority comes from another root key than the present one: the "
       "running cluster alone can make certificates (openefs cluster token create), or a new "
-      "authority can (certificates in docs/operations.md)");
+      "authority can (certificates in docs/operators/keys.md)");
 }
 
 absl::StatusOr<std::string> FingerprintOf(const std::string& certificate) {

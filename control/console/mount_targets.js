@@ -55,7 +55,7 @@ function Hint({ caller, id, efs }) {
   if (efs) {
     return html`<p class="note">
       Clients need the cluster's certificate once: <code>openefs fs ca</code> prints it, and
-      docs/tls.md says where it goes.
+      docs/users/mounting.md says where it goes.
     </p>`;
   }
   if (caller.FirstFileSystemId !== id) return null;

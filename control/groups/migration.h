@@ -1,5 +1,5 @@
-// Carries a file system's migration from one group to another (docs/migration.md). The three groups
-// have all of its state, so any number of processes may do this at once, and any may die.
+// Carries a file system's migration from one group to another (docs/internals/groups.md). The three
+// groups have all of its state, so any number of processes may do this at once, and any may die.
 #pragma once
 
 #include <cstdint>

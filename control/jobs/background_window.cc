@@ -17,7 +17,7 @@ constexpr int64_t kRememberedMs = 500;
 constexpr uint32_t kLeastRuns = 4;
 // The leader opens the window while there is no flood, so the job must not begin with all of it.
 constexpr double kMostGrowth = 1.25;
-// More do not repair faster beside clients, and make them late (decision 0060).
+// More do not repair faster beside clients, and make them late (decision 0044).
 constexpr double kPiecesBesideClients = 2;
 
 }  // namespace

@@ -1,6 +1,6 @@
 // How much a background job may have under way: repair, moves between storage classes, changes of a
 // data key. The job tells the leader that it floods, as a front-end does for a client, and keeps to
-// the window of floods, which shrinks while quiet clients are late (docs/throughput.md).
+// the window of floods, which shrinks while quiet clients are late (docs/internals/qos.md).
 #pragma once
 
 #include <cstdint>

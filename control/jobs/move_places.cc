@@ -1,5 +1,5 @@
 // Moving places: takes places of placement groups from one data node to another, step by step
-// (docs/moving-places.md). The cluster map has the state; this job remembers only when to look
+// (docs/internals/data.md). The cluster map has the state; this job remembers only when to look
 // again. Copying itself is repair: what the new node lacks is queued, and the repair job rebuilds
 // it.
 #include <algorithm>

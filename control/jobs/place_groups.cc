@@ -1,6 +1,6 @@
 // Placing: makes metadata groups, moves their replicas and leaders between nodes, and replaces the
-// replicas of nodes that are gone (docs/groups.md). The records say what shall be and the leaders
-// say what is, so any process goes on where another one stopped.
+// replicas of nodes that are gone (docs/internals/groups.md). The records say what shall be and the
+// leaders say what is, so any process goes on where another one stopped.
 #include <algorithm>
 #include <utility>
 #include "absl/algorithm/container.h"

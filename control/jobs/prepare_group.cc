@@ -9,7 +9,7 @@ namespace {
 // The metadata takes no more in one operation.
 constexpr int kFencesAtOnce = 256;
 
-// Places that moved before the group was on record were fenced without it (docs/moving-places.md).
+// Places that moved before the group was on record were fenced without it (docs/internals/data.md).
 absl::Status Fence(JobContext& context, GroupId group) {
   const auto& all = context.cluster->map().placement_groups();
   for (int first = 0; first < all.size(); first += kFencesAtOnce) {

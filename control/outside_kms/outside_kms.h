@@ -1,5 +1,5 @@
 // The data keys of file systems from another KMS than the cluster's own: one that speaks AWS KMS
-// (docs/kms.md).
+// (docs/operators/keys.md).
 //
 // Decrypted data keys stay in memory. A key policy can allow or deny single file systems by their
 // encryption context, so one data key of each file system is decrypted again periodically. The

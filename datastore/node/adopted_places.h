@@ -1,6 +1,6 @@
 // Since when a data node has places of placement groups. A place may come back to a node that it
 // has left; a request to delete what the node had then may come later still, and must not touch
-// what it has now (docs/moving-places.md).
+// what it has now (docs/internals/data.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a data node counts about itself (docs/datastore.md says what to look at).
+// What a data node counts about itself (docs/operators/monitoring.md says what to look at).
 #pragma once
 
 #include "common/ids.h"

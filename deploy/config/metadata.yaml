@@ -1,5 +1,5 @@
 # A metadata replica.
-# `openefs cluster init` and `join` write such a file; every key is in docs/operations.md. Changes take effect at the next start.
+# `openefs cluster init` and `join` write such a file; every key is in docs/operators/configuration.md. Changes take effect at the next start.
 
 # The same in every file of the cluster; a directory or a peer of another cluster is refused.
 cluster_id: 5f0c2e7a9b1d4c3e8f60718293a4b5c6

@@ -8,7 +8,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Replicas of metadata group {{ $labels.group }} have different states"
-          what_to_do: "openefs cluster status names the odd replica; replace it (docs/operations.md)"
+          what_to_do: "openefs cluster status names the odd replica; replace it (docs/operators/recovery.md)"
 
       - alert: OpenefsReplicaQuarantined
         expr: max by (node) (openefs_raft_rebuilding) == 1
@@ -112,7 +112,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.job }} node {{ $labels.node }} is full: it stores nothing new"
-          what_to_do: "Remove files or add disks (docs/operations.md, Full disks)"
+          what_to_do: "Remove files or add disks (docs/operators/recovery.md, Full disks)"
 
       - alert: OpenefsCorruptBlocks
         expr: increase(openefs_datanode_corrupt_blocks[1h]) > 0
@@ -170,7 +170,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The time of metadata group {{ $labels.group }} stands ahead of its hosts' clocks"
-          what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operations.md)"
+          what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operators/recovery.md)"
 
       - alert: OpenefsBurstCreditsEnd
         expr: min by (file_system) (openefs_efs_burst_credit_left_seconds) < 6 * 3600

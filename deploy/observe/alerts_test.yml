@@ -79,7 +79,7 @@ tests:
           - exp_labels: {severity: page, group: "1"}
             exp_annotations:
               summary: "Replicas of metadata group 1 have different states"
-              what_to_do: "openefs cluster status names the odd replica; replace it (docs/operations.md)"
+              what_to_do: "openefs cluster status names the odd replica; replace it (docs/operators/recovery.md)"
 
   - name: nobody leads for more than a minute
     interval: 15s
@@ -149,11 +149,11 @@ tests:
           - exp_labels: {severity: page, job: datanode, node: "4"}
             exp_annotations:
               summary: "The disk of datanode node 4 is full: it stores nothing new"
-              what_to_do: "Remove files or add disks (docs/operations.md, Full disks)"
+              what_to_do: "Remove files or add disks (docs/operators/recovery.md, Full disks)"
           - exp_labels: {severity: page, job: metadata, node: "2"}
             exp_annotations:
               summary: "The disk of metadata node 2 is full: it stores nothing new"
-              what_to_do: "Remove files or add disks (docs/operations.md, Full disks)"
+              what_to_do: "Remove files or add disks (docs/operators/recovery.md, Full disks)"
       - eval_time: 4m
         alertname: OpenefsCorruptBlocks
         exp_alerts:
@@ -240,7 +240,7 @@ tests:
           - exp_labels: {severity: ticket, group: "1"}
             exp_annotations:
               summary: "The time of metadata group 1 stands ahead of its hosts' clocks"
-              what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operations.md)"
+              what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operators/recovery.md)"
 
   - name: a file system at its limits, one below them, and a busy one without limits
     interval: 1m

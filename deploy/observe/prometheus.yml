@@ -1,4 +1,4 @@
-# Scrape configuration of the lab. On hosts of your own, list the same ports (docs/operations.md) of your addresses.
+# Scrape configuration of the lab. On hosts of your own, list the same ports (docs/operators/installation.md) of your addresses.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

@@ -1,6 +1,6 @@
 // Which front-ends serve, as they tell themselves: memory of the system group's leader, and nowhere
 // else. Those that give their hosts the addresses of mount targets divide them by what it answers
-// (docs/front-end.md), people see the rest.
+// (docs/internals/front-end.md), people see the rest.
 #pragma once
 
 #include <cstddef>

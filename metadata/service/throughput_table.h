@@ -1,6 +1,6 @@
 // What the clients of a group's file systems may use at each front-end: memory of the group's
-// leader, and nowhere else (docs/throughput.md). Front-ends keep their last grant while there is no
-// leader.
+// leader, and nowhere else (docs/internals/qos.md). Front-ends keep their last grant while there is
+// no leader.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Placement groups as the system group keeps them, and what one of their places goes through on its
-// way from one data node to another (proto/cluster.proto, PlaceMove; docs/moving-places.md).
+// way from one data node to another (proto/cluster.proto, PlaceMove; docs/internals/data.md).
 #pragma once
 
 #include <optional>

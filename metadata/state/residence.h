@@ -1,6 +1,6 @@
 // Whether a group serves a file system. A group may have rows of one that it does not serve, while
-// that migrates (docs/migration.md). Those rows may not fit together, and nothing but the migration
-// may act on them.
+// that migrates (docs/internals/groups.md). Those rows may not fit together, and nothing but the
+// migration may act on them.
 #pragma once
 
 #include <memory>

@@ -8,7 +8,7 @@
 // (offset, generation) and the file goes to the purge queue. Extents at or beyond a cut's offset
 // and older than its generation are dead: nothing reads them, a write over them drops them, and
 // PurgeExtents frees them in bounded steps. Extents written later are younger than the cut and
-// live. docs/decisions/truncation.md has the alternatives.
+// live. docs/decisions/0006-truncation.md has the alternatives.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The life cycle of regular files: when their data was last used, and in which storage class it
-// belongs (docs/storage-classes.md).
+// belongs (docs/users/storage-classes.md).
 //
 // A file system with a policy has an index of its files by last use. A file's row there follows
 // from its inode alone (IdleKeyOf), and StoreInode keeps it in step. A file that is due gets

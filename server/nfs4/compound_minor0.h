@@ -1,5 +1,5 @@
 // A COMPOUND of minor version 0 (RFC 7530 15.2): no sessions, but requests that come again are
-// known by what they are, and owners count theirs (docs/nfs40.md).
+// known by what they are, and owners count theirs (docs/internals/nfs-state.md).
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

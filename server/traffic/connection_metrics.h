@@ -1,4 +1,4 @@
-// What /metrics says of one connection's requests, under EFS's names (docs/metering.md).
+// What /metrics says of one connection's requests, under EFS's names (docs/users/metering.md).
 #pragma once
 
 #include <memory>

@@ -50,7 +50,7 @@ class AwsTest(unittest.TestCase):
         dev.wait(self.state("mount-targets", "--mount-target-id", target["MountTargetId"]))
         self.assertEqual(dev.nfs_null(target["IpAddress"], self.dev.nfs_port), 0)
         self.refused("FileSystemInUse", "delete-file-system", "--file-system-id", fs)
-        # As in docs/efs-api.md.
+        # As in docs/users/efs-compatibility.md.
         point = self.aws("efs", "create-access-point", "--file-system-id", fs, "--posix-user", "Uid=1001,Gid=1001",
                          "--root-directory", "Path=/home/ann,CreationInfo={OwnerUid=1001,OwnerGid=1001,Permissions=750}")
         self.assertEqual(point["RootDirectory"]["CreationInfo"]["OwnerUid"], 1001)
@@ -77,7 +77,7 @@ class AwsTest(unittest.TestCase):
         self.assertEqual(result["Values"][0], points[0]["Minimum"])
 
     def test_keys(self):
-        # As in docs/kms.md.
+        # As in docs/users/encryption.md.
         key = self.aws("kms", "create-key", "--description", "files of ann", "--query", "KeyMetadata.KeyId")
         self.aws("kms", "create-alias", "--alias-name", "alias/ann", "--target-key-id", key)
         made = self.aws("efs", "create-file-system", "--encrypted", "--kms-key-id", "alias/ann")

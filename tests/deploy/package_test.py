@@ -169,7 +169,7 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(host.run(*as_it, "cat", "/proc/%s/root/etc/openefs/root-key" % other, check=False).stdout, "")
 
     def take_root_key_as_credential(self, host):
-        """As docs/operations.md says. The upgrade restarts the role, under a client."""
+        """As docs/operators/keys.md says. The upgrade restarts the role, under a client."""
         host.run("sh", "-ec", """
             install -D -m 600 /etc/openefs/root-key /etc/credstore/openefs-root-key
             mkdir -p /etc/systemd/system/openefs-control.service.d

@@ -79,7 +79,7 @@ TEST_CASE("wire status: every answer is one RFC 8881 15.2 lists for the operatio
       if (opcode == OP_GETFH && session_gone) continue;
       // Asked for by 18.35.4.
       if (opcode == OP_EXCHANGE_ID && status == NFS4ERR_PERM) continue;
-      // Named in docs/conformance.md.
+      // Named in docs/internals/nfs-state.md.
       if ((opcode == OP_LOCK || opcode == OP_LOCKU) && status == NFS4ERR_DQUOT) continue;
       CHECK(listed.contains(StatusNames().at(status)));
     }

@@ -1,4 +1,4 @@
-// The functions of CloudWatch's metric math. docs/metering.md lists them.
+// The functions of CloudWatch's metric math. docs/users/metering.md lists them.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // KMS: the master keys that encrypt data keys. Its clients name the action in a field of the
-// request's head, and say the rest as JSON (docs/kms.md).
+// request's head, and say the rest as JSON (docs/users/encryption.md).
 #pragma once
 
 #include <span>

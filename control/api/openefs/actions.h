@@ -1,5 +1,5 @@
 // What the console and the command line need and the API of EFS does not have, one action in each
-// file of this folder. Their parameters and answers are in docs/console.md.
+// file of this folder. Their parameters and answers are in docs/users/efs-compatibility.md.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,6 @@
-// Runs segments on Max I/O file systems, so that callers see one file system (docs/sharding.md). It
-// keeps nothing that matters: if its process dies, a retry or a stranger takes up its work.
+// Runs segments on Max I/O file systems, so that callers see one file system
+// (docs/internals/sharding.md). It keeps nothing that matters: if its process dies, a retry or a
+// stranger takes up its work.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Runs an operation of a client in a shard of a Max I/O file system (docs/sharding.md).
+// Runs an operation of a client in a shard of a Max I/O file system (docs/internals/sharding.md).
 #pragma once
 
 #include "metadata/state/context.h"

@@ -126,7 +126,7 @@ TEST_CASE("new nodes get their share of replicas and leaders by few moves") {
   CHECK(world.moves < 500);  // half of all replicas are 456
 }
 
-// docs/growth.md builds on it.
+// docs/internals/sharding.md builds on it.
 TEST_CASE("every node leads one group and follows two, while a cluster grows to 300") {
   std::mt19937 random(1);
   World world(3);

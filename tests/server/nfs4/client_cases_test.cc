@@ -1,4 +1,5 @@
-// What real clients have met, over TCP and with the real state machine (docs/conformance.md).
+// What real clients have met, over TCP and with the real state machine
+// (docs/internals/nfs-state.md).
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <chrono>

@@ -168,7 +168,7 @@ TEST_CASE("delegations: a client is told to give one back, and the other goes on
   CHECK(holder.StatusFlags() == 0);
 }
 
-// A measurement for docs/performance.md: server_test "[.recall_time]".
+// A measurement for docs/operators/performance.md: server_test "[.recall_time]".
 TEST_CASE("delegations: how soon a recall reaches its client", "[.recall_time]") {
   LocalServer server;
   FileClient writer(server.port(), "writer");
