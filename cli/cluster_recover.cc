@@ -17,6 +17,7 @@
 #include "cli/roles/confirm.h"
 #include "cli/roles/report.h"
 #include "cli/roles/role_security.h"
+#include "cli/roles/safe_printf.h"
 #include "cli/roles/table.h"
 #include "control/metadata_nodes.h"
 #include "metadata/rules.h"
@@ -185,7 +186,7 @@ absl::Status RunRecover(const RecoverOptions& options) {
     if (fit.ok()) {
       chosen.push_back(group);
     } else {
-      std::printf("  skipped: %s\n", std::string(fit.message()).c_str());
+      SafePrintf("  skipped: %s\n", std::string(fit.message()));
     }
     std::fflush(stdout);
   }

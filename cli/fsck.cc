@@ -298,7 +298,11 @@ void AddFsckCommand(CLI::App& app, int* exit_code) {
                  "what is missing is queued for repair")
       ->excludes(store)
       ->excludes(node);
-  fsck->callback([options, exit_code] { *exit_code = RunFsck(*options); });
+  fsck->callback([fsck, options, exit_code] {
+    // A store may be of any cluster, so this host's configuration says nothing about it.
+    if (!options->store.empty() && fsck->count("--config") == 0) options->location.config.clear();
+    *exit_code = RunFsck(*options);
+  });
 }
 
 }  // namespace openefs::cli

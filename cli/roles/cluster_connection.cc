@@ -3,6 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <utility>
 
@@ -43,14 +45,35 @@ absl::Status Find(const ClusterLocation& location, ClusterConnection& cluster) {
   return security.status();
 }
 
+// The configuration of a role of this host that may administer the cluster. Empty: there is none.
+// One that this user may not look at counts, so that the error names the cause.
+std::string FindHostConfig() {
+  const char* const chosen = std::getenv("OPENEFS_CONFIG_DIR");
+  const std::filesystem::path directory =
+      chosen != nullptr && *chosen != 0 ? chosen : "/etc/openefs";
+  for (const char* name : {"control.yaml", "metadata.yaml"}) {
+    std::error_code unreadable;
+    if (std::filesystem::exists(directory / name, unreadable) || unreadable)
+      return directory / name;
+  }
+  return "";
+}
+
 }  // namespace
 
 void AddClusterLocationOptions(CLI::App& command, ClusterLocation* location) {
   command.add_option("--config", location->config,
                      "Configuration of a role of the cluster; if it names a certificate, that of a "
-                     "metadata or control node");
+                     "metadata or control node. Default: this host's, in $OPENEFS_CONFIG_DIR or "
+                     "/etc/openefs, unless there is a ./openefs-data");
   command.add_option("--data-dir", location->data_dir, "Data directory of a running `openefs dev`")
       ->capture_default_str();
+  command.parse_complete_callback([&command, location] {
+    if (command.count("--config") + command.count("--data-dir") > 0) return;
+    std::error_code unreadable;
+    if (!std::filesystem::exists(location->data_dir, unreadable))
+      location->config = FindHostConfig();
+  });
 }
 
 absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& location) {

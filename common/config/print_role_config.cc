@@ -118,6 +118,8 @@ void PrintControlKeys(const RoleConfig& config, std::string& text) {
   if (config.api_listen.empty()) return;
   Line(text, "api_listen", Quoted(config.api_listen));
   Line(text, "region", Quoted(config.region));
+  if (config.nfs_port != RoleConfig().nfs_port)
+    Line(text, "nfs_port", absl::StrCat(config.nfs_port));
   const auto print = [](std::string* out, const SubnetConfig& subnet) {
     absl::StrAppend(out, Quoted(subnet.az), ": ", Quoted(subnet.cidr));
   };

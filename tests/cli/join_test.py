@@ -171,6 +171,7 @@ class JoinTest(Hosts):
                                     "0.5", "--warmup-seconds", "0", "--sessions", "2"], capture_output=True, text=True)
             self.assertEqual(wrote.returncode, 0, wrote.stderr)
         token = self.token(first, "create", "--hosts", "2", "--roles", "metadata,datanode,frontend,control")
+        self.check_commands_find_their_host(second)
         self.check_more_hosts(fourth, token)
         self.check_refusals(token)
         self.check_a_host_of_disks(self.hosts[4], self.token(first, "create", "--roles", "datanode"))
@@ -178,6 +179,18 @@ class JoinTest(Hosts):
         self.check_the_first_host_finds_the_others(first)
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
+
+    def check_commands_find_their_host(self, host):
+        def run(*words):
+            return subprocess.run([os.path.abspath(OPENEFS), *words], env={**os.environ, "OPENEFS_CONFIG_DIR": host.path("etc")},
+                                  cwd=self.directory, capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        for words in ("cluster", "status"), ("cluster", "token", "list"), ("fs", "list"):
+            ended = run(*words)
+            self.assertEqual(ended.returncode, 0, ended.stderr)
+        self.assertIn("elsewhere", run("fs", "list", "--data-dir", "elsewhere").stderr)
+        os.mkdir(os.path.join(self.directory, "openefs-data"))
+        self.assertIn("openefs-data", run("fs", "list").stderr)
+        self.assertIn(f"nfs_port: {NFS_PORT}", pathlib.Path(host.path("etc/control.yaml")).read_text(), "for the mount commands")
 
     def test_a_cluster_that_has_grown_is_widened(self):
         first = self.hosts[0]
