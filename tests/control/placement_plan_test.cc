@@ -324,7 +324,7 @@ TEST_CASE("moves that are stuck on a full node leave their slots to others") {
     group->mutable_move()->set_place(move.place());
     group->mutable_move()->set_to(move.to());
   }
-  map.mutable_data_nodes(2)->set_status(pb::NODE_GONE);
+  map.mutable_data_nodes(2)->set_draining(true);
   const uint32_t roomy = Add(&map, "az-1")->node_id();
   REQUIRE(PlanMoves(map, {}).moves.empty());
   small->set_full(true);
