@@ -27,12 +27,7 @@ uint64_t AdvanceCounter(Transaction& txn, const std::string& key, uint64_t gap) 
 }
 
 std::vector<std::string> KeysWithTag(const Transaction& txn, FileSystemId fs, KeyTag tag) {
-  const std::string prefix = keys::Prefix(fs, tag);
-  std::vector<std::string> found;
-  for (auto row = txn.Scan(prefix, PrefixEnd(prefix)); row->Valid(); row->Next()) {
-    found.emplace_back(row->Key());
-  }
-  return found;
+  return KeysUnder(txn, keys::Prefix(fs, tag), SIZE_MAX);
 }
 
 std::vector<FileSystemId> FileSystemsWithRows(const Transaction& txn) {
