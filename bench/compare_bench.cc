@@ -8,12 +8,12 @@
 #include <string>
 
 #include "common/check.h"
-#include "control/comparison.h"
+#include "control/repair/comparison.h"
 #include "datastore/node/disk_health.h"
 #include "datastore/node/index.h"
-#include "metadata/ops/segment.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::control {

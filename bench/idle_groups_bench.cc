@@ -13,7 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "bench/null_machine.h"
 #include "common/log.h"
-#include "replication/node/replica_node.h"
+#include "replication/node/interface/replica_node.h"
 
 namespace openefs::replication {
 namespace {

@@ -11,13 +11,13 @@
 
 #include "common/check.h"
 #include "common/limits.h"
-#include "metadata/ops/segment.h"
-#include "metadata/proposal.h"
-#include "metadata/state_machine.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/rocks_kv.h"
-#include "metadata/store/row_cache.h"
-#include "metadata/store/state_hash.h"
+#include "metadata/cache/row_cache.h"
+#include "metadata/kv/rocks_kv.h"
+#include "metadata/kv/state_hash.h"
+#include "metadata/machine/proposal.h"
+#include "metadata/machine/state_machine.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

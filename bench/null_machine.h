@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/files.h"
-#include "replication/node/state_machine.h"
+#include "replication/node/interface/state_machine.h"
 
 namespace openefs::replication {
 

@@ -25,7 +25,7 @@
 #include "common/calls/channel.h"
 #include "common/files.h"
 #include "common/log.h"
-#include "replication/node/replica_node.h"
+#include "replication/node/interface/replica_node.h"
 
 namespace openefs::replication {
 namespace {

@@ -4,7 +4,7 @@ if(sources)
   target_include_directories(openefs PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(openefs PRIVATE -Wall -Wextra -Werror -Wthread-safety)
   target_link_libraries(openefs PRIVATE openefs_server openefs_control openefs_bench CLI11::CLI11)
-  openefs_precompile(openefs ${OPENEFS_HEADERS_control} cli11.h <cli/roles/cluster_connection.h>)
+  openefs_precompile(openefs ${OPENEFS_HEADERS_control} input/cli11.h <cli/connection/cluster_connection.h>)
   set_source_files_properties(main.cc PROPERTIES
     COMPILE_DEFINITIONS OPENEFS_VERSION="${PROJECT_VERSION}" SKIP_PRECOMPILE_HEADERS ON)
   openefs_unity(openefs ${OPENEFS_BATCH_BYTES})

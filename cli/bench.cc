@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "bench/generator/report.h"
 #include "bench/generator/runner.h"
-#include "cli/command.h"
-#include "cli/roles/report.h"
-#include "cli/roles/shutdown.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
 
 namespace openefs::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "cli/command.h"
-#include "cli/roles/shutdown.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/input/command.h"
 #include "common/text.h"
 #include "control/enrolment/join_token.h"
 

@@ -14,7 +14,7 @@
 namespace openefs::metadata {
 
 // What the first build with versions did, and what stores have that are older. Earlier builds do
-// not replicate with it (replication/node/peers.h).
+// not replicate with it (replication/node/peers/peers.h).
 inline constexpr uint32_t kRulesFirst = 1;
 // RENAME moves no directory below more than 1,000 others (before: 16,384).
 inline constexpr uint32_t kRulesShallowRenames = 2;
@@ -29,7 +29,7 @@ inline constexpr uint32_t kRulesOwnDenials = 4;
 inline constexpr uint32_t kRulesUnsearchable = 4;
 // No directory is made below more others than RENAME allows.
 inline constexpr uint32_t kRulesShallowDirectories = 4;
-// Small extents are merged (metadata/store/merges.h).
+// Small extents are merged (metadata/schema/merges.h).
 inline constexpr uint32_t kRulesMerges = 4;
 // Places of placement groups move between data nodes, and what was found missing is queued for
 // repair.
@@ -97,7 +97,7 @@ inline constexpr uint32_t kRulesSkippedSeqids = 13;
 inline constexpr uint32_t kRulesMinorZeroClashes = 13;
 // A file system costs nothing from the first entry of its purge on.
 inline constexpr uint32_t kRulesFreePurge = 13;
-// A slot of NFSv4.0 keeps the results of several requests (metadata/ops/slot_row.h).
+// A slot of NFSv4.0 keeps the results of several requests (metadata/ops/driver/slot_row.h).
 inline constexpr uint32_t kRulesReplayRows = 13;
 
 // A migration sends opens and lock states before its seal, and without their indices.

@@ -14,7 +14,7 @@
 #include "common/text.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
-#include "metadata/client/features.h"
+#include "metadata/contract/features.h"
 #include "server/exports/address_keeper.h"
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"

@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
-#include "cli/roles/utf8_option.h"
+#include "cli/input/utf8_option.h"
 #include "common/config/storage_classes.h"
 
 namespace openefs::cli {

@@ -6,15 +6,15 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
 #include "cli/host/drop_in.h"
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/units.h"
-#include "cli/roles/cluster_connection.h"
 #include "common/clock.h"
 #include "common/text.h"
-#include "control/fragment_places.h"
-#include "control/system_client.h"
+#include "control/placement/fragment_places.h"
+#include "control/records/system_client.h"
 
 namespace openefs::cli {
 namespace {

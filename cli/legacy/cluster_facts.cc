@@ -7,11 +7,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/roles/metadata_members.h"
+#include "cli/connection/metadata_members.h"
 #include "common/calls/channel.h"
-#include "control/bootstrap.h"
-#include "control/metadata_nodes.h"
-#include "control/system_client.h"
+#include "control/nodes/metadata_nodes.h"
+#include "control/provisioning/bootstrap.h"
+#include "control/records/system_client.h"
 
 namespace openefs::cli::legacy {
 namespace {

@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <memory>
 
-#include "cli/roles/find_root_key.h"
-#include "cli/roles/report.h"
-#include "control/adopt_file_systems.h"
-#include "control/system_client.h"
+#include "cli/connection/find_root_key.h"
+#include "cli/output/report.h"
+#include "control/provisioning/adopt_file_systems.h"
+#include "control/records/system_client.h"
 #include "metadata/client/legacy_paths.h"
 #include "metadata/client/root_key_claim.h"
 

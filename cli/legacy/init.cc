@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/host/addresses.h"
 #include "cli/legacy/new_role.h"
-#include "cli/roles/report.h"
-#include "cli/roles/safe_printf.h"
+#include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
 #include "common/random.h"
 
 namespace openefs::cli::legacy {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "control/api/action.h"
 #include "control/api/dispatcher.h"
-#include "control/api/http_server.h"
+#include "control/http/http_server.h"
+#include "control/resources/action.h"
 
 namespace openefs::control {
 

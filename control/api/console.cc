@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/sigv4.h"
-#include "control/api/uri.h"
+#include "control/http/uri.h"
 
 namespace openefs::control {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "control/api/http.h"
+#include "control/http/http.h"
 
 namespace openefs::control {
 

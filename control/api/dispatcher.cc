@@ -11,16 +11,16 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
+#include "control/api/auth/permission.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/ec2/access_checks.h"
 #include "control/api/efs/access_checks.h"
 #include "control/api/kms/kms.h"
-#include "control/api/metadata_error.h"
-#include "control/api/permission.h"
-#include "control/api/protocol.h"
-#include "control/api/request_id.h"
-#include "control/api/signature.h"
-#include "control/api/uri.h"
+#include "control/api/protocol/protocol.h"
+#include "control/http/request_id.h"
+#include "control/http/signature.h"
+#include "control/http/uri.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control {
 namespace {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "common/log_gate.h"
-#include "control/api/access_keys.h"
-#include "control/api/action.h"
-#include "control/api/http.h"
-#include "control/api/router.h"
+#include "control/api/auth/access_keys.h"
+#include "control/api/protocol/router.h"
+#include "control/http/http.h"
+#include "control/resources/action.h"
 
 namespace openefs::control {
 

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "control/api/ec2/actions.h"
-#include "control/api/fresh_id.h"
-#include "control/api/metadata_error.h"
-#include "control/api/protocol.h"
-#include "control/api/request_id.h"
+#include "control/api/protocol/fresh_id.h"
+#include "control/api/protocol/protocol.h"
 #include "control/api/sts/actions.h"
-#include "control/api/text.h"
+#include "control/http/request_id.h"
+#include "control/http/text.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control {
 namespace {

@@ -5,12 +5,9 @@
 #include <map>
 #include <span>
 #include <string>
-#include <variant>
 
-#include "control/api/action.h"
-#include "control/api/draft.h"
-#include "control/api/form.h"
-#include "control/api/http.h"
+#include "control/api/protocol/query_call.h"
+#include "control/http/http.h"
 
 namespace openefs::control {
 
@@ -18,24 +15,6 @@ namespace openefs::control {
 HttpResponse HandleQuery(const HttpRequest& request,
                          const std::multimap<std::string, std::string>& form, const Caller& caller,
                          const ApiServices& services);
-
-// ---- for the actions, one in each file of control/api/ec2 and control/api/sts
-
-struct QueryCall {
-  const Form& form;
-  const Caller& caller;
-  const ApiServices& services;
-  Draft& records;               // an error changes nothing
-  const std::string& fresh_id;  // 17 hex digits for the id of what the request creates
-};
-
-// What stands inside the answer's element, as XML.
-using QueryResult = std::variant<std::string, ApiError>;
-
-struct QueryAction {
-  const char* name;
-  QueryResult (*run)(const QueryCall& call);
-};
 
 std::span<const QueryAction> Ec2Actions();
 std::span<const QueryAction> StsActions();

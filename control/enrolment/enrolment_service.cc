@@ -16,8 +16,8 @@
 #include "common/tls/authority.h"
 #include "control/enrolment/join_tokens.h"
 #include "control/enrolment/node_ids.h"
-#include "control/metadata_nodes.h"
-#include "control/system_client.h"
+#include "control/nodes/metadata_nodes.h"
+#include "control/records/system_client.h"
 #include "metadata/client/cluster_authority.h"
 
 namespace openefs::control {

@@ -12,7 +12,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/tls/authority.h"
-#include "control/system_client.h"
+#include "control/records/system_client.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/each_record.h"
 #include "proto/enrolment_keys.h"

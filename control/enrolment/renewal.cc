@@ -10,7 +10,7 @@
 #include "common/tls/pem.h"
 #include "common/tls/trust.h"
 #include "control/enrolment/certificate_file.h"
-#include "control/metadata_nodes.h"
+#include "control/nodes/metadata_nodes.h"
 #include "proto/enrolment.pb.h"
 
 namespace openefs::control {

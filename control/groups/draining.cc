@@ -3,8 +3,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "control/membership/readiness.h"
-#include "control/system_client.h"
+#include "control/nodes/readiness.h"
+#include "control/records/system_client.h"
 #include "metadata/client/each_record.h"
 #include "proto/efs_keys.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include <set>
-#include "control/membership/replica_admin.h"
+#include "control/nodes/replica_admin.h"
 #include "metadata/client/record_store.h"
 
 namespace openefs::control {

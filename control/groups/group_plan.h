@@ -1,5 +1,5 @@
 // Which placed groups there shall be, on which metadata nodes, and who shall lead them. Pure:
-// control/jobs/place_groups.cc carries it out.
+// control/groups/place_groups.cc carries it out.
 #pragma once
 
 #include <map>

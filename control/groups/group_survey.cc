@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "common/shards.h"
 #include "control/groups/group_choice.h"
-#include "control/placement_plan.h"
+#include "control/placement/placement_plan.h"
 
 namespace openefs::control {
 namespace {

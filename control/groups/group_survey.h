@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 #include "control/groups/group_plan.h"
-#include "control/metadata_nodes.h"
+#include "control/nodes/metadata_nodes.h"
 
 namespace openefs::control {
 

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/clock.h"
-#include "control/system_client.h"
+#include "control/records/system_client.h"
 
 namespace openefs::control {
 

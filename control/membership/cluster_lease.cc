@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/system_client.h"
-#include "metadata/client/features.h"
+#include "control/records/system_client.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {

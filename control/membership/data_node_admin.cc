@@ -5,11 +5,11 @@
 #include <set>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "control/bootstrap.h"
-#include "control/fragment_places.h"
-#include "control/membership/readiness.h"
-#include "control/placement_plan.h"
-#include "control/system_client.h"
+#include "control/nodes/readiness.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "control/provisioning/bootstrap.h"
+#include "control/records/system_client.h"
 
 namespace openefs::control {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "control/api/draft.h"
+#include "control/records/draft.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

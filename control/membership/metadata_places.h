@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/config/role_config.h"
-#include "control/metadata_nodes.h"
+#include "control/nodes/metadata_nodes.h"
 #include "metadata/client/record_store.h"
 
 namespace openefs::control {

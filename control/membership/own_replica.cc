@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "common/log.h"
 #include "control/membership/metadata_places.h"
-#include "control/membership/replica_admin.h"
+#include "control/nodes/replica_admin.h"
 
 namespace openefs::control {
 namespace {

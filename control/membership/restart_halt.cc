@@ -3,7 +3,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "control/api/draft.h"
+#include "control/records/draft.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

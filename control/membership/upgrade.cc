@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "control/bootstrap.h"
-#include "control/system_client.h"
-#include "metadata/client/features.h"
+#include "control/provisioning/bootstrap.h"
+#include "control/records/system_client.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {

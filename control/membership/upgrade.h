@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "absl/functional/function_ref.h"
-#include "control/metadata_nodes.h"
+#include "control/nodes/metadata_nodes.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::control {

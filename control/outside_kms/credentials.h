@@ -3,7 +3,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/config/kms_settings.h"
-#include "control/api/signature.h"
+#include "control/http/signature.h"
 
 namespace openefs::control {
 

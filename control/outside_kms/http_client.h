@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
-#include "control/api/http.h"
+#include "control/http/http.h"
 
 namespace openefs::control {
 

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "common/clock.h"
 #include "common/files.h"
-#include "control/api/json_text.h"
+#include "control/http/json_text.h"
 
 namespace openefs::control {
 namespace {

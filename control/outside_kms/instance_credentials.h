@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
-#include "control/api/signature.h"
+#include "control/http/signature.h"
 #include "control/outside_kms/http_client.h"
 
 namespace openefs::control {

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "control/api/json_text.h"
-#include "control/api/signature.h"
+#include "control/http/json_text.h"
+#include "control/http/signature.h"
 #include "control/outside_kms/credentials.h"
 
 namespace openefs::control {

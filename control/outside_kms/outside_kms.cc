@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "common/crypto/stream_cipher.h"
 #include "common/log.h"
-#include "control/api/json_text.h"
+#include "control/http/json_text.h"
 
 namespace openefs::control {
 namespace {

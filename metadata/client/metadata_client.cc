@@ -16,8 +16,8 @@
 #include "common/mutex.h"
 #include "metadata/client/repeatable.h"
 #include "metadata/client/routing.h"
-#include "metadata/ops/segment.h"
-#include "metadata/ops/slot_row.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/ops/driver/slot_row.h"
 #include "metadata/state/replay_key.h"
 
 namespace openefs::metadata {

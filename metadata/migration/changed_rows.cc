@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/residence.h"
-#include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

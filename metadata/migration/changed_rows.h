@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "common/ids.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 
 namespace openefs::metadata {
 

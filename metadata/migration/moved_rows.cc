@@ -3,15 +3,15 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "metadata/fsck/row_form.h"
 #include "metadata/migration/changed_rows.h"
 #include "metadata/rules.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/residence.h"
 #include "metadata/state/state_table.h"
-#include "metadata/store/blobs.h"
-#include "metadata/store/check/row_form.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/blob_ids.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -1,6 +1,7 @@
 // What a metadata operation is. One class, one file each (metadata/ops/<name>.cc). The driver
-// (metadata/ops/segment.h) owns registers, deduplication, roll-back and limits; an operation owns
-// its meaning. An apply is deterministic: time, random bits and lapsed leases come from the entry.
+// (metadata/ops/driver/segment.h) owns registers, deduplication, roll-back and limits; an operation
+// owns its meaning. An apply is deterministic: time, random bits and lapsed leases come from the
+// entry.
 #pragma once
 
 #include <cstdint>
@@ -28,10 +29,10 @@ inline constexpr uint64_t kRowsOfDenials = 3'200;
 //   static constexpr bool kInSystemGroup = false;
 //   static constexpr uint64_t kMaxRows = kFewRows;  // see metadata/state/budget.h
 //   static pb::FsError Apply(OperationContext&, const Request&, pb::OperationResult*);
-// and is one line of the list in metadata/ops/table.cc. An Apply that returns anything but FS_OK
-// has its changes rolled back by the driver (the few that must keep some, like an expired client's,
-// say so with kKeepsChangesOnError). The driver sets result->error(). An operation that is younger
-// than the first rules says with kSinceRules which version of them it came with.
+// and is one line of the list in metadata/ops/driver/table.cc. An Apply that returns anything but
+// FS_OK has its changes rolled back by the driver (the few that must keep some, like an expired
+// client's, say so with kKeepsChangesOnError). The driver sets result->error(). An operation that
+// is younger than the first rules says with kSinceRules which version of them it came with.
 
 // Runs `operation` and, where it fails, rolls back. Sets result->error().
 void ApplyOperation(OperationContext& context, const pb::Operation& operation,

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/hash/hash.h"
-#include "metadata/ops/table.h"
+#include "metadata/ops/driver/table.h"
 #include "metadata/service/request_check.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/replay_key.h"
@@ -97,7 +97,7 @@ Scope SlotScopeOf(const pb::SlotRef& slot) {
 
 Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
   if (reach == ScopeKind::kSlot) {
-    // Steps of NFSv4.0 have a row of their own in a slot (metadata/ops/slot_row.h).
+    // Steps of NFSv4.0 have a row of their own in a slot (metadata/ops/driver/slot_row.h).
     if (!request.has_slot() || IsReplayKey(request.slot())) return {};
     return {SlotScopeOf(request.slot())};
   }

@@ -8,8 +8,9 @@
 #include "common/log.h"
 #include "common/metering/storage.h"
 #include "common/metrics/metrics.h"
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/growth.h"
 #include "metadata/service/request_check.h"
@@ -18,7 +19,6 @@
 #include "metadata/state/inode.h"
 #include "metadata/state/meter_table.h"
 #include "metadata/state/replay_key.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

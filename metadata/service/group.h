@@ -18,6 +18,7 @@
 #include "common/ids.h"
 #include "common/mutex.h"
 #include "common/worker_pool.h"
+#include "metadata/machine/state_machine.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/front_end_table.h"
 #include "metadata/service/group_clock.h"
@@ -30,7 +31,6 @@
 #include "metadata/service/service_metrics.h"
 #include "metadata/service/throughput_table.h"
 #include "metadata/service/unlogged_rows.h"
-#include "metadata/state_machine.h"
 
 namespace openefs::metadata {
 

@@ -1,10 +1,10 @@
 // A group's own time, as its leader keeps it. Everything that others' data depends on goes by it:
 // how old a blob is, when a job's lease lapses, what a file was last changed at.
 //
-// It follows what the clocks of the voters come to (replication/node/voter_clocks.h), and it never
-// goes back, because what was decided by it stays decided. Where it stands ahead of them, since a
-// majority of them was wrong or an earlier version trusted one host, it goes on at half speed until
-// they have caught up: leases still lapse and garbage is still collected, only later.
+// It follows what the clocks of the voters come to (replication/node/group/voter_clocks.h), and it
+// never goes back, because what was decided by it stays decided. Where it stands ahead of them,
+// since a majority of them was wrong or an earlier version trusted one host, it goes on at half
+// speed until they have caught up: leases still lapse and garbage is still collected, only later.
 #pragma once
 
 #include <cstdint>

@@ -6,9 +6,9 @@
 
 #include "common/limits.h"
 #include "common/metrics/metrics.h"
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/extents.h"
 #include "metadata/service/group.h"
-#include "metadata/store/extents.h"
 
 namespace openefs::metadata {
 namespace {

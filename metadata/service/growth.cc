@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/ops/segment.h"
-#include "metadata/ops/slot_row.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/ops/driver/slot_row.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/shard_choice.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/transaction.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

@@ -2,7 +2,7 @@
 // data. All that removes, closes or frees goes on, and so does what only reads.
 #pragma once
 
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

@@ -5,7 +5,7 @@
 #include "common/check.h"
 #include "common/crc64.h"
 #include "metadata/ops/fingerprint.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

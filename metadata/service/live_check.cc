@@ -5,7 +5,7 @@
 
 #include "common/random.h"
 #include "common/text.h"
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
 
 namespace openefs::metadata {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/pacer.h"
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

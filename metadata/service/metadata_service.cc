@@ -17,6 +17,9 @@
 #include "common/random.h"
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
+#include "metadata/cache/row_cache.h"
+#include "metadata/kv/rocks_kv.h"
+#include "metadata/kv/rocks_store.h"
 #include "metadata/rules.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/condemned_store.h"
@@ -27,11 +30,8 @@
 #include "metadata/service/root_key_use.h"
 #include "metadata/service/service_metrics.h"
 #include "metadata/service/store_scrubber.h"
-#include "metadata/store/rocks_kv.h"
-#include "metadata/store/rocks_store.h"
-#include "metadata/store/row_cache.h"
-#include "replication/node/quorum_recovery.h"
-#include "replication/node/snapshot_files.h"
+#include "replication/node/rebuild/quorum_recovery.h"
+#include "replication/node/snapshot/snapshot_files.h"
 
 namespace openefs::metadata {
 namespace {

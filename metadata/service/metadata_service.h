@@ -15,8 +15,8 @@
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/planted_bug.h"
-#include "replication/node/replica_node.h"
-#include "replication/node/transport.h"
+#include "replication/node/interface/replica_node.h"
+#include "replication/node/interface/transport.h"
 
 namespace openefs::calls {
 class Server;

@@ -10,8 +10,8 @@
 #include "absl/strings/strip.h"
 #include "common/crypto/root_key_proof.h"
 #include "common/store_directory.h"
+#include "metadata/kv/rocks_kv.h"
 #include "metadata/service/condemned_store.h"
-#include "metadata/store/rocks_kv.h"
 
 namespace openefs::metadata {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "common/crypto/root_key.h"
 #include "common/ids.h"
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
 
 namespace openefs::metadata {
 

@@ -5,11 +5,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/crypto/root_key_proof.h"
+#include "metadata/machine/state_machine.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/state/id_gap.h"
-#include "metadata/state_machine.h"
-#include "metadata/store/keys.h"
-#include "replication/node/disk_history.h"
+#include "replication/node/rebuild/disk_history.h"
 
 namespace openefs::metadata {
 

@@ -1,5 +1,5 @@
 // The directory of a stopped metadata node, opened to revive groups that have lost their quorum:
-// replication/node/quorum_recovery.h.
+// replication/node/rebuild/quorum_recovery.h.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "common/store_directory.h"
+#include "metadata/kv/rocks_kv.h"
 #include "metadata/service/metadata_service.h"
-#include "metadata/store/rocks_kv.h"
-#include "replication/node/quorum_recovery.h"
+#include "replication/node/rebuild/quorum_recovery.h"
 
 namespace openefs::metadata {
 

@@ -17,7 +17,7 @@
 #include "common/mutex.h"
 #include "common/random.h"
 #include "metadata/client/metadata_client.h"
-#include "metadata/proposal.h"
+#include "metadata/machine/proposal.h"
 #include "metadata/service/unlogged_rows.h"
 
 namespace openefs::metadata {

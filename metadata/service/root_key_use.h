@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "common/crypto/node_key.h"
 #include "common/mutex.h"
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 
 namespace openefs::metadata {
 

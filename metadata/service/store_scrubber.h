@@ -9,8 +9,8 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/stop_signal.h"
-#include "metadata/store/rocks_kv.h"
-#include "replication/node/replica_node.h"
+#include "metadata/kv/rocks_kv.h"
+#include "replication/node/interface/replica_node.h"
 
 namespace openefs::metadata {
 

@@ -5,10 +5,10 @@
 
 #include "common/limits.h"
 #include "common/turn.h"
+#include "metadata/kv/changes.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/proposal_queue.h"
 #include "metadata/state/unlogged_table.h"
-#include "metadata/store/changes.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -31,13 +31,13 @@
 #include "common/fiber.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "metadata/cache/versioned_rows.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/machine/state_machine.h"
 #include "metadata/service/conflict.h"
 #include "metadata/state/context.h"
-#include "metadata/state_machine.h"
-#include "metadata/store/transaction.h"
-#include "metadata/store/versioned_rows.h"
 #include "proto/metadata.pb.h"
-#include "replication/node/replica_node.h"
+#include "replication/node/interface/replica_node.h"
 
 namespace openefs::metadata {
 

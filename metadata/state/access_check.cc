@@ -2,11 +2,11 @@
 
 #include "common/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "common/check.h"
 #include "common/shards.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/limits.h"
@@ -14,7 +15,6 @@
 #include "metadata/state/shard_table.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "common/check.h"
 #include "metadata/rules.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "common/ids.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

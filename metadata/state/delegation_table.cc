@@ -4,9 +4,9 @@
 
 #include "common/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/state_table.h"
 #include "metadata/state/stateid.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

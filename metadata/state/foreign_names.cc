@@ -5,8 +5,8 @@
 #include "common/crc64.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/shard_visit.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

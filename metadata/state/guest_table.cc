@@ -1,10 +1,10 @@
 #include "metadata/state/guest_table.h"
 
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

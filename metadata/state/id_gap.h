@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 
 namespace openefs::metadata {
 

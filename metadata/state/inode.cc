@@ -6,15 +6,15 @@
 #include "common/metering/storage.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/lifecycle.h"
+#include "metadata/schema/merges.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
-#include "metadata/store/extents.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/lifecycle.h"
-#include "metadata/store/merges.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string>
 #include "common/ids.h"
+#include "metadata/schema/extents.h"
 #include "metadata/state/context.h"
-#include "metadata/store/extents.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {
@@ -84,7 +84,7 @@ void DropLink(OperationContext& context, Inode* inode);
 // left to PurgeOrphans.
 void DeleteInode(OperationContext& context, Inode* inode);
 
-// The file's bytes, for the functions of metadata/store that change them.
+// The file's bytes, for the functions of metadata/schema that change them.
 FileData DataOf(OperationContext& context, Inode* inode);
 
 // ---- reporting

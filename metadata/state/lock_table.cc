@@ -5,9 +5,9 @@
 #include "common/check.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/range_counts.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/range_counts.h"
 
 namespace openefs::metadata {
 namespace {

@@ -40,7 +40,7 @@ inline constexpr size_t kMostNewRanges = 2;
 // overlap `wanted` say who owns them.
 std::vector<HeldRange> RangesNear(const OperationContext& context, ByteRange wanted);
 // The same for a mutation. If it has met many ranges, it counts them, so that the next one need not
-// look at all of them (metadata/store/range_counts.h).
+// look at all of them (metadata/schema/range_counts.h).
 std::vector<HeldRange> RangesToChange(OperationContext& context, ByteRange wanted);
 
 // The first range that overlaps, belongs to another owner and excludes the request. What is `left`

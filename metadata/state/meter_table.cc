@@ -7,9 +7,9 @@
 #include "common/metering/request_cost.h"
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/lifecycle.h"
 #include "metadata/state/inode.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/lifecycle.h"
 
 namespace openefs::metadata {
 namespace {

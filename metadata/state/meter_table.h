@@ -4,7 +4,7 @@
 
 #include <cstdint>
 #include "common/ids.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

@@ -1,7 +1,7 @@
 // Which files are open.
 #pragma once
 
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/common.pb.h"
 
 namespace openefs::metadata {

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/residence.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

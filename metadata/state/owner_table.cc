@@ -1,9 +1,9 @@
 #include "metadata/state/owner_table.h"
 
 #include "common/check.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

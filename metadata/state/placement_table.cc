@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

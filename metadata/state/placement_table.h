@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/cluster.pb.h"
 
 namespace openefs::metadata {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

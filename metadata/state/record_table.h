@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

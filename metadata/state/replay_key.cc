@@ -5,7 +5,7 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "metadata/rules.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

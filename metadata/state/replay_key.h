@@ -1,13 +1,13 @@
 // How requests of NFSv4.0, which has no sessions, are known again when they come a second time. The
 // client's address stands for the session, and the RPC transaction id (xid) with a checksum of the
 // request for the sequence id. The xid chooses the slot. Slots are in no order: each keeps the
-// results of the last requests that changed something (metadata/ops/slot_row.h).
+// results of the last requests that changed something (metadata/ops/driver/slot_row.h).
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "metadata/rules.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "common/ids.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/context.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 

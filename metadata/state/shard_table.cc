@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/shards.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "common/ids.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/shard.pb.h"
 
 namespace openefs::metadata {

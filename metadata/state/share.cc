@@ -5,11 +5,11 @@
 
 #include "common/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
-#include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/shards.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/limits.h"
@@ -13,7 +14,6 @@
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/owner_table.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/check.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

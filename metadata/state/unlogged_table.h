@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "metadata/kv/transaction.h"
 #include "metadata/rules.h"
-#include "metadata/store/transaction.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

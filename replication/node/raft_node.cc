@@ -11,8 +11,8 @@
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
 #include "common/turn.h"
-#include "replication/node/quorum_recovery.h"
-#include "replication/node/read_lease.h"
+#include "replication/node/group/read_lease.h"
+#include "replication/node/rebuild/quorum_recovery.h"
 
 namespace openefs::replication {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/mutex.h"
-#include "control/jobs/job.h"
+#include "control/scheduler/job.h"
 
 namespace openefs::control {
 

@@ -1,4 +1,4 @@
-#include "control/job_runner.h"
+#include "control/scheduler/job_runner.h"
 
 #include <catch2/catch.hpp>
 #include <set>
@@ -6,7 +6,8 @@
 
 #include <atomic>
 #include "common/random.h"
-#include "control/control_role.h"
+#include "control/repair/jobs.h"
+#include "control/role/control_role.h"
 #include "tests/common/notification.h"
 #include "tests/common/wait.h"
 #include "tests/control/fakes.h"

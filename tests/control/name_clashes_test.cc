@@ -1,4 +1,4 @@
-#include "control/name_clashes.h"
+#include "control/status/name_clashes.h"
 
 #include <catch2/catch.hpp>
 #include <string>

@@ -1,10 +1,10 @@
-#include "control/placement_plan.h"
+#include "control/placement/placement_plan.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "control/placement_view.h"
+#include "control/placement/placement_view.h"
 
 namespace openefs::control {
 namespace {

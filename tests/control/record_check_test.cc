@@ -1,4 +1,4 @@
-#include "control/record_check.h"
+#include "control/status/record_check.h"
 
 #include <catch2/catch.hpp>
 

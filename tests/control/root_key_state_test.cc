@@ -1,4 +1,4 @@
-#include "control/root_key_state.h"
+#include "control/keys/root_key_state.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
-#include "control/tree_usage.h"
+#include "control/metering/tree_usage.h"
 
 #include <catch2/catch.hpp>
 
-#include "control/meters.h"
+#include "control/metering/meters.h"
 #include "tests/control/groups.h"
 
 namespace openefs::control {

@@ -1,6 +1,6 @@
 // A front-end asks the vaults of metadata nodes, with real certificates; the system group is the
 // real state machine.
-#include "control/vault_service.h"
+#include "control/keys/vault_service.h"
 
 #include <catch2/catch.hpp>
 #include <memory>

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "common/mutex.h"
-#include "metadata/state_machine.h"
+#include "metadata/machine/state_machine.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

@@ -7,9 +7,9 @@
 #include <tuple>
 #include <utility>
 
-#include "metadata/store/kv.h"
-#include "metadata/store/rocks_kv.h"
-#include "metadata/store/row_cache.h"
+#include "metadata/cache/row_cache.h"
+#include "metadata/kv/kv.h"
+#include "metadata/kv/rocks_kv.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::metadata {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "google/protobuf/descriptor.h"
+#include "metadata/machine/proposal.h"
+#include "metadata/machine/state_machine.h"
 #include "metadata/ops/operation.h"
-#include "metadata/proposal.h"
-#include "metadata/state_machine.h"
 #include "tests/metadata/engines.h"
 
 namespace openefs::metadata {

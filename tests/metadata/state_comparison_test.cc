@@ -1,11 +1,11 @@
 // Who is odd, and from what on: the comparison of replicas' states without any replica.
-#include "metadata/state_comparison.h"
+#include "metadata/machine/state_comparison.h"
 
 #include <catch2/catch.hpp>
 
-#include "metadata/state_machine.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/state_hash.h"
+#include "metadata/kv/state_hash.h"
+#include "metadata/machine/state_machine.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 
 namespace openefs::metadata {
 

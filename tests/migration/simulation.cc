@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/comparison.h"
 #include "control/groups/migration.h"
-#include "control/jobs/check_blobs.h"
-#include "metadata/store/keys.h"
+#include "control/repair/check_blobs.h"
+#include "control/repair/comparison.h"
+#include "metadata/schema/keys.h"
 #include "tests/control/fakes.h"
 #include "tests/migration/workload.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/check.h"
-#include "metadata/ops/segment.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
+#include "metadata/fsck/check.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::migration {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "metadata/kv/kv.h"
 #include "metadata/state/context.h"
-#include "metadata/store/kv.h"
 
 namespace openefs::migration {
 

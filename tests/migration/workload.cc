@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/blob_ids.h"
 #include "common/limits.h"
-#include "metadata/client/merge_key.h"
-#include "metadata/store/keys.h"
+#include "metadata/contract/merge_key.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 #include "tests/metadata/state/test_group.h"
 

@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "metadata/ops/operation.h"
 #include "metadata/rules.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::migration {

@@ -3,8 +3,9 @@
 #include <bit>
 #include <utility>
 
+#include "control/repair/jobs.h"
 #include "datastore/codes/code_table.h"
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 
 namespace openefs::moves {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "control/jobs/job.h"
+#include "control/scheduler/job.h"
 #include "tests/moves/world.h"
 
 namespace openefs::moves {

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "control/fragment_places.h"
+#include "control/placement/fragment_places.h"
 #include "tests/moves/control_process.h"
 #include "tests/moves/world.h"
 

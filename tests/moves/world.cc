@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/placement_plan.h"
+#include "control/placement/placement_plan.h"
 #include "datastore/codes/code_table.h"
 #include "metadata/rules.h"
 #include "tests/moves/control_process.h"

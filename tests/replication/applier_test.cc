@@ -1,5 +1,5 @@
 // How work for a state machine is cut into turns, and what becomes of it after a stop.
-#include "replication/node/applier.h"
+#include "replication/node/group/applier.h"
 
 #include <catch2/catch.hpp>
 

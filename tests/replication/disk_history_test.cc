@@ -1,4 +1,4 @@
-#include "replication/node/disk_history.h"
+#include "replication/node/rebuild/disk_history.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

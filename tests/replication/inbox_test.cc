@@ -1,4 +1,4 @@
-#include "replication/node/inbox.h"
+#include "replication/node/io/inbox.h"
 
 #include <atomic>
 #include <catch2/catch.hpp>

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "common/mutex.h"
-#include "replication/node/node_snapshots.h"
+#include "replication/node/multiraft/node_snapshots.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::replication {

@@ -1,5 +1,5 @@
 // Which stream of a pair of nodes is used, with streams that are only told to be up or down.
-#include "replication/node/links.h"
+#include "replication/node/peers/links.h"
 
 #include <atomic>
 #include <catch2/catch.hpp>

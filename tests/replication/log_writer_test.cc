@@ -1,5 +1,5 @@
 // What the thread that writes the log tells, and in which order.
-#include "replication/node/log_writer.h"
+#include "replication/node/io/log_writer.h"
 
 #include <catch2/catch.hpp>
 #include <chrono>

@@ -1,5 +1,5 @@
 // Replicas that come, go and take each other's place while values are written.
-#include "replication/node/membership.h"
+#include "replication/node/interface/membership.h"
 
 #include <catch2/catch.hpp>
 #include <random>

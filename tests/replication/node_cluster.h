@@ -20,7 +20,7 @@
 
 #include "common/clock.h"
 #include "common/files.h"
-#include "replication/node/replica_node.h"
+#include "replication/node/interface/replica_node.h"
 #include "tests/common/wait.h"
 #include "tests/disk/memory_file_system.h"
 

@@ -28,9 +28,9 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "common/mutex.h"
-#include "replication/node/peers.h"
-#include "replication/node/remote_transport.h"
-#include "replication/node/transport.h"
+#include "replication/node/interface/transport.h"
+#include "replication/node/peers/peers.h"
+#include "replication/node/peers/remote_transport.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::replication::testing {

@@ -1,5 +1,5 @@
 // Who is let in: nodes that introduce themselves to each other, under virtual time.
-#include "replication/node/peers.h"
+#include "replication/node/peers/peers.h"
 
 #include <catch2/catch.hpp>
 #include <deque>

@@ -3,7 +3,7 @@
 #include <random>
 #include <set>
 #include "node_cluster.h"
-#include "replication/node/quorum_recovery.h"
+#include "replication/node/rebuild/quorum_recovery.h"
 #include "tests/common/wait.h"
 
 namespace openefs::replication::testing {

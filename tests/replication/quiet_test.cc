@@ -1,5 +1,5 @@
 // Groups that have nothing to do go quiet, and wake when they must.
-#include "replication/node/quiet.h"
+#include "replication/node/peers/quiet.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "replication/node/quorum_recovery.h"
+#include "replication/node/rebuild/quorum_recovery.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // Read leases of whole nodes, on clocks that stand still unless the test moves them: what is served
 // without a round to the others, and what never is.
-#include "replication/node/read_lease.h"
+#include "replication/node/group/read_lease.h"
 
 #include <catch2/catch.hpp>
 

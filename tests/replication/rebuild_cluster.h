@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "replication/node/group.h"
+#include "replication/node/group/group.h"
 #include "tests/replication/node_cluster.h"
 
 namespace openefs::replication::testing {

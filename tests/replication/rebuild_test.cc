@@ -4,8 +4,8 @@
 #include <set>
 
 #include "replication/log/set_aside.h"
-#include "replication/node/group.h"
-#include "replication/node/group_rebuild.h"
+#include "replication/node/group/group.h"
+#include "replication/node/interface/group_rebuild.h"
 #include "tests/common/wait.h"
 #include "tests/replication/rebuild_cluster.h"
 

@@ -6,7 +6,7 @@
 
 #include "common/calls/channel.h"
 #include "node_cluster.h"
-#include "replication/node/links.h"
+#include "replication/node/peers/links.h"
 #include "tests/common/free_port.h"
 #include "tests/common/wait.h"
 

@@ -1,5 +1,5 @@
 // The receiving end of a snapshot alone: what a sender that lies, stutters or dies can do to it.
-#include "replication/node/snapshot_receiver.h"
+#include "replication/node/snapshot/snapshot_receiver.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

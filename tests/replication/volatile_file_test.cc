@@ -1,4 +1,4 @@
-#include "replication/node/volatile_file.h"
+#include "replication/node/io/volatile_file.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "replication/node/voter_clocks.h"
+#include "replication/node/group/voter_clocks.h"
 
 #include <catch2/catch.hpp>
 

@@ -18,10 +18,11 @@ const std::map<std::string, std::vector<std::string>> kMayInclude = {
     {"replication", {"common/", "proto/"}},
     {"metadata", {"replication/", "common/", "proto/"}},
     {"datastore", {"common/", "proto/"}},
-    {"server", {"metadata/client/", "datastore/client/", "common/", "proto/"}},
+    {"server",
+     {"metadata/client/", "metadata/contract/", "datastore/client/", "common/", "proto/"}},
     {"control",
-     {"metadata/client/", "datastore/client/", "datastore/codes/code_table.h", "common/",
-      "proto/"}},
+     {"metadata/client/", "metadata/contract/", "datastore/client/", "datastore/codes/code_table.h",
+      "common/", "proto/"}},
 };
 
 // Nobody includes these but what is in them; but the program and the tests use the load generator.
@@ -54,7 +55,67 @@ bool MayInclude(const SourceFile& file, const std::string& include) {
                      [&](const std::string& prefix) { return include.starts_with(prefix); });
 }
 
+// The first `depth` directories of a path.
+std::string DirectoryOf(const std::string& path, int depth) {
+  size_t end = 0;
+  for (; depth > 0 && path.find('/', end + 1) != std::string::npos; --depth) {
+    end = path.find('/', end + 1);
+  }
+  return path.substr(0, end);
+}
+
+// One include for each dependency between directories that is part of a cycle. Directories below
+// `depth` count as part of their parents.
+std::vector<std::string> IncludesInCycles(const std::vector<SourceFile>& files, int depth) {
+  std::map<std::pair<std::string, std::string>, std::string> examples;
+  std::map<std::string, std::set<std::string>> reaches;
+  for (const SourceFile& file : files) {
+    for (const std::string& include : IncludesOf(file)) {
+      const std::string from = DirectoryOf(file.path, depth);
+      const std::string to = DirectoryOf(include, depth);
+      if (from == to) continue;
+      examples.try_emplace({from, to}, file.path + " includes " + include);
+      reaches[from].insert(to);
+    }
+  }
+  for (const auto& [via, beyond] : reaches) {  // Warshall's transitive closure
+    for (auto& [from, reached] : reaches) {
+      if (from != via && reached.contains(via)) reached.insert(beyond.begin(), beyond.end());
+    }
+  }
+  std::vector<std::string> found;
+  for (const auto& [edge, example] : examples) {
+    if (reaches[edge.second].contains(edge.first)) found.push_back(example);
+  }
+  return found;
+}
+
 }  // namespace
+
+TEST_CASE("sub-folders depend one way") {
+  const std::set<std::string> layered = {"cli", "control", "datastore", "metadata", "replication"};
+  std::vector<SourceFile> files = Sources();
+  std::erase_if(files, [&](const SourceFile& file) { return !layered.contains(file.folder); });
+  REQUIRE_FALSE(files.empty());
+  for (const int depth : {2, 3, 4}) {
+    for (const std::string& include : IncludesInCycles(files, depth)) {
+      FAIL_CHECK("part of a cycle: " << include);
+    }
+  }
+}
+
+TEST_CASE("a cycle through three sub-folders is found") {
+  const auto file = [](const std::string& path, const std::string& include) {
+    return SourceFile{
+        .path = path, .folder = "a", .text = "#include \"" + include + "\"\n", .code = ""};
+  };
+  std::vector<SourceFile> files = {file("a/x/1.h", "a/y/1.h"), file("a/y/2.h", "a/z/1.h"),
+                                   file("a/main.cc", "a/x/1.h")};
+  CHECK(IncludesInCycles(files, 2).empty());
+  files.push_back(file("a/z/deep/2.h", "a/x/2.h"));
+  CHECK(IncludesInCycles(files, 2).size() == 3);
+  CHECK(IncludesInCycles(files, 3).empty());
+}
 
 TEST_CASE("folders include only what the architecture allows") {
   for (const SourceFile& file : Sources()) {
@@ -66,8 +127,9 @@ TEST_CASE("folders include only what the architecture allows") {
 
 TEST_CASE("what the metadata's operations share lies below them") {
   for (const SourceFile& file : Sources()) {
-    const bool below =
-        file.path.starts_with("metadata/state/") || file.path.starts_with("metadata/store/");
+    const bool below = file.path.starts_with("metadata/state/") ||
+                       file.path.starts_with("metadata/schema/") ||
+                       file.path.starts_with("metadata/kv/");
     for (const std::string& include : IncludesOf(file)) {
       if (below && include.starts_with("metadata/ops/")) {
         FAIL_CHECK(file.path << " must not include " << include);
@@ -81,9 +143,9 @@ TEST_CASE("the table of dependencies tells right from wrong") {
   CHECK(MayInclude(server, "server/b.h"));
   CHECK(MayInclude(server, "metadata/client/metadata_client.h"));
   CHECK(MayInclude(server, "absl/status/status.h"));
-  CHECK_FALSE(MayInclude(server, "metadata/store/kv.h"));
-  CHECK_FALSE(MayInclude(server, "replication/node/replica_node.h"));
-  CHECK_FALSE(MayInclude(server, "control/bootstrap.h"));
+  CHECK_FALSE(MayInclude(server, "metadata/kv/kv.h"));
+  CHECK_FALSE(MayInclude(server, "replication/node/interface/replica_node.h"));
+  CHECK_FALSE(MayInclude(server, "control/provisioning/bootstrap.h"));
   CHECK_FALSE(MayInclude(server, "tests/common/temp_dir.h"));
   CHECK_FALSE(MayInclude(server, "bench/generator/runner.h"));
   const SourceFile command{.path = "cli/a.cc", .folder = "cli", .text = "", .code = ""};

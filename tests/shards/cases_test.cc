@@ -1,6 +1,7 @@
 // What the simulation does not show: costs, placement, opens and locks, data, and the end of it
 // all.
 #include "common/blob_ids.h"
+#include "control/groups/jobs.h"
 #include "control/groups/migration.h"
 #include "control/groups/shard_plan.h"
 #include "metadata/service/request_check.h"

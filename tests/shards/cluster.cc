@@ -2,9 +2,10 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "control/groups/jobs.h"
 #include "control/groups/migration.h"
-#include "control/jobs/job.h"
-#include "control/namespaces.h"
+#include "control/provisioning/namespaces.h"
+#include "control/scheduler/job.h"
 #include "metadata/client/routing.h"
 #include "tests/control/fakes.h"
 #include "tests/metadata/state/test_group.h"

@@ -7,9 +7,9 @@
 #include <functional>
 
 #include "common/shards.h"
-#include "control/jobs/job.h"
+#include "control/scheduler/job.h"
 #include "metadata/client/shards/shard_client.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "tests/migration/world.h"
 #include "tests/sim/kernel/scheduler.h"
 

@@ -1,6 +1,6 @@
 #include "tests/shards/workload.h"
 
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::shards {

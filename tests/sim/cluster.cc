@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
 #include "tests/sim/checkers/linearizability.h"
 #include "tests/sim/checkers/log_matching.h"
 #include "tests/sim/faults/fault.h"

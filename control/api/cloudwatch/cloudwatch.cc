@@ -7,10 +7,10 @@
 #include "absl/time/time.h"
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/shapes.h"
-#include "control/api/model.h"
-#include "control/api/protocol.h"
-#include "control/api/uri.h"
-#include "control/api/xml.h"
+#include "control/api/protocol/model.h"
+#include "control/api/protocol/protocol.h"
+#include "control/http/uri.h"
+#include "control/http/xml.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

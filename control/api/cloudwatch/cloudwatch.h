@@ -7,13 +7,13 @@
 #include <string>
 #include <variant>
 #include "control/api/efs/call.h"
-#include "control/api/http.h"
+#include "control/http/http.h"
 
 namespace openefs::control::cloudwatch {
 
 struct Action {
   const char* name;
-  const char* members;  // of the request, as control/api/model.h has them
+  const char* members;  // of the request, as control/api/protocol/model.h has them
   efs::Meaning meaning;
 };
 

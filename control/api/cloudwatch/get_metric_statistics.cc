@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/history.h"
-#include "control/api/json_text.h"
-#include "control/api/metadata_error.h"
+#include "control/http/json_text.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 #include "control/api/efs/resources.h"
-#include "control/system_client.h"
+#include "control/records/system_client.h"
 #include "metadata/client/routing.h"
 
 namespace openefs::control::cloudwatch {

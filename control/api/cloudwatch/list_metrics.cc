@@ -4,7 +4,7 @@
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/history.h"
 #include "control/api/efs/listing.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::cloudwatch {

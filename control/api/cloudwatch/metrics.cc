@@ -5,7 +5,7 @@
 #include <vector>
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
-#include "control/meters.h"
+#include "control/metering/meters.h"
 
 namespace openefs::control::cloudwatch {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <cstdint>
-#include "control/api/shape.h"
+#include "control/api/protocol/shape.h"
 
 namespace openefs::control::cloudwatch {
 

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "control/api/draft.h"
-#include "control/api/form.h"
-#include "control/api/permission.h"
+#include "control/api/auth/permission.h"
+#include "control/http/form.h"
+#include "control/records/draft.h"
 
 namespace openefs::control::ec2 {
 

@@ -1,7 +1,7 @@
 // The actions of EC2, one in each file of this folder.
 #pragma once
 
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 
 namespace openefs::control::ec2 {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "control/api/ec2/group_tags.h"
 #include "control/api/ec2/rule_items.h"
-#include "control/api/fresh_id.h"
-#include "control/api/security_groups.h"
-#include "control/api/xml.h"
+#include "control/api/protocol/fresh_id.h"
+#include "control/http/xml.h"
+#include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

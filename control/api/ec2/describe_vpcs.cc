@@ -1,6 +1,6 @@
 #include "control/api/ec2/actions.h"
 #include "control/api/ec2/items.h"
-#include "control/api/xml.h"
+#include "control/http/xml.h"
 
 namespace openefs::control::ec2 {
 namespace {

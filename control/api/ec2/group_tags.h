@@ -6,7 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "control/api/ec2/tagged_resources.h"
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::ec2 {

@@ -7,7 +7,7 @@
 
 #include "control/api/ec2/items.h"
 #include "control/api/ec2/rules.h"
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::ec2 {

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/policy/wildcard.h"
-#include "control/api/page_marker.h"
-#include "control/api/xml.h"
+#include "control/api/protocol/page_marker.h"
+#include "control/http/xml.h"
 
 namespace openefs::control::ec2 {
 namespace {

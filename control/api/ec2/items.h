@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::ec2 {

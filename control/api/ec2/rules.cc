@@ -11,9 +11,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/ip_range.h"
-#include "control/api/permission.h"
-#include "control/api/security_groups.h"
-#include "control/api/xml.h"
+#include "control/api/auth/permission.h"
+#include "control/http/xml.h"
+#include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::ec2 {

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::ec2 {

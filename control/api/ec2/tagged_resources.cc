@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "control/api/auth/permission.h"
 #include "control/api/ec2/rule_items.h"
-#include "control/api/permission.h"
-#include "control/api/security_groups.h"
+#include "control/resources/security_groups.h"
 
 namespace openefs::control::ec2 {
 

@@ -8,9 +8,9 @@
 #include "common/policy/arn.h"
 #include "control/api/ec2/access_checks.h"
 #include "control/api/efs/model.h"
-#include "control/api/json_text.h"
-#include "control/api/master_keys.h"
-#include "control/api/security_groups.h"
+#include "control/http/json_text.h"
+#include "control/resources/master_keys.h"
+#include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

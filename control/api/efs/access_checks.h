@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "control/api/permission.h"
+#include "control/api/auth/permission.h"
 
 namespace openefs::control::efs {
 

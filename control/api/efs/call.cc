@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "control/api/efs/model.h"
-#include "control/api/fresh_id.h"
-#include "control/api/metadata_error.h"
+#include "control/api/protocol/fresh_id.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control::efs {
 

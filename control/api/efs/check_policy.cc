@@ -6,7 +6,7 @@
 #include "common/policy/arn.h"
 #include "common/policy/checks.h"
 #include "common/policy/policy.h"
-#include "control/api/permission.h"
+#include "control/api/auth/permission.h"
 #include "metadata/client/access_key_record.h"
 #include "proto/efs_keys.h"
 

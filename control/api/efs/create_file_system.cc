@@ -14,12 +14,12 @@
 #include "control/api/efs/resources.h"
 #include "control/api/efs/tags.h"
 #include "control/api/efs/throughput.h"
-#include "control/api/file_system_count.h"
-#include "control/api/metadata_error.h"
-#include "control/api/network.h"
 #include "control/groups/group_choice.h"
-#include "control/placement_plan.h"
-#include "control/system_client.h"
+#include "control/placement/placement_plan.h"
+#include "control/records/system_client.h"
+#include "control/resources/file_system_count.h"
+#include "control/resources/metadata_error.h"
+#include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

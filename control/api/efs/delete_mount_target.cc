@@ -6,7 +6,8 @@
 namespace openefs::control::efs {
 
 // The front-end that listens there hears of it, and breaks the connections. One that does not hear
-// goes on for a while, so the address is nobody else's yet (control/jobs/release_addresses.cc).
+// goes on for a while, so the address is nobody else's yet
+// (control/provisioning/release_addresses.cc).
 ApiResult DeleteMountTarget(const Call& call) {
   const std::string id = call.input.Text("MountTargetId");
   const auto mount_target = FindMountTarget(call, id);

@@ -8,10 +8,10 @@
 #include "control/api/efs/key_problem.h"
 #include "control/api/efs/permissions.h"
 #include "control/api/efs/throughput.h"
-#include "control/api/json_text.h"
-#include "control/api/master_keys.h"
-#include "control/api/network.h"
-#include "control/meters.h"
+#include "control/http/json_text.h"
+#include "control/metering/meters.h"
+#include "control/resources/master_keys.h"
+#include "control/resources/network.h"
 
 namespace openefs::control::efs {
 namespace {

@@ -1,6 +1,6 @@
 #include "control/api/efs/account_preferences.h"
 #include "control/api/efs/actions.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
 
 namespace openefs::control::efs {
 

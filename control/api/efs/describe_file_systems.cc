@@ -6,7 +6,7 @@
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

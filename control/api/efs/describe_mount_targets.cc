@@ -9,8 +9,8 @@
 #include "control/api/efs/listing.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/security_groups.h"
-#include "control/api/network.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
+#include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

@@ -3,7 +3,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
 
 namespace openefs::control::efs {
 

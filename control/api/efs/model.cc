@@ -1,7 +1,7 @@
 #include "control/api/efs/model.h"
 
 #include "control/api/efs/shapes.h"
-#include "control/api/model.h"
+#include "control/api/protocol/model.h"
 
 namespace openefs::control::efs {
 namespace {

@@ -5,7 +5,7 @@
 #include <boost/json/object.hpp>
 #include <variant>
 
-#include "control/api/action.h"
+#include "control/resources/action.h"
 
 namespace openefs::control::efs {
 

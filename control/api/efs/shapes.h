@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "control/api/shape.h"
+#include "control/api/protocol/shape.h"
 
 namespace openefs::control::efs {
 

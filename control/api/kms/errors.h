@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "control/api/action.h"
+#include "control/resources/action.h"
 
 namespace openefs::control::kms {
 

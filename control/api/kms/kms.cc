@@ -9,15 +9,15 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "control/api/efs/input.h"
-#include "control/api/json_text.h"
 #include "control/api/kms/actions.h"
 #include "control/api/kms/ciphertext.h"
 #include "control/api/kms/errors.h"
 #include "control/api/kms/shapes.h"
-#include "control/api/master_keys.h"
-#include "control/api/metadata_error.h"
-#include "control/api/model.h"
-#include "control/api/request_id.h"
+#include "control/api/protocol/model.h"
+#include "control/http/json_text.h"
+#include "control/http/request_id.h"
+#include "control/resources/master_keys.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control::kms {
 namespace {

@@ -7,15 +7,15 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "control/api/action.h"
+#include "control/api/auth/permission.h"
 #include "control/api/efs/call.h"
-#include "control/api/permission.h"
+#include "control/resources/action.h"
 
 namespace openefs::control::kms {
 
 struct Action {
   const char* name;     // "CreateKey"
-  const char* members;  // of the request, as control/api/model.h has them
+  const char* members;  // of the request, as control/api/protocol/model.h has them
   efs::Meaning meaning;
   bool has_plaintext = false;  // in its request or its answer
 };

@@ -3,8 +3,8 @@
 #include "control/api/efs/listing.h"
 #include "control/api/kms/actions.h"
 #include "control/api/kms/page.h"
-#include "control/api/master_keys.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
+#include "control/resources/master_keys.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::kms {

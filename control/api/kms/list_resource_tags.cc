@@ -3,7 +3,7 @@
 #include "control/api/kms/actions.h"
 #include "control/api/kms/keys.h"
 #include "control/api/kms/page.h"
-#include "control/api/page_marker.h"
+#include "control/api/protocol/page_marker.h"
 
 namespace openefs::control::kms {
 

@@ -1,7 +1,7 @@
 // The members of requests, as the model of KMS describes them. Only kms.cc includes this.
 #pragma once
 
-#include "control/api/shape.h"
+#include "control/api/protocol/shape.h"
 
 namespace openefs::control::kms {
 

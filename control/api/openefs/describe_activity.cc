@@ -6,11 +6,11 @@
 #include "common/text.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/api/metadata_error.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
-#include "control/system_client.h"
-#include "control/top_activity.h"
+#include "control/metering/top_activity.h"
+#include "control/records/system_client.h"
+#include "control/resources/metadata_error.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {

@@ -7,9 +7,9 @@
 
 #include "common/front_ends.h"
 #include "control/api/efs/resources.h"
-#include "control/api/metadata_error.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
+#include "control/resources/metadata_error.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {

@@ -1,9 +1,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "control/api/metadata_error.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/front_ends.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control::api {
 namespace {

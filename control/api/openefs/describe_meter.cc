@@ -1,12 +1,12 @@
 #include <optional>
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
-#include "control/api/json_text.h"
-#include "control/api/metadata_error.h"
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/rates.h"
 #include "control/api/openefs/storage_classes.h"
-#include "control/meters.h"
+#include "control/http/json_text.h"
+#include "control/metering/meters.h"
+#include "control/resources/metadata_error.h"
 #include "metadata/client/effective_throughput.h"
 #include "proto/efs_keys.h"
 

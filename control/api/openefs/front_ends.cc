@@ -1,7 +1,7 @@
 #include "control/api/openefs/front_ends.h"
 
 #include <utility>
-#include "control/system_client.h"
+#include "control/records/system_client.h"
 
 namespace openefs::control::api {
 

@@ -1,7 +1,7 @@
 // The actions of STS, one in each file of this folder.
 #pragma once
 
-#include "control/api/query.h"
+#include "control/api/protocol/query_call.h"
 
 namespace openefs::control::sts {
 

@@ -5,7 +5,7 @@
 #include "common/metrics/metrics.h"
 #include "common/shards.h"
 #include "metadata/client/routing.h"
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"

@@ -4,10 +4,10 @@
 #include <bit>
 
 #include "common/shards.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -4,15 +4,15 @@
 #include <bitset>
 
 #include "common/shards.h"
-#include "metadata/ops/attributes.h"
-#include "metadata/ops/directory.h"
+#include "metadata/ops/namespace/attributes.h"
+#include "metadata/ops/namespace/directory.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
-#include "metadata/store/keys.h"
 
 namespace openefs::metadata {
 namespace {

@@ -16,7 +16,7 @@ bool HasMutationAhead(const ShardVisit& visit) {
   return std::any_of(operations.begin() + visit.position, operations.end(), IsMutating);
 }
 
-// By a refusal of that kind a front-end ends a request (metadata/ops/refuse_write.h).
+// By a refusal of that kind a front-end ends a request (metadata/ops/io/refuse_write.h).
 bool IsRefusedBefore(const pb::SlotRecord& record, uint32_t end_index) {
   return std::ranges::any_of(record.done(), [end_index](const auto& done) {
     return done.operation_index() < end_index && done.result().error() == pb::FS_NOT_SAME;

@@ -13,7 +13,7 @@
 #include "common/policy/policy.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/dispatcher.h"
-#include "control/api/security_groups.h"
+#include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/ec2/query_fixture.h"
 #include "tests/control/api/kms/kms_fixture.h"

@@ -1,5 +1,5 @@
 // Decisions on records that others change as well.
-#include "control/api/draft.h"
+#include "control/records/draft.h"
 
 #include <catch2/catch.hpp>
 #include <functional>

@@ -5,7 +5,7 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/api/action.h"
+#include "control/resources/action.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"

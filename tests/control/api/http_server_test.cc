@@ -1,5 +1,5 @@
 // The HTTP server against clients that are slow, wrong, hostile or too many.
-#include "control/api/http_server.h"
+#include "control/http/http_server.h"
 
 #include <sys/resource.h>
 

@@ -3,10 +3,10 @@
 #include <string>
 
 #include "common/text.h"
-#include "control/access_key_admin.h"
 #include "control/api/dispatcher.h"
-#include "control/api/network.h"
-#include "control/api/protocol.h"
+#include "control/api/protocol/protocol.h"
+#include "control/keys/access_key_admin.h"
+#include "control/resources/network.h"
 #include "tests/control/api/efs/efs_fixture.h"
 #include "tests/control/api/fixture.h"
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "control/api/http.h"
-#include "control/api/signature.h"
+#include "control/http/http.h"
+#include "control/http/signature.h"
 
 namespace openefs::control {
 

@@ -1,5 +1,5 @@
 // Signatures that others have published or made, and what is wrong with those that are wrong.
-#include "control/api/signature.h"
+#include "control/http/signature.h"
 
 #include <catch2/catch.hpp>
 #include <string>

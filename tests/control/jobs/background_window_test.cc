@@ -1,5 +1,5 @@
 // The pace of moves against the leader's real table, with a clock that the test moves.
-#include "control/jobs/background_window.h"
+#include "control/scheduler/background_window.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,9 @@
 #include <catch2/catch.hpp>
 
-#include "control/api/draft.h"
-#include "control/membership/first_file_system.h"
-#include "control/placement_plan.h"
+#include "control/placement/placement_plan.h"
+#include "control/provisioning/first_file_system.h"
+#include "control/provisioning/jobs.h"
+#include "control/records/draft.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/jobs/job_on_groups.h"

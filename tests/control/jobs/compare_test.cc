@@ -1,7 +1,8 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
-#include "control/jobs/deletion_guard.h"
+#include "control/repair/deletion_guard.h"
+#include "control/repair/jobs.h"
 #include "tests/control/fakes.h"
 #include "tests/metadata/state/test_group.h"
 

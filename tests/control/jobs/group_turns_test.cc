@@ -1,4 +1,4 @@
-#include "control/jobs/group_turns.h"
+#include "control/scheduler/group_turns.h"
 #include <catch2/catch.hpp>
 #include "tests/control/fakes.h"
 

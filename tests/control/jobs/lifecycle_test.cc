@@ -1,14 +1,15 @@
 // The jobs lifecycle and merge_extents over the real state machine, with a clock that the test
 // moves.
-#include "metadata/store/lifecycle.h"
+#include "metadata/schema/lifecycle.h"
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include "common/limits.h"
 #include "common/random.h"
 #include "common/shards.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/transaction.h"
+#include "control/lifecycle/jobs.h"
+#include "metadata/fsck/check.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/schema/keys.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "proto/records.pb.h"

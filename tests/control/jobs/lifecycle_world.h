@@ -9,7 +9,8 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
-#include "metadata/store/check.h"
+#include "control/lifecycle/jobs.h"
+#include "metadata/fsck/check.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/jobs/job_on_groups.h"

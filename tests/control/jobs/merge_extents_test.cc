@@ -3,7 +3,8 @@
 #include <set>
 
 #include "common/shards.h"
-#include "metadata/store/keys.h"
+#include "control/lifecycle/jobs.h"
+#include "metadata/schema/keys.h"
 #include "tests/control/fakes.h"
 
 namespace openefs::control {

@@ -1,8 +1,8 @@
-#include "control/jobs/prepare_group.h"
+#include "control/groups/prepare_group.h"
 
 #include <catch2/catch.hpp>
 
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 #include "tests/control/jobs/job_on_groups.h"
 

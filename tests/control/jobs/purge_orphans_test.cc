@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "control/lifecycle/jobs.h"
 #include "tests/control/fakes.h"
 
 namespace openefs::control {

@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "control/provisioning/jobs.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/efs/efs_fixture.h"
 #include "tests/control/fakes.h"

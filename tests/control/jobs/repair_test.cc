@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "absl/strings/match.h"
+#include "control/repair/jobs.h"
 #include "tests/control/fakes.h"
 
 namespace openefs::control {

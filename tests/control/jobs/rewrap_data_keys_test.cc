@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "control/keys/jobs.h"
 #include "metadata/client/master_key.h"
 #include "metadata/client/own_kms.h"
 #include "proto/efs_keys.h"

@@ -2,6 +2,7 @@
 // whenever the job's process dies and whatever clients write meanwhile.
 #include <catch2/catch.hpp>
 
+#include "control/lifecycle/jobs.h"
 #include "metadata/client/execute_one.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"

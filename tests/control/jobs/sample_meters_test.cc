@@ -5,7 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/metering/throughput.h"
 #include "common/metrics/gauge_table.h"
-#include "control/meters.h"
+#include "control/metering/jobs.h"
+#include "control/metering/meters.h"
 #include "proto/efs_keys.h"
 #include "tests/control/jobs/job_on_groups.h"
 

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/crypto/root_key_proof.h"
+#include "control/keys/jobs.h"
 #include "metadata/client/access_secret.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/master_key.h"

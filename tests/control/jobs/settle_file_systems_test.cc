@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "control/api/draft.h"
+#include "control/provisioning/jobs.h"
+#include "control/records/draft.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/jobs/job_on_groups.h"

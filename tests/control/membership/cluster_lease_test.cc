@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "control/bootstrap.h"
+#include "control/provisioning/bootstrap.h"
 #include "tests/control/api/system_group.h"
 
 namespace openefs::control {

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "control/fragment_places.h"
-#include "control/placement_plan.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
 
 namespace openefs::control {
 namespace {

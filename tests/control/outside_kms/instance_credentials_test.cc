@@ -9,7 +9,7 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/api/http_server.h"
+#include "control/http/http_server.h"
 
 namespace openefs::control {
 namespace {

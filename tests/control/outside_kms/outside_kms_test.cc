@@ -12,9 +12,9 @@
 #include <thread>
 
 #include "control/api/dispatcher.h"
-#include "control/api/http_server.h"
-#include "control/api/master_keys.h"
+#include "control/http/http_server.h"
 #include "control/outside_kms/credentials.h"
+#include "control/resources/master_keys.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"
 #include "tests/control/api/fixture.h"

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "common/check.h"
-#include "metadata/ops/segment.h"
-#include "metadata/store/kv.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/kv.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/ops/driver/segment.h"
 #include "tests/common/wait.h"
 
 namespace openefs::metadata {

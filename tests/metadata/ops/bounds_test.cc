@@ -3,15 +3,15 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
-#include "metadata/ops/directory.h"
-#include "metadata/ops/segment.h"
-#include "metadata/ops/table.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/ops/driver/table.h"
+#include "metadata/ops/namespace/directory.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/stateid.h"
-#include "metadata/store/extents.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

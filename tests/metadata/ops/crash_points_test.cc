@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <map>
 
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/ops/shell.h"
 
 namespace openefs::metadata {

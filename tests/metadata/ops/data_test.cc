@@ -2,9 +2,9 @@
 
 #include "absl/strings/str_join.h"
 #include "common/limits.h"
-#include "metadata/client/repair_key.h"
-#include "metadata/store/blobs.h"
-#include "metadata/store/extents.h"
+#include "metadata/contract/repair_key.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/extents.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/shell.h"
 

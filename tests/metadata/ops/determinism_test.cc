@@ -2,7 +2,7 @@
 #include <filesystem>
 #include <random>
 
-#include "metadata/state_machine.h"
+#include "metadata/machine/state_machine.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/shell.h"
 

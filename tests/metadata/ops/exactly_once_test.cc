@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/keys.h"
 #include "tests/common/temp_dir.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/shell.h"

@@ -5,7 +5,7 @@
 
 #include "common/limits.h"
 #include "metadata/ops/fingerprint.h"
-#include "metadata/store/blobs.h"
+#include "metadata/schema/blobs.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/shell.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/limits.h"
-#include "metadata/store/merges.h"
+#include "metadata/schema/merges.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/model.h"
 #include "tests/metadata/ops/shell.h"

@@ -2,8 +2,8 @@
 #include <set>
 
 #include "common/limits.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/ops/shell.h"

@@ -7,8 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "common/blob_ids.h"
 #include "common/limits.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/merges.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/merges.h"
 #include "tests/metadata/ops/shell.h"
 
 namespace openefs::metadata {

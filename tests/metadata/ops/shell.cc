@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "metadata/client/plan_digest.h"
-#include "metadata/ops/segment.h"
-#include "metadata/store/blobs.h"
-#include "metadata/store/keys.h"
+#include "metadata/contract/plan_digest.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/keys.h"
 
 namespace openefs::metadata {
 namespace {

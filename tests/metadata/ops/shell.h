@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "metadata/proposal.h"
-#include "metadata/state_machine.h"
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
+#include "metadata/machine/proposal.h"
+#include "metadata/machine/state_machine.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "replication/node/replica_node.h"
+#include "replication/node/interface/replica_node.h"
 
 namespace openefs::metadata::testing {
 

@@ -6,11 +6,11 @@
 #include <thread>
 
 #include "common/store_directory.h"
+#include "metadata/kv/rocks_kv.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/live_check.h"
 #include "metadata/service/offline_check.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/rocks_kv.h"
 #include "tests/common/directory_contents.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"

@@ -10,7 +10,7 @@
 #include "common/metrics/metrics.h"
 #include "metadata/service/offline_check.h"
 #include "metadata/service/offline_recovery.h"
-#include "replication/node/disk_history.h"
+#include "replication/node/rebuild/disk_history.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"

@@ -5,11 +5,11 @@
 #include <future>
 #include <thread>
 
-#include "metadata/proposal.h"
-#include "metadata/state_machine.h"
-#include "metadata/store/check.h"
-#include "metadata/store/rocks_kv.h"
-#include "replication/node/replica_node.h"
+#include "metadata/fsck/check.h"
+#include "metadata/kv/rocks_kv.h"
+#include "metadata/machine/proposal.h"
+#include "metadata/machine/state_machine.h"
+#include "replication/node/interface/replica_node.h"
 #include "tests/common/directory_contents.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"

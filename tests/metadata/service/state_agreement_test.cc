@@ -3,9 +3,9 @@
 #include <fstream>
 #include <thread>
 
+#include "metadata/schema/keys.h"
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/group.h"
-#include "metadata/store/keys.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"
 #include "tests/metadata/service/fake_node.h"

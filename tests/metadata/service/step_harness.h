@@ -1,8 +1,8 @@
 // A group with a file and a client, for tests of OPEN and CLOSE beside the log.
 #pragma once
 
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/service/group_harness.h"
 
 namespace openefs::metadata::testing {

@@ -3,10 +3,10 @@
 
 #include <catch2/catch.hpp>
 
+#include "metadata/fsck/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/unlogged_table.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/service/step_harness.h"
 #include "tests/metadata/state/data_operations.h"
 

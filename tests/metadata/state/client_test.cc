@@ -2,9 +2,9 @@
 // to 18.37, 18.50, 18.51.
 #include <catch2/catch.hpp>
 
+#include "metadata/schema/keys.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

@@ -3,10 +3,10 @@
 #include <regex>
 
 #include "common/config/api_limits.h"
-#include "metadata/client/features.h"
-#include "metadata/ops/segment.h"
+#include "metadata/contract/features.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/rules.h"
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

@@ -1,8 +1,8 @@
 // What becomes of a client whose lease ran out: nothing, until somebody wants what it holds.
 #include <catch2/catch.hpp>
 
+#include "metadata/schema/keys.h"
 #include "metadata/state/orphans.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

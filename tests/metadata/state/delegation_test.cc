@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 #include <functional>
 
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/limits.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 #include "tests/metadata/state/data_operations.h"
 #include "tests/metadata/state/test_group.h"

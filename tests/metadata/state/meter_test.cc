@@ -2,10 +2,10 @@
 #include "common/metering/request_cost.h"
 #include "common/metering/storage.h"
 #include "common/metering/throughput.h"
+#include "metadata/fsck/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/meter_table.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

@@ -1,9 +1,9 @@
 // Unlinked files of clients that lost their state without having closed them.
 #include <catch2/catch.hpp>
 
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/orphans.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/data_operations.h"
 #include "tests/metadata/state/test_group.h"
 

@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "common/limits.h"
-#include "metadata/ops/segment.h"
+#include "metadata/fsck/check.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/growth.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/unlogged_table.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "proto/records.pb.h"
 #include "tests/metadata/state/test_group.h"
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/limits.h"
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

@@ -7,9 +7,9 @@
 #include <random>
 #include <set>
 
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/orphans.h"
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
 #include "tests/metadata/state/state_check.h"
 #include "tests/metadata/state/test_group.h"
 

@@ -1,11 +1,11 @@
 // Locks in files with many ranges, which look only at the ranges near them.
-#include "metadata/store/range_counts.h"
+#include "metadata/schema/range_counts.h"
 
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "metadata/store/check.h"
-#include "metadata/store/keys.h"
+#include "metadata/fsck/check.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {

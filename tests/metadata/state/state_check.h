@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 
 namespace openefs::metadata::testing {
 

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "metadata/ops/segment.h"
-#include "metadata/store/keys.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata::testing {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "metadata/proposal.h"
+#include "metadata/machine/proposal.h"
+#include "metadata/machine/state_machine.h"
 #include "metadata/rules.h"
-#include "metadata/state_machine.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata::testing {

@@ -10,8 +10,8 @@
 #include <random>
 
 #include "common/fiber.h"
-#include "metadata/store/rocks_snapshot.h"
-#include "metadata/store/rocks_store.h"
+#include "metadata/kv/rocks_snapshot.h"
+#include "metadata/kv/rocks_store.h"
 #include "tests/disk/flaky_table_disk.h"
 
 namespace openefs::metadata {

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 
 namespace openefs::metadata {
 

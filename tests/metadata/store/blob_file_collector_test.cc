@@ -1,4 +1,4 @@
-#include "metadata/store/blob_file_collector.h"
+#include "metadata/kv/blob_file_collector.h"
 
 #include <rocksdb/db.h>
 
@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "common/rocks_read_options.h"
-#include "metadata/store/rocks_store.h"
+#include "metadata/kv/rocks_store.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::metadata {

@@ -1,16 +1,16 @@
 // The checker must see damage: every kind of row is broken once in a store that was clean, and what
 // it says names the damage.
-#include "metadata/store/check.h"
+#include "metadata/fsck/check.h"
 
 #include <catch2/catch.hpp>
 #include <functional>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
-#include "metadata/store/blobs.h"
-#include "metadata/store/extents.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/ops/shell.h"
 #include "tests/metadata/state/test_group.h"
 

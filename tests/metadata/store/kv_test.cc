@@ -3,8 +3,8 @@
 #include <random>
 
 #include "common/fiber.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/store/aged_engine.h"
 

@@ -1,4 +1,4 @@
-#include "metadata/store/rocks_scrub.h"
+#include "metadata/kv/rocks_scrub.h"
 
 #include <rocksdb/db.h>
 #include <rocksdb/file_system.h>
@@ -6,7 +6,7 @@
 #include <atomic>
 #include <catch2/catch.hpp>
 
-#include "metadata/store/rocks_store.h"
+#include "metadata/kv/rocks_store.h"
 #include "tests/common/temp_dir.h"
 
 namespace openefs::metadata {

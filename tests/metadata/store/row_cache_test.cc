@@ -1,4 +1,4 @@
-#include "metadata/store/row_cache.h"
+#include "metadata/cache/row_cache.h"
 
 #include <atomic>
 #include <catch2/catch.hpp>
@@ -6,7 +6,7 @@
 #include <random>
 #include <thread>
 
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "tests/metadata/engines.h"
 #include "tests/metadata/watched_kv.h"
 

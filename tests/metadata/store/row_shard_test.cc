@@ -1,4 +1,4 @@
-#include "metadata/store/row_shard.h"
+#include "metadata/cache/row_shard.h"
 
 #include <catch2/catch.hpp>
 #include <map>

@@ -12,7 +12,7 @@
 #include "datastore/client/blob_client.h"
 #include "datastore/node/data_node.h"
 #include "metadata/service/metadata_service.h"
-#include "replication/node/transport.h"
+#include "replication/node/interface/transport.h"
 #include "server/front_end.h"
 #include "server/rpc/io_pool.h"
 #include "tests/common/temp_dir.h"

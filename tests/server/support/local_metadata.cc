@@ -5,9 +5,9 @@
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/ids.h"
-#include "metadata/ops/segment.h"
+#include "metadata/kv/transaction.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/service/request_check.h"
-#include "metadata/store/transaction.h"
 
 namespace openefs::testing {
 namespace {

@@ -10,9 +10,9 @@
 #include "absl/status/status.h"
 #include "common/mutex.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/kv/kv.h"
 #include "metadata/service/front_end_table.h"
 #include "metadata/service/throughput_table.h"
-#include "metadata/store/kv.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::testing {

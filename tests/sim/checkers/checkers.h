@@ -8,8 +8,8 @@
 
 #include "absl/types/span.h"
 #include "replication/log/log_store.h"
-#include "replication/node/group.h"
-#include "replication/node/state_machine.h"
+#include "replication/node/group/group.h"
+#include "replication/node/interface/state_machine.h"
 #include "tests/sim/checkers/committed_log.h"
 #include "tests/sim/checkers/durability.h"
 #include "tests/sim/checkers/election_safety.h"

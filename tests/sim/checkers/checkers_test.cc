@@ -1,7 +1,7 @@
 // The other checkers: each lets good pass and sees bad.
 #include <catch2/catch.hpp>
 
-#include "metadata/store/keys.h"
+#include "metadata/schema/keys.h"
 #include "tests/sim/checkers/committed_log.h"
 #include "tests/sim/checkers/durability.h"
 #include "tests/sim/checkers/election_safety.h"

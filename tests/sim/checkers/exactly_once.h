@@ -8,7 +8,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "metadata/store/transaction.h"
+#include "metadata/kv/transaction.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::sim {

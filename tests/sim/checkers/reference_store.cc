@@ -5,10 +5,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "metadata/ops/segment.h"
+#include "metadata/kv/state_hash.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/unlogged_table.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/state_hash.h"
 #include "tests/sim/kernel/violation.h"
 
 namespace openefs::sim {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
+#include "metadata/kv/transaction.h"
 #include "metadata/rules.h"
-#include "metadata/store/transaction.h"
 #include "tests/sim/checkers/committed_log.h"
 #include "tests/sim/checkers/exactly_once.h"
 #include "tests/sim/disk/kv_disk.h"

@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "metadata/store/kv.h"
+#include "metadata/kv/kv.h"
 #include "tests/sim/kernel/random.h"
 
 namespace openefs::sim {

@@ -8,7 +8,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "common/ids.h"
-#include "replication/node/snapshot_step.h"
+#include "replication/node/interface/snapshot_step.h"
 #include "replication/raft/volatile_log.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/disk/kv_disk.h"
@@ -39,7 +39,8 @@ struct Machine {
   NodeClock* clock = nullptr;
   LogDisk* log = nullptr;
   std::map<GroupId, KvDisk>* stores = nullptr;  // of every group there is
-  // Of every group: what the process before has left in memory (replication/node/volatile_file.h).
+  // Of every group: what the process before has left in memory
+  // (replication/node/io/volatile_file.h).
   std::map<GroupId, replication::raft::VolatileLog>* memories = nullptr;
   const int64_t* slowness = nullptr;  // of the disk: latencies are multiplied by it
   const DiskSickness* sickness = nullptr;

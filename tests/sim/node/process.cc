@@ -6,9 +6,9 @@
 
 #include "common/check.h"
 #include "common/turn.h"
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 #include "metadata/service/request_check.h"
-#include "replication/node/read_lease.h"
+#include "replication/node/group/read_lease.h"
 #include "tests/sim/kernel/violation.h"
 #include "tests/sim/node/timing.h"
 

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "common/worker_pool.h"
-#include "replication/node/event_loop.h"
-#include "replication/node/inbox.h"
-#include "replication/node/log_writer.h"
-#include "replication/node/node_health.h"
-#include "replication/node/outbox.h"
-#include "replication/node/replica_node.h"
-#include "replication/node/voter_clocks.h"
+#include "replication/node/group/event_loop.h"
+#include "replication/node/group/voter_clocks.h"
+#include "replication/node/interface/replica_node.h"
+#include "replication/node/io/inbox.h"
+#include "replication/node/io/log_writer.h"
+#include "replication/node/io/outbox.h"
+#include "replication/node/multiraft/node_health.h"
 #include "tests/sim/node/machine.h"
 #include "tests/sim/node/replica.h"
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "common/fiber.h"
+#include "metadata/cache/row_cache.h"
+#include "metadata/schema/keys.h"
 #include "metadata/service/metadata_service.h"
-#include "metadata/store/keys.h"
-#include "metadata/store/row_cache.h"
-#include "replication/node/node_snapshots.h"
-#include "replication/node/read_lease.h"
+#include "replication/node/group/read_lease.h"
+#include "replication/node/multiraft/node_snapshots.h"
 #include "tests/sim/kernel/violation.h"
 #include "tests/sim/node/timing.h"
 

@@ -7,9 +7,9 @@
 
 #include "common/worker_pool.h"
 #include "metadata/service/group.h"
-#include "replication/node/group.h"
-#include "replication/node/inbox.h"
-#include "replication/node/replica_node.h"
+#include "replication/node/group/group.h"
+#include "replication/node/interface/replica_node.h"
+#include "replication/node/io/inbox.h"
 #include "tests/sim/node/machine.h"
 #include "tests/sim/node/snapshot_traffic.h"
 

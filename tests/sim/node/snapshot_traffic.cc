@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/files.h"
-#include "replication/node/snapshot_files.h"
+#include "replication/node/snapshot/snapshot_files.h"
 #include "tests/sim/kernel/violation.h"
 
 namespace openefs::sim {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "replication/node/group.h"
-#include "replication/node/inbox.h"
+#include "replication/node/group/group.h"
+#include "replication/node/io/inbox.h"
 
 namespace openefs::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "metadata/ops/segment.h"
+#include "metadata/ops/driver/segment.h"
 
 namespace openefs::sim {
 namespace {

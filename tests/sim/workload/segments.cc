@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/stateid.h"
-#include "metadata/store/blobs.h"
-#include "metadata/store/keys.h"
 #include "tests/sim/checkers/namespace_model.h"
 
 namespace openefs::sim {

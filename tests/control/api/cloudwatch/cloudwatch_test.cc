@@ -9,7 +9,7 @@
 #include "control/api/cloudwatch/history.h"
 #include "control/api/cloudwatch/labels.h"
 #include "control/api/cloudwatch/metrics.h"
-#include "control/api/protocol.h"
+#include "control/api/protocol/protocol.h"
 #include "tests/control/api/efs/efs_fixture.h"
 
 namespace openefs::control {

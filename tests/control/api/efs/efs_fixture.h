@@ -7,7 +7,7 @@
 
 #include "common/clock.h"
 #include "common/random.h"
-#include "control/api/action.h"
+#include "control/resources/action.h"
 #include "metadata/client/record_store.h"
 #include "proto/efs.pb.h"
 #include "tests/control/api/test_cluster.h"

@@ -1,8 +1,8 @@
 // Which file systems are encrypted, and by what.
 #include <catch2/catch.hpp>
 
-#include "control/api/master_keys.h"
-#include "control/change_data_key.h"
+#include "control/keys/change_data_key.h"
+#include "control/resources/master_keys.h"
 #include "metadata/client/master_key.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"

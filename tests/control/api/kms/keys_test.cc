@@ -3,7 +3,8 @@
 #include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
 
-#include "control/record_check.h"
+#include "control/keys/jobs.h"
+#include "control/status/record_check.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/kms/kms_fixture.h"
 #include "tests/control/fakes.h"

@@ -1,0 +1,80 @@
+// `openefs security-group members`: the clients that a rule admits when its source is this group.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/connection/efs_command.h"
+#include "cli/input/command.h"
+#include "cli/input/not_empty.h"
+#include "control/api/auth/permission.h"
+#include "control/resources/security_groups.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::cli {
+namespace {
+
+struct GroupMembersOptions : EfsOptions {
+  std::string group;
+  std::vector<std::string> members;
+  bool clear = false;
+};
+
+absl::StatusOr<std::string> FindSecurityGroupId(EfsCalls& calls, const std::string& name) {
+  if (name.starts_with("sg-")) return name;
+  if (name == control::kDefaultSecurityGroup) {
+    return control::DefaultSecurityGroupId(efs_keys::kUsualAccount);
+  }
+  if (control::MayNameResource(name)) {
+    const auto record =
+        calls.records().Read(efs_keys::SecurityGroupName(efs_keys::kUsualAccount, name));
+    if (!record.ok()) return record.status();
+    if (record->revision != 0) return record->value;
+  }
+  return absl::NotFoundError("there is no security group " + name);
+}
+
+absl::Status RunGroupMembers(EfsCalls& calls, const GroupMembersOptions& options) {
+  const auto id = FindSecurityGroupId(calls, options.group);
+  if (!id.ok()) return id.status();
+  boost::json::object request = {{"SecurityGroup", *id}};
+  const bool changes = options.clear || !options.members.empty();
+  if (changes) {
+    request["Members"] = boost::json::array(options.members.begin(), options.members.end());
+  }
+  const auto reply =
+      calls.Call(changes ? "PutSecurityGroupMembers" : "DescribeSecurityGroupMembers", request);
+  if (!reply.ok()) return reply.status();
+  if (options.json) {
+    PrintJson(*reply);
+    return absl::OkStatus();
+  }
+  for (const auto& member : reply->at("Members").as_array()) {
+    std::printf("%s\n", ToText(member).c_str());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddSecurityGroupMembersCommand(CLI::App& security_group, int* exit_code) {
+  auto options = std::make_shared<GroupMembersOptions>();
+  CLI::App* members = security_group.add_subcommand(
+      "members", "Shows or sets the client addresses that belong to a security group");
+  members->add_option("group", options->group, "Its id or its name")->required();
+  CLI::Option* set = members
+                         ->add_option("--set", options->members,
+                                      "Replace the members: IP addresses and CIDR blocks")
+                         ->delimiter(',')
+                         ->check(NotEmpty);
+  members->add_flag("--clear", options->clear, "Remove all members")->excludes(set);
+  members->footer("Example: openefs security-group members web --set 10.0.1.0/24,10.0.2.7");
+  AddEfsOptions(*members, options.get());
+  members->callback([options, exit_code] {
+    *exit_code =
+        RunEfsCommand(*options, [&](EfsCalls& calls) { return RunGroupMembers(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,46 @@
+// `openefs cluster add-replica`: one more metadata replica for the system group and group 1.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "cli/connection/cluster_connection.h"
+#include "cli/input/command.h"
+#include "cli/input/utf8_option.h"
+#include "cli/output/report.h"
+
+namespace openefs::cli {
+namespace {
+
+struct AddOptions {
+  ClusterLocation location;
+  NodeId node = 0;
+  std::string address;
+};
+
+int RunAddReplica(const AddOptions& options) {
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  if (!admin.ok()) return ReportError(admin.status());
+  const absl::Status status = admin->Add(options.node, options.address);
+  if (!status.ok()) return ReportError(status);
+  std::printf("node %u is a voter of groups 0 and 1\n", options.node);
+  return 0;
+}
+
+}  // namespace
+
+void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<AddOptions>();
+  CLI::App* add = cluster.add_subcommand(
+      "add-replica",
+      "Makes a metadata node one more voter of groups 0 and 1, once it has copied them");
+  AddClusterLocationOptions(*add, &options->location);
+  add->add_option("--node", options->node, "Id of a new node, or of one that add-node has brought")
+      ->required();
+  add->add_option("--address", options->address,
+                  "host:port of its calls_listen, if the configuration does not list it")
+      ->check(CheckUtf8Option);
+  add->callback([options, exit_code] { *exit_code = RunAddReplica(*options); });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,302 @@
+// `openefs cluster init`: begins a cluster on its first host, which does everything that a host
+// can, and prints the line that makes another host part of it.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/connection/role_certificate.h"
+#include "cli/host/addresses.h"
+#include "cli/host/host_options.h"
+#include "cli/host/host_roles.h"
+#include "cli/host/root_key_file.h"
+#include "cli/host/start_roles.h"
+#include "cli/input/command.h"
+#include "cli/input/utf8_option.h"
+#include "cli/input/zone_ranges.h"
+#include "cli/legacy/init.h"
+#include "cli/output/report.h"
+#include "common/crypto/root_key.h"
+#include "common/files.h"
+#include "common/host_port.h"
+#include "common/log.h"
+#include "common/random.h"
+#include "common/text.h"
+#include "control/enrolment/join_tokens.h"
+#include "control/membership/metadata_places.h"
+#include "control/provisioning/bootstrap.h"
+#include "control/provisioning/first_file_system.h"
+#include "control/resources/network.h"
+
+namespace openefs::cli {
+namespace {
+
+constexpr size_t kClusterIdBytes = 16;
+constexpr int64_t kHourMs = 3'600'000;
+
+struct InitOptions {
+  HostOptions host;
+  std::vector<std::string> subnets;  // "az-a=10.0.1.128/25"
+  std::string region = RoleConfig().region;
+  uint32_t hosts = control::kFewestHosts;
+  int64_t lease_seconds = 60;
+  int64_t token_hours = 24;
+  bool keep_root_key = false;
+};
+
+// A host that has left a cluster still has its root key. Whoever joined the new cluster would get
+// that, and could read the disks of the old one and sign its certificates.
+absl::Status CheckMayBegin(const InitOptions& options) {
+  if (!Wants(options.host, Role::kMetadata)) {
+    return absl::InvalidArgumentError("a cluster begins with a metadata node: name it in --roles");
+  }
+  const std::string key = RootKeyPath(options.host.config_dir);
+  std::error_code ignored;  // writing the key tells what is wrong
+  if (options.keep_root_key || !std::filesystem::exists(key, ignored)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(key,
+                   " is there already and may be another cluster's: move it away, or say "
+                   "--keep-root-key if it is meant for this one"));
+}
+
+// Done again, it goes on with what is there; but only here, where the cluster began.
+absl::Status CheckBeganHere(const InitOptions& options, const std::vector<HostRole>& roles) {
+  if (roles.empty()) return CheckMayBegin(options);
+  const HostRole* metadata = FindHostRole(roles, Role::kMetadata);
+  if (metadata != nullptr && metadata->config.metadata_nodes.size() == 1) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this host is part of a cluster already; `openefs cluster token create` prints a token for "
+      "others, `openefs cluster leave` takes this one out");
+}
+
+// Once others may have joined, ids and certificates come from the cluster alone.
+absl::Status CheckNewRoles(const std::vector<HostRole>& roles) {
+  const HostRole* metadata = FindHostRole(roles, Role::kMetadata);
+  const bool served = metadata != nullptr && metadata->config.joins;
+  for (const HostRole& role : roles) {
+    if (role.written || !served) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat(role.name,
+                     " would be new, and the cluster serves already: `openefs cluster token "
+                     "create` prints a token, and `openefs cluster join TOKEN` adds disks and "
+                     "roles, on this host as on others"));
+  }
+  return absl::OkStatus();
+}
+
+// If this host loses its disks it must not begin another cluster of the same name, to which the
+// others would listen: from now on its metadata node is one that joins.
+absl::Status EndBeginning(const InitOptions& options, HostRole metadata) {
+  if (metadata.config.joins) return absl::OkStatus();
+  metadata.config.joins = true;
+  return WriteHostRole(options.host, &metadata);
+}
+
+// What all roles of the host must know alike.
+struct FirstHost {
+  std::string cluster_id;
+  MetadataNodeConfig metadata;
+  std::vector<SubnetConfig> subnets;
+  std::string root_key_file;
+};
+
+void Complete(const InitOptions& options, const FirstHost& first, HostRole* role,
+              NodeId* data_nodes) {
+  RoleConfig& config = role->config;
+  config.cluster_id = first.cluster_id;
+  config.metadata_nodes = {first.metadata};
+  config.lease_seconds = options.lease_seconds;
+  config.region = options.region;
+  if (NeedsRootKey(config.role)) config.root_key_file = first.root_key_file;
+  config.node_id = config.role == Role::kDataNode ? ++*data_nodes : first.metadata.id;
+  if (config.role == Role::kControl) config.subnets = first.subnets;
+  if (config.role == Role::kFrontend && !first.subnets.empty()) {
+    config.mount_target_interface = FindInterface(config.nfs_listen.front());
+  }
+}
+
+absl::Status WriteRoles(const InitOptions& options, const FirstHost& first,
+                        std::vector<HostRole>* roles) {
+  NodeId data_nodes = 0;
+  for (const HostRole& role : *roles) {
+    if (role.written && role.config.role == Role::kDataNode) {
+      data_nodes = std::max(data_nodes, role.config.node_id);
+    }
+  }
+  for (HostRole& role : *roles) {
+    if (role.written) continue;
+    Complete(options, first, &role, &data_nodes);
+    const absl::Status certified = MakeFirstCertificates(
+        first.root_key_file, ConfigPath(options.host.config_dir, role.name), &role.config);
+    if (!certified.ok()) return certified;
+    if (absl::Status written = WriteHostRole(options.host, &role); !written.ok()) return written;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
+  absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
+  if (!roles.ok()) return roles.status();
+  if (absl::Status here = CheckBeganHere(options, *roles); !here.ok()) return here;
+  FirstHost first;
+  const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
+  if (!subnets.ok()) return subnets.status();
+  first.subnets = *subnets;
+  std::string address = options.host.address;
+  if (!roles->empty()) {
+    first.cluster_id = roles->front().config.cluster_id;
+    first.metadata = roles->front().config.metadata_nodes.front();
+    address = HostIn(first.metadata.address);
+  } else {
+    const absl::StatusOr<std::string> found =
+        address.empty() ? FindOwnAddress("") : absl::StatusOr<std::string>(address);
+    if (!found.ok()) return found.status();
+    address = *found;
+    first.cluster_id = SystemRandom::Get()->Bytes(kClusterIdBytes);
+    first.metadata = {1, options.host.az, HostPort(address, kMetadataPort)};
+  }
+  if (absl::Status fit = CheckHostAddress(address); !fit.ok()) return fit;
+  if (absl::Status added = AddMetadataRole(options.host, address, &*roles); !added.ok()) {
+    return added;
+  }
+  if (absl::Status added = AddMissingRoles(options.host, address, &*roles); !added.ok()) {
+    return added;
+  }
+  if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
+  const absl::StatusOr<std::string> key = MakeRootKeyForRoles(options.host.config_dir);
+  if (!key.ok()) return key.status();
+  first.root_key_file = *key;
+  if (absl::Status written = WriteRoles(options, first, &*roles); !written.ok()) return written;
+  return roles;
+}
+
+// Later the control nodes publish it, whose configurations may say more than this command.
+absl::Status PublishFirstNetwork(const InitOptions& options, const RoleConfig& config,
+                                 metadata::RecordStore& records) {
+  const absl::Status known = control::ReadNetwork(records).status();
+  if (!absl::IsNotFound(known)) return known;
+  const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
+  std::vector<control::ZoneSubnet> ranges;
+  for (const SubnetConfig& subnet : *subnets) ranges.push_back({subnet.az, subnet.cidr});
+  return control::PublishNetwork(records, control::MakeNetwork(config.cluster_id, options.region,
+                                                               ranges, options.host.nfs_port));
+}
+
+// What the cluster must know before anybody joins.
+absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostRole& metadata) {
+  const RoleConfig& config = metadata.config;
+  const std::string path = ConfigPath(options.host.config_dir, metadata.name);
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = path});
+  if (!cluster.ok()) return cluster.status();
+  const absl::Status formatted = control::FormatCluster(*cluster->client, config.cluster_id);
+  if (!formatted.ok()) return formatted;
+  metadata::RecordStore records(cluster->client.get());
+  const std::string& address = config.metadata_nodes.front().address;
+  const auto place = control::TakeMetadataPlace(records, config.az, address, {});
+  if (!place.ok()) return place.status();
+  if (absl::Status told = control::AwaitHosts(records, options.hosts); !told.ok()) return told;
+  if (absl::Status told = PublishFirstNetwork(options, config, records); !told.ok()) return told;
+  const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
+  if (!authority.ok()) return authority.status();
+  const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
+  if (!root_key.ok()) return root_key.status();
+  if (*root_key == nullptr) return absl::FailedPreconditionError(path + " names no root_key_file");
+  const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
+      *cluster->client, **root_key, *authority, {address},
+      {.lasts_ms = options.token_hours * kHourMs, .hosts = options.hosts - 1});
+  if (!token.ok()) return token.status();
+  return token->ToString();
+}
+
+absl::Status Init(const InitOptions& options) {
+  const absl::StatusOr<std::vector<HostRole>> roles = PrepareHost(options);
+  if (!roles.ok()) return roles.status();
+  if (options.host.no_start) {
+    std::fprintf(stderr,
+                 "wrote the configuration in %s; without --no-start the same command "
+                 "starts the roles\n",
+                 EscapeUnprintable(options.host.config_dir).c_str());
+    return absl::OkStatus();
+  }
+  if (absl::Status started = StartRoles(options.host, *roles); !started.ok()) return started;
+  const HostRole& metadata = *FindHostRole(*roles, Role::kMetadata);
+  if (absl::Status serves = AwaitRole(options.host, metadata); !serves.ok()) return serves;
+  const absl::StatusOr<std::string> token = SetUpCluster(options, metadata);
+  if (!token.ok()) return token.status();
+  if (absl::Status ended = EndBeginning(options, metadata); !ended.ok()) return ended;
+  for (const HostRole& role : *roles) {
+    if (absl::Status serves = AwaitRole(options.host, role); !serves.ok()) return serves;
+  }
+  std::fprintf(stderr,
+               "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n"
+               "On each of the %u other hosts, within %lld hours, with its own zone "
+               "(for more hosts: `openefs cluster token create`):\n",
+               EscapeUnprintable(metadata.config.root_key_file).c_str(), options.hosts - 1,
+               static_cast<long long>(options.token_hours));
+  std::printf("openefs cluster join %s --az AZ\n", token->c_str());
+  return absl::OkStatus();
+}
+
+int RunClusterInit(const InitOptions& options) {
+  SetLogLevel(LogLevel::kError);
+  LetRolesReachNewFiles();
+  const absl::Status status = Init(options);
+  return status.ok() ? 0 : ReportError(status);
+}
+
+}  // namespace
+
+void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<InitOptions>();
+  CLI::App* init = cluster.add_subcommand(
+      "init",
+      "Begins a cluster on this host and prints the line with which others join. Done again, it "
+      "goes on where it stopped");
+  AddHostOptions(*init, &options->host);
+  init->add_option("--subnet", options->subnets,
+                   "ZONE=RANGE of the addresses for that zone's mount targets, such as "
+                   "az-a=10.0.1.128/25, which nothing else uses; once for each zone");
+  init->add_option("--hosts", options->hosts,
+                   "Hosts to begin with. The token is good once for each, and the first file "
+                   "system is made when all are there: from six on, two in "
+                   "each zone, files take twice their size instead of three times")
+      ->check(CLI::Range(control::kFewestHosts, 1'000u))
+      ->capture_default_str();
+  init->add_option("--region", options->region, "Region that clients of the EFS API name")
+      ->check(CheckUtf8Option)
+      ->capture_default_str();
+  init->add_option("--lease-seconds", options->lease_seconds, "Lease of NFS clients")
+      ->check(CLI::Range(kMinLeaseSeconds, kMaxLeaseSeconds))
+      ->capture_default_str();
+  init->add_option("--token-hours", options->token_hours, "How long others may join")
+      ->check(CLI::Range(int64_t{1}, control::kMaxTokenMs / kHourMs))
+      ->capture_default_str();
+  init->add_flag("--keep-root-key", options->keep_root_key,
+                 "Takes the file root-key that is in the directory of the configuration already");
+  auto old = std::make_shared<legacy::InitOptions>();
+  init->add_option("--metadata", old->metadata,
+                   "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
+                   "metadata node, this host's first. Writes one file and starts nothing")
+      ->check(CheckUtf8Option);
+  SelectLegacyFormBy(*init, "--metadata", {"--data-dir", "--lease-seconds"});
+  init->add_option("--output", old->output, "Configuration to write")
+      ->capture_default_str()
+      ->needs("--metadata");
+  init->callback([init, options, old, exit_code] {
+    if (old->metadata.empty()) {
+      if (init->count("--az") == 0) throw CLI::RequiredError("--az");
+      *exit_code = RunClusterInit(*options);
+      return;
+    }
+    if (init->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
+    old->lease_seconds = options->lease_seconds;
+    *exit_code = legacy::RunInit(*old);
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,375 @@
+// `openefs cluster join`: makes this host part of a cluster, with the token that another one
+// printed.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/connection/id_file.h"
+#include "cli/connection/role_certificate.h"
+#include "cli/connection/role_security.h"
+#include "cli/daemon/role_process.h"
+#include "cli/host/addresses.h"
+#include "cli/host/host_options.h"
+#include "cli/host/host_roles.h"
+#include "cli/host/probe.h"
+#include "cli/host/root_key_file.h"
+#include "cli/host/start_roles.h"
+#include "cli/input/command.h"
+#include "cli/legacy/join.h"
+#include "cli/output/mount_line.h"
+#include "cli/output/report.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/log.h"
+#include "common/text.h"
+#include "common/tls/authority.h"
+#include "control/enrolment/enrol.h"
+#include "control/membership/metadata_places.h"
+#include "control/provisioning/first_file_system.h"
+#include "control/records/system_client.h"
+#include "control/resources/network.h"
+
+namespace openefs::cli {
+namespace {
+
+// Certificates are dated, and whoever looks for a fault compares logs.
+constexpr int64_t kMaxClockOffMs = 60'000;
+constexpr int64_t kAskMs = 10'000;
+// The first file system is made by a background job, a moment after the last host that it takes.
+constexpr int64_t kFileSystemMs = 30'000;
+constexpr int64_t kLookAgainMs = 300;
+
+struct JoinOptions {
+  HostOptions host;
+  std::string token;
+};
+
+absl::Status CheckClock(int64_t cluster_ms) {
+  const int64_t ahead_ms = SystemClock::Get()->WallMs() - cluster_ms;
+  if (std::abs(ahead_ms) <= kMaxClockOffMs) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the clock of this host is ", std::abs(ahead_ms) / 1'000, " s ",
+      ahead_ms > 0 ? "ahead of" : "behind", " the cluster's: set it right (timedatectl set-ntp ",
+      "true), and run this again"));
+}
+
+// The part that a host knows of its cluster.
+absl::Status CheckSameCluster(const std::vector<HostRole>& roles, const std::string& cluster_id) {
+  for (const HostRole& role : roles) {
+    if (!role.written || role.config.cluster_id == cluster_id) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this host is part of cluster ", absl::BytesToHexString(role.config.cluster_id),
+        ", the token is of ", absl::BytesToHexString(cluster_id),
+        ": take it out first (openefs cluster leave)"));
+  }
+  return absl::OkStatus();
+}
+
+// A host that has all its roles asks the cluster for nothing, and so never hears its id.
+absl::Status CheckSameAuthority(const std::vector<HostRole>& roles,
+                                const control::JoinToken& token) {
+  if (roles.empty()) return absl::OkStatus();
+  const RoleConfig& config = roles.front().config;
+  const auto own = tls::FingerprintOf(ReadSmallFile(config.cluster_ca).value_or(""));
+  if (!own.ok() || *own == token.authority) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "this host is part of cluster ", absl::BytesToHexString(config.cluster_id),
+      ", the token is of another authority: take it out first (openefs cluster leave)"));
+}
+
+absl::StatusOr<control::Network> AskForNetwork(const RoleConfig& config) {
+  const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
+  if (!security.ok()) return security.status();
+  const auto client = ConnectToMetadata(config, *security, {.patience_ms = kAskMs});
+  metadata::RecordStore records(client.get());
+  return control::ReadNetwork(records);
+}
+
+bool ServesClients(const RoleConfig& config) {
+  return config.role == Role::kControl || config.role == Role::kFrontend;
+}
+
+// It is on disk before the cluster hears of it, so that a join that is repeated counts once.
+absl::StatusOr<std::string> HostId(const std::string& config_dir) {
+  std::error_code ignored;  // writing the file tells what is wrong
+  std::filesystem::create_directories(config_dir, ignored);
+  return LoadOrCreateId(config_dir + "/host-id");
+}
+
+class Join {
+ public:
+  explicit Join(JoinOptions options)
+      : names_roles_(!options.host.roles.empty()), options_(std::move(options)) {}
+
+  absl::Status Run() {
+    if (absl::Status prepared = Prepare(); !prepared.ok()) return prepared;
+    if (absl::Status enrolled = EnrolNew(); !enrolled.ok()) return enrolled;
+    if (absl::Status taken = TakeMetadata(); !taken.ok()) return taken;
+    if (options_.host.no_start) {
+      std::fprintf(stderr,
+                   "wrote the configuration in %s; without --no-start the same command "
+                   "starts the roles\n",
+                   EscapeUnprintable(options_.host.config_dir).c_str());
+      return absl::OkStatus();
+    }
+    if (absl::Status known = CheckKms(); !known.ok()) return known;
+    if (absl::Status started = StartRoles(options_.host, roles_); !started.ok()) return started;
+    for (const HostRole& role : roles_) {
+      if (absl::Status serves = AwaitRole(options_.host, role); !serves.ok()) return serves;
+    }
+    return Tell();
+  }
+
+ private:
+  absl::Status Prepare() {
+    absl::StatusOr<control::JoinToken> token = control::JoinToken::Parse(options_.token);
+    if (!token.ok()) return token.status();
+    token_ = *std::move(token);
+    if (!names_roles_) options_.host.roles = token_.roles;
+    absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options_.host.config_dir);
+    if (!roles.ok()) return roles.status();
+    roles_ = *std::move(roles);
+    if (absl::Status same = CheckSameAuthority(roles_, token_); !same.ok()) return same;
+    const absl::StatusOr<std::string> address =
+        options_.host.address.empty() ? FindOwnAddress(token_.members.front())
+                                      : absl::StatusOr<std::string>(options_.host.address);
+    if (!address.ok()) return address.status();
+    address_ = *address;
+    if (absl::Status fit = CheckHostAddress(address_); !fit.ok()) return fit;
+    return AddMissingRoles(options_.host, address_, &roles_);
+  }
+
+  // The cluster signs a certificate for each role that has no file yet; then it gets one. A host
+  // that died in between has asked for nothing that others would miss.
+  absl::Status EnrolNew() {
+    control::HostRequest request{options_.host.az, {}};
+    std::vector<HostRole*> fresh;
+    for (HostRole& role : roles_) {
+      if (role.written) continue;
+      fresh.push_back(&role);
+      request.roles.push_back({role.config.role});
+    }
+    if (fresh.empty()) return absl::OkStatus();
+    const absl::StatusOr<std::string> host_id = HostId(options_.host.config_dir);
+    if (!host_id.ok()) return host_id.status();
+    request.host_id = *host_id;
+    const absl::StatusOr<control::Enrolled> enrolled = control::Enrol(token_, request);
+    if (!enrolled.ok()) return enrolled.status();
+    if (absl::Status right = CheckClock(enrolled->time_ms); !right.ok()) return right;
+    const absl::Status same = CheckSameCluster(roles_, enrolled->cluster_id);
+    if (!same.ok()) return same;
+    for (size_t i = 0; i < fresh.size(); ++i) {
+      const absl::Status completed = Complete(*enrolled, enrolled->roles[i], fresh[i]);
+      if (!completed.ok()) return completed;
+    }
+    for (HostRole* role : fresh) {
+      if (absl::Status known = AddNetwork(role); !known.ok()) return known;
+      if (absl::Status written = WriteHostRole(options_.host, role); !written.ok()) return written;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Complete(const control::Enrolled& enrolled, const control::EnrolledRole& given,
+                        HostRole* role) {
+    RoleConfig& config = role->config;
+    config.cluster_id = enrolled.cluster_id;
+    config.metadata_nodes = enrolled.metadata_nodes;
+    config.lease_seconds = enrolled.lease_seconds;
+    config.node_id = given.node_id;
+    if (config.role == Role::kMetadata) {
+      config.joins = true;
+      std::erase_if(config.metadata_nodes, [&](const MetadataNodeConfig& node) {
+        return node.address == config.calls_listen;  // of this host before it lost its disks
+      });
+      config.metadata_nodes.push_back({config.node_id, config.az, config.calls_listen});
+    }
+    if (NeedsRootKey(config.role)) {
+      const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);
+      if (!key.ok()) return key.status();
+      config.root_key_file = *key;
+    }
+    return InstallCertificate(given.credential, enrolled.authority,
+                              ConfigPath(options_.host.config_dir, role->name), &config);
+  }
+
+  // The ranges of mount targets are the same on all hosts; the first one has told the cluster.
+  absl::Status AddNetwork(HostRole* role) {
+    RoleConfig& config = role->config;
+    if (!ServesClients(config)) return absl::OkStatus();
+    const absl::StatusOr<control::Network> network = AskForNetwork(config);
+    if (!network.ok() && !absl::IsNotFound(network.status())) return network.status();
+    if (!network.ok()) return absl::OkStatus();
+    config.region = network->region;
+    for (const control::Subnet& subnet : network->subnets) {
+      config.subnets.push_back({subnet.zone, subnet.cidr});
+    }
+    if (config.role == Role::kFrontend && !config.subnets.empty()) {
+      config.mount_target_interface = FindInterface(address_);
+    }
+    return absl::OkStatus();
+  }
+
+  // Without its line a control node would give new file systems keys of the cluster's own KMS, and
+  // a front-end could serve none with a key of the other. Its credentials are the operator's to
+  // give.
+  absl::Status CheckKms() const {
+    for (const HostRole& role : roles_) {
+      if (!ServesClients(role.config) || role.config.kms) continue;
+      const absl::StatusOr<control::Network> network = AskForNetwork(role.config);
+      if (!network.ok())
+        return absl::IsNotFound(network.status()) ? absl::OkStatus() : network.status();
+      if (network->kms.empty()) return absl::OkStatus();
+      return absl::FailedPreconditionError(
+          absl::StrCat("this cluster has its keys at ", network->kms,
+                       ": copy the line `kms:` of another host into ",
+                       ConfigPath(options_.host.config_dir, role.name), ", and run this again"));
+    }
+    return absl::OkStatus();
+  }
+
+  // Those that vote now: the configuration may name some that are gone.
+  static absl::StatusOr<std::vector<MetadataNodeConfig>> FindMembers(const std::string& config) {
+    const auto nodes = ConnectToReplicas({.config = config});
+    if (!nodes.ok()) return nodes.status();
+    return control::FirstVoters(*nodes);
+  }
+
+  // The first host of a zone has its metadata replica. Who was told to have one has one in any
+  // case.
+  absl::Status TakeMetadata() {
+    if (FindHostRole(roles_, Role::kMetadata) != nullptr) return absl::OkStatus();
+    if (!Wants(options_.host, Role::kMetadata)) return absl::OkStatus();
+    const HostRole* controls = FindHostRole(roles_, Role::kControl);
+    // A token without a control node that admits a metadata node is meant for a host of one.
+    bool ours = names_roles_ || controls == nullptr;
+    if (!ours) {
+      const std::string config = ConfigPath(options_.host.config_dir, controls->name);
+      const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
+      if (!cluster.ok()) return cluster.status();
+      const auto members = FindMembers(config);
+      if (!members.ok()) return members.status();
+      metadata::RecordStore records(cluster->client.get());
+      const absl::StatusOr<bool> taken = control::TakeMetadataPlace(
+          records, options_.host.az, HostPort(address_, kMetadataPort), *members);
+      if (!taken.ok()) return taken.status();
+      ours = *taken;
+    }
+    if (!ours) return absl::OkStatus();
+    const absl::Status added = AddMetadataRole(options_.host, address_, &roles_);
+    return added.ok() ? EnrolNew() : added;
+  }
+
+  absl::Status Tell() {
+    std::vector<std::string> names;
+    for (const HostRole& role : roles_) names.push_back(role.name);
+    std::printf("%s serves in %s: %s\n", address_.c_str(), options_.host.az.c_str(),
+                absl::StrJoin(names, ", ").c_str());
+    const HostRole* front_end = FindHostRole(roles_, Role::kFrontend);
+    if (front_end == nullptr) return absl::OkStatus();
+    const absl::StatusOr<std::string> missing =
+        AwaitFileSystem(SpeakerConfig(options_.host.config_dir, *front_end), front_end->config);
+    if (!missing.ok()) return missing.status();
+    if (missing->empty()) {
+      std::printf("%s\n", MountLine(address_, front_end->config.nfs_port).c_str());
+    } else {
+      std::printf("the first file system waits for %s\n", missing->c_str());
+    }
+    return absl::OkStatus();
+  }
+
+  // "": it is there; otherwise which hosts are missing for it.
+  static absl::StatusOr<std::string> AwaitFileSystem(const std::string& config,
+                                                     const RoleConfig& front_end) {
+    const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
+    if (!cluster.ok()) return cluster.status();
+    metadata::RecordStore records(cluster->client.get());
+    const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kFileSystemMs;
+    StopSignal pause;
+    while (true) {
+      const auto state = control::GetClusterState(*cluster->client);
+      const auto awaited = control::AwaitedHosts(records);
+      if (!state.ok()) return state.status();
+      if (!awaited.ok()) return awaited.status();
+      const bool mountable =
+          AskNfs(front_end.nfs_listen.front(), front_end.nfs_port) == NfsAnswer::kServes;
+      if (mountable) return std::string();
+      pb::ClusterMap joined = state->map();  // also who is silent for a moment
+      for (pb::DataNode& node : *joined.mutable_data_nodes()) {
+        if (node.status() == pb::NODE_DOWN) node.set_status(pb::NODE_UP);
+      }
+      const std::string missing = control::MissingHosts(joined, *awaited);
+      if (*awaited > 0 && !missing.empty()) return missing;
+      if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
+        return absl::UnavailableError(
+            "all hosts are there, but there is no file system to mount: a control node must run, "
+            "which "
+            "makes the first one");
+      }
+      pause.Sleep(kLookAgainMs);
+    }
+  }
+
+  const bool names_roles_;  // the command does; otherwise `options_` gets those of the token
+  JoinOptions options_;
+  control::JoinToken token_;
+  std::string address_;
+  std::vector<HostRole> roles_;
+};
+
+int RunClusterJoin(const JoinOptions& options) {
+  SetLogLevel(LogLevel::kError);
+  LetRolesReachNewFiles();
+  const absl::Status status = Join(options).Run();
+  return status.ok() ? 0 : ReportError(status);
+}
+
+}  // namespace
+
+void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<JoinOptions>();
+  CLI::App* join = cluster.add_subcommand(
+      "join",
+      "Makes this host part of a cluster. Done again, it goes on where it stopped, or adds the "
+      "disks and roles that are new");
+  join->add_option("token", options->token,
+                   "As `openefs cluster init` or `openefs cluster token create` printed it")
+      ->required();
+  AddHostOptions(*join, &options->host);
+  auto old = std::make_shared<legacy::JoinOptions>();
+  join->add_option("--member", old->members,
+                   "Legacy form, for clusters WITHOUT ENCRYPTION: HOST[:PORT] of a metadata node. "
+                   "Name a role instead of a token. Writes one file and starts nothing")
+      ->needs("--address");
+  SelectLegacyFormBy(*join, "--member", {"token", "--az", "--address", "--data-dir", "--nfs-port"});
+  join->add_option("--node-id", old->node_id, "Never used before; the next free one if left out")
+      ->needs("--member");
+  join->add_option("--cluster-id", old->cluster_id, "Refuse to join any other cluster")
+      ->needs("--member");
+  join->add_option("--output", old->output, "Configuration to write (/etc/openefs/ROLE.yaml)")
+      ->needs("--member");
+  join->callback([join, options, old, exit_code] {
+    if (old->members.empty()) {
+      if (join->count("--az") == 0) throw CLI::RequiredError("--az");
+      *exit_code = RunClusterJoin(*options);
+      return;
+    }
+    old->role = options->token;
+    old->az = options->host.az;
+    old->address = options->host.address;
+    old->nfs_port = options->host.nfs_port;
+    if (join->count("--data-dir") > 0) old->data_dir = options->host.data_dir;
+    *exit_code = legacy::RunJoin(*old);
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,55 @@
+// `openefs cluster remove-replica`: a metadata node gives its groups away and goes.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+#include "control/groups/draining.h"
+#include "control/membership/metadata_places.h"
+
+namespace openefs::cli {
+namespace {
+
+struct RemoveReplicaOptions {
+  ClusterLocation location;
+  NodeId node = 0;
+};
+
+int RunRemoveReplica(const RemoveReplicaOptions& options) {
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  if (!admin.ok()) return ReportError(admin.status());
+  const std::string place = admin->AddressOf(options.node);
+  if (place.empty() && admin->AzOf(options.node).empty()) {
+    return ReportError(
+        absl::NotFoundError(absl::StrCat("there is no metadata node ", options.node)));
+  }
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  if (!cluster.ok()) return ReportError(cluster.status());
+  absl::Status status = control::DrainAndRemove(*admin, *cluster->client, options.node);
+  metadata::RecordStore records(cluster->client.get());
+  // The next host of its zone that joins gets a replica.
+  if (status.ok()) status = control::LeaveMetadataPlace(records, place);
+  if (!status.ok()) return ReportError(status);
+  std::printf("node %u is in no group any more; its process can be stopped\n", options.node);
+  WarnOfFewVoters(*admin);
+  return 0;
+}
+
+}  // namespace
+
+void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<RemoveReplicaOptions>();
+  CLI::App* remove = cluster.add_subcommand(
+      "remove-replica",
+      "Takes a metadata node that is lost or retired out of every group, for good. A node of its "
+      "zone that add-node has brought gets its votes");
+  AddClusterLocationOptions(*remove, &options->location);
+  remove->add_option("--node", options->node, "Id of the node that goes")->required();
+  remove->callback([options, exit_code] { *exit_code = RunRemoveReplica(*options); });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,65 @@
+// `openefs cluster replace-replica`: a new metadata replica takes the place of one that is lost.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/input/command.h"
+#include "cli/input/utf8_option.h"
+#include "cli/output/report.h"
+#include "control/membership/metadata_places.h"
+
+namespace openefs::cli {
+namespace {
+
+struct ReplaceReplicaOptions {
+  ClusterLocation location;
+  NodeId node = 0;
+  NodeId with = 0;
+  std::string address;
+};
+
+absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
+  if (options.node == options.with) {
+    return absl::InvalidArgumentError(
+        "a replica that lost its data never comes back under its old id: --with needs a new one");
+  }
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  if (!admin.ok()) return admin.status();
+  const std::string old_address = admin->AddressOf(options.node);
+  if (old_address.empty() && admin->AzOf(options.node).empty()) {
+    return absl::NotFoundError(absl::StrCat("there is no metadata node ", options.node));
+  }
+  absl::Status replaced = admin->Replace(options.node, options.with, options.address);
+  if (!replaced.ok()) return replaced;
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  if (!cluster.ok()) return cluster.status();
+  metadata::RecordStore records(cluster->client.get());
+  return control::LeaveMetadataPlace(records, old_address);
+}
+
+int RunReplaceReplica(const ReplaceReplicaOptions& options) {
+  if (const absl::Status status = ReplaceReplica(options); !status.ok()) return ReportError(status);
+  std::printf("node %u has taken the place of node %u\n", options.with, options.node);
+  return 0;
+}
+
+}  // namespace
+
+void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<ReplaceReplicaOptions>();
+  CLI::App* replace = cluster.add_subcommand(
+      "replace-replica", "Puts a new metadata node in the place of one that is lost or retired");
+  AddClusterLocationOptions(*replace, &options->location);
+  replace->add_option("--node", options->node, "Id of the node that goes")->required();
+  replace->add_option("--with", options->with, "Id of the new node, never used before")->required();
+  replace
+      ->add_option("--address", options->address,
+                   "host:port of its calls_listen, if the configuration does not list it")
+      ->check(CheckUtf8Option);
+  replace->callback([options, exit_code] { *exit_code = RunReplaceReplica(*options); });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,157 @@
+// `openefs cluster restart`: this host's roles get the program or the configuration that is there
+// now, one after the other, so that clients notice nothing. An upgrade of the package does this.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/connection/role_security.h"
+#include "cli/daemon/plaintext.h"
+#include "cli/host/addresses.h"
+#include "cli/host/host_options.h"
+#include "cli/host/host_roles.h"
+#include "cli/host/start_roles.h"
+#include "cli/host/units.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
+#include "common/clock.h"
+#include "common/host_port.h"
+#include "common/log.h"
+#include "control/membership/cluster_lease.h"
+#include "control/membership/restart_halt.h"
+#include "control/nodes/readiness.h"
+#include "control/records/system_client.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::cli {
+namespace {
+
+constexpr int64_t kTurnMs = 30 * 60'000;  // for several hosts that are upgraded at once
+constexpr int64_t kAskAgainMs = 500;
+
+struct RestartOptions {
+  HostOptions host;
+  bool anyway = false;
+};
+
+struct RoleToRestart {
+  HostRole role;
+  bool runs = true;
+};
+
+// Those that fail first: they may be what the others wait for.
+std::vector<RoleToRestart> FindRoles(const std::vector<HostRole>& all) {
+  std::vector<RoleToRestart> roles;
+  for (const HostRole& role : all) {
+    const UnitState state = StateOf(role.Unit());
+    if (state != UnitState::kStopped) roles.push_back({role, state == UnitState::kRuns});
+  }
+  std::stable_partition(roles.begin(), roles.end(), [](const auto& each) { return !each.runs; });
+  return roles;
+}
+
+absl::Status CheckWhole(const std::string& config) {
+  const auto nodes = ConnectToReplicas({.config = config});
+  if (!nodes.ok()) return nodes.status();
+  if (absl::Status serve = control::CheckReplicasServe(*nodes); !serve.ok()) return serve;
+  const auto cluster = ConnectToCluster({.config = config});
+  if (!cluster.ok()) return cluster.status();
+  const auto state = control::GetClusterState(*cluster->client);
+  return state.ok() ? control::CheckDataNodesAreUp(state->map()) : state.status();
+}
+
+// Stopping a node while another one is away might leave too few.
+absl::Status AwaitWhole(const HostOptions& options, const std::string& config) {
+  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_s * 1'000;
+  StopSignal pause;
+  while (true) {
+    const absl::Status whole = CheckWhole(config);
+    if (whole.ok()) return whole;
+    if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(whole.message(), ": nothing more is restarted until it is back"));
+    }
+    pause.Sleep(kAskAgainMs);
+  }
+}
+
+absl::Status RestartRole(const HostOptions& options, const RoleToRestart& each) {
+  if (absl::Status restarted = RestartUnit(each.role.Unit()); !restarted.ok()) return restarted;
+  return AwaitRole(options, each.role);
+}
+
+absl::Status CheckOtherHosts(metadata::RecordStore& records, const std::string& host) {
+  const absl::StatusOr<std::string> halted = control::FindHaltedRestart(records, host);
+  if (!halted.ok()) return halted.status();
+  if (halted->empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      *halted, ": nothing is restarted here until `openefs cluster restart` has ended ",
+      "well there, or with --anyway"));
+}
+
+absl::Status Restart(const RestartOptions& options) {
+  const absl::StatusOr<std::vector<HostRole>> all = ReadHostRoles(options.host.config_dir);
+  if (!all.ok()) return all.status();
+  const std::vector<RoleToRestart> roles = FindRoles(*all);
+  if (roles.empty()) return absl::OkStatus();
+  for (const auto& [role, runs] : roles) {  // one that would not start again is not stopped
+    const absl::Status fit =
+        CheckEncrypts(role.config, ConfigPath(options.host.config_dir, role.name));
+    if (!fit.ok() && !legacy::IsOfPlaintextCluster(role.config)) return fit;
+  }
+  const std::string config = SpeakerConfig(options.host.config_dir, all->back());
+  const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
+  if (!cluster.ok()) return cluster.status();
+  const auto turn =
+      control::ClusterLease::Take(cluster->client.get(), efs_keys::kRestartLease, kTurnMs);
+  if (!turn.ok()) return turn.status();
+  metadata::RecordStore records(cluster->client.get());
+  const std::string host = HostIn(roles.front().role.config.metrics_listen);
+  if (!options.anyway) {
+    if (absl::Status well = CheckOtherHosts(records, host); !well.ok()) return well;
+  }
+  for (const RoleToRestart& each : roles) {
+    if (each.runs) {
+      if (absl::Status whole = AwaitWhole(options.host, config); !whole.ok()) return whole;
+    }
+    if (absl::Status ours = (*turn)->Confirm(); !ours.ok()) return ours;
+    const absl::Status restarted = RestartRole(options.host, each);
+    if (!restarted.ok()) {
+      (void)control::HaltRestarts(records, host, each.role.name);  // the error is told in any case
+      return restarted;
+    }
+    SafePrintf("%s serves again\n", each.role.name);
+    std::fflush(stdout);
+  }
+  return control::ResumeRestarts(records, host);
+}
+
+int RunClusterRestart(const RestartOptions& options) {
+  SetLogLevel(LogLevel::kError);
+  const absl::Status status = Restart(options);
+  return status.ok() ? 0 : ReportError(status);
+}
+
+}  // namespace
+
+void AddClusterRestartCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<RestartOptions>();
+  CLI::App* restart = cluster.add_subcommand(
+      "restart",
+      "Restarts the roles of this host, one after the other, and waits for each; several hosts "
+      "take turns");
+  restart->add_flag("--anyway", options->anyway,
+                    "Also if a role of another host did not come back after its restart");
+  restart
+      ->add_option("--wait", options->host.patience_s, "Seconds that each role has until it serves")
+      ->check(CLI::Range(1, 86'400))
+      ->capture_default_str();
+  restart->callback([options, exit_code] { *exit_code = RunClusterRestart(*options); });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,42 @@
+// `openefs cluster transfer`: another metadata replica leads.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+
+#include "cli/connection/cluster_connection.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+
+namespace openefs::cli {
+namespace {
+
+struct TransferOptions {
+  ClusterLocation location;
+  NodeId to = 0;
+  int64_t group = -1;  // all
+};
+
+int RunTransfer(const TransferOptions& options) {
+  absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
+  if (!admin.ok()) return ReportError(admin.status());
+  const absl::Status status = admin->Transfer(options.to, [&](GroupId group) {
+    return options.group < 0 || options.group == static_cast<int64_t>(group);
+  });
+  if (!status.ok()) return ReportError(status);
+  std::printf("node %u leads\n", options.to);
+  return 0;
+}
+
+}  // namespace
+
+void AddClusterTransferCommand(CLI::App& cluster, int* exit_code) {
+  auto options = std::make_shared<TransferOptions>();
+  CLI::App* transfer =
+      cluster.add_subcommand("transfer", "Has a metadata node lead, of one group or of all");
+  AddClusterLocationOptions(*transfer, &options->location);
+  transfer->add_option("--to", options->to, "Id of the node that shall lead")->required();
+  transfer->add_option("--group", options->group, "One group (all if left out)");
+  transfer->callback([options, exit_code] { *exit_code = RunTransfer(*options); });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,42 @@
+// `openefs cluster upgrade`: all metadata hosts run a newer build, and its rules may take effect.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+
+#include "cli/connection/cluster_connection.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+#include "control/membership/upgrade.h"
+
+namespace openefs::cli {
+namespace {
+
+absl::Status Upgrade(const ClusterLocation& location) {
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
+  if (!cluster.ok()) return cluster.status();
+  const absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(location);
+  if (!admin.ok()) return admin.status();
+  return control::UpgradeRules(
+      *cluster->client, *admin, [](GroupId id, uint32_t before, uint32_t now) {
+        if (now == before) {
+          std::printf("group %u: rules %u, the newest that all its replicas know\n", id, now);
+        } else {
+          std::printf("group %u: rules %u, before %u\n", id, now, before);
+        }
+      });
+}
+
+}  // namespace
+
+void AddClusterUpgradeCommand(CLI::App& cluster, int* exit_code) {
+  auto location = std::make_shared<ClusterLocation>();
+  CLI::App* upgrade = cluster.add_subcommand(
+      "upgrade", "Lets the newest rules that all metadata nodes know take effect");
+  AddClusterLocationOptions(*upgrade, location.get());
+  upgrade->callback([location, exit_code] {
+    const absl::Status status = Upgrade(*location);
+    *exit_code = status.ok() ? 0 : ReportError(status);
+  });
+}
+
+}  // namespace openefs::cli

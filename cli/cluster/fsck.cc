@@ -1,0 +1,308 @@
+// `openefs fsck`: whether everything in the metadata agrees, and with --data whether data nodes
+// have what it refers to.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <future>
+#include <memory>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/cluster_connection.h"
+#include "cli/connection/remote_blobs.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
+#include "common/calls/channel.h"
+#include "common/config/role_config.h"
+#include "common/crypto/root_key.h"
+#include "common/limits.h"
+#include "control/placement/fragment_places.h"
+#include "control/repair/data_check.h"
+#include "control/status/record_check.h"
+#include "metadata/client/record_store.h"
+#include "metadata/service/offline_check.h"
+#include "proto/metadata.pb.h"
+
+namespace openefs::cli {
+namespace {
+
+// Exit codes, as docs/operators/recovery.md has them.
+constexpr int kClean = 0;
+constexpr int kProblems = 1;
+constexpr int kNotChecked = 2;
+
+constexpr int64_t kCallTimeoutMs = 5'000;
+constexpr int64_t kPollMs = 500;
+// A node that does not answer for so many questions in a row is given up.
+constexpr int kMaxSilentPolls = 20;
+
+struct FsckOptions {
+  std::string store;  // a stopped node's data directory; empty: ask running ones
+  std::string root_key_file;
+  ClusterLocation location;
+  NodeId node = 0;  // 0: all
+  bool data = false;
+};
+
+// Collects what the program ends with.
+class Outcome {
+ public:
+  void Report(const std::string& what, const metadata::CheckReport& report) {
+    if (!report.complete) return NotChecked(what, absl::UnavailableError("it ended early"));
+    for (const std::string& problem : report.problems) {
+      SafePrintf("%s: %s\n", what, problem);
+    }
+    SafePrintf(
+        "%s: entry %llu: %llu problems in %llu rows: %llu file systems, %llu inodes, "
+        "%llu names, %llu extents, %llu blobs, %llu clients, %llu opens and locks\n",
+        what, Number(report.applied_index), Number(report.problem_count), Number(report.rows),
+        Number(report.file_systems), Number(report.inodes), Number(report.entries),
+        Number(report.extents), Number(report.blobs), Number(report.clients),
+        Number(report.states));
+    if (report.partial_file_systems != 0) {
+      SafePrintf("%s: not checked: %llu file systems that migrate, and all clients\n", what,
+                 Number(report.partial_file_systems));
+    }
+    problems_ |= report.problem_count != 0;
+  }
+  void Damaged(const std::string& what, const absl::Status& status) {
+    SafePrintf("%s: %s\n", what, std::string(status.message()));
+    problems_ = true;
+  }
+  void NotChecked(const std::string& what, const absl::Status& status) {
+    (void)ReportError(absl::UnavailableError(absl::StrCat(what, ": ", status.message())));
+    not_checked_ = true;
+  }
+  int code() const { return problems_ ? kProblems : not_checked_ ? kNotChecked : kClean; }
+
+ private:
+  static unsigned long long Number(uint64_t number) { return number; }
+  bool problems_ = false;
+  bool not_checked_ = false;
+};
+
+// Of the file that was named, or that the node's configuration names.
+absl::StatusOr<RootKeyPtr> FindRootKey(const FsckOptions& options) {
+  if (!options.root_key_file.empty() || options.location.config.empty()) {
+    return LoadRootKey(options.root_key_file);
+  }
+  const absl::StatusOr<RoleConfig> config =
+      LoadRoleConfig(Role::kMetadata, options.location.config);
+  if (!config.ok()) return config.status();
+  return LoadRootKey(config->root_key_file);
+}
+
+int CheckOffline(const FsckOptions& options) {
+  const absl::StatusOr<RootKeyPtr> root_key = FindRootKey(options);
+  if (!root_key.ok()) {
+    (void)ReportError(root_key.status());
+    return kNotChecked;
+  }
+  Outcome outcome;
+  const absl::Status opened = metadata::CheckStoppedNode(
+      options.store,
+      [&outcome](GroupId group, const absl::StatusOr<metadata::CheckReport>& report) {
+        const std::string what = absl::StrCat("group ", group);
+        if (report.ok()) return outcome.Report(what, *report);
+        if (absl::IsDataLoss(report.status())) return outcome.Damaged(what, report.status());
+        outcome.NotChecked(what, report.status());
+      },
+      *root_key);
+  if (!opened.ok()) {
+    (void)ReportError(opened);
+    return kNotChecked;
+  }
+  return outcome.code();
+}
+
+template <typename Reply>
+absl::StatusOr<Reply> Ask(calls::Channel& channel, calls::Method method, std::string header) {
+  auto promise = std::make_shared<std::promise<absl::StatusOr<calls::Message>>>();
+  auto answer = promise->get_future();
+  channel.Call(
+      method, {std::move(header), {}}, kCallTimeoutMs,
+      [promise](absl::StatusOr<calls::Message> reply) { promise->set_value(std::move(reply)); });
+  const absl::StatusOr<calls::Message> message = answer.get();
+  if (!message.ok()) return message.status();
+  Reply reply;
+  if (!reply.ParseFromString(message->header)) {
+    return absl::InternalError("an answer that does not parse");
+  }
+  return reply;
+}
+
+absl::StatusOr<pb::StoreCheckStatus> AskCheck(calls::Channel& channel, GroupId group, uint64_t id) {
+  pb::StoreCheckRequest request;
+  request.set_group(group);
+  request.set_id(id);
+  return Ask<pb::StoreCheckStatus>(channel, calls::Method::kMetadataCheck,
+                                   request.SerializeAsString());
+}
+
+// Begins a check and waits for its end, however long that takes.
+absl::StatusOr<pb::StoreCheckStatus> RunCheck(calls::Channel& channel, GroupId group) {
+  absl::StatusOr<pb::StoreCheckStatus> status = AskCheck(channel, group, 0);
+  if (!status.ok()) return status;
+  const uint64_t id = status->id();
+  int silent = 0;
+  while (!status.ok() || status->running()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(kPollMs));
+    status = AskCheck(channel, group, id);
+    if (status.ok()) {
+      silent = 0;
+    } else if (absl::IsNotFound(status.status()) || ++silent == kMaxSilentPolls) {
+      return status;
+    }
+  }
+  return status;
+}
+
+metadata::CheckReport ToReport(const pb::StoreCheckStatus& status) {
+  metadata::CheckReport report;
+  report.applied_index = status.applied_index();
+  report.rows = status.rows();
+  report.file_systems = status.file_systems();
+  report.partial_file_systems = status.partial_file_systems();
+  report.inodes = status.inodes();
+  report.entries = status.entries();
+  report.extents = status.extents();
+  report.blobs = status.blobs();
+  report.clients = status.clients();
+  report.states = status.states();
+  report.lock_ranges = status.lock_ranges();
+  report.complete = status.complete();
+  report.problem_count = status.problem_count();
+  report.problems.assign(status.problems().begin(), status.problems().end());
+  return report;
+}
+
+void CheckNode(NodeId node, calls::Channel& channel, Outcome* outcome) {
+  const std::string name = absl::StrCat("node ", node);
+  const absl::StatusOr<pb::MetadataNodeStatus> groups =
+      Ask<pb::MetadataNodeStatus>(channel, calls::Method::kMetadataStatus, "");
+  if (!groups.ok()) return outcome->NotChecked(name, groups.status());
+  for (const auto& group : groups->groups()) {
+    const std::string what = absl::StrCat(name, " group ", group.group());
+    const absl::StatusOr<pb::StoreCheckStatus> status = RunCheck(channel, group.group());
+    if (status.ok()) {
+      outcome->Report(what, ToReport(*status));
+    } else {
+      outcome->NotChecked(what, status.status());
+    }
+  }
+}
+
+// What the EFS API has written down, which all metadata nodes have alike.
+void CheckApiRecords(metadata::MetadataClient* client, Outcome* outcome) {
+  constexpr char kWhat[] = "records of the API";
+  metadata::RecordStore store(client);
+  const absl::StatusOr<control::RecordCheck> check = control::CheckRecords(store);
+  // Rules that are older than records: there are none.
+  if (absl::IsFailedPrecondition(check.status())) return;
+  if (!check.ok()) return outcome->NotChecked(kWhat, check.status());
+  for (const std::string& problem : check->problems) {
+    outcome->Damaged(kWhat, absl::DataLossError(problem));
+  }
+  std::printf("%s: %zu problems in %zu records\n", kWhat, check->problems.size(), check->records);
+}
+
+int CheckLive(const FsckOptions& options) {
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  if (!cluster.ok()) {
+    (void)ReportError(cluster.status());
+    return kNotChecked;
+  }
+  Outcome outcome;
+  bool found = false;
+  std::map<NodeId, std::string> configured;
+  for (const RoleAddress& node : cluster->metadata_nodes) configured[node.node_id] = node.address;
+  control::MetadataNodes nodes(configured, cluster->security);
+  nodes.Refresh();
+  for (const auto& [node, address] : nodes.addresses()) {
+    if (options.node != 0 && options.node != node) continue;
+    found = true;
+    CheckNode(node, *nodes.ChannelTo(node), &outcome);
+  }
+  if (!found) {
+    outcome.NotChecked(absl::StrCat("node ", options.node),
+                       absl::NotFoundError("there is no such metadata node"));
+  }
+  if (options.node == 0) CheckApiRecords(cluster->client.get(), &outcome);
+  return outcome.code();
+}
+
+const char* StateOf(const pb::ClusterMap& map, NodeId id) {
+  const pb::DataNode* node = control::FindDataNode(map, id);
+  if (node == nullptr || node->status() == pb::NODE_GONE) return "gone";
+  return node->status() == pb::NODE_UP ? "up, and silent" : "down";
+}
+
+int CheckBlobData(const FsckOptions& options) {
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
+  const absl::StatusOr<control::DataCheck> check =
+      cluster.ok() ? control::CheckData(*cluster->client, *MakeRemoteBlobClient(cluster->security),
+                                        RemoteDataNodes(cluster->security))
+                   : absl::StatusOr<control::DataCheck>(cluster.status());
+  if (!check.ok()) {
+    (void)ReportError(check.status());
+    return kNotChecked;
+  }
+  for (const auto& [node, fragments] : check->missing) {
+    std::printf("data node %u lacks %llu fragments\n", node,
+                static_cast<unsigned long long>(fragments));
+  }
+  for (const auto& [node, blobs] : check->unheard) {
+    if (blobs == 0) continue;
+    std::printf("data node %u is %s: it has a part of %llu blobs\n", node,
+                StateOf(check->map, node), static_cast<unsigned long long>(blobs));
+  }
+  if (check->garbage > 0) {
+    std::printf("%llu fragments that nothing refers to wait to be deleted\n",
+                static_cast<unsigned long long>(check->garbage));
+  }
+  if (check->uncommitted > 0) {
+    std::printf("%llu fragments are of writes that go on or failed: %d hours decide\n",
+                static_cast<unsigned long long>(check->uncommitted),
+                static_cast<int>(kBlobOrphanMs / 3'600'000));
+  }
+  SafePrintf("%s\n", Verdict(*check));
+  if (check->lacking + check->vacant > 0) return kProblems;
+  const bool heard_all = std::all_of(check->unheard.begin(), check->unheard.end(),
+                                     [](const auto& node) { return node.second == 0; });
+  return heard_all ? kClean : kNotChecked;
+}
+
+int RunFsck(const FsckOptions& options) {
+  if (options.data) return CheckBlobData(options);
+  return options.store.empty() ? CheckLive(options) : CheckOffline(options);
+}
+
+}  // namespace
+
+void AddFsckCommand(CLI::App& app, int* exit_code) {
+  auto options = std::make_shared<FsckOptions>();
+  CLI::App* fsck = app.add_subcommand(
+      "fsck", "Checks the metadata of a running cluster, or of a metadata node that is stopped");
+  CLI::Option* store = fsck->add_option(
+      "--store", options->store, "Data directory of a stopped metadata node: check that instead");
+  fsck->add_option("--root-key-file", options->root_key_file,
+                   "With --store: the root key of the cluster, if --config does not name it")
+      ->envname("OPENEFS_ROOT_KEY_FILE");
+  AddClusterLocationOptions(*fsck, &options->location);
+  CLI::Option* node =
+      fsck->add_option("--node", options->node, "Of a running cluster, only this metadata node");
+  fsck->add_flag("--data", options->data,
+                 "Check instead that data nodes have all fragments of all blobs that files use; "
+                 "what is missing is queued for repair")
+      ->excludes(store)
+      ->excludes(node);
+  fsck->callback([fsck, options, exit_code] {
+    // A store may be of any cluster, so this host's configuration says nothing about it.
+    if (!options->store.empty() && fsck->count("--config") == 0) options->location.config.clear();
+    *exit_code = RunFsck(*options);
+  });
+}
+
+}  // namespace openefs::cli

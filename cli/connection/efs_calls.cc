@@ -1,0 +1,162 @@
+#include "cli/connection/efs_calls.h"
+
+#include <boost/json/serialize.hpp>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/connection/find_kms.h"
+#include "cli/connection/find_root_key.h"
+#include "common/clock.h"
+#include "common/random.h"
+#include "common/text.h"
+#include "control/resources/network.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::cli {
+namespace {
+
+namespace json = boost::json;
+
+// A file system is there in a second; a mount target once its front-end has looked, and its address
+// has rested (control/provisioning/release_addresses.cc).
+constexpr int64_t kPatienceMs = 90'000;
+constexpr auto kPause = std::chrono::milliseconds(100);
+
+// Where the action's URI or its method has each of them.
+void Place(const control::ApiAction& action, const json::object& members,
+           control::ApiRequest* request) {
+  const std::string uri = action.uri;
+  const bool in_query =
+      std::string(action.method) == "GET" || std::string(action.method) == "DELETE";
+  for (const auto& [name, value] : members) {
+    const std::string key(name);
+    if (absl::StrContains(uri, absl::StrCat("{", key, "}"))) {
+      request->path[key] = ToText(value);
+    } else if (in_query) {
+      request->query.emplace(key, ToText(value));
+    } else {
+      request->body[name] = value;
+    }
+  }
+}
+
+const control::ApiAction& FindAction(const std::string& name) {
+  const auto has_name = [&](const control::ApiAction& action) { return action.name == name; };
+  const auto of_efs = absl::c_find_if(control::EfsActions(), has_name);
+  if (of_efs != control::EfsActions().end()) return *of_efs;
+  return *absl::c_find_if(control::OpenefsActions(), has_name);
+}
+
+}  // namespace
+
+std::string ToText(const json::value& value) {
+  return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
+}
+
+EfsCalls::EfsCalls(ClusterConnection cluster, control::Network network)
+    : cluster_(std::move(cluster)), records_(cluster_.client.get()), network_(std::move(network)) {}
+
+absl::StatusOr<std::unique_ptr<EfsCalls>> EfsCalls::Connect(const ClusterLocation& location) {
+  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
+  if (!cluster.ok()) return cluster.status();
+  metadata::RecordStore records(cluster->client.get());
+  absl::StatusOr<control::Network> network = control::ReadNetwork(records);
+  if (!network.ok()) return network.status();
+  return std::unique_ptr<EfsCalls>(new EfsCalls(*std::move(cluster), *std::move(network)));
+}
+
+absl::Status EfsCalls::FindKeys(const ClusterLocation& location) {
+  absl::StatusOr<RootKeyPtr> root_key = FindRootKey(location, records_);
+  if (!root_key.ok()) return root_key.status();
+  absl::StatusOr<metadata::KeyServicePtr> kms = FindKms(location);
+  if (!kms.ok()) return kms.status();
+  root_key_ = *std::move(root_key);
+  outside_kms_ = *std::move(kms);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json::object& members) {
+  for (const auto& member : members) {
+    const std::string text = ToText(member.value());
+    if (!IsValidUtf8(text)) return absl::InvalidArgumentError(text + " is not valid UTF-8");
+  }
+  const control::ApiServices services{
+      records_,         network_, limits_,         *SystemClock::Get(), *SystemRandom::Get(),
+      *cluster_.client, nullptr,  root_key_.get(), outside_kms_.get()};
+  control::ApiRequest request{services, {efs_keys::kUsualAccount, "admin", ""}, {}, {}, {}};
+  const control::ApiAction& action = FindAction(name);
+  Place(action, members, &request);
+  control::ApiResult result = action.run(request);
+  if (const auto* error = std::get_if<control::ApiError>(&result)) {
+    return absl::FailedPreconditionError(absl::StrCat(error->code, ": ", error->message));
+  }
+  auto& reply = std::get<control::ApiReply>(result);
+  return reply.body.has_value() ? std::move(reply.body->as_object()) : json::object();
+}
+
+absl::StatusOr<json::array> EfsCalls::List(const std::string& action, const std::string& list,
+                                           json::object members) {
+  json::array all;
+  while (true) {
+    auto page = Call(action, members);
+    if (!page.ok()) return page.status();
+    for (json::value& item : page->at(list).as_array()) all.push_back(std::move(item));
+    // The API names the place to go on at in one of two ways.
+    if (const json::value* marker = page->if_contains("NextMarker")) {
+      members["Marker"] = *marker;
+    } else if (const json::value* token = page->if_contains("NextToken")) {
+      members["NextToken"] = *token;
+    } else {
+      return all;
+    }
+  }
+}
+
+absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_name) {
+  if (absl::StartsWith(id_or_name, "fs-")) return id_or_name;
+  const auto all = List("DescribeFileSystems", "FileSystems", {});
+  if (!all.ok()) return all.status();
+  std::vector<std::string> ids;
+  for (const json::value& each : *all) {
+    const json::value* name = each.as_object().if_contains("Name");
+    if (name != nullptr && ToText(*name) == id_or_name) {
+      ids.push_back(ToText(each.at("FileSystemId")));
+    }
+  }
+  if (ids.size() == 1) return ids.front();
+  return absl::NotFoundError(ids.empty()
+                                 ? absl::StrCat("there is no file system ", id_or_name)
+                                 : absl::StrCat(ids.size(), " file systems have the name ",
+                                                id_or_name, ": say the id (openefs fs list)"));
+}
+
+absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id) {
+  const auto record = records_.Read(efs_keys::FileSystem(efs_keys::kUsualAccount, id));
+  if (!record.ok()) return record.status();
+  pb::EfsFileSystem file_system;
+  if (record->revision != 0 && file_system.ParseFromString(record->value)) return file_system;
+  return absl::NotFoundError("there is no file system " + id);
+}
+
+absl::StatusOr<json::object> EfsCalls::AwaitAvailable(const std::string& action,
+                                                      const std::string& list,
+                                                      const json::object& members) {
+  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kPatienceMs;
+  while (true) {
+    auto found = Call(action, members);
+    if (!found.ok()) return found.status();
+    json::object& item = found->at(list).as_array().at(0).as_object();
+    if (ToText(item.at("LifeCycleState")) == "available") return std::move(item);
+    if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
+      return absl::DeadlineExceededError(absl::StrCat(
+          "still not available after ", kPatienceMs / 1'000, " s: ", json::serialize(item)));
+    }
+    std::this_thread::sleep_for(kPause);
+  }
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,64 @@
+// Actions of the EFS API for the cluster's administrator. They run in this process over the
+// cluster's records, as an API server runs them, and need no access key.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/connection/cluster_connection.h"
+#include "common/crypto/root_key.h"
+#include "control/resources/action.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::cli {
+
+// A string as it is, anything else as JSON.
+std::string ToText(const boost::json::value& value);
+
+class EfsCalls {
+ public:
+  static absl::StatusOr<std::unique_ptr<EfsCalls>> Connect(const ClusterLocation& location);
+
+  // `members` have the names of the API's model. The status of an error has the API's message.
+  absl::StatusOr<boost::json::object> Call(const std::string& action,
+                                           const boost::json::object& members);
+
+  // All items of a describing action, whose answer has them under `list`, page after page.
+  absl::StatusOr<boost::json::array> List(const std::string& action, const std::string& list,
+                                          boost::json::object members);
+
+  // A file system may be named by its id or by its Name tag, if only one has it.
+  absl::StatusOr<std::string> FindFileSystem(const std::string& id_or_name);
+  absl::StatusOr<pb::EfsFileSystem> ReadFileSystem(const std::string& id);
+
+  // Until an item, described by `action` under `list`, is "available". DEADLINE_EXCEEDED.
+  absl::StatusOr<boost::json::object> AwaitAvailable(const std::string& action,
+                                                     const std::string& list,
+                                                     const boost::json::object& members);
+
+  // Finds the root key and the outside KMS, as an API server has them. Without them these calls
+  // encrypt nothing and open no key. Errors as FindRootKey's and FindKms's.
+  absl::Status FindKeys(const ClusterLocation& location);
+  bool can_encrypt() const { return root_key_ != nullptr; }
+
+  const control::Network& network() const { return network_; }
+  metadata::RecordStore& records() { return records_; }
+  metadata::MetadataClient& metadata() { return *cluster_.client; }
+
+ private:
+  EfsCalls(ClusterConnection cluster, control::Network network);
+
+  ClusterConnection cluster_;
+  metadata::RecordStore records_;
+  const control::Network network_;
+  RootKeyPtr root_key_;
+  metadata::KeyServicePtr outside_kms_;
+  // Those of the cluster are for its users; an administrator has none but what a record can hold.
+  const ApiLimits limits_{UINT32_MAX, UINT32_MAX};
+};
+
+}  // namespace openefs::cli

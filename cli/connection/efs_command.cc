@@ -1,0 +1,38 @@
+#include "cli/connection/efs_command.h"
+
+#include <boost/json/serialize.hpp>
+#include <cstdio>
+
+#include "cli/output/report.h"
+#include "common/text.h"
+
+namespace openefs::cli {
+
+int RunEfsCommand(const EfsOptions& options, const std::function<absl::Status(EfsCalls&)>& body) {
+  const auto calls = EfsCalls::Connect(options.location);
+  if (!calls.ok()) return ReportError(calls.status());
+  const absl::Status done = body(**calls);
+  return done.ok() ? 0 : ReportError(done);
+}
+
+void AddEfsOptions(CLI::App& command, EfsOptions* options) {
+  AddClusterLocationOptions(command, &options->location);
+  command.add_flag("--json", options->json, "What the API answers, for programs");
+}
+
+std::string TextOf(const boost::json::value& item, const std::string& member) {
+  const boost::json::value* value = item.as_object().if_contains(member);
+  if (value == nullptr || value->is_null()) return "";
+  return ToText(*value);
+}
+
+std::string SizeOf(const boost::json::value& file_system) {
+  const boost::json::value& size = file_system.at("SizeInBytes");
+  return size.as_object().contains("Timestamp") ? TextOf(size, "Value") : "unknown";
+}
+
+void PrintJson(const boost::json::value& value) {
+  std::printf("%s\n", EscapeUnprintableInJson(boost::json::serialize(value)).c_str());
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,118 @@
+#include "cli/daemon/api_role.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/host/addresses.h"
+#include "cli/output/mount_line.h"
+#include "common/clock.h"
+#include "common/host_port.h"
+#include "common/log.h"
+#include "common/random.h"
+#include "control/api/query.h"
+#include "control/resources/network.h"
+#include "metadata/client/root_key_claim.h"
+#include "metadata/client/vault.h"
+
+namespace openefs::cli {
+namespace {
+
+// The metadata service may not be there yet, or have rules from before there were records.
+constexpr int64_t kAgainMs = 1'000;
+
+std::vector<control::ApiAction> AllActions() {
+  std::vector<control::ApiAction> actions = control::EfsActions();
+  const auto& own = control::OpenefsActions();
+  actions.insert(actions.end(), own.begin(), own.end());
+  return actions;
+}
+
+}  // namespace
+
+control::HttpServerOptions ListenAt(const std::string& address_and_port) {
+  control::HttpServerOptions http;
+  http.addresses = {HostIn(address_and_port)};
+  http.port = static_cast<uint16_t>(std::stoi(PortIn(address_and_port)));
+  return http;
+}
+
+// The region has two names: boto3 reads the long one, the SDKs for JavaScript and Java the short
+// one.
+std::string ApiLine(const std::string& address_and_port, const std::string& region,
+                    const pb::EfsAccessKey& key) {
+  const size_t colon = address_and_port.rfind(':');
+  const std::string host = address_and_port.substr(0, colon);
+  return absl::StrCat("export AWS_ENDPOINT_URL=http://", IsAnyAddress(host) ? "127.0.0.1" : host,
+                      address_and_port.substr(colon), " AWS_REGION=", region,
+                      " AWS_DEFAULT_REGION=", region, " AWS_ACCESS_KEY_ID=", key.id(),
+                      " AWS_SECRET_ACCESS_KEY=", key.secret());
+}
+
+ApiRole::ApiRole(metadata::MetadataClient* client,
+                 const std::map<NodeId, std::string>& metadata_nodes, calls::SecurityPtr security,
+                 control::Network network, const ApiLimits& limits, RootKeyPtr root_key,
+                 metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
+                 metadata::CertificateSource files)
+    : network_(std::move(network)),
+      limits_(limits),
+      root_key_(std::move(root_key)),
+      vault_(metadata::MakeVault(client, root_key_)),
+      outside_kms_(std::move(outside_kms)),
+      records_(client),
+      monitor_(client, control::MetadataNodes(metadata_nodes, std::move(security)), stop_),
+      services_{records_, network_,  limits_,         *SystemClock::Get(), *SystemRandom::Get(),
+                *client,  &monitor_, root_key_.get(), outside_kms_.get()},
+      certificate_{files.certificate_file, files.key_file, NamesOfServer(http.addresses.front()),
+                   tls::ClientCertificates::kNone},
+      server_(std::move(http), services_, AllActions(),
+              [this](const control::HttpRequest& request,
+                     const std::multimap<std::string, std::string>& form,
+                     const control::Caller& caller) {
+                return control::HandleQuery(request, form, caller, services_);
+              }),
+      network_records_(client, stop_) {}
+
+ApiRole::~ApiRole() {
+  stop_->Stop();
+  if (publisher_.joinable()) publisher_.join();
+}
+
+// False: the metadata service does not take it yet.
+bool ApiRole::Publish() {
+  if (root_key_ != nullptr) {
+    const absl::Status claimed = metadata::ClaimForRootKey(network_records_, *root_key_);
+    if (absl::IsDataLoss(claimed)) {  // requests that need the key are refused with the same words
+      Log(LogLevel::kError, "control.wrong_root_key", {{"error", std::string(claimed.message())}});
+    } else if (!claimed.ok()) {
+      return false;
+    }
+  }
+  return control::PublishNetwork(network_records_, network_).ok();
+}
+
+// False: the certificate cannot be had yet.
+bool ApiRole::OfferTls() {
+  auto made = metadata::MakeServerContext(certificate_, *vault_, stop_);
+  if (made.ok()) {
+    tls_ = *std::move(made);
+    server_.SetTls(tls_.get());
+  } else if (!std::exchange(told_of_tls_, true)) {
+    Log(LogLevel::kWarning, "api.tls_unavailable", {{"status", made.status().ToString()}});
+  }
+  return made.ok();
+}
+
+absl::Status ApiRole::Start() {
+  if (absl::Status started = server_.Start(); !started.ok()) return started;
+  publisher_ = std::thread([this] {
+    while (!Publish() && stop_->Sleep(kAgainMs)) {
+    }
+    while (!stop_->Stopped() && !OfferTls() && stop_->Sleep(kAgainMs)) {
+    }
+  });
+  return absl::OkStatus();
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,68 @@
+// The server of the EFS API with all that it needs, for a process that has a client of the metadata
+// service.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/calls/security.h"
+#include "common/crypto/root_key.h"
+#include "common/stop_signal.h"
+#include "control/api/api_server.h"
+#include "control/status/cluster_monitor.h"
+#include "metadata/client/certificate_source.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::cli {
+
+// "10.0.1.41:2999", as configurations have it.
+control::HttpServerOptions ListenAt(const std::string& address_and_port);
+
+// What tells a shell's clients of Amazon EFS where the API is, and who they are.
+std::string ApiLine(const std::string& address_and_port, const std::string& region,
+                    const pb::EfsAccessKey& key);
+
+class ApiRole {
+ public:
+  // `client` outlives it. `metadata_nodes` (host:port) are asked how the cluster is;
+  // `security` null: in clear. `outside_kms`: where `network` names one. `files` may name a
+  // certificate and its key; otherwise the cluster's authority certifies this host.
+  ApiRole(metadata::MetadataClient* client, const std::map<NodeId, std::string>& metadata_nodes,
+          calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
+          RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
+          metadata::CertificateSource files = {});
+
+  ~ApiRole();
+
+  // One clear error for an address that cannot be used. What the network is like, and that there is
+  // a root key, is said to the cluster as soon as it answers.
+  absl::Status Start();
+  uint16_t port() const { return server_.port(); }  // after Start
+
+ private:
+  bool Publish();
+  bool OfferTls();
+
+  const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
+  const control::Network network_;
+  const ApiLimits limits_;
+  const RootKeyPtr root_key_;
+  const std::shared_ptr<metadata::Vault> vault_;
+  const metadata::KeyServicePtr outside_kms_;
+  metadata::RecordStore records_;
+  control::ClusterMonitor monitor_;
+  const control::ApiServices services_;
+  const metadata::CertificateSource certificate_;
+  std::unique_ptr<tls::ServerContext> tls_;  // the publisher's; null: clear text only
+  bool told_of_tls_ = false;                 // that it does not work
+  control::ApiServer server_;
+  metadata::RecordStore network_records_;
+  std::thread publisher_;  // last: it uses the rest
+};
+
+}  // namespace openefs::cli

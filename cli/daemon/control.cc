@@ -1,0 +1,89 @@
+// `openefs control`: the background jobs, and the API where it is asked for.
+#include <CLI/CLI.hpp>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/connection/remote_blobs.h"
+#include "cli/daemon/api_role.h"
+#include "cli/daemon/role_process.h"
+#include "cli/input/command.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/random.h"
+#include "control/groups/jobs.h"
+#include "control/nodes/replica_admin.h"
+#include "control/outside_kms/outside_kms.h"
+#include "control/resources/network.h"
+#include "control/role/control_role.h"
+
+namespace openefs::cli {
+namespace {
+
+// Those of the configuration may all be gone by the time that this process gets the job.
+control::ConnectReplicas ReplicasOf(RoleConfig config, calls::SecurityPtr security) {
+  return [config = std::move(config), security = std::move(security)](auto signal) {
+    return std::make_unique<control::ReplicaAdmin>(AddressesOf(config), security, nullptr, signal);
+  };
+}
+
+class ControlProcess final : public RunningRole {
+ public:
+  ControlProcess(const RoleConfig& config, calls::SecurityPtr security, RootKeyPtr root_key)
+      : security_(std::move(security)),
+        client_(ConnectToMetadata(config, security_)),
+        blobs_(MakeRemoteBlobClient(security_, {}, client_->router())),
+        root_key_(std::move(root_key)),
+        kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
+        control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
+                 SystemClock::Get(), SystemRandom::Get(), {},
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)) {}
+
+  ~ControlProcess() override {
+    if (kms_ != nullptr) kms_->Stop();  // for which the API would wait
+  }
+
+  // Where the configuration asks for it.
+  absl::Status StartApi(const RoleConfig& config) {
+    if (config.api_listen.empty()) return absl::OkStatus();
+    std::vector<control::ZoneSubnet> subnets;
+    for (const SubnetConfig& subnet : config.subnets) subnets.push_back({subnet.az, subnet.cidr});
+    control::Network network =
+        control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
+    if (config.kms) network.kms = config.kms->endpoint;
+    api_ = std::make_unique<ApiRole>(
+        client_.get(), AddressesOf(config), security_, std::move(network), config.api_limits,
+        root_key_, kms_, ListenAt(config.api_listen),
+        metadata::CertificateSource{config.tls_certificate, config.tls_key});
+    return api_->Start();
+  }
+
+ private:
+  const calls::SecurityPtr security_;
+  const std::unique_ptr<FollowingClient> client_;
+  const std::unique_ptr<datastore::BlobClient> blobs_;
+  const RootKeyPtr root_key_;
+  const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
+  control::ControlRole control_;
+  std::unique_ptr<ApiRole> api_;  // null: none
+};
+
+absl::StatusOr<std::unique_ptr<RunningRole>> StartControl(const RoleConfig& config,
+                                                          const calls::SecurityPtr& security) {
+  absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
+  if (!root_key.ok()) return root_key.status();
+  auto process = std::make_unique<ControlProcess>(config, security, *std::move(root_key));
+  if (absl::Status started = process->StartApi(config); !started.ok()) return started;
+  return process;
+}
+
+}  // namespace
+
+void AddControlCommand(CLI::App& app, int* exit_code) {
+  AddRoleCommand(app, Role::kControl, "Runs background jobs: collection, repair, sweeping",
+                 StartControl, exit_code);
+}
+
+}  // namespace openefs::cli

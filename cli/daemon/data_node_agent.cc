@@ -1,0 +1,79 @@
+#include "cli/daemon/data_node_agent.h"
+
+#include <utility>
+
+#include "common/log.h"
+#include "control/records/system_client.h"
+
+namespace openefs::cli {
+namespace {
+
+// A third of the time after which the map says DOWN (MetadataServiceOptions::data_node_timeout_ms).
+constexpr int64_t kHeartbeatMs = 1'000;
+constexpr int64_t kRegisterRetryMs = 200;
+
+}  // namespace
+
+DataNodeAgent::DataNodeAgent(metadata::MetadataClient* client, std::string cluster_id,
+                             pb::DataNode self, Status status)
+    : client_(client),
+      cluster_id_(std::move(cluster_id)),
+      self_(std::move(self)),
+      status_(std::move(status)),
+      thread_([this] { Run(); }) {}
+
+DataNodeAgent::~DataNodeAgent() {
+  signal_->Stop();
+  thread_.join();
+}
+
+void DataNodeAgent::Run() {
+  bool registered = false;
+  do registered = registered ? Heartbeat() : Register();
+  while (signal_->Sleep(registered ? kHeartbeatMs : kRegisterRetryMs));
+}
+
+// Tried again for ever: the cluster may not be set up yet. A lasting refusal, such as another disk
+// under this node's identity, is said once.
+bool DataNodeAgent::Register() {
+  const pb::DataNodeStatus status = status_();
+  pb::Operation operation;
+  operation.mutable_register_data_node()->set_cluster_id(cluster_id_);
+  pb::DataNode* node = operation.mutable_register_data_node()->mutable_node();
+  *node = self_;
+  node->set_full(status.full());
+  node->set_capacity_bytes(status.capacity_bytes());
+  const absl::Status registered =
+      control::Execute(signal_, *client_, kSystemGroup, std::move(operation)).status();
+  if (registered.ok()) return true;
+  std::string why = registered.ToString();
+  if (why != last_refusal_ && !signal_->Stopped()) {
+    Log(LogLevel::kWarning, "datanode.not_registered", {{"node", self_.node_id()}, {"why", why}});
+  }
+  last_refusal_ = std::move(why);
+  return false;
+}
+
+// False: the system group does not know this node, or knows it otherwise.
+bool DataNodeAgent::Heartbeat() {
+  pb::Operation operation;
+  pb::DataNodeHeartbeat* heartbeat = operation.mutable_data_node_heartbeat();
+  heartbeat->set_node_id(self_.node_id());
+  heartbeat->set_store_id(self_.store_id());
+  heartbeat->set_address(self_.address());
+  const pb::DataNodeStatus status = status_();
+  heartbeat->set_failing(status.failing());
+  heartbeat->set_disk_latency_ms(status.disk_latency_ms());
+  heartbeat->set_full(status.full());
+  heartbeat->set_capacity_bytes(status.capacity_bytes());
+  const absl::Status heard =
+      control::Execute(signal_, *client_, kSystemGroup, std::move(operation)).status();
+  if (absl::IsFailedPrecondition(heard)) return false;
+  if (!heard.ok() && !signal_->Stopped()) {
+    Log(LogLevel::kWarning, "datanode.heartbeat_failed",
+        {{"node", self_.node_id()}, {"why", heard.ToString()}});
+  }
+  return true;
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,70 @@
+// `openefs datanode`: one data node.
+#include <CLI/CLI.hpp>
+#include <utility>
+
+#include "cli/daemon/data_node_agent.h"
+#include "cli/daemon/role_process.h"
+#include "cli/input/command.h"
+#include "common/calls/channel.h"
+#include "common/config/storage_classes.h"
+#include "datastore/node/data_node.h"
+
+namespace openefs::cli {
+namespace {
+
+class DataNodeRole final : public RunningRole {
+ public:
+  ~DataNodeRole() override {
+    agent_.reset();
+    if (server_) server_->Stop();
+  }
+
+  absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
+    datastore::DataNodeOptions options;
+    options.node_id = config.node_id;
+    options.az = config.az;
+    options.directory = config.data_dir;
+    options.cluster_id = config.cluster_id;
+    options.segment_bytes = config.segment_bytes;
+    options.reserve_bytes = config.reserve_bytes;
+    options.watch_disk = true;
+    absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
+    if (!node.ok()) return node.status();
+    node_ = *std::move(node);
+    server_ = calls::MakeServer(security);
+    datastore::ServeDataNode(node_.get(), server_.get());
+    if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
+    pb::DataNode self;
+    self.set_node_id(config.node_id);
+    self.set_az(config.az);
+    self.set_host(config.host);
+    self.set_storage_classes(StorageClassBits(config.storage_classes));
+    self.set_address(config.calls_advertise);
+    self.set_store_id(node_->store_id());
+    client_ = ConnectToMetadata(config, security);
+    agent_ = std::make_unique<DataNodeAgent>(client_.get(), config.cluster_id, std::move(self),
+                                             [node = node_.get()] { return node->Status(); });
+    return absl::OkStatus();
+  }
+
+ private:
+  std::unique_ptr<datastore::DataNode> node_;
+  std::unique_ptr<calls::Server> server_;
+  std::unique_ptr<metadata::MetadataClient> client_;
+  std::unique_ptr<DataNodeAgent> agent_;
+};
+
+absl::StatusOr<std::unique_ptr<RunningRole>> StartDataNode(const RoleConfig& config,
+                                                           const calls::SecurityPtr& security) {
+  auto role = std::make_unique<DataNodeRole>();
+  if (absl::Status status = role->Start(config, security); !status.ok()) return status;
+  return role;
+}
+
+}  // namespace
+
+void AddDatanodeCommand(CLI::App& app, int* exit_code) {
+  AddRoleCommand(app, Role::kDataNode, "Runs a data node", StartDataNode, exit_code);
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,162 @@
+// `openefs dev`: a whole cluster in one process, the embedded default.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "cli/daemon/embedded_cluster.h"
+#include "cli/daemon/free_port.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+
+namespace openefs::cli {
+namespace {
+
+// Of the addresses that nobody has asked for. A second `openefs dev` on a machine just starts.
+void ChooseFreePorts(const CLI::App& dev, EmbeddedClusterOptions* options) {
+  const auto chosen = [&dev](const char* option) { return dev.count(option) > 0; };
+  if (!chosen("--nfs-port") && !chosen("--listen")) options->nfs_port = FreePort(options->nfs_port);
+  const auto move = [](std::string* listen) {
+    const size_t port = listen->rfind(':') + 1;
+    *listen = listen->substr(0, port) + std::to_string(FreePort(std::stoi(listen->substr(port))));
+  };
+  if (!chosen("--metrics-listen")) move(&options->metrics_listen);
+  if (!chosen("--api-listen")) move(&options->api_listen);
+}
+
+int RunDev(const EmbeddedClusterOptions& options) {
+  BlockShutdownSignals();
+  absl::StatusOr<std::unique_ptr<EmbeddedCluster>> cluster = StartEmbeddedCluster(options);
+  if (!cluster.ok()) return ReportError(cluster.status());
+  std::printf("%s\n", (*cluster)->mount_line().c_str());
+  if (!(*cluster)->api_line().empty()) {
+    std::printf("%s\n%s  the console; sign in with that key\n", (*cluster)->api_line().c_str(),
+                (*cluster)->console_url().c_str());
+  }
+  std::fflush(stdout);
+  WaitForShutdownSignal();
+  (*cluster)->Stop();
+  return 0;
+}
+
+void SetLimits(const std::vector<std::string>& limits, EmbeddedClusterOptions* options) {
+  for (const std::string& limit : limits) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(limit, absl::MaxSplits('=', 1));
+    uint32_t value = 0;
+    if (!absl::SimpleAtoi(parts.second, &value)) {
+      throw CLI::ValidationError("--api-limits", limit + " is not NAME=NUMBER");
+    }
+    const absl::Status set = SetApiLimit(parts.first, value, &options->api_limits);
+    if (!set.ok()) throw CLI::ValidationError("--api-limits", std::string(set.message()));
+  }
+}
+
+// What encrypts its data.
+void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
+  dev.add_option("--root-key-file", options->root_key_file,
+                 "Key that encrypts everything else, made if it is missing at the first start "
+                 "(DIR.root-key beside the data directory if left out)")
+      ->envname("OPENEFS_ROOT_KEY_FILE");
+  dev.add_option_function<std::string>(
+         "--kms",
+         [options](const std::string& text) {
+           const absl::StatusOr<KmsSettings> settings = ParseKmsSettings(text);
+           if (!settings.ok()) {
+             throw CLI::ValidationError("--kms", std::string(settings.status().message()));
+           }
+           options->kms = *settings;
+         },
+         "Another KMS that new file systems get their keys from, such as "
+         "region=eu-central-1,key=alias/files; see docs/operators/keys.md")
+      ->envname("OPENEFS_KMS");
+}
+
+// Where others reach it, and as whom. A container says it by its environment.
+void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
+  dev.add_option("--listen", options->listen,
+                 "NFS addresses, dealt out to the zones in turn (127.0.1.1, 127.0.2.1, ... "
+                 "and 127.0.0.1 if left out)")
+      ->delimiter(',')
+      ->envname("OPENEFS_LISTEN");
+  dev.add_option("--nfs-port", options->nfs_port, "NFS port")
+      ->check(CLI::Range(1, 65535))
+      ->capture_default_str();
+  dev.add_option("--metrics-listen", options->metrics_listen,
+                 "Address of Prometheus metrics; empty for none")
+      ->capture_default_str()
+      ->envname("OPENEFS_METRICS_LISTEN");
+  dev.add_option("--api-listen", options->api_listen,
+                 "Address of the API that Amazon EFS's clients call; empty for none")
+      ->capture_default_str()
+      ->envname("OPENEFS_API_LISTEN");
+  dev.add_option_function<std::vector<std::string>>(
+         "--api-limits",
+         [options](const std::vector<std::string>& limits) { SetLimits(limits, options); },
+         "What the API lets an account have, such as file_systems=10000,access_points=20000")
+      ->delimiter(',');
+  dev.add_option("--subnet", options->subnet,
+                 "Range of addresses that this machine has, for mount targets of all zones "
+                 "(127.ZONE.0.0/16 if left out)")
+      ->envname("OPENEFS_SUBNET");
+  // Not those of AWS: they would be somebody's own, for Amazon.
+  CLI::Option* id = dev.add_option("--access-key-id", options->access_key_id,
+                                   "Key with which clients call the API, made if left out")
+                        ->envname("OPENEFS_ACCESS_KEY_ID");
+  CLI::Option* secret =
+      dev.add_option("--secret-access-key", options->secret_access_key, "Its secret")
+          ->envname("OPENEFS_SECRET_ACCESS_KEY");
+  id->needs(secret);
+}
+
+}  // namespace
+
+void AddDevCommand(CLI::App& app, int* exit_code) {
+  auto options = std::make_shared<EmbeddedClusterOptions>();
+  CLI::App* dev = app.add_subcommand("dev", "Runs a cluster of simulated zones in one process");
+  dev->add_option("--data-dir", options->data_dir, "Where all state lives but the root key")
+      ->capture_default_str();
+  AddKeyOptions(*dev, options.get());
+  AddAddressOptions(*dev, options.get());
+  dev->add_option("--azs", options->azs, "Simulated availability zones")
+      ->check(CLI::Range(1, 9))
+      ->capture_default_str();
+  dev->add_option("--datanodes-per-az", options->datanodes_per_az, "Data nodes in each zone")
+      ->check(CLI::Range(1, 16))
+      ->capture_default_str();
+  dev->add_option("--lease-seconds", options->lease_seconds, "NFS lease")
+      ->check(CLI::Range(1, 3600))
+      ->capture_default_str();
+  dev->add_option("--days-ahead", options->days_ahead,
+                  "Puts the cluster's date forward, to try life-cycle policies; it never goes back")
+      ->check(CLI::Range(0, 3650));
+  dev->add_flag("--read-leases,!--no-read-leases", options->read_leases,
+                "Metadata reads trust the leader's clock, which all replicas share, for a fraction "
+                "of a second")
+      ->capture_default_str();
+  dev->add_option("--read-cache-mib", options->read_cache_mib,
+                  "Memory for file data that was read, in MiB")
+      ->check(CLI::Range(0, 1 << 20))
+      ->capture_default_str();
+  dev->add_option("--tcp-congestion-control", options->tcp_congestion_control,
+                  "Of connections to clients, as the kernel names it; system: what the system uses")
+      ->capture_default_str();
+  dev->add_flag("--read-delegations,!--no-read-delegations", options->read_delegations,
+                "Clients that read a file again and again open it without asking")
+      ->capture_default_str();
+  dev->add_option("--metadata-cache-mib", options->metadata_cache_mib,
+                  "Memory for what the metadata's tables hold, in MiB")
+      ->check(CLI::Range(8, 1 << 20))
+      ->capture_default_str();
+  dev->callback([options, exit_code, dev] {
+    ChooseFreePorts(*dev, options.get());
+    *exit_code = RunDev(*options);
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,83 @@
+// `openefs frontend`: one NFS front-end.
+#include <CLI/CLI.hpp>
+#include <thread>
+#include <utility>
+
+#include "cli/connection/remote_blobs.h"
+#include "cli/daemon/front_end_patience.h"
+#include "cli/daemon/role_process.h"
+#include "cli/input/command.h"
+#include "common/clock.h"
+#include "common/ip_range.h"
+#include "common/log.h"
+#include "control/outside_kms/outside_kms.h"
+#include "datastore/client/blob_cache.h"
+#include "server/front_end.h"
+
+namespace openefs::cli {
+namespace {
+
+class FrontEndRole final : public RunningRole {
+ public:
+  ~FrontEndRole() override {
+    front_end_->Stop();
+    // What a request still waits for ends with the clients, and then the front-end can go.
+    blobs_.reset();
+    client_.reset();
+  }
+
+  absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
+    client_ = ConnectToMetadata(config, security, FrontEndMetadataOptions());
+    blobs_ = datastore::MakeCachingBlobClient(
+        MakeRemoteBlobClient(security, FrontEndBlobOptions(), client_->router()),
+        std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
+    nfs4::FrontEndOptions options;
+    options.listen = config.nfs_listen;
+    options.port = config.nfs_port;
+    options.az = config.az;
+    options.serve_mount_targets = {config.az};
+    options.mount_target_interface = config.mount_target_interface;
+    for (const std::string& range : config.proxy_protocol_from) {
+      options.proxy_protocol_from.push_back(*IpRange::Parse(range));  // LoadRoleConfig has checked
+    }
+    options.tls_certificate = config.tls_certificate;
+    options.tls_key = config.tls_key;
+    options.dns_suffix = config.dns_suffix;
+    absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
+    if (!root_key.ok()) return root_key.status();
+    options.root_key = *std::move(root_key);
+    if (security != nullptr) options.vault_nodes = client_->Channels();
+    if (security != nullptr && options.root_key != nullptr) {
+      Log(LogLevel::kWarning, "cli.needless_root_key",
+          {{"why", "a front-end needs no root_key_file once the metadata nodes run this build"}});
+    }
+    if (config.kms) options.outside_kms = std::make_shared<control::OutsideKms>(*config.kms);
+    options.lease_ms = config.lease_seconds * 1000;
+    options.tcp_congestion_control = config.tcp_congestion_control;
+    options.read_delegations = config.read_delegations;
+    front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
+                                    SystemClock::Get());
+    return front_end_->Start();
+  }
+
+ private:
+  rpc::IoPool io_{std::thread::hardware_concurrency()};
+  std::unique_ptr<nfs4::FrontEnd> front_end_;
+  std::unique_ptr<FollowingClient> client_;
+  std::unique_ptr<datastore::BlobClient> blobs_;
+};
+
+absl::StatusOr<std::unique_ptr<RunningRole>> StartFrontEnd(const RoleConfig& config,
+                                                           const calls::SecurityPtr& security) {
+  auto role = std::make_unique<FrontEndRole>();
+  if (absl::Status status = role->Start(config, security); !status.ok()) return status;
+  return role;
+}
+
+}  // namespace
+
+void AddFrontendCommand(CLI::App& app, int* exit_code) {
+  AddRoleCommand(app, Role::kFrontend, "Runs an NFS front-end", StartFrontEnd, exit_code);
+}
+
+}  // namespace openefs::cli

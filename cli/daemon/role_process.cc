@@ -1,0 +1,92 @@
+#include "cli/daemon/role_process.h"
+
+#include <sys/prctl.h>
+
+#include <CLI/CLI.hpp>
+#include <utility>
+
+#include "cli/connection/role_security.h"
+#include "cli/daemon/plaintext.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/output/report.h"
+#include "common/config/members_file.h"
+#include "common/log.h"
+#include "common/metrics/metrics_server.h"
+#include "control/enrolment/renewal.h"
+
+namespace openefs::cli {
+namespace {
+
+// Null: there is nothing to renew, or whoever made the certificate does it.
+std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
+                                                   const calls::SecurityPtr& security) {
+  if (security == nullptr || !config.certificate_key.empty()) return nullptr;
+  return std::make_unique<control::CertificateRenewal>(config.certificate, security,
+                                                       AddressesOf(config));
+}
+
+// A core dump would put keys on a disk: the root key, or the data keys of a front-end.
+void ForbidCoreDumps(const RoleConfig& config) {
+  const bool has_data_keys = config.role == Role::kFrontend && !config.certificate.empty();
+  if (has_data_keys || !config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
+}
+
+absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
+  SetLogLevel(config.log_level);
+  ForbidCoreDumps(config);
+  std::unique_ptr<metrics::MetricsServer> metrics;
+  if (!config.metrics_listen.empty()) {
+    absl::StatusOr<std::unique_ptr<metrics::MetricsServer>> server =
+        metrics::StartMetricsServer(config.metrics_listen);
+    if (!server.ok()) return server.status();
+    metrics = *std::move(server);
+  }
+  const absl::StatusOr<calls::SecurityPtr> security = LoadRoleSecurity(config);
+  if (!security.ok()) return security.status();
+  absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
+  if (!role.ok()) return role.status();
+  const auto renewal = Renew(config, *security);
+  Log(LogLevel::kInfo, "cli.serving", {{"role", RoleName(config.role)}, {"node", config.node_id}});
+  WaitForShutdownSignal();
+  return (*role)->Failure();
+}
+
+int LoadAndRun(Role role, const std::string& file, const StartRole& start) {
+  BlockShutdownSignals();
+  absl::StatusOr<RoleConfig> config = LoadRoleConfig(role, file);
+  if (!config.ok()) return ReportError(config.status());
+  absl::Status status = CheckEncrypts(*config, file);
+  if (status.ok() || legacy::AwaitPlaintextCluster(*config)) status = RunRole(*config, start);
+  return status.ok() ? 0 : ReportError(status);
+}
+
+}  // namespace
+
+void AddRoleCommand(CLI::App& app, Role role, const std::string& description, StartRole start,
+                    int* exit_code) {
+  auto file = std::make_shared<std::string>();
+  CLI::App* command = app.add_subcommand(RoleName(role), description);
+  command->add_option("--config", *file, "Configuration file (docs/operators/configuration.md)")
+      ->required();
+  command->callback([role, file, start = std::move(start), exit_code] {
+    *exit_code = LoadAndRun(role, *file, start);
+  });
+}
+
+std::map<NodeId, std::string> AddressesOf(const RoleConfig& config) {
+  std::vector<MetadataNodeConfig> nodes = config.metadata_nodes;
+  if (!config.members_file.empty())
+    AddRememberedMembers(config.members_file, config.cluster_id, &nodes);
+  std::map<NodeId, std::string> addresses;
+  for (const auto& node : nodes) addresses[node.id] = node.address;
+  return addresses;
+}
+
+std::unique_ptr<FollowingClient> ConnectToMetadata(const RoleConfig& config,
+                                                   const calls::SecurityPtr& security,
+                                                   const metadata::MetadataClientOptions& options) {
+  return FollowMetadataMembers(AddressesOf(config), config.cluster_id, security, options,
+                               config.members_file);
+}
+
+}  // namespace openefs::cli

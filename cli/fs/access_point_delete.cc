@@ -1,0 +1,30 @@
+// `openefs access-point delete`: nobody mounts by it any more.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "cli/connection/efs_command.h"
+#include "cli/input/command.h"
+
+namespace openefs::cli {
+namespace {
+
+struct DeleteAccessPointOptions : EfsOptions {
+  std::string id;
+};
+
+}  // namespace
+
+void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code) {
+  auto options = std::make_shared<DeleteAccessPointOptions>();
+  CLI::App* remove = access_point.add_subcommand(
+      "delete", "Takes an access point away; whoever has it mounted goes on");
+  remove->add_option("id", options->id, "fsap-...")->required();
+  AddEfsOptions(*remove, options.get());
+  remove->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) {
+      return calls.Call("DeleteAccessPoint", {{"AccessPointId", options->id}}).status();
+    });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,160 @@
+// `openefs fs create`: a file system, ready to be mounted in each of its zones.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <set>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "cli/connection/efs_command.h"
+#include "cli/fs/fs_settings.h"
+#include "cli/fs/mount_targets.h"
+#include "cli/input/command.h"
+#include "cli/input/not_empty.h"
+#include "cli/legacy/file_systems.h"
+#include "common/random.h"
+#include "common/text.h"
+#include "control/groups/group_choice.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct NewFsOptions : EfsOptions {
+  std::string name;
+  bool no_mount_targets = false;
+  bool no_encryption = false;
+  std::string kms_key;
+  std::string zone;
+  std::string metadata_replicas;
+  bool quiet = false;
+  bool max_io = false;
+  std::string shards;
+  FsSettings settings;
+};
+
+json::object Request(const NewFsOptions& options, bool can_encrypt) {
+  json::object request = ModeMembers(options.settings);
+  request["CreationToken"] = absl::BytesToHexString(SystemRandom::Get()->Bytes(16));
+  if (!options.zone.empty()) request["AvailabilityZoneName"] = options.zone;
+  json::array tags;
+  if (!options.name.empty()) tags.push_back({{"Key", "Name"}, {"Value", options.name}});
+  if (!options.metadata_replicas.empty()) {
+    tags.push_back({{"Key", control::kReplicasTag}, {"Value", options.metadata_replicas}});
+  }
+  if (options.max_io) request["PerformanceMode"] = "maxIO";
+  if (!options.shards.empty())
+    tags.push_back({{"Key", control::kShardsTag}, {"Value", options.shards}});
+  if (!tags.empty()) request["Tags"] = std::move(tags);
+  request["Encrypted"] = can_encrypt && !options.no_encryption;
+  if (!options.kms_key.empty()) {
+    request["Encrypted"] = true;
+    request["KmsKeyId"] = options.kms_key;
+  }
+  return request;
+}
+
+// CreateFileSystem does not take these settings. If one is refused, the empty file system is
+// deleted.
+absl::Status Configure(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  absl::Status status = ApplyLifecycle(calls, id, settings);
+  if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
+  if (status.ok() || calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok()) return status;
+  return {status.code(), absl::StrCat(id, " was made without its settings: ", status.message())};
+}
+
+void WarnOfOneZone(const std::string& zone) {
+  std::fprintf(stderr,
+               "One Zone: the data is in %s alone. It cannot be read or written while that zone is "
+               "down, and it is lost if the zone's disks are lost.\n",
+               EscapeUnprintable(zone).c_str());
+}
+
+absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
+  if (!options.no_mount_targets && calls.network().subnets.empty()) {
+    return absl::FailedPreconditionError(
+        "the cluster has no addresses for mount targets: set `subnets` of its control nodes "
+        "(docs/operators/installation.md), or add --no-mount-targets");
+  }
+  if (!options.no_encryption) {
+    if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
+  }
+  const auto created = calls.Call("CreateFileSystem", Request(options, calls.can_encrypt()));
+  if (!created.ok()) return created.status();
+  const std::string id = TextOf(*created, "FileSystemId");
+  auto available =
+      calls.AwaitAvailable("DescribeFileSystems", "FileSystems", {{"FileSystemId", id}});
+  if (!available.ok()) return available.status();
+  if (absl::Status set = Configure(calls, id, options.settings); !set.ok()) return set;
+  if (!options.zone.empty()) WarnOfOneZone(options.zone);
+  json::array targets;
+  if (!options.no_mount_targets) {
+    auto made = MakeMountTargets(calls, id);
+    if (!made.ok()) return made.status();
+    targets = *std::move(made);
+  }
+  if (options.json) {
+    (*available)["MountTargets"] = targets;
+    PrintJson(*available);
+    return absl::OkStatus();
+  }
+  std::printf("%s\n", id.c_str());
+  if (!options.quiet) PrintMountLines(targets, calls.network().nfs_port);
+  return absl::OkStatus();
+}
+
+int RunFsCreate(const CLI::App& command, const NewFsOptions& options) {
+  const auto with_api = [&](EfsCalls& calls) { return Create(calls, options); };
+  const std::set<std::string> basic = {"--config", "--data-dir", "--json", "--no-encryption",
+                                       "--quiet"};
+  const auto needs_api = [&](const CLI::Option* given) {
+    return !basic.contains(given->get_name());
+  };
+  if (std::ranges::any_of(command.parse_order(), needs_api))
+    return RunEfsCommand(options, with_api);
+  return legacy::RunWithOrWithoutApi(options, with_api, [&](metadata::MetadataClient& client) {
+    return legacy::CreateFileSystem(client, options, options.no_encryption);
+  });
+}
+
+}  // namespace
+
+void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
+  auto options = std::make_shared<NewFsOptions>();
+  CLI::App* create =
+      fs.add_subcommand("create", "Makes a file system and prints how each zone mounts it");
+  create->add_option("name", options->name, "For people; ids are given by the cluster");
+  create->add_flag("--no-mount-targets", options->no_mount_targets,
+                   "No addresses yet (openefs mount-target create)");
+  CLI::Option* plain = create->add_flag("--no-encryption", options->no_encryption,
+                                        "Keep its files as they are on the disks");
+  create
+      ->add_option("--kms-key", options->kms_key,
+                   "Id, ARN or alias of the key that protects it (aws kms), instead of the usual "
+                   "one")
+      ->check(NotEmpty)
+      ->excludes(plain);
+  create->add_option("--zone", options->zone,
+                     "One Zone: keep its data in this zone alone, and lose it with the zone");
+  create
+      ->add_option("--metadata-replicas", options->metadata_replicas,
+                   "6: its names outlast the loss of a zone and one more node")
+      ->check(CLI::IsMember({"3", "6"}));
+  CLI::Option* max_io = create->add_flag(
+      "--max-io", options->max_io,
+      "Spread its metadata over all groups: more operations, each a little slower");
+  create
+      ->add_option("--shards", options->shards,
+                   "The most groups that it can ever use: a power of two up to 1024 (64)")
+      ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; })
+      ->needs(max_io);
+  AddFsSettingsOptions(*create, &options->settings);
+  AddEfsOptions(*create, options.get());
+  create->add_flag("-q,--quiet", options->quiet, "Print only the id")->excludes("--json");
+  create->callback([create, options, exit_code] { *exit_code = RunFsCreate(*create, *options); });
+}
+
+}  // namespace openefs::cli

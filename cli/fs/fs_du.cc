@@ -1,0 +1,85 @@
+// `openefs fs du`: what a directory tree or an access point holds, as EFS meters it.
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/efs_command.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/fs/meter_text.h"
+#include "cli/input/command.h"
+#include "common/metering/storage.h"
+#include "control/api/openefs/storage_classes.h"
+#include "control/metering/tree_usage.h"
+
+namespace openefs::cli {
+namespace {
+
+struct DuOptions : EfsOptions {
+  std::string file_system;
+  std::string path = "/";
+  std::string access_point;
+};
+
+struct Tree {
+  std::string file_system;
+  std::string path;
+};
+
+absl::StatusOr<Tree> FindTreeOfAccessPoint(EfsCalls& calls, const std::string& id) {
+  const auto found = calls.List("DescribeAccessPoints", "AccessPoints", {{"AccessPointId", id}});
+  if (!found.ok()) return found.status();
+  const boost::json::value& point = found->at(0);
+  return Tree{TextOf(point, "FileSystemId"), TextOf(point.at("RootDirectory"), "Path")};
+}
+
+absl::StatusOr<Tree> FindTree(EfsCalls& calls, const DuOptions& options) {
+  if (!options.access_point.empty()) return FindTreeOfAccessPoint(calls, options.access_point);
+  if (options.file_system.empty()) {
+    return absl::InvalidArgumentError("name a file system, or give --access-point");
+  }
+  const auto id = calls.FindFileSystem(options.file_system);
+  if (!id.ok()) return id.status();
+  return Tree{*id, options.path};
+}
+
+void PrintTree(const Tree& tree, const pb::UsageRecord& usage, bool as_json) {
+  const boost::json::array classes = control::api::DescribeStorageClasses(usage);
+  if (!as_json) return PrintStorageClasses(classes);
+  PrintJson({{"FileSystemId", tree.file_system},
+             {"Path", tree.path},
+             {"Bytes", metering::TotalBytes(usage)},
+             {"Classes", classes}});
+}
+
+absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
+  const absl::StatusOr<Tree> tree = FindTree(calls, options);
+  if (!tree.ok()) return tree.status();
+  const auto file_system = calls.ReadFileSystem(tree->file_system);
+  if (!file_system.ok()) return file_system.status();
+  const auto usage =
+      control::MeasureTree(calls.metadata(), file_system->fs_id(), tree->path, ShutdownSignalled);
+  if (!usage.ok()) {
+    return {usage.status().code(), absl::StrCat(tree->path, ": ", usage.status().message())};
+  }
+  PrintTree(*tree, *usage, options.json);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddFsDuCommand(CLI::App& fs, int* exit_code) {
+  auto options = std::make_shared<DuOptions>();
+  CLI::App* du = fs.add_subcommand("du", "Counts the bytes and objects of a tree by storage class");
+  CLI::Option* named = du->add_option("file-system", options->file_system, "Its id or its name");
+  du->add_option("path", options->path, "The top of the tree")->capture_default_str();
+  du->add_option("--access-point", options->access_point, "fsap-...: the tree that it shows")
+      ->excludes(named);
+  AddEfsOptions(*du, options.get());
+  du->callback([options, exit_code] {
+    BlockShutdownSignals();
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Measure(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

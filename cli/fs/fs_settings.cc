@@ -1,0 +1,112 @@
+#include "cli/fs/fs_settings.h"
+
+#include <CLI/CLI.hpp>
+
+#include "control/api/efs/lifecycle.h"
+
+namespace openefs::cli {
+namespace {
+
+namespace json = boost::json;
+namespace efs = control::efs;
+
+void AddLifecycleOptions(CLI::App& command, FsSettings* settings) {
+  const CLI::IsMember days({"0", "1", "7", "14", "30", "60", "90", "180", "270", "365"});
+  command
+      .add_option("--ia-after", settings->ia_after_days,
+                  "Days without access until a file moves to Infrequent Access; 0: never")
+      ->check(days);
+  command
+      .add_option("--archive-after", settings->archive_after_days,
+                  "Days until it moves to Archive, which needs the mode elastic; 0: never")
+      ->check(days);
+  command.add_flag_function(
+      "--back-after-access,!--no-back-after-access",
+      [settings](int64_t count) { settings->back_after_access = count > 0; },
+      "Whether a file that is read moves back to Standard");
+}
+
+json::array PoliciesOf(const FsSettings& settings, const pb::LifecyclePolicy& before) {
+  json::array policies;
+  const auto add = [&](const char* transition, uint32_t days) {
+    if (days != 0) policies.push_back(json::object{{transition, efs::AfterDays(days)}});
+  };
+  add(efs::kToIa, settings.ia_after_days.value_or(before.ia_after_days()));
+  add(efs::kToArchive, settings.archive_after_days.value_or(before.archive_after_days()));
+  if (settings.back_after_access.value_or(before.back_after_access())) {
+    policies.push_back(json::object{{efs::kToPrimary, efs::kAfterAccess}});
+  }
+  return policies;
+}
+
+}  // namespace
+
+void AddRateOptions(CLI::App& command, RateOptions* options) {
+  command.add_option("--guaranteed-mibps", options->guaranteed_mibps,
+                     "Metered MiB/s that it gets before others get more; 0: none");
+  command.add_option("--highest-mibps", options->highest_mibps,
+                     "Metered MiB/s that it never exceeds; 0: none");
+}
+
+json::object RateMembers(const RateOptions& options) {
+  json::object members;
+  if (options.guaranteed_mibps) members["GuaranteedMibps"] = *options.guaranteed_mibps;
+  if (options.highest_mibps) members["HighestMibps"] = *options.highest_mibps;
+  return members;
+}
+
+void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
+  command
+      .add_option("--throughput-mode", settings->mode,
+                  "As in EFS; naming a mode turns its limits on")
+      ->check(CLI::IsMember({"bursting", "provisioned", "elastic"}));
+  command.add_option("--provisioned-mibps", settings->provisioned_mibps,
+                     "Metered MiB/s of the mode provisioned");
+  command
+      .add_option("--limits", settings->limits,
+                  "Whether the mode's limits are enforced; default: as `cluster set` says")
+      ->check(CLI::IsMember({"on", "off", "default"}));
+  AddRateOptions(command, &settings->rates);
+  AddLifecycleOptions(command, settings);
+}
+
+json::object ModeMembers(const FsSettings& settings) {
+  json::object members;
+  if (!settings.mode.empty()) members["ThroughputMode"] = settings.mode;
+  if (settings.provisioned_mibps) {
+    members["ProvisionedThroughputInMibps"] = *settings.provisioned_mibps;
+  }
+  return members;
+}
+
+absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  json::object members = ModeMembers(settings);
+  if (members.empty()) return absl::OkStatus();
+  members["FileSystemId"] = id;
+  return calls.Call("UpdateFileSystem", members).status();
+}
+
+bool HasLifecycle(const FsSettings& settings) {
+  return settings.ia_after_days || settings.archive_after_days || settings.back_after_access;
+}
+
+absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+  if (!HasLifecycle(settings)) return absl::OkStatus();
+  const auto file_system = calls.ReadFileSystem(id);
+  if (!file_system.ok()) return file_system.status();
+  const json::object members = {
+      {"FileSystemId", id}, {"LifecyclePolicies", PoliciesOf(settings, file_system->lifecycle())}};
+  return calls.Call("PutLifecycleConfiguration", members).status();
+}
+
+absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,
+                         const std::string& owner) {
+  json::object members = RateMembers(settings.rates);
+  if (!settings.limits.empty()) members["Limits"] = settings.limits;
+  if (members.empty()) return absl::OkStatus();
+  members["FileSystemId"] = id;
+  members["OwnerId"] = owner;
+  return calls.Call("UpdateFileSystemLimits", members).status();
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,119 @@
+// `openefs fs update`: changes a file system's name, throughput, life cycle or data key.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/connection/efs_command.h"
+#include "cli/connection/find_kms.h"
+#include "cli/connection/find_root_key.h"
+#include "cli/fs/fs_settings.h"
+#include "cli/input/command.h"
+#include "cli/output/safe_printf.h"
+#include "control/keys/change_data_key.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::cli {
+namespace {
+
+struct UpdateFsOptions : EfsOptions {
+  std::string file_system;
+  std::optional<std::string> name;
+  std::string owner = efs_keys::kUsualAccount;
+  FsSettings settings;
+  bool new_data_key = false;
+};
+
+absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+  const auto root_key = FindRootKey(options.location, calls.records());
+  if (!root_key.ok()) return root_key.status();
+  if (*root_key == nullptr) return absl::FailedPreconditionError("this cluster encrypts nothing");
+  const auto kms = FindKms(options.location);
+  if (!kms.ok()) return kms.status();
+  const absl::Status changed = control::ChangeDataKey(calls.records(), calls.metadata(), **root_key,
+                                                      kms->get(), efs_keys::kUsualAccount, id);
+  if (!changed.ok()) return changed;
+  SafePrintf("what %s holds is being written anew: openefs fs describe %s\n", id, id);
+  return absl::OkStatus();
+}
+
+absl::Status Rename(EfsCalls& calls, const std::string& id, const std::string& name) {
+  const boost::json::value tag = {{"Key", "Name"}, {"Value", name}};
+  return calls.Call("TagResource", {{"ResourceId", id}, {"Tags", boost::json::array({tag})}})
+      .status();
+}
+
+// The API has a call for each, so one may fail after others have taken effect.
+struct Step {
+  const char* what = nullptr;
+  bool is_asked = false;
+  std::function<absl::Status()> run;
+};
+
+// The rates come first, because a mode may bind for 24 hours and must not stay behind when they are
+// refused. The life cycle follows the mode, because no later change brings back the files that it
+// moves. Only an end of Archive comes before, as Archive needs the mode elastic. The limits come
+// last, because a mode turns them on.
+std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
+  const FsSettings& settings = options.settings;
+  FsSettings rates;
+  rates.rates = settings.rates;
+  Step mode = {"mode", !ModeMembers(settings).empty(),
+               [&] { return ApplyMode(calls, id, settings); }};
+  Step lifecycle = {"life cycle", HasLifecycle(settings),
+                    [&] { return ApplyLifecycle(calls, id, settings); }};
+  if (settings.archive_after_days == 0) std::swap(mode, lifecycle);
+  return {{"rates", !RateMembers(settings.rates).empty(),
+           [&, rates] { return ApplyLimits(calls, id, rates, options.owner); }},
+          mode,
+          lifecycle,
+          {"limits", !settings.limits.empty(),
+           [&] { return ApplyLimits(calls, id, settings, options.owner); }},
+          {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
+          {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
+}
+
+absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
+  const auto id = calls.FindFileSystem(options.file_system);
+  if (!id.ok()) return id.status();
+  std::vector<const char*> changed;
+  for (const Step& step : StepsOf(calls, options, *id)) {
+    if (!step.is_asked) continue;
+    const absl::Status done = step.run();
+    if (!done.ok() && changed.empty()) return done;
+    if (!done.ok()) {
+      return {done.code(), absl::StrCat(done.message(), " (changed before that: ",
+                                        absl::StrJoin(changed, ", "), ")")};
+    }
+    changed.push_back(step.what);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
+  auto options = std::make_shared<UpdateFsOptions>();
+  CLI::App* update =
+      fs.add_subcommand("update", "Changes a file system's name, throughput, life cycle or key");
+  update->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::Option_group* what = update->add_option_group("what", "At least one of them");
+  what->add_option("--name", options->name, "The new name");
+  what->add_flag("--new-data-key", options->new_data_key,
+                 "Encrypts new data with another key, and then all that is there");
+  AddFsSettingsOptions(*what, &options->settings);
+  what->require_option();
+  update->add_option("--owner", options->owner,
+                     "Its account, to set limits and rates for another account's file system");
+  AddEfsOptions(*update, options.get());
+  update->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Update(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,81 @@
+// `openefs mount-target create`: addresses at which a file system is mounted.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/efs_command.h"
+#include "cli/fs/mount_targets.h"
+#include "cli/input/command.h"
+#include "cli/input/not_empty.h"
+#include "control/resources/network.h"
+
+namespace openefs::cli {
+namespace {
+
+struct NewMountTargetOptions : EfsOptions {
+  std::string file_system;
+  std::string zone;
+  std::string address;
+  std::string access_point;
+};
+
+absl::StatusOr<std::string> SubnetOf(const control::Network& network, const std::string& zone) {
+  if (const control::Subnet* subnet = control::SubnetIn(network, zone)) return subnet->id;
+  return absl::NotFoundError(absl::StrCat("there is no zone ", zone));
+}
+
+// Of an ARN, too.
+std::string IdOf(const std::string& id_or_arn) {
+  return id_or_arn.substr(id_or_arn.rfind('/') + 1);
+}
+
+absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, const std::string& id) {
+  const auto subnet = SubnetOf(calls.network(), options.zone);
+  if (!subnet.ok()) return subnet.status();
+  boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}};
+  if (!options.address.empty()) request["IpAddress"] = options.address;
+  if (!options.access_point.empty()) request["AccessPointId"] = options.access_point;
+  return calls.Call("CreateMountTarget", request).status();
+}
+
+absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
+  const auto id = calls.FindFileSystem(options.file_system);
+  if (!id.ok()) return id.status();
+  absl::StatusOr<boost::json::array> targets;
+  if (options.zone.empty()) {
+    targets = MakeMountTargets(calls, *id, IdOf(options.access_point));
+  } else {
+    if (absl::Status made = MakeOne(calls, options, *id); !made.ok()) return made;
+    targets = calls.List("DescribeMountTargets", "MountTargets",
+                         {{"FileSystemId", *id}, {"WithAccessPoints", true}});
+  }
+  if (!targets.ok()) return targets.status();
+  if (options.json) {
+    PrintJson(*targets);
+  } else {
+    PrintMountLines(*targets, calls.network().nfs_port);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
+  auto options = std::make_shared<NewMountTargetOptions>();
+  CLI::App* create = mount_target.add_subcommand(
+      "create", "Gives a file system an address in a zone, or in every one that has none");
+  create->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::Option* zone = create->add_option("--zone", options->zone, "Only there");
+  create->add_option("--address", options->address, "A free address of the zone's subnet")
+      ->needs(zone);
+  create
+      ->add_option("--access-point", options->access_point,
+                   "fsap-...: at the address only this access point is mounted, also without TLS")
+      ->check(NotEmpty);
+  AddEfsOptions(*create, options.get());
+  create->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,30 @@
+// `openefs mount-target delete`: takes an address away from a file system.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "cli/connection/efs_command.h"
+#include "cli/input/command.h"
+
+namespace openefs::cli {
+namespace {
+
+struct DeleteMountTargetOptions : EfsOptions {
+  std::string id;
+};
+
+}  // namespace
+
+void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code) {
+  auto options = std::make_shared<DeleteMountTargetOptions>();
+  CLI::App* remove = mount_target.add_subcommand(
+      "delete", "Takes an address away; whoever has mounted it there is cut off");
+  remove->add_option("id", options->id, "fsmt-...")->required();
+  AddEfsOptions(*remove, options.get());
+  remove->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) {
+      return calls.Call("DeleteMountTarget", {{"MountTargetId", options->id}}).status();
+    });
+  });
+}
+
+}  // namespace openefs::cli

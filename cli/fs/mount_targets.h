@@ -1,0 +1,19 @@
+// Mount targets of one file system, made for a user who wants to mount it now.
+#pragma once
+
+#include <string>
+
+#include "cli/connection/efs_calls.h"
+
+namespace openefs::cli {
+
+// One in each zone, and waits until front-ends serve them. Those that are there
+// stay. `access_point`: the one that they lead to; empty: the whole file system. Returns them as
+// the API describes them.
+absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
+                                                    const std::string& access_point = "");
+
+// The commands with which clients of each zone mount it.
+void PrintMountLines(const boost::json::array& mount_targets, int port);
+
+}  // namespace openefs::cli

@@ -1,0 +1,110 @@
+// `openefs top`: the busiest clients and directories, every two seconds.
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "absl/strings/str_format.h"
+#include "cli/connection/efs_command.h"
+#include "cli/daemon/shutdown.h"
+#include "cli/fs/meter_text.h"
+#include "cli/input/command.h"
+#include "cli/output/table.h"
+#include "control/metering/top_activity.h"
+
+namespace openefs::cli {
+namespace {
+
+namespace json = boost::json;
+
+// Front-ends tell of windows of this length. They begin some time after the first request.
+constexpr int64_t kWindowMs = 2'000;
+constexpr int64_t kFirstWaitMs = 2 * kWindowMs;
+constexpr char kClearScreen[] = "\033[H\033[2J";
+
+struct TopOptions : EfsOptions {
+  std::string file_system;
+  size_t rows = 10;
+  bool once = false;
+};
+
+std::span<const json::value> FirstOf(const json::value& list, size_t rows) {
+  return {list.as_array().data(), std::min(list.as_array().size(), rows)};
+}
+
+std::string MillisecondsOf(const json::value& item, const char* member) {
+  return absl::StrFormat("%.1f ms", item.at(member).to_number<double>() / 1'000);
+}
+
+void PrintClients(std::span<const json::value> clients) {
+  Table table({"CLIENT", "FILE SYSTEM", "REQUESTS/S", "METERED/S", "READ/S", "WRITTEN/S", "LATENCY",
+               "P99", "WAITED", "ACCESS POINT"});
+  for (const json::value& one : clients) {
+    table.Add({TextOf(one, "IpAddress"), TextOf(one, "FileSystemId"),
+               TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond"),
+               BytesOf(one, "ReadBytesPerSecond"), BytesOf(one, "WrittenBytesPerSecond"),
+               MillisecondsOf(one, "RequestMicroseconds"), MillisecondsOf(one, "P99Microseconds"),
+               MillisecondsOf(one, "WaitedMicroseconds"), TextOf(one, "AccessPointId")});
+  }
+  table.Print();
+}
+
+void PrintDirectories(std::span<const json::value> directories) {
+  Table table({"DIRECTORY", "FILE SYSTEM", "REQUESTS/S", "METERED/S"});
+  for (const json::value& one : directories) {
+    const std::string path = TextOf(one, "Path");
+    table.Add({path.empty() ? "(not known)" : path, TextOf(one, "FileSystemId"),
+               TextOf(one, "RequestsPerSecond"), BytesOf(one, "MeteredBytesPerSecond")});
+  }
+  table.Print();
+}
+
+void Print(const json::object& activity, const TopOptions& options) {
+  if (options.json) return PrintJson(activity);
+  if (!options.once) std::fputs(::isatty(STDOUT_FILENO) ? kClearScreen : "\n", stdout);
+  PrintClients(FirstOf(activity.at("Clients"), options.rows));
+  std::printf("\n");
+  PrintDirectories(FirstOf(activity.at("Directories"), options.rows));
+}
+
+// Goes on until it is interrupted, or until nobody reads its output.
+absl::Status Watch(EfsCalls& calls, const TopOptions& options) {
+  json::object members;
+  if (!options.file_system.empty()) {
+    const auto id = calls.FindFileSystem(options.file_system);
+    if (!id.ok()) return id.status();
+    members["FileSystemId"] = *id;
+  }
+  auto activity = calls.Call("DescribeActivity", members);
+  if (!activity.ok()) return activity.status();
+  for (int64_t wait_ms = kFirstWaitMs; !ShutdownSignalledWithin(wait_ms); wait_ms = kWindowMs) {
+    activity = calls.Call("DescribeActivity", members);
+    if (!activity.ok()) return activity.status();
+    Print(*activity, options);
+    if (std::fflush(stdout) != 0 || options.once) break;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddTopCommand(CLI::App& app, int* exit_code) {
+  auto options = std::make_shared<TopOptions>();
+  CLI::App* top = app.add_subcommand("top", "Shows the busiest clients and directories");
+  top->add_option("file-system", options->file_system, "Its id or its name (all if left out)");
+  top->add_option("--rows", options->rows, "Of each table")
+      ->check(CLI::Range(size_t{1}, control::kMaxTopRows))
+      ->capture_default_str();
+  top->add_flag("--once", options->once, "Print once and end");
+  AddEfsOptions(*top, options.get());
+  top->callback([options, exit_code] {
+    BlockShutdownSignals();
+    *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Watch(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,162 @@
+// Placing: makes metadata groups, moves their replicas and leaders between nodes, and replaces the
+// replicas of nodes that are gone (docs/internals/groups.md). The records say what shall be and the
+// leaders say what is, so any process goes on where another one stopped.
+#include <algorithm>
+#include <utility>
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
+#include "common/log.h"
+#include "control/groups/draining.h"
+#include "control/groups/group_survey.h"
+#include "control/groups/jobs.h"
+#include "control/groups/prepare_group.h"
+#include "control/scheduler/job.h"
+#include "metadata/contract/features.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kBusyIntervalMs = 250;
+constexpr int64_t kIdleIntervalMs = 2'000;
+
+// Another process may have changed the record; the next round begins with that.
+absl::Status Put(JobContext& context, const pb::MetadataGroup& record) {
+  pb::Operation put;
+  *put.mutable_put_metadata_group()->mutable_group() = record;
+  const auto result = ExecuteOne(context.signal, context.metadata, kSystemGroup, std::move(put));
+  if (!result.ok() || result->error() == pb::FS_NOT_SAME) return result.status();
+  if (result->error() != pb::FS_OK)
+    return absl::InternalError("refused: " + pb::FsError_Name(result->error()));
+  context.items.Add();
+  Log(LogLevel::kInfo, "control.group_placed",
+      {{"group", record.id()},
+       {"nodes", absl::StrJoin(record.nodes(), ",")},
+       {"leaving", absl::StrJoin(record.leaving(), ",")},
+       {"ready", record.ready()}});
+  return absl::OkStatus();
+}
+
+class PlaceGroupsJob final : public Job {
+ public:
+  explicit PlaceGroupsJob(ConnectReplicas connect) : connect_(std::move(connect)) {}
+
+  const char* name() const override { return "place_groups"; }
+  int64_t interval_ms() const override { return kBusyIntervalMs; }
+  int64_t idle_interval_ms() const override { return kIdleIntervalMs; }
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
+
+ private:
+  using View = pb::MetadataNodeStatus::Group;
+
+  absl::StatusOr<RoundEnd> Place(JobContext& context, GroupLayout layout);
+  void Advance(JobContext& context, const GroupLayout& layout, const View& view,
+               pb::MetadataGroup* record);
+  const View* FindReplica(NodeId id, GroupId group) const;
+  bool Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const;
+  void Ask(NodeId leader, const pb::MetadataAdminRequest& request);
+  void MoveLeaders(const GroupLayout& layout);
+
+  const ConnectReplicas connect_;
+  std::unique_ptr<ReplicaAdmin> nodes_;
+  std::map<GroupId, View> views_;
+  GroupSurvey survey_;
+  bool is_busy_ = false;  // in this round
+  metrics::Gauge& leaderless_ = metrics::GetGauge(
+      "openefs_groups_without_leader", "Namespace groups of which no node says that it leads");
+};
+
+// The state comes first, so that no view is older than the record that it is compared with.
+absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
+  if (const auto fresh = TakeNewestState(context); !fresh.ok()) return fresh.status();
+  if (nodes_ == nullptr) nodes_ = connect_(context.signal);
+  nodes_->Refresh(context.signal);
+  views_ = nodes_->LeadersViews();
+  if (!views_.contains(kSystemGroup) || !metadata::HasPlacedGroups(views_[kSystemGroup].rules())) {
+    return RoundEnd::kIdle;
+  }
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const auto draining = ReadDrainingNodes(records);
+  if (!draining.ok()) return draining.status();
+  return Place(context,
+               survey_.Take(*nodes_, *context.cluster, *draining, context.clock.MonotonicMs()));
+}
+
+absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout layout) {
+  is_busy_ = false;
+  std::map<GroupId, pb::MetadataGroup> changed;
+  for (const pb::MetadataGroup& stored : context.cluster->metadata_groups()) {
+    pb::MetadataGroup& record = layout.groups.at(stored.id()).record;
+    is_busy_ |= !record.ready();
+    if (views_.contains(record.id())) Advance(context, layout, views_[record.id()], &record);
+    if (record.SerializeAsString() != stored.SerializeAsString()) changed[record.id()] = record;
+  }
+  pb::MetadataGroup first;
+  first.set_id(kFirstNamespaceGroup);
+  first.set_crowded(layout.groups.at(first.id()).record.crowded());
+  if (first.crowded() != context.cluster->first_group_crowded() &&
+      metadata::MarksFirstGroup(views_.at(kSystemGroup).rules())) {
+    changed[first.id()] = first;
+  }
+  for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;
+  for (const auto& [id, record] : changed) {
+    if (absl::Status put = Put(context, record); !put.ok()) return put;
+  }
+  MoveLeaders(layout);
+  leaderless_.Set(
+      absl::c_count_if(layout.groups, [](const auto& each) { return each.second.leader == 0; }));
+  return is_busy_ || !changed.empty() ? RoundEnd::kDone : RoundEnd::kIdle;
+}
+
+void PlaceGroupsJob::Advance(JobContext& context, const GroupLayout& layout, const View& view,
+                             pb::MetadataGroup* record) {
+  PrepareGroup(context, view.rules(), views_.at(kSystemGroup).rules(), record);
+  DismissLeaving(view, record);
+  if (IsAsRecorded(*record, view)) return;
+  is_busy_ = true;
+  std::optional<pb::MetadataAdminRequest> change = NextMemberChange(layout, *record, view);
+  if (!change || (change->has_add() && !Introduce(record->id(), change->mutable_add()))) return;
+  Ask(view.leader(), *change);
+}
+
+// Null: the node is silent, or has no replica of the group.
+const PlaceGroupsJob::View* PlaceGroupsJob::FindReplica(NodeId id, GroupId group) const {
+  const auto node = nodes_->nodes().find(id);
+  if (node == nodes_->nodes().end()) return nullptr;
+  const auto replica = std::ranges::find(node->second.groups(), group, &View::group);
+  return replica == node->second.groups().end() ? nullptr : &*replica;
+}
+
+// False: the node has no replica of the group yet.
+bool PlaceGroupsJob::Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const {
+  const View* replica = FindReplica(add->node_id(), group);
+  if (replica == nullptr) return false;
+  add->set_incarnation(nodes_->nodes().at(add->node_id()).incarnation());
+  add->set_life(replica->life());
+  return true;
+}
+
+// The next round sees what became of it.
+void PlaceGroupsJob::Ask(NodeId leader, const pb::MetadataAdminRequest& request) {
+  const absl::Status asked = nodes_->AskNode(leader, request);
+  is_busy_ |= asked.ok();
+  if (asked.ok()) return;
+  Log(LogLevel::kInfo, "control.group_waits",
+      {{"group", request.group()}, {"why", asked.ToString()}});
+}
+
+void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
+  for (const auto& [group, to] : PlanLeaders(layout)) {
+    pb::MetadataAdminRequest request;
+    request.set_group(group);
+    request.mutable_transfer()->set_to(to);
+    Ask(views_.at(group).leader(), request);
+  }
+}
+
+}  // namespace
+
+std::unique_ptr<Job> MakePlaceGroupsJob(ConnectReplicas connect) {
+  return std::make_unique<PlaceGroupsJob>(std::move(connect));
+}
+
+}  // namespace openefs::control

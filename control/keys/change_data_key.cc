@@ -1,0 +1,61 @@
+#include "control/keys/change_data_key.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "control/records/draft.h"
+#include "metadata/client/cluster_time.h"
+#include "metadata/client/own_kms.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int kMostVersions = 256;  // blobs name theirs in 8 bits
+constexpr int64_t kPatienceMs = 5'000;
+
+absl::Status AddVersion(Draft& draft, const SealingKey& root_key, metadata::KeyService* outside_kms,
+                        pb::EfsFileSystem* file_system) {
+  if (file_system->data_keys().empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        file_system->id(), " is not encrypted, which cannot be changed after it was made"));
+  }
+  if (file_system->data_keys_size() >= kMostVersions) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(file_system->id(), " has had ", kMostVersions, " data keys"));
+  }
+  metadata::OwnKms own(&root_key, [&](const std::string& id) {
+    return draft.Find<pb::KmsKey>(efs_keys::KmsKey(id));
+  });
+  const auto kms = metadata::KeyServiceOf(*file_system, &own, outside_kms);
+  if (!kms.ok()) return kms.status();
+  return (*kms)->AddDataKey(file_system->master_key(), file_system);
+}
+
+}  // namespace
+
+absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataClient& metadata,
+                           const SealingKey& root_key, metadata::KeyService* outside_kms,
+                           const std::string& account, const std::string& file_system) {
+  const auto now_ms =
+      metadata::ReadClusterTime(std::make_shared<StopSignal>(), metadata, kPatienceMs);
+  if (!now_ms.ok()) return now_ms.status();
+  absl::Status refused;
+  const std::string key = efs_keys::FileSystem(account, file_system);
+  const absl::Status decided = Decide(records, [&](Draft& draft) {
+    auto found = draft.Find<pb::EfsFileSystem>(key);
+    refused = found ? AddVersion(draft, root_key, outside_kms, &*found)
+                    : absl::NotFoundError(absl::StrCat("there is no file system ", file_system));
+    if (!refused.ok()) return false;
+    pb::EfsKeyChange change;
+    change.set_data_key(static_cast<uint32_t>(found->data_keys_size() - 1));
+    change.set_begun_ms(static_cast<uint64_t>(*now_ms));
+    draft.Put(key, *found);
+    draft.Put(efs_keys::KeyChange(file_system), change);
+    return true;
+  });
+  return decided.ok() ? refused : decided;
+}
+
+}  // namespace openefs::control

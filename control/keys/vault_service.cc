@@ -1,0 +1,76 @@
+#include "control/keys/vault_service.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "common/calls/peer_rights.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int kThreads = 4;
+// Each front-end has a few questions under way. Who finds no room asks the next node.
+constexpr size_t kMaxQuestions = 256;
+// A request holds a few names, or a client's certificate.
+constexpr size_t kMaxRequestBytes = 64 << 10;
+
+// With a certificate for another name a front-end could pass for a server of the API.
+bool NamesFileSystemsOnly(const pb::VaultRequest& request) {
+  const auto& names = request.certify_server().names();
+  return std::all_of(names.begin(), names.end(),
+                     [](const std::string& name) { return name.starts_with("*.efs."); });
+}
+
+}  // namespace
+
+VaultService::VaultService(calls::Server& server) : workers_(kThreads, kMaxQuestions) {
+  server.RegisterWithOrigin(
+      calls::Method::kVault,
+      [this](const calls::Message& message, calls::ReplyCallback reply, calls::Origin& origin) {
+        Take(message, std::move(reply), origin);
+      });
+}
+
+void VaultService::Open(metadata::VaultPtr vault) {
+  MutexLock lock(mu_);
+  vault_ = std::move(vault);
+}
+
+void VaultService::Stop() {
+  stop_->Stop();
+  workers_.Stop();
+}
+
+void VaultService::Take(const calls::Message& message, calls::ReplyCallback reply,
+                        calls::Origin& origin) {
+  pb::VaultRequest request;
+  if (message.header.size() > kMaxRequestBytes || !request.ParseFromString(message.header)) {
+    return reply(absl::InvalidArgumentError("the request does not parse"));
+  }
+  if (!NamesFileSystemsOnly(request)) {
+    return reply(origin.rights().Refuse(calls::Method::kVault,
+                                        "a front-end is certified for *.efs.REGION.SUFFIX alone"));
+  }
+  WorkerPool::Job job = [this, request = std::move(request),
+                         reply = std::move(reply)](bool run) mutable {
+    if (!run) return reply(absl::UnavailableError("this node's vault is busy, or stops"));
+    reply(Answer(request));
+  };
+  if (!workers_.Submit(job)) job(false);
+}
+
+absl::StatusOr<calls::Message> VaultService::Answer(const pb::VaultRequest& request) {
+  metadata::VaultPtr vault;
+  {
+    MutexLock lock(mu_);
+    vault = vault_;
+  }
+  if (vault == nullptr) return absl::UnavailableError("this metadata node starts");
+  const absl::StatusOr<pb::VaultReply> reply = vault->Ask(request, stop_);
+  if (stop_->Stopped()) return absl::UnavailableError("this metadata node stops");
+  if (!reply.ok()) return reply.status();
+  return calls::Message{reply->SerializeAsString(), {}};
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,17 @@
+// The background jobs that rewrite, move and free the data of files.
+#pragma once
+
+#include <memory>
+
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+std::unique_ptr<Job> MakePurgeOrphansJob();
+// As DataKeys::Find.
+using HomeOf = std::function<absl::StatusOr<metadata::DataHome>(FileSystemId)>;
+std::unique_ptr<Job> MakeMergeExtentsJob(HomeOf home_of);
+std::unique_ptr<Job> MakeRewriteOldDataJob(HomeOf home_of);
+std::unique_ptr<Job> MakeLifecycleJob();
+
+}  // namespace openefs::control

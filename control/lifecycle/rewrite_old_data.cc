@@ -1,0 +1,163 @@
+// After a change of a file system's data key: what earlier versions of it encrypt is written anew
+// (rewrite_run.h). Passes over all its extents go on until one finds nothing. Progress stands in a
+// record; whoever loses some of it looks at a part again, and finds it done.
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/log.h"
+#include "common/shards.h"
+#include "control/lifecycle/jobs.h"
+#include "control/lifecycle/rewrite_run.h"
+#include "control/records/test_scale.h"
+#include "control/scheduler/background_window.h"
+#include "control/scheduler/job.h"
+#include "metadata/client/cluster_time.h"
+#include "metadata/client/each_record.h"
+#include "metadata/client/record_store.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kIntervalMs = 10'000;
+constexpr int64_t kPatienceMs = 5'000;
+// In a round, each up to 1 MiB.
+constexpr uint32_t kRuns = 16;
+// By then every front-end has heard of the new version.
+constexpr uint64_t kSettledMs = 60'000;
+
+class RewriteOldDataJob final : public Job {
+ public:
+  explicit RewriteOldDataJob(HomeOf home_of) : home_of_(std::move(home_of)) {}
+  const char* name() const override { return "rewrite_old_data"; }
+  int64_t interval_ms() const override { return ScaledWaitMs(kIntervalMs); }
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
+
+ private:
+  absl::StatusOr<RoundEnd> GoOn(JobContext& context, metadata::RecordStore& records,
+                                const metadata::Record& record, std::set<GroupId>* silent);
+
+  const HomeOf home_of_;
+  BackgroundWindow window_;
+};
+
+const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id,
+                                     uint32_t shard) {
+  const auto& all = cluster.file_systems();
+  auto found = std::ranges::find(all, id, &pb::FileSystem::name);
+  if (found != all.end())
+    found = std::ranges::find(all, ShardId(found->fs_id(), shard), &pb::FileSystem::fs_id);
+  return found == all.end() ? nullptr : &*found;
+}
+
+absl::Status RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
+                           const metadata::DataHome& home, pb::EfsKeyChange* change) {
+  std::vector<Rewrite> rewrites;
+  for (pb::MergesResult::Merge& run : *runs.mutable_merges()) {
+    if (run.plan().pieces_size() > 0) rewrites.push_back({std::move(run), home});
+  }
+  if (!rewrites.empty()) change->set_found(true);
+  const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/true);
+  if (bytes.ok()) change->set_rewritten_bytes(change->rewritten_bytes() + *bytes);
+  return bytes.status();
+}
+
+// A pass that met something, or began too early, is followed by another one.
+absl::Status EndPass(JobContext& context, const std::string& file_system,
+                     pb::EfsKeyChange* change) {
+  const auto now_ms = metadata::ReadClusterTime(context.signal, context.metadata, kPatienceMs);
+  if (!now_ms.ok()) return now_ms.status();
+  const bool done = !change->found() && change->pass_begun_ms() >= change->begun_ms() + kSettledMs;
+  change->set_found(false);
+  change->set_pass_begun_ms(static_cast<uint64_t>(*now_ms));
+  if (!done) return absl::OkStatus();
+  change->set_done_ms(static_cast<uint64_t>(*now_ms));
+  Log(LogLevel::kInfo, "control.data_key_changed",
+      {{"file_system", file_system}, {"bytes", change->rewritten_bytes()}});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
+                                                 metadata::RecordStore& records,
+                                                 const metadata::Record& record,
+                                                 std::set<GroupId>* silent) {
+  pb::EfsKeyChange change;
+  if (!change.ParseFromString(record.value)) return absl::DataLossError(record.key);
+  const std::string id = record.key.substr(efs_keys::KeyChanges().size());
+  const pb::FileSystem* const file_system = FindFileSystem(*context.cluster, id, change.shard());
+  if (change.done_ms() != 0 || file_system == nullptr) return RoundEnd::kIdle;
+  const absl::StatusOr<metadata::DataHome> home = home_of_(file_system->fs_id());
+  // The data waits for its key (server.data_waits_for_key), or the new version is not known here.
+  const bool known = home.ok() && home->key != nullptr && home->key->size() > change.data_key() &&
+                     !home->key->back().empty();
+  if (!known) return RoundEnd::kDone;
+  const GroupId group = file_system->groups(0);
+  if (silent->contains(group)) return RoundEnd::kIdle;
+  pb::Operation list;
+  list.mutable_list_old_data()->set_fs_id(file_system->fs_id());
+  list.mutable_list_old_data()->set_data_key(change.data_key());
+  list.mutable_list_old_data()->set_limit(std::min(kRuns, window_.runs()));
+  list.mutable_list_old_data()->set_after(change.after());
+  auto listed = Execute(context.signal, context.metadata, group, std::move(list));
+  if (absl::IsUnavailable(listed.status())) silent->insert(group);
+  if (!listed.ok()) return listed.status();
+  if (listed->merges().merges().empty()) return absl::InternalError("a list without an end");
+  change.set_after(listed->merges().merges().rbegin()->key());
+  const absl::Status written =
+      RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change);
+  if (!written.ok()) return written;
+  if (change.after().empty())
+    change.set_shard((change.shard() + 1) % ShardCount(file_system->fs_id()));
+  const bool ended = change.after().empty() && change.shard() == 0;
+  if (ended) {
+    if (auto status = EndPass(context, id, &change); !status.ok()) return status;
+  }
+  // Where the key was changed again meanwhile, that record counts.
+  const auto changed =
+      records.Change(metadata::RecordChange().Replace(record, change.SerializeAsString()));
+  if (!changed.ok()) return changed.status();
+  return ended ? RoundEnd::kDone : RoundEnd::kMore;
+}
+
+absl::StatusOr<RoundEnd> RewriteOldDataJob::RunRound(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const int64_t began_ms = context.clock.MonotonicMs();
+  std::vector<metadata::Record> changes;  // one for each file system, at most
+  const absl::Status read =
+      metadata::ForEachRecord(records, efs_keys::KeyChanges(), [&](const auto& record) {
+        changes.push_back(record);
+        return absl::OkStatus();
+      });
+  if (absl::IsFailedPrecondition(read)) return RoundEnd::kIdle;  // rules without records
+  if (!read.ok()) return read;
+  RoundEnd end = RoundEnd::kIdle;
+  absl::Status failed;
+  std::set<GroupId> silent;  // nobody waits for them again in this round
+  for (const metadata::Record& change : changes) {
+    const auto went_on = GoOn(context, records, change, &silent);
+    if (absl::IsCancelled(went_on.status())) return went_on;
+    if (went_on.ok()) {
+      end = std::max(end, *went_on);
+      continue;
+    }
+    Log(LogLevel::kWarning, "control.rewrite.failed",
+        {{"record", change.key}, {"error", went_on.status().ToString()}});
+    failed.Update(went_on.status());
+  }
+  if (end == RoundEnd::kIdle && !failed.ok()) return failed;
+  if (end == RoundEnd::kMore) window_.Rest(context, context.clock.MonotonicMs() - began_ms);
+  return end;
+}
+
+}  // namespace
+
+std::unique_ptr<Job> MakeRewriteOldDataJob(HomeOf home_of) {
+  return std::make_unique<RewriteOldDataJob>(std::move(home_of));
+}
+
+}  // namespace openefs::control

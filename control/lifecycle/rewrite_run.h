@@ -1,0 +1,29 @@
+// Background rewriting: a run of a file's data is read and written anew as one blob, to merge small
+// extents, to move it to another storage class, or to change its key. The metadata takes the blob
+// only if the bytes have not changed since, so that a client's write always wins; one that it
+// does not take is collected.
+#pragma once
+
+#include <vector>
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+struct Rewrite {
+  pb::MergesResult::Merge run;
+  metadata::DataHome home;
+};
+
+// A Standard pool does while it takes clients' writes.
+// A colder pool does while it has a group whose nodes are all up and have room: data that is safe
+// where it is must not trade that for a blob that lacks fragments from the start.
+bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
+
+// Runs as LIST_MERGES or, with `old_data`, LIST_OLD_DATA gave them, in that order; all are under
+// way at once. Returns the bytes that files have taken. Runs that fail are logged and left for a
+// later list, and so are those for a colder class while its data nodes are not all there. CANCELLED
+// is the only error.
+absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
+                                     std::vector<Rewrite> rewrites, bool old_data);
+
+}  // namespace openefs::control

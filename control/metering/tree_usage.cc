@@ -1,0 +1,135 @@
+#include "control/metering/tree_usage.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/str_split.h"
+#include "common/metering/storage.h"
+#include "common/shards.h"
+#include "control/records/system_client.h"
+#include "metadata/client/routing.h"
+
+namespace openefs::control {
+namespace {
+
+// Clients share the metadata's leader with the walk, so it asks for few and small pages.
+constexpr size_t kPagesAtOnce = 8;
+constexpr uint32_t kPageEntries = 1'024;
+constexpr uint32_t kPageBytes = 512 << 10;
+constexpr int64_t kPatienceMs = 30'000;  // outlasts an election
+
+pb::SegmentRequest SegmentAt(const pb::FileRef& file) {
+  pb::SegmentRequest request;
+  metadata::RouteToFileSystem(file.fs_id(), &request);
+  *request.add_operations()->mutable_put_file()->mutable_file() = file;
+  return request;
+}
+
+absl::StatusOr<pb::Attributes> AttributesAfter(metadata::MetadataClient& client,
+                                               pb::SegmentRequest request) {
+  request.add_operations()->mutable_get_attr();
+  const auto result = ExecuteEachWithin(kPatienceMs, client, {std::move(request)}).front();
+  if (!result.ok()) return result.status();
+  return result->attributes();
+}
+
+absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSystemId fs_id,
+                                       const std::string& path) {
+  pb::SegmentRequest root;
+  metadata::RouteToFileSystem(fs_id, &root);
+  root.add_operations()->mutable_put_root()->set_fs_id(fs_id);
+  absl::StatusOr<pb::Attributes> found = AttributesAfter(client, std::move(root));
+  for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
+    if (!found.ok() || name == ".") continue;
+    if (name == ".." || found->type() == pb::SYMLINK) {
+      return absl::InvalidArgumentError("give a path that passes no `..` and no symbolic link");
+    }
+    pb::SegmentRequest step = SegmentAt(found->file());
+    step.add_operations()->mutable_lookup()->set_name(std::string(name));
+    found = AttributesAfter(client, std::move(step));
+  }
+  return found;
+}
+
+// The walk goes depth first, so the pages that wait grow with the tree's depth, not its width.
+class Walk {
+ public:
+  explicit Walk(const pb::Attributes& top) { Count(top); }
+
+  bool done() const { return waiting_.empty(); }
+  const pb::UsageRecord& usage() const { return usage_; }
+
+  absl::Status Step(metadata::MetadataClient& client) {
+    std::vector<pb::SegmentRequest> pages;
+    for (; !done() && pages.size() < kPagesAtOnce; waiting_.pop_back()) {
+      pages.push_back(std::move(waiting_.back()));
+    }
+    const auto results = ExecuteEachWithin(kPatienceMs, client, pages);
+    for (size_t i = 0; i < pages.size(); ++i) {
+      if (absl::IsNotFound(results[i].status())) continue;  // the directory was removed meanwhile
+      if (!results[i].ok()) return results[i].status();
+      TakePage(pages[i].operations(0).put_file().file(), results[i]->read_dir());
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  void TakePage(const pb::FileRef& directory, const pb::ReadDirResult& page) {
+    if (!page.end() && !page.entries().empty()) {
+      AskFor(directory, page.entries().rbegin()->cookie());
+    }
+    for (const pb::ReadDirResult::Entry& entry : page.entries()) Count(entry.attributes());
+  }
+
+  void AskFor(const pb::FileRef& directory, uint64_t cookie) {
+    pb::ReadDir* read =
+        waiting_.emplace_back(SegmentAt(directory)).add_operations()->mutable_read_dir();
+    read->set_cookie(cookie);
+    read->set_max_entries(kPageEntries);
+    read->set_max_bytes(kPageBytes);
+    read->set_want_attributes(true);
+  }
+
+  void Count(const pb::Attributes& object) {
+    if (object.type() == pb::DIRECTORY) {
+      AskFor(object.file(), 0);
+    } else if (object.nlink() > 1 && !NoteName(object)) {
+      return;
+    }
+    metering::AddUsage(
+        metering::UsageOfObject(object.space_used(), object.ia_bytes(), object.archive_bytes()), 1,
+        &usage_);
+    // A spread directory has an inode in every shard. Its attributes include their space.
+    if (object.lacks_parts())
+      usage_.set_inodes(usage_.inodes() + ShardCount(object.file().fs_id()));
+  }
+
+  // Returns whether this is the file's first name. The file is forgotten with its last one.
+  bool NoteName(const pb::Attributes& file) {
+    const uint32_t seen = ++names_seen_[file.file().inode()];
+    if (seen >= file.nlink()) names_seen_.erase(file.file().inode());
+    return seen == 1;
+  }
+
+  std::vector<pb::SegmentRequest> waiting_;
+  absl::flat_hash_map<InodeId, uint32_t> names_seen_;
+  pb::UsageRecord usage_;
+};
+
+}  // namespace
+
+absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id,
+                                            const std::string& path,
+                                            absl::FunctionRef<bool()> stopped) {
+  const absl::StatusOr<pb::Attributes> top = Resolve(client, fs_id, path);
+  if (!top.ok()) return top.status();
+  Walk walk(*top);
+  while (!walk.done()) {
+    if (stopped()) return absl::CancelledError("interrupted");
+    if (absl::Status stepped = walk.Step(client); !stepped.ok()) return stepped;
+  }
+  return walk.usage();
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,199 @@
+#include "control/nodes/metadata_nodes.h"
+
+#include <set>
+#include <utility>
+
+#include <algorithm>
+#include "common/calls/channel.h"
+#include "common/calls/relayed_call.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kAskMs = 2'000;
+// Beyond the timeout of a call, which ends it in any case.
+constexpr int64_t kTakeMs = kAskMs + 1'000;
+
+using Answer = absl::StatusOr<pb::MetadataNodeStatus>;
+
+template <typename Done>
+void Ask(calls::Channel& channel, int64_t timeout_ms, Done done) {
+  channel.Call(calls::Method::kMetadataStatus, {}, timeout_ms,
+               [done = std::move(done)](const absl::StatusOr<calls::Message>& reply) mutable {
+                 if (!reply.ok()) return done(Answer(reply.status()));
+                 pb::MetadataNodeStatus status;
+                 const bool parses = status.ParseFromString(reply->header);
+                 done(parses ? Answer(std::move(status))
+                             : absl::InternalError("the node's status does not parse"));
+               });
+}
+
+using Peer = pb::MetadataNodeStatus::Peer;
+
+// What the first of `nodes` that knows it says of its peer `node`; empty if none does.
+std::string SaidOf(const std::map<NodeId, pb::MetadataNodeStatus>& nodes, NodeId node,
+                   const std::string& (Peer::*field)() const) {
+  for (const auto& [other, status] : nodes) {
+    for (const Peer& peer : status.peers()) {
+      if (peer.node_id() == node && !(peer.*field)().empty()) return (peer.*field)();
+    }
+  }
+  return "";
+}
+
+// Asks the nodes that have not answered through nodes that are connected to them.
+std::map<NodeId, pb::MetadataNodeStatus> AskThroughPeers(
+    const MetadataNodes& known, const std::shared_ptr<StopSignal>& signal) {
+  std::map<NodeId, NodeId> relays;  // by target
+  for (const auto& [relay, status] : known.nodes()) {
+    for (const Peer& peer : status.peers()) {
+      const bool is_missing =
+          known.addresses().contains(peer.node_id()) && !known.nodes().contains(peer.node_id());
+      if (is_missing && peer.connected()) relays[peer.node_id()] = relay;
+    }
+  }
+  const auto replies = std::make_shared<Inbox<std::string>>(signal);
+  for (const auto& [node, relay] : relays) {
+    calls::CallThrough(*known.ChannelTo(relay), {Role::kMetadata, node},
+                       calls::Method::kMetadataStatus, {}, kAskMs,
+                       [replies](const absl::StatusOr<calls::Message>& reply) {
+                         replies->Put(reply.ok() ? reply->header : "");
+                       });
+  }
+  std::map<NodeId, pb::MetadataNodeStatus> found;
+  for (size_t i = 0; i < relays.size(); ++i) {
+    pb::MetadataNodeStatus status;
+    const bool parses = status.ParseFromString(replies->Take(kTakeMs).value_or(""));
+    if (parses && relays.contains(status.node_id())) found[status.node_id()] = status;
+  }
+  return found;
+}
+
+}  // namespace
+
+Answer AskMetadataNode(calls::Channel& channel, int64_t timeout_ms) {
+  return StopSignal::Wait<Answer>(std::make_shared<StopSignal>(),
+                                  [&](auto done) { Ask(channel, timeout_ms, std::move(done)); });
+}
+
+std::set<NodeId> MembersOf(const pb::MetadataNodeStatus::Group& group) {
+  std::set<NodeId> members;
+  for (const auto* some :
+       {&group.voters(), &group.voters_outgoing(), &group.learners(), &group.observers()}) {
+    members.insert(some->begin(), some->end());
+  }
+  return members;
+}
+
+MetadataNodes::MetadataNodes(const std::map<NodeId, std::string>& addresses,
+                             std::shared_ptr<const calls::Security> security)
+    : security_(std::move(security)) {
+  for (const auto& [node, address] : addresses) Know(node, address);
+}
+
+void MetadataNodes::Know(NodeId node, const std::string& address) {
+  addresses_[node] = address;
+  channels_[node] = calls::MakeChannel(address, nullptr, {security_, Role::kMetadata, node});
+}
+
+calls::Channel* MetadataNodes::ChannelTo(NodeId node) const {
+  const auto found = channels_.find(node);
+  return found == channels_.end() ? nullptr : found->second.get();
+}
+
+void MetadataNodes::Refresh(const std::shared_ptr<StopSignal>& signal) {
+  nodes_.clear();
+  std::set<NodeId> asked;
+  while (asked.size() < channels_.size()) {
+    const auto answers = std::make_shared<Inbox<std::pair<NodeId, Answer>>>(signal);
+    const size_t before = asked.size();
+    for (const auto& [node, channel] : channels_) {
+      if (!asked.insert(node).second) continue;
+      Ask(*channel, kAskMs, [answers, node = node](Answer answer) {
+        answers->Put({node, std::move(answer)});
+      });
+    }
+    for (size_t i = before; i < asked.size(); ++i) {
+      auto answer = answers->Take(kTakeMs);
+      if (!answer) return;
+      auto& [node, status] = *answer;
+      if (!status.ok() || status->node_id() != node) continue;
+      if (status->formed()) LearnAddresses(*status);
+      nodes_[node] = *std::move(status);
+    }
+  }
+  ForgetRemoved();
+  nodes_.merge(AskThroughPeers(*this, signal));
+}
+
+// Configurations name those that were replaced for as long as nobody edits them.
+void MetadataNodes::ForgetRemoved() {
+  for (const auto& [node, status] : nodes_) {
+    for (const auto& peer : status.peers()) {
+      if (!peer.removed() || nodes_.contains(peer.node_id())) continue;
+      addresses_.erase(peer.node_id());
+      channels_.erase(peer.node_id());
+    }
+  }
+}
+
+void MetadataNodes::LearnAddresses(const pb::MetadataNodeStatus& status) {
+  cluster_id_ = status.cluster_id();
+  for (const auto& peer : status.peers()) {
+    if (peer.removed() || peer.address().empty() || channels_.contains(peer.node_id())) continue;
+    Know(peer.node_id(), peer.address());
+  }
+}
+
+std::string MetadataNodes::AzOf(NodeId node) const {
+  return nodes_.contains(node) ? nodes_.at(node).az() : SaidOf(nodes_, node, &Peer::az);
+}
+
+std::string MetadataNodes::AddressOf(NodeId node) const {
+  return addresses_.contains(node) ? addresses_.at(node) : SaidOf(nodes_, node, &Peer::address);
+}
+
+bool MetadataNodes::IsHeard(NodeId node) const {
+  const auto hears = [node](const auto& peer) {
+    return peer.node_id() == node && peer.connected();
+  };
+  return nodes_.contains(node) || std::ranges::any_of(nodes_, [&](const auto& each) {
+           return std::ranges::any_of(each.second.peers(), hears);
+         });
+}
+
+std::vector<GroupId> MetadataNodes::Groups() const {
+  std::set<GroupId> groups;
+  for (const auto& [node, status] : nodes_) {
+    if (!status.formed()) continue;
+    for (const auto& group : status.groups()) groups.insert(group.group());
+  }
+  return {groups.begin(), groups.end()};
+}
+
+std::vector<GroupId> MetadataNodes::FirstGroups() const {
+  std::vector<GroupId> groups = Groups();
+  std::erase_if(groups, IsPlacedGroup);
+  return groups;
+}
+
+std::map<GroupId, pb::MetadataNodeStatus::Group> MetadataNodes::LeadersViews() const {
+  std::map<GroupId, pb::MetadataNodeStatus::Group> views;
+  for (const auto& [node, status] : nodes_) {
+    for (const auto& group : status.groups()) {
+      const auto found = views.find(group.group());
+      // A leader that was cut off does not know yet that a later term has begun.
+      const bool newer = found == views.end() || found->second.term() < group.term();
+      if (group.is_leader() && newer) views[group.group()] = group;
+    }
+  }
+  return views;
+}
+
+bool MetadataNodes::Serve() const {
+  const auto views = LeadersViews();
+  return !views.empty() &&
+         std::ranges::all_of(FirstGroups(), [&](GroupId id) { return views.contains(id); });
+}
+
+}  // namespace openefs::control

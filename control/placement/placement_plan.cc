@@ -1,0 +1,411 @@
+#include "control/placement/placement_plan.h"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <utility>
+
+#include <climits>
+#include "absl/strings/str_cat.h"
+#include "common/limits.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_view.h"
+#include "control/records/test_scale.h"
+#include "datastore/client/placement.h"
+
+namespace openefs::control {
+namespace {
+
+// The code that survives a zone and a node more where the nodes allow it. A wider one takes
+// less room and more nodes for each read and repair, so colder classes get the wider ones.
+pb::Code ChooseCode(const std::vector<pb::DataNode>& nodes, const Pool& pool) {
+  std::map<std::string, std::set<std::string>> in_zone;
+  std::set<std::string> hosts;
+  for (const pb::DataNode& node : nodes) {
+    if (node.status() == pb::NODE_GONE || node.draining() || !Serves(node, pool)) continue;
+    in_zone[node.az()].insert(HostOf(node));
+    hosts.insert(HostOf(node));
+  }
+  if (!pool.zone.empty()) return hosts.size() >= 6 ? pb::RS_4_2_ONE_ZONE : pb::RS_1_1;
+  if (in_zone.size() != datastore::kAzs) return hosts.size() >= 6 ? pb::RS_3_3 : pb::RS_1_2;
+  size_t fewest = SIZE_MAX;
+  for (const auto& [az, of_zone] : in_zone) fewest = std::min(fewest, of_zone.size());
+  if (fewest == 1) return pb::RS_1_2;
+  if (fewest >= 4 && pool.storage_class == StorageClass::kArchive) return pb::RS_7_5;
+  if (fewest >= 4 && pool.storage_class == StorageClass::kInfrequentAccess) return pb::RS_5_4;
+  return fewest == 3 ? pb::RS_5_4 : pb::RS_3_3;
+}
+
+template <typename Record>
+std::vector<const Record*> Pointers(const google::protobuf::RepeatedPtrField<Record>& records) {
+  std::vector<const Record*> pointers;
+  for (const Record& record : records) pointers.push_back(&record);
+  return pointers;
+}
+
+// A place that shall have another holder.
+struct Homeless {
+  const pb::PlacementGroup* group;
+  size_t place;
+  // Further places that the group can lose. INT_MAX: this one is not lost, or cannot be rebuilt.
+  int spare;
+};
+
+using Groups = std::vector<const pb::PlacementGroup*>;
+
+std::map<Pool, Groups> GroupsByPool(const pb::ClusterMap& map) {
+  std::map<Pool, Groups> pools;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    pools[Pool::Of(group)].push_back(&group);
+  return pools;
+}
+
+// Three copies take most room.
+const datastore::CodeSpec& WidestCode(const Groups& groups) {
+  const datastore::CodeSpec* widest = datastore::FindCode(pb::RS_1_2);
+  for (const pb::PlacementGroup* group : groups) {
+    const datastore::CodeSpec* code = datastore::FindCode(group->code());
+    if (code != nullptr && code->TakesLessRoom(*widest)) widest = code;
+  }
+  return *widest;
+}
+
+// The groups of a pool that have one code.
+using Layout = std::pair<Pool, pb::Code>;
+Layout LayoutOf(const pb::PlacementGroup& group) { return {Pool::Of(group), group.code()}; }
+
+uint32_t GroupsOfLayout(const Pool& pool) {
+  return ScaledPlacementGroups(pool == Pool() ? kPlacementGroups : kPoolGroups);
+}
+
+// Adds the moves of one layout to a plan. Each is spread evenly by itself, because nobody knows
+// here how the bytes are divided among them.
+class MovePlanner {
+ public:
+  MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy, const Pool& pool, Groups groups,
+              MovePlan* plan)
+      : map_(map),
+        policy_(policy),
+        groups_(std::move(groups)),
+        view_(Pointers(map.data_nodes()), groups_, pool),
+        under_way_(static_cast<size_t>(
+            std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
+                          [&map](const auto& group) { return TakesSlot(map, group); }))),
+        plan_(*plan) {}
+
+  // First step: gives up moves that lead nowhere, and adds the places that need another holder.
+  void Survey(std::vector<Homeless>* found) {
+    for (const pb::PlacementGroup* group : groups_) {
+      if (group->has_move()) GiveUpIfPointless(*group);
+      FindHomeless(*group, found);
+    }
+  }
+
+  // Second step, for each of those places.
+  void FindHome(const Homeless& homeless) {
+    ++plan_.places_waiting;
+    const pb::PlacementGroup& group = *homeless.group;
+    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    const bool data = HoldsData(group.code(), homeless.place);
+    PlacementView::Node* to = view_.Choose(members, homeless.place, data);
+    if (to == nullptr) {
+      ++unplaced_[view_.ZoneInNeed(members, homeless.place)][group.id()];
+      return;
+    }
+    home_found_ = true;
+    if (group.has_move() || begun_.contains(group.id()) || !Room()) return;
+    Begin(group, homeless.place, to);
+  }
+
+  // Last step. What has nowhere to go must not keep a new node elsewhere empty.
+  void Finish() {
+    NoteNeeds();
+    if (!home_found_ && !AnyAwaited()) Even();
+  }
+
+ private:
+  // A move to a full node copies nothing, and must not keep other moves from beginning.
+  static bool TakesSlot(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
+    if (!group.has_move()) return false;
+    const pb::DataNode* to = FindDataNode(map, group.move().to());
+    return to == nullptr || !to->full();
+  }
+
+  bool Room() const { return under_way_ + plan_.moves.size() < policy_.max_moves; }
+
+  // The node that a place goes to is lost itself, or has no room. A place that nobody else has or
+  // could take stays with a full node all the same: what that has got of it by now is needed.
+  bool Pointless(const pb::PlacementGroup& group) {
+    const pb::PlaceMove& move = group.move();
+    if (Lost(move.to())) return true;
+    if (!view_.Find(move.to())->record->full()) return false;
+    const bool data = HoldsData(group.code(), move.place());
+    return !Lost(move.from()) ||
+           view_.Choose(PlacementView::MembersToBe(group), move.place(), data) != nullptr;
+  }
+
+  void GiveUpIfPointless(const pb::PlacementGroup& group) {
+    const pb::PlaceMove& move = group.move();
+    if (move.step() == pb::PlaceMove::CLEANING || !Pointless(group)) return;
+    pb::AdvanceMoves::Advance& back = plan_.give_up.emplace_back();
+    back.set_placement_group(group.id());
+    back.set_membership(group.membership());
+    back.set_from_step(move.step());
+    back.set_give_up(true);
+  }
+
+  // Nobody waits for the node any more.
+  bool Lost(uint32_t node_id) {
+    const PlacementView::Node* node = view_.Find(node_id);
+    return node == nullptr || IsGivenUp(map_, *node->record, policy_.now_ms);
+  }
+
+  bool Readable(uint32_t node_id) {
+    const PlacementView::Node* node = view_.Find(node_id);
+    return node != nullptr && node->record->status() == pb::NODE_UP;
+  }
+
+  int Missing(const pb::PlacementGroup& group) {
+    return static_cast<int>(std::count_if(group.node_ids().begin(), group.node_ids().end(),
+                                          [this](uint32_t id) { return !Readable(id); }));
+  }
+
+  // Whether a node is away that may come back with its places.
+  bool AnyAwaited() {
+    return std::any_of(view_.nodes().begin(), view_.nodes().end(), [this](const auto& entry) {
+      const PlacementView::Node& node = entry.second;
+      return node.places > 0 && node.record->status() == pb::NODE_DOWN && !Lost(entry.first);
+    });
+  }
+
+  void FindHomeless(const pb::PlacementGroup& group, std::vector<Homeless>* found) {
+    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    const datastore::CodeSpec* code = datastore::FindCode(group.code());
+    const int spare = (code == nullptr ? 0 : code->m) - Missing(group);
+    for (size_t place = 0; place < members.size(); ++place) {
+      const bool lost = Lost(members[place]);
+      const bool leaves = !lost && (view_.Find(members[place])->record->draining() ||
+                                    !view_.MayKeep(members, place));
+      if (lost || leaves) found->push_back({&group, place, lost && spare >= 0 ? spare : INT_MAX});
+    }
+  }
+
+  // A zone needs as many nodes as the group that lacks most there.
+  void NoteNeeds() {
+    for (const auto& [az, groups] : unplaced_) {
+      uint32_t& needed = plan_.nodes_needed[az];
+      for (const auto& [id, places] : groups) needed = std::max(needed, places);
+    }
+  }
+
+  void Begin(const pb::PlacementGroup& group, size_t place, PlacementView::Node* to) {
+    pb::BeginMoves::Move move;
+    move.set_placement_group(group.id());
+    move.set_membership(group.membership());
+    move.set_place(static_cast<uint32_t>(place));
+    move.set_to(to->record->node_id());
+    plan_.moves.push_back(std::move(move));
+    begun_.insert(group.id());
+    const bool data = HoldsData(group.code(), place);
+    PlacementView::Node* from = view_.Find(PlacementView::MembersToBe(group)[place]);
+    if (from != nullptr) {
+      --from->places;
+      from->data_places -= data ? 1 : 0;
+    }
+    ++to->places;
+    to->data_places += data ? 1 : 0;
+  }
+
+  // Moves places from the most to the least loaded nodes as long as the two come closer by it.
+  void Even() {
+    while (Room() && EvenOnce()) {
+    }
+  }
+
+  bool EvenOnce() {
+    std::vector<const PlacementView::Node*> by_load;
+    for (const auto& [id, node] : view_.nodes()) {
+      if (node.of_pool) by_load.push_back(&node);
+    }
+    std::stable_sort(by_load.begin(), by_load.end(),
+                     [](const auto* a, const auto* b) { return a->Load() > b->Load(); });
+    double least = std::numeric_limits<double>::infinity();
+    for (const PlacementView::Node* to : by_load) least = std::min(least, to->Load(1));
+    // Where the load is even already, as nearly always, no place has to be looked at.
+    return std::any_of(by_load.begin(), by_load.end(), [&](const PlacementView::Node* from) {
+      return least < from->Load() && Relieve(*from);
+    });
+  }
+
+  bool Relieve(const PlacementView::Node& from) {
+    for (const pb::PlacementGroup* each : groups_) {
+      const pb::PlacementGroup& group = *each;
+      if (group.has_move() || begun_.contains(group.id())) continue;
+      const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+      const auto held = std::find(members.begin(), members.end(), from.record->node_id());
+      if (held == members.end()) continue;
+      const auto place = static_cast<size_t>(held - members.begin());
+      PlacementView::Node* to = view_.Choose(members, place, HoldsData(group.code(), place));
+      if (to == nullptr || to->Load(1) >= from.Load()) continue;
+      Begin(group, place, to);
+      return true;
+    }
+    return false;
+  }
+
+  const pb::ClusterMap& map_;
+  const MovePolicy policy_;
+  const Groups groups_;
+  PlacementView view_;
+  const size_t under_way_;    // in all pools
+  bool home_found_ = false;   // by now, or soon, for a place that shall have another holder
+  std::set<uint32_t> begun_;  // groups with a move in the plan
+  std::map<std::string, std::map<uint32_t, uint32_t>> unplaced_;  // places by zone and group
+  MovePlan& plan_;
+};
+
+// Which nodes are up or full at this moment says nothing about where places belong. But a
+// node that is down and has no place in a running cluster was given up.
+std::vector<pb::DataNode> NodesAsIfUp(const pb::ClusterMap& map) {
+  std::vector<pb::DataNode> nodes(map.data_nodes().begin(), map.data_nodes().end());
+  std::set<uint32_t> holders;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    holders.insert(group.node_ids().begin(), group.node_ids().end());
+  for (pb::DataNode& node : nodes) {
+    const bool is_down = node.status() == pb::NODE_DOWN;
+    if (is_down) node.set_status(pb::NODE_UP);
+    if (is_down && !holders.empty() && !holders.contains(node.node_id())) node.set_draining(true);
+    node.set_full(false);
+  }
+  return nodes;
+}
+
+absl::Status TooFewNodes(const Pool& pool, const datastore::CodeSpec& code) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("no ", code.n(), " data nodes on hosts of their own are ",
+                   pool.zone.empty() ? "spread over the zones" : "there", " as ", code.name,
+                   " needs it for class ", pool.Name()));
+}
+
+// Zones share the ids of a class. Two planners may give one id to different pools; then one of
+// those stays short of a group, and gets another id next time.
+absl::Status GiveFreeIds(const pb::ClusterMap& map, const Pool& pool,
+                         std::vector<pb::PlacementGroup>* plan) {
+  std::set<uint32_t> taken;
+  for (const pb::PlacementGroup& group : map.placement_groups()) taken.insert(group.id());
+  auto next = plan->begin();
+  const uint32_t most = pool == Pool() ? kMaxPlacementGroups : kMaxPoolGroups;
+  for (uint32_t number = 1; number <= most && next != plan->end(); ++number) {
+    const uint32_t id = MakePlacementGroupId(pool.storage_class, !pool.zone.empty(), number);
+    if (!taken.contains(id)) (next++)->set_id(id);
+  }
+  if (next == plan->end()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("no more than ", kMaxPoolGroups / kPoolGroups,
+                   " zones can have One Zone file systems, and one that was widened counts twice"));
+}
+
+// So many of its groups with `code` are `there`.
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanRest(const pb::ClusterMap& map,
+                                                         const Pool& pool, pb::Code code,
+                                                         ptrdiff_t there) {
+  const uint32_t wanted = GroupsOfLayout(pool);
+  if (there >= wanted) return std::vector<pb::PlacementGroup>();
+  auto plan = PlanPlacementGroups(NodesAsIfUp(map), wanted, pool, code);
+  if (!plan.ok()) return plan;
+  plan->erase(plan->begin(), plan->begin() + there);
+  if (absl::Status given = GiveFreeIds(map, pool, &*plan); !given.ok()) return given;
+  return plan;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
+    const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool, pb::Code wanted) {
+  if (nodes.size() < 3) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "at least 3 data nodes are needed to keep data safe, there are ", nodes.size()));
+  }
+  std::vector<const pb::DataNode*> pointers;
+  for (const pb::DataNode& node : nodes) pointers.push_back(&node);
+  PlacementView view(pointers, {}, pool);
+  const datastore::CodeSpec& code =
+      *datastore::FindCode(wanted != pb::CODE_UNSPECIFIED ? wanted : ChooseCode(nodes, pool));
+  std::vector<pb::PlacementGroup> plan;
+  for (uint32_t id = 1; id <= count; ++id) {
+    std::vector<uint32_t> members(static_cast<size_t>(code.n()), 0);
+    for (size_t place = 0; place < members.size(); ++place) {
+      const bool data = HoldsData(code.code, place);
+      PlacementView::Node* node = view.Choose(members, place, data);
+      if (node == nullptr) return TooFewNodes(pool, code);
+      ++node->places;
+      node->data_places += data ? 1 : 0;
+      members[place] = node->record->node_id();
+    }
+    pb::PlacementGroup& group = plan.emplace_back();
+    group.set_id(id);
+    group.set_code(code.code);
+    group.set_zone(pool.zone);
+    group.mutable_node_ids()->Add(members.begin(), members.end());
+  }
+  return plan;
+}
+
+absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool) {
+  const Groups there = GroupsByPool(map)[pool];
+  if (!there.empty()) return WidestCode(there).code;
+  const auto plan = PlanMissingGroups(map, pool);
+  if (!plan.ok()) return plan.status();
+  return plan->front().code();
+}
+
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
+                                                                  const Pool& pool) {
+  return PlanRest(map, pool, pb::CODE_UNSPECIFIED, std::ssize(GroupsByPool(map)[pool]));
+}
+
+std::map<Pool, pb::Code> FindWiderCodes(const pb::ClusterMap& map) {
+  std::map<Pool, pb::Code> wider;
+  const std::vector<pb::DataNode> nodes = NodesAsIfUp(map);
+  for (const auto& [pool, groups] : GroupsByPool(map)) {
+    const datastore::CodeSpec& widest = WidestCode(groups);
+    const datastore::CodeSpec& allowed = *datastore::FindCode(ChooseCode(nodes, pool));
+    const auto there = std::ranges::count(groups, widest.code, &pb::PlacementGroup::code);
+    const bool is_begun = there < std::ssize(groups) && there < GroupsOfLayout(pool);
+    if (is_begun) wider[pool] = widest.code;
+    if (allowed.TakesLessRoom(widest)) wider[pool] = allowed.code;
+  }
+  return wider;
+}
+
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanWiderGroups(const pb::ClusterMap& map,
+                                                                const Pool& pool, pb::Code code) {
+  return PlanRest(map, pool, code,
+                  std::ranges::count(GroupsByPool(map)[pool], code, &pb::PlacementGroup::code));
+}
+
+bool IsGivenUp(const pb::ClusterMap& map, const pb::DataNode& node, uint64_t now_ms) {
+  const uint64_t patience_ms =
+      map.rebuild_after_ms() != 0 ? map.rebuild_after_ms() : kUsualRebuildAfterMs;
+  return node.status() == pb::NODE_DOWN && now_ms > node.down_since_ms() + patience_ms;
+}
+
+MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy) {
+  MovePlan plan;
+  std::map<Layout, Groups> layouts;
+  for (const pb::PlacementGroup& group : map.placement_groups())
+    layouts[LayoutOf(group)].push_back(&group);
+  std::map<Layout, MovePlanner> planners;
+  std::vector<Homeless> homeless;
+  for (auto& [layout, groups] : layouts) {
+    planners.try_emplace(layout, map, policy, layout.first, std::move(groups), &plan)
+        .first->second.Survey(&homeless);
+  }
+  std::stable_sort(homeless.begin(), homeless.end(),
+                   [](const Homeless& a, const Homeless& b) { return a.spare < b.spare; });
+  for (const Homeless& place : homeless) planners.at(LayoutOf(*place.group)).FindHome(place);
+  for (auto& [layout, planner] : planners) planner.Finish();
+  return plan;
+}
+
+}  // namespace openefs::control

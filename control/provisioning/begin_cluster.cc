@@ -1,0 +1,55 @@
+// Beginning: a cluster that grows host by host gets its placement groups and its first file system
+// as soon as the hosts are there that it waits for (control/provisioning/first_file_system.h).
+#include <utility>
+
+#include "common/log.h"
+#include "control/provisioning/first_file_system.h"
+#include "control/provisioning/jobs.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kIntervalMs = 1'000;
+// A cluster is told what to wait for when its jobs run already.
+constexpr int64_t kIdleIntervalMs = 5'000;
+
+class BeginClusterJob final : public Job {
+ public:
+  BeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, RandomSource* random)
+      : root_key_(std::move(root_key)), outside_kms_(std::move(outside_kms)), random_(random) {}
+
+  const char* name() const override { return "begin_cluster"; }
+  int64_t interval_ms() const override { return kIntervalMs; }
+  int64_t idle_interval_ms() const override { return kIdleIntervalMs; }
+
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override {
+    metadata::RecordStore records(&context.metadata, context.signal);
+    const absl::StatusOr<uint32_t> awaited = AwaitedHosts(records);
+    if (!awaited.ok()) return awaited.status();
+    if (*awaited == 0) return RoundEnd::kIdle;
+    if (!MissingHosts(context.cluster->map(), *awaited).empty()) return RoundEnd::kDone;
+    const auto begun =
+        BeginFileSystems(context.metadata, *context.cluster, {root_key_.get(), outside_kms_.get()},
+                         context.clock, *random_, context.signal);
+    if (!begun.ok()) return begun.status();
+    Log(LogLevel::kInfo, "control.cluster_begins",
+        {{"data_nodes", context.cluster->map().data_nodes_size()}});
+    context.items.Add(1);
+    return RoundEnd::kDone;
+  }
+
+ private:
+  const RootKeyPtr root_key_;
+  const metadata::KeyServicePtr outside_kms_;
+  RandomSource* const random_;
+};
+
+}  // namespace
+
+std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+                                         RandomSource* random) {
+  return std::make_unique<BeginClusterJob>(std::move(root_key), std::move(outside_kms), random);
+}
+
+}  // namespace openefs::control

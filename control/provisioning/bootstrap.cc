@@ -1,0 +1,114 @@
+#include "control/provisioning/bootstrap.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "common/clock.h"
+#include "common/random.h"
+#include "control/placement/placement_plan.h"
+#include "control/provisioning/adopt_file_systems.h"
+#include "control/provisioning/namespaces.h"
+#include "control/records/system_client.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr size_t kSecretBytes = 16;
+constexpr size_t kVerifierBytes = 8;
+constexpr auto kPollInterval = std::chrono::milliseconds(50);
+
+absl::Status ToStatus(absl::string_view what, const absl::StatusOr<pb::OperationResult>& result) {
+  if (!result.ok()) return result.status();
+  // Done before: every step of a bootstrap may be repeated.
+  if (result->error() == pb::FS_OK || result->error() == pb::FS_EXIST) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(what, ": ", pb::FsError_Name(result->error())));
+}
+
+absl::StatusOr<pb::ClusterState> WaitForDataNodes(metadata::MetadataClient& client, int wanted,
+                                                  int64_t deadline_ms) {
+  while (true) {
+    absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
+    if (!state.ok()) return state.status();
+    if (state->map().data_nodes_size() >= wanted) return state;
+    if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
+      return absl::DeadlineExceededError(absl::StrCat(
+          "only ", state->map().data_nodes_size(), " of ", wanted, " data nodes have registered"));
+    }
+    std::this_thread::sleep_for(kPollInterval);
+  }
+}
+
+absl::Status Define(metadata::MetadataClient& client,
+                    absl::StatusOr<std::vector<pb::PlacementGroup>> plan,
+                    const std::shared_ptr<StopSignal>& signal) {
+  if (!plan.ok()) return plan.status();
+  std::vector<pb::Operation> operations;
+  for (pb::PlacementGroup& group : *plan) {
+    *operations.emplace_back().mutable_define_placement_group()->mutable_group() = std::move(group);
+  }
+  return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
+}
+
+}  // namespace
+
+absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& cluster_id) {
+  pb::Operation operation;
+  pb::FormatCluster* format = operation.mutable_format_cluster();
+  format->set_cluster_id(cluster_id);
+  format->mutable_secrets()->set_handle_key(SystemRandom::Get()->Bytes(kSecretBytes));
+  format->mutable_secrets()->set_write_verifier(SystemRandom::Get()->Bytes(kVerifierBytes));
+  format->mutable_secrets()->set_server_owner(SystemRandom::Get()->Bytes(kSecretBytes));
+  return ToStatus("formatting the cluster", ExecuteOne(client, kSystemGroup, std::move(operation)));
+}
+
+absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
+                                   const Pool& pool, const std::shared_ptr<StopSignal>& signal) {
+  return Define(client, PlanMissingGroups(state.map(), pool), signal);
+}
+
+absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code) {
+  const absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
+  if (!state.ok()) return state.status();
+  return Define(client, PlanWiderGroups(state->map(), pool, code), std::make_shared<StopSignal>());
+}
+
+absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {
+  pb::Operation operation;
+  operation.mutable_raise_rules()->set_version(version);
+  return ToStatus("raising the rules", ExecuteOne(client, group, std::move(operation)));
+}
+
+absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
+                                         const BootstrapOptions& options) {
+  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_ms;
+  if (absl::Status status = FormatCluster(client, options.cluster_id); !status.ok()) return status;
+  absl::StatusOr<pb::ClusterState> state =
+      WaitForDataNodes(client, options.data_nodes, deadline_ms);
+  if (!state.ok()) return state.status();
+  if (state->file_systems().empty()) {
+    return BeginFileSystems(client, *state, options.keys, *SystemClock::Get(),
+                            *SystemRandom::Get());
+  }
+  if (absl::Status status = DefinePlacementGroups(client, *state); !status.ok()) return status;
+  // The first file system is never deleted. An earlier bootstrap may have stopped before it had its
+  // root.
+  const auto& all = state->file_systems();
+  const auto oldest = std::min_element(all.begin(), all.end(), [](const auto& a, const auto& b) {
+    return a.created_ms() < b.created_ms();
+  });
+  absl::StatusOr<pb::FileSystem> first = Namespaces(&client).Make(oldest->name());
+  // Of a store with more than one it may not be known which of them were made by the API.
+  if (!first.ok() || state->file_systems_size() > 1) return first;
+  metadata::RecordStore records(&client);
+  const absl::Status adopted = AdoptFileSystems(records, {*first});
+  // A store of an earlier build has no records before `openefs cluster upgrade`.
+  if (!adopted.ok() && !absl::IsFailedPrecondition(adopted)) return adopted;
+  return first;
+}
+
+}  // namespace openefs::control

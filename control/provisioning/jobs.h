@@ -1,0 +1,15 @@
+// The background jobs that finish the creation and deletion of resources.
+#pragma once
+
+#include <memory>
+
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+std::unique_ptr<Job> MakeSettleFileSystemsJob();
+std::unique_ptr<Job> MakeReleaseAddressesJob();
+std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+                                         RandomSource* random);
+
+}  // namespace openefs::control

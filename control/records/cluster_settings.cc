@@ -1,0 +1,33 @@
+#include "control/records/cluster_settings.h"
+
+#include <utility>
+
+#include "control/records/draft.h"
+#include "control/records/system_client.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+
+absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
+  pb::Operation operation;
+  operation.mutable_set_rebuild_time()->set_rebuild_after_ms(seconds * 1'000);
+  const auto set = ExecuteOne(client, kSystemGroup, std::move(operation));
+  if (!set.ok() || set->error() == pb::FS_OK) return set.status();
+  if (set->error() == pb::FS_INVAL) {
+    return absl::InvalidArgumentError("--rebuild-after must be from 10s to 366d");
+  }
+  return absl::FailedPreconditionError(pb::FsError_Name(set->error()));
+}
+
+absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced) {
+  metadata::RecordStore records(&client);
+  return Decide(records, [&](Draft& draft) {
+    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+    settings.set_throughput_limits(enforced);
+    draft.Put(efs_keys::Settings(), settings);
+    return true;
+  });
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,320 @@
+#include "control/repair/comparison.h"
+
+#include <algorithm>
+#include <limits>
+#include <tuple>
+#include <utility>
+
+#include "control/placement/fragment_places.h"
+#include "control/records/system_client.h"
+#include "control/repair/check_blobs.h"
+#include "control/scheduler/ask_all_groups.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr uint32_t kMaxBlobs = 4'096;  // of each group of the metadata in a stretch
+constexpr BlobId kBehindAll{~uint64_t{0}, ~uint64_t{0}};
+
+BlobId BlobOf(const pb::ListFragmentsResponse::Entry& entry) {
+  return FromProto(entry.fragment().blob());
+}
+
+// By node: the fragments of a placement group that it must have.
+std::map<NodeId, uint32_t> WantedOf(const pb::PlacementGroup* group) {
+  std::map<NodeId, uint32_t> wanted;
+  if (group == nullptr) return wanted;
+  for (const FragmentPlace& place : PlacesOf(*group)) {
+    if (place.role == FragmentPlace::kHolds) wanted[place.node] |= uint32_t{1} << place.fragment;
+  }
+  return wanted;
+}
+
+// By node: those that it may have.
+std::map<NodeId, uint32_t> AllowedOf(const pb::PlacementGroup* group) {
+  std::map<NodeId, uint32_t> allowed;
+  if (group == nullptr) return allowed;
+  for (const FragmentPlace& place : PlacesOf(*group)) {
+    allowed[place.node] |= uint32_t{1} << place.fragment;
+  }
+  return allowed;
+}
+
+// Who should have a fragment: the place's holder, or if it has none the node that takes it. 0:
+// nobody.
+NodeId HomeNodeOf(const pb::PlacementGroup& group, uint32_t fragment) {
+  NodeId taker = 0;
+  for (const FragmentPlace& place : PlacesOf(group)) {
+    if (place.fragment != fragment) continue;
+    if (place.role == FragmentPlace::kHolds) return place.node;
+    if (place.role == FragmentPlace::kTakes) taker = place.node;
+  }
+  return taker;
+}
+
+// All groups are asked at once: a pass has hundreds of stretches, however little is stored.
+absl::Status AddPages(JobContext& context, const std::vector<GroupId>& groups,
+                      uint16_t placement_group, BlobId after, PlacedBlobs* placed) {
+  // A stretch ends with the first full page, so groups share the size of one.
+  constexpr size_t kMostParts = 16;
+  constexpr int64_t kPatienceMs = 120'000;
+  std::vector<pb::SegmentRequest> requests;
+  for (const GroupId group : groups) {
+    requests.emplace_back().set_group(group);
+    pb::ListPlacedBlobs* list = requests.back().add_operations()->mutable_list_placed_blobs();
+    list->set_placement_group(placement_group);
+    *list->mutable_after() = ToProto(after);
+    list->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
+  }
+  const auto pages =
+      ExecuteEachWithin(kPatienceMs, context.metadata, std::move(requests), context.signal);
+  if (context.signal->Stopped()) return absl::CancelledError("stopping");
+  for (size_t i = 0; i < groups.size(); ++i) {
+    if (!pages[i].ok()) return pages[i].status();
+    const pb::PlacedBlobsResult& page = pages[i]->placed_blobs();
+    for (const auto& blob : page.blobs()) {
+      if (!blob.elsewhere())
+        placed->blobs.push_back({FromProto(blob.id()), blob.length(), groups[i]});
+    }
+    if (!page.end() && !page.blobs().empty()) {
+      placed->end = std::min(placed->end, FromProto(page.blobs().rbegin()->id()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Adds the group whose files use it for each of `ids` that has one.
+absl::Status FindUsers(JobContext& context, const std::vector<GroupId>& groups,
+                       std::vector<BlobId> ids, std::map<BlobId, GroupId>* users) {
+  for (const GroupId group : groups) {
+    const auto checked = CheckBlobs(context, group, ids);
+    if (!checked.ok()) return checked.status();
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (checked->blob_lengths(static_cast<int>(i)) != 0) (*users)[ids[i]] = group;
+    }
+    std::erase_if(ids, [users](const BlobId& id) { return users->contains(id); });
+  }
+  return absl::OkStatus();
+}
+
+// In one entry of the metadata.
+constexpr int kMaxQueued = 512;
+
+}  // namespace
+
+absl::Status QueueRepairs(JobContext& context, const std::vector<Stretch::Lacking>& blobs) {
+  std::map<GroupId, std::vector<pb::QueueRepairs>> batches;
+  for (const Stretch::Lacking& blob : blobs) {
+    std::vector<pb::QueueRepairs>& of_group = batches[blob.group];
+    const bool full = !of_group.empty() && of_group.back().repairs_size() == kMaxQueued;
+    if (of_group.empty() || full) of_group.emplace_back();
+    pb::QueueRepairs::Repair* repair = of_group.back().add_repairs();
+    *repair->mutable_id() = ToProto(blob.id);
+    repair->set_missing_mask(blob.missing_mask);
+  }
+  for (auto& [group, of_group] : batches) {
+    for (pb::QueueRepairs& batch : of_group) {
+      pb::Operation queue;
+      *queue.mutable_queue_repairs() = std::move(batch);
+      const auto queued = Execute(context.signal, context.metadata, group, std::move(queue));
+      if (!queued.ok()) return queued.status();
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<FragmentsByNode> FindGarbage(JobContext& context, const FragmentsByNode& unknown) {
+  std::set<BlobId> blobs;
+  for (const auto& [node, fragments] : unknown) {
+    for (const FragmentId& fragment : fragments) blobs.insert(fragment.blob);
+  }
+  const absl::StatusOr<std::set<BlobId>> garbage =
+      GarbageAmong(context, {blobs.begin(), blobs.end()});
+  if (!garbage.ok()) return garbage.status();
+  FragmentsByNode found;
+  for (const auto& [node, fragments] : unknown) {
+    for (const FragmentId& fragment : fragments) {
+      if (garbage->contains(fragment.blob)) found[node].push_back(fragment);
+    }
+  }
+  return found;
+}
+
+int Comparison::Percent(const pb::ClusterMap& map) const {
+  if (map.placement_groups().empty()) return 0;
+  const auto done = std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
+                                  [&](const pb::PlacementGroup& group) {
+                                    return LastBlobOf(static_cast<uint16_t>(group.id())) <= after_;
+                                  });
+  return static_cast<int>(100 * done / map.placement_groups_size());
+}
+
+// The one under way, or the first behind it that the map or a node knows of.
+std::optional<uint16_t> Comparison::NextGroup(const pb::ClusterMap& map) const {
+  std::optional<uint16_t> next;
+  const auto consider = [&](uint32_t group) {
+    if (group > std::numeric_limits<uint16_t>::max()) return;
+    const auto id = static_cast<uint16_t>(group);
+    if (LastBlobOf(id) > after_ && (!next.has_value() || id < *next)) next = id;
+  };
+  for (const pb::PlacementGroup& group : map.placement_groups()) consider(group.id());
+  for (const auto& [node, blob] : next_of_) {
+    if (blob != kBehindAll) consider(blob.placement_group());
+  }
+  // Begins before all of them, so that every node says where its fragments begin.
+  if (after_ == BlobId{}) next = 0;
+  return next;
+}
+
+absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_group,
+                                       BlobId after) {
+  PlacedBlobs placed;
+  const absl::Status listed = AskAllGroups(context, *context.cluster, [&](const auto& groups) {
+    placed = {{}, LastBlobOf(placement_group)};
+    return AddPages(context, groups, placement_group, after, &placed);
+  });
+  if (!listed.ok()) return listed;
+  // Both groups of a migration may have named a blob. Whoever still refers to it counts.
+  using Blob = PlacedBlobs::Blob;
+  std::sort(placed.blobs.begin(), placed.blobs.end(), [](const Blob& a, const Blob& b) {
+    return std::tie(a.id, b.length) < std::tie(b.id, a.length);
+  });
+  const auto same = [](const Blob& a, const Blob& b) { return a.id == b.id; };
+  placed.blobs.erase(std::unique(placed.blobs.begin(), placed.blobs.end(), same),
+                     placed.blobs.end());
+  return placed;
+}
+
+// Who has places of the group, and who may have something of it all the same.
+std::set<NodeId> Comparison::WhomToAsk(const pb::ClusterMap& map, uint16_t placement_group,
+                                       BlobId end) const {
+  std::set<NodeId> nodes;
+  for (const pb::DataNode& node : map.data_nodes()) {
+    const auto next = next_of_.find(node.node_id());
+    if (next == next_of_.end() || next->second <= end) nodes.insert(node.node_id());
+  }
+  if (const pb::PlacementGroup* group = FindPlacementGroup(map, placement_group)) {
+    for (const FragmentPlace& place : PlacesOf(*group)) nodes.insert(place.node);
+  }
+  return nodes;
+}
+
+void Comparison::RememberNext(const Pages& pages, BlobId end) {
+  for (const auto& [node, page] : pages) {
+    const auto next = std::find_if(page.entries.begin(), page.entries.end(),
+                                   [&](const auto& entry) { return BlobOf(entry) > end; });
+    if (next != page.entries.end()) {
+      next_of_[node] = BlobOf(*next);
+    } else if (page.end) {
+      next_of_[node] = kBehindAll;
+    } else {
+      next_of_.erase(node);
+    }
+  }
+}
+
+Stretch Comparison::Compare(const pb::PlacementGroup* group, const PlacedBlobs& placed,
+                            const Pages& pages, BlobId end) {
+  const std::map<NodeId, uint32_t> wanted = WantedOf(group);
+  const std::map<NodeId, uint32_t> allowed = AllowedOf(group);
+  std::vector<uint32_t> found(placed.blobs.size());  // sound fragments, each on its node
+  struct Elsewhere {
+    NodeId node;
+    size_t at;
+    uint32_t index;
+    uint32_t length;
+    bool corrupt;
+  };
+  std::vector<Elsewhere> elsewhere;  // on nodes that have no place for them
+  Stretch stretch;
+  stretch.membership = group == nullptr ? 0 : group->membership();
+  for (const auto& [node, page] : pages) {
+    const auto places = wanted.find(node);
+    const uint32_t mine = places == wanted.end() ? 0 : places->second;
+    const auto may = allowed.find(node);
+    size_t at = 0;
+    for (const pb::ListFragmentsResponse::Entry& entry : page.entries) {
+      const BlobId id = BlobOf(entry);
+      if (id > end) break;
+      ++stretch.fragments;
+      while (at < placed.blobs.size() && placed.blobs[at].id < id) ++at;
+      const uint32_t index = entry.fragment().index();
+      if (at == placed.blobs.size() || placed.blobs[at].id != id) {
+        stretch.unknown[node].push_back({id, index});
+      } else if (may == allowed.end() || index >= 32 || (may->second >> index & 1) == 0) {
+        elsewhere.push_back({node, at, index, entry.length(), entry.corrupt()});
+      } else if (!entry.corrupt()) {
+        found[at] |= mine & uint32_t{1} << index;
+      }
+    }
+  }
+  for (const Elsewhere& stray : elsewhere) {
+    if (group == nullptr) continue;
+    const PlacedBlobs::Blob& blob = placed.blobs[stray.at];
+    const FragmentId id{blob.id, stray.index};
+    const bool spare = stray.index >= 32 || (found[stray.at] >> stray.index & 1) != 0;
+    const NodeId home = HomeNodeOf(*group, stray.index);
+    if (spare || blob.length == 0) {
+      stretch.strays[stray.node].push_back(id);
+    } else if (!stray.corrupt && home != 0) {
+      stretch.astray.push_back({id, stray.length, stray.node, home});
+    }
+  }
+  uint32_t heard = 0;
+  for (const auto& [node, mask] : wanted) heard |= pages.contains(node) ? mask : 0;
+  for (size_t i = 0; i < placed.blobs.size() && placed.blobs[i].id <= end; ++i) {
+    const PlacedBlobs::Blob& blob = placed.blobs[i];
+    if (blob.length == 0) continue;
+    ++stretch.blobs;
+    const uint32_t missing = heard & ~found[i];
+    if (missing != 0) stretch.lacking.push_back({blob.group, blob.id, missing});
+  }
+  for (const auto& [node, mask] : wanted) {
+    if (!pages.contains(node)) stretch.unheard[node] = stretch.blobs;
+  }
+  return stretch;
+}
+
+// A blob may have been collected since the metadata was asked for it, or have migrated.
+absl::Status Comparison::DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking) {
+  if (lacking->empty()) return absl::OkStatus();
+  std::vector<BlobId> ids;
+  for (const Stretch::Lacking& blob : *lacking) ids.push_back(blob.id);
+  std::map<BlobId, GroupId> users;
+  const absl::Status asked = AskAllGroups(context, *context.cluster, [&](const auto& groups) {
+    users.clear();
+    return FindUsers(context, groups, ids, &users);
+  });
+  if (!asked.ok()) return asked;
+  std::erase_if(*lacking, [&](const Stretch::Lacking& blob) { return !users.contains(blob.id); });
+  for (Stretch::Lacking& blob : *lacking) blob.group = users[blob.id];
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<Stretch>> Comparison::Next(JobContext& context) {
+  const pb::ClusterMap& map = context.cluster->map();
+  const std::optional<uint16_t> group = NextGroup(map);
+  if (!group.has_value()) {
+    after_ = {};
+    next_of_.clear();
+    return std::optional<Stretch>();
+  }
+  absl::StatusOr<PlacedBlobs> placed = ListPlaced(context, *group, after_);
+  if (!placed.ok()) return placed.status();
+  const Pages pages = nodes_.List(context, WhomToAsk(map, *group, placed->end),
+                                  std::max(after_, BlobId::Make(*group, 0, 0)));
+  if (context.signal->Stopped()) return absl::CancelledError("stopping");
+  BlobId end = placed->end;
+  for (const auto& [node, page] : pages) {
+    if (!page.end) end = std::min(end, BlobOf(page.entries.back()));
+  }
+  Stretch stretch = Compare(FindPlacementGroup(map, *group), *placed, pages, end);
+  stretch.placement_group = *group;
+  const absl::Status checked = DropUnused(context, &stretch.lacking);
+  if (!checked.ok()) return checked;
+  RememberNext(pages, end);
+  after_ = end;
+  return std::optional<Stretch>(std::move(stretch));
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,102 @@
+// Compares what data nodes hold with what the metadata refers to, both ways, placement group by
+// placement group. Both sides list blobs in the order of their ids, so it is a merge of streams and
+// holds a page of each.
+//
+// The metadata is listed first: a blob in use at that time had its fragments on their nodes before,
+// so what a node then does not list is missing. Of a node that is down or does not answer nothing
+// is said.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "control/nodes/data_nodes.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+// What was found out about the blobs of one stretch of ids.
+struct Stretch {
+  struct Lacking {
+    GroupId group = 0;  // whose files use it
+    BlobId id;
+    uint32_t missing_mask = 0;  // fragments that are not on their nodes, or damaged there
+  };
+  uint16_t placement_group = 0;
+  uint64_t blobs = 0;      // in use
+  uint64_t fragments = 0;  // listed by nodes
+  std::vector<Lacking> lacking;
+  FragmentsByNode unknown;  // of blobs that no group of the metadata has a record of
+  // Of blobs in use, on nodes that have no place for them: what was left behind when a place moved.
+  // It may go from nodes that have adopted no place of the group since this membership.
+  FragmentsByNode strays;
+  uint64_t membership = 0;
+  // The same of which the place's own node does not have the fragment, or not whole: it may be the
+  // last copy, of a node that was given up and came back. To be copied to `home`.
+  struct Astray {
+    FragmentId id;
+    uint32_t length = 0;
+    NodeId at = 0;
+    NodeId home = 0;
+  };
+  std::vector<Astray> astray;
+  // Nodes that hold a part of these blobs and did not say which, with the number of blobs.
+  std::map<NodeId, uint64_t> unheard;
+};
+
+// Has the metadata queue what was found missing. Doing so twice does no harm.
+absl::Status QueueRepairs(JobContext& context, const std::vector<Stretch::Lacking>& blobs);
+
+// The part of `unknown` that nothing refers to and nothing ever will. A blob that some group knows,
+// or that may still be committed, is none. An error of any group is an error of all.
+absl::StatusOr<FragmentsByNode> FindGarbage(JobContext& context, const FragmentsByNode& unknown);
+
+// What the metadata has of a placement group behind `after`, in the order of ids: a page of each of
+// its groups, up to `end`, where the first full page ends.
+struct PlacedBlobs {
+  struct Blob {
+    BlobId id;
+    uint32_t length = 0;  // 0: nothing refers to it any more
+    GroupId group = 0;
+  };
+  std::vector<Blob> blobs;
+  BlobId end;
+};
+absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_group, BlobId after);
+
+constexpr BlobId LastBlobOf(uint16_t placement_group) {
+  return {BlobId::Make(placement_group, ~uint64_t{0}, 0).high, ~uint64_t{0}};
+}
+
+// One thread.
+class Comparison {
+ public:
+  // The next stretch. Nothing: everything was compared, and the next call begins anew. An error:
+  // not all groups of the metadata answered, and the next call tries the same stretch.
+  absl::StatusOr<std::optional<Stretch>> Next(JobContext& context);
+
+  // How far it is, of the placement groups.
+  int Percent(const pb::ClusterMap& map) const;
+
+  DataNodes& nodes() { return nodes_; }
+
+ private:
+  using Pages = std::map<NodeId, DataNodes::Page>;
+
+  std::optional<uint16_t> NextGroup(const pb::ClusterMap& map) const;
+  std::set<NodeId> WhomToAsk(const pb::ClusterMap& map, uint16_t group, BlobId end) const;
+  static Stretch Compare(const pb::PlacementGroup* group, const PlacedBlobs& placed,
+                         const Pages& pages, BlobId end);
+  void RememberNext(const Pages& pages, BlobId end);
+  static absl::Status DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking);
+
+  DataNodes nodes_;
+  BlobId after_;                      // all up to here are done
+  std::map<NodeId, BlobId> next_of_;  // a node has nothing between after_ and this
+};
+
+}  // namespace openefs::control

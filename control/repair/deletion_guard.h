@@ -1,0 +1,50 @@
+// Keeps reconciliation from deleting the data of metadata that was lost or rolled back.
+//
+// Garbage collection leaves fragments behind only on nodes that were down. An unreferenced blob
+// that most of its nodes still hold was either never committed, which is rare, or forgotten. Such
+// blobs are counted for a full pass before any is deleted, and an unusual number needs approval.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "control/repair/comparison.h"
+#include "metadata/client/record_store.h"
+
+namespace openefs::control {
+
+// A record of the system group.
+struct HeldDeletion {
+  uint64_t unreferenced = 0;  // blobs; 0: nothing is held
+  uint64_t in_use = 0;
+  bool approved = false;
+  uint64_t revision = 0;
+};
+absl::StatusOr<HeldDeletion> ReadHeldDeletion(metadata::RecordStore& records);
+// ABORTED: the record has changed since `held.revision`.
+absl::Status WriteHeldDeletion(metadata::RecordStore& records, const HeldDeletion& held);
+
+// For one pass. One thread.
+class DeletionGuard {
+ public:
+  // Call it for every stretch. Returns the part of `garbage` that may be deleted at once.
+  FragmentsByNode Screen(const pb::ClusterMap& map, const Stretch& stretch,
+                         const FragmentsByNode& garbage);
+
+  struct Decision {
+    std::vector<FragmentsByNode> to_delete;
+    bool more = false;  // another pass will find more to delete
+    uint64_t held_blobs = 0;
+  };
+  // At the end of the pass.
+  Decision Decide(metadata::RecordStore& records) &&;
+
+ private:
+  uint64_t in_use_ = 0;
+  uint64_t unreferenced_ = 0;
+  std::vector<FragmentsByNode> deferred_;
+  bool overflowed_ = false;
+};
+
+}  // namespace openefs::control

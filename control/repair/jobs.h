@@ -1,0 +1,16 @@
+// The background jobs that keep fragments complete and in their places, and delete garbage.
+#pragma once
+
+#include <memory>
+
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+std::unique_ptr<Job> MakeCollectJob();
+std::unique_ptr<Job> MakeRepairJob();
+std::unique_ptr<Job> MakeCompareJob();
+// A data node that is silent for longer is given up, and what it had rebuilt elsewhere.
+std::unique_ptr<Job> MakeMovePlacesJob();
+
+}  // namespace openefs::control

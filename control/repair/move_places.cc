@@ -1,0 +1,307 @@
+// Moving places: takes places of placement groups from one data node to another, step by step
+// (docs/internals/data.md). The cluster map has the state; this job remembers only when to look
+// again. Copying itself is repair: what the new node lacks is queued, and the repair job rebuilds
+// it.
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/log.h"
+#include "control/nodes/data_nodes.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "control/repair/jobs.h"
+#include "control/repair/place_check.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kIntervalMs = 1'000;
+// Front-ends look for a new map twice a second. Once they have seen that a place moves, the fence
+// refuses only what was paused.
+constexpr int64_t kNoticeMs = 1'500;
+// Between two looks whether a node has everything: grows while repair is at work.
+constexpr int64_t kLookAgainMs = 1'000;
+constexpr int64_t kMaxLookAgainMs = 30'000;
+// Steps of one kind in a round: as many as one entry of the metadata takes.
+constexpr size_t kMaxSteps = 256;
+
+using Groups = std::vector<const pb::PlacementGroup*>;
+
+class MovePlacesJob final : public Job {
+ public:
+  const char* name() const override { return "move_places"; }
+  int64_t interval_ms() const override { return kIntervalMs; }
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
+
+ private:
+  struct Wait {
+    uint64_t membership = 0;
+    pb::PlaceMove::Step step = pb::PlaceMove::WRITING_BOTH;
+    int64_t until_ms = 0;  // monotonic
+    int64_t next_ms = 0;   // the wait after this one
+  };
+
+  absl::Status Begin(JobContext& context);
+  absl::Status BeginMoves(JobContext& context, const std::vector<pb::BeginMoves::Move>& moves);
+  Groups Due(JobContext& context, pb::PlaceMove::Step step);
+  void LookAgain(JobContext& context, const pb::PlacementGroup& group);
+
+  absl::StatusOr<Groups> Fence(JobContext& context, const Groups& groups);
+  absl::StatusOr<Groups> Copy(JobContext& context, const Groups& groups);
+  absl::StatusOr<Groups> Clean(JobContext& context, const Groups& groups);
+
+  using Finish = absl::StatusOr<bool> (MovePlacesJob::*)(JobContext&, const pb::PlacementGroup&);
+  absl::StatusOr<Groups> Each(JobContext& context, const Groups& groups, Finish finish);
+  absl::StatusOr<bool> CopyOne(JobContext& context, const pb::PlacementGroup& group);
+  absl::StatusOr<bool> LacksOnlyLost(JobContext& context, const pb::PlacementGroup& group,
+                                     const std::vector<Stretch::Lacking>& lacking);
+  absl::StatusOr<std::optional<std::set<BlobId>>> LackedByHolder(JobContext& context,
+                                                                 const pb::PlacementGroup& group);
+  absl::StatusOr<bool> CleanOne(JobContext& context, const pb::PlacementGroup& group);
+
+  DataNodes nodes_;
+  uint64_t now_ms_ = 0;             // the system group's time at the beginning of the round
+  std::map<uint32_t, Wait> waits_;  // by placement group
+
+  metrics::Gauge& waiting_ = metrics::GetGauge(
+      "openefs_places_waiting", "Places of placement groups that shall move to another data node");
+  metrics::Gauge& moving_ = metrics::GetGauge(
+      "openefs_places_moving", "Places of placement groups on their way to another data node");
+  metrics::Gauge& homeless_ = metrics::GetGauge(
+      "openefs_data_nodes_needed", "Data nodes that are missing to take places that were lost");
+};
+
+absl::Status Advance(JobContext& context, const Groups& groups, pb::PlaceMove::Step from_step) {
+  if (groups.empty()) return absl::OkStatus();
+  pb::Operation operation;
+  for (const pb::PlacementGroup* group : groups) {
+    pb::AdvanceMoves::Advance* advance = operation.mutable_advance_moves()->add_advances();
+    advance->set_placement_group(group->id());
+    advance->set_membership(group->membership());
+    advance->set_from_step(from_step);
+  }
+  return Execute(context.signal, context.metadata, kSystemGroup, std::move(operation)).status();
+}
+
+absl::StatusOr<RoundEnd> MovePlacesJob::RunRound(JobContext& context) {
+  const absl::StatusOr<uint64_t> now_ms = TakeNewestState(context);
+  if (!now_ms.ok()) return now_ms.status();
+  now_ms_ = *now_ms;
+  if (absl::Status begun = Begin(context); !begun.ok()) return begun;
+  using Step = absl::StatusOr<Groups> (MovePlacesJob::*)(JobContext&, const Groups&);
+  constexpr std::pair<pb::PlaceMove::Step, Step> kSteps[] = {
+      {pb::PlaceMove::WRITING_BOTH, &MovePlacesJob::Fence},
+      {pb::PlaceMove::COPYING, &MovePlacesJob::Copy},
+      {pb::PlaceMove::CLEANING, &MovePlacesJob::Clean},
+  };
+  RoundEnd end = RoundEnd::kIdle;
+  for (const auto& [step, take] : kSteps) {
+    const Groups due = Due(context, step);
+    if (due.empty()) continue;
+    const absl::StatusOr<Groups> finished = (this->*take)(context, due);
+    if (!finished.ok()) return finished.status();
+    if (absl::Status advanced = Advance(context, *finished, step); !advanced.ok()) return advanced;
+    context.items.Add(finished->size());
+    end = std::max(end, finished->empty() ? RoundEnd::kDone : RoundEnd::kMore);
+  }
+  return end;
+}
+
+// Has the metadata note what the plan says, and shows how much there is to do.
+absl::Status MovePlacesJob::Begin(JobContext& context) {
+  const pb::ClusterMap& map = context.cluster->map();
+  const MovePlan plan = PlanMoves(map, {.now_ms = now_ms_});
+  uint32_t needed = 0;
+  for (const auto& [az, nodes] : plan.nodes_needed) needed += nodes;
+  homeless_.Set(needed);
+  waiting_.Set(plan.places_waiting);
+  moving_.Set(std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
+                            [](const pb::PlacementGroup& group) { return group.has_move(); }));
+  if (!plan.give_up.empty()) {
+    pb::Operation operation;
+    for (const pb::AdvanceMoves::Advance& back : plan.give_up) {
+      *operation.mutable_advance_moves()->add_advances() = back;
+    }
+    auto done = Execute(context.signal, context.metadata, kSystemGroup, std::move(operation));
+    if (!done.ok()) return done.status();
+  }
+  return plan.moves.empty() ? absl::OkStatus() : BeginMoves(context, plan.moves);
+}
+
+// The nodes adopt their places before anybody writes to them: a late request to delete what one of
+// them had of a place before would take what is new, and was counted for a write's quorum.
+absl::Status MovePlacesJob::BeginMoves(JobContext& context,
+                                       const std::vector<pb::BeginMoves::Move>& moves) {
+  DataNodes::Adoptions adoptions;
+  for (const pb::BeginMoves::Move& move : moves) {
+    pb::AdoptPlacesRequest::Adoption& adoption = adoptions[move.to()].emplace_back();
+    adoption.set_placement_group(move.placement_group());
+    adoption.set_membership(move.membership() + 1);  // that it has once the move has begun
+  }
+  const std::set<NodeId> adopted = nodes_.Adopt(context, adoptions);
+  pb::Operation operation;
+  for (const pb::BeginMoves::Move& move : moves) {
+    if (adopted.contains(move.to())) *operation.mutable_begin_moves()->add_moves() = move;
+  }
+  if (!operation.has_begin_moves()) return absl::OkStatus();
+  return Execute(context.signal, context.metadata, kSystemGroup, std::move(operation)).status();
+}
+
+// Groups whose move is at this step and has waited as long as the step asks for.
+Groups MovePlacesJob::Due(JobContext& context, pb::PlaceMove::Step step) {
+  Groups due;
+  const int64_t now_ms = context.clock.MonotonicMs();
+  for (const pb::PlacementGroup& group : context.cluster->map().placement_groups()) {
+    if (!group.has_move()) {
+      waits_.erase(group.id());
+      continue;
+    }
+    if (group.move().step() != step || due.size() == kMaxSteps) continue;
+    Wait& wait = waits_[group.id()];
+    if (wait.membership != group.membership() || wait.step != step) {
+      const bool first = step == pb::PlaceMove::WRITING_BOTH;
+      wait = {group.membership(), step, now_ms + (first ? kNoticeMs : 0), kLookAgainMs};
+    }
+    if (now_ms >= wait.until_ms) due.push_back(&group);
+  }
+  return due;
+}
+
+void MovePlacesJob::LookAgain(JobContext& context, const pb::PlacementGroup& group) {
+  Wait& wait = waits_[group.id()];
+  wait.until_ms = context.clock.MonotonicMs() + wait.next_ms;
+  wait.next_ms = std::min(2 * wait.next_ms, kMaxLookAgainMs);
+}
+
+// Every group of the metadata refuses what was placed before.
+absl::StatusOr<Groups> MovePlacesJob::Fence(JobContext& context, const Groups& groups) {
+  pb::FencePlacementGroups fences;
+  for (const pb::PlacementGroup* group : groups) {
+    pb::FencePlacementGroups::Fence* fence = fences.add_fences();
+    fence->set_placement_group(group->id());
+    fence->set_membership(group->membership());
+  }
+  for (const GroupId group : NamespaceGroups(*context.cluster)) {
+    pb::Operation operation;
+    *operation.mutable_fence_placement_groups() = fences;
+    const auto fenced = Execute(context.signal, context.metadata, group, std::move(operation));
+    if (!fenced.ok()) return fenced.status();
+  }
+  return groups;
+}
+
+absl::StatusOr<Groups> MovePlacesJob::Copy(JobContext& context, const Groups& groups) {
+  return Each(context, groups, &MovePlacesJob::CopyOne);
+}
+
+absl::StatusOr<Groups> MovePlacesJob::Clean(JobContext& context, const Groups& groups) {
+  return Each(context, groups, &MovePlacesJob::CleanOne);
+}
+
+// Those of which `finish` says that they are through; at the others it looks again later.
+absl::StatusOr<Groups> MovePlacesJob::Each(JobContext& context, const Groups& groups,
+                                           Finish finish) {
+  Groups finished;
+  for (const pb::PlacementGroup* group : groups) {
+    const absl::StatusOr<bool> done = (this->*finish)(context, *group);
+    if (!done.ok()) return done.status();
+    if (*done) {
+      finished.push_back(group);
+    } else {
+      LookAgain(context, *group);
+    }
+  }
+  return finished;
+}
+
+// True: the new node has everything that there is to have.
+absl::StatusOr<bool> MovePlacesJob::CopyOne(JobContext& context, const pb::PlacementGroup& group) {
+  const pb::PlaceMove& move = group.move();
+  const auto check = CheckPlace(context, nodes_, group, move.place(), move.to());
+  if (absl::IsCancelled(check.status())) return check.status();
+  if (!check.ok()) {
+    Log(LogLevel::kWarning, "control.move.unchecked",
+        {{"placement_group", group.id()}, {"error", check.status().ToString()}});
+    return false;
+  }
+  if (check->lacking.empty()) return true;
+  // Repair has had its time: what is missing still may be lost for good.
+  if (waits_[group.id()].next_ms >= kMaxLookAgainMs) {
+    const absl::StatusOr<bool> lost = LacksOnlyLost(context, group, check->lacking);
+    if (!lost.ok() || *lost) return lost;
+  }
+  if (absl::Status queued = QueueRepairs(context, check->lacking); !queued.ok()) return queued;
+  return false;
+}
+
+// Files that are damaged anyway must not keep a place from moving: it would hold up its group, and
+// a drain, until somebody removes them. They stay queued for repair. If a node returns that was
+// given up, the comparison brings home what it still has of them (compare.cc).
+absl::StatusOr<bool> MovePlacesJob::LacksOnlyLost(JobContext& context,
+                                                  const pb::PlacementGroup& group,
+                                                  const std::vector<Stretch::Lacking>& lacking) {
+  std::set<BlobId> blobs;
+  for (const Stretch::Lacking& blob : lacking) blobs.insert(blob.id);
+  const auto lost = LostForPlace(context, nodes_, group, group.move().place(), blobs, now_ms_);
+  if (absl::IsCancelled(lost.status())) return lost.status();
+  if (!lost.ok() || lost->size() != blobs.size()) return false;
+  Log(LogLevel::kError, "control.move.blobs_lost",
+      {{"placement_group", group.id()}, {"blobs", blobs.size()}});
+  return true;
+}
+
+// Fragments of blobs in use that the place's holder does not have: the other node may have the last
+// ones. Nothing: it cannot be said now.
+absl::StatusOr<std::optional<std::set<BlobId>>> MovePlacesJob::LackedByHolder(
+    JobContext& context, const pb::PlacementGroup& group) {
+  const auto check = CheckPlace(context, nodes_, group, group.move().place(), group.move().to());
+  if (absl::IsCancelled(check.status())) return check.status();
+  if (!check.ok()) return std::nullopt;
+  std::set<BlobId> lacked;
+  for (const Stretch::Lacking& blob : check->lacking) lacked.insert(blob.id);
+  return lacked;
+}
+
+// Deletes what the place's last node still has of it and its holder has too. True: that is done, or
+// one of the two is not there. What is left then is a matter of the comparison (compare.cc).
+absl::StatusOr<bool> MovePlacesJob::CleanOne(JobContext& context, const pb::PlacementGroup& group) {
+  const NodeId node = group.move().from();
+  const pb::ClusterMap& map = context.cluster->map();
+  if (!IsUp(map, node) || !IsUp(map, group.move().to())) return true;
+  const auto lacked = LackedByHolder(context, group);
+  if (!lacked.ok()) return lacked.status();
+  if (!lacked->has_value()) return false;
+  const auto id = static_cast<uint16_t>(group.id());
+  BlobId after = BlobId::Make(id, 0, 0);
+  while (after < LastBlobOf(id)) {
+    const auto pages = nodes_.List(context, {node}, after);
+    if (context.signal->Stopped()) return absl::CancelledError("stopping");
+    const auto page = pages.find(node);
+    if (page == pages.end()) return false;
+    std::vector<FragmentId> left;
+    for (const pb::ListFragmentsResponse::Entry& entry : page->second.entries) {
+      const BlobId blob = FromProto(entry.fragment().blob());
+      if (blob > LastBlobOf(id)) break;
+      const bool moved = entry.fragment().index() == group.move().place();
+      if (moved && !(*lacked)->contains(blob)) left.push_back({blob, group.move().place()});
+    }
+    if (!left.empty() && !nodes_.Leave(context, node, left, group.membership())) {
+      return false;
+    }
+    after = page->second.end ? LastBlobOf(id)
+                             : FromProto(page->second.entries.back().fragment().blob());
+  }
+  return true;
+}
+
+}  // namespace
+
+std::unique_ptr<Job> MakeMovePlacesJob() { return std::make_unique<MovePlacesJob>(); }
+
+}  // namespace openefs::control

@@ -1,0 +1,79 @@
+#include "control/role/control_role.h"
+
+#include <utility>
+#include <vector>
+#include "control/groups/circuit_breaker.h"
+#include "control/groups/jobs.h"
+#include "control/keys/jobs.h"
+#include "control/lifecycle/jobs.h"
+#include "control/metering/jobs.h"
+#include "control/provisioning/jobs.h"
+#include "control/repair/jobs.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr size_t kHolderBytes = 16;
+
+std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
+                                          const RootKeyPtr& root_key,
+                                          const metadata::KeyServicePtr& outside_kms,
+                                          std::string role_authority, RandomSource* random,
+                                          ConnectReplicas replicas) {
+  std::vector<std::unique_ptr<Job>> jobs;
+  jobs.push_back(MakeCollectJob());
+  jobs.push_back(MakeRepairJob());
+  jobs.push_back(MakePurgeOrphansJob());
+  jobs.push_back(MakeCompareJob());
+  jobs.push_back(MakeMovePlacesJob());
+  jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakeLifecycleJob());
+  jobs.push_back(MakeSampleMetersJob());
+  jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
+  jobs.push_back(MakeRotateMasterKeysJob(root_key));
+  jobs.push_back(MakeRewrapDataKeysJob(root_key));
+  jobs.push_back(MakeMigrateFileSystemsJob());
+  jobs.push_back(MakeTendShardsJob());
+  jobs.push_back(MakeBalanceShardsJob());
+  jobs.push_back(MakeSettleFileSystemsJob());
+  jobs.push_back(MakeReleaseAddressesJob());
+  jobs.push_back(MakeRemoveMasterKeysJob());
+  jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));
+  if (replicas) jobs.push_back(MakePlaceGroupsJob(std::move(replicas)));
+  return jobs;
+}
+
+}  // namespace
+
+ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
+                         ConnectDataNode connect, RootKeyPtr root_key,
+                         metadata::KeyServicePtr outside_kms, const Clock* clock,
+                         RandomSource* random, JobRunnerOptions options, std::string role_authority,
+                         ConnectReplicas replicas)
+    : watcher_(
+          metadata,
+          [blobs](const metadata::ClusterStatePtr& state) {
+            blobs->SetClusterMap(metadata::MapOf(state));
+          },
+          metadata::ClusterWatcher::kPollMs, [blobs](int64_t time_ms) { blobs->SetTime(time_ms); }),
+      data_keys_(metadata, root_key, outside_kms),
+      jobs_client_(WithCircuitBreaker(metadata)),
+      runner_(
+          AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random,
+                  std::move(replicas)),
+          jobs_client_.get(), blobs, std::move(connect), [this] { return watcher_.Latest(); },
+          options.is_only_runner ? std::string(kHolderBytes, '1') : random->Bytes(kHolderBytes),
+          clock, options) {
+  blobs->SetMapRefresher(watcher_.Refresher());
+}
+
+ControlRole::~ControlRole() { Stop(); }
+
+void ControlRole::Stop() {
+  runner_.Stop();
+  watcher_.Stop();
+  data_keys_.Stop();
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,44 @@
+// The control role: the background jobs that keep promise P6 (no lost and no leaked bytes) and
+// bring back missing fragments. Any number may run; leases share the jobs out among them.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "common/clock.h"
+#include "common/random.h"
+#include "control/groups/jobs.h"
+#include "control/keys/jobs.h"
+#include "control/scheduler/job.h"
+#include "control/scheduler/job_runner.h"
+#include "datastore/client/blob_client.h"
+#include "metadata/client/cluster_watcher.h"
+#include "metadata/client/data_keys.h"
+#include "metadata/client/metadata_client.h"
+
+namespace openefs::control {
+
+class ControlRole {
+ public:
+  // Starts at once; waits by itself for a cluster that is not formatted or not reachable yet.
+  // Keeps the cluster map of `blobs` fresh. `connect` gives the client of a node in the map. What
+  // the pointers name must outlive the role. `root_key` and `outside_kms`: for encrypted file
+  // systems. `role_authority`: as MakeSealAnewJob. Without `replicas` no groups are placed.
+  ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
+              ConnectDataNode connect, RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
+              const Clock* clock, RandomSource* random, JobRunnerOptions options = {},
+              std::string role_authority = "", ConnectReplicas replicas = nullptr);
+  ~ControlRole();  // stops
+
+  // Ends within the time of a call's reply or sooner. Jobs go on where they were, here or
+  // elsewhere.
+  void Stop();
+
+ private:
+  metadata::ClusterWatcher watcher_;
+  metadata::DataKeys data_keys_;
+  const std::unique_ptr<metadata::MetadataClient> jobs_client_;
+  JobRunner runner_;
+};
+
+}  // namespace openefs::control

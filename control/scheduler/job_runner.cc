@@ -1,0 +1,128 @@
+#include "control/scheduler/job_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/log.h"
+#include "control/scheduler/job_failures.h"
+#include "metadata/contract/features.h"
+
+namespace openefs::control {
+namespace {
+
+// How often a job looks whether there is a cluster yet.
+constexpr int64_t kNoClusterMs = 25;
+
+}  // namespace
+
+JobRunner::JobRunner(std::vector<std::unique_ptr<Job>> jobs, metadata::MetadataClient* metadata,
+                     datastore::BlobClient* blobs, ConnectDataNode connect,
+                     std::function<metadata::ClusterStatePtr()> cluster, std::string holder,
+                     const Clock* clock, JobRunnerOptions options)
+    : metadata_(metadata),
+      blobs_(blobs),
+      connect_(std::move(connect)),
+      cluster_(std::move(cluster)),
+      holder_(std::move(holder)),
+      clock_(clock),
+      options_(options) {
+  for (std::unique_ptr<Job>& job : jobs) jobs_.push_back(Schedule(std::move(job)));
+  for (Scheduled& scheduled : jobs_) {
+    threads_.emplace_back([this, &scheduled] { Loop(scheduled); });
+  }
+}
+
+JobRunner::~JobRunner() { Stop(); }
+
+void JobRunner::Stop() {
+  signal_->Stop();
+  for (std::thread& thread : threads_) thread.join();
+  threads_.clear();
+}
+
+JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
+  const metrics::Labels labels = {{"job", job->name()}};
+  Scheduled scheduled;
+  scheduled.rounds =
+      &metrics::GetCounter("openefs_job_rounds_total", "Rounds of background jobs", labels);
+  scheduled.failures = &FailuresOf(*job);
+  scheduled.items = &metrics::GetCounter(
+      "openefs_job_items_total", "Blobs collected, swept or repaired; purge entries", labels);
+  scheduled.leading =
+      &metrics::GetGauge("openefs_job_leading", "1: this process does the job", labels);
+  scheduled.lease_ms = std::min(options_.lease_ms, job->longest_lease_ms());
+  scheduled.job = std::move(job);
+  return scheduled;
+}
+
+void JobRunner::Loop(Scheduled& scheduled) {
+  do {
+    const metadata::ClusterStatePtr cluster = cluster_();
+    if (cluster == nullptr) {  // not formatted, or nobody reached yet
+      scheduled.due_ms = clock_->MonotonicMs() + kNoClusterMs;
+    } else if (!scheduled.job->HasWork(*cluster)) {
+      scheduled.leading->Set(0);
+      scheduled.due_ms = clock_->MonotonicMs() + scheduled.job->idle_interval_ms();
+    } else {
+      RunRound(scheduled, cluster);
+    }
+  } while (signal_->Sleep(scheduled.due_ms - clock_->MonotonicMs()));
+  scheduled.leading->Set(0);
+}
+
+void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster) {
+  const absl::StatusOr<bool> held = HoldLease(scheduled);
+  scheduled.leading->Set(held.ok() && *held);
+  if (held.ok() && !*held) {
+    scheduled.due_ms = clock_->MonotonicMs() + scheduled.lease_ms / 2;
+    return;
+  }
+  JobContext context{*metadata_, *blobs_, connect_, *clock_, signal_, cluster, *scheduled.items};
+  const absl::StatusOr<RoundEnd> round =
+      held.ok() ? scheduled.job->RunRound(context) : absl::StatusOr<RoundEnd>(held.status());
+  scheduled.rounds->Add();
+  if (!round.ok() && !signal_->Stopped()) {
+    scheduled.failures->Add();
+    Log(LogLevel::kWarning, "control.job.failed",
+        {{"job", scheduled.job->name()}, {"error", round.status().ToString()}});
+  }
+  scheduled.due_ms = clock_->MonotonicMs() + DelayAfter(scheduled, round);
+}
+
+int64_t JobRunner::DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEnd>& round) const {
+  if (!round.ok()) {
+    scheduled.retry_ms = scheduled.retry_ms == 0
+                             ? options_.retry_ms
+                             : std::min(scheduled.retry_ms * 2, options_.max_retry_ms);
+    return scheduled.retry_ms;
+  }
+  scheduled.retry_ms = 0;
+  switch (*round) {
+    case RoundEnd::kIdle:
+      return scheduled.job->idle_interval_ms();
+    case RoundEnd::kDone:
+      return scheduled.job->interval_ms();
+    case RoundEnd::kMore:
+      return options_.pause_ms;
+  }
+  return scheduled.job->interval_ms();
+}
+
+// True: this process may do the job. The lease runs from before it was asked for, so that this
+// process never believes in it longer than the metadata service does.
+absl::StatusOr<bool> JobRunner::HoldLease(Scheduled& scheduled) {
+  const int64_t now_ms = clock_->MonotonicMs();
+  if (now_ms + scheduled.lease_ms / 2 < scheduled.lease_until_ms) return true;
+  pb::Operation acquire;
+  acquire.mutable_acquire_job_lease()->set_job(scheduled.job->name());
+  acquire.mutable_acquire_job_lease()->set_holder(holder_);
+  acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
+  acquire.mutable_acquire_job_lease()->set_lease_ms(static_cast<uint32_t>(scheduled.lease_ms));
+  const auto acquired = Execute(signal_, *metadata_, kSystemGroup, std::move(acquire));
+  if (!acquired.ok()) return acquired.status();
+  if (!acquired->job_lease().acquired()) return false;
+  scheduled.lease_until_ms = now_ms + scheduled.lease_ms;
+  return true;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,235 @@
+#include "control/status/cluster_status.h"
+
+#include <algorithm>
+#include <boost/json/array.hpp>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "common/config/storage_classes.h"
+#include "common/shards.h"
+#include "control/groups/group_plan.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "control/status/sick_parts.h"
+
+namespace openefs::control {
+namespace {
+
+namespace json = boost::json;
+
+json::array DescribeMetadataNodes(const MetadataNodes& metadata) {
+  json::array nodes;
+  for (const auto& [id, address] : metadata.addresses()) {
+    const auto status = metadata.nodes().find(id);
+    const bool answers = status != metadata.nodes().end();
+    json::object node = {
+        {"id", id}, {"az", metadata.AzOf(id)}, {"address", address}, {"answers", answers}};
+    if (answers) {
+      node["formed"] = status->second.formed();
+      node["failure"] = status->second.failure();
+      node["clock_off_ms"] = status->second.clock_off_ms();
+      node["max_rules"] = status->second.max_rules();
+      node["full"] = status->second.full();
+    }
+    nodes.push_back(std::move(node));
+  }
+  return nodes;
+}
+
+json::array Ids(const google::protobuf::RepeatedField<uint32_t>& ids) {
+  return json::array(ids.begin(), ids.end());
+}
+
+json::array DescribeGroups(const MetadataNodes& metadata) {
+  json::array groups;
+  const auto views = metadata.LeadersViews();
+  for (const GroupId id : metadata.Groups()) {
+    const auto view = views.find(id);
+    if (view == views.end()) {
+      groups.push_back({{"id", id}, {"leader", 0}});
+      continue;
+    }
+    const pb::MetadataNodeStatus::Group& group = view->second;
+    const bool changing = !group.configuration_committed() || group.voters_outgoing_size() > 0;
+    groups.push_back({{"id", id},
+                      {"leader", group.leader()},
+                      {"term", group.term()},
+                      {"applied", group.applied_index()},
+                      {"committed", group.commit_index()},
+                      {"rules", group.rules()},
+                      {"time_ms", group.time_ms()},
+                      {"voters", Ids(group.voters())},
+                      {"learners", Ids(group.learners())},
+                      {"observers", Ids(group.observers())},
+                      {"store_bytes", group.store_bytes()},
+                      {"need_snapshot", Ids(group.need_snapshot())},
+                      {"changing", changing}});
+  }
+  return groups;
+}
+
+const char* StatusName(pb::NodeStatus status) {
+  switch (status) {
+    case pb::NODE_UP:
+      return "up";
+    case pb::NODE_DOWN:
+      return "down";
+    default:
+      return "gone";
+  }
+}
+
+json::array DescribeDataNodes(const pb::ClusterMap& map) {
+  json::array nodes;
+  for (const pb::DataNode& node : map.data_nodes()) {
+    const std::vector<std::string> classes = StorageClassNames(node.storage_classes());
+    nodes.push_back({{"id", node.node_id()},
+                     {"az", node.az()},
+                     {"address", node.address()},
+                     {"status", StatusName(node.status())},
+                     {"places", PlacesOn(map, node.node_id())},
+                     {"classes", json::array(classes.begin(), classes.end())},
+                     {"draining", node.draining()},
+                     {"full", node.full()}});
+  }
+  return nodes;
+}
+
+json::array DescribePlacementGroups(const pb::ClusterMap& map) {
+  json::array groups;
+  for (const pb::PlacementGroup& group : map.placement_groups()) {
+    json::object one = {{"id", group.id()},
+                        {"pool", Pool::Of(group).Name()},
+                        {"code", pb::Code_Name(group.code())},
+                        {"nodes", Ids(group.node_ids())},
+                        {"up", PlacesUp(map, group)}};
+    if (group.has_move()) {
+      one["move"] = pb::PlaceMove::Step_Name(group.move().step());
+      one["from"] = group.move().from();
+      one["to"] = group.move().to();
+    }
+    groups.push_back(std::move(one));
+  }
+  return groups;
+}
+
+// Every follower has what is committed.
+bool ReplicasFollow(const MetadataNodes& metadata) {
+  const auto views = metadata.LeadersViews();
+  return std::all_of(views.begin(), views.end(), [](const auto& view) {
+    const pb::MetadataNodeStatus::Group& group = view.second;
+    return group.need_snapshot().empty() &&
+           std::all_of(
+               group.match_index().begin(), group.match_index().end(),
+               [&group](const auto& match) { return match.second >= group.commit_index(); });
+  });
+}
+
+// Every placed group is where its record says, on nodes that answer.
+bool GroupsRest(const MetadataNodes& metadata, const pb::ClusterState& state) {
+  auto views = metadata.LeadersViews();
+  return std::ranges::all_of(state.metadata_groups(), [&](const pb::MetadataGroup& record) {
+    const auto answers = [&](NodeId node) { return metadata.nodes().contains(node); };
+    return record.ready() && record.leaving().empty() && IsAsRecorded(record, views[record.id()]) &&
+           std::ranges::all_of(record.nodes(), answers);
+  });
+}
+
+// No place is on its way to another data node, or shall be.
+bool PlacesRest(const pb::ClusterState& state) {
+  const MovePlan plan = PlanMoves(state.map(), {.now_ms = state.time_ms()});
+  return PlacesUnderWay(state.map()) == 0 && plan.moves.empty() && plan.places_waiting == 0;
+}
+
+// Nothing is missing, lags, moves or waits for repair.
+bool IsWhole(const MetadataNodes& metadata, const pb::ClusterState& state,
+             const RepairBacklog& backlog) {
+  for (const auto& [id, address] : metadata.addresses()) {
+    const auto status = metadata.nodes().find(id);
+    const bool serves = status != metadata.nodes().end() && status->second.formed() &&
+                        status->second.failure().empty();
+    if (!serves) return false;
+  }
+  for (const pb::DataNode& node : state.map().data_nodes()) {
+    if (node.status() == pb::NODE_DOWN) return false;
+  }
+  return ReplicasFollow(metadata) && GroupsRest(metadata, state) && PlacesRest(state) &&
+         backlog.Nothing() && SickParts(metadata).empty();
+}
+
+void DescribeMoves(const pb::ClusterState& state, json::object& status) {
+  const MovePlan plan = PlanMoves(state.map(), {.now_ms = state.time_ms()});
+  uint64_t needed = 0;
+  for (const auto& [az, nodes] : plan.nodes_needed) needed += nodes;
+  status["places_moving"] = PlacesUnderWay(state.map());
+  status["places_waiting"] = plan.places_waiting;
+  status["data_nodes_needed"] = needed;
+}
+
+void DescribeRepairs(const RepairBacklog& backlog, json::object& status) {
+  status["repairs_waiting"] = backlog.blobs;
+  status["repairs_waiting_bytes"] = backlog.bytes;
+  status["repairs_blocked"] = backlog.blocked;
+  status["repairs_more"] = backlog.more;
+  status["repair_bytes_per_second"] = backlog.bytes_per_second;
+  status["repair_seconds_left"] = backlog.SecondsLeft();
+  json::array absent;
+  for (const auto& [node, groups] : backlog.absent) {
+    absent.push_back({{"id", node}, {"placement_groups", groups}});
+  }
+  status["absent_data_nodes"] = std::move(absent);
+}
+
+json::array DescribeNameClashes(const std::vector<pb::NameClash>& clashes) {
+  json::array described;
+  for (const pb::NameClash& clash : clashes) {
+    described.push_back({{"name", absl::CHexEscape(clash.owner())},
+                         {"clients", json::array{clash.address(), clash.other_address()}},
+                         {"seconds_ago", clash.seconds_ago()}});
+  }
+  return described;
+}
+
+json::array DescribeMigrations(const pb::ClusterState& state) {
+  json::array all;
+  for (const pb::FileSystem& fs : state.file_systems()) {
+    if (!fs.has_migration()) continue;
+    all.push_back({{"file_system", fs.name()},
+                   {"from", fs.migration().from()},
+                   {"to", fs.migration().to()},
+                   {"step", pb::Migration::Step_Name(fs.migration().step())}});
+  }
+  return all;
+}
+
+}  // namespace
+
+json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterState* state,
+                             const RepairBacklog* backlog,
+                             const std::vector<pb::NameClash>& clashes) {
+  const bool serving = state != nullptr && backlog != nullptr;
+  json::object status = {{"serving", serving},
+                         {"whole", serving && IsWhole(metadata, *state, *backlog)},
+                         {"metadata_nodes", DescribeMetadataNodes(metadata)},
+                         {"groups", DescribeGroups(metadata)}};
+  SickParts(metadata).AddTo(status);
+  if (!serving) return status;
+  status["cluster_id"] = absl::BytesToHexString(state->map().cluster_id());
+  status["map_epoch"] = state->map().epoch();
+  status["data_nodes"] = DescribeDataNodes(state->map());
+  status["placement_groups"] = DescribePlacementGroups(state->map());
+  DescribeMoves(*state, status);
+  DescribeRepairs(*backlog, status);
+  json::array file_systems;
+  for (const pb::FileSystem& fs : state->file_systems()) {
+    if (ShardNumber(fs.fs_id()) == 0) file_systems.emplace_back(fs.name());
+  }
+  status["file_systems"] = std::move(file_systems);
+  json::object& group_of = status["group_of_file_system"].emplace_object();
+  for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);
+  status["migrations"] = DescribeMigrations(*state);
+  status["name_clashes"] = DescribeNameClashes(clashes);
+  return status;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,12 @@
+// The check of one file system: names, inodes, extents.
+#pragma once
+
+#include "metadata/fsck/blob_table.h"
+#include "metadata/fsck/reporter.h"
+
+namespace openefs::metadata {
+
+void CheckNamespace(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blobs,
+                    Reporter* reporter);
+
+}  // namespace openefs::metadata

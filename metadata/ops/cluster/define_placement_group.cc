@@ -1,0 +1,67 @@
+#include "metadata/ops/cluster/define_placement_group.h"
+
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+#include "common/ids.h"
+#include "common/limits.h"
+#include "metadata/rules.h"
+#include "metadata/state/cluster_table.h"
+#include "metadata/state/placement_table.h"
+
+namespace openefs::metadata {
+namespace {
+
+pb::FsError CheckNodes(const Transaction& txn, const pb::PlacementGroup& group) {
+  if (group.node_ids_size() == 0 || group.node_ids_size() != ShapeOf(group.code()).places) {
+    return pb::FS_INVAL;
+  }
+  absl::flat_hash_set<uint32_t> seen;
+  for (uint32_t id : group.node_ids()) {
+    if (!seen.insert(id).second) return pb::FS_INVAL;
+    const std::optional<pb::DataNode> node = FindNode(txn, id);
+    if (!node.has_value() || node->status() == pb::NODE_GONE) return pb::FS_NOENT;
+  }
+  return pb::FS_OK;
+}
+
+bool HasValidId(const OperationContext& context, const pb::PlacementGroup& group) {
+  if (group.id() <= kMaxPlacementGroups) {
+    return group.zone().empty() && group.code() <= pb::RS_1_2;  // as before there were pools
+  }
+  const StorageClass storage_class = ClassOfPlacementGroup(group.id());
+  const uint32_t number = NumberOfPlacementGroup(group.id());
+  return context.environment.rules >= kRulesMetering && storage_class <= StorageClass::kArchive &&
+         number <= kMaxPoolGroups &&
+         group.id() == MakePlacementGroupId(storage_class, !group.zone().empty(), number);
+}
+
+bool SameNodes(const pb::PlacementGroup& a, const pb::PlacementGroup& b) {
+  return std::equal(a.node_ids().begin(), a.node_ids().end(), b.node_ids().begin(),
+                    b.node_ids().end());
+}
+
+}  // namespace
+
+pb::FsError DefinePlacementGroupOp::Apply(OperationContext& context, const Request& request,
+                                          pb::OperationResult*) {
+  const pb::PlacementGroup& group = request.group();
+  if (!HasValidId(context, group)) return pb::FS_INVAL;
+  pb::FsError error = CheckNodes(context.txn, group);
+  if (error != pb::FS_OK) return error;
+  if (const auto known = FindPlacementGroup(context.txn, group.id())) {
+    // Its places go to other nodes by moves alone: what they hold has to come along.
+    if (known->code() != group.code() || known->zone() != group.zone()) return pb::FS_INVAL;
+    return SameNodes(*known, group) ? pb::FS_OK : pb::FS_EXIST;
+  }
+  pb::PlacementGroup defined;
+  defined.set_id(group.id());
+  defined.set_code(group.code());
+  defined.set_zone(group.zone());
+  *defined.mutable_node_ids() = group.node_ids();
+  StoreChangedMembers(context.txn, std::move(defined));
+  BumpEpoch(context.txn);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,33 @@
+#include "metadata/ops/cluster/format_file_system.h"
+
+#include "common/check.h"
+#include "common/shards.h"
+#include "metadata/ops/namespace/directory.h"
+#include "metadata/schema/keys.h"
+#include "metadata/state/shard_table.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr uint32_t kRootMode = 0755;  // root:root, as EFS makes it
+
+}  // namespace
+
+pb::FsError FormatFileSystemOp::Apply(OperationContext& context, const Request& request,
+                                      pb::OperationResult*) {
+  const FileSystemId fs = request.fs_id();
+  if (fs == kPseudoFileSystem) return pb::FS_INVAL;
+  if (IsFormatted(context.txn, fs)) return IsSharded(fs) ? pb::FS_OK : pb::FS_EXIST;
+  if (IsSharded(fs)) StoreShard(context.txn, fs, {});
+  if (ShardNumber(fs) != 0) return pb::FS_OK;
+  Inode root = NewInode(context, fs, pb::DIRECTORY);
+  OPENEFS_CHECK(root.id == kRootInode);
+  root.record.set_mode(kRootMode);
+  root.record.set_nlink(2);
+  root.record.set_parent(kRootInode);
+  root.record.set_next_cookie(kFirstCookie);
+  StoreInode(context.txn, &root);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

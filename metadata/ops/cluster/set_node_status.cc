@@ -1,0 +1,52 @@
+#include "metadata/ops/cluster/set_node_status.h"
+
+#include "metadata/rules.h"
+#include "metadata/schema/keys.h"
+#include "metadata/state/cluster_table.h"
+#include "metadata/state/placement_table.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr int64_t kNsPerMs = 1'000'000;
+
+uint64_t NowMs(const ApplyEnvironment& environment) {
+  return static_cast<uint64_t>(environment.wall_time_ns / kNsPerMs);
+}
+
+// The node's places are nobody's from now on. FS_STALE: it is not as it was when somebody decided
+// this; it is back, or has another disk.
+pb::FsError GiveUpPlaces(OperationContext& context, const pb::DataNode& node,
+                         const pb::SetNodeStatus& request) {
+  const bool named = context.environment.rules >= kRulesNamedDisks && !request.store_id().empty();
+  if (named && node.store_id() != request.store_id()) return pb::FS_STALE;
+  if (named && node.status() == pb::NODE_UP && HasPlaces(context.txn, node.node_id())) {
+    return pb::FS_STALE;
+  }
+  const bool lost = LoseAllPlaces(context.txn, node.node_id(), named && request.accept_loss());
+  return lost ? pb::FS_OK : pb::FS_NOTEMPTY;
+}
+
+}  // namespace
+
+pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& request,
+                                   pb::OperationResult*) {
+  if (!pb::NodeStatus_IsValid(request.status())) return pb::FS_INVAL;
+  std::optional<pb::DataNode> node = FindNode(context.txn, request.node_id());
+  if (!node.has_value()) return pb::FS_NOENT;
+  if (node->status() == request.status()) return pb::FS_OK;
+  if (node->status() == pb::NODE_GONE) return pb::FS_STALE;
+  const bool places_move = context.environment.rules >= kRulesMovingPlaces;
+  if (places_move && request.status() == pb::NODE_GONE) {
+    const pb::FsError given_up = GiveUpPlaces(context, *node, request);
+    if (given_up != pb::FS_OK) return given_up;
+  }
+  node->set_status(request.status());
+  node->set_down_since_ms(
+      places_move && request.status() == pb::NODE_DOWN ? NowMs(context.environment) : 0);
+  context.txn.PutRecord(keys::Node(request.node_id()), *node);
+  BumpEpoch(context.txn);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

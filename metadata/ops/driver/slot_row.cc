@@ -1,0 +1,86 @@
+#include "metadata/ops/driver/slot_row.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "common/limits.h"
+#include "metadata/ops/driver/table.h"
+#include "metadata/rules.h"
+#include "metadata/schema/keys.h"
+#include "metadata/state/replay_key.h"
+
+namespace openefs::metadata {
+namespace {
+
+// On disk: never renumber.
+enum Row : uint32_t { kLatest = 0, kDisplaced = 1, kCounted = 2 };
+static_assert(kCounted + 1 == kRowsOfReplaySlot);
+
+std::string KeyOf(const pb::SlotRef& key, uint32_t slot, Row row) {
+  return keys::Replay(key.session_id(), row * kReplaySlots + slot);
+}
+
+// New results go to the first. A request that ran before the rules were raised has its results in
+// the other.
+absl::InlinedVector<uint32_t, 2> SlotsOf(const pb::SlotRef& key, uint32_t rules) {
+  const uint32_t slot = ReplaySlotOf(key.sequence_id());
+  if (rules < kRulesWholeXids || slot == key.slot()) return {key.slot()};
+  return {slot, key.slot()};
+}
+
+bool IsOfRequest(const Transaction& txn, const std::string& key, const pb::SlotRef& slot) {
+  pb::SlotRecord record;
+  return txn.GetRecord(key, &record) && record.sequence_id() == slot.sequence_id() &&
+         record.checksum() == slot.checksum();
+}
+
+}  // namespace
+
+bool IsCounted(const pb::SegmentRequest& request) {
+  const auto is_uncounted = [](const pb::Operation& operation) {
+    return IsMutating(operation) && !operation.has_sequence();
+  };
+  return std::ranges::count_if(request.operations(), &pb::Operation::has_sequence) == 1 &&
+         std::ranges::none_of(request.operations(), is_uncounted);
+}
+
+std::vector<pb::SlotRecord> RecordsOfReplaySlot(const Transaction& txn, const pb::SlotRef& key,
+                                                uint32_t rules) {
+  std::vector<pb::SlotRecord> records;
+  for (const uint32_t slot : SlotsOf(key, rules)) {
+    for (const Row row : {kLatest, kDisplaced, kCounted}) {
+      if (!txn.GetRecord(KeyOf(key, slot, row), &records.emplace_back())) records.pop_back();
+    }
+  }
+  return records;
+}
+
+SlotRow::SlotRow(const Transaction& txn, const pb::SegmentRequest& request, uint32_t rules) {
+  const pb::SlotRef& key = request.slot();
+  if (!IsReplayKey(key)) {
+    key_ = keys::Slot(key.session_id(), key.slot());
+    return;
+  }
+  const auto slots = SlotsOf(key, rules);
+  if (rules < kRulesReplayRows || IsCounted(request)) {
+    key_ = KeyOf(key, slots.front(), rules < kRulesReplayRows ? kLatest : kCounted);
+    return;
+  }
+  for (const uint32_t slot : slots) {
+    for (const Row row : {kLatest, kDisplaced}) {
+      key_ = KeyOf(key, slot, row);
+      if (IsOfRequest(txn, key_, key)) return;
+    }
+  }
+  key_ = KeyOf(key, slots.front(), kLatest);
+  displaced_key_ = KeyOf(key, slots.front(), kDisplaced);
+}
+
+void SlotRow::Put(Transaction& txn, const pb::SlotRecord& record) const {
+  std::string before;
+  if (!displaced_key_.empty() && txn.Get(key_, &before)) txn.Put(displaced_key_, std::move(before));
+  txn.PutRecord(key_, record);
+}
+
+}  // namespace openefs::metadata

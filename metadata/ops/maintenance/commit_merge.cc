@@ -1,0 +1,152 @@
+#include "metadata/ops/maintenance/commit_merge.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "common/blob_ids.h"
+#include "common/limits.h"
+#include "metadata/contract/plan_digest.h"
+#include "metadata/ops/io/new_blob.h"
+#include "metadata/ops/maintenance/background.h"
+#include "metadata/rules.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/lifecycle.h"
+#include "metadata/schema/merges.h"
+#include "metadata/state/inode.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr size_t kIdBytes = 8 + 8;  // file system, inode
+
+void LeaveQueue(Transaction& txn, const std::string& key, Inode* inode) {
+  txn.Delete(key);
+  if (!inode->record.moving()) return;
+  inode->record.set_moving(false);
+  StoreInode(txn, inode);
+}
+
+// It needs no further pass: a write, which could have left small pieces, would have ended the move.
+bool HasReachedColderClass(const pb::InodeRecord& file) {
+  return file.moving() && IsSettled(file) && ClassOfMerges(file) != StorageClass::kStandard;
+}
+
+// The file's last run was merged, or there is none. What was merged in this pass may be worth
+// merging once more, because a run has no more than so many extents.
+void EndPass(Transaction& txn, const std::string& key, pb::MergeRecord* merge, Inode* inode) {
+  if (merge->next_offset() == 0) return LeaveQueue(txn, key, inode);
+  merge->set_next_offset(0);
+  txn.PutRecord(key, *merge);
+}
+
+// The same for a file that goes back, also if it was written since it was listed. Once it is there
+// it waits in the queue as any file that was written in small pieces.
+void EndPassBack(Transaction& txn, const std::string& key, pb::MergeRecord* merge, Inode* inode) {
+  merge->set_next_offset(0);
+  txn.PutRecord(key, *merge);
+  if (!IsSettled(inode->record)) return;
+  inode->record.set_moving(false);
+  StoreInode(txn, inode);
+}
+
+// Blobs never change, so the same part of the same blob is the same bytes.
+bool AreSameBytes(const pb::ReadPlanResult::Piece& a, const pb::ReadPlanResult::Piece& b) {
+  if (a.length() != b.length()) return false;
+  if (!a.has_blob() || !b.has_blob()) return a.hole() && b.hole();
+  return FromProto(a.blob().id()) == FromProto(b.blob().id()) &&
+         a.blob().blob_offset() == b.blob().blob_offset();
+}
+
+// The pieces that the blob would replace. Unset: the file is shorter now, or they are too many.
+std::optional<pb::ReadPlanResult> ReplacedPieces(const Transaction& txn, const Inode& inode,
+                                                 const pb::CommitMerge& request) {
+  const uint64_t size = inode.record.size();
+  const uint64_t length = request.blob().length();
+  if (length == 0 || request.offset() > size || length > size - request.offset())
+    return std::nullopt;
+  pb::ReadPlanResult now;
+  const uint64_t planned = PlanExtents(txn, inode.fs, inode.id, inode.record, request.offset(),
+                                       length, kMaxExtentsPerEntry, &now);
+  if (planned != length) return std::nullopt;
+  return now;
+}
+
+// A file that is written all the time would otherwise never get back, get its new key, or give back
+// space.
+bool OutlivesWrites(const OperationContext& context, const Inode& inode,
+                    const pb::CommitMerge& request) {
+  if (context.environment.rules < kRulesUnchangedRuns) return false;
+  // An earlier copy of this commit may have been refused, and its blob be deleted and forgotten.
+  if (context.environment.WallMs() >= request.listed_ms() + kCollectDelayMs / 2) return false;
+  const bool stays_warm = ClassOfMerges(inode.record) == StorageClass::kStandard &&
+                          FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
+  const bool by_digest =
+      context.environment.rules >= kRulesReclaimedSpace && !request.source_digest().empty();
+  if (!request.old_data() && !(stays_warm && (by_digest || inode.record.moving()))) return false;
+  const std::optional<pb::ReadPlanResult> now = ReplacedPieces(context.txn, inode, request);
+  if (!now.has_value()) return false;
+  return by_digest ? DigestOfPlan(*now) == request.source_digest()
+                   : std::ranges::equal(now->pieces(), request.source().pieces(), AreSameBytes);
+}
+
+}  // namespace
+
+pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& request,
+                                 pb::OperationResult* result) {
+  if (!IsQueueKey(request.key(), KeyTag::kMergeQueue, kIdBytes)) return pb::FS_INVAL;
+  if (request.blob().length() > kMaxIoBytes) return pb::FS_INVAL;
+  Transaction& txn = context.txn;
+  result->mutable_write();
+  KeyReader key(request.key());
+  key.SkipPrefix();
+  const FileSystemId fs = key.U64();
+  pb::MergeRecord merge;
+  Inode inode;
+  const bool old_data = request.old_data() && context.environment.rules >= kRulesOldData;
+  const bool is_there =
+      (old_data || txn.GetRecord(request.key(), &merge)) && FindInode(txn, fs, key.U64(), &inode);
+  const bool unchanged = is_there && inode.record.data_generation() == request.data_generation();
+  const bool is_busy = context.environment.rules >= kRulesReclaimedSpace && is_there && !old_data &&
+                       IsBusy(inode.record, context.environment.WallMs());
+  if (!request.has_blob()) {
+    if (!is_there || old_data) return pb::FS_OK;
+    const bool goes_back =
+        context.environment.rules >= kRulesUnchangedRuns && IsOnItsWayBack(inode.record);
+    // A repeated commit looks like a pass that has found nothing.
+    const bool stays = context.environment.rules >= kRulesWholeWayBack;
+    if (goes_back && (stays || !unchanged || IsSettled(inode.record))) {
+      EndPassBack(txn, request.key(), &merge, &inode);
+    } else if (is_busy) {  // it stays queued for its next pass
+      merge.set_next_offset(0);
+      merge.set_due_ms(context.environment.WallMs());
+      txn.PutRecord(request.key(), merge);
+    } else if (unchanged) {
+      EndPass(txn, request.key(), &merge, &inode);
+    }
+    return pb::FS_OK;
+  }
+  const bool fits = unchanged || (is_there && OutlivesWrites(context, inode, request));
+  if (!fits || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
+    CollectIfUnknown(txn, request.blob(), context.environment.WallMs());
+    if (is_busy) {  // a range that is written all the time must not hold up the rest
+      merge.set_next_offset(request.offset() + request.blob().length());
+      txn.PutRecord(request.key(), merge);
+    }
+    return pb::FS_OK;
+  }
+  const uint64_t written = WriteBlobExtent(DataOf(context, &inode), request.offset(),
+                                           request.blob(), kMaxExtentsPerEntry);
+  StoreInode(txn, &inode);
+  if (HasReachedColderClass(inode.record)) {
+    LeaveQueue(txn, request.key(), &inode);
+  } else if (!old_data) {
+    merge.set_next_offset(request.offset() + written);
+    txn.PutRecord(request.key(), merge);
+  }
+  *result->mutable_write()->mutable_kept_blob() = request.blob().id();
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

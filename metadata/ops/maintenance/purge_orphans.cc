@@ -1,0 +1,68 @@
+#include "metadata/ops/maintenance/purge_orphans.h"
+
+#include <algorithm>
+
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/lifecycle.h"
+#include "metadata/state/client_table.h"
+#include "metadata/state/inode.h"
+#include "metadata/state/orphans.h"
+#include "metadata/state/residence.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr int64_t kNsPerMs = 1'000'000;
+
+struct Queued {
+  FileSystemId fs;
+  InodeId inode;
+};
+
+// False: the queue has nothing of the file systems that the group serves.
+bool FirstQueued(const OperationContext& context, Queued* first) {
+  const auto it = ScanServed(context, KeyTag::kPurgeQueue,
+                             keys::Prefix(keys::kClusterWide, KeyTag::kPurgeQueue));
+  if (!it->Valid()) return false;
+  KeyReader key(it->Key());
+  key.SkipPrefix();
+  first->fs = key.U64();
+  first->inode = key.U64();
+  return true;
+}
+
+// True: the file has nothing more to free.
+bool PurgeFile(OperationContext& context, const Queued& queued, size_t* budget) {
+  const auto now_ms = static_cast<uint64_t>(context.environment.wall_time_ns / kNsPerMs);
+  Inode inode;
+  if (!FindInode(context.txn, queued.fs, queued.inode, &inode))
+    return PurgeExtents(context.txn, queued.fs, queued.inode, nullptr, now_ms, budget);
+  const bool done =
+      PurgeExtents(context.txn, queued.fs, queued.inode, &inode.record, now_ms, budget);
+  if (done) NoteDataPurged(DataOf(context, &inode));
+  StoreInode(context.txn, &inode);
+  return done;
+}
+
+}  // namespace
+
+pb::FsError PurgeOrphansOp::Apply(OperationContext& context, const Request& request,
+                                  pb::OperationResult* result) {
+  if (!PurgeClients(context) || !FreeKeptOrphans(context)) {
+    result->mutable_purge()->set_more(true);
+    return pb::FS_OK;
+  }
+  size_t budget = std::min<size_t>(request.max_extents(), kMaxExtentsPerEntry);
+  Queued queued;
+  while (FirstQueued(context, &queued)) {
+    if (budget == 0 || !PurgeFile(context, queued, &budget)) {
+      result->mutable_purge()->set_more(true);
+      return pb::FS_OK;
+    }
+  }
+  result->mutable_purge()->set_more(false);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

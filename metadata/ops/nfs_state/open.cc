@@ -1,0 +1,246 @@
+#include "metadata/ops/nfs_state/open.h"
+
+#include <optional>
+
+#include "common/check.h"
+#include "common/crc64.h"
+#include "metadata/ops/namespace/attributes.h"
+#include "metadata/ops/namespace/directory.h"
+#include "metadata/ops/namespace/permission.h"
+#include "metadata/rules.h"
+#include "metadata/state/client_instance.h"
+#include "metadata/state/client_table.h"
+#include "metadata/state/delegation_table.h"
+#include "metadata/state/delegations.h"
+#include "metadata/state/inode.h"
+#include "metadata/state/limits.h"
+#include "metadata/state/orphans.h"
+#include "metadata/state/share.h"
+#include "metadata/state/state_table.h"
+
+namespace openefs::metadata {
+namespace {
+
+// The file an OPEN found or made.
+struct Target {
+  Inode file;
+  bool created = false;        // by this very operation
+  bool own_exclusive = false;  // by an earlier try of this one: same verifier
+  pb::ChangeInfo change;       // of the directory
+};
+
+pb::FsError CheckRequest(const OperationContext& context, const pb::Open& request) {
+  if (context.client_id == 0) return pb::FS_STALE_CLIENTID;  // an open belongs to a session
+  if (context.environment.WallMs() < context.reclaim_until_ms) return pb::FS_GRACE;  // 18.51.3
+  const bool valid = request.share_access() >= kShareRead && request.share_access() <= kShareBoth &&
+                     request.share_deny() <= kShareBoth &&
+                     request.owner().owner().size() <= kMaxOwnerBytes;
+  if (!valid) return pb::FS_INVAL;
+  // CLAIM_FH names a file that is there.
+  const bool create = request.create_mode() != pb::Open::NO_CREATE;
+  return create && request.claim() != pb::Open::NULL_NAME ? pb::FS_INVAL : pb::FS_OK;
+}
+
+// What an exclusive creation stores to recognize its own retry. Linux builds the verifier from
+// uptime and process id, so cloned hosts send equal ones: the client instance tells them apart.
+// 0 matches no file.
+uint64_t CreationVerifier(const OperationContext& context, const pb::Open& request) {
+  if (context.environment.rules < kRulesExclusiveCreator) return request.verifier();
+  const std::optional<pb::ClientRecord> client = FindClient(context.txn, context.client_id);
+  return client.has_value() ? Crc64(InstanceOf(*client), Crc64(request.verifier())) : 0;
+}
+
+// A name that is there already, under each way to create (18.16.3).
+pb::FsError MeetExisting(const OperationContext& context, const pb::Open& request, Target* target) {
+  switch (request.create_mode()) {
+    case pb::Open::GUARDED:
+      return pb::FS_EXIST;
+    case pb::Open::EXCLUSIVE: {
+      const uint64_t verifier = CreationVerifier(context, request);
+      target->own_exclusive = verifier != 0 && target->file.IsRegular() &&
+                              target->file.record.exclusive_verifier() == verifier;
+      return target->own_exclusive ? pb::FS_OK : pb::FS_EXIST;
+    }
+    default:
+      return pb::FS_OK;
+  }
+}
+
+pb::FsError CreateFile(OperationContext& context, const pb::Open& request, Inode* directory,
+                       Target* target) {
+  if (request.create_mode() == pb::Open::NO_CREATE) return pb::FS_NOENT;
+  pb::FsError error = CreateEntry(context, directory, request.name(), pb::REGULAR,
+                                  request.attributes(), &target->file);
+  if (error != pb::FS_OK) return error;
+  if (request.create_mode() == pb::Open::EXCLUSIVE) {
+    target->file.record.set_exclusive_verifier(CreationVerifier(context, request));
+    StoreInode(context.txn, &target->file);
+  }
+  target->created = true;
+  return pb::FS_OK;
+}
+
+pb::FsError FindOrCreate(OperationContext& context, const pb::Open& request, Target* target) {
+  Inode directory;
+  pb::FsError error = LoadCurrentDirectory(context, &directory);
+  if (error != pb::FS_OK) return error;
+  error = CheckName(request.name());
+  if (error != pb::FS_OK) return error;
+  error = CheckMode(context.credentials, directory.record, kMayExecute);
+  if (error != pb::FS_OK) return error;
+  const uint64_t before = directory.record.change();
+  pb::DirentRecord entry;
+  if (FindEntry(context.txn, directory, request.name(), &entry)) {
+    error = LoadLinked(context, directory.fs, entry.inode(), &target->file);
+    if (error == pb::FS_OK) error = MeetExisting(context, request, target);
+  } else {
+    error = CreateFile(context, request, &directory, target);
+  }
+  SetChange(before, directory, &target->change);
+  return error;
+}
+
+bool Truncates(const pb::Open& request) {
+  return request.create_mode() == pb::Open::UNCHECKED && request.attributes().has_size() &&
+         request.attributes().size() == 0;
+}
+
+// Who may execute a file may read it: the server cannot tell the two apart (18.16.3 leaves it to
+// ACCESS, and Linux asks that).
+pb::FsError CheckPermission(const OperationContext& context, const pb::Open& request,
+                            const Inode& file) {
+  const pb::Credentials& who = context.credentials;
+  if ((request.share_access() & kShareRead) != 0 &&
+      Granted(who, file.record, kMayRead | kMayExecute) == 0) {
+    return pb::FS_ACCESS;
+  }
+  const bool writes = (request.share_access() & kShareWrite) != 0 || Truncates(request);
+  return writes ? CheckMode(who, file.record, kMayWrite) : pb::FS_OK;
+}
+
+// Whether those who read the file by a delegation must know (10.4).
+bool Disturbs(const pb::Open& request) {
+  return (request.share_access() & kShareWrite) != 0 || (request.share_deny() & kShareRead) != 0 ||
+         Truncates(request);
+}
+
+// Who repeats an exclusive creation may use the file whatever its mode is. Another user could have
+// guessed the verifier.
+bool IsCreator(const OperationContext& context, const Target& target) {
+  return target.own_exclusive && (context.environment.rules < kRulesOwnersVerifier ||
+                                  context.credentials.uid() == target.file.record.uid());
+}
+
+// By a delegation that is recalled a client opens what it has open already: whatever the mode has
+// become.
+pb::FsError CheckAccess(const OperationContext& context, const pb::Open& request,
+                        const Target& target) {
+  if (IsCreator(context, target)) return pb::FS_OK;
+  const bool claims = request.has_delegation() && context.environment.rules >= kRulesDelegations;
+  if (!claims) return CheckPermission(context, request, target.file);
+  Delegation delegation;
+  const pb::FsError error = FindDelegation(context, request.delegation(), &delegation);
+  if (error != pb::FS_OK) return error;
+  if (!SameFile(delegation.record.file(), target.file.Ref())) return pb::FS_BAD_STATEID;
+  return Disturbs(request) ? CheckPermission(context, request, target.file) : pb::FS_OK;
+}
+
+// Older rules took an owner's own denial for another's when he truncated.
+bool KnowsOwnDenial(const OperationContext& context) {
+  return context.environment.rules >= kRulesOwnDenials;
+}
+
+// All that may stand between the caller and a file it has not just made.
+pb::FsError CheckExisting(OperationContext& context, const pb::Open& request, Target* target) {
+  pb::FsError error = RequireRegular(target->file);
+  if (error != pb::FS_OK) return error;
+  error = CheckAccess(context, request, *target);
+  if (error != pb::FS_OK) return error;
+  const pb::FileRef file = target->file.Ref();
+  // Who truncates writes, whatever the open is for.
+  const bool writes = Truncates(request) && KnowsOwnDenial(context);
+  error = CheckShares(context, file, request.share_access() | (writes ? kShareWrite : 0),
+                      request.share_deny(), request.owner().owner());
+  if (error != pb::FS_OK) return error;
+  // An unlinked file may have gone just now, with the lapsed client that had it open.
+  error = LoadFile(context.txn, file, &target->file);
+  if (error != pb::FS_OK || !Disturbs(request)) return error;
+  return YieldDelegations(context, &target->file);
+}
+
+pb::FsError Truncate(OperationContext& context, Target* target) {
+  if (!KnowsOwnDenial(context) && FindDenial(context, target->file.Ref(), kShareWrite)) {
+    return pb::FS_SHARE_DENIED;
+  }
+  pb::FsError error = TruncateFile(context, 0, &target->file);
+  if (error == pb::FS_OK) StoreInode(context.txn, &target->file);
+  return error;
+}
+
+void AddShares(const pb::Open& request, pb::StateRecord* record) {
+  record->set_share_access(record->share_access() | request.share_access());
+  record->set_share_deny(record->share_deny() | request.share_deny());
+  record->set_access_history(record->access_history() | 1u << request.share_access());
+  record->set_deny_history(record->deny_history() | 1u << request.share_deny());
+  record->set_seqid(NextSeqid(record->seqid()));
+}
+
+// One open per owner and file: opening again adds to it (9.10). Nobody has opened a file that was
+// created just now.
+pb::FsError OpenState(OperationContext& context, const pb::Open& request, const Target& target,
+                      HeldState* open) {
+  const std::string& owner = request.owner().owner();
+  const pb::FileRef file = target.file.Ref();
+  std::optional<HeldState> known;
+  if (!target.created) {
+    known = FindByOwner(context.txn, pb::StateRecord::OPEN, context.client_id, owner, file);
+  }
+  if (known.has_value()) {
+    *open = *std::move(known);
+    // If the new seqid were lost, the client could no longer close the open that its locks stand
+    // on.
+    StepEnvironment* const step = context.environment.step;
+    if (step != nullptr && open->record.lock_states() > 0) step->needs_log = true;
+    AddShares(request, &open->record);
+    UpdateState(context.txn, *open);
+    return pb::FS_OK;
+  }
+  open->record.set_kind(pb::StateRecord::OPEN);
+  open->record.set_client_id(context.client_id);
+  open->record.set_owner(owner);
+  *open->record.mutable_file() = file;
+  AddShares(request, &open->record);
+  ReopenOrphan(context, target.file);
+  return InsertState(context, open);
+}
+
+}  // namespace
+
+pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
+                          pb::OperationResult* result) {
+  pb::FsError error = CheckRequest(context, request);
+  if (error != pb::FS_OK) return error;
+  Target target;
+  error = request.claim() == pb::Open::NULL_NAME ? FindOrCreate(context, request, &target)
+                                                 : LoadCurrent(context, &target.file);
+  if (error != pb::FS_OK) return error;
+  if (!target.created) {
+    error = CheckExisting(context, request, &target);
+    if (error == pb::FS_OK && Truncates(request)) error = Truncate(context, &target);
+    if (error != pb::FS_OK) return error;
+  }
+  HeldState open;
+  error = OpenState(context, request, target, &open);
+  if (error != pb::FS_OK) return error;
+  pb::OpenResult* answer = result->mutable_open();
+  OfferDelegation(context, request, &target.file, answer);
+  *answer->mutable_stateid() = StateidOf(open);
+  *answer->mutable_change() = target.change;
+  answer->set_created(target.created || target.own_exclusive);
+  answer->set_attributes_applied(answer->created());
+  *context.registers.mutable_current() = target.file.Ref();
+  *context.registers.mutable_current_stateid() = answer->stateid();
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,139 @@
+#include "metadata/schema/merges.h"
+
+#include <algorithm>
+
+#include "common/blob_ids.h"
+#include "common/limits.h"
+#include "metadata/rules.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/keys.h"
+#include "metadata/schema/lifecycle.h"
+#include "metadata/schema/wasteful_runs.h"
+
+namespace openefs::metadata {
+namespace {
+
+// Runs end at multiples of this, so that looking at a merged file again finds one blob in each.
+constexpr uint64_t kWindowBytes = kMaxIoBytes;
+
+bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece) {
+  const StorageClass in =
+      piece.has_blob() ? FromProto(piece.blob().id()).storage_class() : StorageClass::kStandard;
+  return file.moving() && in != ClassOfMerges(file);
+}
+
+// What is in Standard already stays out of a run that goes back there, because a client may be
+// writing it all the time.
+bool EndsRun(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece, bool is_first) {
+  if (piece.hole()) return piece.length() >= kExtentPageBytes || is_first;
+  return IsOnItsWayBack(file) && !IsMisplaced(file, piece);
+}
+
+// The first pieces of `plan`, which begins at `offset`, that are worth merging.
+std::optional<ScatteredRun> FirstRun(const pb::InodeRecord& file, const pb::ReadPlanResult& plan,
+                                     uint64_t offset) {
+  ScatteredRun run{offset, {}};
+  int merged = 0;     // pieces with bytes
+  int with_data = 0;  // up to the last of them
+  bool worth = false;
+  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) {
+    const bool ends = EndsRun(file, piece, merged == 0);
+    if (ends && worth) break;
+    offset += piece.length();
+    if (ends) {
+      run = {offset, {}};
+      merged = with_data = 0;
+      continue;
+    }
+    *run.plan.add_pieces() = piece;
+    if (piece.hole()) continue;
+    ++merged;
+    worth = worth || merged >= kLeastMerged || IsMisplaced(file, piece);
+    with_data = run.plan.pieces_size();
+  }
+  if (!worth) return std::nullopt;
+  auto* pieces = run.plan.mutable_pieces();  // without a hole at the end
+  pieces->DeleteSubrange(with_data, pieces->size() - with_data);
+  return run;
+}
+
+uint64_t BytesOf(const pb::ReadPlanResult& plan) {
+  uint64_t bytes = 0;
+  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) bytes += piece.length();
+  return bytes;
+}
+
+void QueueMerge(const FileData& data) {
+  std::string key = keys::Merge(data.fs, data.inode);
+  if (data.txn.Contains(key)) return;
+  pb::MergeRecord merge;
+  merge.set_due_ms(data.now_ms + kQuietMs);
+  data.txn.PutRecord(std::move(key), merge);
+}
+
+}  // namespace
+
+void NoteWrite(const FileData& data, uint64_t length) {
+  if (length >= kSmallWriteBytes || data.record.data_generation() % kSmallWritesPerLook != 0) {
+    return;
+  }
+  QueueMerge(data);
+}
+
+void NoteTrimmedBlob(const FileData& data) {
+  if (data.rules < kRulesReclaimedSpace) return;
+  // ForgetMerge takes a lower generation to mean that the file was never queued.
+  data.record.set_data_generation(std::max(data.record.data_generation(), kSmallWritesPerLook));
+  QueueMerge(data);
+}
+
+bool IsBusy(const pb::InodeRecord& file, uint64_t now_ms) {
+  const auto changed_ms = static_cast<uint64_t>(file.ctime().seconds()) * 1'000;
+  return !file.moving() && now_ms < changed_ms + kQuietMs;
+}
+
+// A pass reads every extent of the file, so large files get fewer: 4 MiB of file a second.
+uint64_t BusyPassIntervalMs(const pb::InodeRecord& file) {
+  constexpr uint64_t kBytesPerMs = 4 << 10;
+  return std::max(2 * kQuietMs, file.data_bytes() / kBytesPerMs);
+}
+
+StorageClass ClassOfMerges(const pb::InodeRecord& record) {
+  const bool was_written = !record.moving() && !IsSettled(record);
+  return was_written ? StorageClass::kStandard : static_cast<StorageClass>(record.storage_class());
+}
+
+void ForgetMerge(const FileData& data) {
+  const bool never_queued =
+      data.record.data_generation() < kSmallWritesPerLook && !data.record.indexed();
+  if (never_queued) return;
+  data.txn.Delete(keys::Merge(data.fs, data.inode));
+}
+
+std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemId fs, InodeId inode,
+                                             const pb::InodeRecord& record, uint64_t max_rows,
+                                             uint64_t* from, bool only_wasteful) {
+  const uint64_t last_row = txn.rows() + max_rows;
+  while (txn.rows() < last_row) {
+    const uint64_t begin = FirstExtentAt(txn, fs, inode, *from);
+    if (begin >= record.size()) {
+      *from = UINT64_MAX;
+      return std::nullopt;
+    }
+    const uint64_t end = std::min(record.size(), (begin / kWindowBytes + 1) * kWindowBytes);
+    pb::ReadPlanResult plan;
+    const uint64_t planned =
+        PlanExtents(txn, fs, inode, record, begin, end - begin, kMaxExtentsPerEntry, &plan);
+    std::optional<ScatteredRun> run = only_wasteful ? std::nullopt : FirstRun(record, plan, begin);
+    if (!run.has_value() && !record.moving())
+      run = FirstWastefulRun(txn, fs, inode, record, plan, begin);
+    if (run.has_value()) {
+      *from = run->offset + BytesOf(run->plan);
+      return run;
+    }
+    *from = begin + planned;
+  }
+  return std::nullopt;
+}
+
+}  // namespace openefs::metadata

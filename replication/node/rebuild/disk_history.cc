@@ -1,0 +1,141 @@
+#include "replication/node/rebuild/disk_history.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_format.h"
+#include "common/crc32c.h"
+#include "common/files.h"
+#include "common/log.h"
+#include "common/random.h"
+#include "common/thread_name.h"
+
+namespace openefs::replication {
+namespace {
+
+// One interval for the node and one for its peer: a rollback by less may go unnoticed.
+constexpr int64_t kStampIntervalMs = 5'000;
+// Starts of this node that a peer may miss and still reveal a rollback. They fill about a page.
+constexpr int kRememberedRuns = 256;
+constexpr size_t kHistoryChecksumDigits = 8;
+
+std::string WithHistoryChecksum(const std::string& body) {
+  return absl::StrFormat("%08x", Crc32c(body)) + body;
+}
+
+bool ParseHistory(const std::string& bytes, pb::DiskHistory* history) {
+  const std::string body = bytes.substr(std::min(bytes.size(), kHistoryChecksumDigits));
+  return WithHistoryChecksum(body) == bytes && history->ParseFromString(body);
+}
+
+}  // namespace
+
+DiskHistory::DiskHistory(const std::string& directory, const Clock* clock)
+    : path_(directory + "/HISTORY"), clock_(clock) {
+  const absl::StatusOr<std::string> bytes = ReadSmallFile(path_);
+  if (bytes.ok() ? !ParseHistory(*bytes, &history_) : !absl::IsNotFound(bytes.status())) {
+    Log(LogLevel::kWarning, "raft.history_unreadable", {{"file", path_}});
+    history_.set_forgotten_until_ms(clock_->WallMs() + kStampIntervalMs);
+  }
+  auto& runs = *history_.mutable_runs();
+  if (runs.size() >= kRememberedRuns) {
+    history_.set_forgotten_until_ms(std::max(history_.forgotten_until_ms(), runs[0].time_ms()));
+    runs.erase(runs.begin());
+  }
+  pb::DiskStamp run = runs.empty() ? pb::DiskStamp() : *runs.rbegin();
+  run.set_run(SystemRandom::Get()->Next64());
+  *runs.Add() = run;
+}
+
+void DiskHistory::Start() {
+  Write();
+  writer_ = std::thread([this] {
+    NameThread("raft-history");
+    while (AwaitNextWrite()) Write();
+    Write();
+  });
+}
+
+void DiskHistory::Stop() {
+  {
+    const MutexLock lock(mu_);
+    stopping_ = true;
+    wake_.SignalAll();
+  }
+  if (writer_.joinable()) writer_.join();
+}
+
+bool DiskHistory::AwaitNextWrite() {
+  const MutexLock lock(mu_);
+  if (!stopping_ && !urgent_) wake_.WaitForMs(mu_, kStampIntervalMs);
+  urgent_ = false;
+  return !stopping_;
+}
+
+void DiskHistory::Write() {
+  pb::DiskHistory copy;
+  {
+    const MutexLock lock(mu_);
+    pb::DiskStamp& stamp = *history_.mutable_runs()->rbegin();
+    stamp.set_time_ms(std::max(stamp.time_ms() + 1, clock_->WallMs()));
+    copy = history_;
+  }
+  // After a failure peers keep the earlier stamp. The log reports a full or failing disk.
+  if (!WriteFileDurably(path_, WithHistoryChecksum(copy.SerializeAsString())).ok()) return;
+  const MutexLock lock(mu_);
+  durable_ = *copy.runs().rbegin();
+}
+
+std::optional<pb::DiskStamp> DiskHistory::DurableStamp() const {
+  const MutexLock lock(mu_);
+  return durable_;
+}
+
+void DiskHistory::NotePeer(NodeId peer, const pb::DiskStamp& stamp) {
+  const MutexLock lock(mu_);
+  pb::DiskStamp& seen = (*history_.mutable_peers())[peer];
+  if (seen.run() != stamp.run()) {
+    urgent_ = true;
+    wake_.SignalAll();
+  }
+  seen.set_run(stamp.run());
+  seen.set_time_ms(stamp.time_ms());
+}
+
+std::optional<pb::DiskStamp> DiskHistory::LastSeen(NodeId peer) const {
+  const MutexLock lock(mu_);
+  const auto seen = history_.peers().find(peer);
+  if (seen == history_.peers().end()) return std::nullopt;
+  return seen->second;
+}
+
+DiskHistory::Finding DiskHistory::Find(const pb::DiskStamp& stamp) const {
+  const MutexLock lock(mu_);
+  const auto covers = [&stamp](const pb::DiskStamp& run) {
+    return run.run() == stamp.run() && run.time_ms() >= stamp.time_ms();
+  };
+  if (stamp.time_ms() <= history_.forgotten_until_ms() || absl::c_any_of(history_.runs(), covers)) {
+    return Finding::kPresent;
+  }
+  return absl::c_linear_search(history_.lost_runs(), stamp.run()) ? Finding::kLostAndHandled
+                                                                  : Finding::kLost;
+}
+
+void DiskHistory::NoteHandled(const pb::DiskStamp& lost) {
+  const MutexLock lock(mu_);
+  auto& lost_runs = *history_.mutable_lost_runs();
+  if (lost_runs.size() >= kRememberedRuns) lost_runs.erase(lost_runs.begin());
+  lost_runs.Add(lost.run());
+  for (const pb::DiskStamp& run : history_.runs()) {
+    if (run.time_ms() < lost.time_ms()) history_.set_rolled_back_to_ms(run.time_ms());
+  }
+  urgent_ = true;
+  wake_.SignalAll();
+}
+
+int64_t DiskHistory::RolledBackToMs() const {
+  const MutexLock lock(mu_);
+  return history_.rolled_back_to_ms();
+}
+
+}  // namespace openefs::replication
