@@ -28,6 +28,13 @@ namespace openefs::control {
 using ConnectDataNode =
     std::function<std::shared_ptr<datastore::DataNodeClient>(const pb::DataNode&)>;
 
+// This process is number `index` of the `count` that work on a job.
+struct JobPartition {
+  uint32_t index = 0;
+  uint32_t count = 1;
+  bool operator==(const JobPartition&) const = default;
+};
+
 // What a round works with.
 struct JobContext {
   metadata::MetadataClient& metadata;
@@ -39,6 +46,7 @@ struct JobContext {
   metrics::Counter& items;            // what the job got done, in its own units
   // For one answer of a data node. A busy disk answers sooner.
   int64_t data_node_patience_ms = 5'000;
+  JobPartition partition = {};
 };
 
 enum class RoundEnd {
@@ -58,6 +66,13 @@ class Job {
   virtual bool HasWork(const pb::ClusterState&) const { return true; }
   // For a job that clients may be waiting for: another process takes over after so long.
   virtual int64_t longest_lease_ms() const { return INT64_MAX; }
+  // Between two rounds while more work waits.
+  virtual int64_t longest_pause_ms() const { return INT64_MAX; }
+
+  // True: a round does only the work of `JobContext::partition`. Other processes then run the job
+  // too, as long as that of the lease holder needs workers.
+  virtual bool is_partitioned() const { return false; }
+  virtual bool NeedsWorkers() const { return false; }
 
   // A bounded round. What failed is logged, and tried again in a later round; an error says that
   // the round got nowhere. The job's thread only.

@@ -65,6 +65,7 @@ struct ReplicaNodeOptions {
   // What a group's state machine takes on the disk. Any thread; must not block. Null: unknown.
   std::function<uint64_t(GroupId)> machine_bytes;
   size_t snapshot_part_bytes = size_t{1} << 20;  // at most 1 MiB
+  int snapshot_page_files = 100'000;             // named in one message; at most that
   int64_t snapshot_patience_ms = 30'000;  // a follower that takes nothing for so long is given up
   SnapshotFaultHook snapshot_fault;       // tests only: see snapshot_step.h
   FileSystem* log_files = PosixFileSystem();  // of the log's segments
