@@ -72,6 +72,8 @@ class LocalDataNode final : public DataNode {
   NodeMetrics metrics_;
   std::unique_ptr<StoreDirectory> directory_;
   std::string store_id_;
+  uint64_t restart_id_ = 0;  // as in DataNodeStatus
+  uint64_t volume_id_ = 0;
   std::unique_ptr<AdoptedPlaces> adopted_;
   DiskHealth health_;
   SegmentFiles files_;

@@ -11,6 +11,7 @@ constexpr int64_t kClientsWantedMs = 10'000;
 void FrontEndTable::Reset(int64_t now_ms) {
   MutexLock lock(mu_);
   reset_ms_ = now_ms;
+  control_seen_ms_ = now_ms;
   clients_wanted_until_ms_ = 0;
   front_ends_.clear();
 }
@@ -39,10 +40,15 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
   return result;
 }
 
-pb::OperationResult FrontEndTable::List(int64_t now_ms) {
+void FrontEndTable::NoteControlNode(int64_t now_ms) {
+  MutexLock lock(mu_);
+  control_seen_ms_ = now_ms;
+}
+
+pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
   MutexLock lock(mu_);
   ForgetSilent(now_ms);
-  clients_wanted_until_ms_ = now_ms + kClientsWantedMs;
+  if (with_clients) clients_wanted_until_ms_ = now_ms + kClientsWantedMs;
   pb::OperationResult result = Answer(now_ms);
   size_t clients = 0;
   size_t activities = 0;

@@ -33,7 +33,9 @@ class FrontEndTable {
 
   // FS_RESOURCE: there are too many.
   pb::OperationResult Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms);
-  pb::OperationResult List(int64_t now_ms);
+  pb::OperationResult List(int64_t now_ms, bool with_clients = true);
+  // A control node has asked for a job lease. Lists report how long ago that was.
+  void NoteControlNode(int64_t now_ms);
 
  private:
   struct Entry {
@@ -48,6 +50,7 @@ class FrontEndTable {
 
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
+  int64_t control_seen_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t clients_wanted_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Entry> front_ends_ ABSL_GUARDED_BY(mu_);  // by id
 };
