@@ -82,8 +82,8 @@ struct RoleConfig {
   ApiLimits api_limits;
   // metadata, frontend: the same on all of them.
   int64_t lease_seconds = 60;
-  // metadata: the same on all of them.
-  bool read_leases = false;
+  // metadata: only voters that have it on count towards a lease.
+  bool read_leases = true;
   // metadata.
   bool joins = false;  // a new node makes itself a member; otherwise somebody else does
   uint64_t metadata_cache_bytes = kUsualMetadataCacheBytes;  // MetadataServiceOptions::cache_bytes

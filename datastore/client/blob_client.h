@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -77,7 +78,7 @@ class BlobClient {
                      absl::AnyInvocable<void(absl::StatusOr<WrittenBlob>)> done) = 0;
 
   // Fetches only the data fragments it needs, and parity in place of those that are missing,
-  // corrupt or later than hedge_ms.
+  // corrupt or later than hedge_ms, or where that saves traffic between zones.
   // UNAVAILABLE: fewer than k fragments can be had now, or too many reads wait their turn already.
   // DATA_LOSS: fewer than k are left anywhere.
   virtual void Read(BlobRange range, absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) = 0;
@@ -104,6 +105,8 @@ struct BlobClientOptions {
   // They encrypt, encode and send large blobs, which takes milliseconds. 0: the caller's thread
   // does that.
   int coder_threads = 0;
+  // Reads prefer fragments in this zone. Empty: no preference.
+  std::string az = {};
 };
 
 // `connect` gives the client of a node in the map; called once per node, address and store. New
