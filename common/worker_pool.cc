@@ -11,11 +11,11 @@ WorkerPool::WorkerPool(int threads, size_t max_queued, Priority priority)
   for (int i = 0; i < threads; ++i) threads_.emplace_back([this, priority] { Run(priority); });
 }
 
-bool WorkerPool::Submit(Job& job, const Requester& requester) {
+bool WorkerPool::Submit(Job& job, const Requester& requester, uint64_t bytes) {
   {
     MutexLock lock(mu_);
     if (stopping_ || !queue_.HasRoom(requester, queue_.size() + 1, max_queued_)) return false;
-    queue_.Push(requester, std::move(job));
+    queue_.Push(requester, std::move(job), bytes);
   }
   wake_.Signal();
   return true;

@@ -26,8 +26,8 @@ class WorkerPool {
   ~WorkerPool() { Stop(); }
 
   // False: the queue is full, or the pool has stopped; the job was not taken. Any thread.
-  // Requesters take turns; the jobs of each begin in their order.
-  [[nodiscard]] bool Submit(Job& job, const Requester& requester = {});
+  // Requesters share the pool by the `bytes` of their jobs; the jobs of each begin in their order.
+  [[nodiscard]] bool Submit(Job& job, const Requester& requester = {}, uint64_t bytes = 0);
 
   // For a pool of no threads, whose owner has them all (a simulator): runs the next job on the
   // calling thread. False: there is none.

@@ -59,6 +59,8 @@ struct FrontEndOptions {
   std::string tcp_congestion_control = "cubic";
   // Clients that open a file again and again get a delegation for reading, and are called back.
   bool read_delegations = true;
+  // Large I/O in flight for each pool and direction (server/traffic/gate.h). 0: by the cores.
+  uint64_t io_depth_bytes = 0;
 };
 
 class FrontEnd {

@@ -68,6 +68,7 @@ struct RoleConfig {
   uint16_t nfs_port = 2049;
   std::string mount_target_interface;  // gets the addresses of mount targets; empty: none does
   uint64_t read_cache_bytes = kUsualReadCacheBytes;  // memory for file data; 0: none
+  uint64_t io_depth_bytes = 0;                       // of large I/O in flight; 0: by cores
   std::string tcp_congestion_control = "cubic";      // "system": what the system uses
   bool read_delegations = true;                      // for clients that read again and again
   std::string tls_certificate;  // PEM files, also of the API; empty: the cluster's authority makes

@@ -27,6 +27,9 @@ void SetId(const FragmentId& id, pb::FragmentId* out) {
 void SetRequester(const Requester& requester, pb::Requester* out) {
   out->set_fs_id(requester.file_system);
   out->set_client(requester.client);
+  out->set_traffic_class(static_cast<uint32_t>(requester.traffic_class));
+  out->set_file_system_below_guarantee(requester.below_guarantee.file_system);
+  out->set_access_point_below_guarantee(requester.below_guarantee.access_point);
 }
 
 // A channel that has too much under way says RESOURCE_EXHAUSTED, as a full data node does. But the

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,7 +16,15 @@ using calls::Message;
 using calls::ReplyCallback;
 
 FragmentId IdOf(const pb::FragmentId& id) { return {FromProto(id.blob()), id.index()}; }
-Requester RequesterOf(const pb::Requester& one) { return {one.fs_id(), one.client()}; }
+
+// An unknown class counts as the lowest.
+Requester RequesterOf(const pb::Requester& one) {
+  const uint32_t known = std::min(one.traffic_class(), static_cast<uint32_t>(TrafficClass::kMove));
+  return {one.fs_id(),
+          one.client(),
+          static_cast<TrafficClass>(known),
+          {one.file_system_below_guarantee(), one.access_point_below_guarantee()}};
+}
 
 // Decodes the header of a request to `node`. False: it is none, or the request is meant for another
 // store, and was answered so.

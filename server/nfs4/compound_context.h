@@ -17,7 +17,8 @@
 
 namespace openefs::traffic {
 class Connection;  // server/traffic/ticket.h
-}
+class Ticket;
+}  // namespace openefs::traffic
 
 namespace openefs::nfs4 {
 
@@ -34,6 +35,7 @@ struct CompoundContext {
   std::weak_ptr<rpc::CallbackPath> client;  // on the connection by which the COMPOUND came
 
   traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
+  traffic::Ticket* ticket = nullptr;       // while it runs; null: it passes no gate
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
   Requester requester;     // as the throttle knows the client
