@@ -15,7 +15,7 @@ constexpr int kSameAzAs0 = 3;
 constexpr uint32_t kAll = 0x3f;
 
 // Neither timeout is reached unless a test is about it.
-constexpr BlobClientOptions kPatient{.patience_ms = 30'000, .hedge_ms = 30'000};
+const BlobClientOptions kPatient{.patience_ms = 30'000, .hedge_ms = 30'000};
 
 // Tests run over direct calls and over gRPC.
 enum class Over { kDirect, kCalls };

@@ -7,7 +7,7 @@ namespace openefs::datastore {
 namespace {
 
 // Neither timeout is reached.
-constexpr BlobClientOptions kPatient{.patience_ms = 30'000, .hedge_ms = 30'000};
+const BlobClientOptions kPatient{.patience_ms = 30'000, .hedge_ms = 30'000};
 
 TestCluster::Options Options() {
   TestCluster::Options options;

@@ -14,7 +14,7 @@ namespace {
 constexpr uint32_t kAll = 0x3f;
 
 // No test waits for this.
-constexpr BlobClientOptions kPatient{.patience_ms = 300'000, .hedge_ms = 300'000};
+const BlobClientOptions kPatient{.patience_ms = 300'000, .hedge_ms = 300'000};
 
 TestCluster::Options Options(int spares = 0, BlobClientOptions client = kPatient) {
   TestCluster::Options options;
