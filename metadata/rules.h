@@ -181,6 +181,8 @@ inline constexpr uint32_t kRulesReplayedDenials = 27;
 inline constexpr uint32_t kRulesExclusiveCreator = 28;
 // Partly overwritten blobs are rewritten, also in files that are never idle (store/merges.h).
 inline constexpr uint32_t kRulesReclaimedSpace = 28;
+// A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.
+inline constexpr uint32_t kRulesAwaitedRecalls = 28;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesExclusiveCreator;

@@ -65,15 +65,15 @@ void ClusterWatcher::Loop() {
   do {
     const ClusterStatePtr known = Latest();
     const auto refreshes = TakeRefreshes();  // those that come later want a later answer
-    Ask(known == nullptr ? 0 : known->map().epoch());
-    auto reply = AwaitReply();
+    Ask(known == nullptr ? 0 : known->map().epoch(), 0);
+    auto reply = AwaitReply(false);
     const bool fresh = reply != nullptr && IsState(*reply);
     if (fresh) Take(std::move(reply));
     for (const auto& done : refreshes) done(fresh);
   } while (Sleep());
 }
 
-void ClusterWatcher::Ask(uint64_t known_epoch) {
+void ClusterWatcher::Ask(uint64_t known_epoch, uint64_t) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(kSystemGroup);
   request->add_operations()->mutable_get_cluster_state()->set_known_epoch(known_epoch);
@@ -87,7 +87,7 @@ void ClusterWatcher::Ask(uint64_t known_epoch) {
 }
 
 // Null: no answer, or the watcher stops.
-std::unique_ptr<pb::SegmentResponse> ClusterWatcher::AwaitReply() {
+std::unique_ptr<pb::SegmentResponse> ClusterWatcher::AwaitReply(bool) {
   MutexLock lock(state_->mu);
   while (!state_->replied && !state_->stopping) state_->changed.Wait(state_->mu);
   state_->replied = false;

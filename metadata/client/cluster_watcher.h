@@ -27,10 +27,10 @@ class ClusterWatcher {
   // How late a change may be seen. A node that is down costs its writers a timeout until then.
   static constexpr int64_t kPollMs = 500;
 
-  // Asks `client` every poll_ms, on a thread of its own, and calls `on_change` on that thread for
-  // the first state and for each one with a later epoch; every change of nodes, placement groups or
-  // file systems is one. While the cluster is not formatted or not reachable it asks again.
-  // `on_time` hears with every answer what time it is in the cluster, before on_change.
+  // Sends long polls with pauses of poll_ms, on a thread of its own, and calls `on_change` there
+  // for the first state and for each one with a later epoch; every change of nodes, placement
+  // groups or file systems is one. While the cluster is not formatted or not reachable it asks
+  // again. `on_time` hears with every answer what time it is in the cluster, before on_change.
   // `client` must outlive the watcher.
   ClusterWatcher(MetadataClient* client, std::function<void(const ClusterStatePtr&)> on_change,
                  int64_t poll_ms = kPollMs, std::function<void(int64_t time_ms)> on_time = nullptr);
@@ -54,6 +54,7 @@ class ClusterWatcher {
     Mutex mu;
     CondVar changed;
     bool stopping ABSL_GUARDED_BY(mu) = false;
+    uint64_t question ABSL_GUARDED_BY(mu) = 0;  // replies to earlier ones are dropped
     bool replied ABSL_GUARDED_BY(mu) = false;
     std::unique_ptr<pb::SegmentResponse> reply ABSL_GUARDED_BY(mu);  // null: it failed
     ClusterStatePtr latest ABSL_GUARDED_BY(mu);
@@ -62,8 +63,8 @@ class ClusterWatcher {
 
   void Loop();
   std::vector<std::function<void(bool)>> TakeRefreshes();
-  void Ask(uint64_t known_epoch);
-  std::unique_ptr<pb::SegmentResponse> AwaitReply();
+  void Ask(uint64_t known_epoch, uint64_t poll_index);
+  std::unique_ptr<pb::SegmentResponse> AwaitReply(bool is_held);
   void Take(std::unique_ptr<pb::SegmentResponse> reply);
   void TakeTime(int64_t time_ms) const;
   bool Sleep();

@@ -33,7 +33,8 @@ RecordWatcher::RecordWatcher(MetadataClient* client, std::vector<std::string> pr
     : prefixes_(std::move(prefixes)),
       on_answer_(std::move(on_answer)),
       clock_(clock),
-      store_(client),
+      client_(client),
+      store_(client_, signal_),
       thread_([this] { Loop(); }) {}
 
 RecordWatcher::~RecordWatcher() { Join(); }
@@ -43,12 +44,7 @@ void RecordWatcher::Join() {
   if (thread_.joinable()) thread_.join();
 }
 
-void RecordWatcher::Stop() {
-  store_.Stop();
-  MutexLock lock(mu_);
-  stopping_ = true;
-  stopped_.SignalAll();
-}
+void RecordWatcher::Stop() { signal_->Stop(); }
 
 Record RecordWatcher::Find(const std::string& key) const {
   MutexLock lock(mu_);
@@ -59,16 +55,16 @@ Record RecordWatcher::Find(const std::string& key) const {
 bool RecordWatcher::IsSilentFor(int64_t ms) const { return clock_->MonotonicMs() - heard_ms_ > ms; }
 
 void RecordWatcher::Loop() {
-  while (!stopping_) {
+  while (!signal_->Stopped()) {
     const int64_t asked_ms = clock_->MonotonicMs();
     const absl::StatusOr<bool> more = Follow();
     const bool knows_all = more.ok() && !*more;
     if (knows_all || HasNoRecords(more.status())) heard_ms_ = asked_ms;
     if (HasNoRecords(more.status())) {
       complete_ = true;
-      Sleep(kNoRecordsPollMs);
+      signal_->Sleep(kNoRecordsPollMs);
     } else if (!more.ok() || !*more) {
-      Sleep(kPollMs);
+      signal_->Sleep(kPollMs);
     }
   }
 }
@@ -80,7 +76,7 @@ absl::StatusOr<bool> RecordWatcher::Follow() {
   // What changes while it is read is read once more the next time.
   absl::StatusOr<std::vector<Record>> news = changes->unknown ? ReadAll() : Reread(changes->keys);
   if (!news.ok()) return news.status();
-  if (stopping_) return absl::CancelledError("stopped while reading");
+  if (signal_->Stopped()) return absl::CancelledError("stopped while reading");
   if (changes->unknown) AddGone(&*news);
   Keep(*news);
   revision_ = changes->revision;
@@ -93,7 +89,7 @@ absl::StatusOr<std::vector<Record>> RecordWatcher::ReadAll() {
   std::vector<Record> all;
   for (const std::string& prefix : prefixes_) {
     std::string after;
-    for (bool end = false; !end && !stopping_;) {
+    for (bool end = false; !end && !signal_->Stopped();) {
       absl::StatusOr<RecordStore::Page> page = store_.List(prefix, after, kRecordsPerPage);
       if (!page.ok()) return page.status();
       end = page->end || page->records.empty();
@@ -113,7 +109,7 @@ absl::StatusOr<std::vector<Record>> RecordWatcher::Reread(const std::vector<std:
                      [&key](const std::string& prefix) { return key.starts_with(prefix); });
                });
   std::vector<Record> records;
-  for (auto next = followed.begin(); next != followed.end() && !stopping_;) {
+  for (auto next = followed.begin(); next != followed.end() && !signal_->Stopped();) {
     std::vector<std::string> some;
     while (next != followed.end() && some.size() < kRecordsPerRead) some.push_back(*next++);
     absl::StatusOr<std::vector<Record>> read = store_.Read(some);
@@ -141,16 +137,6 @@ void RecordWatcher::Keep(const std::vector<Record>& records) {
     } else {
       records_[record.key] = record;
     }
-  }
-}
-
-void RecordWatcher::Sleep(int64_t ms) {
-  const int64_t end_ms = SystemClock::Get()->MonotonicMs() + ms;
-  MutexLock lock(mu_);
-  while (!stopping_) {
-    const int64_t left_ms = end_ms - SystemClock::Get()->MonotonicMs();
-    if (left_ms <= 0) return;
-    stopped_.WaitForMs(mu_, left_ms);
   }
 }
 

@@ -20,6 +20,8 @@
 
 namespace openefs::metadata {
 
+enum class Topic;  // metadata/machine/topic.h
+
 class MetadataStateMachine final : public replication::StateMachine {
  public:
   // What the service wants to hear; called on the applier's thread, must not block.
@@ -38,6 +40,8 @@ class MetadataStateMachine final : public replication::StateMachine {
     std::function<void(const StateVerdict&)> on_difference;
     // Everything was forgotten, what was wrong too. On a thread of the node; may block.
     std::function<absl::Status()> on_cleared;
+    // The entries up to `index` have changed rows that requests may wait for; the store shows that.
+    std::function<void(Topic topic, uint64_t index)> on_changed = nullptr;
   };
 
   // Takes up where the store on disk stands. `voters` judge over `self`'s state; 0: nobody does.

@@ -52,6 +52,7 @@ struct ApplyEnvironment {
   StepEnvironment* step = nullptr;   // null in entries and reads
 };
 
+struct RecallWait;  // metadata/state/delegations.h
 struct ShardVisit;  // metadata/state/shard_visit.h
 
 // What one segment gives to its operations.
@@ -73,8 +74,9 @@ struct OperationContext {
   // For long work, see metadata/state/budget.h.
   uint64_t pause_at = UINT64_MAX;
   bool unfinished = false;
-  FileSystemId fs_id = 0;       // to which the segment was addressed; 0: to the group
-  ShardVisit* visit = nullptr;  // null: that is no shard of a Max I/O file system
+  FileSystemId fs_id = 0;             // to which the segment was addressed; 0: to the group
+  ShardVisit* visit = nullptr;        // null: that is no shard of a Max I/O file system
+  RecallWait* recall_wait = nullptr;  // null: the operation must not wait for a recall
 };
 
 }  // namespace openefs::metadata

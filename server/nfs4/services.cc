@@ -9,12 +9,13 @@ namespace openefs::nfs4 {
 
 Services::Services(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
                    const Clock* clock, int64_t lease_ms, pb::ClusterSecrets secrets,
-                   bool read_delegations)
+                   bool read_delegations, uint32_t recall_wait_ms)
     : metadata_(metadata, &gate_),
       blobs_(blobs, &gate_),
       clock_(clock),
       lease_ms_(lease_ms),
       read_delegations_(read_delegations),
+      recall_wait_ms_(recall_wait_ms),
       secrets_(std::move(secrets)),
       handles_(secrets_.handle_key()),
       sessions_(std::make_unique<SessionTable>(clock)),

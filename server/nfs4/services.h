@@ -24,7 +24,8 @@ class SessionTable;  // server/nfs4/session_table.h
 class Services {
  public:
   Services(metadata::MetadataClient* metadata, datastore::BlobClient* blobs, const Clock* clock,
-           int64_t lease_ms, pb::ClusterSecrets secrets, bool read_delegations = false);
+           int64_t lease_ms, pb::ClusterSecrets secrets, bool read_delegations = false,
+           uint32_t recall_wait_ms = 0);
   ~Services();
 
   metadata::MetadataClient& metadata() { return metadata_; }
@@ -45,6 +46,8 @@ class Services {
 
   // Whether clients are called back and get delegations for reading.
   bool read_delegations() const { return read_delegations_; }
+  // As in FrontEndOptions.
+  uint32_t recall_wait_ms() const { return recall_wait_ms_; }
 
   // Constant for the cluster's life.
   const pb::ClusterSecrets& secrets() const { return secrets_; }
@@ -62,6 +65,7 @@ class Services {
   const Clock* const clock_;
   const int64_t lease_ms_;
   const bool read_delegations_;
+  const uint32_t recall_wait_ms_;
   const pb::ClusterSecrets secrets_;
   const FileHandleCodec handles_;
   const std::unique_ptr<SessionTable> sessions_;

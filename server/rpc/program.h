@@ -58,6 +58,10 @@ class ConnectionState {
   std::function<void(bool waits, size_t record_bytes)> on_park;
   // False: its requests that wait are not what makes their room scarce, so it is read on.
   virtual bool CrowdsWaiters() const { return true; }
+
+  // Connections with the same name belong to one client, and may answer each other's callbacks.
+  // Empty: this one answers only its own.
+  virtual std::string ClientName() const { return ""; }
 };
 
 struct Call {
