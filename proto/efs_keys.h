@@ -120,6 +120,8 @@ inline std::string RootKeyBackup() { return "root-key-backup"; }
 // ---- EfsNetwork
 
 inline std::string Network() { return "network"; }
+// Only subnets: those of `openefs cluster add-subnet`, which no configuration needs to name.
+inline std::string AddedSubnets() { return "added-subnets"; }
 
 // ---- of all accounts
 

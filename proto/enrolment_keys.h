@@ -14,4 +14,9 @@ inline std::string RoleAuthority() { return "role-authority"; }
 
 inline std::string TakenNodeIds() { return "taken-node-ids"; }  // TakenNodeIds
 
+// NodeLocation. The node's name follows, such as "frontend/3".
+inline std::string NodeLocations() { return "node-location/"; }
+// Names of nodes, separated by spaces.
+inline std::string RevokedNodes() { return "revoked-nodes"; }
+
 }  // namespace openefs::enrolment_keys

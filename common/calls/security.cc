@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/calls/file_in_memory.h"
 #include "common/calls/lasting_watch.h"
+#include "common/calls/revocation_list.h"
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -77,9 +78,14 @@ class MemberJudge final : public Judge {
   }
   absl::StatusOr<tls::Identity> Check(const std::string& chain, PeerEnd end) const override {
     absl::StatusOr<tls::Identity> identity = Current().Check(chain, end, clock_->WallMs() / 1000);
-    if (!identity.ok() || identity->cluster_id == cluster_id_) return identity;
-    return absl::UnauthenticatedError("certificate is of another cluster");
+    if (!identity.ok()) return identity;
+    if (identity->cluster_id != cluster_id_)
+      return absl::UnauthenticatedError("certificate is of another cluster");
+    if (!revocations_.Contains({identity->role, identity->node_id})) return identity;
+    return absl::UnauthenticatedError(
+        absl::StrCat("certificate is revoked (", tls::Describe(*identity), ")"));
   }
+  RevocationList& revocations() { return revocations_; }
   absl::StatusOr<std::string> CheckToken(const std::string& chain) const {
     return Current().CheckToken(chain, clock_->WallMs() / 1000);
   }
@@ -98,6 +104,7 @@ class MemberJudge final : public Judge {
 
   const std::string cluster_id_;
   const Clock* const clock_;
+  RevocationList revocations_;
   mutable Mutex mu_;
   tls::Trust trust_ ABSL_GUARDED_BY(mu_);
 };
@@ -266,6 +273,7 @@ class MemberSecurity final : public Security {
   }
 
   const tls::Identity& self() const override { return self_; }
+  RevocationList& revocations() const override { return judge_->revocations(); }
 
   std::shared_ptr<grpc::ServerCredentials> ForServer() const override {
     grpc::experimental::TlsServerCredentialsOptions options = WatchingOwn();
@@ -387,6 +395,7 @@ class NewHostSecurity final : public Security {
         token_(std::move(token)) {}
 
   const tls::Identity& self() const override { return nobody_; }
+  RevocationList& revocations() const override { return revocations_; }
   std::shared_ptr<grpc::ServerCredentials> ForServer() const override { return nullptr; }
   PeerRights RightsOf(const grpc::ServerContextBase& stream) const override {
     return {stream.peer(), std::string("cluster is unknown here")};
@@ -409,6 +418,7 @@ class NewHostSecurity final : public Security {
   const tls::Identity nobody_;
   const std::shared_ptr<const Judge> judge_;
   const tls::Credential token_;
+  mutable RevocationList revocations_;
 };
 
 }  // namespace

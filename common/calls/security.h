@@ -23,6 +23,8 @@ class ServerContextBase;
 
 namespace openefs::calls {
 
+class RevocationList;
+
 // PEM files. They are read again every second: new ones count for the connections that are made
 // from then on.
 struct SecurityFiles {
@@ -38,6 +40,8 @@ class Security {
 
   // Of the certificate that was there at first.
   virtual const tls::Identity& self() const = 0;
+  // Servers and channels refuse these nodes, and close their connections when they are added.
+  virtual RevocationList& revocations() const = 0;
 
   // For common/calls. A server ends the handshake with whoever has neither a role's certificate of
   // its authority nor a join token's. What the others may call is up to the rights.

@@ -22,8 +22,8 @@ namespace openefs::tls {
 namespace {
 
 // The host that makes a certificate may have a wrong clock, and so may those that read it: none
-// begins late. The authority's and those for NFS clients do not end either, as front-ends run for
-// years; a key of a front-end never leaves its process, so it ends with that.
+// begins late. The authority's does not end either, nor do those of servers of release dfcfc7c9,
+// which never renew them.
 constexpr char kNotBefore[] = "20200101000000Z";
 constexpr char kNotAfter[] = "20991231235959Z";
 
@@ -298,7 +298,7 @@ absl::StatusOr<std::string> FingerprintOf(const std::string& certificate) {
 
 absl::StatusOr<std::string> CertifyServer(const Credential& authority,
                                           const std::vector<std::string>& names,
-                                          const std::string& request) {
+                                          const std::string& request, int64_t end_s) {
   const absl::StatusOr<Issuer> issuer = ReadIssuer(authority);
   if (!issuer.ok()) return issuer.status();
   if (names.empty()) return absl::InvalidArgumentError("no name to certify");
@@ -316,6 +316,7 @@ absl::StatusOr<std::string> CertifyServer(const Credential& authority,
   if (!key.ok()) return key.status();
   const absl::StatusOr<CertificatePtr> made =
       Sign({.common_name = "openefs server",
+            .end_s = end_s,
             .extensions =
                 ForEndOfConnection("serverAuth", absl::StrJoin(names, ",", AppendAlternativeName))},
            key->get(), issuer->certificate.get(), issuer->key.get());

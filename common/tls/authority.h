@@ -39,11 +39,16 @@ absl::StatusOr<std::string> FingerprintOf(const std::string& certificate);
 // A certificate for the key that made `request` (PKCS #10, PEM), as a server with these DNS names
 // or IP addresses, such as "*.efs.us-east-1.example.com". INVALID_ARGUMENT: `authority` is none,
 // there is no name or a malformed one, or the request is not signed by its key.
+// `end_s` is its expiry in Unix time; 0: it lasts as long as the authority.
 absl::StatusOr<std::string> CertifyServer(const Credential& authority,
                                           const std::vector<std::string>& names,
-                                          const std::string& request);
+                                          const std::string& request, int64_t end_s = 0);
 
-// The same with a new key.
+// Servers renew theirs daily (metadata/client/certificate_source.h). The rest is a margin for
+// clients with wrong clocks.
+inline constexpr int64_t kServerCertificateSeconds = int64_t{90} * 24 * 3600;
+
+// As CertifyServer, with a new key.
 absl::StatusOr<Credential> IssueServerCertificate(const Credential& authority,
                                                   const std::vector<std::string>& names);
 

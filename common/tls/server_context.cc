@@ -58,7 +58,7 @@ bool UseCertificates(SSL_CTX* context, const std::string& pem) {
 absl::StatusOr<std::unique_ptr<ServerContext>> ServerContext::Make(const Credential& credential,
                                                                    ClientCertificates clients) {
   std::unique_ptr<ServerContext> made(new ServerContext(SSL_CTX_new(TLS_server_method())));
-  SSL_CTX* const context = made->openssl();
+  SSL_CTX* const context = made->context_;
   if (context == nullptr) return absl::InternalError("no TLS: " + TakeError());
   SetRules(context);
   if (clients == ClientCertificates::kAskedFor) {
@@ -76,6 +76,17 @@ absl::StatusOr<std::unique_ptr<ServerContext>> ServerContext::Make(const Credent
 }
 
 ServerContext::~ServerContext() { SSL_CTX_free(context_); }
+
+ssl_st* ServerContext::NewConnection() {
+  MutexLock lock(mu_);
+  return SSL_new(context_);
+}
+
+// Each connection holds a reference to the SSL_CTX that it was made from.
+void ServerContext::Adopt(std::unique_ptr<ServerContext> renewed) {
+  MutexLock lock(mu_);
+  std::swap(context_, renewed->context_);
+}
 
 bool ServerContext::BeginHandshake() {
   if (++handshakes_ <= kMaxHandshakes) return true;

@@ -5,9 +5,11 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "common/mutex.h"
 #include "common/tls/authority.h"
 
 struct ssl_ctx_st;
+struct ssl_st;
 
 namespace openefs::tls {
 
@@ -27,7 +29,10 @@ class ServerContext {
       const Credential& credential, ClientCertificates clients = ClientCertificates::kAskedFor);
   ~ServerContext();
 
-  ssl_ctx_st* openssl() { return context_; }
+  // The caller frees it.
+  ssl_st* NewConnection();
+  // New connections get the certificate of `renewed`. Open connections are not affected.
+  void Adopt(std::unique_ptr<ServerContext> renewed);
 
   // One that lasts holds memory, so there are only so many at once. False: no more.
   bool BeginHandshake();
@@ -36,7 +41,8 @@ class ServerContext {
  private:
   explicit ServerContext(ssl_ctx_st* context) : context_(context) {}
 
-  ssl_ctx_st* const context_;
+  Mutex mu_;
+  ssl_ctx_st* context_;  // guarded by mu_ once the object is shared
   std::atomic<int> handshakes_{0};
 };
 

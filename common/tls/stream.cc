@@ -43,7 +43,7 @@ void CountKeyUpdates(int sent, int /*version*/, int type, const void* message, s
 void Stream::Free::operator()(ssl_st* ssl) const { SSL_free(ssl); }
 
 Stream::Stream(ServerContext& context, tcp::socket& socket)
-    : context_(context), socket_(socket), ssl_(SSL_new(context.openssl())) {
+    : context_(context), socket_(socket), ssl_(context.NewConnection()) {
   OPENEFS_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_.get(), socket.native_handle()) == 1);
   SSL_set_msg_callback(ssl_.get(), CountKeyUpdates);
   SSL_set_msg_callback_arg(ssl_.get(), &key_updates_);

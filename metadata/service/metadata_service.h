@@ -19,6 +19,7 @@
 #include "replication/node/interface/transport.h"
 
 namespace openefs::calls {
+class RevocationList;
 class Server;
 }  // namespace openefs::calls
 
@@ -118,6 +119,8 @@ std::unique_ptr<MetadataService> MakeMetadataService(MetadataServiceOptions opti
 // `service` must outlive the server.
 void ServeMetadata(MetadataService* service, calls::Server* server);
 // The same for a node that also relays calls. `relay` must outlive the server too.
-void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server);
+// Status replies carry `revocations`, unless that is null.
+void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
+                   const calls::RevocationList* revocations = nullptr);
 
 }  // namespace openefs::metadata

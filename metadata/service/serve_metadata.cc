@@ -8,6 +8,7 @@
 #include "common/calls/channel.h"
 #include "common/calls/parse.h"
 #include "common/calls/peer_rights.h"
+#include "common/calls/revocation_list.h"
 #include "common/text.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
@@ -125,7 +126,8 @@ void FillFaults(const MetadataStatus& status, RelayService* relay, pb::MetadataN
   }
 }
 
-void ServeStatus(const MetadataService* service, RelayService* relay, calls::ReplyCallback reply) {
+void ServeStatus(const MetadataService* service, RelayService* relay,
+                 const calls::RevocationList* revocations, calls::ReplyCallback reply) {
   const MetadataStatus status = service->Status();
   pb::MetadataNodeStatus answer;
   answer.set_node_id(status.node_id);
@@ -138,6 +140,8 @@ void ServeStatus(const MetadataService* service, RelayService* relay, calls::Rep
   FillNode(status, &answer);
   FillFaults(status, relay, &answer);
   answer.set_max_rules(kNewestRules);
+  if (revocations != nullptr)
+    answer.set_revoked_nodes(calls::FormatNodeNames(revocations->nodes()));
   for (const replication::GroupStatus& group : status.groups) {
     pb::MetadataNodeStatus::Group* added = answer.add_groups();
     FillGroup(group, added);
@@ -206,7 +210,8 @@ void ServeMetadata(MetadataService* service, calls::Server* server) {
   ServeMetadata(service, nullptr, server);
 }
 
-void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server) {
+void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
+                   const calls::RevocationList* revocations) {
   if (relay != nullptr) relay->Serve(server);
   for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun,
                             calls::Method::kFormerExecute}) {
@@ -221,8 +226,8 @@ void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server*
                      ServeAdmin(service, message, std::move(reply));
                    });
   server->Register(calls::Method::kMetadataStatus,
-                   [service, relay](calls::Message, calls::ReplyCallback reply) {
-                     ServeStatus(service, relay, std::move(reply));
+                   [service, relay, revocations](calls::Message, calls::ReplyCallback reply) {
+                     ServeStatus(service, relay, revocations, std::move(reply));
                    });
   server->Register(calls::Method::kMetadataCheck,
                    [service](calls::Message message, calls::ReplyCallback reply) {
