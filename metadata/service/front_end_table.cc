@@ -1,5 +1,7 @@
 #include "metadata/service/front_end_table.h"
 
+#include <algorithm>
+
 namespace openefs::metadata {
 namespace {
 
@@ -14,6 +16,7 @@ void FrontEndTable::Reset(int64_t now_ms) {
   control_seen_ms_ = now_ms;
   clients_wanted_until_ms_ = 0;
   front_ends_.clear();
+  zone_heard_ms_.clear();
 }
 
 pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms) {
@@ -31,13 +34,35 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     entry.told = self;
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);
+    // Only front-ends with floating addresses stand by, and those hold none without a link.
+    const bool lost_link = !self.holds_addresses() && !self.standby_zones().empty();
+    if (!lost_link) zone_heard_ms_[self.az()] = now_ms;
   }
   pb::OperationResult result = Answer(now_ms);
   for (const auto& [id, other] : front_ends_) {
     const bool shares = other.told.holds_addresses() && other.told.az() == self.az();
     if (shares && !other.left) result.mutable_front_ends()->add_front_ends()->set_id(id);
   }
+  AddOrphanedZones(self, now_ms, result.mutable_front_ends());
   return result;
+}
+
+void FrontEndTable::AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms,
+                                     pb::FrontEndsResult* answer) {
+  std::erase_if(zone_heard_ms_,
+                [now_ms](const auto& each) { return now_ms - each.second >= kOrphanedMs; });
+  if (now_ms - reset_ms_ < kOrphanedMs) return;
+  answer->set_knows_orphaned_zones(true);
+  for (const std::string& zone : standby.standby_zones()) {
+    if (zone_heard_ms_.contains(zone)) continue;
+    pb::FrontEndsResult::OrphanedZone* orphaned = answer->add_orphaned_zones();
+    orphaned->set_zone(zone);
+    for (const auto& [id, other] : front_ends_) {
+      const auto& zones = other.told.standby_zones();
+      const bool stands_by = std::find(zones.begin(), zones.end(), zone) != zones.end();
+      if (stands_by && other.told.holds_addresses() && !other.left) orphaned->add_standbys(id);
+    }
+  }
 }
 
 void FrontEndTable::NoteControlNode(int64_t now_ms) {

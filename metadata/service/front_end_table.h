@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "absl/base/thread_annotations.h"
 #include "common/mutex.h"
@@ -22,6 +23,9 @@ class FrontEndTable {
   static constexpr int64_t kLeaseMs = 1'200;
   // One that holds no addresses tells every two seconds, and nobody takes anything from it.
   static constexpr int64_t kForgetMs = 5'000;
+  // Other zones take the addresses of a zone that was silent for so long. By then the kernels there
+  // have dropped them, so a front-end that returns announces them again.
+  static constexpr int64_t kOrphanedMs = 5'500;
   // Each of them has 25,000 connections: more than any cluster needs.
   static constexpr size_t kMaxFrontEnds = 1'000;
   // In one list of all front-ends. People see whether there are more by FrontEndLoad.connections.
@@ -46,6 +50,8 @@ class FrontEndTable {
   };
 
   void ForgetSilent(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms, pb::FrontEndsResult* answer)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   pb::OperationResult Answer(int64_t now_ms) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;
@@ -53,6 +59,7 @@ class FrontEndTable {
   int64_t control_seen_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t clients_wanted_until_ms_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, Entry> front_ends_ ABSL_GUARDED_BY(mu_);  // by id
+  std::map<std::string, int64_t> zone_heard_ms_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace openefs::metadata
