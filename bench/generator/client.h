@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "bench/generator/compound.h"
 #include "bench/generator/session.h"
-#include "bench/generator/task.h"
+#include "common/task.h"
 
 namespace openefs::bench {
 

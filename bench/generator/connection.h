@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "bench/generator/loop.h"
-#include "bench/generator/task.h"
 #include "common/buffer.h"
+#include "common/task.h"
 #include "server/xdr/xdr.h"
 
 namespace openefs::bench {

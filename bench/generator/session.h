@@ -17,7 +17,7 @@
 #include "bench/generator/compound.h"
 #include "bench/generator/connection.h"
 #include "bench/generator/recorder.h"
-#include "bench/generator/task.h"
+#include "common/task.h"
 
 namespace openefs::bench {
 

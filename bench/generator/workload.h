@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "bench/generator/client.h"
-#include "bench/generator/task.h"
+#include "common/task.h"
 
 namespace openefs::bench {
 

@@ -10,10 +10,10 @@
 
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/task.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/shards/settlement.h"
 #include "metadata/client/shards/spread_directories.h"
-#include "metadata/client/shards/task.h"
 
 namespace openefs::metadata {
 

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/ids.h"
 #include "common/mutex.h"
-#include "metadata/client/shards/task.h"
+#include "common/task.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {

@@ -1,9 +1,10 @@
-// Task<T>: a coroutine that starts when it is awaited and resumes its awaiter, on the same thread,
-// when it ends. The generator's own instead of Asio's awaitable because a load generator must cost
-// less than what it loads (one frame, one pointer, no executor per call), and because files that
-// only describe load then compile without Asio.
+// Task<T>: a coroutine that starts when it is awaited and resumes its awaiter when it ends. It has
+// no executor and continues on whichever thread resumes it. That suits the metadata client, which
+// the simulator drives message by message, and the load generator, which must cost less than the
+// server. Code that runs on an Asio executor uses Asio's awaitable.
 #pragma once
 
+#include <atomic>
 #include <coroutine>
 #include <exception>
 #include <optional>
@@ -12,7 +13,7 @@
 
 #include "absl/functional/any_invocable.h"
 
-namespace openefs::bench {
+namespace openefs {
 
 template <typename T>
 class Task;
@@ -39,7 +40,7 @@ struct PromiseBase {
 template <typename T>
 struct Promise : PromiseBase {
   Task<T> get_return_object();
-  template <typename U>
+  template <typename U = T>
   void return_value(U&& returned) {
     value.emplace(std::forward<U>(returned));
   }
@@ -93,27 +94,50 @@ inline Task<void> Promise<void>::get_return_object() {
   return Task<void>(std::coroutine_handle<Promise>::from_promise(*this));
 }
 
-struct Detached {
+}  // namespace internal
+
+// A coroutine that begins at once and that nobody awaits.
+struct Background {
   struct promise_type {
-    Detached get_return_object() { return {}; }
+    Background get_return_object() { return {}; }
     std::suspend_never initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_void() {}
-    [[noreturn]] void unhandled_exception() noexcept { std::terminate(); }
+    void unhandled_exception() { std::terminate(); }
   };
 };
 
-inline Detached RunDetached(Task<void> task, absl::AnyInvocable<void()> done) {
-  co_await std::move(task);
-  if (done) done();
-}
+// A value that a callback brings: on any thread, before or after it is awaited.
+template <typename T>
+class Awaited {
+ public:
+  // To be called once.
+  auto Callback() {
+    return [this](T value) {
+      value_.emplace(std::move(value));
+      if (is_half_done_.exchange(true)) waiter_.resume();
+    };
+  }
 
-}  // namespace internal
+  bool await_ready() const { return false; }
+  // Clang 16 may put an inlined function's variables into the frame, which another thread frees.
+  [[gnu::noinline]] bool await_suspend(std::coroutine_handle<> waiter) {
+    waiter_ = waiter;
+    return !is_half_done_.exchange(true);
+  }
+  T await_resume() { return *std::move(value_); }
+
+ private:
+  std::optional<T> value_;
+  std::coroutine_handle<> waiter_;
+  std::atomic<bool> is_half_done_{false};
+};
 
 // Starts a task that nobody awaits, on the calling thread; `done` is called when it ends. What it
 // waits for must come: a task that is never resumed is never freed.
-inline void Spawn(Task<void> task, absl::AnyInvocable<void()> done = {}) {
-  internal::RunDetached(std::move(task), std::move(done));
+inline Background Spawn(Task<void> task, absl::AnyInvocable<void()> done = {}) {
+  co_await std::move(task);
+  if (done) done();
 }
 
 // Runs all of them at once on the calling thread; ready when the last has ended.
@@ -142,4 +166,4 @@ class [[nodiscard]] JoinAll {
   std::coroutine_handle<> awaiter_;
 };
 
-}  // namespace openefs::bench
+}  // namespace openefs
