@@ -10,11 +10,11 @@ include(Folders)
 
 add_subdirectory(proto)
 openefs_library(common DEPS openefs_proto ${OPENEFS_COMMON_DEPS})
-target_link_libraries(openefs_common PRIVATE Boost::context)
 # Each of these is a whole library of Boost.
 set_source_files_properties(common/asio.cc common/json.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 openefs_library(replication DEPS openefs_common ${OPENEFS_REPLICATION_DEPS})
 openefs_library(metadata DEPS openefs_replication ${OPENEFS_METADATA_DEPS})
+target_link_libraries(openefs_metadata PRIVATE Boost::context)
 openefs_library(datastore DEPS openefs_common ${OPENEFS_DATASTORE_DEPS})
 openefs_library(server DEPS openefs_metadata openefs_datastore ${OPENEFS_SERVER_DEPS})
 openefs_library(control DEPS openefs_metadata openefs_datastore ${OPENEFS_CONTROL_DEPS})

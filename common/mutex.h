@@ -14,12 +14,27 @@ namespace openefs {
 
 class ABSL_LOCKABLE Mutex {
  public:
-  void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() { mu_.lock(); }
-  void Unlock() ABSL_UNLOCK_FUNCTION() { mu_.unlock(); }
-  bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) { return mu_.try_lock(); }
+  // Not inlined: a fiber that changes threads could keep the address of the old thread's counter.
+  [[gnu::noinline]] void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
+    ++held_;
+    mu_.lock();
+  }
+  [[gnu::noinline]] void Unlock() ABSL_UNLOCK_FUNCTION() {
+    --held_;
+    mu_.unlock();
+  }
+  [[gnu::noinline]] bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
+    if (!mu_.try_lock()) return false;
+    ++held_;
+    return true;
+  }
+
+  // How many mutexes the calling thread holds.
+  [[gnu::noinline]] static int HeldByThisThread() { return held_; }
 
  private:
   friend class CondVar;
+  static inline thread_local int held_ = 0;
   std::mutex mu_;
 };
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/fiber.h"
 #include "common/log.h"
 #include "common/rocks_read_options.h"
+#include "metadata/kv/fiber.h"
 
 namespace openefs::metadata {
 namespace {

@@ -1,4 +1,4 @@
-// Reading a RocksDB at one moment. A fiber that must not block (common/fiber.h) looks into
+// Reading a RocksDB at one moment. A fiber that must not block (metadata/kv/fiber.h) looks into
 // RocksDB's memory alone, and pauses at the first row that is not there. RocksDB makes an exception
 // of the blocks of a table's index, which it may read from the disk all the same.
 #pragma once

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "common/fiber.h"
 #include "metadata/kv/changes.h"
+#include "metadata/kv/fiber.h"
 #include "metadata/kv/kv.h"
 
 namespace openefs::metadata {

@@ -9,11 +9,11 @@
 #include <memory>
 #include <vector>
 
-#include "common/fiber.h"
 #include "common/mutex.h"
 #include "common/turn.h"
 #include "common/worker_pool.h"
 #include "metadata/client/metadata_client.h"
+#include "metadata/kv/fiber.h"
 
 namespace openefs::metadata {
 

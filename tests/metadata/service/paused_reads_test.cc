@@ -1,7 +1,7 @@
 // Which reads and steps leave their thread, and what they see when they go on.
 #include <catch2/catch.hpp>
 
-#include "common/fiber.h"
+#include "metadata/kv/fiber.h"
 #include "tests/metadata/service/step_harness.h"
 
 namespace openefs::metadata::testing {

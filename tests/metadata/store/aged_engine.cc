@@ -9,7 +9,7 @@
 #include <exception>
 #include <random>
 
-#include "common/fiber.h"
+#include "metadata/kv/fiber.h"
 #include "metadata/kv/rocks_snapshot.h"
 #include "metadata/kv/rocks_store.h"
 #include "tests/disk/flaky_table_disk.h"

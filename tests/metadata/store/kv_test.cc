@@ -2,7 +2,7 @@
 #include <map>
 #include <random>
 
-#include "common/fiber.h"
+#include "metadata/kv/fiber.h"
 #include "metadata/kv/transaction.h"
 #include "metadata/schema/keys.h"
 #include "tests/metadata/engines.h"

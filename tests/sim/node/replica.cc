@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/fiber.h"
 #include "metadata/cache/row_cache.h"
+#include "metadata/kv/fiber.h"
 #include "metadata/schema/keys.h"
 #include "metadata/service/metadata_service.h"
 #include "replication/node/group/read_lease.h"

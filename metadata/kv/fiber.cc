@@ -1,4 +1,4 @@
-#include "common/fiber.h"
+#include "metadata/kv/fiber.h"
 
 #include <boost/context/fiber.hpp>
 #include <boost/context/protected_fixedsize_stack.hpp>
@@ -17,7 +17,7 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
-namespace openefs {
+namespace openefs::metadata {
 namespace {
 
 // RocksDB's reads take some tens of KiB. A page below the stack stops whoever takes more than this.
@@ -86,6 +86,7 @@ class Fiber::Stack {
 
   bool Start(absl::AnyInvocable<void()> task) {
     task_ = std::move(task);
+    locks_of_caller_ = Mutex::HeldByThisThread();
     SwitchAs(this);
     PassOnFailure();
     return task_ == nullptr;
@@ -97,6 +98,7 @@ class Fiber::Stack {
   }
 
   void Pause() {
+    OPENEFS_CHECK(Mutex::HeldByThisThread() == locks_of_caller_);
     Switch();
     if (is_abandoned_) throw Abandoned();
   }
@@ -160,6 +162,7 @@ class Fiber::Stack {
   boost::context::fiber other_;  // the side that does not run
   absl::AnyInvocable<void()> task_;
   std::exception_ptr failure_;
+  int locks_of_caller_ = 0;  // these stay with the thread that called Start
   bool is_abandoned_ = false;
 };
 
@@ -185,4 +188,4 @@ ABSL_ATTRIBUTE_NOINLINE void Fiber::WillBlock() {
   if (Stack::starting != nullptr) Stack::starting->Pause();
 }
 
-}  // namespace openefs
+}  // namespace openefs::metadata

@@ -12,7 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 
-namespace openefs {
+namespace openefs::metadata {
 
 // For one thread at a time. An exception of the task leaves Start or Finish.
 class Fiber {
@@ -34,6 +34,7 @@ class Fiber {
   static bool MustNotBlock();
   // Returns on a thread that may block: such a task pauses until Finish, other callers go on at
   // once. So the task must hold no lock, handle no exception and refer to no thread-local object.
+  // A task that pauses while it holds a Mutex aborts the process.
   static void WillBlock();
 
  private:
@@ -46,4 +47,4 @@ class Fiber {
   std::unique_ptr<Stack, GiveBack> stack_;  // from then on, until it ends
 };
 
-}  // namespace openefs
+}  // namespace openefs::metadata

@@ -1,13 +1,20 @@
-#include "common/fiber.h"
+#include "metadata/kv/fiber.h"
+
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <catch2/catch.hpp>
+#include <csignal>
 #include <memory>
 #include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
 
-namespace openefs {
+#include "common/mutex.h"
+
+namespace openefs::metadata {
 
 TEST_CASE("a fiber that never blocks ends where it began") {
   bool must_not_block = false;
@@ -50,6 +57,42 @@ TEST_CASE("a fiber that is given up frees what its task holds") {
   CHECK_FALSE(went_on);
 }
 
+TEST_CASE("a fiber may pause under its caller's lock, and after releasing its own") {
+  Mutex callers;
+  Mutex own;
+  int held_afterwards = 0;
+  Fiber fiber([&] {
+    { const MutexLock lock(own); }
+    Fiber::WillBlock();
+    const MutexLock lock(own);
+    held_afterwards = Mutex::HeldByThisThread();
+  });
+  const MutexLock lock(callers);
+  REQUIRE_FALSE(fiber.Start());
+  std::thread([&] { fiber.Finish(); }).join();
+  CHECK(held_afterwards == 1);
+  CHECK(Mutex::HeldByThisThread() == 1);
+}
+
+TEST_CASE("a fiber that pauses while it holds a lock aborts the process") {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    const rlimit no_core = {0, 0};
+    ::setrlimit(RLIMIT_CORE, &no_core);
+    std::signal(SIGABRT, SIG_DFL);
+    Mutex mu;
+    Fiber fiber([&] {
+      const MutexLock lock(mu);
+      Fiber::WillBlock();
+    });
+    ::_exit(fiber.Start() ? 1 : 0);
+  }
+  int status = 0;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  REQUIRE(WIFSIGNALED(status));
+  CHECK(WTERMSIG(status) == SIGABRT);
+}
+
 TEST_CASE("a fiber's exception reaches whoever runs it") {
   CHECK_THROWS_AS(Fiber([] { throw std::length_error(""); }).Start(), std::length_error);
   Fiber late([] {
@@ -79,4 +122,4 @@ TEST_CASE("fibers for which no stack is left run once, all on the second thread"
   CHECK(ended == fibers.size());
 }
 
-}  // namespace openefs
+}  // namespace openefs::metadata
