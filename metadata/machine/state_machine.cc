@@ -116,7 +116,7 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
 }
 
 absl::Status MetadataStateMachine::WriteAll(Changes changes) {
-  if (planted_bug_ != PlantedBug::kResultsApart) return engine_->Consume(std::move(changes));
+  if (!faults_.Injects(PlantedBug::kResultsApart)) return engine_->Consume(std::move(changes));
   KvWrites writes(changes.begin(), changes.end());
   const auto results = std::stable_partition(writes.begin(), writes.end(), [](const auto& write) {
     return !absl::StartsWith(write.first, keys::Prefix(keys::kClusterWide, KeyTag::kSlot));
@@ -215,7 +215,7 @@ absl::StatusOr<uint64_t> MetadataStateMachine::Checkpoint(const std::string& dir
 absl::Status MetadataStateMachine::Install(const std::string& directory) {
   if (absl::Status status = EndFlush(); !status.ok()) return status;
   if (absl::Status status = engine_->Install(directory); !status.ok()) return status;
-  if (planted_bug_ == PlantedBug::kSnapshotWithoutResults) {
+  if (faults_.Injects(PlantedBug::kSnapshotWithoutResults)) {
     if (absl::Status status = ForgetResults(); !status.ok()) return status;
   }
   LoadPosition();

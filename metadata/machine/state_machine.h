@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "common/fault_injection.h"
 #include "common/ids.h"
 #include "metadata/kv/kv.h"
 #include "metadata/kv/transaction.h"
 #include "metadata/machine/state_comparison.h"
 #include "metadata/ops/operation.h"
-#include "metadata/planted_bug.h"
 #include "metadata/rules.h"
 #include "replication/node/interface/state_machine.h"
 
@@ -84,7 +84,7 @@ class MetadataStateMachine final : public replication::StateMachine {
   // ones.
   void KnowRulesUpTo(uint32_t newest) { newest_rules_ = newest; }
   // Tests only; before the first entry.
-  void Plant(PlantedBug bug) { planted_bug_ = bug; }
+  void Plant(FaultHook faults) { faults_ = faults; }
   void LimitEntries(uint64_t rows) { entry_rows_ = rows; }
 
   // For reads, after a read barrier. Any thread. Must not outlive the machine.
@@ -106,7 +106,7 @@ class MetadataStateMachine final : public replication::StateMachine {
   const GroupId group_;
   const std::unique_ptr<KvEngine> engine_;
   const Callbacks callbacks_;
-  PlantedBug planted_bug_ = PlantedBug::kNone;
+  FaultHook faults_{};
   uint64_t entry_rows_ = kEntryRows;
   bool flush_in_background_ = false;
   uint32_t newest_rules_ = kNewestRules;

@@ -57,7 +57,7 @@ std::unique_ptr<pb::SegmentResponse> OneResult(pb::FsError error) {
 Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options)
     : parts_(parts),
       node_id_(options.node_id),
-      planted_bug_(options.planted_bug),
+      faults_(options.faults),
       leader_cache_bytes_(options.cache_bytes / 2),
       leases_(LapseMs(options.lease_ms), options.lease_ms),
       monitor_(options.data_node_timeout_ms),
@@ -79,7 +79,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
           std::make_shared<ReadyReads>(parts.workers, std::bind_front(&Group::Serve, this))),
       clock_(parts.clock,
              [this]() -> std::optional<int64_t> {
-               if (planted_bug_ == PlantedBug::kLeaderKnowsTheTime) return parts_.clock->WallNs();
+               if (faults_.Injects(PlantedBug::kLeaderKnowsTheTime)) return parts_.clock->WallNs();
                return parts_.node->VotersTimeNs(parts_.id);
              }),
       proposals_(
@@ -87,7 +87,7 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
             parts_.node->Propose(parts_.id, std::move(data), std::move(proposal));
           },
           [this] { return leases_.Lapsed(NowMs()); }, &clock_, parts.random, &unlogged_) {
-  machine_.Plant(planted_bug_);
+  machine_.Plant(faults_);
   if (options.entry_rows != 0) machine_.LimitEntries(options.entry_rows);
   if (parts_.flush_in_background) machine_.FlushInBackground();
 }
@@ -204,7 +204,7 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
 
 void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   std::string key;
-  if (planted_bug_ == PlantedBug::kDuplicateNotJoined && request->has_slot() &&
+  if (faults_.Injects(PlantedBug::kDuplicateNotJoined) && request->has_slot() &&
       joined_.InFlight(JoinedRequests::KeyOf(*request))) {
     auto unknown = std::make_shared<pb::SegmentRequest>(*request);
     unknown->clear_slot();
@@ -254,7 +254,7 @@ void Group::Read(SharedRequest request, SegmentCallback done) {
     if (response.ok() && (*response)->results().empty()) return done(NotLeader());
     done(std::move(response));
   };
-  if (planted_bug_ == PlantedBug::kReadWithoutBarrier || parts_.node->MayReadAtOnce(parts_.id)) {
+  if (faults_.Injects(PlantedBug::kReadWithoutBarrier) || parts_.node->MayReadAtOnce(parts_.id)) {
     return ready_reads_->Begin(std::move(request), std::move(counted));
   }
   parts_.node->ReadBarrier(parts_.id, [this, request = std::move(request),

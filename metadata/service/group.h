@@ -151,7 +151,7 @@ class Group {
   // Constant.
   const Parts parts_;
   const NodeId node_id_;
-  const PlantedBug planted_bug_;
+  const FaultHook faults_;
   const size_t leader_cache_bytes_;
 
   // Any thread.

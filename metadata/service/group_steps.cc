@@ -120,7 +120,7 @@ void Group::ResumeOnWorker(std::unique_ptr<PendingStep> step) {
 UnloggedRows::Held Group::AnswerWhenHeld(PendingStep& step) {
   return [this, done = std::move(step.done),
           response = std::move(step.response)](absl::Status held) mutable {
-    if (planted_bug_ == PlantedBug::kStepsHeldByOne) held = absl::OkStatus();
+    if (faults_.Injects(PlantedBug::kStepsHeldByOne)) held = absl::OkStatus();
     done(held.ok() ? Response(std::move(response)) : Response(Meaning(held)));
   };
 }

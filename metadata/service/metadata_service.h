@@ -12,9 +12,9 @@
 #include "absl/status/statusor.h"
 #include "common/clock.h"
 #include "common/crypto/root_key.h"
+#include "common/fault_injection.h"
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
-#include "metadata/planted_bug.h"
 #include "replication/node/interface/replica_node.h"
 #include "replication/node/interface/transport.h"
 
@@ -53,9 +53,9 @@ struct MetadataServiceOptions {
   // While less than this is free on the disks of too many voters, nothing is added to the group:
   // log, tables and snapshots need room so that removing things can go on.
   uint64_t reserve_bytes = uint64_t{256} << 20;
-  std::function<uint64_t()> free_bytes;        // tests only: in place of what the disk says
-  PlantedBug planted_bug = PlantedBug::kNone;  // tests only
-  uint64_t entry_rows = 0;                     // tests only: in place of kEntryRows, on all nodes
+  std::function<uint64_t()> free_bytes;  // tests only: in place of what the disk says
+  FaultHook faults{};                    // tests only
+  uint64_t entry_rows = 0;               // tests only: in place of kEntryRows, on all nodes
 };
 
 struct MetadataStatus {

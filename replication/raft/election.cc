@@ -136,7 +136,7 @@ void Raft::BecomeLeader() {
 }
 
 bool Raft::LogIsUpToDate(const pb::RaftMessage& m) const {
-  if (options_.planted_bug == PlantedBug::kVoteForStaleLog) return true;
+  if (options_.faults.Injects(PlantedBug::kVoteForStaleLog)) return true;
   if (log_.last_index() < options_.votes_from_index) return false;
   return m.log_term() > log_.last_term() ||
          (m.log_term() == log_.last_term() && m.log_index() >= log_.last_index());
@@ -156,7 +156,7 @@ void Raft::HandleVoteRequest(const pb::RaftMessage& m) {
     hard_.voted_for = m.from();
     election_elapsed_ = 0;
     AddVolatileToVote(m.log_term(), &reply);
-    if (options_.planted_bug == PlantedBug::kVoteBeforePersist) return SendNow(std::move(reply));
+    if (options_.faults.Injects(PlantedBug::kVoteBeforePersist)) return SendNow(std::move(reply));
   }
   Reply(std::move(reply));
 }

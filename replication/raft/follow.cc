@@ -93,7 +93,7 @@ void Raft::CommitTo(uint64_t index) {
 void Raft::AcknowledgeAppend(NodeId leader, uint64_t index) {
   pb::RaftMessage reply = MakeMessage(pb::RaftMessage::APPEND_REPLY, leader);
   reply.set_log_index(index);
-  if (options_.planted_bug == PlantedBug::kAckBeforePersist) return SendNow(std::move(reply));
+  if (options_.faults.Injects(PlantedBug::kAckBeforePersist)) return SendNow(std::move(reply));
   if (index > log_.stable_index()) return SendWhenDurable(std::move(reply));
   Reply(std::move(reply));
 }

@@ -11,13 +11,13 @@
 namespace openefs::replication::raft {
 
 void Raft::OnTime(uint64_t now_us) {
-  if (options_.planted_bug == PlantedBug::kLeaseOnStalledClock) return;
+  if (options_.faults.Injects(PlantedBug::kLeaseOnStalledClock)) return;
   now_us_ = std::max(now_us_, now_us);
 }
 
 // Of a replica that answers heartbeats, or may have before it restarted.
 bool Raft::PromisedToLeader() const {
-  if (!options_.lease.enabled() || options_.planted_bug == PlantedBug::kVoteWithinLease) {
+  if (!options_.lease.enabled() || options_.faults.Injects(PlantedBug::kVoteWithinLease)) {
     return false;
   }
   return !leads() && ticks_since_leader_ < options_.election_ticks;
@@ -33,7 +33,7 @@ bool Raft::LeaseHolds() const { return now_us_ < LeaseEndUs(); }
 uint64_t Raft::LeaseEndUs() const {
   if (!options_.lease.enabled() || !leads()) return 0;
   const bool handing_over = transferee_ != 0 || lease_void_;
-  if (handing_over && options_.planted_bug != PlantedBug::kLeaseDuringTransfer) return 0;
+  if (handing_over && !options_.faults.Injects(PlantedBug::kLeaseDuringTransfer)) return 0;
   const uint64_t since = QuorumValue(configuration(), [&](NodeId voter) {
     const auto found = progress_.find(voter);
     if (voter == options_.id) return now_us_;

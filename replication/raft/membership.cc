@@ -15,7 +15,7 @@ uint64_t Raft::ProposeConfiguration(Configuration target) {
   if (hard_.commit < term_start_) return 0;
   if (!IsValid(target) || target.joint() || target == now) return 0;
   const bool one_step = target.voters == now.voters ||
-                        options_.planted_bug == PlantedBug::kConfigurationWhenCommitted;
+                        options_.faults.Injects(PlantedBug::kConfigurationWhenCommitted);
   AppendConfiguration(one_step ? std::move(target) : JointOf(now, target));
   return log_.last_index();
 }
@@ -31,7 +31,7 @@ void Raft::AppendConfiguration(Configuration configuration) {
 
 // What the leader does by itself once a configuration is committed.
 void Raft::AdvanceConfiguration() {
-  if (options_.planted_bug == PlantedBug::kConfigurationWhenCommitted) UpdateMembers();
+  if (options_.faults.Injects(PlantedBug::kConfigurationWhenCommitted)) UpdateMembers();
   if (!configuration_committed()) return;
   if (history_.current().joint()) {
     if (VolatileSurvivesChange()) AppendConfiguration(FinalOf(history_.current()));

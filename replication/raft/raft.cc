@@ -37,14 +37,14 @@ Raft::Raft(RaftOptions options, DurableState durable)
 }
 
 const Configuration& Raft::configuration() const {
-  if (options_.planted_bug == PlantedBug::kConfigurationWhenCommitted) {
+  if (options_.faults.Injects(PlantedBug::kConfigurationWhenCommitted)) {
     return history_.At(std::max(hard_.commit, log_.first_index() - 1));
   }
   return history_.current();
 }
 
 void Raft::Tick() {
-  if (options_.planted_bug == PlantedBug::kLeaseOnStalledClock) now_us_ += options_.lease.tick_us;
+  if (options_.faults.Injects(PlantedBug::kLeaseOnStalledClock)) now_us_ += options_.lease.tick_us;
   if (leads()) {
     TickLeader();
   } else {

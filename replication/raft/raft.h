@@ -25,6 +25,7 @@
 #include <string>
 #include <vector>
 
+#include "common/fault_injection.h"
 #include "common/ids.h"
 #include "proto/raft.pb.h"
 #include "replication/raft/configuration.h"
@@ -36,26 +37,6 @@
 namespace openefs::replication::raft {
 
 enum class Role { kFollower, kPreCandidate, kCandidate, kLeader };
-
-// Faults that tests plant to prove that the checkers find them.
-enum class PlantedBug {
-  kNone,
-  kAckBeforePersist,      // a follower acknowledges what its disk has not got
-  kCommitOlderTerm,       // entries of older terms are committed by counting (paper figure 8)
-  kVoteBeforePersist,     // a vote is sent before it is durable
-  kBarrierWithoutQuorum,  // a leader trusts itself
-  kCountOwnUnstableLog,   // the leader's own log counts before it is durable
-  kVoteForStaleLog,       // the candidate's log is not compared
-  // A configuration takes effect when it is committed, and by one majority instead of two.
-  kConfigurationWhenCommitted,
-  kOldAnswerConfirmsBarrier,  // any answer counts for all barriers, whichever number it echoes
-  kAnswerAfterDeposition,     // barriers that wait when leadership goes are released
-  kLeaseDuringTransfer,       // a lease is trusted while, and after, leadership is handed over
-  kLeaseOnStalledClock,       // a lease is judged by ticks, which a pause does not count
-  kVoteWithinLease,           // the promise behind a lease is forgotten with the term or a restart
-  kInstallOldSnapshot,        // a snapshot's index is not compared with the commit index
-  kOwnVolatileAlone,          // a new leader does not ask its voters what they hold in memory
-};
 
 // Read leases: a leader that a majority answered answers read barriers without another round for a
 // while, because that majority promised to elect nobody else until then. Off by default: it trusts
@@ -95,7 +76,7 @@ struct RaftOptions {
   // A replica that was emptied neither votes nor stands until its log reaches the entry that made
   // it a learner. A member that has slept since an earlier configuration would count its vote.
   uint64_t votes_from_index = 0;
-  PlantedBug planted_bug = PlantedBug::kNone;
+  FaultHook faults{};
 };
 
 // What is on disk when a replica starts.

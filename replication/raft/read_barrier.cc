@@ -60,7 +60,7 @@ void Raft::ConfirmBarriers() {
     return found == progress_.end() ? 0 : found->second.read_barrier;
   });
   NotePrompt(confirmed);
-  const bool no_quorum = options_.planted_bug == PlantedBug::kBarrierWithoutQuorum;
+  const bool no_quorum = options_.faults.Injects(PlantedBug::kBarrierWithoutQuorum);
   // While the lease holds nobody else can have committed anything since they were asked for.
   if (no_quorum || LeaseHolds()) confirmed = last_barrier_id_;
   for (Barrier& barrier : barriers_) {
@@ -83,7 +83,7 @@ void Raft::ReleaseBarriers(Ready& ready) {
 }
 
 void Raft::DropBarriers() {
-  if (options_.planted_bug == PlantedBug::kAnswerAfterDeposition) {
+  if (options_.faults.Injects(PlantedBug::kAnswerAfterDeposition)) {
     for (Barrier& barrier : barriers_) barrier.confirmed = true;
     return;
   }

@@ -204,7 +204,7 @@ void Raft::HandleHeartbeatReply(const pb::RaftMessage& m) {
   MaybeRequestSnapshot(m.from(), progress);
   NoteLeaseAnswer(m, progress);
   NoteVolatileAnswer(m, progress);
-  const bool any_answer = options_.planted_bug == PlantedBug::kOldAnswerConfirmsBarrier;
+  const bool any_answer = options_.faults.Injects(PlantedBug::kOldAnswerConfirmsBarrier);
   const uint64_t echoed = any_answer ? last_barrier_id_ : m.read_barrier();
   if (echoed > progress.read_barrier) {
     progress.read_barrier = echoed;
@@ -213,7 +213,7 @@ void Raft::HandleHeartbeatReply(const pb::RaftMessage& m) {
 }
 
 void Raft::MaybeCommit() {
-  const bool count_unstable = options_.planted_bug == PlantedBug::kCountOwnUnstableLog;
+  const bool count_unstable = options_.faults.Injects(PlantedBug::kCountOwnUnstableLog);
   const uint64_t own = count_unstable ? log_.last_index() : log_.stable_index();
   const uint64_t index = QuorumValue(configuration(), [&](NodeId voter) {
     const auto found = progress_.find(voter);
@@ -222,7 +222,7 @@ void Raft::MaybeCommit() {
   });
   if (index <= hard_.commit) return;
   // Paper 5.4.2: counting replicas commits only entries of the current term.
-  const bool any_term = options_.planted_bug == PlantedBug::kCommitOlderTerm;
+  const bool any_term = options_.faults.Injects(PlantedBug::kCommitOlderTerm);
   if (!any_term && !log_.Matches(index, hard_.term)) return;
   CommitTo(index);
   AdvanceConfiguration();

@@ -44,7 +44,7 @@ void Raft::OnSnapshotSent(NodeId follower, uint64_t index) {
 
 bool Raft::InstallSnapshot(SnapshotMeta meta) {
   if (leads() || installing_.has_value() || !IsValid(meta.configuration)) return false;
-  const bool any_index = options_.planted_bug == PlantedBug::kInstallOldSnapshot;
+  const bool any_index = options_.faults.Injects(PlantedBug::kInstallOldSnapshot);
   if (meta.index <= hard_.commit && !any_index) return false;
   // It stands for committed entries. If they are all here, that is news enough.
   if (log_.Matches(meta.index, meta.term) && !any_index) {
@@ -62,7 +62,7 @@ bool Raft::InstallSnapshot(SnapshotMeta meta) {
 
 void Raft::OnSnapshotInstalled(uint64_t index) {
   OPENEFS_CHECK(installing_.has_value() && installing_->index == index);
-  OPENEFS_CHECK(options_.planted_bug == PlantedBug::kInstallOldSnapshot || index > hard_.commit);
+  OPENEFS_CHECK(options_.faults.Injects(PlantedBug::kInstallOldSnapshot) || index > hard_.commit);
   log_.Reset(index, installing_->term);
   history_.Reset(index, std::move(installing_->configuration));
   hard_.commit = applying_ = applied_ = index;

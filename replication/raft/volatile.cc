@@ -145,7 +145,7 @@ void Raft::GatherOwnVolatile() {
 
 void Raft::GatherVolatile(const pb::RaftMessage& vote) {
   if (vote.volatile_entries().empty() || vote.volatile_term() != log_.last_term()) return;
-  if (options_.planted_bug == PlantedBug::kOwnVolatileAlone) return;
+  if (options_.faults.Injects(PlantedBug::kOwnVolatileAlone)) return;
   uint64_t number = vote.volatile_first();
   for (const std::string& data : vote.volatile_entries()) gathered_.emplace(number++, data);
 }

@@ -55,7 +55,7 @@ TEST_CASE("the core keeps its promises under faults", "[seeds]") {
 }
 
 struct Planted {
-  raft::PlantedBug bug;
+  PlantedBug bug;
   const char* name;
   void (*prepare)(SimOptions&);  // what the fault needs to matter at all
 };
@@ -113,20 +113,20 @@ void ManyVolatiles(SimOptions& options) {
 }
 
 const Planted kFaults[] = {
-    {raft::PlantedBug::kAckBeforePersist, "acknowledgement before persistence", Nothing},
-    {raft::PlantedBug::kCommitOlderTerm, "an older term committed by counting", Nothing},
-    {raft::PlantedBug::kVoteBeforePersist, "a vote before it is durable", ManyElections},
-    {raft::PlantedBug::kBarrierWithoutQuorum, "a barrier without a majority", Nothing},
-    {raft::PlantedBug::kCountOwnUnstableLog, "the leader counts what it has not on disk", Nothing},
-    {raft::PlantedBug::kVoteForStaleLog, "a vote for a candidate whose log is behind", Nothing},
-    {raft::PlantedBug::kConfigurationWhenCommitted, "a configuration applied late", ManyChanges},
-    {raft::PlantedBug::kOldAnswerConfirmsBarrier, "an old answer confirms a barrier", ManyPauses},
-    {raft::PlantedBug::kAnswerAfterDeposition, "a deposed leader answers", Nothing},
-    {raft::PlantedBug::kLeaseDuringTransfer, "a lease kept in a transfer", ManyTransfersOfLeases},
-    {raft::PlantedBug::kLeaseOnStalledClock, "a lease on a stalled clock", ManyLeases},
-    {raft::PlantedBug::kVoteWithinLease, "a vote within a lease", ManyBrokenPromises},
-    {raft::PlantedBug::kInstallOldSnapshot, "an old snapshot installed", Nothing},
-    {raft::PlantedBug::kOwnVolatileAlone, "voters are not asked for what they hold", ManyVolatiles},
+    {PlantedBug::kAckBeforePersist, "acknowledgement before persistence", Nothing},
+    {PlantedBug::kCommitOlderTerm, "an older term committed by counting", Nothing},
+    {PlantedBug::kVoteBeforePersist, "a vote before it is durable", ManyElections},
+    {PlantedBug::kBarrierWithoutQuorum, "a barrier without a majority", Nothing},
+    {PlantedBug::kCountOwnUnstableLog, "the leader counts what it has not on disk", Nothing},
+    {PlantedBug::kVoteForStaleLog, "a vote for a candidate whose log is behind", Nothing},
+    {PlantedBug::kConfigurationWhenCommitted, "a configuration applied late", ManyChanges},
+    {PlantedBug::kOldAnswerConfirmsBarrier, "an old answer confirms a barrier", ManyPauses},
+    {PlantedBug::kAnswerAfterDeposition, "a deposed leader answers", Nothing},
+    {PlantedBug::kLeaseDuringTransfer, "a lease kept in a transfer", ManyTransfersOfLeases},
+    {PlantedBug::kLeaseOnStalledClock, "a lease on a stalled clock", ManyLeases},
+    {PlantedBug::kVoteWithinLease, "a vote within a lease", ManyBrokenPromises},
+    {PlantedBug::kInstallOldSnapshot, "an old snapshot installed", Nothing},
+    {PlantedBug::kOwnVolatileAlone, "voters are not asked for what they hold", ManyVolatiles},
 };
 
 TEST_CASE("the checkers see planted faults", "[seeds]") {

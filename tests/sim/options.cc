@@ -17,8 +17,7 @@ struct Field {
   { #name, &SimOptions::name }
 constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(seed),
-    OPENEFS_SIM_FIELD(planted_raft),
-    OPENEFS_SIM_FIELD(planted_metadata),
+    OPENEFS_SIM_FIELD(planted_bug),
     OPENEFS_SIM_FIELD(nodes),
     OPENEFS_SIM_FIELD(groups),
     OPENEFS_SIM_FIELD(front_ends),

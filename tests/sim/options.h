@@ -15,8 +15,7 @@ inline constexpr int64_t kLeaseDriftPercent = 5;
 // Rates are per minute of virtual time, chances in thousandths; 0 turns a fault off.
 struct SimOptions {
   int64_t seed = 0;
-  int64_t planted_raft = 0;      // raft::PlantedBug
-  int64_t planted_metadata = 0;  // metadata::PlantedBug
+  int64_t planted_bug = 0;  // PlantedBug
 
   // The cluster and its work.
   int64_t nodes = 3;   // the first members

@@ -4,16 +4,13 @@
 #include <functional>
 #include <string>
 
+#include "common/fault_injection.h"
 #include "common/log.h"
-#include "metadata/planted_bug.h"
 #include "replication/raft/raft.h"
 #include "tests/sim/cluster.h"
 
 namespace openefs::sim {
 namespace {
-
-using MetadataBug = metadata::PlantedBug;
-using RaftBug = replication::raft::PlantedBug;
 
 // A few times what the last of them takes today.
 constexpr uint64_t kMaxSeeds = 1600;
@@ -36,11 +33,6 @@ std::string Find(uint64_t first_seed, const std::function<void(SimOptions&)>& ch
   }
   return "";
 }
-
-void Plant(MetadataBug bug, SimOptions& options) {
-  options.planted_metadata = static_cast<int64_t>(bug);
-}
-void Plant(RaftBug bug, SimOptions& options) { options.planted_raft = static_cast<int64_t>(bug); }
 
 void ManyCrashes(SimOptions& options) {
   options.crashes = options.leader_crashes = 60;
@@ -102,35 +94,29 @@ void ManyChanges(SimOptions& options) {
   options.member_changes = 120;
 }
 
-std::string FindPlanted(MetadataBug bug, void (*favour)(SimOptions&), uint64_t first_seed = 1) {
+std::string FindPlanted(PlantedBug bug, void (*favour)(SimOptions&), uint64_t first_seed = 1) {
   return Find(first_seed, [&](SimOptions& options) {
-    Plant(bug, options);
-    favour(options);
-  });
-}
-std::string FindPlanted(RaftBug bug, void (*favour)(SimOptions&), uint64_t first_seed = 1) {
-  return Find(first_seed, [&](SimOptions& options) {
-    Plant(bug, options);
+    options.planted_bug = static_cast<int64_t>(bug);
     favour(options);
   });
 }
 
 TEST_CASE("planted: result records written apart from their effects", "[seeds]") {
-  CHECK(FindPlanted(MetadataBug::kResultsApart, ManyCrashes) != "");
+  CHECK(FindPlanted(PlantedBug::kResultsApart, ManyCrashes) != "");
 }
 
 TEST_CASE("planted: a snapshot without result records", "[seeds]") {
-  CHECK(FindPlanted(MetadataBug::kSnapshotWithoutResults, ManySnapshots) != "");
+  CHECK(FindPlanted(PlantedBug::kSnapshotWithoutResults, ManySnapshots) != "");
 }
 
 // No other checker stands between this fault and the clients.
 TEST_CASE("planted: reads without a barrier", "[seeds]") {
-  const std::string found = FindPlanted(MetadataBug::kReadWithoutBarrier, ManyCuts);
+  const std::string found = FindPlanted(PlantedBug::kReadWithoutBarrier, ManyCuts);
   CHECK(found.find("linearizability") != std::string::npos);
 }
 
 TEST_CASE("planted: a duplicate in flight that is not joined", "[seeds]") {
-  CHECK(FindPlanted(MetadataBug::kDuplicateNotJoined, [](SimOptions& options) {
+  CHECK(FindPlanted(PlantedBug::kDuplicateNotJoined, [](SimOptions& options) {
           options.hasty = 500;
           options.names = 1;
           options.think_us = 2'000;
@@ -138,11 +124,11 @@ TEST_CASE("planted: a duplicate in flight that is not joined", "[seeds]") {
 }
 
 TEST_CASE("planted: opens that only the leader has in memory", "[seeds]") {
-  CHECK(FindPlanted(MetadataBug::kStepsHeldByOne, ManyCuts, 121) != "");
+  CHECK(FindPlanted(PlantedBug::kStepsHeldByOne, ManyCuts, 121) != "");
 }
 
 TEST_CASE("planted: a leader whose clock is the group's time", "[seeds]") {
-  const std::string found = FindPlanted(MetadataBug::kLeaderKnowsTheTime, [](SimOptions& options) {
+  const std::string found = FindPlanted(PlantedBug::kLeaderKnowsTheTime, [](SimOptions& options) {
     options.clock_jumps = 20;
     options.transfers = 20;
   });
@@ -150,46 +136,46 @@ TEST_CASE("planted: a leader whose clock is the group's time", "[seeds]") {
 }
 
 TEST_CASE("planted: acknowledgements before the disk has it", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kAckBeforePersist, [](SimOptions& options) {
+  CHECK(FindPlanted(PlantedBug::kAckBeforePersist, [](SimOptions& options) {
           ManyCrashes(options);
           options.power_losses = 30;
         }) != "");
 }
 
 TEST_CASE("planted: votes that are not persisted", "[seeds]") {
-  const std::string found = FindPlanted(RaftBug::kVoteBeforePersist, ManySplitVotes);
+  const std::string found = FindPlanted(PlantedBug::kVoteBeforePersist, ManySplitVotes);
   CHECK(found.find("votes: node") != std::string::npos);
 }
 
 TEST_CASE("planted: a leader that trusts itself", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kBarrierWithoutQuorum, ManyCuts) != "");
+  CHECK(FindPlanted(PlantedBug::kBarrierWithoutQuorum, ManyCuts) != "");
 }
 
 TEST_CASE("planted: a leader counts what it has not on disk", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kCountOwnUnstableLog, ManyCrashes) != "");
+  CHECK(FindPlanted(PlantedBug::kCountOwnUnstableLog, ManyCrashes) != "");
 }
 
 TEST_CASE("planted: votes for logs that are behind", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kVoteForStaleLog, [](SimOptions& options) {
+  CHECK(FindPlanted(PlantedBug::kVoteForStaleLog, [](SimOptions& options) {
           ManyCuts(options);
           ManyCrashes(options);
         }) != "");
 }
 
 TEST_CASE("planted: a configuration applied late", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kConfigurationWhenCommitted, ManyChanges, 125) != "");
+  CHECK(FindPlanted(PlantedBug::kConfigurationWhenCommitted, ManyChanges, 125) != "");
 }
 
 TEST_CASE("planted: a deposed leader answers", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kAnswerAfterDeposition, ManyCuts, 30) != "");
+  CHECK(FindPlanted(PlantedBug::kAnswerAfterDeposition, ManyCuts, 30) != "");
 }
 
 TEST_CASE("planted: a lease kept while leadership is handed over", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kLeaseDuringTransfer, ManyTransfers, 12) != "");
+  CHECK(FindPlanted(PlantedBug::kLeaseDuringTransfer, ManyTransfers, 12) != "");
 }
 
 TEST_CASE("planted: a lease on a stalled clock", "[seeds]") {
-  CHECK(FindPlanted(RaftBug::kLeaseOnStalledClock, ManyPauses) != "");
+  CHECK(FindPlanted(PlantedBug::kLeaseOnStalledClock, ManyPauses) != "");
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ raft::RaftOptions CoreOptions(const SimOptions& options) {
   raft.learner_flight.max_inflight_messages = 2;
   raft.cache_bytes = 400;
   raft.max_unapplied_to_lead = options.unapplied_to_lead;
-  raft.planted_bug = options.planted_bug;
+  raft.faults = FaultHook(options.planted_bug);
   if (options.leases) {
     raft.lease = {.tick_us = kTickUs, .max_drift_percent = SimOptions::kStatedDrift};
   }
@@ -60,7 +60,7 @@ SimCluster::SimCluster(SimOptions options)
         id, raft, member ? FirstVoters(options.nodes) : raft::Configuration()));
     nodes_.back()->Start(random_.Next64());
   }
-  if (options.planted_bug == raft::PlantedBug::kConfigurationWhenCommitted) {
+  if (options.planted_bug == PlantedBug::kConfigurationWhenCommitted) {
     checkers_.AllowSingleSteps();
   }
 }

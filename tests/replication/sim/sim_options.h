@@ -11,7 +11,7 @@ namespace openefs::replication::sim {
 
 struct SimOptions {
   uint64_t seed = 0;
-  raft::PlantedBug planted_bug = raft::PlantedBug::kNone;
+  PlantedBug planted_bug = PlantedBug::kNone;
   int steps = 300;
   int election_ticks = 5;
 

@@ -8,19 +8,13 @@
 
 namespace openefs::sim {
 
-namespace {
-
-using RaftBug = replication::raft::PlantedBug;
-
-}  // namespace
-
 Checkers::Checkers(GroupId group, const SimOptions& options, const Scheduler* scheduler,
                    const FurthestAhead* clocks, Counts* counts)
     : scheduler_(scheduler),
       clocks_(clocks),
       counts_(counts),
       membership_(
-          options.planted_raft == static_cast<int64_t>(RaftBug::kConfigurationWhenCommitted),
+          options.planted_bug == static_cast<int64_t>(PlantedBug::kConfigurationWhenCommitted),
           counts),
       reference_(group, static_cast<uint64_t>(options.entry_rows)) {
   if (options.amnesia != 0) reference_.exactly_once().AllowLostSteps();

@@ -28,7 +28,7 @@ raft::RaftOptions CoreOptions(const SimOptions& options) {
   core.cache_bytes = static_cast<size_t>(options.cache_bytes);
   core.max_unapplied_to_lead = static_cast<uint64_t>(options.unapplied_to_lead);
   if (options.leases != 0) core.lease = replication::ReadLeaseFor(kTickMs);
-  core.planted_bug = static_cast<raft::PlantedBug>(options.planted_raft);
+  core.faults = FaultHook(static_cast<PlantedBug>(options.planted_bug));
   return core;
 }
 
@@ -96,7 +96,7 @@ Replica::Replica(GroupId id, Parts parts)
   metadata::MetadataServiceOptions options;
   options.node_id = machine.id;
   options.voters = machine.voters;
-  options.planted_bug = static_cast<metadata::PlantedBug>(machine.options->planted_metadata);
+  options.faults = FaultHook(static_cast<PlantedBug>(machine.options->planted_bug));
   options.entry_rows = static_cast<uint64_t>(machine.options->entry_rows);
   service_ = std::make_unique<metadata::Group>(metadata::Group::Parts{.id = id,
                                                                       .node = parts_.node,
