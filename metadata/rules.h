@@ -6,7 +6,7 @@
 //
 // A group's version stands in its state. It begins with the newest that its first leader knows, and
 // `openefs cluster upgrade` raises it once every replica runs a build that can.
-// docs/internals/metadata.md says how to add one.
+// docs/internals/metadata.md says how to add one. Releases stored versions 1, 10 and 27 only.
 #pragma once
 
 #include <cstdint>
@@ -100,8 +100,6 @@ inline constexpr uint32_t kRulesFreePurge = 13;
 // A slot of NFSv4.0 keeps the results of several requests (metadata/ops/driver/slot_row.h).
 inline constexpr uint32_t kRulesReplayRows = 13;
 
-// A migration sends opens and lock states before its seal, and without their indices.
-inline constexpr uint32_t kRulesEarlyStates = 14;
 // A recall begins anew under a new leader, and a file rests for a lease after its recall is over.
 inline constexpr uint32_t kRulesWholeRecalls = 14;
 // A lapsed client makes room in a file that has as many lock ranges as it may.
@@ -116,8 +114,6 @@ inline constexpr uint32_t kRulesRisingCounter = 14;
 inline constexpr uint32_t kRulesUnchangedRuns = 15;
 // Files that go back to Standard are counted apart from those that get colder.
 inline constexpr uint32_t kRulesReturningFiles = 15;
-// No place begins to move to a data node that drains.
-inline constexpr uint32_t kRulesDrainsStayEmpty = 15;
 
 // No entry is applied in another way, but no metadata node goes back to a build that cannot open
 // what a node key seals (common/crypto/node_key.h).
@@ -138,19 +134,8 @@ inline constexpr uint32_t kRulesShards = 20;
 // A recall begins anew only after an outage, and not under every new leader.
 inline constexpr uint32_t kRulesStandingRecalls = 20;
 
-// A client whose locks in a shard were waited for rests (metadata/state/rests.h).
-inline constexpr uint32_t kRulesRests = 21;
-// Shard 0 is told what the life cycle has still to do in the others.
-inline constexpr uint32_t kRulesSharedBacklog = 21;
-
 // New client ids name their file system instead of the group that makes them.
 inline constexpr uint32_t kRulesClientsOfFileSystems = 22;
-// New directories go to no shard of a crowded group, and the first group can be called crowded.
-inline constexpr uint32_t kRulesCrowdedShards = 22;
-// A client of Max I/O that has a session may hold state in other shards.
-inline constexpr uint32_t kRulesStateOfGuests = 22;
-// A SETATTR that changes nothing locks no part of a spread directory.
-inline constexpr uint32_t kRulesEmptySetAttr = 22;
 
 // A file whose last cold byte is purged is a Standard file again.
 inline constexpr uint32_t kRulesPurgedColdData = 23;
@@ -168,9 +153,6 @@ inline constexpr uint32_t kRulesNoDelegationBesideLocks = 24;
 
 // A shard knows the names that its files have in other shards (metadata/state/foreign_names.h).
 inline constexpr uint32_t kRulesForeignNames = 25;
-
-// RENAME and LINK take along the parts and files that a directory ahead may send them back for.
-inline constexpr uint32_t kRulesPartsAhead = 26;
 
 // A file with many lock ranges counts them, and a lock looks only at those near it.
 inline constexpr uint32_t kRulesRangeCounts = 27;

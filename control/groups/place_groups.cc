@@ -93,8 +93,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   pb::MetadataGroup first;
   first.set_id(kFirstNamespaceGroup);
   first.set_crowded(layout.groups.at(first.id()).record.crowded());
-  if (first.crowded() != context.cluster->first_group_crowded() &&
-      metadata::MarksFirstGroup(views_.at(kSystemGroup).rules())) {
+  if (first.crowded() != context.cluster->first_group_crowded()) {
     changed[first.id()] = first;
   }
   for (const pb::MetadataGroup& record : PlanGroups(layout)) changed[record.id()] = record;

@@ -7,7 +7,6 @@
 namespace openefs::metadata {
 
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
-constexpr bool MarksFirstGroup(uint32_t rules) { return rules >= kRulesCrowdedShards; }
 
 // What front-ends and holders of job leases say of their build (`known_rules`). The first builds
 // with placed groups say 1, and earlier ones 0.

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/residence.h"
 #include "proto/records.pb.h"
@@ -63,12 +62,12 @@ void NoteChangedRow(Transaction& txn, FileSystemId fs, absl::string_view key) {
   txn.Put(keys::ChangedRow(fs, key), "");
 }
 
-void NoteChangedRows(Transaction& txn, uint32_t rules, FileSystemId fs, size_t mark) {
+void NoteChangedRows(Transaction& txn, FileSystemId fs, size_t mark) {
   std::vector<std::string> changed;
   txn.VisitChangesSince(mark, [&](absl::string_view key, const auto&) {
     if (FileSystemOfRow(txn, key) == fs) changed.emplace_back(key);
   });
-  if (rules >= kRulesEarlyStates) AddChangedStates(txn, fs, mark, &changed);
+  AddChangedStates(txn, fs, mark, &changed);
   for (const std::string& key : changed) NoteChangedRow(txn, fs, key);
 }
 

@@ -18,6 +18,6 @@ void NoteChangedRow(Transaction& txn, FileSystemId fs, absl::string_view key);
 
 // Notes the rows of files, opens and lock states of `fs` that have changed since `mark`. It touches
 // at most twice as many rows. The notes of a step reach the log together with its rows.
-void NoteChangedRows(Transaction& txn, uint32_t rules, FileSystemId fs, size_t mark);
+void NoteChangedRows(Transaction& txn, FileSystemId fs, size_t mark);
 
 }  // namespace openefs::metadata

@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/migration/changed_rows.h"
-#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
@@ -104,8 +103,8 @@ pb::FsError TakeDelegationCounts(Transaction& txn, const MovedRow& row) {
   return pb::FS_OK;
 }
 
-bool IsEarlyState(const OperationContext& context, absl::string_view key) {
-  return context.environment.rules >= kRulesEarlyStates && key.size() == keys::State(0).size() &&
+bool IsEarlyState(absl::string_view key) {
+  return key.size() == keys::State(0).size() &&
          absl::StartsWith(key, keys::Prefix(keys::kClusterWide, KeyTag::kState));
 }
 
@@ -150,7 +149,7 @@ pb::FsError TakeMovedRow(OperationContext& context, FileSystemId fs, const Moved
   if (TagOf(key) == KeyTag::kRepairQueue && KeyReader(key).U64() == keys::kClusterWide) {
     return TakeRepair(context.txn, fs, row);
   }
-  if (IsEarlyState(context, key)) return TakeState(context, fs, row);
+  if (IsEarlyState(key)) return TakeState(context, fs, row);
   const bool is_of_files = FileSystemOfRow(context.txn, key) == fs;
   if (!is_of_files && (row.removed() || !IsRowOfClients(fs, key))) return pb::FS_INVAL;
   if (row.removed()) {
@@ -163,7 +162,7 @@ pb::FsError TakeMovedRow(OperationContext& context, FileSystemId fs, const Moved
 }
 
 void DropMovedState(OperationContext& context, FileSystemId fs, const std::string& key) {
-  if (!IsEarlyState(context, key)) return;
+  if (!IsEarlyState(key)) return;
   HeldState state{.id = IdsOf(key).U64(), .record = {}};
   if (context.txn.GetRecord(key, &state.record) && state.record.file().fs_id() == fs) {
     ForgetState(context.txn, state);

@@ -212,8 +212,7 @@ std::optional<pb::NameClash> ConfirmIncarnation(OperationContext& context,
 
 bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client) {
   // Shard 0 does not know what the client's guests hold.
-  const bool may_hold_elsewhere = context.environment.rules >= kRulesStateOfGuests &&
-                                  IsShardedClient(client.client_id()) && client.sessions() > 0;
+  const bool may_hold_elsewhere = IsShardedClient(client.client_id()) && client.sessions() > 0;
   const bool holds = may_hold_elsewhere || HoldsState(context, client.client_id());
   return !holds || IsLapsed(context, client.client_id());
 }

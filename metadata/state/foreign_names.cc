@@ -23,8 +23,7 @@ InodeId FileOf(const OperationContext& context, uint64_t digest) {
 
 bool IsForeign(const OperationContext& context, const Inode& directory,
                const pb::DirentRecord& entry) {
-  const uint32_t since = entry.type() == pb::DIRECTORY ? kRulesPartsAhead : kRulesForeignNames;
-  return context.visit != nullptr && context.environment.rules >= since &&
+  return context.visit != nullptr && context.environment.rules >= kRulesForeignNames &&
          ShardOf(entry.inode()) != ShardOf(directory.id);
 }
 

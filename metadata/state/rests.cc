@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "metadata/rules.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
 
@@ -22,9 +21,7 @@ bool Lasts(const pb::Rest& rest, uint64_t now_ms) {
 
 }  // namespace
 
-bool CanRest(const OperationContext& context) {
-  return context.environment.rules >= kRulesRests && context.visit->request.travel().can_rest();
-}
+bool CanRest(const OperationContext& context) { return context.visit->request.travel().can_rest(); }
 
 void NoteWaiter(OperationContext& context, pb::Leg leg) {
   if (leg.is_awaited() || leg.client() == 0 || leg.client() == context.client_id) return;

@@ -167,7 +167,7 @@ TEST_CASE("the rules may rise at any call of a migration") {
     CAPTURE(first);
     Migrating one;
     one.world.batch_entry_rows = 256;
-    one.world.rules = {{1, metadata::kRulesEarlyStates - 1}, {2, metadata::kRulesEarlyStates - 1}};
+    one.world.rules = {{1, metadata::kNewestRules - 1}, {2, metadata::kNewestRules - 1}};
     one.Work(200);
     int calls = 0;
     one.wire.before = [&](pb::SegmentRequest&) {

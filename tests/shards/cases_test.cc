@@ -343,13 +343,9 @@ TEST_CASE("new directories pass a group by that is full or away") {
   CHECK(shards == std::multiset{0, 0, 2, 2, 3, 3});
 }
 
-TEST_CASE("new directories go round all shards if all are crowded, or the rules are older") {
+TEST_CASE("new directories go round all shards if all are crowded") {
   Tree tree;
-  SECTION("all") { tree.cluster.crowded_shards = {0, 1, 2, 3}; }
-  SECTION("older") {
-    tree.cluster.crowded_shards = {1};
-    tree.cluster.world().rules[1] = metadata::kRulesCrowdedShards - 1;
-  }
+  tree.cluster.crowded_shards = {0, 1, 2, 3};
   std::set<FileSystemId> shards;
   for (const char* name : {"a", "b", "c", "d"})
     shards.insert(tree.Must(Mkdir(tree.root, name)).fs_id());

@@ -99,11 +99,9 @@ TEST_CASE("a client for which nobody else waits never rests") {
   CHECK(rests == 0);
 }
 
-TEST_CASE("nobody rests under older rules, or behind a front-end of an earlier build") {
-  const bool has_rules = GENERATE(false, true), can_rest = GENERATE(false, true);
+TEST_CASE("only a request that allows backoff is told to back off") {
+  const bool can_rest = GENERATE(false, true);
   Tree tree;
-  for (const GroupId group : migration::kGroups)
-    tree.cluster.world().rules[group] = metadata::kRulesRests - (has_rules ? 0 : 1);
   bool has_rested = false, knows_holder = false;
   tree.cluster.before = [&](auto& request) { request.mutable_travel()->set_can_rest(can_rest); };
   tree.cluster.after = [&](auto&, const pb::SegmentResponse& response) {
@@ -112,8 +110,8 @@ TEST_CASE("nobody rests under older rules, or behind a front-end of an earlier b
   };
   const Flood flood(&tree, [&](int i) { return Mkdir(tree.in[1], std::to_string(i)); });
   (void)MostOvertaking(tree, tree.in[1], flood);
-  CHECK(knows_holder == (has_rules && can_rest));
-  CHECK(has_rested == (has_rules && can_rest));
+  CHECK(knows_holder == can_rest);
+  CHECK(has_rested == can_rest);
 }
 
 TEST_CASE("usage goes on being summed while a shard is away") {

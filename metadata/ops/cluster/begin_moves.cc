@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/rules.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/state/placement_table.h"
 
@@ -16,7 +15,7 @@ bool CanTake(const OperationContext& context, uint32_t node_id, const pb::Placem
   if (std::find(holders.begin(), holders.end(), node_id) != holders.end()) return false;
   const std::optional<pb::DataNode> node = FindNode(context.txn, node_id);
   if (!node.has_value() || node->status() == pb::NODE_GONE) return false;
-  return !node->draining() || context.environment.rules < kRulesDrainsStayEmpty;
+  return !node->draining();
 }
 
 bool Begin(OperationContext& context, const pb::BeginMoves::Move& wanted) {

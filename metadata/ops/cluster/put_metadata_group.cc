@@ -18,9 +18,8 @@ bool IsValid(const pb::MetadataGroup& group) {
          are_distinct && !hosts.contains(0) && hosts.size() <= kMaxHosts;
 }
 
-bool IsMarkOfFirstGroup(const OperationContext& context, const pb::MetadataGroup& group) {
-  return context.environment.rules >= kRulesCrowdedShards && group.id() == kFirstNamespaceGroup &&
-         group.nodes().empty();
+bool IsMarkOfFirstGroup(const pb::MetadataGroup& group) {
+  return group.id() == kFirstNamespaceGroup && group.nodes().empty();
 }
 
 }  // namespace
@@ -29,7 +28,7 @@ pb::FsError PutMetadataGroupOp::Apply(OperationContext& context, const Request& 
                                       pb::OperationResult*) {
   pb::MetadataGroup group = request.group();
   if (ClusterEpoch(context.txn) == 0) return pb::FS_NOENT;
-  if (IsMarkOfFirstGroup(context, group)) {
+  if (IsMarkOfFirstGroup(group)) {
     context.txn.PutRecord(keys::MetadataGroup(group.id()), group);
     BumpEpoch(context.txn);
     return pb::FS_OK;

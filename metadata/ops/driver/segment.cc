@@ -483,7 +483,7 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
     CollectLeftBlobs(txn, environment, request, *response);
   }
   if (const FileSystemId leaving = LeavingFileSystem(txn, environment)) {
-    NoteChangedRows(txn, environment.rules, leaving, mark);
+    NoteChangedRows(txn, leaving, mark);
   }
 }
 

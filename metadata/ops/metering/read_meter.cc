@@ -3,7 +3,6 @@
 #include <algorithm>
 #include "common/metering/storage.h"
 #include "common/shards.h"
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/state/inode.h"
@@ -43,8 +42,7 @@ pb::FsError ReadMeterOp::Apply(OperationContext& context, const Request& request
   *meter->mutable_usage() = usage;
   meter->set_credit_bytes(CreditsOf(context.txn, fs, meter->time_ms()));
   pb::Backlog backlog = BacklogOf(context.txn, fs, meter->time_ms());
-  if (IsSharded(fs) && context.environment.rules >= kRulesSharedBacklog)
-    metering::AddBacklog(LoadShard(context.txn, fs).backlog_of_others(), &backlog);
+  if (IsSharded(fs)) metering::AddBacklog(LoadShard(context.txn, fs).backlog_of_others(), &backlog);
   meter->set_unindexed_inodes(backlog.unindexed_inodes());
   meter->set_overdue_minutes(backlog.overdue_minutes());
   AddMinutes(context.txn, request, meter);

@@ -2,7 +2,6 @@
 
 #include "metadata/migration/changed_rows.h"
 #include "metadata/migration/row_walk.h"
-#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
@@ -20,7 +19,6 @@ class Sender {
          pb::RowBatch* batch)
       : txn_(context.txn),
         fs_(fs),
-        has_early_states_(context.environment.rules >= kRulesEarlyStates),
         transfer_(*transfer),
         batch_(*batch),
         rows_(context, fs, batch) {}
@@ -31,13 +29,12 @@ class Sender {
     // The scan gets on, however fast rows change.
     const bool drained = AddChanged(has_scanned ? 1 : 2);
     const bool found_all = (has_scanned || rows_.WalkFiles(transfer_.mutable_files())) &&
-                           (!has_early_states_ || rows_.WalkStates(transfer_.mutable_states()));
+                           rows_.WalkStates(transfer_.mutable_states());
     if (found_all && !has_scanned) transfer_.set_scan_batches(transfer_.batch());
     transfer_.set_caught_up(drained && found_all);
-    using States = RowGatherer::States;
-    const States states = has_early_states_ ? States::kLeftOut : States::kWithIndices;
-    transfer_.set_last(is_sealed && transfer_.caught_up() &&
-                       rows_.WalkClients(states, transfer_.mutable_clients()));
+    transfer_.set_last(
+        is_sealed && transfer_.caught_up() &&
+        rows_.WalkClients(RowGatherer::States::kLeftOut, transfer_.mutable_clients()));
     transfer_.clear_keys();
     for (const MovedRow& row : batch_.rows()) transfer_.add_keys(row.key());
   }
@@ -77,7 +74,6 @@ class Sender {
 
   Transaction& txn_;
   const FileSystemId fs_;
-  const bool has_early_states_;
   pb::TransferRecord& transfer_;
   pb::RowBatch& batch_;
   RowGatherer rows_;
@@ -112,7 +108,6 @@ bool HasOpensElsewhere(const Transaction& txn, FileSystemId fs, uint64_t client)
 // From now on the row's blob or client says whose it is. False: the row ties two file systems.
 bool Label(OperationContext& context, FileSystemId fs, const MovedRow& row) {
   Transaction& txn = context.txn;
-  const bool has_early_states = context.environment.rules >= kRulesEarlyStates;
   const absl::string_view ids = absl::string_view(row.key()).substr(kKeyPrefixBytes);
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
@@ -122,10 +117,9 @@ bool Label(OperationContext& context, FileSystemId fs, const MovedRow& row) {
       return true;
     case KeyTag::kClient:
       LabelClient(txn, fs, DecodeU64(ids));
-      return !has_early_states || !HasOpensElsewhere(txn, fs, DecodeU64(ids));
+      return !HasOpensElsewhere(txn, fs, DecodeU64(ids));
     case KeyTag::kState:
-      return has_early_states ? LabelHolder(txn, fs, row)
-                              : GoesAlong<pb::StateRecord>(txn, fs, row.key());
+      return LabelHolder(txn, fs, row);
     case KeyTag::kStateByFile:
       return GoesAlong<pb::StateRecord>(txn, fs,
                                         keys::State(DecodeU64(ids.substr(sizeof(InodeId)))));

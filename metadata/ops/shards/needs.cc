@@ -6,7 +6,6 @@
 #include "common/shards.h"
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/directory.h"
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
@@ -35,7 +34,7 @@ std::vector<uint16_t> ShardsForDirectories(const OperationContext& context) {
   std::bitset<kMaxShards> crowded;
   for (const uint32_t shard : context.visit->request.travel().crowded_shards())
     crowded.set(shard % count);
-  if (context.environment.rules < kRulesCrowdedShards || crowded.count() == count) crowded.reset();
+  if (crowded.count() == count) crowded.reset();
   std::vector<uint16_t> shards;
   for (uint16_t shard = 0; shard < count; ++shard) {
     if (!crowded[shard]) shards.push_back(shard);
@@ -104,8 +103,6 @@ class NeedFinder {
   void WantEmpty(const Found& victim);
   void Climb(InodeId from, InodeId goal);
   void Lose();
-
-  bool LooksAhead() const { return context_.environment.rules >= kRulesPartsAhead; }
 
   bool IsComplete() const {
     return !needs_.next && needs_.error == pb::FS_OK && !needs_.is_dead_end;
@@ -181,9 +178,8 @@ void NeedFinder::WantForRename(const pb::Rename& rename) {
   const Name to = WantCurrentName(rename.new_name());
   const Found moved = WantLinked(from.file);
   const Found replaced = WantLinked(to.file);
-  if (!from.directory && LooksAhead()) WantFileAhead(registers_.saved(), rename.old_name());
-  if (!to.directory && (from.file != 0 || LooksAhead()))
-    WantFileAhead(registers_.current(), rename.new_name());
+  if (!from.directory) WantFileAhead(registers_.saved(), rename.old_name());
+  if (!to.directory) WantFileAhead(registers_.current(), rename.new_name());
   if (!IsComplete() || !moved || !moved->IsDirectory() || from.file == to.file) return;
   if (!to.directory->IsDirectory()) return;
   WantEmpty(replaced);
@@ -197,8 +193,7 @@ void NeedFinder::WantForSetAttr(const pb::SetAttr& set_attr) {
   needs_.locks = true;
   Found file = WantFile(registers_.current());
   if (!file || !file->record.spread()) return;
-  if (context_.environment.rules >= kRulesEmptySetAttr && !ChangesAnything(set_attr.change()))
-    return;
+  if (!ChangesAnything(set_attr.change())) return;
   if (ChangeAttributes(context_, set_attr.change(), &*file) == pb::FS_OK) WantParts(*file);
 }
 
@@ -302,9 +297,7 @@ NeedFinder::Name NeedFinder::WantCurrentName(const std::string& name) {
 // nothing. Returns the file that has the name in the part; 0: none.
 InodeId NeedFinder::WantPartAhead(pb::FileRef directory, const std::string& name) {
   const uint16_t here = ShardNumber(context_.fs_id);
-  if (!LooksAhead() || !MayHaveParts(directory.inode()) ||
-      ShardOfName(context_.fs_id, name) != here)
-    return 0;
+  if (!MayHaveParts(directory.inode()) || ShardOfName(context_.fs_id, name) != here) return 0;
   Inode part;
   if (LoadFile(context_, PartRef(directory, here), &part) != pb::FS_OK || part.loan != nullptr)
     return 0;

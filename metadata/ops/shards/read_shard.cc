@@ -1,7 +1,6 @@
 #include "metadata/ops/shards/read_shard.h"
 
 #include "common/shards.h"
-#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/state/inode.h"
@@ -36,10 +35,8 @@ pb::FsError ReadShardOp::Apply(OperationContext& context, const Request& request
   *shard->mutable_usage() = UsageOf(context.txn, context.fs_id);
   const pb::ShardRecord record = LoadShard(context.txn, context.fs_id);
   *shard->mutable_usage_of_others() = record.usage_of_others();
-  if (context.environment.rules >= kRulesSharedBacklog) {
-    *shard->mutable_backlog() = BacklogOf(context.txn, context.fs_id, context.environment.WallMs());
-    *shard->mutable_backlog_of_others() = record.backlog_of_others();
-  }
+  *shard->mutable_backlog() = BacklogOf(context.txn, context.fs_id, context.environment.WallMs());
+  *shard->mutable_backlog_of_others() = record.backlog_of_others();
   AddOldLegs(context, shard);
   const std::string begin = keys::Ended(context.fs_id, request.ended_after() + '\0');
   for (const std::string& key :
