@@ -36,8 +36,7 @@ absl::StatusOr<calls::SecurityPtr> Load(const RoleConfig& config) {
       absl::StrCat(config.certificate, ": is a certificate of another cluster"));
 }
 
-// Earlier builds named no node for front-ends and control nodes, and an upgrade must not stop
-// those.
+// Front-ends and control nodes may be configured without a node id. Their certificates have none.
 absl::Status CheckOwner(const tls::Identity& named, const RoleConfig& config) {
   tls::Identity expected = IdentityOf(config);
   const bool stores = config.role == Role::kMetadata || config.role == Role::kDataNode;

@@ -123,7 +123,6 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   grpc::GenericStub stub_ ABSL_GUARDED_BY(mu_);
   State state_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
-  bool peer_is_older_ ABSL_GUARDED_BY(mu_) = false;  // it did not know the last stream's path
   // Calls that wait for the first connection, each with its timeout.
   std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
   std::string refusal_ ABSL_GUARDED_BY(mu_);  // what the peer has said of this end's certificate
@@ -144,7 +143,7 @@ void ChannelCore::StartStream() {
   if (state_ == State::kClosed) return;
   stream_ = std::make_shared<Stream>(weak_from_this(), handlers_, calls_, Stream::Excess::kRefused,
                                      rights_);
-  Dial(stub_, peer_is_older_ ? kFormerStreamPath : path_, stream_);
+  Dial(stub_, path_, stream_);
 }
 
 void ChannelCore::GiveUpFirstConnect() {
@@ -181,11 +180,10 @@ absl::Status ChannelCore::Admit() const {
   return state_ == State::kDown ? WhyDown() : absl::OkStatus();
 }
 
-// A peer that knows only the former stream takes rare calls as frames in it.
 absl::Status ChannelCore::Transmit(Frame request, int64_t timeout_ms) {
   if (state_ == State::kConnecting) {
     early_.emplace_back(std::move(request), timeout_ms);
-  } else if (IsUnary(static_cast<Method>(request.method)) && !peer_is_older_) {
+  } else if (IsUnary(static_cast<Method>(request.method))) {
     unary_->Start(stub_, std::move(request), timeout_ms);
   } else if (stream_ == nullptr) {
     return WhyDown();
@@ -248,7 +246,7 @@ void ChannelCore::OnClosed(Stream& stream) {
     const int64_t lasted_ms = SystemClock::Get()->MonotonicMs() - up_since_ms_;
     if (lasted_ms >= kLastedMs) pause_ms_ = kFirstPauseMs;
     state_ = State::kDown;
-    peer_is_older_ ? calls_->FailAll(lost) : calls_->FailStreamed(lost);
+    calls_->FailStreamed(lost);
   }
   calls_->RunReady();
 }
@@ -263,8 +261,6 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
        {"error", status.error_message()}});
   if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED)
     NoteRefusal(status.error_message());
-  peer_is_older_ = status.error_code() == grpc::StatusCode::UNIMPLEMENTED && !peer_is_older_;
-  if (peer_is_older_) return Later(0, &ChannelCore::StartStream);
   if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
   pause_ms_ = std::min(pause_ms_ * 2, kLastPauseMs);

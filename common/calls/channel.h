@@ -27,9 +27,8 @@ namespace openefs::calls {
 class PeerRights;  // peer_rights.h
 class Security;    // security.h
 
-// Every call between roles. Numbers are on the wire: never reuse one.
+// Every call between roles. Numbers are on the wire: never reuse one, nor the retired 1.
 enum class Method : uint32_t {
-  kFormerExecute = 1,     // of earlier builds: kMetadataExecute with the bytes in the messages
   kMetadataStatus = 2,    // empty -> MetadataStatus
   kMetadataCheck = 3,     // StoreCheckRequest -> StoreCheckStatus
   kMetadataAdmin = 4,     // MetadataAdminRequest -> empty

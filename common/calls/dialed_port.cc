@@ -1,6 +1,5 @@
 #include "common/calls/dialed_port.h"
 
-#include <grpcpp/alarm.h>
 #include <grpcpp/client_context.h>
 
 #include <atomic>
@@ -11,10 +10,6 @@
 
 namespace openefs::calls {
 namespace {
-
-// Earlier builds do not send kStreamTakenKey. Their refusal ends the first read at once, so a
-// stream that has lasted this long was taken.
-constexpr int64_t kRefusalMs = 50;
 
 class DialedPort final : public Port, public PolledCall {
  public:
@@ -39,10 +34,7 @@ class DialedPort final : public Port, public PolledCall {
 
  private:
   void OnAnswered(bool ok) {
-    if (!ok) return;
-    if (context_.GetServerInitialMetadata().contains(kStreamTakenKey)) return MeetCondition(true);
-    alarm_.Set(Poller::OfProcess().queue(), gpr_time_from_millis(kRefusalMs, GPR_TIMESPAN),
-               Tag(lasted_));
+    MeetCondition(ok && context_.GetServerInitialMetadata().contains(kStreamTakenKey));
   }
   // If one has failed, the read ends with the same news.
   void MeetCondition(bool ok) {
@@ -53,14 +45,12 @@ class DialedPort final : public Port, public PolledCall {
   const std::shared_ptr<Stream> stream_;
   grpc::ClientContext context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;  // lies in the context's memory
-  grpc::Alarm alarm_;
   grpc::Status status_;
   // Nothing is written until the call has started and the peer has taken it.
   std::atomic<int> conditions_left_ = 2;
 
   Operation started_{this, [this](bool ok) { MeetCondition(ok); }};
   Operation answered_{this, [this](bool ok) { OnAnswered(ok); }};
-  Operation lasted_{this, [this](bool ok) { MeetCondition(ok); }};
   Operation read_{this, [this](bool ok) { stream_->OnRead(ok); }};
   Operation written_{this, [this](bool ok) { stream_->OnWritten(ok); }};
 };

@@ -30,7 +30,6 @@ struct Row {
 // The subcommands that administer a cluster show the certificate of a metadata or control node.
 constexpr std::array kTable = {
     Row{Method::kMetadataExecute, "metadata_execute", kExecute, kEveryRole},
-    Row{Method::kFormerExecute, "former_execute", kExecute, kEveryRole},
     Row{Method::kMetadataRun, "metadata_run", "/openefs.pb.Metadata/Run", kEveryRole},
     Row{Method::kMetadataStatus, "metadata_status", "/openefs.pb.Metadata/Status", kEveryRole},
     Row{Method::kMetadataCheck, "metadata_check", "/openefs.pb.Administration/Check",
@@ -77,7 +76,7 @@ bool IsUnary(Method method) {
 }
 
 bool IsStreamPath(std::string_view path) {
-  return path == kExecute || path == kExchange || path == kTransfer || path == kFormerStreamPath;
+  return path == kExecute || path == kExchange || path == kTransfer;
 }
 
 bool MayCall(std::optional<Role> caller, Method method) {

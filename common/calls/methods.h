@@ -10,10 +10,6 @@
 
 namespace openefs::calls {
 
-// The one stream of earlier builds. It is served and tried for as long as a cluster is being
-// upgraded from them.
-inline constexpr char kFormerStreamPath[] = "/openefs.pb.Roles/Exchange";
-
 // gRPC's path of the unary call or of the stream, such as /openefs.pb.Metadata/Status. Empty for an
 // unknown method.
 const char* PathOf(Method method);

@@ -34,15 +34,11 @@ absl::StatusOr<JoinToken> JoinToken::Parse(absl::string_view text) {
   const bool whole = absl::ConsumePrefix(&text, kPrefix) &&
                      absl::WebSafeBase64Unescape(text, &bytes) && parsed.ParseFromString(bytes) &&
                      parsed.members_size() > 0 && parsed.authority().size() == kFingerprintBytes &&
-                     !parsed.id().empty() && parsed.secret().size() == kSecretBytes;
+                     !parsed.id().empty() && parsed.secret().size() == kSecretBytes &&
+                     !parsed.signature().empty();
   if (!whole) {
     return absl::InvalidArgumentError(
         "this is no token, or not all of it: copy the whole word that begins with \"openefs1.\"");
-  }
-  if (parsed.signature().empty()) {
-    return absl::InvalidArgumentError(
-        "an earlier build has made this token: upgrade the cluster, then make a new one with "
-        "`openefs cluster token create`");
   }
   return JoinToken{{parsed.members().begin(), parsed.members().end()},
                    parsed.authority(),

@@ -100,8 +100,7 @@ absl::Status AddHost(const TokenUse& use, pb::JoinTokenRecord* token) {
   const std::string entry =
       absl::StrCat(prefix, absl::BytesToHexString(HashOf(use.az).substr(0, kZoneHashBytes)));
   for (const std::string& known : token->hosts()) {
-    if (known == entry || known == use.host)
-      return absl::OkStatus();  // earlier builds name no zone
+    if (known == entry) return absl::OkStatus();
     if (!known.starts_with(prefix)) continue;
     return absl::InvalidArgumentError(
         "this host has used the token for another zone: make a new one with `openefs cluster token "

@@ -1,10 +1,8 @@
 // The endpoint of a service in another process. serve_metadata.cc is the other side.
-#include <atomic>
 #include <memory>
 #include <utility>
 
 #include "common/calls/channel.h"
-#include "common/clock.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/rare.h"
@@ -14,8 +12,6 @@ namespace {
 
 // Longer than any attempt of a client: it is the client that gives up first.
 constexpr int64_t kCallTimeoutMs = 30'000;
-// For so long a node that did not know a method is called as its earlier build expects it.
-constexpr int64_t kOlderMs = 10'000;
 
 // What a failed call means. The channel's own UNAVAILABLE may hide a request that arrived, unless
 // the channel knows that it never left; the service says RESOURCE_EXHAUSTED, as the channel does
@@ -56,40 +52,21 @@ absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> Decode(
   return response;
 }
 
-void CallOlder(calls::Channel& channel, const pb::SegmentRequest& request, SegmentCallback done) {
-  channel.Call(calls::Method::kFormerExecute, {request.SerializeAsString(), {}}, kCallTimeoutMs,
-               [done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
-                 done(Decode(reply));
-               });
-}
-
 class RemoteEndpoint final : public MetadataEndpoint {
  public:
   explicit RemoteEndpoint(std::shared_ptr<calls::Channel> channel) : channel_(std::move(channel)) {}
 
   void Execute(SharedRequest request, SegmentCallback done) override {
-    if (SystemClock::Get()->MonotonicMs() < *older_until_ms_) {
-      return CallOlder(*channel_, *request, std::move(done));
-    }
     const auto method =
         IsRare(*request) ? calls::Method::kMetadataRun : calls::Method::kMetadataExecute;
-    calls::Message message = Encode(*request);
-    auto on_reply = [weak = std::weak_ptr(channel_), older_until_ms = older_until_ms_,
-                     request = std::move(request),
-                     done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
-      const auto channel = absl::IsUnimplemented(reply.status()) ? weak.lock() : nullptr;
-      if (channel == nullptr) return done(Decode(reply));
-      *older_until_ms = SystemClock::Get()->MonotonicMs() + kOlderMs;
-      CallOlder(*channel, *request, std::move(done));
-    };
-    channel_->Call(method, std::move(message), kCallTimeoutMs, std::move(on_reply));
+    channel_->Call(method, Encode(*request), kCallTimeoutMs,
+                   [done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
+                     done(Decode(reply));
+                   });
   }
 
  private:
   const std::shared_ptr<calls::Channel> channel_;
-  // Shared with callbacks, because others may keep the channel for longer than this endpoint.
-  const std::shared_ptr<std::atomic<int64_t>> older_until_ms_ =
-      std::make_shared<std::atomic<int64_t>>(0);
 };
 
 }  // namespace

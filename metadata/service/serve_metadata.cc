@@ -213,8 +213,7 @@ void ServeMetadata(MetadataService* service, calls::Server* server) {
 void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
                    const calls::RevocationList* revocations) {
   if (relay != nullptr) relay->Serve(server);
-  for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun,
-                            calls::Method::kFormerExecute}) {
+  for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun}) {
     server->RegisterWithOrigin(
         method, [service, method](calls::Message message, calls::ReplyCallback reply,
                                   calls::Origin& origin) {

@@ -33,8 +33,8 @@ const std::vector<Method> kMethods = {
     Method::kRaftMessages,    Method::kPeerHello,      Method::kSnapshot,
     Method::kPutFragment,     Method::kGetFragment,    Method::kDeleteFragments,
     Method::kListFragments,   Method::kAdoptPlaces,    Method::kDataNodeStatus,
-    Method::kVault,           Method::kMetadataRun,    Method::kFormerExecute,
-    Method::kRelay,           Method::kRelayProbe};
+    Method::kVault,           Method::kMetadataRun,    Method::kRelay,
+    Method::kRelayProbe};
 
 Credential NewAuthority() {
   absl::StatusOr<Credential> made = tls::MakeAuthority("openefs");
@@ -127,8 +127,8 @@ TEST_CASE("every cell of the table of who may call what") {
       {Method::kGetFragment, "y-yy-"},     {Method::kDeleteFragments, "---y-"},
       {Method::kListFragments, "y--y-"},   {Method::kAdoptPlaces, "---y-"},
       {Method::kDataNodeStatus, "y--y-"},  {Method::kVault, "--y--"},
-      {Method::kMetadataRun, "yyyy-"},     {Method::kFormerExecute, "yyyy-"},
-      {Method::kRelay, "yyyy-"},           {Method::kRelayProbe, "yyyy-"}};
+      {Method::kMetadataRun, "yyyy-"},     {Method::kRelay, "yyyy-"},
+      {Method::kRelayProbe, "yyyy-"}};
   REQUIRE(expected.size() == kMethods.size());
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);

@@ -245,7 +245,7 @@ TEST_CASE("what is compressed is refused") {
   const std::string address = "127.0.0.1:" + std::to_string(server->port());
   const std::string zeros(100'000, '\0');
   CHECK(SendRaw(address, zeros) == absl::StatusCode::kInvalidArgument);
-  CHECK(SendRaw(address, zeros, "/openefs.pb.Roles/Exchange", /*compressed=*/true) ==
+  CHECK(SendRaw(address, zeros, "/openefs.pb.Metadata/Execute", /*compressed=*/true) ==
         absl::StatusCode::kUnimplemented);
 }
 

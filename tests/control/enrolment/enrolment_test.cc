@@ -304,7 +304,7 @@ TEST_CASE("a token's certificate holds for its id and its time alone") {
   CHECK_THAT(Enrol(changed, kDisk).status().ToString(), Catch::Contains("the token has ended"));
   changed.signature.clear();
   CHECK_THAT(JoinToken::Parse(changed.ToString()).status().ToString(),
-             Catch::Contains("an earlier build"));
+             Catch::Contains("copy the whole word"));
 }
 
 TEST_CASE("a host gives its secret to nobody but the token's cluster") {

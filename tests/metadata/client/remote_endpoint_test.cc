@@ -55,8 +55,7 @@ class OneAnswerService final : public MetadataService {
   pb::SegmentRequest last;
 };
 
-// Notes what goes over a channel. For an `is_older` peer it sends the newer methods under a number
-// that nobody serves.
+// Notes what goes over a channel.
 class Tap final : public calls::Channel {
  public:
   explicit Tap(std::shared_ptr<calls::Channel> inner) : inner_(std::move(inner)) {}
@@ -65,7 +64,6 @@ class Tap final : public calls::Channel {
             calls::ReplyCallback done) override {
     methods.push_back(method);
     headers += request.header;
-    if (is_older && method != calls::Method::kFormerExecute) method = calls::Method{99};
     inner_->Call(method, std::move(request), timeout_ms,
                  [this, done = std::move(done)](absl::StatusOr<calls::Message> reply) mutable {
                    if (reply.ok()) headers += reply->header;
@@ -75,7 +73,6 @@ class Tap final : public calls::Channel {
   void Send(calls::Method, calls::Message) override {}
   bool IsUp() const override { return inner_->IsUp(); }
 
-  bool is_older = false;
   std::vector<calls::Method> methods;
   std::string headers;
 
@@ -138,12 +135,11 @@ TEST_CASE("answers and errors mean the same over the wire as inside the process"
   }
 }
 
-TEST_CASE("the bytes of files travel beside the messages, but to a node of an earlier build") {
+TEST_CASE("the bytes of files travel beside the messages") {
   using enum calls::Method;
   Harness h;
   while (!h.Run(*h.endpoint).ok()) continue;
   const auto tap = std::make_shared<Tap>(h.channel);
-  tap->is_older = GENERATE(false, true);
   pb::Operation write;
   write.mutable_write_commit()->set_inline_data(kWritten);
   const Answer answer = h.Run(*MakeRemoteEndpoint(tap), write);
@@ -151,23 +147,20 @@ TEST_CASE("the bytes of files travel beside the messages, but to a node of an ea
   CHECK(h.service.last.operations(0).write_commit().inline_data() == kWritten);
   CHECK((*answer)->results(1).read_plan().pieces(0).inline_data() == kRead);
   for (const char* bytes : {kWritten, kRead}) {
-    CHECK((tap->headers.find(bytes) != std::string::npos) == tap->is_older);
+    CHECK(tap->headers.find(bytes) == std::string::npos);
   }
-  CHECK(tap->methods.front() == kMetadataExecute);
-  CHECK(tap->methods.back() == (tap->is_older ? kFormerExecute : kMetadataExecute));
+  CHECK(tap->methods == std::vector{kMetadataExecute});
 }
 
-TEST_CASE("what is rare is a unary call, but to a node of an earlier build") {
+TEST_CASE("what is rare is a unary call") {
   using enum calls::Method;
   Harness h;
   while (!h.Run(*h.endpoint).ok()) continue;
   const auto tap = std::make_shared<Tap>(h.channel);
-  tap->is_older = GENERATE(false, true);
   pb::Operation create;
   create.mutable_create_file_system();
   CHECK(h.Run(*MakeRemoteEndpoint(tap), create).ok());
-  CHECK(tap->methods ==
-        (tap->is_older ? std::vector{kMetadataRun, kFormerExecute} : std::vector{kMetadataRun}));
+  CHECK(tap->methods == std::vector{kMetadataRun});
 }
 
 TEST_CASE("what does not parse is refused, and the server goes on") {

@@ -98,7 +98,7 @@ TEST_CASE("a relay gives no caller more rights or secrets than it has") {
         lab.Ask(Role::kFrontend, kRelayedLeader, method, request).status()));
   }
   CHECK(absl::IsPermissionDenied(lab.Ask(Role::kDataNode, kRelayedDisk, kPutFragment).status()));
-  for (const calls::Method method : {kRelay, kFormerExecute, kRaftMessages, kRenewCertificate}) {
+  for (const calls::Method method : {kRelay, calls::Method{1}, kRaftMessages, kRenewCertificate}) {
     CHECK(absl::IsInvalidArgument(lab.Ask(Role::kFrontend, kRelayedLeader, method).status()));
   }
 }
