@@ -76,7 +76,7 @@ ApiRole::ApiRole(metadata::MetadataClient* client,
 
 ApiRole::~ApiRole() {
   stop_->Stop();
-  if (publisher_.joinable()) publisher_.join();
+  publisher_.Stop();
 }
 
 // False: the metadata service does not take it yet.
@@ -106,11 +106,9 @@ bool ApiRole::OfferTls() {
 
 absl::Status ApiRole::Start() {
   if (absl::Status started = server_.Start(); !started.ok()) return started;
-  publisher_ = std::thread([this] {
-    while (!Publish() && stop_->Sleep(kAgainMs)) {
-    }
-    while (!stop_->Stopped() && !OfferTls() && stop_->Sleep(kAgainMs)) {
-    }
+  publisher_.Start("api-publish", 0, [this, published = false]() mutable {
+    published = published || Publish();
+    return stop_->Stopped() || (published && OfferTls()) ? PeriodicWorker::kFinished : kAgainMs;
   });
   return absl::OkStatus();
 }

@@ -6,12 +6,12 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/calls/security.h"
 #include "common/crypto/root_key.h"
+#include "common/periodic_worker.h"
 #include "common/stop_signal.h"
 #include "control/api/api_server.h"
 #include "control/status/cluster_monitor.h"
@@ -62,7 +62,7 @@ class ApiRole {
   bool told_of_tls_ = false;                 // that it does not work
   control::ApiServer server_;
   metadata::RecordStore network_records_;
-  std::thread publisher_;  // last: it uses the rest
+  PeriodicWorker publisher_;  // last: it uses the rest
 };
 
 }  // namespace openefs::cli

@@ -19,19 +19,14 @@ DataNodeAgent::DataNodeAgent(metadata::MetadataClient* client, std::string clust
     : client_(client),
       cluster_id_(std::move(cluster_id)),
       self_(std::move(self)),
-      status_(std::move(status)),
-      thread_([this] { Run(); }) {}
-
-DataNodeAgent::~DataNodeAgent() {
-  signal_->Stop();
-  thread_.join();
+      status_(std::move(status)) {
+  worker_.Start("data-heartbeat", 0, [this, registered = false]() mutable {
+    registered = registered ? Heartbeat() : Register();
+    return registered ? kHeartbeatMs : kRegisterRetryMs;
+  });
 }
 
-void DataNodeAgent::Run() {
-  bool registered = false;
-  do registered = registered ? Heartbeat() : Register();
-  while (signal_->Sleep(registered ? kHeartbeatMs : kRegisterRetryMs));
-}
+DataNodeAgent::~DataNodeAgent() = default;
 
 // Tried again for ever: the cluster may not be set up yet. A lasting refusal, such as another disk
 // under this node's identity, is said once.
@@ -44,10 +39,10 @@ bool DataNodeAgent::Register() {
   node->set_full(status.full());
   node->set_capacity_bytes(status.capacity_bytes());
   const absl::Status registered =
-      control::Execute(signal_, *client_, kSystemGroup, std::move(operation)).status();
+      control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();
   if (registered.ok()) return true;
   std::string why = registered.ToString();
-  if (why != last_refusal_ && !signal_->Stopped()) {
+  if (why != last_refusal_ && !worker_.signal()->Stopped()) {
     Log(LogLevel::kWarning, "datanode.not_registered", {{"node", self_.node_id()}, {"why", why}});
   }
   last_refusal_ = std::move(why);
@@ -67,9 +62,9 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_full(status.full());
   heartbeat->set_capacity_bytes(status.capacity_bytes());
   const absl::Status heard =
-      control::Execute(signal_, *client_, kSystemGroup, std::move(operation)).status();
+      control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();
   if (absl::IsFailedPrecondition(heard)) return false;
-  if (!heard.ok() && !signal_->Stopped()) {
+  if (!heard.ok() && !worker_.signal()->Stopped()) {
     Log(LogLevel::kWarning, "datanode.heartbeat_failed",
         {{"node", self_.node_id()}, {"why", heard.ToString()}});
   }

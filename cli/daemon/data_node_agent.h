@@ -5,9 +5,8 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 #include "proto/datastore.pb.h"
@@ -28,7 +27,6 @@ class DataNodeAgent {
   DataNodeAgent& operator=(const DataNodeAgent&) = delete;
 
  private:
-  void Run();
   bool Register();
   bool Heartbeat();
 
@@ -42,9 +40,7 @@ class DataNodeAgent {
   std::string last_refusal_;
 
   // A call may take as long as the metadata client's patience; stopping does not wait for it.
-  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
-
-  std::thread thread_;
+  PeriodicWorker worker_;
 };
 
 }  // namespace openefs::cli

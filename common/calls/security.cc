@@ -10,7 +10,6 @@
 
 #include <cstdlib>
 #include <mutex>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -23,7 +22,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "common/tls/authority.h"
 #include "common/tls/pem.h"
 #include "common/tls/trust.h"
@@ -265,11 +264,7 @@ class MemberSecurity final : public Security {
             in_use_.path(), in_use_.path(), in_use_.path(), kRefreshSeconds)),
         watch_(WatchingAll()) {
     Tell(loaded.end_s);
-    follower_ = std::thread([this] { Follow(); });
-  }
-  ~MemberSecurity() override {
-    stop_.Stop();
-    follower_.join();
+    follower_.StartEvery("cert-reload", kRefreshSeconds * 1000, [this] { Follow(); });
   }
 
   const tls::Identity& self() const override { return self_; }
@@ -318,34 +313,26 @@ class MemberSecurity final : public Security {
   }
 
   void Follow() {
-    std::string last_error;
-    std::vector<std::string> last_texts;
-    int64_t end_s = 0;
-    while (stop_.Sleep(kRefreshSeconds * 1000)) {
-      // OpenSSL takes milliseconds for them, too much for every second.
-      const std::vector<std::string> texts = TextsOf(files_);
-      const bool same = std::exchange(last_texts, texts) == texts;
-      if (same && last_error.empty() && NowSeconds() < end_s) {
-        Tell(end_s);
-        continue;
-      }
-      absl::StatusOr<Loaded> loaded = LoadFiles(files_);
-      if (loaded.ok() && loaded->self != self_) {
-        loaded = Unusable(files_.certificate,
-                          absl::StrCat("is the certificate of ", tls::Describe(loaded->self),
-                                       ", this is ", tls::Describe(self_)));
-      }
-      const std::string error(loaded.status().message());
-      if (!loaded.ok() && error != last_error) {
-        Log(LogLevel::kWarning, "common.calls.certificate_unusable", {{"error", error}});
-      }
-      last_error = error;
-      if (!loaded.ok()) continue;
-      judge_->Set(std::move(loaded->trust));
-      Show(loaded->credential);
-      end_s = credential_ == loaded->credential ? loaded->end_s : 0;  // 0: to be tried again
-      Tell(loaded->end_s);
+    // OpenSSL takes milliseconds for them, too much for every second.
+    const std::vector<std::string> texts = TextsOf(files_);
+    const bool same = std::exchange(last_texts_, texts) == texts;
+    if (same && last_error_.empty() && NowSeconds() < end_s_) return Tell(end_s_);
+    absl::StatusOr<Loaded> loaded = LoadFiles(files_);
+    if (loaded.ok() && loaded->self != self_) {
+      loaded = Unusable(files_.certificate,
+                        absl::StrCat("is the certificate of ", tls::Describe(loaded->self),
+                                     ", this is ", tls::Describe(self_)));
     }
+    const std::string error(loaded.status().message());
+    if (!loaded.ok() && error != last_error_) {
+      Log(LogLevel::kWarning, "common.calls.certificate_unusable", {{"error", error}});
+    }
+    last_error_ = error;
+    if (!loaded.ok()) return;
+    judge_->Set(std::move(loaded->trust));
+    Show(loaded->credential);
+    end_s_ = credential_ == loaded->credential ? loaded->end_s : 0;  // 0: to be tried again
+    Tell(loaded->end_s);
   }
 
   void Show(std::string credential) {
@@ -383,9 +370,14 @@ class MemberSecurity final : public Security {
   const std::shared_ptr<grpc::experimental::FileWatcherCertificateProvider> provider_;
   const LastingWatch watch_;
 
-  StopSignal stop_;
   int64_t warn_again_ms_ = 0;  // the constructor, then the follower
-  std::thread follower_;
+
+  // The follower only.
+  std::string last_error_;
+  std::vector<std::string> last_texts_;
+  int64_t end_s_ = 0;
+
+  PeriodicWorker follower_;
 };
 
 class NewHostSecurity final : public Security {

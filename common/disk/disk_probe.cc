@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "common/disk/sick_disk_detector.h"
 #include "common/log.h"
-#include "common/thread_name.h"
 
 namespace openefs {
 namespace {
@@ -14,11 +13,8 @@ static_assert(kDiskProbePauseMs < IoTimer::kMemoryMs);
 }  // namespace
 
 DiskProbe::DiskProbe(FileSystem* files, const std::string& directory)
-    : files_(files), path_(directory + "/disk_probe"), thread_([this] { Run(); }) {}
-
-DiskProbe::~DiskProbe() {
-  stop_.Stop();
-  thread_.join();
+    : files_(files), path_(directory + "/disk_probe") {
+  worker_.StartEvery("disk-probe", kDiskProbePauseMs, [this] { Run(); });
 }
 
 int64_t DiskProbe::LatencyMs() const {
@@ -26,18 +22,15 @@ int64_t DiskProbe::LatencyMs() const {
 }
 
 void DiskProbe::Run() {
-  NameThread("disk-probe");
-  while (stop_.Sleep(kDiskProbePauseMs)) {
-    timer_.Begin(SystemClock::Get()->MonotonicMs());
-    const absl::Status status = WritePage();
-    timer_.End(SystemClock::Get()->MonotonicMs());
-    // A lack of space or of file descriptors is no fault of the disk.
-    const bool fails =
-        !status.ok() && !absl::IsResourceExhausted(status) && !absl::IsUnavailable(status);
-    if (!failing_.exchange(fails) && fails) {
-      Log(LogLevel::kError, "common.disk_probe_failed",
-          {{"path", path_}, {"error", status.ToString()}});
-    }
+  timer_.Begin(SystemClock::Get()->MonotonicMs());
+  const absl::Status status = WritePage();
+  timer_.End(SystemClock::Get()->MonotonicMs());
+  // A lack of space or of file descriptors is no fault of the disk.
+  const bool fails =
+      !status.ok() && !absl::IsResourceExhausted(status) && !absl::IsUnavailable(status);
+  if (!failing_.exchange(fails) && fails) {
+    Log(LogLevel::kError, "common.disk_probe_failed",
+        {{"path", path_}, {"error", status.ToString()}});
   }
 }
 

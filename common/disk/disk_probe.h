@@ -5,11 +5,10 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
-#include <thread>
 
 #include "common/disk/file_system.h"
 #include "common/disk/io_timer.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 
 namespace openefs {
 
@@ -17,7 +16,6 @@ class DiskProbe {
  public:
   // Uses the file `disk_probe` in `directory`. `files` outlives the probe.
   DiskProbe(FileSystem* files, const std::string& directory);
-  ~DiskProbe();
 
   // kFailedDiskMs while the probe's writes fail. Any thread; never waits for the disk.
   int64_t LatencyMs() const;
@@ -30,8 +28,7 @@ class DiskProbe {
   const std::string path_;
   IoTimer timer_;
   std::atomic<bool> failing_{false};
-  StopSignal stop_;
-  std::thread thread_;  // last: it uses the rest
+  PeriodicWorker worker_;  // last: it uses the rest
 };
 
 }  // namespace openefs

@@ -76,14 +76,8 @@ std::map<NodeId, std::string> PresentMembers(const calls::SecurityPtr& security,
 
 CertificateRenewal::CertificateRenewal(std::string file, calls::SecurityPtr security,
                                        std::map<NodeId, std::string> addresses)
-    : file_(std::move(file)),
-      security_(std::move(security)),
-      addresses_(std::move(addresses)),
-      thread_([this] { Run(); }) {}
-
-CertificateRenewal::~CertificateRenewal() {
-  stop_->Stop();
-  thread_.join();
+    : file_(std::move(file)), security_(std::move(security)), addresses_(std::move(addresses)) {
+  worker_.StartEvery("cert-renewal", kLookMs, [this] { Run(); });
 }
 
 bool CertificateRenewal::IsDue() const {
@@ -94,16 +88,14 @@ bool CertificateRenewal::IsDue() const {
 }
 
 void CertificateRenewal::Run() {
-  while (stop_->Sleep(kLookMs)) {
-    addresses_ = PresentMembers(security_, addresses_, stop_);
-    if (!IsDue()) continue;
-    const absl::Status renewed = RenewCertificate(file_, security_, addresses_);
-    if (renewed.ok()) {
-      Log(LogLevel::kInfo, "control.certificate_renewed", {{"file", file_}});
-    } else {
-      Log(LogLevel::kWarning, "control.certificate_not_renewed",
-          {{"file", file_}, {"why", std::string(renewed.message())}});
-    }
+  addresses_ = PresentMembers(security_, addresses_, worker_.signal());
+  if (!IsDue()) return;
+  const absl::Status renewed = RenewCertificate(file_, security_, addresses_);
+  if (renewed.ok()) {
+    Log(LogLevel::kInfo, "control.certificate_renewed", {{"file", file_}});
+  } else {
+    Log(LogLevel::kWarning, "control.certificate_not_renewed",
+        {{"file", file_}, {"why", std::string(renewed.message())}});
   }
 }
 

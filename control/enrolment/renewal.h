@@ -4,11 +4,11 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/status/status.h"
 #include "common/calls/security.h"
 #include "common/ids.h"
+#include "common/periodic_worker.h"
 #include "common/stop_signal.h"
 
 namespace openefs::control {
@@ -30,7 +30,6 @@ class CertificateRenewal {
   // Looks from time to time, for as long as it lives.
   CertificateRenewal(std::string file, calls::SecurityPtr security,
                      std::map<NodeId, std::string> addresses);
-  ~CertificateRenewal();
 
  private:
   void Run();
@@ -39,10 +38,9 @@ class CertificateRenewal {
   // Constant.
   const std::string file_;
   const calls::SecurityPtr security_;
-  const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
 
   std::map<NodeId, std::string> addresses_;  // the constructor, then the thread
-  std::thread thread_;                       // last: it uses the rest
+  PeriodicWorker worker_;                    // last: it uses the rest
 };
 
 }  // namespace openefs::control

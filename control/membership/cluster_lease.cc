@@ -47,10 +47,10 @@ absl::StatusOr<std::unique_ptr<ClusterLease>> ClusterLease::Take(metadata::Metad
       return absl::DeadlineExceededError(
           absl::StrCat("another host has been at it for ", patience_ms / 1'000, " s"));
     }
-    lease->signal_->Sleep(kAskAgainMs);
+    lease->worker_.signal()->Sleep(kAskAgainMs);
   }
-  lease->thread_ = std::thread([self = lease.get()] {
-    while (self->signal_->Sleep(kRenewMs)) (void)self->Renew(kLeaseMs);  // or the next time
+  lease->worker_.StartEvery("cluster-lease", kRenewMs, [self = lease.get()] {
+    (void)self->Renew(kLeaseMs);  // or the next time
   });
   return lease;
 }
@@ -62,10 +62,8 @@ absl::Status ClusterLease::Confirm() {
 }
 
 ClusterLease::~ClusterLease() {
-  signal_->Stop();
-  if (!thread_.joinable()) return;  // it never had it
-  thread_.join();
-  (void)Renew(1);  // over in a moment; if nobody hears it, by itself
+  if (!worker_.Stop()) return;  // it never had it
+  (void)Renew(1);               // over in a moment; if nobody hears it, by itself
 }
 
 }  // namespace openefs::control

@@ -3,10 +3,9 @@
 
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/status/statusor.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "metadata/client/metadata_client.h"
 
 namespace openefs::control {
@@ -32,8 +31,7 @@ class ClusterLease {
   metadata::MetadataClient* const client_;
   const std::string name_;
   const std::string holder_;
-  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
-  std::thread thread_;
+  PeriodicWorker worker_;
 };
 
 }  // namespace openefs::control

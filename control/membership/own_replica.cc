@@ -62,24 +62,20 @@ absl::Status Join(ReplicaAdmin& admin, NodeId self) {
 }  // namespace
 
 OwnReplica::OwnReplica(std::map<NodeId, std::string> addresses, NodeId self,
-                       calls::SecurityPtr security)
-    : thread_([signal = signal_, addresses = std::move(addresses), self,
-               security = std::move(security)] {
-        // All tries share their connections. Roles that still call a predecessor at this address
-        // keep this node busy with handshakes, so that its own may take longer than one try.
-        ReplicaAdmin admin(addresses, security, nullptr, signal);
-        std::string said;
-        do {
-          const absl::Status joined = Join(admin, self);
-          if (joined.ok() || signal->Stopped()) return;
-          if (std::exchange(said, joined.ToString()) == joined.ToString()) continue;
+                       calls::SecurityPtr security) {
+  // All tries share their connections. Roles that still call a predecessor at this address
+  // keep this node busy with handshakes, so that its own may take longer than one try.
+  auto admin = std::make_unique<ReplicaAdmin>(std::move(addresses), std::move(security), nullptr,
+                                              worker_.signal());
+  worker_.Start(
+      "replica-join", 0, [this, self, admin = std::move(admin), said = std::string()]() mutable {
+        const absl::Status joined = Join(*admin, self);
+        if (joined.ok() || worker_.signal()->Stopped()) return PeriodicWorker::kFinished;
+        if (std::exchange(said, joined.ToString()) != joined.ToString()) {
           Log(LogLevel::kWarning, "control.replica_waits_to_join", {{"node", self}, {"why", said}});
-        } while (signal->Sleep(kAgainMs));
-      }) {}
-
-OwnReplica::~OwnReplica() {
-  signal_->Stop();
-  thread_.join();
+        }
+        return kAgainMs;
+      });
 }
 
 }  // namespace openefs::control

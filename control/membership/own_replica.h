@@ -5,11 +5,10 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "common/calls/security.h"
 #include "common/ids.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 
 namespace openefs::control {
 
@@ -18,14 +17,12 @@ class OwnReplica {
   // `addresses`: of metadata nodes, this one (`self`) among them. Begins at once, on a thread of
   // its own, and ends when the node is a member of all groups.
   OwnReplica(std::map<NodeId, std::string> addresses, NodeId self, calls::SecurityPtr security);
-  ~OwnReplica();  // stops
 
   OwnReplica(const OwnReplica&) = delete;
   OwnReplica& operator=(const OwnReplica&) = delete;
 
  private:
-  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
-  std::thread thread_;
+  PeriodicWorker worker_;
 };
 
 }  // namespace openefs::control

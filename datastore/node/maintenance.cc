@@ -20,35 +20,29 @@ Maintenance::Maintenance(Compactor* compactor, Scrubber* scrubber, std::function
       scrubber_(scrubber),
       show_(std::move(show)),
       compaction_pace_(kCompactionBytesPerSecond),
-      scrub_pace_(scrubber->WantedRate()),
-      compaction_([this] { Compact(); }),
-      scrubbing_([this] { Scrub(); }) {}
+      scrub_pace_(scrubber->WantedRate()) {
+  compaction_.StartEvery("data-compact", kCompactionPauseMs, [this] { Compact(); });
+  scrubbing_.Start("data-scrub", kScrubStartMs, [this] { return Scrub(); });
+}
 
 Maintenance::~Maintenance() {
   compaction_pace_.Stop();
   scrub_pace_.Stop();
-  compaction_.join();
-  scrubbing_.join();
 }
 
 void Maintenance::Compact() {
-  while (compaction_pace_.Sleep(kCompactionPauseMs)) {
-    show_();
-    while (true) {
-      const absl::StatusOr<bool> worked = compactor_->Step(&compaction_pace_);
-      if (!worked.ok() || !*worked) break;  // an error is logged where it happens; try again later
-    }
+  show_();
+  while (true) {
+    const absl::StatusOr<bool> worked = compactor_->Step(&compaction_pace_);
+    if (!worked.ok() || !*worked) break;  // an error is logged where it happens; try again later
   }
 }
 
-void Maintenance::Scrub() {
-  int64_t pause_ms = kScrubStartMs;
-  while (scrub_pace_.Sleep(pause_ms)) {
-    scrub_pace_.SetRate(scrubber_->WantedRate());
-    // ABORTED: stopping, which Sleep will see. Index errors show at every other call too.
-    const absl::StatusOr<bool> ended = scrubber_->Step(&scrub_pace_);
-    pause_ms = ended.ok() && !*ended ? 0 : kScrubPauseMs;
-  }
+int64_t Maintenance::Scrub() {
+  scrub_pace_.SetRate(scrubber_->WantedRate());
+  // ABORTED: stopping. Index errors show at every other call too.
+  const absl::StatusOr<bool> ended = scrubber_->Step(&scrub_pace_);
+  return ended.ok() && !*ended ? 0 : kScrubPauseMs;
 }
 
 }  // namespace openefs::datastore

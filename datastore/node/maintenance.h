@@ -3,9 +3,9 @@
 #pragma once
 
 #include <functional>
-#include <thread>
 
 #include "common/pacer.h"
+#include "common/periodic_worker.h"
 #include "datastore/node/compactor.h"
 #include "datastore/node/scrubber.h"
 
@@ -19,15 +19,15 @@ class Maintenance {
 
  private:
   void Compact();
-  void Scrub();
+  int64_t Scrub();  // returns the pause in milliseconds
 
   Compactor* const compactor_;
   Scrubber* const scrubber_;
   const std::function<void()> show_;
   SleepingPacer compaction_pace_;
   SleepingPacer scrub_pace_;
-  std::thread compaction_;
-  std::thread scrubbing_;
+  PeriodicWorker compaction_;
+  PeriodicWorker scrubbing_;
 };
 
 }  // namespace openefs::datastore

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "common/thread_priority.h"
+#include "common/mutex.h"
 
 namespace openefs::metadata {
 namespace {
@@ -93,34 +93,10 @@ bool BlobFileCollector::Step(rocksdb::DB* db) const {
 }
 
 void BlobFileCollector::Start(rocksdb::DB* db) {
-  thread_ = std::thread([this, db] {
-    RunInBackground();
-    while (AwaitWake()) {
-      if (Step(db)) Wake();
-    }
-  });
+  worker_.Start("meta-blob-gc", 0,
+                [this, db] { return Step(db) ? 0 : PeriodicWorker::kUntilWoken; });
 }
 
-void BlobFileCollector::Stop() {
-  {
-    const MutexLock lock(mu_);
-    stopping_ = true;
-  }
-  woken_.SignalAll();
-  if (thread_.joinable()) thread_.join();
-}
-
-void BlobFileCollector::Wake() {
-  const MutexLock lock(mu_);
-  is_due_ = true;
-  woken_.SignalAll();
-}
-
-bool BlobFileCollector::AwaitWake() {
-  const MutexLock lock(mu_);
-  while (!is_due_ && !stopping_) woken_.Wait(mu_);
-  is_due_ = false;
-  return !stopping_;
-}
+void BlobFileCollector::Stop() { worker_.Stop(); }
 
 }  // namespace openefs::metadata

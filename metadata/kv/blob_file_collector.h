@@ -10,9 +10,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <thread>
 
-#include "common/mutex.h"
+#include "common/periodic_worker.h"
 
 namespace openefs::metadata {
 
@@ -41,17 +40,10 @@ class BlobFileCollector final : public rocksdb::EventListener {
   void OnBlobFileDeleted(const rocksdb::BlobFileDeletionInfo&) override { Wake(); }
 
  private:
-  void Wake();
-  // False: stopping.
-  bool AwaitWake();
+  void Wake() { worker_.Wake(); }
 
   const Host host_;
-  std::thread thread_;
-
-  Mutex mu_;
-  CondVar woken_;
-  bool is_due_ ABSL_GUARDED_BY(mu_) = true;
-  bool stopping_ ABSL_GUARDED_BY(mu_) = false;
+  PeriodicWorker worker_{PeriodicWorker::Priority::kBackground};
 };
 
 }  // namespace openefs::metadata

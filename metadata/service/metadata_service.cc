@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <map>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -13,7 +12,7 @@
 #include "common/check.h"
 #include "common/disk_reserve.h"
 #include "common/log.h"
-#include "common/mutex.h"
+#include "common/periodic_worker.h"
 #include "common/random.h"
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
@@ -73,19 +72,17 @@ class Service final : public MetadataService {
     started_ = true;
     CheckSpace();
     scrubber_.Start(node_.get());
-    tender_ = std::thread([this] { Tend(); });
+    tender_.Start("meta-tend", 0, [this] {
+      Tend();
+      return kTendMs;
+    });
     serving_.store(true, std::memory_order_release);
     return absl::OkStatus();
   }
 
   void Stop() override {
     serving_.store(false, std::memory_order_release);
-    {
-      MutexLock lock(mu_);
-      stopping_ = true;
-      wake_.SignalAll();
-    }
-    if (tender_.joinable()) tender_.join();
+    tender_.Stop();
     check_.Stop();
     scrubber_.Stop();
     // In this order everything under way is answered: proposals and barriers by the node, reads
@@ -356,17 +353,11 @@ class Service final : public MetadataService {
   }
 
   void Tend() {
-    MutexLock lock(mu_);
-    while (!stopping_) {
-      mu_.Unlock();
-      WatchClock();
-      CheckSpace();
-      root_keys_->Look(clock_->MonotonicMs(), SystemRules(), [this] { return SystemSnapshot(); });
-      PlaceGroups();
-      TendGroups();
-      mu_.Lock();
-      if (!stopping_) wake_.WaitForMs(mu_, kTendMs);
-    }
+    WatchClock();
+    CheckSpace();
+    root_keys_->Look(clock_->MonotonicMs(), SystemRules(), [this] { return SystemSnapshot(); });
+    PlaceGroups();
+    TendGroups();
   }
 
   // Constant once started. Groups go before what they use.
@@ -395,11 +386,7 @@ class Service final : public MetadataService {
   uint64_t round_ = 0;
   std::map<GroupId, int64_t> open_again_ms_;
 
-  Mutex mu_;
-  CondVar wake_;
-  bool stopping_ ABSL_GUARDED_BY(mu_) = false;
-
-  std::thread tender_;
+  PeriodicWorker tender_;
 };
 
 }  // namespace

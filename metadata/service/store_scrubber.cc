@@ -6,8 +6,6 @@
 
 #include "common/log.h"
 #include "common/metrics/metrics.h"
-#include "common/thread_name.h"
-#include "common/thread_priority.h"
 #include "replication/raft/quorum.h"
 
 namespace openefs::metadata {
@@ -40,23 +38,14 @@ void StoreScrubber::Add(GroupId group, ScrubbableKv* engine) {
 
 void StoreScrubber::Start(replication::ReplicaNode* node) {
   node_ = node;
-  thread_ = std::thread([this] {
-    NameThread("meta-scrub");
-    RunInBackground();
-    int64_t pause_ms = kScrubPollMs;
-    while (stop_.Sleep(pause_ms)) {
-      Replica* const replica = NextDue();
-      pause_ms = replica == nullptr
-                     ? kScrubPollMs
-                     : static_cast<int64_t>(Scrub(*replica) * 1'000 / kScrubBytesPerSecond) + 1;
-    }
+  worker_.Start("meta-scrub", kScrubPollMs, [this] {
+    Replica* const replica = NextDue();
+    if (replica == nullptr) return kScrubPollMs;
+    return static_cast<int64_t>(Scrub(*replica) * 1'000 / kScrubBytesPerSecond) + 1;
   });
 }
 
-void StoreScrubber::Stop() {
-  stop_.Stop();
-  if (thread_.joinable()) thread_.join();
-}
+void StoreScrubber::Stop() { worker_.Stop(); }
 
 // Damaged replicas come first, then the one that has been due for longest.
 StoreScrubber::Replica* StoreScrubber::NextDue() {

@@ -4,11 +4,10 @@
 
 #include <cstdint>
 #include <deque>
-#include <thread>
 
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "metadata/kv/rocks_kv.h"
 #include "replication/node/interface/replica_node.h"
 
@@ -45,10 +44,9 @@ class StoreScrubber {
   replication::ReplicaNode* node_ = nullptr;
 
   Mutex mu_;
-  std::deque<Replica> replicas_ ABSL_GUARDED_BY(mu_);  // the elements belong to thread_
+  std::deque<Replica> replicas_ ABSL_GUARDED_BY(mu_);  // the elements belong to worker_
 
-  StopSignal stop_;
-  std::thread thread_;
+  PeriodicWorker worker_{PeriodicWorker::Priority::kBackground};
 };
 
 }  // namespace openefs::metadata

@@ -25,15 +25,17 @@ FrontEndAgent::FrontEndAgent(metadata::MetadataClient* client, const Clock* cloc
       clock_(clock),
       self_(std::move(self)),
       describe_(std::move(describe)),
-      on_answer_(std::move(on_answer)),
-      thread_([this] { Run(); }) {}
+      on_answer_(std::move(on_answer)) {
+  worker_.Start("front-heartbeat", 0, [this] {
+    Tell();
+    return self_.holds_addresses() ? kHoldingMs : kServingMs;
+  });
+}
 
 FrontEndAgent::~FrontEndAgent() { Stop(); }
 
 void FrontEndAgent::Stop() {
-  if (!thread_.joinable()) return;
-  signal_->Stop();
-  thread_.join();
+  if (!worker_.Stop()) return;
   auto farewell = std::make_unique<pb::SegmentRequest>();
   farewell->set_group(kSystemGroup);
   pb::FrontEndHeartbeat* heartbeat = farewell->add_operations()->mutable_front_end_heartbeat();
@@ -44,20 +46,16 @@ void FrontEndAgent::Stop() {
   heard->Take(kFarewellMs);
 }
 
-void FrontEndAgent::Run() {
-  do Tell();
-  while (signal_->Sleep(self_.holds_addresses() ? kHoldingMs : kServingMs));
-}
-
 void FrontEndAgent::Tell() {
   pb::Operation operation;
   pb::FrontEnd* self = operation.mutable_front_end_heartbeat()->mutable_self();
   *self = self_;
   describe_(want_clients_, self);
   const int64_t told_ms = clock_->MonotonicMs();
-  const auto result = metadata::ExecuteOne(signal_, *client_, kSystemGroup, std::move(operation));
+  const auto result =
+      metadata::ExecuteOne(worker_.signal(), *client_, kSystemGroup, std::move(operation));
   want_clients_ = false;  // what is refused with them may be taken without
-  if (signal_->Stopped()) return;
+  if (worker_.signal()->Stopped()) return;
   if (!result.ok()) return SayWhyNot(result.status());
   if (result->error() != pb::FS_OK) {
     return SayWhyNot(absl::FailedPreconditionError(pb::FsError_Name(result->error())));

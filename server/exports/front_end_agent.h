@@ -6,10 +6,9 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "common/clock.h"
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "metadata/client/metadata_client.h"
 #include "proto/cluster.pb.h"
 #include "proto/metadata.pb.h"
@@ -34,7 +33,6 @@ class FrontEndAgent {
   void Stop();
 
  private:
-  void Run();
   void Tell();
   void SayWhyNot(const absl::Status& why);
 
@@ -44,13 +42,12 @@ class FrontEndAgent {
   const pb::FrontEnd self_;
   const Describe describe_;
   const OnAnswer on_answer_;
-  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
   // The agent's thread only.
   bool want_clients_ = false;
   std::string last_refusal_;
 
-  std::thread thread_;  // last: it uses the rest
+  PeriodicWorker worker_;  // last: it uses the rest
 };
 
 }  // namespace openefs::nfs4

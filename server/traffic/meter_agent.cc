@@ -20,11 +20,13 @@ constexpr size_t kMostUnsent = 4'096;
 }  // namespace
 
 MeterAgent::MeterAgent(uint64_t front_end, FlowTable* flows, metadata::MetadataClient* client)
-    : front_end_(front_end), flows_(flows), client_(client), thread_([this] { Run(); }) {}
+    : front_end_(front_end), flows_(flows), client_(client) {
+  worker_.StartEvery("meter-agent", kRoundMs,
+                     [this, round = uint64_t{0}]() mutable { Run(++round); });
+}
 
 MeterAgent::~MeterAgent() {
-  signal_->Stop();
-  thread_.join();
+  worker_.Stop();
   for (const auto& [group, flows] : FlowsByGroup()) {
     GatherReports(group, flows, false);
     GatherReads(group, flows);
@@ -32,12 +34,10 @@ MeterAgent::~MeterAgent() {
   SendAll();
 }
 
-void MeterAgent::Run() {
-  for (uint64_t round = 1; signal_->Sleep(kRoundMs); ++round) {
-    calls_.TakeAnswers(0);
-    for (const auto& [group, flows] : FlowsByGroup()) Gather(group, flows, round);
-    SendAll();
-  }
+void MeterAgent::Run(uint64_t round) {
+  calls_.TakeAnswers(0);
+  for (const auto& [group, flows] : FlowsByGroup()) Gather(group, flows, round);
+  SendAll();
 }
 
 void MeterAgent::Gather(GroupId group, const Flows& flows, uint64_t round) {

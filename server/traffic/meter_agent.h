@@ -5,9 +5,8 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <thread>
 #include <vector>
-#include "common/stop_signal.h"
+#include "common/periodic_worker.h"
 #include "metadata/client/metadata_client.h"
 #include "server/traffic/flow_table.h"
 #include "server/traffic/group_calls.h"
@@ -21,7 +20,7 @@ class MeterAgent {
   ~MeterAgent();  // tells what is left, for half a second at most
 
  private:
-  void Run();
+  void Run(uint64_t round);
   using Flows = std::vector<std::shared_ptr<Flow>>;
   std::map<GroupId, Flows> FlowsByGroup() const;
   void Gather(GroupId group, const Flows& flows, uint64_t round);
@@ -33,7 +32,6 @@ class MeterAgent {
   const uint64_t front_end_;
   FlowTable* const flows_;
   metadata::MetadataClient* const client_;
-  const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
 
   // What waits for one group. Neither reports nor notes are gathered before the last gathering of
   // their kind is sent: the flows go on adding up. Reports go first, because there may be a note
@@ -50,7 +48,7 @@ class MeterAgent {
   uint64_t sequence_ = 0;
   std::map<GroupId, Unsent> unsent_;
   GroupCalls calls_{client_};
-  std::thread thread_;  // last: it uses the rest
+  PeriodicWorker worker_;  // last: it uses the rest
 };
 
 }  // namespace openefs::traffic

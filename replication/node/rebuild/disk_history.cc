@@ -8,7 +8,6 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/random.h"
-#include "common/thread_name.h"
 
 namespace openefs::replication {
 namespace {
@@ -49,27 +48,11 @@ DiskHistory::DiskHistory(const std::string& directory, const Clock* clock)
 
 void DiskHistory::Start() {
   Write();
-  writer_ = std::thread([this] {
-    NameThread("raft-history");
-    while (AwaitNextWrite()) Write();
-    Write();
-  });
+  writer_.StartEvery("raft-history", kStampIntervalMs, [this] { Write(); });
 }
 
 void DiskHistory::Stop() {
-  {
-    const MutexLock lock(mu_);
-    stopping_ = true;
-    wake_.SignalAll();
-  }
-  if (writer_.joinable()) writer_.join();
-}
-
-bool DiskHistory::AwaitNextWrite() {
-  const MutexLock lock(mu_);
-  if (!stopping_ && !urgent_) wake_.WaitForMs(mu_, kStampIntervalMs);
-  urgent_ = false;
-  return !stopping_;
+  if (writer_.Stop()) Write();
 }
 
 void DiskHistory::Write() {
@@ -94,10 +77,7 @@ std::optional<pb::DiskStamp> DiskHistory::DurableStamp() const {
 void DiskHistory::NotePeer(NodeId peer, const pb::DiskStamp& stamp) {
   const MutexLock lock(mu_);
   pb::DiskStamp& seen = (*history_.mutable_peers())[peer];
-  if (seen.run() != stamp.run()) {
-    urgent_ = true;
-    wake_.SignalAll();
-  }
+  if (seen.run() != stamp.run()) writer_.Wake();
   seen.set_run(stamp.run());
   seen.set_time_ms(stamp.time_ms());
 }
@@ -129,8 +109,7 @@ void DiskHistory::NoteHandled(const pb::DiskStamp& lost) {
   for (const pb::DiskStamp& run : history_.runs()) {
     if (run.time_ms() < lost.time_ms()) history_.set_rolled_back_to_ms(run.time_ms());
   }
-  urgent_ = true;
-  wake_.SignalAll();
+  writer_.Wake();
 }
 
 int64_t DiskHistory::RolledBackToMs() const {

@@ -9,11 +9,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/mutex.h"
+#include "common/periodic_worker.h"
 #include "proto/raft.pb.h"
 
 namespace openefs::replication {
@@ -43,19 +43,15 @@ class DiskHistory {
 
  private:
   void Write();
-  bool AwaitNextWrite();
 
   const std::string path_;
   const Clock* const clock_;
 
   mutable Mutex mu_;
-  CondVar wake_;
   pb::DiskHistory history_ ABSL_GUARDED_BY(mu_);
   std::optional<pb::DiskStamp> durable_ ABSL_GUARDED_BY(mu_);
-  bool urgent_ ABSL_GUARDED_BY(mu_) = false;
-  bool stopping_ ABSL_GUARDED_BY(mu_) = false;
 
-  std::thread writer_;
+  PeriodicWorker writer_;
 };
 
 }  // namespace openefs::replication
