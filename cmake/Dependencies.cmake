@@ -2,8 +2,8 @@
 
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
-set(Boost_USE_STATIC_LIBS ON)  # of Boost.Context only a few instructions are used
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers context)
+set(Boost_USE_STATIC_LIBS ON)  # little of Boost.Context and Boost.URL is used
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS headers context url)
 find_package(Protobuf 3.21 MODULE REQUIRED)
 find_package(absl CONFIG REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
@@ -16,6 +16,7 @@ find_package(OpenSSL 3 REQUIRED)
 find_package(CURL 7.85 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(TIRPC REQUIRED IMPORTED_TARGET libtirpc)
+pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
 if(OPENEFS_TESTS)
@@ -30,5 +31,5 @@ set(OPENEFS_COMMON_DEPS
 set(OPENEFS_REPLICATION_DEPS PkgConfig::ISAL)
 set(OPENEFS_METADATA_DEPS RocksDB::rocksdb-shared)
 set(OPENEFS_DATASTORE_DEPS RocksDB::rocksdb-shared PkgConfig::ISAL)
-set(OPENEFS_SERVER_DEPS Boost::headers PkgConfig::TIRPC)
+set(OPENEFS_SERVER_DEPS Boost::headers PkgConfig::TIRPC PkgConfig::MNL)
 set(OPENEFS_CONTROL_DEPS Boost::headers CURL::libcurl)

@@ -1,55 +1,17 @@
 #include "control/http/http_answer.h"
 
-#include <time.h>
-
+#include <algorithm>
+#include <boost/beast/http/message.hpp>
+#include <boost/beast/http/write.hpp>
 #include <cstdio>
+#include <ctime>
+#include <sstream>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "control/http/request_id.h"
 
 namespace openefs::control {
 namespace {
-
-// RFC 9112 4: it may be missing, and is for those who read along.
-const char* ReasonOf(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 201:
-      return "Created";
-    case 202:
-      return "Accepted";
-    case 204:
-      return "No Content";
-    case 303:
-      return "See Other";
-    case 304:
-      return "Not Modified";
-    case 400:
-      return "Bad Request";
-    case 401:
-      return "Unauthorized";
-    case 403:
-      return "Forbidden";
-    case 404:
-      return "Not Found";
-    case 409:
-      return "Conflict";
-    case 413:
-      return "Content Too Large";
-    case 429:
-      return "Too Many Requests";
-    case 431:
-      return "Request Header Fields Too Large";
-    case 500:
-      return "Internal Server Error";
-    case 503:
-      return "Service Unavailable";
-    default:
-      return "";
-  }
-}
 
 // RFC 9110 5.6.7, without the locale that strftime would follow.
 std::string HttpDate(int64_t unix_seconds) {
@@ -67,30 +29,28 @@ std::string HttpDate(int64_t unix_seconds) {
 }
 
 // A value may have come from a client, who must not write fields of his own.
-void AppendField(const std::string& name, const std::string& value, std::string& head) {
-  absl::StrAppend(&head, name, ": ");
-  for (const char c : value) head += static_cast<unsigned char>(c) < 0x20 ? ' ' : c;
-  head += "\r\n";
+std::string WithoutControls(std::string value) {
+  std::ranges::replace_if(
+      value, [](unsigned char c) { return c < 0x20; }, ' ');
+  return value;
 }
 
 }  // namespace
 
 std::string HeadOf(const HttpResponse& response, int64_t unix_seconds,
                    const std::string& request_id, bool keep_alive) {
-  std::string head =
-      absl::StrCat("HTTP/1.1 ", response.status, " ", ReasonOf(response.status), "\r\n");
-  AppendField("Date", HttpDate(unix_seconds), head);
-  bool has_id = false;
-  for (const auto& [name, value] : response.headers) {
-    has_id |= absl::EqualsIgnoreCase(name, kRequestIdHeader);
-    AppendField(name, value, head);
-  }
-  if (!has_id) AppendField(kRequestIdHeader, request_id, head);
+  boost::beast::http::response_header<> head;
+  head.result(static_cast<unsigned>(response.status));
+  head.insert("Date", HttpDate(unix_seconds));
+  for (const auto& [name, value] : response.headers) head.insert(name, WithoutControls(value));
+  if (head.count(kRequestIdHeader) == 0) head.insert(kRequestIdHeader, request_id);
   if (MayHaveBody(response.status)) {
-    AppendField("Content-Length", std::to_string(response.body.size()), head);
+    head.insert("Content-Length", std::to_string(response.body.size()));
   }
-  AppendField("Connection", keep_alive ? "keep-alive" : "close", head);
-  return head + "\r\n";
+  head.insert("Connection", keep_alive ? "keep-alive" : "close");
+  std::ostringstream text;
+  text << head;
+  return text.str();
 }
 
 bool MayHaveBody(int status) { return status >= 200 && status != 204 && status != 304; }

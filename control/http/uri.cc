@@ -1,24 +1,12 @@
 #include "control/http/uri.h"
 
 #include <algorithm>
-
-#include "absl/strings/ascii.h"
+#include <boost/url/encode.hpp>
+#include <boost/url/pct_string_view.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
 
 namespace openefs::control {
 namespace {
-
-// -1: it is none.
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-bool IsUnreserved(char c) {
-  return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '.' || c == '_' ||
-         c == '~';
-}
 
 std::optional<std::string> DecodeOfForm(std::string_view text) {
   std::string with_blanks(text);
@@ -29,37 +17,18 @@ std::optional<std::string> DecodeOfForm(std::string_view text) {
 }  // namespace
 
 std::string PercentEncode(std::string_view text, std::string_view kept) {
-  constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string encoded;
-  encoded.reserve(text.size());
-  for (const char c : text) {
-    if (IsUnreserved(c) || kept.find(c) != std::string_view::npos) {
-      encoded += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    encoded += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
-  }
-  return encoded;
+  boost::urls::grammar::lut_chars allowed = boost::urls::unreserved_chars;
+  for (const char c : kept) allowed = allowed + c;
+  return boost::urls::encode(text, allowed);
 }
 
 std::optional<std::string> PercentDecode(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? HexDigit(text[i + 2]) : -1;
-    if (high < 0 || low < 0) return std::nullopt;
-    decoded += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return decoded;
+  const auto encoded = boost::urls::make_pct_string_view(text);
+  if (!encoded) return std::nullopt;
+  return encoded->decode();
 }
 
+// Boost.URL's query parser would reject the unescaped characters that forms may contain.
 std::optional<Pairs> ParsePairs(std::string_view text) {
   Pairs pairs;
   while (!text.empty()) {

@@ -1,8 +1,8 @@
 // HostAddresses by rtnetlink (rtnetlink(7)). The kernel keeps the lifetimes, so that an address
 // goes also where this process is killed, hangs, or has lost the cluster.
 #include <arpa/inet.h>
+#include <libmnl/libmnl.h>
 #include <linux/if_packet.h>
-#include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/ethernet.h>
 #include <net/if.h>
@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <set>
@@ -28,29 +27,7 @@ namespace {
 // Messages to the kernel in one call. Each may be answered with an error, and the answers must fit
 // into the socket's buffer.
 constexpr size_t kBatch = 100;
-
-// Who has put an address there: "eth0:efs" in `ip address show`.
-using AddressLabel = std::array<char, IFNAMSIZ>;
-
-template <typename T>
-struct Attribute {
-  rtattr header;
-  T value;
-};
-struct AddressMessage {
-  nlmsghdr header;
-  ifaddrmsg about;
-  Attribute<in_addr> local;
-  Attribute<in_addr> address;
-  Attribute<AddressLabel> label;
-  Attribute<ifa_cacheinfo> lifetime;
-};
-static_assert(sizeof(AddressMessage) == 80, "netlink wants no padding");
-
-template <typename T>
-Attribute<T> Make(uint16_t type, const T& value) {
-  return {{sizeof(Attribute<T>), type}, value};
-}
+constexpr size_t kMaxAddressMessageBytes = 80;  // what PutAddress writes with the longest label
 
 class Socket {
  public:
@@ -154,18 +131,18 @@ class InterfaceAddresses final : public HostAddresses {
     return packet;
   }
 
-  AddressMessage MessageFor(unsigned interface, const std::string& address) const {
+  void PutAddress(unsigned interface, const std::string& address, nlmsghdr* message) const {
     in_addr value = {};
     ::inet_pton(AF_INET, address.c_str(), &value);
-    AddressMessage message = {};
-    message.about.ifa_family = AF_INET;
-    message.about.ifa_prefixlen = 32;
-    message.about.ifa_index = interface;
-    message.local = Make(IFA_LOCAL, value);
-    message.address = Make(IFA_ADDRESS, value);
-    message.label = Make(IFA_LABEL, label_);
-    message.lifetime = Make(IFA_CACHEINFO, ifa_cacheinfo{kLifetimeSeconds, kLifetimeSeconds, 0, 0});
-    return message;
+    auto* about = static_cast<ifaddrmsg*>(mnl_nlmsg_put_extra_header(message, sizeof(ifaddrmsg)));
+    about->ifa_family = AF_INET;
+    about->ifa_prefixlen = 32;
+    about->ifa_index = interface;
+    mnl_attr_put_u32(message, IFA_LOCAL, value.s_addr);
+    mnl_attr_put_u32(message, IFA_ADDRESS, value.s_addr);
+    mnl_attr_put_strz(message, IFA_LABEL, label_.c_str());
+    const ifa_cacheinfo lifetime = {kLifetimeSeconds, kLifetimeSeconds, 0, 0};
+    mnl_attr_put(message, IFA_CACHEINFO, sizeof lifetime, &lifetime);
   }
 
   Outcome Send(uint16_t type, uint16_t flags, const std::vector<std::string>& addresses) {
@@ -173,15 +150,18 @@ class InterfaceAddresses final : public HostAddresses {
     Outcome outcome;
     for (size_t begin = 0; begin < addresses.size(); begin += kBatch) {
       const size_t end = std::min(addresses.size(), begin + kBatch);
-      std::vector<AddressMessage> batch;
+      alignas(nlmsghdr) char batch[kBatch * kMaxAddressMessageBytes] = {};
+      size_t bytes = 0;
       for (size_t i = begin; i < end; ++i) {
-        batch.push_back(MessageFor(interface, addresses[i]));
-        batch.back().header = {sizeof(AddressMessage), type,
-                               static_cast<uint16_t>(NLM_F_REQUEST | flags),
-                               static_cast<uint32_t>(i), 0};
+        nlmsghdr* message = mnl_nlmsg_put_header(batch + bytes);
+        message->nlmsg_type = type;
+        message->nlmsg_flags = NLM_F_REQUEST | flags;
+        message->nlmsg_seq = static_cast<uint32_t>(i);
+        PutAddress(interface, addresses[i], message);
+        bytes += message->nlmsg_len;
       }
       // All of it is done when this returns, and what was refused has an answer.
-      if (::send(kernel_.fd(), batch.data(), batch.size() * sizeof(AddressMessage), 0) < 0) {
+      if (::send(kernel_.fd(), batch, bytes, 0) < 0) {
         outcome.error = errno;
         outcome.refused.insert(addresses.begin() + begin, addresses.begin() + end);
       }
@@ -194,10 +174,10 @@ class InterfaceAddresses final : public HostAddresses {
     alignas(nlmsghdr) char buffer[16 << 10];
     ssize_t bytes = 0;
     while ((bytes = ::recv(kernel_.fd(), buffer, sizeof buffer, MSG_DONTWAIT)) > 0) {
-      auto left = static_cast<unsigned>(bytes);
-      for (auto* message = reinterpret_cast<nlmsghdr*>(buffer); NLMSG_OK(message, left);
-           message = NLMSG_NEXT(message, left)) {
-        const int error = -static_cast<const nlmsgerr*>(NLMSG_DATA(message))->error;
+      auto left = static_cast<int>(bytes);
+      for (auto* message = reinterpret_cast<nlmsghdr*>(buffer); mnl_nlmsg_ok(message, left);
+           message = mnl_nlmsg_next(message, &left)) {
+        const int error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(message))->error;
         if (message->nlmsg_type != NLMSG_ERROR || error == 0) continue;
         if (message->nlmsg_seq < addresses.size()) {
           outcome->refused.insert(addresses[message->nlmsg_seq]);
@@ -216,15 +196,9 @@ class InterfaceAddresses final : public HostAddresses {
     last_error_ = error;
   }
 
-  static AddressLabel LabelOf(const std::string& interface) {
-    constexpr char kEnd[] = ":efs";
-    AddressLabel label = {};  // ends with a zero
-    (interface.substr(0, label.size() - sizeof kEnd) + kEnd).copy(label.data(), label.size() - 1);
-    return label;
-  }
-
   const std::string interface_;
-  const AddressLabel label_ = LabelOf(interface_);
+  // Who has put an address there: "eth0:efs" in `ip address show`.
+  const std::string label_ = interface_.substr(0, IFNAMSIZ - sizeof ":efs") + ":efs";
   const Socket kernel_{AF_NETLINK, SOCK_RAW, NETLINK_ROUTE};
   const Socket packets_{AF_PACKET, SOCK_DGRAM, 0};  // receives nothing
   int last_error_ = 0;
