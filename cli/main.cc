@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
+#include "cli/input/examples.h"
 #include "common/text.h"
 #include "control/enrolment/join_token.h"
 
@@ -144,6 +145,7 @@ int main(int argc, char** argv) {
 
   AddClusterCommands(app, &exit_code);
   AddFileSystemCommands(app, &exit_code);
+  AddExamples(app);
 
   try {
     app.parse(TakeWords(argc, argv));

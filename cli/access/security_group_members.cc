@@ -69,7 +69,6 @@ void AddSecurityGroupMembersCommand(CLI::App& security_group, int* exit_code) {
                          ->delimiter(',')
                          ->check(NotEmpty);
   members->add_flag("--clear", options->clear, "Remove all members")->excludes(set);
-  members->footer("Example: openefs security-group members web --set 10.0.1.0/24,10.0.2.7");
   AddEfsOptions(*members, options.get());
   members->callback([options, exit_code] {
     *exit_code =

@@ -47,8 +47,6 @@ void AddClusterApproveDeletionCommand(CLI::App& cluster, int* exit_code) {
       "approve-deletion", "Lets reconciliation delete an unusual number of unreferenced blobs");
   AddClusterLocationOptions(*approve, &options->location);
   approve->add_flag("--yes", options->yes, "Do not ask");
-  approve->footer(
-      "Example:\n  openefs cluster approve-deletion --config /etc/openefs/control.yaml");
   approve->callback([options, exit_code] {
     const absl::Status status = RunApproveDeletion(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -214,8 +214,6 @@ void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code) {
   recover->add_flag("--force", options->force,
                     "Use this replica even if a better one or a quorum seems to exist");
   recover->add_flag("--yes", options->yes, "Do not ask");
-  recover->footer(
-      "Example:\n  sudo -u openefs openefs cluster recover --config /etc/openefs/metadata.yaml");
   recover->callback([options, exit_code] {
     const absl::Status status = RunRecover(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

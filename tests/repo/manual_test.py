@@ -57,10 +57,14 @@ def broken_references(text):
 
 
 @functools.cache
+def help_text(*command):
+    return subprocess.check_output([OPENEFS, *command, "--help"], text=True)
+
+
+@functools.cache
 def interface(*command):
     """The subcommands and the flags that a command's help lists."""
-    text = subprocess.check_output([OPENEFS, *command, "--help"], text=True)
-    options, _, subcommands = text.partition("\nSubcommands:\n")
+    options, _, subcommands = help_text(*command).partition("\nSubcommands:\n")
     flags = FLAG.findall(" ".join(re.findall(r"^ {2,6}(-\S+)", options, re.M)))
     return re.findall(r"^  ([a-z][a-z-]*)", subcommands, re.M), flags
 
@@ -87,7 +91,7 @@ def command_lines(text, short_forms=False):
     lines += ["openefs " + span if span.startswith(groups) else span for span in inline_code(text)]
     for line in lines:
         for part in re.split(r"&&|[;|]", line.split(" #")[0]):
-            if found := re.match(r"\s*(?:\$ |sudo |deploy/lab )?(?:\S*cli/)?openefs (.*)", part):
+            if found := re.match(r"\s*(?:\$ |sudo (?:-u \w+ )?|deploy/lab )?(?:\S*cli/)?openefs (.*)", part):
                 yield found[1].split()
 
 
@@ -139,6 +143,17 @@ class ManualTest(unittest.TestCase):
     def test_the_reference_lists_every_command(self):
         listed = {tuple(words) for words in command_lines(files()[DOCS / "operators/commands.md"], short_forms=True)}
         self.assertEqual(set(leaf_commands()) - listed, set())
+
+    def test_every_help_has_valid_examples(self):
+        for command in sorted({leaf[:depth] for leaf in leaf_commands() for depth in range(len(leaf) + 1)}):
+            with self.subTest(command=command):
+                options, _, footer = help_text(*command).partition("\nExamples:\n")
+                examples = list(command_lines(footer))
+                self.assertTrue(examples, "add a row to cli/input/examples.cc")
+                for words in examples:
+                    self.assertEqual(tuple(words[:len(command)]), command)
+                    self.assertEqual(unknown_words(words), [])
+                    self.assertLessEqual(set(re.findall(r"^  (--\S+) .*REQUIRED", options, re.M)), set(words))
 
     def test_the_checks_find_mistakes(self):
         self.assertEqual(broken_links(DOCS / "status.md", "[a](#status) [b](#none) [c](none.md)"),

@@ -1,0 +1,104 @@
+#include "cli/input/examples.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace openefs::cli {
+namespace {
+
+struct HelpExample {
+  const char* command = "";
+  const char* arguments = "";
+  const char* prefix = "";
+};
+
+// Every command needs at least one row; tests/repo/manual_test.py checks that, and the flags.
+constexpr HelpExample kHelpExamples[] = {
+    {"", "dev"},
+    {"dev", "--data-dir ./openefs-data --nfs-port 2049"},
+    {"metadata", "--config /etc/openefs/metadata.yaml"},
+    {"datanode", "--config /etc/openefs/datanode-disk1.yaml"},
+    {"frontend", "--config /etc/openefs/frontend.yaml"},
+    {"control", "--config /etc/openefs/control.yaml"},
+    {"bench", "getattr small-write --server 127.0.0.1:2049 --seconds 30"},
+    {"top", "web --once"},
+    {"fsck", "--config /etc/openefs/control.yaml"},
+    {"fsck", "--data"},
+    {"cluster", "status"},
+    {"cluster status", "--config /etc/openefs/control.yaml"},
+    {"cluster init", "--az az-a --disk /mnt/disk1"},
+    {"cluster join", "TOKEN --az az-b --disk /mnt/disk1"},
+    {"cluster leave", ""},
+    {"cluster restart", "--wait 300"},
+    {"cluster format", "--config /etc/openefs/control.yaml --data-nodes 6"},
+    {"cluster drain", "--node 7"},
+    {"cluster remove", "--node 7"},
+    {"cluster replace-disk", "--node 7"},
+    {"cluster add-node", "--node 4 --address 10.0.1.14:7001"},
+    {"cluster add-replica", "--node 4 --address 10.0.1.14:7001"},
+    {"cluster replace-replica", "--node 1 --with 4 --address 10.0.1.14:7001"},
+    {"cluster remove-replica", "--node 3"},
+    {"cluster recover", "--config /etc/openefs/metadata.yaml", "sudo -u openefs "},
+    {"cluster approve-deletion", "--config /etc/openefs/control.yaml"},
+    {"cluster migrate", "fs-0123456789abcdef0 --group 7"},
+    {"cluster transfer", "--to 2 --group 1"},
+    {"cluster upgrade", "--config /etc/openefs/control.yaml"},
+    {"cluster widen", "--config /etc/openefs/control.yaml"},
+    {"cluster set", "--rebuild-after 2h"},
+    {"cluster backup-keys", "/mnt/safe/openefs-keys"},
+    {"cluster restore-keys", "/mnt/safe/openefs-keys --check"},
+    {"cluster certificates", "renew frontend --config /etc/openefs/frontend.yaml"},
+    {"cluster certificates renew", "frontend --config /etc/openefs/frontend.yaml"},
+    {"cluster token", "create"},
+    {"cluster token create", "--for 2h --hosts 3"},
+    {"cluster token list", ""},
+    {"cluster token revoke", "1a2b3c4d"},
+    {"fs", "create web"},
+    {"fs create", "web"},
+    {"fs create", "scratch --max-io --shards 64"},
+    {"fs list", "--json"},
+    {"fs describe", "web"},
+    {"fs update", "web --throughput-mode provisioned --provisioned-mibps 200"},
+    {"fs usage", "--month 2026-12 --csv"},
+    {"fs du", "web /projects"},
+    {"fs delete", "scratch --mounted"},
+    {"fs ca", "> openefs-ca.pem"},
+    {"mount-target", "list web"},
+    {"mount-target create", "web --zone az-a --address 10.0.1.140"},
+    {"mount-target list", "web"},
+    {"mount-target delete", "fsmt-0123456789abcdef0"},
+    {"access-point", "list web"},
+    {"access-point create", "web --path /app --user 1001,1001 --owner 1001,1001"},
+    {"access-point list", "web"},
+    {"access-point update", "fsap-0123456789abcdef0 --guaranteed-mibps 10"},
+    {"access-point delete", "fsap-0123456789abcdef0"},
+    {"security-group", "members web"},
+    {"security-group members", "web --set 10.0.1.0/24,10.0.2.7"},
+    {"access", "create admin"},
+    {"access create", "deploy --policy deploy.json"},
+    {"access list", ""},
+    {"access delete", "ACCESS_KEY_ID"},
+};
+
+std::string JoinCommandWords(const std::string& left, const std::string& right) {
+  return absl::StrCat(left, left.empty() || right.empty() ? "" : " ", right);
+}
+
+}  // namespace
+
+void AddExamples(CLI::App& app, const std::string& command) {
+  std::string lines;
+  for (const HelpExample& example : kHelpExamples) {
+    if (command != example.command) continue;
+    // Shell completion would take a line with two leading spaces for a subcommand.
+    absl::StrAppend(&lines, "\n    ", example.prefix, "openefs ",
+                    JoinCommandWords(command, example.arguments));
+  }
+  if (!lines.empty()) app.footer("Examples:" + lines);
+  for (CLI::App* below : app.get_subcommands({})) {
+    // An option group is a subcommand without a name.
+    if (!below->get_name().empty())
+      AddExamples(*below, JoinCommandWords(command, below->get_name()));
+  }
+}
+
+}  // namespace openefs::cli
