@@ -19,6 +19,7 @@ from xml.etree import ElementTree
 SLOTS_PER_PROCESSOR = 3
 KEPT_OUTPUT_BYTES = 16 << 20
 SLOWEST_SHOWN = 10
+FAILURE_LINES_SHOWN = 90  # for all failed tests together
 
 
 @dataclasses.dataclass
@@ -61,6 +62,16 @@ def record_times(results: list[Result], path: pathlib.Path) -> None:
     print(f"\nThe slowest tests (all are in {path}):", *rows[:SLOWEST_SHOWN + 1], sep="\n")
 
 
+def repeat_failures(results: list[Result]) -> None:
+    """The end of a log is often all that a CI service keeps."""
+    failed = [result for result in results if result.status == "fail"]
+    for result in failed:
+        lines = [line for line in result.output.splitlines() if line.strip() and "ResourceWarning" not in line]
+        count = max(5, FAILURE_LINES_SHOWN // len(failed))
+        first = next((at for at, line in enumerate(lines) if re.match(r"(FAIL|ERROR)\b|.*: FAILED:", line)), -count)
+        print(f"\nFailed: {result.name}", *(line[:200] for line in lines[first:][:count]), sep="\n  ")
+
+
 def main(build: str, name: str, *arguments: str) -> int:
     junit = pathlib.Path(build, "results", name + ".xml").resolve()
     junit.parent.mkdir(exist_ok=True)
@@ -74,6 +85,7 @@ def main(build: str, name: str, *arguments: str) -> int:
     record_times(results, junit.with_suffix(".tsv"))
     skips = [skip for result in results for skip in result.skips()]
     print("\nSkipped:" if skips else "\nNothing was skipped.", *skips, sep="\n  ")
+    repeat_failures(results)
     if skips and os.environ.get("CI") == "true":
         print("With CI=true a skip fails the run.")
         return status or 1

@@ -60,6 +60,10 @@ class RunTest(unittest.TestCase):
         for script in "exit(1)", "import os; os.kill(os.getpid(), 9)":
             self.assertEqual(self.run_sample(script, "").returncode, 8)
 
+    def test_the_cause_of_a_failure_is_repeated_at_the_end(self):
+        run = self.run_sample(SUITE % ("self.fail('the cause')", 2), "")
+        self.assertIn("AssertionError: the cause", run.stdout.partition("Failed: sample")[2])
+
     def test_the_record_counts_orphaned_processes(self):
         run = self.run_sample(BUSY_ORPHAN, "true")
         self.assertEqual(run.returncode, 0, run.stdout)
