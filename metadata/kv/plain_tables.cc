@@ -2,6 +2,7 @@
 
 #include <rocksdb/db.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -27,12 +28,13 @@ bool AnyPlain(const std::string& directory, const SealingKey& node_key) {
 }  // namespace
 
 PlainTables::PlainTables(rocksdb::DB* db, std::string directory, const SealingKey& node_key)
-    : db_(db), directory_(std::move(directory)) {
+    : db_(db), directory_(std::move(directory)), node_key_(node_key) {
   if (AnyPlain(directory_, node_key)) thread_ = std::thread([this] { Rewrite(); });
 }
 
 PlainTables::~PlainTables() {
   stop_ = true;
+  signal_.Stop();
   if (thread_.joinable()) thread_.join();
 }
 
@@ -49,6 +51,18 @@ void PlainTables::Rewrite() {
   Log(status.ok() ? LogLevel::kInfo : LogLevel::kWarning,
       status.ok() ? "metadata.store_encrypted" : "metadata.store_still_plain",
       {{"store", directory_}, {"status", status.ToString()}});
+  if (status.ok()) DeleteReplaced();
+}
+
+// When a point read is the last user of a table, RocksDB deletes that table only after its next
+// flush or compaction, which an idle store never has. Enabling deletions makes it look at once.
+void PlainTables::DeleteReplaced() {
+  constexpr int64_t kLongestPauseMs = 60'000;
+  int64_t pause_ms = 100;
+  while (AnyPlain(directory_, node_key_) && signal_.Sleep(pause_ms)) {
+    if (db_->DisableFileDeletions().ok()) (void)db_->EnableFileDeletions(/*force=*/false);
+    pause_ms = std::min(2 * pause_ms, kLongestPauseMs);
+  }
 }
 
 }  // namespace openefs::metadata

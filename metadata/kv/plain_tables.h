@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "common/crypto/sealing_key.h"
+#include "common/stop_signal.h"
 
 namespace rocksdb {
 class DB;
@@ -27,10 +28,13 @@ class PlainTables {
 
  private:
   void Rewrite();
+  void DeleteReplaced();
 
   rocksdb::DB* const db_;
   const std::string directory_;
+  const SealingKey node_key_;
   std::atomic<bool> stop_{false};
+  StopSignal signal_;
   std::thread thread_;
 };
 
