@@ -34,8 +34,8 @@ absl::StatusOr<std::string> DescribeKeyChange(EfsCalls& calls, const std::string
   if (record->revision == 0 || !change.ParseFromString(record->value)) return "";
   const std::string begun = TimeText(change.begun_ms());
   return absl::StrCat(
-      "changed ", begun, ", ", change.rewritten_bytes() >> 20, " MiB were written anew, ",
-      change.done_ms() == 0 ? "more follows" : absl::StrCat("done ", TimeText(change.done_ms())));
+      "rotated ", begun, ", ", change.rewritten_bytes() >> 20, " MiB re-encrypted, ",
+      change.done_ms() == 0 ? "in progress" : absl::StrCat("done ", TimeText(change.done_ms())));
 }
 
 absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {

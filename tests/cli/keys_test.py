@@ -105,7 +105,7 @@ class KeysTest(unittest.TestCase):
         self.succeeds(self.dev.run("fs", "create", "web", "--no-mount-targets"))
         self.assertNotIn("data key", self.succeeds(self.dev.run("fs", "describe", "web")))
         self.succeeds(self.dev.run("fs", "update", "web", "--new-data-key"))
-        self.assertIn("more follows", self.succeeds(self.dev.run("fs", "describe", "web")))
+        self.assertIn("in progress", self.succeeds(self.dev.run("fs", "describe", "web")))
         self.succeeds(self.dev.run("fs", "create", "plain", "--no-mount-targets", "--no-encryption"))
         self.refused(self.dev.run("fs", "update", "plain", "--new-data-key"), "is not encrypted")
         self.assertEqual(self.dev.run("fs", "update", "web").returncode, 1)
@@ -134,11 +134,13 @@ class DataKeyTest(unittest.TestCase):
             for name, data in self.FILES.items():
                 dev.wait(lambda: client.write(name, data) == nfs.OK)
         self.fs("update", "web", "--new-data-key")
+        # A round that a restart interrupts is not counted.
+        dev.wait(lambda: " 1 MiB re-encrypted" in self.fs("describe", "web"))
         # A change is done no earlier than a minute after it began, so the cluster's time is put ahead. The restart also
         # empties the read caches, and shows that the change outlives the process.
         self.dev.options = ("--days-ahead", "1")
         self.dev.restart(lambda: None)
-        done = dev.wait(lambda: re.search(r"(\d+) MiB were written anew, done ", self.fs("describe", "web")))
+        done = dev.wait(lambda: re.search(r"(\d+) MiB re-encrypted, done ", self.fs("describe", "web")))
         self.assertEqual(done[1], "1")
         with self.mount() as client:
             for name, data in self.FILES.items():

@@ -64,9 +64,11 @@ class MaxIo(unittest.TestCase):
         self.assertIn(str(size), self.command("fs", "du", fs, "--json"))
 
         self.command("fs", "update", fs, "--new-data-key")
+        # A round that a restart interrupts is not counted.
+        dev.wait(lambda: " 1 MiB re-encrypted" in self.command("fs", "describe", fs))
         self.dev.options = ("--days-ahead", "1")
         self.dev.restart(lambda: None)
-        self.assertEqual(dev.wait(lambda: re.search(r"(\d+) MiB were written anew, done ", self.command("fs", "describe", fs)))[1], "1")
+        self.assertEqual(dev.wait(lambda: re.search(r"(\d+) MiB re-encrypted, done ", self.command("fs", "describe", fs)))[1], "1")
 
         self.command("fs", "update", fs, "--ia-after", "30", "--back-after-access")
         self.dev.options = ("--days-ahead", "32")
