@@ -131,6 +131,7 @@ if(NOT OPENEFS_SANITIZE)
 endif()
 
 long_test("simulators: cluster" $<TARGET_FILE:openefs-sim> --seeds 5000)
+long_test("simulators: sick cluster" $<TARGET_FILE:openefs-sim> --sick --seeds 20000)
 long_test("simulators: raft" env OPENEFS_SIM_SEEDS=10000 $<TARGET_FILE:replication_test> [seeds])
 long_test("simulators: moves" env OPENEFS_SEEDS=2000 $<TARGET_FILE:moves_test> [many])
 long_test("simulators: migration" env OPENEFS_SEEDS=2000 $<TARGET_FILE:migration_test> [seeds])

@@ -321,9 +321,11 @@ bool Cluster::GroupDone(GroupId group) const {
     if (!Find(learner)->refused()) return false;
   }
   const uint64_t last = env_.checkers.at(group).committed().last_index();
+  std::map<NodeId, uint64_t> lives = replication::LivesIn(members);
   for (const NodeId member : members.Members()) {
     const SimNode* node = Find(member);
-    const bool done = node->up() && node->process()->Status(group).applied_index == last;
+    const bool done = node->up() && lives[member] == node->LifeIn(group) &&
+                      node->process()->Status(group).applied_index == last;
     if (!done && !node->refused()) return false;
   }
   return true;

@@ -22,8 +22,9 @@ bool GoesOnWithout(const Configuration& members, const std::function<bool(NodeId
 // Learners count as voters: that is what they are about to be, often in place of one.
 bool Cluster::CanLose(const SimNode& node) const {
   if (ChangeUnderWay()) return false;
-  const auto lost = [&](NodeId id) { return id == node.id() || Find(id)->rotten; };
+  const auto lost = [&](NodeId id) { return id == node.id() || Find(id)->damaged(); };
   for (const auto& [group, checkers] : env_.checkers) {
+    if (node.LifeIn(group) >= replication::kMaxRebuilds) return false;  // it would wait an hour
     for (const Configuration& members : checkers.membership().Possible()) {
       if (members.Contains(node.id()) && !GoesOnWithout(members, lost)) return false;
     }
@@ -36,7 +37,7 @@ bool Cluster::CanRemove(GroupId group, NodeId node) const {
     std::erase(members.voters, node);
     std::erase(members.voters_outgoing, node);
     std::erase(members.learners, node);
-    if (!GoesOnWithout(members, [this](NodeId id) { return Find(id)->rotten; })) return false;
+    if (!GoesOnWithout(members, [this](NodeId id) { return Find(id)->damaged(); })) return false;
   }
   return true;
 }

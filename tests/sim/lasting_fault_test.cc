@@ -22,4 +22,19 @@ TEST_CASE("clients go on within 10 s of a lasting fault, and leadership does not
   }
 }
 
+TEST_CASE("damaged replicas are rebuilt under faults, and vote again", "[seeds]") {
+  SetLogLevel(LogLevel::kError);
+  Counts counts;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    const SimOptions options = SimOptions::SickFromSeed(seed);
+    const RunResult result = RunSeed(options);
+    INFO(options.ToString());
+    CHECK(result.violation == "");
+    counts.Add(result.counts);
+  }
+  CHECK(counts["stores damaged"] > 0);
+  CHECK(counts["damaged logs set aside"] > 0);
+  CHECK(counts["replicas emptied for a rebuild"] > 20);
+}
+
 }  // namespace openefs::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "tests/sim/faults/lasting.h"
 #include "tests/sim/kernel/random.h"
 
 namespace openefs::sim {
@@ -79,6 +80,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(full_disks),
     OPENEFS_SIM_FIELD(failed_syncs),
     OPENEFS_SIM_FIELD(bit_rots),
+    OPENEFS_SIM_FIELD(damaged_stores),
     OPENEFS_SIM_FIELD(lasting_fault),
 };
 #undef OPENEFS_SIM_FIELD
@@ -191,6 +193,18 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   options.denials = swarm.Sometimes(50, 400);
   options.io_by_opens = swarm.Pick(0, 600);
   if (swarm.OneIn(4)) options.crashes_after_vote = swarm.Pick(50, 400);
+  return options;
+}
+
+SimOptions SimOptions::SickFromSeed(uint64_t seed) {
+  constexpr auto kLastingKinds = static_cast<int64_t>(LastingFault::kDeafLeader);
+  Swarm swarm(Mix(seed) ^ 0x51c);
+  SimOptions options = FromSeed(seed);
+  if (seed % 2 == 0) options.lasting_fault = options.seed / 2 % kLastingKinds + 1;
+  options.think_us = options.lasting_fault != 0 ? 400'000 : swarm.Pick(30'000, 200'000);
+  options.safety_ms = 6'000;
+  options.damaged_stores = swarm.Pick(10, 60);
+  options.bit_rots = swarm.Sometimes(10, 60);
   return options;
 }
 

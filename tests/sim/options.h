@@ -91,12 +91,15 @@ struct SimOptions {
   int64_t full_disks = 0;
   int64_t failed_syncs = 0;
   int64_t bit_rots = 0;
+  int64_t damaged_stores = 0;  // they are rebuilt; with these, so are rotten logs
 
   // A LastingFault (faults/lasting.h) that comes before all others. With it, nodes also watch their
   // disks for the whole run.
   int64_t lasting_fault = 0;
 
   static SimOptions FromSeed(uint64_t seed);
+  // The same with a lighter load, replicas to rebuild and, for every other seed, a lasting fault.
+  static SimOptions SickFromSeed(uint64_t seed);
 
   // All values that differ from the defaults: name=value, one after the other.
   std::string ToString() const;

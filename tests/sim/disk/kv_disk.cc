@@ -41,6 +41,11 @@ class KvDisk::Engine final : public metadata::KvEngine {
     disk_->Replace(*memory_->Snapshot());
     return absl::OkStatus();
   }
+  absl::Status Clear() override {
+    if (absl::Status status = memory_->Clear(); !status.ok()) return status;
+    disk_->Replace(*memory_->Snapshot());
+    return absl::OkStatus();
+  }
 
  private:
   KvDisk* const disk_;

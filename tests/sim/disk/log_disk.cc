@@ -73,6 +73,7 @@ absl::Status LogDisk::Open(bool crash) {
   options.files = &files_;
   options.node_key = std::make_shared<const SealingKey>(std::string(SealingKey::kBytes, 'k'));
   options.random = &keys_;
+  options.on_damage = on_damage;
   auto store = replication::LogStore::Open(std::move(options));
   stopped_ = files_.stopped();
   files_.NeverStop();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -49,6 +50,9 @@ class LogDisk {
   bool full() const { return full_; }
   void SetFailSyncs(bool fail);  // fdatasync fails: what the pages hold is unknown from then on
   bool fails_syncs() const { return fails_syncs_; }
+
+  // As LogStoreOptions::on_damage.
+  std::function<absl::Status(const absl::Status&)> on_damage;
 
  private:
   void Stop();

@@ -46,4 +46,17 @@ void StrikeBitRot(Cluster& cluster) {
   env.counts.Add("bits turned over");
 }
 
+// As when a scrub finds a damaged row. The restart also finds what has rotted in the log.
+void StrikeDamagedStore(Cluster& cluster) {
+  SimNode& node = cluster.RandomNode();
+  if (!node.up()) return;
+  if (!node.damaged()) {
+    if (!cluster.CanLose(node)) return;
+    cluster.env().counts.Add("stores damaged");
+    node.Quarantine(cluster.env().AnyGroup());
+  }
+  node.Crash();
+  node.Start();
+}
+
 }  // namespace openefs::sim

@@ -19,6 +19,7 @@ const std::vector<FaultKind>& AllFaults() {
       {"full disk", &SimOptions::full_disks, StrikeFullDisk},
       {"failed sync", &SimOptions::failed_syncs, StrikeFailedSync},
       {"bit rot", &SimOptions::bit_rots, StrikeBitRot},
+      {"damaged store", &SimOptions::damaged_stores, StrikeDamagedStore},
   };
   return *faults;
 }

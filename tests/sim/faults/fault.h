@@ -37,5 +37,6 @@ void StrikeSlowDisk(Cluster& cluster);       // disk.cc
 void StrikeFullDisk(Cluster& cluster);
 void StrikeFailedSync(Cluster& cluster);
 void StrikeBitRot(Cluster& cluster);
+void StrikeDamagedStore(Cluster& cluster);
 
 }  // namespace openefs::sim

@@ -27,7 +27,7 @@ void TakeAwaySome(Cluster& cluster) {
 SimNode* Newcomer(Cluster& cluster, const Configuration& now) {
   std::vector<SimNode*> idle;
   for (const auto& node : cluster.nodes()) {
-    if (node->up() && !node->rotten && !now.Contains(node->id())) idle.push_back(node.get());
+    if (node->up() && !node->damaged() && !now.Contains(node->id())) idle.push_back(node.get());
   }
   SimRandom& random = cluster.env().random;
   const bool full =
@@ -46,15 +46,6 @@ NodeId Outgoing(Cluster& cluster, const Configuration& now) {
   return now.voters[cluster.env().random.Below(now.voters.size())];
 }
 
-MemberChange Addition(NodeId node, NodeId replaced) {
-  constexpr size_t kIncarnationBytes = 16;
-  MemberChange change;
-  change.add.set_node_id(node);
-  change.add.set_incarnation(std::string(kIncarnationBytes, static_cast<char>('a' + node)));
-  change.add.set_replaces(replaced);
-  return change;
-}
-
 // Nothing to do: an empty one.
 MemberChange ChooseChange(Cluster& cluster, GroupId group, const Configuration& now) {
   SimRandom& random = cluster.env().random;
@@ -69,7 +60,9 @@ MemberChange ChooseChange(Cluster& cluster, GroupId group, const Configuration& 
   const bool replace = now.voters.size() >= kMaxVoters || random.Chance(600);
   SimNode* added = Newcomer(cluster, now);
   if (added == nullptr) return change;
-  return Addition(added->id(), replace ? Outgoing(cluster, now) : 0);
+  change.add = MemberRecord(added->id(), added->LifeIn(group));
+  change.add.set_replaces(replace ? Outgoing(cluster, now) : 0);
+  return change;
 }
 
 }  // namespace

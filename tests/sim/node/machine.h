@@ -27,6 +27,16 @@ struct DiskSickness {
   int64_t since_ms = 0;  // by the machine's clock
 };
 
+// A node as the configuration of a group records it.
+inline pb::ReplicaMember MemberRecord(NodeId node, uint64_t life) {
+  constexpr size_t kIncarnationBytes = 16;
+  pb::ReplicaMember member;
+  member.set_node_id(node);
+  member.set_incarnation(std::string(kIncarnationBytes, static_cast<char>('a' + node)));
+  member.set_life(life);
+  return member;
+}
+
 struct Machine {
   using Task = absl::AnyInvocable<void()>;
 
@@ -44,6 +54,9 @@ struct Machine {
   std::map<GroupId, replication::raft::VolatileLog>* memories = nullptr;
   const int64_t* slowness = nullptr;  // of the disk: latencies are multiplied by it
   const DiskSickness* sickness = nullptr;
+  std::map<GroupId, pb::GroupRebuild>* rebuild_marks = nullptr;  // durable, as in IDENTITY
+  std::function<bool(NodeId)> exists;
+  std::function<void()> restart;  // the process, after this turn
   // Runs a task after a delay, if the process still lives, and not while it is paused.
   std::function<void(int64_t delay_ns, Task)> post;
   // A write of the log has begun that takes so long.

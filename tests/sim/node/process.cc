@@ -58,7 +58,9 @@ Process::~Process() {
 // As RaftNode::Start.
 absl::Status Process::Start(bool crash_in_it) {
   if (auto status = machine_.log->Open(crash_in_it); !status.ok()) return status;
+  if (auto status = ResumeRebuilds(); !status.ok()) return status;
   for (const auto& replica : replicas_) {
+    if (rebuilds_.contains(replica->id())) continue;
     if (auto status = replica->Recover(); !status.ok()) return status;
   }
   for (const auto& replica : replicas_) {
@@ -117,9 +119,10 @@ void Process::TickHealth() {
 void Process::Tick() {
   machine_.post(machine_.clock->TrueNs(kTickMs * kMs), [this] { Tick(); });
   if (machine_.options->lasting_fault != 0) TickHealth();
+  AskForRebuilds();
   for (const auto& replica : replicas_) {
     replica->group().Tick();
-    if (!failed_) replica->LimitLog();
+    if (!failed_ && !rebuilds_.contains(replica->id())) replica->LimitLog();
   }
   Turn();
 }
@@ -169,7 +172,13 @@ void Process::OnPeers(replication::LoopInput& in) {
   for (RaftMessageBatch& batch : in.batches) {
     if (batch.alive()) health_.OnSignOfLife(batch);
     for (pb::RaftMessage& message : *batch.mutable_messages()) {
-      if (!health_.Ignores(message)) Deliver(std::move(message));
+      if (message.type() == pb::RaftMessage::REBUILD) {
+        OnRebuildAsked(message);
+      } else if (message.type() == pb::RaftMessage::REBUILD_REPLY) {
+        OnRebuildReply(message);
+      } else if (!health_.Ignores(message)) {
+        Deliver(std::move(message));
+      }
     }
   }
   for (const replication::SnapshotNews& news : in.snapshot_news) {

@@ -90,6 +90,13 @@ class Process final : public replication::ReplicaNode,
   void WriteLog(std::vector<replication::WriteTask> writes) override;
   void ReadLog(replication::ReadEntries read) override;
 
+  // process_rebuild.cc
+  absl::Status ResumeRebuilds();
+  absl::Status EmptyReplica(const pb::GroupRebuild& mark);
+  void AskForRebuilds();
+  void OnRebuildAsked(const pb::RaftMessage& asked);
+  void OnRebuildReply(const pb::RaftMessage& reply);
+
   Replica& Find(GroupId group) const;
   void Tick();
   void TickHealth();
@@ -110,7 +117,8 @@ class Process final : public replication::ReplicaNode,
   replication::Inbox inbox_;
   replication::Outbox outbox_;
   std::vector<std::unique_ptr<Replica>> replicas_;
-  std::vector<replication::Group*> groups_;  // of the replicas, once those are open
+  std::vector<replication::Group*> groups_;                // of the replicas, once those are open
+  std::map<GroupId, replication::GroupRebuild> rebuilds_;  // quarantined replicas
 
   std::map<GroupId, uint64_t> readable_until_us_;  // as of the last turn
 

@@ -67,6 +67,7 @@ class Replica::TappedMachine final : public replication::StateMachine {
     if (status.ok()) checkers_.Applied(machine_.id, AppliedIndex(), store_.hash());
     return status;
   }
+  absl::Status Clear() override { return inner_->Clear(); }
   void OnLeader(uint64_t term) override { inner_->OnLeader(term); }
   void OnFollower() override { inner_->OnFollower(); }
   void OnPeerDigests(NodeId from, absl::Span<const replication::StateDigest> digests) override {
@@ -137,9 +138,15 @@ absl::Status Replica::Open() {
   raft::RaftOptions options = CoreOptions(*machine.options);
   options.id = machine.id;
   options.seed = machine.random->Next();
-  auto durable = Load();
+  const bool marked = machine.rebuild_marks->contains(id_);
+  const pb::GroupRebuild mark = marked ? machine.rebuild_marks->at(id_) : pb::GroupRebuild();
+  options.votes_from_index = mark.votes_from_index();
+  // Production opens no quarantined group. An empty one that has failed does as little.
+  const bool quarantined = marked && mark.step() == pb::GroupRebuild::ASKS;
+  auto durable = quarantined ? raft::DurableState() : Load();
   if (!durable.ok()) return durable.status();
-  checkers().Started(machine.id, *durable, machine.stores->at(id_).hash());
+  if (quarantined) durable->configuration = raft::Normalized({machine.voters, {}, {}});
+  if (!quarantined) checkers().Started(machine.id, *durable, machine.stores->at(id_).hash());
   const replication::FlushPace flush_pace = {
       static_cast<uint64_t>(machine.options->flush_bytes),
       static_cast<uint64_t>(machine.options->flush_bytes * machine.options->flush_early / 1'000)};
@@ -148,7 +155,9 @@ absl::Status Replica::Open() {
                                                 flush_pace, SnapshotOptions());
   group_->SetKeepVolatile(
       [memory = &(*machine.memories)[id_]](const raft::VolatileLog& log) { *memory = log; });
+  group_->SetLife(mark.life());
   group_->StartWithoutThread();
+  if (quarantined) group_->Fail(absl::UnavailableError(mark.why()));
   return absl::OkStatus();
 }
 

@@ -25,6 +25,14 @@ SimNode::SimNode(NodeId id, std::vector<NodeId> voters, const std::string& direc
       env_(env),
       find_(std::move(find)) {
   for (const auto& [group, checkers] : env->checkers) stores.try_emplace(group);
+  if (env->options.damaged_stores == 0) return;
+  log.on_damage = [this](const absl::Status& damage) {
+    if (!rotten) return damage;
+    env_->counts.Add("damaged logs set aside");
+    for (const auto& [group, store] : stores) Quarantine(group);
+    log_set_aside_ = true;
+    return absl::OkStatus();
+  };
 }
 
 SimNode::~SimNode() { ++incarnation_; }
@@ -43,6 +51,14 @@ Machine SimNode::MachineOf() {
   machine.memories = &memories_;
   machine.slowness = &disk_slowness;
   machine.sickness = &sickness;
+  machine.rebuild_marks = &rebuild_marks_;
+  machine.exists = [this](NodeId node) { return find_(node) != nullptr; };
+  machine.restart = [this] {
+    Post(0, [this] {
+      Crash();
+      Start();
+    });
+  };
   machine.post = [this](int64_t delay_ns, Process::Task task) { Post(delay_ns, std::move(task)); };
   machine.write_begun = [this](int64_t duration_ns) {
     if (!in_next_write_) return;
@@ -62,6 +78,7 @@ void SimNode::Start(bool crash_in_it) {
   ++incarnation_;
   process_ = std::make_unique<Process>(MachineOf());
   const absl::Status status = process_->Start(crash_in_it);
+  if (std::exchange(log_set_aside_, false) && status.ok()) rotten = false;
   if (status.ok()) return env_->counts.Add("starts");
   End();
   if (log.stopped()) return env_->counts.Add("crashes in a start");
@@ -88,6 +105,22 @@ void SimNode::Retire() {
   Crash();
   retired_ = true;
   env_->counts.Add("removed replicas taken away");
+}
+
+void SimNode::Quarantine(GroupId group) {
+  const pb::GroupRebuild* before = LifeIn(group) == 0 ? nullptr : &rebuild_marks_.at(group);
+  rebuild_marks_[group] =
+      replication::MarkToRebuild(before, group, "simulated damage", clock.WallMs());
+}
+
+uint64_t SimNode::LifeIn(GroupId group) const {
+  return rebuild_marks_.contains(group) ? rebuild_marks_.at(group).life() : 0;
+}
+
+bool SimNode::damaged() const {
+  return rotten || std::ranges::any_of(rebuild_marks_, [](const auto& each) {
+           return each.second.step() != pb::GroupRebuild::DONE;
+         });
 }
 
 bool SimNode::leads_any() const {

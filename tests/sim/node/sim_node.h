@@ -46,6 +46,12 @@ class SimNode {
   void Crash();
   // Power is lost, and an operator takes the machine away.
   void Retire();
+  // The replica is not to be trusted: from the next start on it asks to be rebuilt.
+  void Quarantine(GroupId group);
+  // How often the replica was quarantined.
+  uint64_t LifeIn(GroupId group) const;
+  // Its groups cannot count on it.
+  bool damaged() const;
   // Calls `crash` in the middle of the next write of the log.
   void InNextWrite(std::function<void()> crash) { in_next_write_ = std::move(crash); }
   // The process stands still, its messages and disk wait for it.
@@ -91,6 +97,8 @@ class SimNode {
   uint64_t incarnation_ = 0;
   std::map<GroupId, replication::raft::VolatileLog>
       memories_;  // they outlast a crash, but for `amnesia`
+  std::map<GroupId, pb::GroupRebuild> rebuild_marks_;
+  bool log_set_aside_ = false;  // by the start under way
   int64_t paused_until_ns_ = 0;
   std::vector<std::weak_ptr<Process::Task>> put_off_;  // by pauses
   bool refused_ = false;
