@@ -152,7 +152,9 @@ void AddLoadOptions(CLI::App& bench, BenchCommand* command) {
   bench.add_option("--sessions", run.fleet.sessions, "NFSv4.1 clients, with a session each")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  bench.add_option("--in-flight", run.in_flight, "Actors of each session, each with one request")
+  bench
+      .add_option("--in-flight", run.in_flight,
+                  "Concurrent workers per session, each with one request in flight")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
   bench
@@ -160,29 +162,29 @@ void AddLoadOptions(CLI::App& bench, BenchCommand* command) {
                   "TCP connections (0: one for each session, at most 256)")
       ->check(CLI::Range(0, 60'000))
       ->capture_default_str();
-  bench.add_option("--threads", run.fleet.threads, "Threads of the generator")
+  bench.add_option("--threads", run.fleet.threads, "Load generator threads")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
   bench
       .add_option("--rate", run.rate,
-                  "Steps a second, begun on time whatever the server does (open loop); 0: each "
-                  "actor goes on when it is answered (closed loop)")
+                  "Iterations per second, regardless of latency (open loop); 0: each worker waits "
+                  "for its reply (closed loop)")
       ->check(CLI::Range(0.0, 1e9))
       ->capture_default_str();
-  bench.add_flag("--poisson", command->poisson, "With --rate: independent arrivals");
-  bench.add_option("--seconds", command->seconds, "Length of the measurement")
+  bench.add_flag("--poisson", command->poisson, "With --rate: use Poisson arrivals");
+  bench.add_option("--seconds", command->seconds, "Duration of the measurement")
       ->check(CLI::Range(0.01, 1e6))
       ->capture_default_str();
   bench
-      .add_option("--warmup-seconds", command->warmup_seconds, "Load before it that is not counted")
+      .add_option("--warmup-seconds", command->warmup_seconds, "Duration of the unmeasured warm-up")
       ->check(CLI::Range(0.0, 1e6))
       ->capture_default_str();
   bench
       .add_option("--patience-seconds", command->patience_seconds,
-                  "A request that is not answered by then has failed, retries and all")
+                  "Request timeout, including retries")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  bench.add_option("--seed", run.seed, "Of the choice of files and offsets")->capture_default_str();
+  bench.add_option("--seed", run.seed, "Random seed for files and offsets")->capture_default_str();
 }
 
 void AddWorkloadOptions(CLI::App& bench, BenchCommand* command) {
@@ -190,46 +192,47 @@ void AddWorkloadOptions(CLI::App& bench, BenchCommand* command) {
       ->transform(CLI::AsSizeValue(false));
   bench
       .add_option("--file-size", command->file_bytes,
-                  "Bytes of each actor's large file, or its part")
+                  "Size of each worker's large file, or of its part of a shared file")
       ->transform(CLI::AsSizeValue(false));
-  bench.add_option("--files", command->files, "Files that are there before, all together");
-  bench.add_flag("--shared", command->shared, "One directory or file for all actors");
+  bench.add_option("--files", command->files, "Total number of files to create beforehand");
+  bench.add_flag("--shared", command->shared, "Use one directory or file for all workers");
   bench.add_flag("--unstable", command->unstable, "WRITE UNSTABLE4 and COMMIT, not FILE_SYNC4");
 }
 
 void AddReportOptions(CLI::App& bench, BenchCommand* command) {
   bench::RunOptions& run = command->run;
   bench
-      .add_option("--server-pid", run.server.pids, "The server's processes: their CPU is reported")
+      .add_option("--server-pid", run.server.pids, "Report the CPU time of these server processes")
       ->delimiter(',')
       ->allow_extra_args(false);
   bench.add_option("--server-cgroup", run.server.cgroup,
-                   "The server's control group (/sys/fs/cgroup/...): its CPU is reported");
+                   "Report the CPU time of this control group (/sys/fs/cgroup/...)");
   bench
       .add_option("--server-dir", run.server.directories,
-                  "Where the server keeps its data: bytes on disk are reported")
+                  "Report the disk usage of these server directories")
       ->delimiter(',')
       ->allow_extra_args(false);
   bench.add_option("--before-load", run.before_load,
                    "Shell command to run after setting up, before the load");
-  bench.add_option("--json", command->json,
-                   "Write the results there, too (-: instead of the table)");
-  bench.add_flag("--quiet", command->quiet, "No progress");
-  bench.add_flag("--keep", run.keep, "Leave the files");
+  bench.add_option(
+      "--json", command->json,
+      "Also write the results to this file as JSON (-: print JSON instead of the table)");
+  bench.add_flag("--quiet", command->quiet, "Do not show progress");
+  bench.add_flag("--keep", run.keep, "Keep the files afterwards");
 }
 
 }  // namespace
 
 void AddBenchCommand(CLI::App& app, int* exit_code) {
   auto command = std::make_shared<BenchCommand>();
-  CLI::App* bench = app.add_subcommand("bench", "Loads an NFSv4.1 server and measures it");
-  bench->add_option("workload", command->workloads, "What to do, one after the other (--list)");
-  bench->add_flag("--list", command->list, "Names the workloads");
+  CLI::App* bench = app.add_subcommand("bench", "Benchmark an NFSv4.1 server");
+  bench->add_option("workload", command->workloads, "Workloads to run, in order (see --list)");
+  bench->add_flag("--list", command->list, "List the workloads");
   bench->add_option("--server", command->servers, "ADDRESS[:PORT] of the server's front-ends")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->capture_default_str();
-  bench->add_option("--path", command->run.path, "Directory of the server to work below");
+  bench->add_option("--path", command->run.path, "Directory on the server to work in");
   bench->add_option("--uid", command->run.fleet.uid, "User (AUTH_SYS)")->capture_default_str();
   bench->add_option("--gid", command->run.fleet.gid, "Group (AUTH_SYS)")->capture_default_str();
   AddLoadOptions(*bench, command.get());

@@ -27,7 +27,7 @@ using namespace openefs::cli;
 
 // `openefs cluster ...`
 void AddClusterCommands(CLI::App& app, int* exit_code) {
-  CLI::App* cluster = app.add_subcommand("cluster", "Looks at and sets up a whole cluster");
+  CLI::App* cluster = app.add_subcommand("cluster", "Set up, inspect and change a cluster");
   cluster->require_subcommand(1);
   AddClusterStatusCommand(*cluster, exit_code);
   AddClusterInitCommand(*cluster, exit_code);
@@ -53,11 +53,12 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterRestoreKeysCommand(*cluster, exit_code);
 
   CLI::App* certificates =
-      cluster->add_subcommand("certificates", "By which the roles of a cluster know each other");
+      cluster->add_subcommand("certificates", "Manage the TLS certificates of the cluster's nodes");
   certificates->require_subcommand(1);
   AddClusterCertificatesRenewCommand(*certificates, exit_code);
 
-  CLI::App* token = cluster->add_subcommand("token", "With which other hosts join the cluster");
+  CLI::App* token =
+      cluster->add_subcommand("token", "Manage the tokens with which hosts join the cluster");
   token->require_subcommand(1);
   AddClusterTokenCreateCommand(*token, exit_code);
   AddClusterTokenListCommand(*token, exit_code);
@@ -66,7 +67,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
 
 // What users of file systems need; the API does the same for programs.
 void AddFileSystemCommands(CLI::App& app, int* exit_code) {
-  CLI::App* fs = app.add_subcommand("fs", "File systems of a cluster");
+  CLI::App* fs = app.add_subcommand("fs", "Manage file systems");
   fs->require_subcommand(1);
   AddFsCreateCommand(*fs, exit_code);
   AddFsListCommand(*fs, exit_code);
@@ -78,14 +79,14 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddFsCaCommand(*fs, exit_code);
 
   CLI::App* mount_target =
-      app.add_subcommand("mount-target", "Addresses at which file systems are mounted");
+      app.add_subcommand("mount-target", "Manage mount targets, the addresses that clients mount");
   mount_target->require_subcommand(1);
   AddMountTargetCreateCommand(*mount_target, exit_code);
   AddMountTargetListCommand(*mount_target, exit_code);
   AddMountTargetDeleteCommand(*mount_target, exit_code);
 
-  CLI::App* access_point =
-      app.add_subcommand("access-point", "Ways into file systems with an identity of their own");
+  CLI::App* access_point = app.add_subcommand(
+      "access-point", "Manage access points, which enforce a root directory and a POSIX identity");
   access_point->require_subcommand(1);
   AddAccessPointCreateCommand(*access_point, exit_code);
   AddAccessPointListCommand(*access_point, exit_code);
@@ -93,11 +94,11 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddAccessPointDeleteCommand(*access_point, exit_code);
 
   CLI::App* security_group =
-      app.add_subcommand("security-group", "Which clients may connect to mount targets");
+      app.add_subcommand("security-group", "Manage which clients may connect to mount targets");
   security_group->require_subcommand(1);
   AddSecurityGroupMembersCommand(*security_group, exit_code);
 
-  CLI::App* access = app.add_subcommand("access", "Keys of those who call the API");
+  CLI::App* access = app.add_subcommand("access", "Manage access keys for the API");
   access->require_subcommand(1);
   AddAccessCreateCommand(*access, exit_code);
   AddAccessListCommand(*access, exit_code);

@@ -119,7 +119,7 @@ Task<absl::Status> Client::LookupMissing(FileHandle directory, std::string name)
   const absl::Status status = reply.Status("LOOKUP");
   if (absl::IsNotFound(status)) co_return absl::OkStatus();
   if (!status.ok()) co_return status;
-  co_return absl::DataLossError("LOOKUP found a name that is not there");
+  co_return absl::DataLossError("LOOKUP found a name that does not exist");
 }
 
 Task<absl::StatusOr<FileHandle>> Client::MakeDirectory(FileHandle parent, std::string name) {
@@ -297,7 +297,7 @@ Task<absl::StatusOr<Buffer>> Client::Read(const OpenFile& file, uint64_t offset,
   const absl::Status status = reply.Status("READ");
   if (!status.ok()) co_return status;
   if (data.size() != count) {
-    co_return absl::DataLossError(absl::StrCat("READ gave fewer bytes than there are"));
+    co_return absl::DataLossError(absl::StrCat("READ returned fewer bytes than expected"));
   }
   co_return data;
 }
@@ -319,7 +319,8 @@ Task<absl::StatusOr<WriteResult>> Client::Write(const OpenFile& file, uint64_t o
   }
   const absl::Status status = reply.Status("WRITE");
   if (!status.ok()) co_return status;
-  if (result.count != bytes) co_return absl::DataLossError("WRITE took fewer bytes than it got");
+  if (result.count != bytes)
+    co_return absl::DataLossError("WRITE accepted fewer bytes than were sent");
   if (result.committed < stable) co_return absl::DataLossError("WRITE is less stable than asked");
   co_return result;
 }

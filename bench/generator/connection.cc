@@ -41,10 +41,10 @@ absl::Status DecodeReplyHeader(xdr::Reader& reader) {
   reader.U32();
   reader.Opaque(kMaxVerifierBytes);
   const uint32_t accept_stat = reader.U32();
-  if (!reader.ok()) return absl::InternalError("a reply that is no RPC message");
+  if (!reader.ok()) return absl::InternalError("the reply is not an RPC message");
   if (accept_stat == 0) return absl::OkStatus();
   return absl::InternalError(
-      absl::StrCat("the server does not take this call (accept_stat ", accept_stat, ")"));
+      absl::StrCat("the server rejected the RPC (accept_stat ", accept_stat, ")"));
 }
 
 }  // namespace

@@ -67,7 +67,7 @@ class IoWorkload final : public Workload {
   Task<absl::Status> SetUp(Client&, FileHandle, uint32_t) override {
     if (options_.io_bytes == 0 || options_.file_bytes < options_.io_bytes) {
       co_return absl::InvalidArgumentError(
-          "--file-size must be at least --io-size, and that not 0");
+          "--file-size must be at least --io-size, which must not be 0");
     }
     co_return absl::OkStatus();
   }

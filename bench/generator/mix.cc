@@ -102,7 +102,7 @@ Task<StepResult> MixActor::Stat() {
   const SetFile& file = Popular();
   const absl::StatusOr<Attributes> found = co_await client().GetAttr(file.handle);
   const bool right = found.ok() && found->fileid == file.fileid && found->size == file.bytes;
-  co_return Checked(found.status(), right, "GETATTR: another file");
+  co_return Checked(found.status(), right, "GETATTR: wrong file");
 }
 
 Task<StepResult> MixActor::Permit() {
@@ -119,7 +119,7 @@ Task<StepResult> MixActor::Walk() {
   if (!directory.ok()) co_return StepResult{directory.status()};
   const absl::StatusOr<Found> found = co_await client().Lookup(directory->handle, file.name);
   co_return Checked(found.status(), found.ok() && found->attributes.fileid == file.fileid,
-                    "LOOKUP: another file");
+                    "LOOKUP: wrong file");
 }
 
 Task<StepResult> MixActor::WalkMissing() {
@@ -140,7 +140,7 @@ Task<StepResult> MixActor::List() {
     entries += page.entries.size();
   } while (!page.end);
   co_return Checked(absl::OkStatus(), entries == files_.FilesIn(directory),
-                    "READDIR: not what the directory holds");
+                    "READDIR: wrong entries");
 }
 
 Task<StepResult> MixActor::ReadAll(FileHandle directory, std::string name, uint64_t seed,

@@ -74,7 +74,7 @@ double PerStep(double value, const RunResult& result) {
 std::string CostLines(const RunResult& result) {
   std::string lines;
   if (result.server_cpu_seconds) {
-    lines += Format("  server: %.1f us of CPU per step, %.2f cores\n",
+    lines += Format("  server: %.1f us of CPU per iteration, %.2f cores\n",
                     PerStep(*result.server_cpu_seconds, result) * 1e6,
                     *result.server_cpu_seconds / result.seconds);
   }
@@ -85,7 +85,7 @@ std::string CostLines(const RunResult& result) {
         static_cast<double>(result.user_bytes) / 1e6);
   }
   const double busy = result.generator_cpu_seconds / result.seconds / result.threads;
-  lines += Format("  generator: %.1f us of CPU per step, %.0f %% of %u thread(s)%s\n",
+  lines += Format("  generator: %.1f us of CPU per iteration, %.0f %% of %u thread(s)%s\n",
                   PerStep(result.generator_cpu_seconds, result) * 1e6, busy * 100, result.threads,
                   busy > kGeneratorBusy ? ": IT IS THE BOUND (more --threads?)" : "");
   return lines;

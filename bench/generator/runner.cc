@@ -147,8 +147,8 @@ absl::Status Run::SetUp() {
   const absl::Status status = fleet_.RunFirst([this](Client& client) -> Task<absl::Status> {
     const uint32_t most = client.session().max_io_bytes();
     if (options_.io_bytes > most) {
-      co_return absl::InvalidArgumentError(absl::StrCat("the server's sessions take ", most,
-                                                        " bytes at once, not ", options_.io_bytes));
+      co_return absl::InvalidArgumentError(absl::StrCat(
+          "the server's sessions allow ", most, " bytes per request, not ", options_.io_bytes));
     }
     co_return co_await workload_->SetUp(client, root_, actors());
   });
@@ -304,7 +304,7 @@ absl::Status Run::MeasureDisk() {
 
 void Run::ClearUp() {
   if (run_.keep) return;
-  phase_ = "clearing up";
+  phase_ = "cleaning up";
   phase_began_ns_ = NowNs();
   (void)fleet_.RunAll(
       1, [this](uint32_t) { return fleet_.client(0).RemoveTree(parent_, root_name_); },

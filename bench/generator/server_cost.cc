@@ -35,7 +35,7 @@ absl::StatusOr<int64_t> ProcessCpuNs(int pid) {
   for (int field = 3; field < 14; ++field) fields >> skipped;
   int64_t user = 0, system = 0;
   fields >> user >> system;
-  if (!fields) return absl::InternalError(absl::StrCat("cannot understand /proc/", pid, "/stat"));
+  if (!fields) return absl::InternalError(absl::StrCat("cannot parse /proc/", pid, "/stat"));
   return (user + system) * (1'000'000'000 / sysconf(_SC_CLK_TCK));
 }
 

@@ -63,18 +63,18 @@ int RunCreate(NewKeyOptions options) {
 void AddAccessCreateCommand(CLI::App& access, int* exit_code) {
   auto options = std::make_shared<NewKeyOptions>();
   CLI::App* create =
-      access.add_subcommand("create", "Makes an access key and prints it for a shell");
-  create->add_option("user", options->key.user, "Who it is for")->required();
-  create->add_option("--account", options->key.account, "Whose things it may see, 12 digits")
+      access.add_subcommand("create", "Create an access key and print it as shell variables");
+  create->add_option("user", options->key.user, "Name of the user or role")->required();
+  create->add_option("--account", options->key.account, "Account that owns the key (12 digits)")
       ->capture_default_str();
   create
-      ->add_option(
-          "--policy", options->policy_file,
-          "File with what it may do (docs/users/access-control.md); everything if left out")
+      ->add_option("--policy", options->policy_file,
+                   "File with an IAM policy (docs/users/access-control.md); default: full access")
       ->check(NotEmpty);
   create->add_flag("--role", options->key.is_role,
-                   "The name is that of an IAM role: arn:aws:iam::ACCOUNT:role/NAME");
-  create->add_flag("--once", options->once, "Print the key that the user has, if there is one");
+                   "Treat the name as an IAM role: arn:aws:iam::ACCOUNT:role/NAME");
+  create->add_flag("--once", options->once,
+                   "Print the user's existing key, if any, instead of creating another");
   AddClusterLocationOptions(*create, &options->location);
   create->callback([options, exit_code] { *exit_code = RunCreate(*options); });
 }

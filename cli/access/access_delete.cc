@@ -27,7 +27,7 @@ int RunDelete(const DeleteKeyOptions& options) {
 
 void AddAccessDeleteCommand(CLI::App& access, int* exit_code) {
   auto options = std::make_shared<DeleteKeyOptions>();
-  CLI::App* remove = access.add_subcommand("delete", "Takes an access key back");
+  CLI::App* remove = access.add_subcommand("delete", "Delete an access key");
   remove->add_option("id", options->id, "AKIA...")->required();
   AddClusterLocationOptions(*remove, &options->location);
   remove->callback([options, exit_code] { *exit_code = RunDelete(*options); });

@@ -33,7 +33,7 @@ int RunList(const ClusterLocation& location) {
 
 void AddAccessListCommand(CLI::App& access, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* list = access.add_subcommand("list", "Lists access keys, without their secrets");
+  CLI::App* list = access.add_subcommand("list", "List access keys, without their secrets");
   AddClusterLocationOptions(*list, location.get());
   list->callback([location, exit_code] { *exit_code = RunList(*location); });
 }

@@ -61,8 +61,8 @@ absl::Status RunGroupMembers(EfsCalls& calls, const GroupMembersOptions& options
 void AddSecurityGroupMembersCommand(CLI::App& security_group, int* exit_code) {
   auto options = std::make_shared<GroupMembersOptions>();
   CLI::App* members = security_group.add_subcommand(
-      "members", "Shows or sets the client addresses that belong to a security group");
-  members->add_option("group", options->group, "Its id or its name")->required();
+      "members", "Show or set the client addresses that belong to a security group");
+  members->add_option("group", options->group, "Id or name")->required();
   CLI::Option* set = members
                          ->add_option("--set", options->members,
                                       "Replace the members: IP addresses and CIDR blocks")

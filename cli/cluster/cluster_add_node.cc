@@ -26,7 +26,7 @@ absl::Status AddNode(const AddNodeOptions& options) {
   absl::Status status = admin->AddObserver(options.node, options.address);
   if (status.ok()) status = control::EndDraining(*cluster->client, options.node);
   if (!status.ok()) return status;
-  std::printf("node %u is a member; groups move to it by themselves\n", options.node);
+  std::printf("node %u is a member; groups are rebalanced onto it automatically\n", options.node);
   WarnOfFewVoters(*admin);
   return status;
 }
@@ -35,9 +35,9 @@ absl::Status AddNode(const AddNodeOptions& options) {
 
 void AddClusterAddNodeCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<AddNodeOptions>();
-  CLI::App* add = cluster.add_subcommand("add-node",
-                                         "Adds a metadata node that takes its share of the groups; "
-                                         "also takes back a remove-replica that was interrupted");
+  CLI::App* add = cluster.add_subcommand(
+      "add-node",
+      "Add a metadata node and rebalance groups onto it, or undo an interrupted remove-replica");
   AddClusterLocationOptions(*add, &options->location);
   add->add_option("--node", options->node, "Id of the new node, never used before")->required();
   add->add_option("--address", options->address,

@@ -32,10 +32,9 @@ int RunAddReplica(const AddOptions& options) {
 void AddClusterAddReplicaCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<AddOptions>();
   CLI::App* add = cluster.add_subcommand(
-      "add-replica",
-      "Makes a metadata node one more voter of groups 0 and 1, once it has copied them");
+      "add-replica", "Add a metadata node as a voter of groups 0 and 1, once it has caught up");
   AddClusterLocationOptions(*add, &options->location);
-  add->add_option("--node", options->node, "Id of a new node, or of one that add-node has brought")
+  add->add_option("--node", options->node, "Id of a new node, or of one added with add-node")
       ->required();
   add->add_option("--address", options->address,
                   "host:port of its calls_listen, if the configuration does not list it")

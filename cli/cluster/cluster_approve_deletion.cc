@@ -44,9 +44,10 @@ absl::Status RunApproveDeletion(const ApproveDeletionOptions& options) {
 void AddClusterApproveDeletionCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<ApproveDeletionOptions>();
   CLI::App* approve = cluster.add_subcommand(
-      "approve-deletion", "Lets reconciliation delete an unusual number of unreferenced blobs");
+      "approve-deletion",
+      "Allow reconciliation to delete an unusually large number of unreferenced blobs");
   AddClusterLocationOptions(*approve, &options->location);
-  approve->add_flag("--yes", options->yes, "Do not ask");
+  approve->add_flag("--yes", options->yes, "Do not ask for confirmation");
   approve->callback([options, exit_code] {
     const absl::Status status = RunApproveDeletion(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

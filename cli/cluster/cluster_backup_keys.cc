@@ -78,7 +78,7 @@ absl::Status Save(const BackupOptions& options, const std::string& text,
   if (read.ok() && *read == text) return absl::OkStatus();
   (void)::unlink(options.file.c_str());
   return absl::DataLossError(
-      absl::StrCat(options.file, ": what was written there is read as something else"));
+      absl::StrCat(options.file, ": verification failed: the file differs from what was written"));
 }
 
 absl::Status Backup(const BackupOptions& options) {
@@ -98,11 +98,11 @@ absl::Status Backup(const BackupOptions& options) {
   if (!passphrase.ok()) return passphrase.status();
   if (absl::Status saved = Save(options, text, *passphrase); !saved.ok()) return saved;
   SafePrintf("saved the root key in %s\n", options.file);
-  std::printf("Keep it where no disk of the cluster is, and the passphrase elsewhere.\n");
+  std::printf("Store this file outside the cluster, and the passphrase separately.\n");
   if (is_down) {
     std::fprintf(stderr,
-                 "The cluster does not answer, so the key was not compared with its own. Save it "
-                 "again later.\n");
+                 "The cluster does not answer, so the key was not verified against it. Repeat the "
+                 "backup later.\n");
     return absl::OkStatus();
   }
   metadata::RecordStore records(cluster->client.get());
@@ -115,10 +115,11 @@ void AddClusterBackupKeysCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<BackupOptions>();
   CLI::App* backup = cluster.add_subcommand(
       "backup-keys",
-      "Saves the root key, without which nothing can be read, in a file encrypted by a passphrase");
-  backup->add_option("file", options->file, "File to write; none may be there")->required();
-  backup->add_option("--passphrase-file", options->passphrase_file,
-                     "Has the passphrase in its first line; otherwise the terminal is asked");
+      "Back up the root key to a passphrase-protected file. Without the key no data can be read");
+  backup->add_option("file", options->file, "File to create; it must not exist")->required();
+  backup->add_option(
+      "--passphrase-file", options->passphrase_file,
+      "Read the passphrase from the first line of this file instead of the terminal");
   AddClusterLocationOptions(*backup, &options->location);
   backup->callback([options, exit_code] {
     const absl::Status done = Backup(*options);

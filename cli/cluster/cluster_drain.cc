@@ -34,13 +34,12 @@ int RunDrain(const DrainOptions& options) {
   const absl::Status status = Drain(options);
   if (!status.ok()) return ReportError(status);
   if (options.undo) {
-    std::printf("data node %u takes places again\n", options.node);
+    std::printf("data node %u accepts data again\n", options.node);
   } else if (options.no_wait) {
-    std::printf("data node %u drains; `openefs cluster status` shows how far it is\n",
+    std::printf("data node %u is draining; `openefs cluster status` shows the progress\n",
                 options.node);
   } else {
-    std::printf("data node %u holds nothing any more; `openefs cluster remove` takes it out\n",
-                options.node);
+    std::printf("data node %u is empty; remove it with `openefs cluster remove`\n", options.node);
   }
   return 0;
 }
@@ -49,11 +48,11 @@ int RunDrain(const DrainOptions& options) {
 
 void AddClusterDrainCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<DrainOptions>();
-  CLI::App* drain = cluster.add_subcommand(
-      "drain", "Moves everything off a data node, which serves until that is done");
+  CLI::App* drain =
+      cluster.add_subcommand("drain", "Move all data off a data node while it keeps serving");
   AddClusterLocationOptions(*drain, &options->location);
   drain->add_option("--node", options->node, "Id of the data node")->required();
-  drain->add_flag("--undo", options->undo, "It shall stay after all");
+  drain->add_flag("--undo", options->undo, "Cancel the drain");
   drain->add_flag("--no-wait", options->no_wait, "Do not wait until it is empty");
   drain->callback([options, exit_code] { *exit_code = RunDrain(*options); });
 }

@@ -40,14 +40,14 @@ int RunClusterFormat(const FormatOptions& options) {
 
 void AddClusterFormatCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<FormatOptions>();
-  CLI::App* format = cluster.add_subcommand(
-      "format",
-      "Sets up a new cluster whose metadata and data nodes run: secrets, placement groups and its "
-      "first file system, whose name it prints. Done again, it changes nothing");
+  CLI::App* format =
+      cluster.add_subcommand("format",
+                             "Format a new cluster whose metadata and data nodes are running, and "
+                             "print the name of its first file system. Idempotent");
   format
-      ->add_option(
-          "--config", options->config,
-          "Configuration of a control node; with a root key there, the file system is encrypted")
+      ->add_option("--config", options->config,
+                   "Configuration file of a control node; if it has a root key, the file system is "
+                   "encrypted")
       ->required();
   format->add_option("--data-nodes", options->data_nodes, "Data nodes to wait for")
       ->check(CLI::Range(3, 1000))

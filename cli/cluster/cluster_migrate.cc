@@ -41,7 +41,7 @@ absl::StatusOr<pb::FileSystem> FindIn(const pb::ClusterState& state, const std::
   }
   if (shards != 0) {
     return absl::InvalidArgumentError(
-        absl::StrCat(whole, " is Max I/O and lies in many groups: name one of its shards, ", whole,
+        absl::StrCat(whole, " is Max I/O and spans several groups: name one of its shards, ", whole,
                      "/0 to ", whole, "/", shards - 1));
   }
   return absl::NotFoundError(
@@ -65,12 +65,12 @@ absl::StatusOr<pb::FileSystem> Await(metadata::MetadataClient& client, const std
 }
 
 absl::Status Cancel(metadata::MetadataClient& client, const pb::FileSystem& fs) {
-  if (!fs.has_migration()) return absl::FailedPreconditionError(fs.name() + " does not migrate");
+  if (!fs.has_migration()) return absl::FailedPreconditionError(fs.name() + " is not migrating");
   const auto now = control::GiveUpMigration(client, fs, "it was cancelled");
   if (!now.ok()) return now.status();
   if (now->groups(0) != fs.migration().from()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("it is too late: ", fs.name(), " is in group ", now->groups(0)));
+        absl::StrCat("too late to cancel: ", fs.name(), " is in group ", now->groups(0)));
   }
   SafePrintf("%s stays in group %u\n", fs.name(), now->groups(0));
   return absl::OkStatus();
@@ -81,7 +81,7 @@ absl::Status Begin(metadata::MetadataClient& client, const pb::FileSystem& fs,
   const auto number = control::BeginMigration(client, fs.fs_id(), options.group);
   if (!number.ok()) return number.status();
   if (options.no_wait) {
-    SafePrintf("%s migrates; `openefs cluster status` shows how far it is\n", fs.name());
+    SafePrintf("%s is migrating; `openefs cluster status` shows the progress\n", fs.name());
     return absl::OkStatus();
   }
   const auto ended = Await(client, fs.name(), *number);
@@ -103,7 +103,7 @@ absl::Status Migrate(const MigrateOptions& options) {
   if (!fs.ok()) return fs.status();
   if (options.cancel) return Cancel(*cluster->client, *fs);
   if (fs->groups(0) == options.group && !fs->has_migration()) {
-    SafePrintf("%s is in group %u already\n", fs->name(), options.group);
+    SafePrintf("%s is already in group %u\n", fs->name(), options.group);
     return absl::OkStatus();
   }
   if (absl::Status fits =
@@ -125,19 +125,19 @@ absl::Status Migrate(const MigrateOptions& options) {
 void AddClusterMigrateCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<MigrateOptions>();
   CLI::App* migrate = cluster.add_subcommand(
-      "migrate", "Moves a file system to another metadata group while clients use it");
+      "migrate", "Move a file system to another metadata group while it is in use");
   AddClusterLocationOptions(*migrate, &options->location);
   migrate
       ->add_option("file-system", options->file_system,
-                   "Its id: fs-..., or fs-.../7 for shard 7 of Max I/O")
+                   "File system id (fs-...), or fs-.../7 for shard 7 of a Max I/O file system")
       ->required();
   CLI::Option_group* what = migrate->add_option_group("what");
-  what->add_option("--group", options->group, "The group that shall have it");
-  what->add_flag("--cancel", options->cancel, "It shall stay where it is after all");
+  what->add_option("--group", options->group, "Target group");
+  what->add_flag("--cancel", options->cancel, "Cancel the migration");
   what->require_option(1);
   migrate->add_flag("--accept-fewer-replicas", options->fewer_replicas,
-                    "Also from a group of six replicas to one of three");
-  migrate->add_flag("--no-wait", options->no_wait, "Do not wait until it is there");
+                    "Allow a move from a group of six replicas to one of three");
+  migrate->add_flag("--no-wait", options->no_wait, "Do not wait for the migration to finish");
   migrate->callback([options, exit_code] {
     const absl::Status status = Migrate(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

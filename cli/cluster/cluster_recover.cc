@@ -206,14 +206,14 @@ absl::Status RunRecover(const RecoverOptions& options) {
 void AddClusterRecoverCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RecoverOptions>();
   CLI::App* recover = cluster.add_subcommand(
-      "recover", "Revives metadata groups that lost their quorum from this host's stopped node");
+      "recover", "Recover metadata groups that lost their quorum, from this host's stopped node");
   recover->add_option("--config", options->config, "Configuration of the stopped metadata node")
       ->required();
   recover->add_option("--group", options->groups, "Only these groups (default: all that need it)");
   recover->add_flag("--dry-run", options->dry_run, "Only show the replicas and what may be lost");
   recover->add_flag("--force", options->force,
                     "Use this replica even if a better one or a quorum seems to exist");
-  recover->add_flag("--yes", options->yes, "Do not ask");
+  recover->add_flag("--yes", options->yes, "Do not ask for confirmation");
   recover->callback([options, exit_code] {
     const absl::Status status = RunRecover(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

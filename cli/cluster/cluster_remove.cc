@@ -28,8 +28,9 @@ absl::Status Remove(const RemoveNodeOptions& options) {
 int RunRemove(const RemoveNodeOptions& options) {
   const absl::Status status = Remove(options);
   if (!status.ok()) return ReportError(status);
-  std::printf("data node %u is out of the cluster for good%s\n", options.node,
-              options.lost ? "; what it had is rebuilt on others" : "; its process can be stopped");
+  std::printf(
+      "data node %u was removed permanently%s\n", options.node,
+      options.lost ? "; its data is being rebuilt on other nodes" : "; its process can be stopped");
   return 0;
 }
 
@@ -38,14 +39,14 @@ int RunRemove(const RemoveNodeOptions& options) {
 void AddClusterRemoveCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RemoveNodeOptions>();
   CLI::App* remove =
-      cluster.add_subcommand("remove", "Takes an empty or a lost data node out, for good");
+      cluster.add_subcommand("remove", "Permanently remove a drained or lost data node");
   AddClusterLocationOptions(*remove, &options->location);
   remove->add_option("--node", options->node, "Id of the data node")->required();
   CLI::Option* lost = remove->add_flag(
-      "--lost", options->lost, "It is down and will never come back: rebuild what it had at once");
+      "--lost", options->lost, "The node is down and will not return: rebuild its data now");
   remove
       ->add_flag("--accept-data-loss", options->accept_data_loss,
-                 "Also if files are lost by it, because too many others are lost as well")
+                 "Remove it even if files are lost because too many other nodes are lost too")
       ->needs(lost);
   remove->callback([options, exit_code] { *exit_code = RunRemove(*options); });
 }

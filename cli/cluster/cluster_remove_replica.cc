@@ -34,7 +34,7 @@ int RunRemoveReplica(const RemoveReplicaOptions& options) {
   // The next host of its zone that joins gets a replica.
   if (status.ok()) status = control::LeaveMetadataPlace(records, place);
   if (!status.ok()) return ReportError(status);
-  std::printf("node %u is in no group any more; its process can be stopped\n", options.node);
+  std::printf("node %u was removed from all groups; its process can be stopped\n", options.node);
   WarnOfFewVoters(*admin);
   return 0;
 }
@@ -43,12 +43,12 @@ int RunRemoveReplica(const RemoveReplicaOptions& options) {
 
 void AddClusterRemoveReplicaCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RemoveReplicaOptions>();
-  CLI::App* remove = cluster.add_subcommand(
-      "remove-replica",
-      "Takes a metadata node that is lost or retired out of every group, for good. A node of its "
-      "zone that add-node has brought gets its votes");
+  CLI::App* remove =
+      cluster.add_subcommand("remove-replica",
+                             "Permanently remove a lost or retired metadata node from all groups. "
+                             "A node added to its zone with add-node replaces it as a voter");
   AddClusterLocationOptions(*remove, &options->location);
-  remove->add_option("--node", options->node, "Id of the node that goes")->required();
+  remove->add_option("--node", options->node, "Id of the node to remove")->required();
   remove->callback([options, exit_code] { *exit_code = RunRemoveReplica(*options); });
 }
 

@@ -46,8 +46,9 @@ absl::Status Replace(const ReplaceDiskOptions& options) {
   }
   const uint32_t had = control::PlacesOn(state->map(), options.node);
   std::printf(
-      "now stop data node %u, give it the new disk with an empty data directory, and start it "
-      "again;\nthis waits until it has everything (and may be ended: the cluster goes on)\n",
+      "now stop data node %u, install the new disk with an empty data directory, and start the "
+      "node;\n"
+      "waiting for the rebuild (it continues if you interrupt this command)\n",
       options.node);
   std::fflush(stdout);
   return WaitForPlaces(*cluster->client,
@@ -59,7 +60,7 @@ absl::Status Replace(const ReplaceDiskOptions& options) {
 int RunReplace(const ReplaceDiskOptions& options) {
   const absl::Status status = Replace(options);
   if (!status.ok()) return ReportError(status);
-  std::printf("data node %u has everything on its new disk\n", options.node);
+  std::printf("data node %u is rebuilt on its new disk\n", options.node);
   return 0;
 }
 
@@ -67,9 +68,8 @@ int RunReplace(const ReplaceDiskOptions& options) {
 
 void AddClusterReplaceDiskCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<ReplaceDiskOptions>();
-  CLI::App* replace = cluster.add_subcommand(
-      "replace-disk",
-      "Guides through the change of a data node's disk, and waits until it is full");
+  CLI::App* replace =
+      cluster.add_subcommand("replace-disk", "Replace a data node's disk and wait for the rebuild");
   AddClusterLocationOptions(*replace, &options->location);
   replace->add_option("--node", options->node, "Id of the data node")->required();
   replace->callback([options, exit_code] { *exit_code = RunReplace(*options); });

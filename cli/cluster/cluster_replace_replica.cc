@@ -24,7 +24,7 @@ struct ReplaceReplicaOptions {
 absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
   if (options.node == options.with) {
     return absl::InvalidArgumentError(
-        "a replica that lost its data never comes back under its old id: --with needs a new one");
+        "a replica that lost its data cannot reuse its id: --with needs a new one");
   }
   absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return admin.status();
@@ -42,7 +42,7 @@ absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
 
 int RunReplaceReplica(const ReplaceReplicaOptions& options) {
   if (const absl::Status status = ReplaceReplica(options); !status.ok()) return ReportError(status);
-  std::printf("node %u has taken the place of node %u\n", options.with, options.node);
+  std::printf("node %u has replaced node %u\n", options.with, options.node);
   return 0;
 }
 
@@ -51,9 +51,9 @@ int RunReplaceReplica(const ReplaceReplicaOptions& options) {
 void AddClusterReplaceReplicaCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<ReplaceReplicaOptions>();
   CLI::App* replace = cluster.add_subcommand(
-      "replace-replica", "Puts a new metadata node in the place of one that is lost or retired");
+      "replace-replica", "Replace a lost or retired metadata node with a new one");
   AddClusterLocationOptions(*replace, &options->location);
-  replace->add_option("--node", options->node, "Id of the node that goes")->required();
+  replace->add_option("--node", options->node, "Id of the node to remove")->required();
   replace->add_option("--with", options->with, "Id of the new node, never used before")->required();
   replace
       ->add_option("--address", options->address,

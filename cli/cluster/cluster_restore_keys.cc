@@ -52,13 +52,14 @@ absl::Status Restore(const RestoreOptions& options) {
 void AddClusterRestoreKeysCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RestoreOptions>();
   CLI::App* restore = cluster.add_subcommand(
-      "restore-keys", "Puts the root key in place that `backup-keys` has saved, on this host");
+      "restore-keys", "Restore the root key on this host from a `backup-keys` file");
   restore->add_option("file", options->file, "What `backup-keys` wrote")->required();
-  restore->add_option("--output", options->output, "File to write; none may be there")
+  restore->add_option("--output", options->output, "File to create; it must not exist")
       ->capture_default_str();
-  restore->add_flag("--check", options->check, "Only says of which cluster the key is");
-  restore->add_option("--passphrase-file", options->passphrase_file,
-                      "Has the passphrase in its first line; otherwise the terminal is asked");
+  restore->add_flag("--check", options->check, "Only show which cluster the key belongs to");
+  restore->add_option(
+      "--passphrase-file", options->passphrase_file,
+      "Read the passphrase from the first line of this file instead of the terminal");
   restore->callback([options, exit_code] {
     const absl::Status done = Restore(*options);
     *exit_code = done.ok() ? 0 : ReportError(done);

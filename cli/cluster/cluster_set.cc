@@ -22,7 +22,7 @@ struct SetOptions {
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
   if (absl::Status set = control::SetRebuildTime(client, seconds); !set.ok()) return set;
-  std::printf("a data node that is silent for %llu s is rebuilt on others\n",
+  std::printf("a data node that is down for %llu s is rebuilt on other nodes\n",
               static_cast<unsigned long long>(seconds));
   return absl::OkStatus();
 }
@@ -51,17 +51,17 @@ int RunSet(const SetOptions& options) {
 
 void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<SetOptions>();
-  CLI::App* set = cluster.add_subcommand("set", "Changes settings of the whole cluster");
+  CLI::App* set = cluster.add_subcommand("set", "Change cluster-wide settings");
   AddClusterLocationOptions(*set, &options->location);
   const std::map<std::string, uint64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
-  CLI::Option_group* what = set->add_option_group("what", "At least one of them");
+  CLI::Option_group* what = set->add_option_group("what", "Settings to change");
   what->add_option("--rebuild-after", options->rebuild_after_s,
-                   "How long a data node may be silent before what it had is rebuilt on others: "
+                   "How long a data node may be down before its data is rebuilt on other nodes: "
                    "90s, 15m, 2h, 1d")
       ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED));
-  what->add_option("--throughput-limits", options->throughput_limits,
-                   "Whether file systems without a setting of their own get only what their "
-                   "throughput mode permits")
+  what->add_option(
+          "--throughput-limits", options->throughput_limits,
+          "Enforce throughput mode limits on file systems that have no setting of their own")
       ->check(CLI::IsMember({"on", "off"}));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });

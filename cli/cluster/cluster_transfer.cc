@@ -23,7 +23,7 @@ int RunTransfer(const TransferOptions& options) {
     return options.group < 0 || options.group == static_cast<int64_t>(group);
   });
   if (!status.ok()) return ReportError(status);
-  std::printf("node %u leads\n", options.to);
+  std::printf("node %u is the leader\n", options.to);
   return 0;
 }
 
@@ -32,10 +32,10 @@ int RunTransfer(const TransferOptions& options) {
 void AddClusterTransferCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<TransferOptions>();
   CLI::App* transfer =
-      cluster.add_subcommand("transfer", "Has a metadata node lead, of one group or of all");
+      cluster.add_subcommand("transfer", "Transfer Raft leadership of one or all groups to a node");
   AddClusterLocationOptions(*transfer, &options->location);
-  transfer->add_option("--to", options->to, "Id of the node that shall lead")->required();
-  transfer->add_option("--group", options->group, "One group (all if left out)");
+  transfer->add_option("--to", options->to, "Id of the new leader")->required();
+  transfer->add_option("--group", options->group, "Only this group (default: all)");
   transfer->callback([options, exit_code] { *exit_code = RunTransfer(*options); });
 }
 

@@ -19,9 +19,10 @@ absl::Status Upgrade(const ClusterLocation& location) {
   return control::UpgradeRules(
       *cluster->client, *admin, [](GroupId id, uint32_t before, uint32_t now) {
         if (now == before) {
-          std::printf("group %u: rules %u, the newest that all its replicas know\n", id, now);
+          std::printf("group %u: feature version %u, the newest that all its replicas support\n",
+                      id, now);
         } else {
-          std::printf("group %u: rules %u, before %u\n", id, now, before);
+          std::printf("group %u: feature version %u, upgraded from %u\n", id, now, before);
         }
       });
 }
@@ -30,8 +31,8 @@ absl::Status Upgrade(const ClusterLocation& location) {
 
 void AddClusterUpgradeCommand(CLI::App& cluster, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* upgrade = cluster.add_subcommand(
-      "upgrade", "Lets the newest rules that all metadata nodes know take effect");
+  CLI::App* upgrade =
+      cluster.add_subcommand("upgrade", "Finalize an upgrade. You cannot downgrade afterwards");
   AddClusterLocationOptions(*upgrade, location.get());
   upgrade->callback([location, exit_code] {
     const absl::Status status = Upgrade(*location);

@@ -31,8 +31,8 @@ void AddClusterWidenCommand(CLI::App& cluster, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
   CLI::App* widen = cluster.add_subcommand(
       "widen",
-      "Lets new data take less room, by the codes that the data nodes allow now. The cluster needs "
-      "that many hosts from then on");
+      "Write new data with the widest erasure codes that the data nodes allow. This saves space, "
+      "but the cluster needs that many hosts from then on");
   AddClusterLocationOptions(*widen, location.get());
   widen->callback([location, exit_code] {
     const absl::Status status = Widen(*location);

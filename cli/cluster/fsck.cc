@@ -50,7 +50,8 @@ struct FsckOptions {
 class Outcome {
  public:
   void Report(const std::string& what, const metadata::CheckReport& report) {
-    if (!report.complete) return NotChecked(what, absl::UnavailableError("it ended early"));
+    if (!report.complete)
+      return NotChecked(what, absl::UnavailableError("the check was interrupted"));
     for (const std::string& problem : report.problems) {
       SafePrintf("%s: %s\n", what, problem);
     }
@@ -62,7 +63,7 @@ class Outcome {
         Number(report.extents), Number(report.blobs), Number(report.clients),
         Number(report.states));
     if (report.partial_file_systems != 0) {
-      SafePrintf("%s: not checked: %llu file systems that migrate, and all clients\n", what,
+      SafePrintf("%s: not checked: %llu migrating file systems, and all clients\n", what,
                  Number(report.partial_file_systems));
     }
     problems_ |= report.problem_count != 0;
@@ -128,7 +129,7 @@ absl::StatusOr<Reply> Ask(calls::Channel& channel, calls::Method method, std::st
   if (!message.ok()) return message.status();
   Reply reply;
   if (!reply.ParseFromString(message->header)) {
-    return absl::InternalError("an answer that does not parse");
+    return absl::InternalError("malformed reply");
   }
   return reply;
 }
@@ -236,7 +237,7 @@ int CheckLive(const FsckOptions& options) {
 const char* StateOf(const pb::ClusterMap& map, NodeId id) {
   const pb::DataNode* node = control::FindDataNode(map, id);
   if (node == nullptr || node->status() == pb::NODE_GONE) return "gone";
-  return node->status() == pb::NODE_UP ? "up, and silent" : "down";
+  return node->status() == pb::NODE_UP ? "up but not responding" : "down";
 }
 
 int CheckBlobData(const FsckOptions& options) {
@@ -255,17 +256,18 @@ int CheckBlobData(const FsckOptions& options) {
   }
   for (const auto& [node, blobs] : check->unheard) {
     if (blobs == 0) continue;
-    std::printf("data node %u is %s: it has a part of %llu blobs\n", node,
+    std::printf("data node %u is %s: it holds fragments of %llu blobs\n", node,
                 StateOf(check->map, node), static_cast<unsigned long long>(blobs));
   }
   if (check->garbage > 0) {
-    std::printf("%llu fragments that nothing refers to wait to be deleted\n",
+    std::printf("%llu unreferenced fragments await garbage collection\n",
                 static_cast<unsigned long long>(check->garbage));
   }
   if (check->uncommitted > 0) {
-    std::printf("%llu fragments are of writes that go on or failed: %d hours decide\n",
-                static_cast<unsigned long long>(check->uncommitted),
-                static_cast<int>(kBlobOrphanMs / 3'600'000));
+    std::printf(
+        "%llu fragments belong to unfinished or failed writes; the grace period is %d hours\n",
+        static_cast<unsigned long long>(check->uncommitted),
+        static_cast<int>(kBlobOrphanMs / 3'600'000));
   }
   SafePrintf("%s\n", Verdict(*check));
   if (check->lacking + check->vacant > 0) return kProblems;
@@ -284,18 +286,17 @@ int RunFsck(const FsckOptions& options) {
 void AddFsckCommand(CLI::App& app, int* exit_code) {
   auto options = std::make_shared<FsckOptions>();
   CLI::App* fsck = app.add_subcommand(
-      "fsck", "Checks the metadata of a running cluster, or of a metadata node that is stopped");
-  CLI::Option* store = fsck->add_option(
-      "--store", options->store, "Data directory of a stopped metadata node: check that instead");
+      "fsck", "Check the metadata of a running cluster or of a stopped metadata node");
+  CLI::Option* store = fsck->add_option("--store", options->store,
+                                        "Check this data directory of a stopped metadata node");
   fsck->add_option("--root-key-file", options->root_key_file,
                    "With --store: the root key of the cluster, if --config does not name it")
       ->envname("OPENEFS_ROOT_KEY_FILE");
   AddClusterLocationOptions(*fsck, &options->location);
-  CLI::Option* node =
-      fsck->add_option("--node", options->node, "Of a running cluster, only this metadata node");
+  CLI::Option* node = fsck->add_option("--node", options->node,
+                                       "Check only this metadata node of a running cluster");
   fsck->add_flag("--data", options->data,
-                 "Check instead that data nodes have all fragments of all blobs that files use; "
-                 "what is missing is queued for repair")
+                 "Check file data instead: find missing fragments and queue them for repair")
       ->excludes(store)
       ->excludes(node);
   fsck->callback([fsck, options, exit_code] {

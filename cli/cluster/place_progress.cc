@@ -39,7 +39,7 @@ class Progress {
       const int64_t left_ms = (now_ms - began_ms_) * left / done;
       rest = absl::StrCat(", done in about ", Duration(left_ms / 1000 + 1));
     }
-    std::printf("%u of %u places left%s\n", left, most_, rest.c_str());
+    std::printf("%u of %u slots left%s\n", left, most_, rest.c_str());
     std::fflush(stdout);
   }
 

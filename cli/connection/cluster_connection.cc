@@ -62,10 +62,10 @@ std::string FindHostConfig() {
 }  // namespace
 
 void AddClusterLocationOptions(CLI::App& command, ClusterLocation* location) {
-  command.add_option("--config", location->config,
-                     "Configuration of a role of the cluster; if it names a certificate, that of a "
-                     "metadata or control node. Default: this host's, in $OPENEFS_CONFIG_DIR or "
-                     "/etc/openefs, unless there is a ./openefs-data");
+  command.add_option(
+      "--config", location->config,
+      "Configuration file of a metadata or control node (of any role in a cluster without TLS). "
+      "Default: this host's, in $OPENEFS_CONFIG_DIR or /etc/openefs, unless ./openefs-data exists");
   command.add_option("--data-dir", location->data_dir, "Data directory of a running `openefs dev`")
       ->capture_default_str();
   command.parse_complete_callback([&command, location] {
@@ -108,8 +108,7 @@ void WarnOfFewVoters(const control::MetadataNodes& nodes) {
       std::min(views[kSystemGroup].voters_size(), views[kFirstNamespaceGroup].voters_size());
   if (voters == 0 || voters >= 3) return;  // without a leader nobody knows
   std::printf(
-      "groups 0 and 1 have %d of 3 voters and survive no failure: add-replica gives them one "
-      "more\n",
+      "groups 0 and 1 have %d of 3 voters and tolerate no failure: add a voter with add-replica\n",
       voters);
 }
 

@@ -131,7 +131,7 @@ absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_na
   return absl::NotFoundError(ids.empty()
                                  ? absl::StrCat("there is no file system ", id_or_name)
                                  : absl::StrCat(ids.size(), " file systems have the name ",
-                                                id_or_name, ": say the id (openefs fs list)"));
+                                                id_or_name, ": use the id (openefs fs list)"));
 }
 
 absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id) {

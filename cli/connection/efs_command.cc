@@ -17,7 +17,7 @@ int RunEfsCommand(const EfsOptions& options, const std::function<absl::Status(Ef
 
 void AddEfsOptions(CLI::App& command, EfsOptions* options) {
   AddClusterLocationOptions(command, &options->location);
-  command.add_flag("--json", options->json, "What the API answers, for programs");
+  command.add_flag("--json", options->json, "Print the API response as JSON");
 }
 
 std::string TextOf(const boost::json::value& item, const std::string& member) {

@@ -41,8 +41,8 @@ absl::StatusOr<RootKeyPtr> FindRootKey(const ClusterLocation& location,
   if (!in_use.ok()) return in_use.status();
   if (in_use->empty()) return nullptr;
   return absl::FailedPreconditionError(
-      "the cluster has a root key, which is not to be found from here: use a configuration with "
-      "`root_key_file`, or set OPENEFS_ROOT_KEY_FILE for `openefs dev`");
+      "cannot find the cluster's root key: use a configuration with `root_key_file`, or set "
+      "OPENEFS_ROOT_KEY_FILE for `openefs dev`");
 }
 
 }  // namespace openefs::cli

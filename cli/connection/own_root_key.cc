@@ -13,7 +13,7 @@
 namespace openefs::cli {
 namespace {
 
-constexpr char kNameAnother[] = ": name a lasting file outside it by --root-key-file";
+constexpr char kNameAnother[] = ": pass --root-key-file with a persistent path outside it";
 
 std::string FileInside(const std::string& data_dir) { return data_dir + "/root-key"; }
 
@@ -48,11 +48,11 @@ absl::Status MakeUsual(const std::string& path, const std::string& data_dir) {
   if (std::filesystem::exists(path, error)) return absl::OkStatus();
   if (IsMountPoint(data_dir)) {
     return absl::FailedPreconditionError(absl::StrCat(
-        data_dir, " is a mount point, so its root key has no place beside it", kNameAnother));
+        data_dir, " is a mount point, so its root key cannot be stored next to it", kNameAnother));
   }
   const absl::Status made = MakeUnlessThere(path);
   if (made.ok()) return made;
-  return absl::FailedPreconditionError(absl::StrCat("no root key can be made beside ", data_dir,
+  return absl::FailedPreconditionError(absl::StrCat("cannot create a root key next to ", data_dir,
                                                     " (", made.message(), ")", kNameAnother));
 }
 
@@ -63,10 +63,11 @@ absl::Status CheckApart(const std::string& path, const std::string& data_dir) {
   std::error_code error;
   if (!std::filesystem::equivalent(path, FileInside(data_dir), error)) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the root key must not lie in ", data_dir, kNameAnother));
+        absl::StrCat("the root key must not be inside ", data_dir, kNameAnother));
   }
   Log(LogLevel::kWarning, "cli.root_key_among_data",
-      {{"file", path}, {"mend", "move it to a lasting place, and name that by --root-key-file"}});
+      {{"file", path},
+       {"mend", "move it to persistent storage and pass that path as --root-key-file"}});
   return absl::OkStatus();
 }
 

@@ -82,7 +82,8 @@ absl::StatusOr<std::unique_ptr<RunningRole>> StartControl(const RoleConfig& conf
 }  // namespace
 
 void AddControlCommand(CLI::App& app, int* exit_code) {
-  AddRoleCommand(app, Role::kControl, "Runs background jobs: collection, repair, sweeping",
+  AddRoleCommand(app, Role::kControl,
+                 "Run a control node: the API, the console, repair and garbage collection",
                  StartControl, exit_code);
 }
 

@@ -64,7 +64,7 @@ absl::StatusOr<std::unique_ptr<RunningRole>> StartDataNode(const RoleConfig& con
 }  // namespace
 
 void AddDatanodeCommand(CLI::App& app, int* exit_code) {
-  AddRoleCommand(app, Role::kDataNode, "Runs a data node", StartDataNode, exit_code);
+  AddRoleCommand(app, Role::kDataNode, "Run a data node", StartDataNode, exit_code);
 }
 
 }  // namespace openefs::cli

@@ -60,8 +60,8 @@ void SetLimits(const std::vector<std::string>& limits, EmbeddedClusterOptions* o
 // What encrypts its data.
 void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--root-key-file", options->root_key_file,
-                 "Key that encrypts everything else, made if it is missing at the first start "
-                 "(DIR.root-key beside the data directory if left out)")
+                 "Root key file, created at the first start if missing (default: DIR.root-key next "
+                 "to the data directory)")
       ->envname("OPENEFS_ROOT_KEY_FILE");
   dev.add_option_function<std::string>(
          "--kms",
@@ -72,7 +72,7 @@ void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
            }
            options->kms = *settings;
          },
-         "Another KMS that new file systems get their keys from, such as "
+         "External KMS for the keys of new file systems, such as "
          "region=eu-central-1,key=alias/files; see docs/operators/keys.md")
       ->envname("OPENEFS_KMS");
 }
@@ -80,8 +80,8 @@ void AddKeyOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
 // Where others reach it, and as whom. A container says it by its environment.
 void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--listen", options->listen,
-                 "NFS addresses, dealt out to the zones in turn (127.0.1.1, 127.0.2.1, ... "
-                 "and 127.0.0.1 if left out)")
+                 "NFS addresses, assigned to the zones round-robin (default: 127.0.1.1, 127.0.2.1, "
+                 "... and 127.0.0.1)")
       ->delimiter(',')
       ->envname("OPENEFS_LISTEN");
   dev.add_option("--nfs-port", options->nfs_port, "NFS port")
@@ -91,25 +91,23 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
                  "Address of Prometheus metrics; empty for none")
       ->capture_default_str()
       ->envname("OPENEFS_METRICS_LISTEN");
-  dev.add_option("--api-listen", options->api_listen,
-                 "Address of the API that Amazon EFS's clients call; empty for none")
+  dev.add_option("--api-listen", options->api_listen, "Address of the EFS API; empty for none")
       ->capture_default_str()
       ->envname("OPENEFS_API_LISTEN");
   dev.add_option_function<std::vector<std::string>>(
          "--api-limits",
          [options](const std::vector<std::string>& limits) { SetLimits(limits, options); },
-         "What the API lets an account have, such as file_systems=10000,access_points=20000")
+         "API quotas per account, such as file_systems=10000,access_points=20000")
       ->delimiter(',');
   dev.add_option("--subnet", options->subnet,
-                 "Range of addresses that this machine has, for mount targets of all zones "
-                 "(127.ZONE.0.0/16 if left out)")
+                 "Local CIDR block for the mount targets of all zones (default: 127.ZONE.0.0/16)")
       ->envname("OPENEFS_SUBNET");
   // Not those of AWS: they would be somebody's own, for Amazon.
   CLI::Option* id = dev.add_option("--access-key-id", options->access_key_id,
-                                   "Key with which clients call the API, made if left out")
+                                   "Access key id for the API (default: generated)")
                         ->envname("OPENEFS_ACCESS_KEY_ID");
   CLI::Option* secret =
-      dev.add_option("--secret-access-key", options->secret_access_key, "Its secret")
+      dev.add_option("--secret-access-key", options->secret_access_key, "Secret of that access key")
           ->envname("OPENEFS_SECRET_ACCESS_KEY");
   id->needs(secret);
 }
@@ -118,8 +116,8 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
 
 void AddDevCommand(CLI::App& app, int* exit_code) {
   auto options = std::make_shared<EmbeddedClusterOptions>();
-  CLI::App* dev = app.add_subcommand("dev", "Runs a cluster of simulated zones in one process");
-  dev->add_option("--data-dir", options->data_dir, "Where all state lives but the root key")
+  CLI::App* dev = app.add_subcommand("dev", "Run a cluster of simulated zones in one process");
+  dev->add_option("--data-dir", options->data_dir, "Directory for all state except the root key")
       ->capture_default_str();
   AddKeyOptions(*dev, options.get());
   AddAddressOptions(*dev, options.get());
@@ -129,28 +127,26 @@ void AddDevCommand(CLI::App& app, int* exit_code) {
   dev->add_option("--datanodes-per-az", options->datanodes_per_az, "Data nodes in each zone")
       ->check(CLI::Range(1, 16))
       ->capture_default_str();
-  dev->add_option("--lease-seconds", options->lease_seconds, "NFS lease")
+  dev->add_option("--lease-seconds", options->lease_seconds, "NFS lease duration")
       ->check(CLI::Range(1, 3600))
       ->capture_default_str();
   dev->add_option("--days-ahead", options->days_ahead,
-                  "Puts the cluster's date forward, to try life-cycle policies; it never goes back")
+                  "Advance the cluster's date to test lifecycle policies; cannot be undone")
       ->check(CLI::Range(0, 3650));
   dev->add_flag("--read-leases,!--no-read-leases", options->read_leases,
-                "Metadata reads trust the leader's clock, which all replicas share, for a fraction "
-                "of a second")
+                "Serve metadata reads under a leader lease, without a quorum round trip")
       ->capture_default_str();
-  dev->add_option("--read-cache-mib", options->read_cache_mib,
-                  "Memory for file data that was read, in MiB")
+  dev->add_option("--read-cache-mib", options->read_cache_mib, "Size of the file data cache in MiB")
       ->check(CLI::Range(0, 1 << 20))
       ->capture_default_str();
   dev->add_option("--tcp-congestion-control", options->tcp_congestion_control,
-                  "Of connections to clients, as the kernel names it; system: what the system uses")
+                  "Congestion control algorithm for NFS connections; system: the kernel's default")
       ->capture_default_str();
   dev->add_flag("--read-delegations,!--no-read-delegations", options->read_delegations,
-                "Clients that read a file again and again open it without asking")
+                "Grant read delegations, so that clients can reopen files without a request")
       ->capture_default_str();
   dev->add_option("--metadata-cache-mib", options->metadata_cache_mib,
-                  "Memory for what the metadata's tables hold, in MiB")
+                  "Size of the metadata cache in MiB")
       ->check(CLI::Range(8, 1 << 20))
       ->capture_default_str();
   dev->callback([options, exit_code, dev] {

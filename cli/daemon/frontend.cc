@@ -49,7 +49,7 @@ class FrontEndRole final : public RunningRole {
     if (security != nullptr) options.vault_nodes = client_->Channels();
     if (security != nullptr && options.root_key != nullptr) {
       Log(LogLevel::kWarning, "cli.needless_root_key",
-          {{"why", "a front-end needs no root_key_file once the metadata nodes run this build"}});
+          {{"why", "front-ends do not use root_key_file: remove it from the configuration"}});
     }
     if (config.kms) options.outside_kms = std::make_shared<control::OutsideKms>(*config.kms);
     options.lease_ms = config.lease_seconds * 1000;
@@ -77,7 +77,7 @@ absl::StatusOr<std::unique_ptr<RunningRole>> StartFrontEnd(const RoleConfig& con
 }  // namespace
 
 void AddFrontendCommand(CLI::App& app, int* exit_code) {
-  AddRoleCommand(app, Role::kFrontend, "Runs an NFS front-end", StartFrontEnd, exit_code);
+  AddRoleCommand(app, Role::kFrontend, "Run an NFS front-end", StartFrontEnd, exit_code);
 }
 
 }  // namespace openefs::cli

@@ -157,7 +157,7 @@ absl::StatusOr<std::unique_ptr<RunningRole>> StartMetadata(const RoleConfig& con
 }  // namespace
 
 void AddMetadataCommand(CLI::App& app, int* exit_code) {
-  AddRoleCommand(app, Role::kMetadata, "Runs a metadata replica", StartMetadata, exit_code);
+  AddRoleCommand(app, Role::kMetadata, "Run a metadata node", StartMetadata, exit_code);
 }
 
 }  // namespace openefs::cli

@@ -63,22 +63,24 @@ absl::Status Create(EfsCalls& calls, const NewAccessPointOptions& options) {
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code) {
   auto options = std::make_shared<NewAccessPointOptions>();
   CLI::App* create = access_point.add_subcommand(
-      "create", "Makes a way into a file system with a directory and an identity of its own");
-  create->add_option("file-system", options->file_system, "Its id or its name")->required();
-  create->add_option("--name", options->name, "For people");
+      "create", "Create an access point with its own root directory and POSIX identity");
+  create->add_option("file-system", options->file_system, "Id or name")->required();
+  create->add_option("--name", options->name, "Display name");
   create->add_option("--path", options->path, "The directory that clients see as /")
       ->capture_default_str();
-  create->add_option("--user", options->user, "UID,GID[,GID...] of whoever comes this way")
+  create->add_option("--user", options->user, "UID,GID[,GID...] enforced for all requests")
       ->delimiter(',')
       ->check(NotEmpty)
       ->expected(2, 18);
   create
       ->add_option("--owner", options->owner,
-                   "UID,GID of the directory, which the first mount makes if it is not there")
+                   "UID,GID that owns the root directory if the first mount has to create it")
       ->delimiter(',')
       ->check(NotEmpty)
       ->expected(2);
-  create->add_option("--permissions", options->permissions, "Of the directory, with --owner")
+  create
+      ->add_option("--permissions", options->permissions,
+                   "With --owner: mode of the root directory, in octal")
       ->capture_default_str();
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {

@@ -16,8 +16,8 @@ struct DeleteAccessPointOptions : EfsOptions {
 
 void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code) {
   auto options = std::make_shared<DeleteAccessPointOptions>();
-  CLI::App* remove = access_point.add_subcommand(
-      "delete", "Takes an access point away; whoever has it mounted goes on");
+  CLI::App* remove =
+      access_point.add_subcommand("delete", "Delete an access point; existing mounts keep working");
   remove->add_option("id", options->id, "fsap-...")->required();
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {

@@ -40,8 +40,8 @@ absl::Status List(EfsCalls& calls, const ListAccessPointsOptions& options) {
 
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code) {
   auto options = std::make_shared<ListAccessPointsOptions>();
-  CLI::App* list = access_point.add_subcommand("list", "Lists the access points of a file system");
-  list->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::App* list = access_point.add_subcommand("list", "List the access points of a file system");
+  list->add_option("file-system", options->file_system, "Id or name")->required();
   AddEfsOptions(*list, options.get());
   list->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return List(calls, *options); });

@@ -28,9 +28,10 @@ absl::Status Update(EfsCalls& calls, const UpdateAccessPointOptions& options) {
 
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code) {
   auto options = std::make_shared<UpdateAccessPointOptions>();
-  CLI::App* update = access_point.add_subcommand("update", "Sets the rates of an access point");
+  CLI::App* update = access_point.add_subcommand(
+      "update", "Set the guaranteed throughput and the rate limit of an access point");
   update->add_option("id", options->id, "fsap-...")->required();
-  CLI::Option_group* what = update->add_option_group("what", "At least one of them");
+  CLI::Option_group* what = update->add_option_group("what", "Settings to change");
   AddRateOptions(*what, &options->rates);
   what->require_option();
   AddEfsOptions(*update, options.get());

@@ -29,9 +29,8 @@ int RunFsCa(const ClusterLocation& location) {
 
 void AddFsCaCommand(CLI::App& fs, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* ca = fs.add_subcommand("ca",
-                                   "Prints the certificate by which clients know the cluster's "
-                                   "front-ends and API servers (PEM)");
+  CLI::App* ca = fs.add_subcommand(
+      "ca", "Print the CA certificate (PEM) with which clients verify front-ends and API servers");
   AddClusterLocationOptions(*ca, location.get());
   ca->callback([location, exit_code] { *exit_code = RunFsCa(*location); });
 }

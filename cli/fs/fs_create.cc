@@ -63,7 +63,8 @@ absl::Status Configure(EfsCalls& calls, const std::string& id, const FsSettings&
   absl::Status status = ApplyLifecycle(calls, id, settings);
   if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
   if (status.ok() || calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok()) return status;
-  return {status.code(), absl::StrCat(id, " was made without its settings: ", status.message())};
+  return {status.code(),
+          absl::StrCat(id, " was created, but its settings were not applied: ", status.message())};
 }
 
 void WarnOfOneZone(const std::string& zone) {
@@ -125,30 +126,30 @@ int RunFsCreate(const CLI::App& command, const NewFsOptions& options) {
 void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<NewFsOptions>();
   CLI::App* create =
-      fs.add_subcommand("create", "Makes a file system and prints how each zone mounts it");
-  create->add_option("name", options->name, "For people; ids are given by the cluster");
+      fs.add_subcommand("create", "Create a file system and print the mount command for each zone");
+  create->add_option("name", options->name, "Display name; the cluster assigns the id");
   create->add_flag("--no-mount-targets", options->no_mount_targets,
-                   "No addresses yet (openefs mount-target create)");
-  CLI::Option* plain = create->add_flag("--no-encryption", options->no_encryption,
-                                        "Keep its files as they are on the disks");
+                   "Do not create mount targets (see openefs mount-target create)");
+  CLI::Option* plain =
+      create->add_flag("--no-encryption", options->no_encryption, "Disable encryption at rest");
   create
       ->add_option("--kms-key", options->kms_key,
-                   "Id, ARN or alias of the key that protects it (aws kms), instead of the usual "
-                   "one")
+                   "Id, ARN or alias of the KMS key to use instead of the default key")
       ->check(NotEmpty)
       ->excludes(plain);
   create->add_option("--zone", options->zone,
-                     "One Zone: keep its data in this zone alone, and lose it with the zone");
+                     "One Zone: store the data only in this zone; it is lost if the zone is lost");
   create
       ->add_option("--metadata-replicas", options->metadata_replicas,
-                   "6: its names outlast the loss of a zone and one more node")
+                   "With 6, the metadata survives the loss of a zone and one more node")
       ->check(CLI::IsMember({"3", "6"}));
   CLI::Option* max_io = create->add_flag(
       "--max-io", options->max_io,
-      "Spread its metadata over all groups: more operations, each a little slower");
+      "Shard the metadata over all groups: more operations per second, slightly higher latency");
   create
       ->add_option("--shards", options->shards,
-                   "The most groups that it can ever use: a power of two up to 1024 (64)")
+                   "Number of shards, which limits the groups it can use: a power of two up to "
+                   "1024 (default: 64)")
       ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; })
       ->needs(max_io);
   AddFsSettingsOptions(*create, &options->settings);

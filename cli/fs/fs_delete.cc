@@ -42,10 +42,10 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
 
 void AddFsDeleteCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<DeleteFsOptions>();
-  CLI::App* remove = fs.add_subcommand("delete", "Deletes a file system with all its files");
-  remove->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::App* remove = fs.add_subcommand("delete", "Delete a file system and all its files");
+  remove->add_option("file-system", options->file_system, "Id or name")->required();
   remove->add_flag("--mounted", options->mounted,
-                   "Also its mount targets: whoever has it mounted is cut off");
+                   "Also delete its mount targets, disconnecting their clients");
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Delete(calls, *options); });

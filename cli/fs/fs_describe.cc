@@ -78,8 +78,8 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
 
 void AddFsDescribeCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<DescribeOptions>();
-  CLI::App* describe = fs.add_subcommand("describe", "Shows a file system and how to mount it");
-  describe->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::App* describe = fs.add_subcommand("describe", "Show a file system and its mount commands");
+  describe->add_option("file-system", options->file_system, "Id or name")->required();
   AddEfsOptions(*describe, options.get());
   describe->callback([options, exit_code] {
     *exit_code =

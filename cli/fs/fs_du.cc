@@ -70,10 +70,12 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
 
 void AddFsDuCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<DuOptions>();
-  CLI::App* du = fs.add_subcommand("du", "Counts the bytes and objects of a tree by storage class");
-  CLI::Option* named = du->add_option("file-system", options->file_system, "Its id or its name");
-  du->add_option("path", options->path, "The top of the tree")->capture_default_str();
-  du->add_option("--access-point", options->access_point, "fsap-...: the tree that it shows")
+  CLI::App* du =
+      fs.add_subcommand("du", "Count the bytes and objects of a directory tree by storage class");
+  CLI::Option* named = du->add_option("file-system", options->file_system, "Id or name");
+  du->add_option("path", options->path, "Root of the directory tree")->capture_default_str();
+  du->add_option("--access-point", options->access_point,
+                 "Count the directory tree of this access point (fsap-...)")
       ->excludes(named);
   AddEfsOptions(*du, options.get());
   du->callback([options, exit_code] {

@@ -35,7 +35,7 @@ absl::Status List(EfsCalls& calls, bool as_json, bool quiet) {
 
 void AddFsListCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<EfsOptions>();
-  CLI::App* list = fs.add_subcommand("list", "Lists all file systems");
+  CLI::App* list = fs.add_subcommand("list", "List file systems");
   AddEfsOptions(*list, options.get());
   auto quiet = std::make_shared<bool>(false);
   list->add_flag("-q,--quiet", *quiet, "Print only the ids")->excludes("--json");

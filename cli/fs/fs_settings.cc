@@ -18,7 +18,8 @@ void AddLifecycleOptions(CLI::App& command, FsSettings* settings) {
       ->check(days);
   command
       .add_option("--archive-after", settings->archive_after_days,
-                  "Days until it moves to Archive, which needs the mode elastic; 0: never")
+                  "Days without access until a file moves to Archive (requires elastic "
+                  "throughput); 0: never")
       ->check(days);
   command.add_flag_function(
       "--back-after-access,!--no-back-after-access",
@@ -43,9 +44,9 @@ json::array PoliciesOf(const FsSettings& settings, const pb::LifecyclePolicy& be
 
 void AddRateOptions(CLI::App& command, RateOptions* options) {
   command.add_option("--guaranteed-mibps", options->guaranteed_mibps,
-                     "Metered MiB/s that it gets before others get more; 0: none");
+                     "Guaranteed throughput in metered MiB/s; 0: none");
   command.add_option("--highest-mibps", options->highest_mibps,
-                     "Metered MiB/s that it never exceeds; 0: none");
+                     "Rate limit in metered MiB/s; 0: none");
 }
 
 json::object RateMembers(const RateOptions& options) {
@@ -58,13 +59,13 @@ json::object RateMembers(const RateOptions& options) {
 void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
   command
       .add_option("--throughput-mode", settings->mode,
-                  "As in EFS; naming a mode turns its limits on")
+                  "EFS throughput mode; setting it also enforces its limits")
       ->check(CLI::IsMember({"bursting", "provisioned", "elastic"}));
   command.add_option("--provisioned-mibps", settings->provisioned_mibps,
-                     "Metered MiB/s of the mode provisioned");
+                     "Provisioned throughput in metered MiB/s");
   command
       .add_option("--limits", settings->limits,
-                  "Whether the mode's limits are enforced; default: as `cluster set` says")
+                  "Enforce the limits of the throughput mode; default: follow `cluster set`")
       ->check(CLI::IsMember({"on", "off", "default"}));
   AddRateOptions(command, &settings->rates);
   AddLifecycleOptions(command, settings);

@@ -32,13 +32,14 @@ struct UpdateFsOptions : EfsOptions {
 absl::Status ChangeKey(EfsCalls& calls, const UpdateFsOptions& options, const std::string& id) {
   const auto root_key = FindRootKey(options.location, calls.records());
   if (!root_key.ok()) return root_key.status();
-  if (*root_key == nullptr) return absl::FailedPreconditionError("this cluster encrypts nothing");
+  if (*root_key == nullptr)
+    return absl::FailedPreconditionError("encryption is not enabled on this cluster");
   const auto kms = FindKms(options.location);
   if (!kms.ok()) return kms.status();
   const absl::Status changed = control::ChangeDataKey(calls.records(), calls.metadata(), **root_key,
                                                       kms->get(), efs_keys::kUsualAccount, id);
   if (!changed.ok()) return changed;
-  SafePrintf("what %s holds is being written anew: openefs fs describe %s\n", id, id);
+  SafePrintf("re-encrypting %s; for progress run: openefs fs describe %s\n", id, id);
   return absl::OkStatus();
 }
 
@@ -65,7 +66,7 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
   rates.rates = settings.rates;
   Step mode = {"mode", !ModeMembers(settings).empty(),
                [&] { return ApplyMode(calls, id, settings); }};
-  Step lifecycle = {"life cycle", HasLifecycle(settings),
+  Step lifecycle = {"lifecycle", HasLifecycle(settings),
                     [&] { return ApplyLifecycle(calls, id, settings); }};
   if (settings.archive_after_days == 0) std::swap(mode, lifecycle);
   return {{"rates", !RateMembers(settings.rates).empty(),
@@ -99,17 +100,17 @@ absl::Status Update(EfsCalls& calls, const UpdateFsOptions& options) {
 
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<UpdateFsOptions>();
-  CLI::App* update =
-      fs.add_subcommand("update", "Changes a file system's name, throughput, life cycle or key");
-  update->add_option("file-system", options->file_system, "Its id or its name")->required();
-  CLI::Option_group* what = update->add_option_group("what", "At least one of them");
+  CLI::App* update = fs.add_subcommand(
+      "update", "Change a file system's name, throughput, lifecycle policy or data key");
+  update->add_option("file-system", options->file_system, "Id or name")->required();
+  CLI::Option_group* what = update->add_option_group("what", "Settings to change");
   what->add_option("--name", options->name, "The new name");
   what->add_flag("--new-data-key", options->new_data_key,
-                 "Encrypts new data with another key, and then all that is there");
+                 "Rotate the data key and re-encrypt existing data");
   AddFsSettingsOptions(*what, &options->settings);
   what->require_option();
   update->add_option("--owner", options->owner,
-                     "Its account, to set limits and rates for another account's file system");
+                     "Owning account, to set the limits of another account's file system");
   AddEfsOptions(*update, options.get());
   update->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Update(calls, *options); });

@@ -90,11 +90,11 @@ absl::Status Report(EfsCalls& calls, const UsageOptions& options) {
 
 void AddFsUsageCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<UsageOptions>();
-  CLI::App* usage = fs.add_subcommand("usage", "Reports what file systems have used in each month");
-  usage->add_option("file-system", options->file_system, "Its id or its name (all if left out)");
+  CLI::App* usage = fs.add_subcommand("usage", "Report the monthly usage of file systems");
+  usage->add_option("file-system", options->file_system, "Id or name (default: all)");
   usage->add_option("--month", options->month, "Only this month (UTC), such as 2026-12");
   AddEfsOptions(*usage, options.get());
-  usage->add_flag("--csv", options->csv, "All columns, for a spreadsheet")->excludes("--json");
+  usage->add_flag("--csv", options->csv, "Print all columns as CSV")->excludes("--json");
   usage->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Report(calls, *options); });
   });

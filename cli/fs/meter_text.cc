@@ -81,7 +81,7 @@ std::string ProgressText(const json::value& storage) {
   AddPhrase(&phrases, "", NumberOf(storage, "MovingFiles"), " files now");
   AddPhrase(&phrases, "", NumberOf(storage, "OverdueHours"), " h behind the policy");
   AddPhrase(&phrases, "up to ", NumberOf(storage, "UnindexedObjects"),
-            " objects are not looked at yet");
+            " objects are not indexed yet");
   return absl::StrJoin(phrases, ", ");
 }
 

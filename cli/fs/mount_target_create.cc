@@ -63,14 +63,14 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
 void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
   auto options = std::make_shared<NewMountTargetOptions>();
   CLI::App* create = mount_target.add_subcommand(
-      "create", "Gives a file system an address in a zone, or in every one that has none");
-  create->add_option("file-system", options->file_system, "Its id or its name")->required();
-  CLI::Option* zone = create->add_option("--zone", options->zone, "Only there");
+      "create", "Create a mount target in one zone, or in every zone that has none");
+  create->add_option("file-system", options->file_system, "Id or name")->required();
+  CLI::Option* zone = create->add_option("--zone", options->zone, "Only in this zone");
   create->add_option("--address", options->address, "A free address of the zone's subnet")
       ->needs(zone);
   create
       ->add_option("--access-point", options->access_point,
-                   "fsap-...: at the address only this access point is mounted, also without TLS")
+                   "Serve only this access point (fsap-...) at the address, even without TLS")
       ->check(NotEmpty);
   AddEfsOptions(*create, options.get());
   create->callback([options, exit_code] {

@@ -16,8 +16,8 @@ struct DeleteMountTargetOptions : EfsOptions {
 
 void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code) {
   auto options = std::make_shared<DeleteMountTargetOptions>();
-  CLI::App* remove = mount_target.add_subcommand(
-      "delete", "Takes an address away; whoever has mounted it there is cut off");
+  CLI::App* remove =
+      mount_target.add_subcommand("delete", "Delete a mount target, disconnecting its clients");
   remove->add_option("id", options->id, "fsmt-...")->required();
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {

@@ -37,8 +37,8 @@ absl::Status List(EfsCalls& calls, const ListMountTargetsOptions& options) {
 
 void AddMountTargetListCommand(CLI::App& mount_target, int* exit_code) {
   auto options = std::make_shared<ListMountTargetsOptions>();
-  CLI::App* list = mount_target.add_subcommand("list", "Lists the addresses of a file system");
-  list->add_option("file-system", options->file_system, "Its id or its name")->required();
+  CLI::App* list = mount_target.add_subcommand("list", "List the mount targets of a file system");
+  list->add_option("file-system", options->file_system, "Id or name")->required();
   AddEfsOptions(*list, options.get());
   list->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return List(calls, *options); });

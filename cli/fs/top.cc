@@ -94,12 +94,12 @@ absl::Status Watch(EfsCalls& calls, const TopOptions& options) {
 
 void AddTopCommand(CLI::App& app, int* exit_code) {
   auto options = std::make_shared<TopOptions>();
-  CLI::App* top = app.add_subcommand("top", "Shows the busiest clients and directories");
-  top->add_option("file-system", options->file_system, "Its id or its name (all if left out)");
-  top->add_option("--rows", options->rows, "Of each table")
+  CLI::App* top = app.add_subcommand("top", "Show the busiest clients and directories");
+  top->add_option("file-system", options->file_system, "Id or name (default: all)");
+  top->add_option("--rows", options->rows, "Rows per table")
       ->check(CLI::Range(size_t{1}, control::kMaxTopRows))
       ->capture_default_str();
-  top->add_flag("--once", options->once, "Print once and end");
+  top->add_flag("--once", options->once, "Print once and exit");
   AddEfsOptions(*top, options.get());
   top->callback([options, exit_code] {
     BlockShutdownSignals();

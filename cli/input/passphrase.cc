@@ -46,7 +46,8 @@ absl::StatusOr<std::string> ReadFirstLine(const std::string& path) {
   std::ifstream file(path);
   std::string line;
   if (std::getline(file, line)) return line;
-  return absl::FailedPreconditionError(absl::StrCat(path, ": no passphrase can be read there"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, ": cannot read a passphrase from this file"));
 }
 
 }  // namespace
@@ -60,10 +61,10 @@ absl::StatusOr<std::string> ReadPassphrase(const std::string& file, bool fresh) 
   }
   if (passphrase->empty()) return absl::InvalidArgumentError("the passphrase is empty");
   if (!fresh || !file.empty()) return passphrase;
-  const absl::StatusOr<std::string> again = Ask("The same again");
+  const absl::StatusOr<std::string> again = Ask("Repeat the passphrase");
   if (!again.ok()) return again;
   if (*again == *passphrase) return passphrase;
-  return absl::InvalidArgumentError("the two passphrases are not the same");
+  return absl::InvalidArgumentError("the passphrases do not match");
 }
 
 }  // namespace openefs::cli

@@ -41,7 +41,7 @@ absl::StatusOr<std::vector<control::ZoneSubnet>> ZoneSubnets(
                         absl::SimpleAtoi(parts.second, &bits) && bits >= 1 && bits <= kAddressBits;
   if (!is_range) {
     return absl::InvalidArgumentError(
-        absl::StrCat(range, " is no range of IPv4 addresses such as 172.18.128.0/17"));
+        absl::StrCat(range, " is not an IPv4 CIDR block such as 172.18.128.0/17"));
   }
   const int zone_bits = bits + std::bit_width(zones.size() - 1);
   const uint64_t each = zone_bits > kAddressBits ? 0 : uint64_t{1} << (kAddressBits - zone_bits);

@@ -35,7 +35,7 @@ absl::StatusOr<pb::FileSystem> CreateBesideOldest(metadata::MetadataClient& clie
   const auto state = control::GetClusterState(client);
   if (!state.ok()) return state.status();
   if (state->file_systems().empty()) {
-    return absl::FailedPreconditionError("`openefs cluster format` makes the first file system");
+    return absl::FailedPreconditionError("`openefs cluster format` creates the first file system");
   }
   const GroupId group = metadata::OldestFileSystem(*state).groups(0);
   const auto signal = std::make_shared<StopSignal>();

@@ -48,7 +48,7 @@ absl::Status TakeInitialPlace(Join& join) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      absl::StrCat(join.self.ToString(), " is none of the cluster's first metadata nodes (",
+      absl::StrCat(join.self.ToString(), " is not one of the cluster's initial metadata nodes (",
                    absl::StrJoin(known, ", "), "); another one can join when these have started"));
 }
 
@@ -57,21 +57,20 @@ absl::Status TakeNewPlace(Join& join) {
   for (const NodeId id : join.facts.removed_nodes) {
     highest = std::max(highest, id);
     if (id == join.options.node_id) {
-      return Taken(absl::StrCat("metadata node ", id, " was removed; ids are never given again"));
+      return Taken(absl::StrCat("metadata node ", id, " was removed; ids cannot be reused"));
     }
   }
   for (const MetadataNodeConfig& node : join.facts.metadata_nodes) {
     highest = std::max(highest, node.id);
     if (node.id != join.options.node_id && node.address != join.self.ToString()) continue;
-    return Taken(
-        absl::StrCat("metadata node ", node.id, " at ", node.address, " is there already"));
+    return Taken(absl::StrCat("metadata node ", node.id, " at ", node.address, " already exists"));
   }
   join.config.node_id = join.options.node_id != 0 ? join.options.node_id : highest + 1;
   join.config.az = join.options.az;
   join.config.metadata_nodes.push_back({join.config.node_id, join.config.az, join.self.ToString()});
   if (join.config.metadata_nodes.size() <= kMaxMetadataNodes) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the cluster has ", kMaxMetadataNodes, " metadata nodes already, and may not have more"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster has ", kMaxMetadataNodes, " metadata nodes, which is the maximum"));
 }
 
 absl::Status JoinAsMetadata(Join& join) {
@@ -88,9 +87,9 @@ absl::Status CheckReadyToJoin(const Join& join) {
   if (join.facts.formed) return absl::OkStatus();
   std::vector<std::string> nodes;
   for (const MetadataNodeConfig& node : join.facts.metadata_nodes) nodes.push_back(node.address);
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the cluster has not begun: its metadata nodes wait until all of them have started once (",
-      absl::StrJoin(nodes, ", "), ")"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster has not formed yet: all initial metadata nodes must start once (",
+                   absl::StrJoin(nodes, ", "), ")"));
 }
 
 absl::Status JoinAsDataNode(Join& join) {
@@ -103,7 +102,7 @@ absl::Status JoinAsDataNode(Join& join) {
         node.address() == join.self.ToString() && node.status() != pb::NODE_GONE;
     if (node.node_id() != join.options.node_id && !same_place) continue;
     return Taken(absl::StrCat("data node ", node.node_id(), " of ", node.az(), " at ",
-                              node.address(), " is there already; ids are never given again"));
+                              node.address(), " already exists; ids cannot be reused"));
   }
   join.config.node_id = join.options.node_id != 0 ? join.options.node_id : highest + 1;
   join.config.calls_listen = join.self.ToString();
@@ -136,7 +135,7 @@ absl::StatusOr<Role> ParseRole(const std::string& name) {
   if (absl::StartsWith(name, control::JoinToken::kPrefix)) {
     return absl::InvalidArgumentError("--member goes with a role, not with a token");
   }
-  return absl::InvalidArgumentError(absl::StrCat("\"", name, "\" is no role"));
+  return absl::InvalidArgumentError(absl::StrCat("\"", name, "\" is not a role"));
 }
 
 absl::StatusOr<std::string> ParseClusterId(const std::string& hex) {

@@ -74,16 +74,16 @@ absl::Status CheckDirectoryIsFree(const RoleConfig& config) {
   if (error) {
     return absl::PermissionDeniedError(absl::StrCat(config.data_dir, ": ", error.message()));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      config.data_dir,
-      " is not empty: a new node begins with an empty directory, and one that has data keeps the "
-      "configuration it had"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(config.data_dir,
+                   " is not empty: a new node needs an empty directory, and an existing node keeps "
+                   "its configuration"));
 }
 
 absl::Status WriteNewRoleFile(RoleConfig config, const std::string& path) {
   std::error_code error;
   if (fs::exists(path, error) || error) {
-    return absl::AlreadyExistsError(absl::StrCat(path, " is there already; name another --output"));
+    return absl::AlreadyExistsError(absl::StrCat(path, " already exists; name another --output"));
   }
   config.allow_plaintext = true;
   absl::Status written = WriteFileDurably(path, PrintRoleConfig(config));

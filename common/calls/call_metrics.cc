@@ -23,15 +23,15 @@ MethodMetrics Make(size_t number) {
   const metrics::Labels labels = {{"method", MethodName(static_cast<Method>(number))}};
   return {
       .call_seconds = &metrics::GetLatency("openefs_peer_call_seconds",
-                                           "Calls to other roles, from call to reply", labels),
-      .failed = &metrics::GetCounter("openefs_peer_failed_total",
-                                     "Calls to other roles that ended with an error", labels),
+                                           "Latency of RPCs to other roles", labels),
+      .failed =
+          &metrics::GetCounter("openefs_peer_failed_total", "Failed RPCs to other roles", labels),
       .sent = &metrics::GetCounter("openefs_peer_sent_total", "One-way messages sent", labels),
       .dropped =
           &metrics::GetCounter("openefs_peer_dropped_total",
-                               "One-way messages dropped: no connection, or no room", labels),
+                               "One-way messages dropped: no connection, or queue full", labels),
       .served = &metrics::GetCounter("openefs_peer_served_total",
-                                     "Calls and one-way messages taken in", labels),
+                                     "RPCs and one-way messages received", labels),
   };
 }
 

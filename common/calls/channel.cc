@@ -164,7 +164,7 @@ absl::Status ChannelCore::WhyDown() const {
   const bool hangs_up = met_ms != 0 && now_ms < met_ms + kRefusalHoldsMs;
   return absl::UnavailableError(absl::StrCat(
       "no connection to ", address_,
-      hangs_up ? ", which is there but may refuse this host's certificate: see its log" : ""));
+      hangs_up ? ", which is reachable but may refuse this host's certificate: see its log" : ""));
 }
 
 // A connection shows the certificate of its handshake for as long as it lives, so a renewed one

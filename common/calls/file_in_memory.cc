@@ -35,7 +35,9 @@ absl::Status FileInMemory::Replace(std::string_view content) {
     if (fresh >= 0) ::close(fresh);
     errno = error;
   }
-  if (!done) return absl::InternalError(absl::StrCat("no file in memory: ", std::strerror(errno)));
+  if (!done)
+    return absl::InternalError(
+        absl::StrCat("cannot create an in-memory file: ", std::strerror(errno)));
   ++version_;
   return absl::OkStatus();
 }

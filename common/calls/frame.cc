@@ -111,7 +111,7 @@ absl::Status SkipField(PieceReader& reader, uint64_t tag, size_t end) {
   uint64_t bytes = 0;
   switch (tag & 7) {
     case kVarint:
-      return reader.Varint() ? absl::OkStatus() : Malformed("cut off");
+      return reader.Varint() ? absl::OkStatus() : Malformed("truncated");
     case kFixed64:
       bytes = 8;
       break;
@@ -124,7 +124,7 @@ absl::Status SkipField(PieceReader& reader, uint64_t tag, size_t end) {
     default:
       return Malformed("unknown type of field");
   }
-  if (reader.left() < end || bytes > reader.left() - end) return Malformed("cut off");
+  if (reader.left() < end || bytes > reader.left() - end) return Malformed("truncated");
   reader.Skip(bytes);
   return absl::OkStatus();
 }
@@ -132,7 +132,7 @@ absl::Status SkipField(PieceReader& reader, uint64_t tag, size_t end) {
 // The bytes of the frame's message or payload, which the reader stands before.
 absl::Status ReadBytes(PieceReader& reader, uint64_t tag, size_t end, Message& message) {
   const std::optional<uint64_t> bytes = reader.Varint();
-  if (!bytes || reader.left() < end || *bytes > reader.left() - end) return Malformed("cut off");
+  if (!bytes || reader.left() < end || *bytes > reader.left() - end) return Malformed("truncated");
   if (tag == Tag(kPayload, kBytes)) {
     message.payload = reader.Share(*bytes);
   } else {
@@ -166,14 +166,14 @@ absl::Status SetNumber(Frame& frame, uint64_t tag, uint64_t value) {
 
 absl::Status ReadField(PieceReader& reader, size_t end, Frame& frame) {
   const std::optional<uint64_t> tag = reader.Varint();
-  if (!tag) return Malformed("cut off");
+  if (!tag) return Malformed("truncated");
   switch (*tag) {
     case Tag(kKind, kVarint):
     case Tag(kMethod, kVarint):
     case Tag(kCallId, kVarint):
     case Tag(kStatus, kVarint): {
       const std::optional<uint64_t> value = reader.Varint();
-      return value ? SetNumber(frame, *tag, *value) : Malformed("cut off");
+      return value ? SetNumber(frame, *tag, *value) : Malformed("truncated");
     }
     case Tag(kMessage, kBytes):
     case Tag(kPayload, kBytes):
@@ -187,7 +187,7 @@ absl::StatusOr<Frame> DecodeFrame(PieceReader& reader) {
   const std::optional<uint64_t> tag = reader.Varint();
   if (tag != Tag(kFramesOfBatch, kBytes)) return Malformed("no frame");
   const std::optional<uint64_t> bytes = reader.Varint();
-  if (!bytes || *bytes > reader.left()) return Malformed("cut off");
+  if (!bytes || *bytes > reader.left()) return Malformed("truncated");
   if (*bytes > kMaxFrameBytes) return Malformed("a frame is too long");
   const size_t end = reader.left() - *bytes;  // what is left behind it
   Frame frame{.kind = {}};

@@ -13,7 +13,7 @@ namespace {
 
 void Count(const char* why_label) {
   metrics::GetCounter("openefs_peer_refused_total",
-                      "Calls refused, and peers not spoken to, because of who the peer is",
+                      "RPCs and connections refused because of the peer's identity",
                       {{"why", why_label}})
       .Add();
 }
@@ -42,7 +42,7 @@ absl::Status PeerRights::Check(Method method) const {
   const std::optional<Role> role = identity_ ? std::optional(identity_->role) : std::nullopt;
   if (MayCall(role, method)) return absl::OkStatus();
   if (!identity_) return RefuseNobody(MethodName(method));
-  return Refuse(method, absl::StrCat(tls::Describe(*identity_), " may not"));
+  return Refuse(method, absl::StrCat(tls::Describe(*identity_), " may not make this RPC"));
 }
 
 absl::Status PeerRights::RefuseNobody(const std::string& method) const {
@@ -60,7 +60,7 @@ std::string HostOfPeer(const std::string& address) { return address.substr(0, ad
 
 void ReportCutPeer(const std::string& address) {
   Report("connections", "common.calls.refused", address, "none",
-         "too many connections have not proven who they are");
+         "too many unauthenticated connections");
 }
 
 // Probes do that, and so do subcommands that end before they have called every node.

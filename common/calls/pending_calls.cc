@@ -47,7 +47,7 @@ void PendingCalls::Later(int64_t delay_ms, void (PendingCalls::*step)()) {
 absl::Status PendingCalls::CheckLimits(size_t bytes) {
   if (bytes > kMaxFrameBytes) return absl::InvalidArgumentError("request too large");
   if (pending_.size() >= kMaxCallsInFlight || pending_bytes_ + bytes > kMaxBytesInFlight) {
-    return absl::ResourceExhaustedError(absl::StrCat("too much under way to ", peer_));
+    return absl::ResourceExhaustedError(absl::StrCat("too many requests in flight to ", peer_));
   }
   return absl::OkStatus();
 }

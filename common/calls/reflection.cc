@@ -62,7 +62,7 @@ OriginHandler AnswerReflection(std::vector<std::string> services) {
   return [services = std::move(services)](const Message& message, ReplyCallback reply, Origin&) {
     reflection::ServerReflectionRequest request;
     if (!request.ParseFromString(message.header)) {
-      return reply(absl::InvalidArgumentError("no reflection request"));
+      return reply(absl::InvalidArgumentError("malformed reflection request"));
     }
     reply(Message{Answer(request, services).SerializeAsString(), {}});
   };
@@ -73,7 +73,7 @@ OriginHandler AnswerHealth(std::vector<std::string> services, bool watch) {
                                                  Origin&) {
     grpc::health::v1::HealthCheckRequest request;
     if (!request.ParseFromString(message.header)) {
-      return reply(absl::InvalidArgumentError("no health check request"));
+      return reply(absl::InvalidArgumentError("malformed health check request"));
     }
     const bool known = request.service().empty() || std::find(services.begin(), services.end(),
                                                               request.service()) != services.end();

@@ -18,7 +18,7 @@ absl::StatusOr<Message> UnwrapOutcome(absl::StatusOr<Message> wrapped) {
   if (!wrapped.ok()) return FailureOfRelay(wrapped.status());
   pb::RelayReply reply;
   if (!reply.ParseFromString(wrapped->header))
-    return absl::UnavailableError("the relay's reply does not parse");
+    return absl::UnavailableError("the relay's reply is malformed");
   if (reply.not_sent()) return NotSent(absl::UnavailableError(reply.header()));
   const auto code = static_cast<absl::StatusCode>(reply.code());
   if (code == absl::StatusCode::kCancelled) return absl::UnavailableError("the relay has stopped");

@@ -79,7 +79,7 @@ class MemberJudge final : public Judge {
     absl::StatusOr<tls::Identity> identity = Current().Check(chain, end, clock_->WallMs() / 1000);
     if (!identity.ok()) return identity;
     if (identity->cluster_id != cluster_id_)
-      return absl::UnauthenticatedError("certificate is of another cluster");
+      return absl::UnauthenticatedError("certificate belongs to another cluster");
     if (!revocations_.Contains({identity->role, identity->node_id})) return identity;
     return absl::UnauthenticatedError(
         absl::StrCat("certificate is revoked (", tls::Describe(*identity), ")"));
@@ -347,9 +347,9 @@ class MemberSecurity final : public Security {
   }
 
   void Tell(int64_t end_s) {
-    static metrics::Gauge& end = metrics::GetGauge(
-        "openefs_certificate_end_timestamp_seconds",
-        "When the certificate ends that this process shows to other roles, in Unix time");
+    static metrics::Gauge& end =
+        metrics::GetGauge("openefs_certificate_end_timestamp_seconds",
+                          "Expiry of this node's certificate, in Unix seconds");
     end.Set(end_s);
     const int64_t now_ms = SystemClock::Get()->MonotonicMs();
     if (end_s - NowSeconds() > kWarnSeconds || now_ms < warn_again_ms_) return;

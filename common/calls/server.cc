@@ -210,11 +210,11 @@ grpc::Status Accepted::Begin(AcceptedPort& port) {
 }
 
 grpc::Status Accepted::Admit(const PeerRights& rights, size_t open) const {
-  if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server stops"};
-  if (open >= kMaxOpen) return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many calls"};
+  if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server is stopping"};
+  if (open >= kMaxOpen) return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many RPCs"};
   if (rights.is_nobody() && !HasRoomForNewHost(rights)) {
     ReportCutPeer(rights.address());
-    return {grpc::StatusCode::ABORTED, "too many hosts join at once"};
+    return {grpc::StatusCode::ABORTED, "too many hosts are joining at once"};
   }
   return grpc::Status::OK;
 }

@@ -164,7 +164,7 @@ void Stream::Step() {
       port->End(status_);
     }
   }
-  if (drained) return Close({grpc::StatusCode::UNAVAILABLE, "server stops"});
+  if (drained) return Close({grpc::StatusCode::UNAVAILABLE, "server is stopping"});
   if (!batch.empty()) port->Write(ToGrpc(batch));
 }
 
@@ -242,8 +242,8 @@ absl::Status Stream::Admit(size_t request_bytes) {
   const bool refused = excess_ == Excess::kRefused && OwesTooMuch(request_bytes);
   ++owed_calls_;
   owed_bytes_ += request_bytes;
-  if (draining_) return absl::UnavailableError("server stops");
-  return refused ? absl::ResourceExhaustedError("too much under way") : absl::OkStatus();
+  if (draining_) return absl::UnavailableError("server is stopping");
+  return refused ? absl::ResourceExhaustedError("too many requests in flight") : absl::OkStatus();
 }
 
 void Stream::ServeRequest(Frame frame) {

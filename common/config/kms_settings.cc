@@ -77,14 +77,14 @@ absl::Status CheckEndpoint(const std::string& endpoint) {
     return absl::InvalidArgumentError("endpoint must be https://HOST or https://HOST:PORT");
   if (IsSafe(endpoint)) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "endpoint must begin with https://, because the answers hold keys; http:// is for 127.0.0.1 "
+      "endpoint must begin with https://, because responses contain keys; http:// is for 127.0.0.1 "
       "only");
 }
 
 absl::Status Check(const KmsSettings& settings) {
   if (settings.region.empty() || settings.key.empty()) {
     return absl::InvalidArgumentError(
-        "must have region, and key: that of file systems for which none is named");
+        "must have region, and key (the default key for file systems)");
   }
   for (const std::string& path : {settings.ca_file, settings.credentials_file}) {
     if (path.empty() || path.front() == '/') continue;

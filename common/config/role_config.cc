@@ -105,7 +105,7 @@ absl::StatusOr<std::vector<std::string>> ParseAddresses(const YAML::Node& node) 
 absl::StatusOr<std::string> ParseRange(const YAML::Node& node) {
   const absl::StatusOr<std::string> range = ParseText(node);
   if (range.ok() && IpRange::Parse(*range).has_value()) return range;
-  return ConfigError(node, "is no range of addresses such as 10.0.1.0/24");
+  return ConfigError(node, "is not a CIDR block such as 10.0.1.0/24");
 }
 
 absl::StatusOr<std::vector<std::string>> ParseRanges(const YAML::Node& node) {
@@ -326,10 +326,10 @@ absl::Status CheckCertificateKeys(const YAML::Node& root, const RoleConfig& conf
   if (config.certificate.empty() != config.cluster_ca.empty()) {
     const char* const there = config.certificate.empty() ? "cluster_ca" : "certificate";
     const char* const missing = config.certificate.empty() ? "certificate" : "cluster_ca";
-    return ConfigError(root[there], absl::StrCat(there, ": needs ", missing, " beside it"));
+    return ConfigError(root[there], absl::StrCat(there, ": needs ", missing, " as well"));
   }
   if (config.certificate_key.empty() || !config.certificate.empty()) return absl::OkStatus();
-  return ConfigError(root["certificate_key"], "certificate_key: needs certificate beside it");
+  return ConfigError(root["certificate_key"], "certificate_key: needs certificate as well");
 }
 
 // What keys must be to each other.
@@ -337,7 +337,7 @@ absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
   if (absl::Status checked = CheckCertificateKeys(root, config); !checked.ok()) return checked;
   if (LiesIn(config.root_key_file, config.data_dir)) {
     return ConfigError(root["root_key_file"],
-                       "root_key_file: move it out of data_dir, or who gets the disk gets its key");
+                       "root_key_file: move it out of data_dir, or a stolen disk includes its key");
   }
   if (config.calls_advertise.empty()) config.calls_advertise = config.calls_listen;
   if (config.host.empty()) config.host = HostOf(config.calls_advertise);

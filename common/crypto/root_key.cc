@@ -46,11 +46,12 @@ absl::StatusOr<RootKeyPtr> LoadRootKey(const std::string& path) {
 absl::StatusOr<SealingKey> ReadRootKey(const std::string& path) {
   struct stat info;
   if (::stat(path.c_str(), &info) != 0) {
-    return Wrong(path, absl::StrCat(std::strerror(errno),
-                                    "; copy it from another host of the cluster, or from where it "
-                                    "was saved"));
+    return Wrong(
+        path,
+        absl::StrCat(std::strerror(errno),
+                     "; copy it from another host of the cluster, or restore it from a backup"));
   }
-  if ((info.st_mode & S_IRWXO) != 0) return Wrong(path, "everybody may read it; chmod 600");
+  if ((info.st_mode & S_IRWXO) != 0) return Wrong(path, "the file is world-readable; chmod 600");
   const absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxKeyFileBytes);
   if (!text.ok()) return Wrong(path, std::string(text.status().message()));
   absl::StatusOr<SealingKey> key = ParseRootKey(*text);
@@ -83,8 +84,7 @@ absl::Status MakeRootKey(const std::string& path) {
 // The file gets its name when it is whole, so a process that is killed leaves no empty key.
 absl::Status WriteNewSecret(const std::string& path, const std::string& text) {
   std::string fresh = path + ".XXXXXX";
-  if (::access(path.c_str(), F_OK) == 0)
-    return absl::AlreadyExistsError(path + " is there already");
+  if (::access(path.c_str(), F_OK) == 0) return absl::AlreadyExistsError(path + " already exists");
   const int fd = ::mkostemp(fresh.data(), O_CLOEXEC);
   if (fd < 0) return Wrong(path, std::strerror(errno));
   const bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
@@ -94,7 +94,7 @@ absl::Status WriteNewSecret(const std::string& path, const std::string& text) {
   const size_t slash = path.rfind('/');
   if (written) return SyncDirectory(slash == std::string::npos ? "." : path.substr(0, slash + 1));
   ::unlink(fresh.c_str());
-  return error == EEXIST ? absl::AlreadyExistsError(path + " is there already")
+  return error == EEXIST ? absl::AlreadyExistsError(path + " already exists")
                          : Wrong(path, std::strerror(error));
 }
 

@@ -27,7 +27,7 @@ absl::Status Judge(const std::string& directory, const absl::StatusOr<std::strin
   if (CountProofs(*proofs) > 1) {
     return absl::FailedPreconditionError(absl::StrCat(
         "data directory ", directory, " is encrypted in part with a root key that was replaced: ",
-        "put the old one back into the file, behind the new one, until `openefs cluster status` "
+        "put the old one back into the file, after the new one, until `openefs cluster status` "
         "says that it is no longer needed"));
   }
   return absl::FailedPreconditionError(absl::StrCat(

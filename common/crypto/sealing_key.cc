@@ -43,7 +43,7 @@ Context Begin(const std::string& key, std::string_view nonce, std::string_view c
 
 absl::StatusOr<std::string> OpenWith(const std::string& key, std::string_view sealed,
                                      std::string_view context) {
-  const absl::Status refused = absl::DataLossError("a secret that this key does not open");
+  const absl::Status refused = absl::DataLossError("cannot decrypt the secret with this key");
   if (sealed.size() < kSecretAt + kTagBytes || sealed[0] != kVersion) return refused;
   const size_t size = sealed.size() - kSecretAt - kTagBytes;
   const Context cipher = Begin(key, sealed.substr(1, kNonceBytes), context, 0);

@@ -79,7 +79,7 @@ void AddGaugeTables(std::vector<prometheus::MetricFamily>* families) {
 prometheus::MetricFamily ResidentMemory() {
   prometheus::MetricFamily family;
   family.name = "process_resident_memory_bytes";
-  family.help = "Memory of this process that is in RAM";
+  family.help = "Resident memory of this process";
   family.type = prometheus::MetricType::Gauge;
   unsigned long pages = 0;
   if (std::FILE* statm = std::fopen("/proc/self/statm", "re")) {

@@ -44,7 +44,7 @@ absl::Status CheckLockout(const Policy& policy, const Request& put, const Policy
   const Decision again = Decide(put, identity, policy);
   if (again.allowed) return absl::OkStatus();
   return absl::InvalidArgumentError("you could not change this policy any more (" + again.reason +
-                                    "); set BypassPolicyLockoutSafetyCheck to put it all the same");
+                                    "); set BypassPolicyLockoutSafetyCheck to apply it anyway");
 }
 
 }  // namespace openefs::policy

@@ -168,7 +168,8 @@ absl::StatusOr<Condition> Condition::Make(const std::string& name, const std::st
   }
   for (const std::string& value : values) {
     std::optional<Test> test = op->test(value);
-    if (!test) return refuse("\"" + value + "\" is no value for " + name + " of \"" + key + "\"");
+    if (!test)
+      return refuse("\"" + value + "\" is not a valid value for " + name + " of \"" + key + "\"");
     condition.tests_.push_back(*std::move(test));
   }
   return condition;

@@ -92,7 +92,7 @@ absl::StatusOr<boost::json::value> ParseDocument(std::string_view document) {
   const size_t parsed = parser.write(document.data(), document.size(), error);
   if (!error) parser.finish(error);
   if (error) {
-    return refuse("the policy is no valid JSON: " + DescribeSyntaxError(document, parsed, error));
+    return refuse("the policy is not valid JSON: " + DescribeSyntaxError(document, parsed, error));
   }
   const std::string_view key = RepeatedKey(document);
   if (key.empty()) return parser.release();

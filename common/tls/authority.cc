@@ -105,7 +105,7 @@ absl::StatusOr<CertificatePtr> Sign(const Draft& draft, EVP_PKEY* key, X509* iss
               X509_set_issuer_name(own, X509_get_subject_name(signer)) == 1;
   for (const Extension& extension : draft.extensions) done = done && Add(extension, own, signer);
   if (!done || X509_sign(own, issuer_key, EVP_sha256()) == 0) {
-    return Failure("no certificate can be made");
+    return Failure("cannot create a certificate");
   }
   return certificate;
 }
@@ -117,7 +117,7 @@ absl::StatusOr<Credential> ToPem(X509* certificate, EVP_PKEY* key) {
 }
 
 absl::StatusOr<Credential> MakeAuthority(const std::string& name, const KeyPtr& key) {
-  if (key == nullptr) return Failure("no authority can be made");
+  if (key == nullptr) return Failure("cannot create a certificate authority");
   const absl::StatusOr<CertificatePtr> made =
       Sign({.common_name = name,
             .extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
@@ -209,7 +209,9 @@ absl::StatusOr<KeyPtr> ProvenKeyOf(const std::string& request) {
   KeyPtr key(asked == nullptr ? nullptr : X509_REQ_get_pubkey(asked.get()));
   const bool proven = key != nullptr && X509_REQ_verify(asked.get(), key.get()) == 1;
   TakeError();
-  if (!proven) return absl::InvalidArgumentError("no request that its own key has signed");
+  if (!proven)
+    return absl::InvalidArgumentError(
+        "the certificate request is malformed or its signature is invalid");
   if (EVP_PKEY_get_security_bits(key.get()) < kMinSecurityBits) {
     return absl::InvalidArgumentError("the key is too weak");
   }
@@ -310,7 +312,7 @@ absl::StatusOr<std::string> CertifyServer(const Credential& authority,
     });
   };
   if (!std::all_of(names.begin(), names.end(), is_name)) {
-    return absl::InvalidArgumentError("a name to certify is no DNS name and no IP address");
+    return absl::InvalidArgumentError("a certificate name must be a DNS name or an IP address");
   }
   const absl::StatusOr<KeyPtr> key = ProvenKeyOf(request);
   if (!key.ok()) return key.status();
@@ -340,7 +342,7 @@ absl::StatusOr<KeyRequest> MakeKeyRequest() {
   if (key == nullptr || X509_REQ_set_pubkey(request.get(), key.get()) != 1 ||
       X509_REQ_sign(request.get(), key.get(), EVP_sha256()) == 0 ||
       PEM_write_bio_X509_REQ(text.get(), request.get()) != 1) {
-    return Failure("no certificate can be asked for");
+    return Failure("cannot create a certificate request");
   }
   char* data = nullptr;
   const long size = BIO_get_mem_data(text.get(), &data);
@@ -395,7 +397,7 @@ absl::StatusOr<Credential> CredentialOf(const TokenCertificate& token) {
   if (!made.ok()) return made.status();
   if (ASN1_STRING_set(SignatureIn(made->get()), token.signature.data(),
                       static_cast<int>(token.signature.size())) != 1) {
-    return Failure("no certificate can be made");
+    return Failure("cannot create a certificate");
   }
   return ToPem(made->get(), key.get());
 }

@@ -54,7 +54,7 @@ absl::StatusOr<std::string> ToUri(const Identity& identity) {
   if (!IsSegment(identity.az)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "zone \"", identity.az,
-        "\" cannot stand in a certificate: only letters, digits, '.', '-' and '_' can"));
+        "\" is not valid in a certificate: use only letters, digits, '.', '-' and '_'"));
   }
   std::string uri = absl::StrCat(kScheme, absl::BytesToHexString(identity.cluster_id), "/",
                                  identity.az, "/", RoleName(identity.role));

@@ -53,7 +53,7 @@ Stream::~Stream() = default;
 
 boost::asio::awaitable<absl::Status> Stream::Handshake() {
   if (!context_.BeginHandshake()) {
-    co_return absl::ResourceExhaustedError("too many others are under way");
+    co_return absl::ResourceExhaustedError("too many handshakes are in progress");
   }
   const std::unique_ptr<ServerContext, void (*)(ServerContext*)> under_way(
       &context_, [](ServerContext* context) { context->EndHandshake(); });
@@ -62,13 +62,13 @@ boost::asio::awaitable<absl::Status> Stream::Handshake() {
     const int result = SSL_accept(ssl_.get());
     const int error = SSL_get_error(ssl_.get(), result);
     if (result == 1) co_return absl::OkStatus();
-    if (error == SSL_ERROR_SYSCALL) co_return absl::UnavailableError("the client has gone");
+    if (error == SSL_ERROR_SYSCALL) co_return absl::UnavailableError("the client disconnected");
     if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
       co_return absl::InvalidArgumentError(TakeError());
     }
     const auto [failure] = co_await socket_.async_wait(
         error == SSL_ERROR_WANT_READ ? tcp::socket::wait_read : tcp::socket::wait_write, kUseTuple);
-    if (failure || !open_) co_return absl::CancelledError("it took too long");
+    if (failure || !open_) co_return absl::CancelledError("timed out");
   }
 }
 

@@ -31,16 +31,16 @@ absl::Status Refused(int error, const X509* certificate, int64_t now_s) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return absl::UnauthenticatedError(
-          absl::StrCat("certificate ended on ", DateOf(X509_get0_notAfter(certificate)), here));
+          absl::StrCat("certificate expired on ", DateOf(X509_get0_notAfter(certificate)), here));
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return absl::UnauthenticatedError(
-          absl::StrCat("certificate begins on ", DateOf(X509_get0_notBefore(certificate)), here));
+      return absl::UnauthenticatedError(absl::StrCat(
+          "certificate is not valid before ", DateOf(X509_get0_notBefore(certificate)), here));
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return absl::UnauthenticatedError("certificate is of another authority");
+      return absl::UnauthenticatedError("certificate was issued by another authority");
     default:
       return absl::UnauthenticatedError(
           absl::StrCat("certificate is refused: ", X509_verify_cert_error_string(error)));
@@ -73,7 +73,7 @@ absl::StatusOr<Trust> Trust::In(const std::string& authorities) {
   trust.store_ = StorePtr(X509_STORE_new(), &X509_STORE_free);
   for (const CertificatePtr& certificate : certificates) {
     if (X509_check_ca(certificate.get()) != 1) {
-      return absl::InvalidArgumentError("holds a certificate that is no authority's");
+      return absl::InvalidArgumentError("holds a certificate that is not a CA certificate");
     }
     if (X509_STORE_add_cert(trust.store_.get(), certificate.get()) != 1) {
       return absl::InternalError(TakeError());
@@ -136,7 +136,7 @@ absl::StatusOr<std::string> AuthorityIn(const std::string& chain, const std::str
     const absl::StatusOr<std::string> found = FingerprintOf(pem);
     if (found.ok() && *found == fingerprint) return pem;
   }
-  return absl::UnauthenticatedError("certificate is of another authority");
+  return absl::UnauthenticatedError("certificate was issued by another authority");
 }
 
 absl::StatusOr<int64_t> EndOf(const std::string& pem) {

@@ -96,8 +96,8 @@ ApiError NeedsTls(const std::string& action) {
   return {400,
           "AccessDeniedException",
           absl::StrCat(action,
-                       " has plaintext, so from another host it needs https:// at the same "
-                       "port. `openefs fs ca` prints the certificate for AWS_CA_BUNDLE."),
+                       " carries plaintext, so other hosts must use https:// at the same port. "
+                       "`openefs fs ca` prints the certificate for AWS_CA_BUNDLE."),
           {}};
 }
 
@@ -125,10 +125,10 @@ std::optional<ApiError> CheckAccess(Protocol protocol, const Caller& caller,
 // The name of an action comes from a table of ours, or has proved that it is one by succeeding:
 // what clients make up must not become a metric.
 void Count(const std::string& action, int status, int64_t duration_ns) {
-  metrics::GetCounter("openefs_api_requests_total", "Requests of the API that were answered",
+  metrics::GetCounter("openefs_api_requests_total", "Completed API requests",
                       {{"action", action}, {"status", std::to_string(status)}})
       .Add();
-  metrics::GetLatency("openefs_api_request_seconds", "Time from a request to its answer",
+  metrics::GetLatency("openefs_api_request_seconds", "Latency of API requests",
                       {{"action", action}})
       .ObserveNs(duration_ns);
 }

@@ -54,7 +54,7 @@ const QueryAction* FindAction(Protocol protocol, const std::string& name) {
 std::optional<ApiError> CheckFields(const Form::Fields& fields) {
   for (const auto& [name, value] : fields) {
     if (IsUtf8(value) && !HasControlCharacters(value)) continue;
-    return ApiError{400, "InvalidParameterValue", "The value of a parameter is no plain text", {}};
+    return ApiError{400, "InvalidParameterValue", "A parameter value is not plain text", {}};
   }
   return std::nullopt;
 }

@@ -45,7 +45,7 @@ absl::StatusOr<GroupId> GroupChoice::Take(uint32_t replicas) {
   if (ranked.empty()) {
     return absl::InternalError(
         absl::StrCat("no group has ", replicas,
-                     " replicas: that takes two metadata nodes in each of three zones"));
+                     " replicas: that requires two metadata nodes in each of three zones"));
   }
   const GroupId chosen = std::get<GroupId>(*ranked.begin());
   ++file_systems_[chosen];

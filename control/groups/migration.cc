@@ -94,7 +94,7 @@ absl::StatusOr<uint64_t> NumberOf(const pb::OperationResult& begun, GroupId to) 
         return migration.number();
       }
       return absl::FailedPreconditionError(
-          absl::StrCat("its migration to group ", migration.to(), " has not ended yet"));
+          absl::StrCat("its migration to group ", migration.to(), " has not finished yet"));
     case pb::FS_NOENT:
       return absl::NotFoundError("there is no such file system");
     case pb::FS_NOTSUPP:
@@ -112,12 +112,12 @@ absl::Status CheckDestination(const pb::ClusterState& state, const pb::FileSyste
   const uint32_t replicas = ReplicasOf(state, to);
   if (replicas == 0) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "group ", to, " takes no file systems: `openefs cluster status` lists the groups"));
+        "group ", to, " accepts no file systems: `openefs cluster status` lists the groups"));
   }
   if (fewer_replicas || replicas >= ReplicasOf(state, fs.groups(0))) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("group ", to, " has only ", replicas,
-                   " replicas, so it survives less: say --accept-fewer-replicas if that is meant"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "group ", to, " has only ", replicas,
+      " replicas, so it tolerates fewer failures: pass --accept-fewer-replicas to proceed"));
 }
 
 absl::StatusOr<uint64_t> BeginMigration(metadata::MetadataClient& client, FileSystemId fs_id,
@@ -134,7 +134,7 @@ absl::StatusOr<uint64_t> BeginMigration(metadata::MetadataClient& client, FileSy
     if (!begun.ok()) return begun.status();
     if (begun->error() != pb::FS_NOT_SAME) return NumberOf(*begun, to);
   }
-  return absl::UnavailableError("other migrations begin all the time: try again");
+  return absl::UnavailableError("conflict with concurrent migrations: try again");
 }
 
 absl::StatusOr<pb::FileSystem> GiveUpMigration(metadata::MetadataClient& client,

@@ -61,8 +61,8 @@ class PlaceGroupsJob final : public Job {
   std::map<GroupId, View> views_;
   GroupSurvey survey_;
   bool is_busy_ = false;  // in this round
-  metrics::Gauge& leaderless_ = metrics::GetGauge(
-      "openefs_groups_without_leader", "Namespace groups of which no node says that it leads");
+  metrics::Gauge& leaderless_ =
+      metrics::GetGauge("openefs_groups_without_leader", "Namespace groups without a leader");
 };
 
 // The state comes first, so that no view is older than the record that it is compared with.

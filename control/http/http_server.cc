@@ -70,8 +70,8 @@ using Parser = http::request_parser<http::string_body>;
 std::string Text(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
 HttpResponse Busy() {
-  static metrics::Counter& busy = metrics::GetCounter(
-      "openefs_api_busy_total", "Requests refused because too many waited for a thread");
+  static metrics::Counter& busy =
+      metrics::GetCounter("openefs_api_busy_total", "Requests refused because the queue was full");
   busy.Add();
   return Failure(503, "ServiceUnavailable");
 }
@@ -82,11 +82,11 @@ HttpResponse RefusalOf(const error_code& error) {
                    absl::StrCat("A request has at most ", kMaxBodyBytes, " bytes of body."));
   }
   if (error == http::error::header_limit || error == http::error::buffer_overflow) {
-    return Refusal(431, "RequestHeaderSectionTooLarge",
-                   absl::StrCat("The line and the fields of a request have at most ", kMaxHeadBytes,
-                                " bytes."));
+    return Refusal(
+        431, "RequestHeaderSectionTooLarge",
+        absl::StrCat("The request line and headers may have at most ", kMaxHeadBytes, " bytes."));
   }
-  return Refusal(400, "BadRequest", absl::StrCat("Not a request of HTTP/1.1: ", error.message()));
+  return Refusal(400, "BadRequest", absl::StrCat("Malformed HTTP/1.1 request: ", error.message()));
 }
 
 // False: it comes from the connection, and there is nobody to tell.
@@ -214,9 +214,9 @@ class Engine {
   RandomSource* const random_;
   uint16_t port_ = 0;
   metrics::Gauge& open_connections_ =
-      metrics::GetGauge("openefs_api_connections", "Connections of clients of the API");
+      metrics::GetGauge("openefs_api_connections", "Open API connections");
   metrics::Counter& cut_off_ = metrics::GetCounter(
-      "openefs_api_cut_off_total", "Connections closed because they were too slow or too many");
+      "openefs_api_cut_off_total", "Connections closed by a timeout or the connection limit");
 
   std::atomic<tls::ServerContext*> tls_{nullptr};
 

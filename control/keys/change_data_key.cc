@@ -19,7 +19,7 @@ absl::Status AddVersion(Draft& draft, const SealingKey& root_key, metadata::KeyS
                         pb::EfsFileSystem* file_system) {
   if (file_system->data_keys().empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
-        file_system->id(), " is not encrypted, which cannot be changed after it was made"));
+        file_system->id(), " is not encrypted, which cannot be changed after creation"));
   }
   if (file_system->data_keys_size() >= kMostVersions) {
     return absl::FailedPreconditionError(

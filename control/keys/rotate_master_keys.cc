@@ -68,7 +68,7 @@ absl::StatusOr<RoundEnd> RotateMasterKeysJob::RunRound(JobContext& context) {
       metadata::ForEachRecord(records, efs_keys::KmsKeys(), [&](const metadata::Record& record) {
         pb::KmsKey key;
         if (!key.ParseFromString(record.value)) {
-          unreadable = absl::DataLossError("the record " + record.key + " does not parse");
+          unreadable = absl::DataLossError("the record " + record.key + " is malformed");
           return absl::OkStatus();
         }
         if (key.rotation_days() == 0 || key.state() != pb::KmsKey::ENABLED) return absl::OkStatus();

@@ -46,7 +46,7 @@ void VaultService::Take(const calls::Message& message, calls::ReplyCallback repl
                         calls::Origin& origin) {
   pb::VaultRequest request;
   if (message.header.size() > kMaxRequestBytes || !request.ParseFromString(message.header)) {
-    return reply(absl::InvalidArgumentError("the request does not parse"));
+    return reply(absl::InvalidArgumentError("the request is malformed"));
   }
   if (!NamesFileSystemsOnly(request)) {
     return reply(origin.rights().Refuse(calls::Method::kVault,
@@ -54,7 +54,7 @@ void VaultService::Take(const calls::Message& message, calls::ReplyCallback repl
   }
   WorkerPool::Job job = [this, request = std::move(request),
                          reply = std::move(reply)](bool run) mutable {
-    if (!run) return reply(absl::UnavailableError("this node's vault is busy, or stops"));
+    if (!run) return reply(absl::UnavailableError("this node's vault is busy or stopping"));
     reply(Answer(request));
   };
   if (!workers_.Submit(job)) job(false);
@@ -66,9 +66,9 @@ absl::StatusOr<calls::Message> VaultService::Answer(const pb::VaultRequest& requ
     MutexLock lock(mu_);
     vault = vault_;
   }
-  if (vault == nullptr) return absl::UnavailableError("this metadata node starts");
+  if (vault == nullptr) return absl::UnavailableError("this metadata node is starting");
   const absl::StatusOr<pb::VaultReply> reply = vault->Ask(request, stop_);
-  if (stop_->Stopped()) return absl::UnavailableError("this metadata node stops");
+  if (stop_->Stopped()) return absl::UnavailableError("this metadata node is stopping");
   if (!reply.ok()) return reply.status();
   return calls::Message{reply->SerializeAsString(), {}};
 }

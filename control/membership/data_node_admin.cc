@@ -22,11 +22,11 @@ absl::Status CheckMayGo(const pb::ClusterMap& map, NodeId id, bool lost) {
   if (!lost) {
     return absl::FailedPreconditionError(
         absl::StrCat("data node ", id, " still holds ", places,
-                     " places: drain it first, or say --lost if it will never come back"));
+                     " slots: drain it first, or pass --lost if it will never come back"));
   }
   if (node->status() == pb::NODE_DOWN) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("data node ", id, " is not lost, it runs: stop or drain it first"));
+      absl::StrCat("data node ", id, " is not lost, it is running: stop or drain it first"));
 }
 
 absl::Status Explain(pb::FsError error, NodeId node) {
@@ -34,9 +34,10 @@ absl::Status Explain(pb::FsError error, NodeId node) {
     case pb::FS_OK:
       return absl::OkStatus();
     case pb::FS_NOTEMPTY:
-      return absl::FailedPreconditionError(absl::StrCat(
-          "without what data node ", node, " has, files could not be read any more: too many ",
-          "others are lost. Bring one of them back, or say --accept-data-loss if none will come"));
+      return absl::FailedPreconditionError(
+          absl::StrCat("removing data node ", node, " would make files unreadable: too many ",
+                       "others are lost. Bring one of them back, or pass --accept-data-loss if "
+                       "none will return"));
     case pb::FS_STALE:
       return absl::FailedPreconditionError(
           absl::StrCat("data node ", node, " has just come back: nothing was changed"));
@@ -104,7 +105,7 @@ absl::StatusOr<std::map<Pool, pb::Code>> WidenPools(metadata::MetadataClient& cl
   if (!state.ok()) return state.status();
   // A node that is away may never come back, and the new code would need it for ever.
   const absl::Status up =
-      CheckDataNodesAreUp(state->map(), ": start it, or take it out (cluster remove)");
+      CheckDataNodesAreUp(state->map(), ": start it, or remove it (cluster remove)");
   if (!up.ok()) return up;
   std::map<Pool, pb::Code> wider = FindWiderCodes(state->map());
   for (const auto& [pool, code] : wider) {

@@ -19,7 +19,7 @@ absl::StatusOr<uint32_t> CommonRules(const MetadataNodes& nodes,
     if (status == nodes.nodes().end()) {
       return absl::UnavailableError(absl::StrCat(
           "metadata node ", member,
-          " does not answer: start it, or take it out (cluster remove-replica), and try again"));
+          " does not answer: start it, or remove it (cluster remove-replica), and try again"));
     }
     common = std::min(common, std::max(1u, status->second.max_rules()));
   }

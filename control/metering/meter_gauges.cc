@@ -20,7 +20,8 @@ metrics::GaugeTable::Column Storage(const char* storage_class) {
 std::vector<metrics::GaugeTable::Column> MeterColumns() {
   return {
       {"openefs_efs_burst_credit_balance_bytes", "BurstCreditBalance"},
-      {"openefs_efs_burst_credit_left_seconds", "Time until credits end at the recent rate"},
+      {"openefs_efs_burst_credit_left_seconds",
+       "Time until burst credits run out at the recent rate"},
       {"openefs_efs_permitted_throughput_bytes",
        "PermittedThroughput: metered bytes per second; +Inf without a limit"},
       {"openefs_efs_percent_io_limit", "PercentIOLimit of the last whole minute"},
@@ -29,10 +30,9 @@ std::vector<metrics::GaugeTable::Column> MeterColumns() {
       Storage("IASizeOverhead"),
       Storage("Archive"),
       Storage("ArchiveSizeOverhead"),
-      {"openefs_efs_moving_files", "Files on their way to another storage class"},
+      {"openefs_efs_moving_files", "Files in transition to another storage class"},
       {"openefs_efs_time_since_last_sync_seconds",
-       "TimeSinceLastSync: of file systems that are replicated to another one, which none can be "
-       "in this version"},
+       "TimeSinceLastSync: unused, because file system replication is not supported"},
   };
 }
 

@@ -43,7 +43,7 @@ absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSys
   for (const absl::string_view name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
     if (!found.ok() || name == ".") continue;
     if (name == ".." || found->type() == pb::SYMLINK) {
-      return absl::InvalidArgumentError("give a path that passes no `..` and no symbolic link");
+      return absl::InvalidArgumentError("the path must contain no `..` and no symbolic link");
     }
     pb::SegmentRequest step = SegmentAt(found->file());
     step.add_operations()->mutable_lookup()->set_name(std::string(name));

@@ -24,7 +24,7 @@ void Ask(calls::Channel& channel, int64_t timeout_ms, Done done) {
                  pb::MetadataNodeStatus status;
                  const bool parses = status.ParseFromString(reply->header);
                  done(parses ? Answer(std::move(status))
-                             : absl::InternalError("the node's status does not parse"));
+                             : absl::InternalError("the node's status is malformed"));
                });
 }
 

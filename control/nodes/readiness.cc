@@ -56,11 +56,11 @@ absl::Status CheckReplicaMayLeave(const MetadataNodes& nodes, NodeId node) {
 
 absl::Status CheckDiskMayGo(const pb::ClusterMap& map, NodeId node) {
   const absl::Status up = CheckDataNodesAreUp(
-      map, ": wait until it is back or rebuilt, or too little may be left of some files", node);
+      map, ": wait until it is back or rebuilt, or some files may become unreadable", node);
   const uint32_t places = PlacesUnderWay(map);
   if (!up.ok() || places == 0) return up;
   return absl::FailedPreconditionError(
-      absl::StrCat(places, " places are being moved or rebuilt: wait until that is done"));
+      absl::StrCat(places, " slots are being moved or rebuilt: wait until that is done"));
 }
 
 }  // namespace openefs::control

@@ -31,11 +31,12 @@ std::string Missing(const pb::MetadataNodeStatus::Group& group, NodeId node, Nod
   const auto match = group.match_index().find(node);
   const uint64_t have = match == group.match_index().end() ? 0 : match->second;
   if (Has(group.learners(), node)) {
-    return absl::StrCat("node ", node, " learns: has ", have, " of ", group.last_index(),
-                        Has(group.need_snapshot(), node) ? ", gets a snapshot" : "");
+    return absl::StrCat("node ", node, " is catching up: at entry ", have, " of ",
+                        group.last_index(),
+                        Has(group.need_snapshot(), node) ? ", receiving a snapshot" : "");
   }
   if (!Has(group.voters(), node)) return absl::StrCat("node ", node, " is not a member yet");
-  if (group.voters_outgoing_size() > 0) return "the change of voters is under way";
+  if (group.voters_outgoing_size() > 0) return "the change of voters is in progress";
   if (Has(group.voters(), replaced)) return absl::StrCat("node ", replaced, " is still a voter");
   return group.configuration_committed() ? "" : "the change is not committed yet";
 }
@@ -88,7 +89,7 @@ absl::StatusOr<pb::MetadataNodeStatus> ReplicaAdmin::FindNewNode(NodeId node,
   calls::Channel* const channel = ChannelTo(node);
   if (channel == nullptr) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "node ", node, " is not in metadata_nodes of the configuration; name its --address"));
+        "node ", node, " is not in metadata_nodes of the configuration; pass its --address"));
   }
   const std::string where = absl::StrCat("node ", node, " at ", addresses().at(node));
   absl::StatusOr<pb::MetadataNodeStatus> status = AskMetadataNode(*channel);
@@ -135,7 +136,7 @@ absl::Status ReplicaAdmin::Ask(const pb::MetadataAdminRequest& request) {
     if (!signal_->Sleep(kAskAgainMs)) return absl::CancelledError("stopping");
   }
   return absl::UnavailableError(
-      absl::StrCat("group ", request.group(), ": ", last.message(), "; it may be asked again"));
+      absl::StrCat("group ", request.group(), ": ", last.message(), "; it is safe to retry"));
 }
 
 absl::Status ReplicaAdmin::WaitUntil(const std::vector<GroupId>& groups, const Progress& progress) {
@@ -155,7 +156,7 @@ absl::Status ReplicaAdmin::WaitUntil(const std::vector<GroupId>& groups, const P
     if (!signal_->Sleep(kLookAgainMs)) return absl::CancelledError("stopping");
     Refresh(signal_);
   }
-  return absl::DeadlineExceededError("it takes longer than a day; the change goes on");
+  return absl::DeadlineExceededError("timed out after a day; the change continues");
 }
 
 absl::Status ReplicaAdmin::AskToAdd(const std::vector<GroupId>& groups, const std::string& address,
@@ -318,7 +319,8 @@ absl::Status ReplicaAdmin::Transfer(NodeId to, const std::function<bool(GroupId)
     return !chosen(id) || (views.contains(id) && !Has(views.at(id).voters(), to));
   });
   if (groups.empty())
-    return absl::InvalidArgumentError(absl::StrCat("node ", to, " votes in no such group"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("node ", to, " is not a voter of any such group"));
   for (const GroupId group : groups) {
     pb::MetadataAdminRequest request;
     request.set_group(group);

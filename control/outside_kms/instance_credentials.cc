@@ -48,19 +48,19 @@ absl::StatusOr<Credentials> InstanceCredentials::Get() {
   const absl::StatusOr<std::string> text = Fetch();
   if (!text.ok()) {
     return absl::NotFoundError(
-        absl::StrCat("this machine has no role of AWS: ", text.status().message()));
+        absl::StrCat("this machine has no IAM role: ", text.status().message()));
   }
   json::error_code error;
   const json::value value = json::parse(*text, error);
   const json::object* const object = error ? nullptr : value.if_object();
-  if (object == nullptr) return absl::NotFoundError("this machine has no role of AWS");
+  if (object == nullptr) return absl::NotFoundError("this machine has no IAM role");
   Credentials found{TextIn(*object, "AccessKeyId"), TextIn(*object, "SecretAccessKey"),
                     TextIn(*object, "Token")};
   absl::Time end;
   const bool is_whole =
       !found.access_key.empty() && !found.secret.empty() &&
       absl::ParseTime(absl::RFC3339_full, TextIn(*object, "Expiration"), &end, nullptr);
-  if (!is_whole) return absl::NotFoundError("this machine's role of AWS has no credentials");
+  if (!is_whole) return absl::NotFoundError("this machine's IAM role has no credentials");
   known_ = std::move(found);
   end_ms_ = absl::ToUnixMillis(end);
   return known_;

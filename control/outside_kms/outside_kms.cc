@@ -68,7 +68,7 @@ absl::Status OutsideKms::AddDataKey(const std::string& master_key, pb::EfsFileSy
                                       {"EncryptionContext", ContextOf(file_system->id())}});
   if (absl::IsUnavailable(made.status())) {
     return absl::UnavailableError(absl::StrCat("The KMS at ", settings_.endpoint,
-                                               " gives no key: ", made.status().message()));
+                                               " returned no key: ", made.status().message()));
   }
   if (!made.ok()) {
     return absl::FailedPreconditionError(
@@ -78,7 +78,7 @@ absl::Status OutsideKms::AddDataKey(const std::string& master_key, pb::EfsFileSy
   const std::string encrypted = BytesIn(*made, "CiphertextBlob");
   if (arn.empty() || encrypted.empty()) {
     return absl::UnavailableError(
-        absl::StrCat("What answers at ", settings_.endpoint, " is no KMS."));
+        absl::StrCat("The server at ", settings_.endpoint, " is not a KMS."));
   }
   file_system->set_kms(settings_.endpoint);
   file_system->set_master_key(arn);
@@ -150,7 +150,7 @@ absl::StatusOr<std::string> OutsideKms::Ask(const Question& question) {
   if (answer.ok()) {
     std::string key = BytesIn(*answer, "Plaintext");
     if (key.size() == StreamCipher::kKeyBytes) return key;
-    return absl::UnavailableError("an answer without a key");
+    return absl::UnavailableError("the response contains no key");
   }
   // A KMS may say so of a ciphertext whose key is gone, too.
   if (absl::StartsWith(answer.status().message(), "AccessDenied")) {
@@ -162,7 +162,7 @@ absl::StatusOr<std::string> OutsideKms::Ask(const Question& question) {
   const bool is_lost = absl::IsNotFound(answer.status()) || absl::IsDataLoss(answer.status());
   if (!is_lost || question.kms == settings_.endpoint) return answer.status();
   return absl::FailedPreconditionError(
-      absl::StrCat(answer.status().message(), " (the key was made at ", question.kms, ")"));
+      absl::StrCat(answer.status().message(), " (the key was created at ", question.kms, ")"));
 }
 
 void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answer) {
@@ -208,7 +208,7 @@ void OutsideKms::Take(const Question& question, absl::StatusOr<std::string> answ
     default:
       if (!IsOpened(key.opened)) {
         key.opened =
-            absl::UnavailableError(absl::StrCat(where, " does not tell its key: ", message));
+            absl::UnavailableError(absl::StrCat(where, " did not return its key: ", message));
       }
       ring.ask_ms = key.asked_ms;
       return TakeSilence(answer.status());
@@ -262,7 +262,7 @@ void OutsideKms::TakeSilence(const absl::Status& why) {
   Log(LogLevel::kWarning, "control.kms_silent",
       {{"kms", settings_.endpoint},
        {"error", std::string(why.message())},
-       {"meanwhile", "keys that are known stay in use, others wait"}});
+       {"meanwhile", "cached keys stay in use; requests for other keys wait"}});
 }
 
 }  // namespace openefs::control

@@ -282,9 +282,9 @@ std::vector<pb::DataNode> NodesAsIfUp(const pb::ClusterMap& map) {
 
 absl::Status TooFewNodes(const Pool& pool, const datastore::CodeSpec& code) {
   return absl::InvalidArgumentError(
-      absl::StrCat("no ", code.n(), " data nodes on hosts of their own are ",
+      absl::StrCat("no ", code.n(), " data nodes on separate hosts are ",
                    pool.zone.empty() ? "spread over the zones" : "there", " as ", code.name,
-                   " needs it for class ", pool.Name()));
+                   " requires for class ", pool.Name()));
 }
 
 // Zones share the ids of a class. Two planners may give one id to different pools; then one of

@@ -80,7 +80,7 @@ absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::C
 absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_t version) {
   pb::Operation operation;
   operation.mutable_raise_rules()->set_version(version);
-  return ToStatus("raising the rules", ExecuteOne(client, group, std::move(operation)));
+  return ToStatus("setting the feature version", ExecuteOne(client, group, std::move(operation)));
 }
 
 absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,

@@ -38,7 +38,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   const auto there = error.fields.find("FileSystemId");
   if (there != error.fields.end()) return there->second;
   return absl::UnavailableError(
-      absl::StrCat("the first file system cannot be made: ", error.message));
+      absl::StrCat("cannot create the first file system: ", error.message));
 }
 
 // The first file system cannot be deleted, so it must not be in clear by mistake.
@@ -68,7 +68,7 @@ absl::StatusOr<uint32_t> AwaitedHosts(metadata::RecordStore& records) {
   uint32_t hosts = 0;
   if (record->revision == 0) return hosts;
   if (absl::SimpleAtoi(record->value, &hosts)) return hosts;
-  return absl::DataLossError("the record of awaited hosts does not parse");
+  return absl::DataLossError("the record of awaited hosts is malformed");
 }
 
 std::string MissingHosts(const pb::ClusterMap& map, uint32_t awaited) {

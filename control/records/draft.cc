@@ -73,9 +73,9 @@ void Draft::Put(const std::string& key, const google::protobuf::MessageLite& mes
 
 void Draft::PutText(const std::string& key, std::string text) {
   if (text.size() > kMaxRecordBytes) {
-    Fail(absl::FailedPreconditionError(absl::StrCat("Tags, policy and rules of one thing may take ",
-                                                    kMaxRecordBytes, " bytes together; these take ",
-                                                    text.size(), ".")));
+    Fail(absl::FailedPreconditionError(
+        absl::StrCat("The tags, policy and rules of a resource may take ", kMaxRecordBytes,
+                     " bytes together; these take ", text.size(), ".")));
   }
   change_.Put(key, std::move(text));
 }
@@ -99,7 +99,7 @@ absl::Status Decide(metadata::RecordStore& records, absl::FunctionRef<bool(Draft
     const absl::StatusOr<bool> done = draft.Commit();
     if (!done.ok() || *done) return done.status();
   }
-  return absl::UnavailableError("Others change the same things all the time; try again.");
+  return absl::UnavailableError("The request conflicts with concurrent updates; try again.");
 }
 
 }  // namespace openefs::control

@@ -46,7 +46,7 @@ class Draft {
     Message message;
     if (record.revision == 0) return std::nullopt;
     if (message.ParseFromString(record.value)) return message;
-    Fail(absl::DataLossError("the record " + record.key + " does not parse"));
+    Fail(absl::DataLossError("the record " + record.key + " is malformed"));
     return std::nullopt;
   }
 

@@ -30,7 +30,7 @@ Result MeaningOf(pb::OperationResult result) {
 
 Result LastResult(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
   if (!response.ok()) return response.status();
-  if ((*response)->results().empty()) return absl::InternalError("no result came back");
+  if ((*response)->results().empty()) return absl::InternalError("the reply has no result");
   return MeaningOf(std::move(*(*response)->mutable_results()->rbegin()));
 }
 
@@ -57,7 +57,7 @@ absl::Status ExecuteAll(const std::shared_ptr<StopSignal>& signal, metadata::Met
         signal, [&](auto answered) { client.Execute(std::move(request), std::move(answered)); });
     if (!response.ok()) return response.status();
     const auto& results = (*response)->results();
-    if (results.empty()) return absl::InternalError("no result came back");
+    if (results.empty()) return absl::InternalError("the reply has no result");
     const pb::FsError last = results.rbegin()->error();
     if (last != pb::FS_OK && last != pb::FS_EXIST) {
       return absl::FailedPreconditionError(absl::StrCat("operation ", done + results.size(), " of ",

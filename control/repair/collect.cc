@@ -61,7 +61,7 @@ absl::StatusOr<RoundEnd> CollectJob::CollectGroup(JobContext& context, GroupId g
   after = full ? blobs.rbegin()->key() : "";
   if (full) return RoundEnd::kMore;
   if (!blobs.empty() && *collected == 0) {
-    return absl::UnavailableError("data nodes that are up do not delete");
+    return absl::UnavailableError("deletion failed on data nodes that are up");
   }
   return blobs.empty() && began_at_start ? RoundEnd::kIdle : RoundEnd::kDone;
 }

@@ -67,19 +67,18 @@ class CompareJob final : public Job {
   std::optional<int64_t> rebalanced_ms_;         // monotonic; unset once a pass is due for it
 
   metrics::Counter& fragments_ =
-      metrics::GetCounter("openefs_compare_fragments_total",
-                          "Fragments on data nodes that were compared with the metadata");
+      metrics::GetCounter("openefs_compare_fragments_total", "Fragments checked by reconciliation");
   metrics::Counter& missing_ = metrics::GetCounter(
       "openefs_compare_missing_total", "Blobs found to lack fragments, or to have damaged ones");
   metrics::Counter& garbage_ = metrics::GetCounter(
-      "openefs_compare_garbage_total", "Fragments found that nothing refers to, and deleted");
+      "openefs_compare_garbage_total", "Unreferenced fragments deleted by reconciliation");
   metrics::Gauge& held_ = metrics::GetGauge("openefs_compare_held_blobs",
                                             "Unreferenced blobs whose deletion waits for approval");
-  metrics::Gauge& percent_ = metrics::GetGauge(
-      "openefs_compare_pass_percent", "How far the comparison of data nodes and metadata is");
+  metrics::Gauge& percent_ = metrics::GetGauge("openefs_compare_pass_percent",
+                                               "Progress of the current reconciliation pass");
   metrics::Gauge& last_pass_ =
       metrics::GetGauge("openefs_compare_last_pass_timestamp_seconds",
-                        "When everything had last been compared, in Unix seconds");
+                        "End of the last full reconciliation pass, in Unix seconds");
 };
 
 absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {

@@ -135,10 +135,9 @@ std::string Verdict(const DataCheck& check) {
     return absl::StrCat("nothing is missing of ", Blobs(check.blobs), " on the nodes that answer; ",
                         silent_nodes, silent.size() == 1 ? " does not" : " do not");
   }
-  std::string text =
-      absl::StrCat(WithCommas(lacking), " of ", Blobs(check.blobs), " lack fragments",
-                   check.vacant == 0 ? ", which are being rebuilt"
-                                     : "; no data node holds some of their places");
+  std::string text = absl::StrCat(
+      WithCommas(lacking), " of ", Blobs(check.blobs), " lack fragments",
+      check.vacant == 0 ? ", which are being rebuilt" : "; some of their slots have no data node");
   if (!silent.empty()) absl::StrAppend(&text, "; ", silent_nodes, " did not answer");
   if (check.unreadable > 0) {
     absl::StrAppend(&text, "; ", WithCommas(check.unreadable), " CANNOT BE READ NOW");

@@ -69,12 +69,12 @@ class MovePlacesJob final : public Job {
   uint64_t now_ms_ = 0;             // the system group's time at the beginning of the round
   std::map<uint32_t, Wait> waits_;  // by placement group
 
-  metrics::Gauge& waiting_ = metrics::GetGauge(
-      "openefs_places_waiting", "Places of placement groups that shall move to another data node");
+  metrics::Gauge& waiting_ =
+      metrics::GetGauge("openefs_places_waiting", "Placement-group slots queued for rebalancing");
   metrics::Gauge& moving_ = metrics::GetGauge(
-      "openefs_places_moving", "Places of placement groups on their way to another data node");
+      "openefs_places_moving", "Placement-group slots being moved to another data node");
   metrics::Gauge& homeless_ = metrics::GetGauge(
-      "openefs_data_nodes_needed", "Data nodes that are missing to take places that were lost");
+      "openefs_data_nodes_needed", "Additional data nodes needed to rebuild lost slots");
 };
 
 absl::Status Advance(JobContext& context, const Groups& groups, pb::PlaceMove::Step from_step) {

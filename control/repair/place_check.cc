@@ -66,7 +66,7 @@ absl::StatusOr<std::set<BlobId>> LostForPlace(JobContext& context, DataNodes& no
                                               const pb::PlacementGroup& group, uint32_t place,
                                               const std::set<BlobId>& blobs, uint64_t now_ms) {
   const datastore::CodeSpec* code = datastore::FindCode(group.code());
-  if (code == nullptr) return absl::UnavailableError("a code that this version does not know");
+  if (code == nullptr) return absl::UnavailableError("unknown erasure code");
   const auto awaited = HoldersAwaited(context.cluster->map(), group, code->k, now_ms);
   if (!awaited.ok()) return awaited.status();
   std::map<BlobId, uint32_t> sound;  // fragments of each blob
@@ -74,7 +74,7 @@ absl::StatusOr<std::set<BlobId>> LostForPlace(JobContext& context, DataNodes& no
     const auto pages = nodes.List(context, *awaited, Before(*next));
     if (context.signal->Stopped()) return absl::CancelledError("stopping");
     if (pages.size() != awaited->size()) {
-      return absl::UnavailableError("not all data nodes of the placement group are there");
+      return absl::UnavailableError("some data nodes of the placement group are unavailable");
     }
     const BlobId last = LastBlobOf(static_cast<uint16_t>(group.id()));
     next = blobs.upper_bound(CountSound(pages, blobs, last, &sound));
@@ -100,7 +100,8 @@ absl::StatusOr<PlaceCheck> CheckPlace(JobContext& context, DataNodes& nodes,
     const auto pages = nodes.List(context, {node}, after);
     if (context.signal->Stopped()) return absl::CancelledError("stopping");
     const auto page = pages.find(node);
-    if (page == pages.end()) return absl::UnavailableError("a data node does not list");
+    if (page == pages.end())
+      return absl::UnavailableError("a data node failed to list its fragments");
     BlobId end = placed->end;
     if (!page->second.end) {
       end = std::min(end, FromProto(page->second.entries.back().fragment().blob()));

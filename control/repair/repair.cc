@@ -80,7 +80,8 @@ class RepairJob final : public Job {
   metrics::Counter& bytes_ = metrics::GetCounter(
       "openefs_repair_bytes_total", "User data in blobs of which fragments were rebuilt");
   metrics::Gauge& window_bytes_ = metrics::GetGauge(
-      "openefs_repair_window_bytes", "User data that may be rebuilt at once: less beside clients");
+      "openefs_repair_window_bytes",
+      "Concurrency limit of repair in bytes of user data; lower under client load");
 };
 
 bool Hangs(const JobContext& context, int64_t started_ns) {

@@ -59,8 +59,8 @@ std::optional<ApiError> CheckRootKey(const ApiServices& services, const char* co
   if (services.root_key == nullptr) {
     return ApiError{400,
                     code,
-                    "This cluster has no root key, so it encrypts nothing: set `root_key_file` in "
-                    "the configuration of its roles.",
+                    "This cluster has no root key, so encryption is unavailable: set "
+                    "`root_key_file` in the configuration of its roles.",
                     {}};
   }
   const absl::Status claimed = metadata::ClaimForRootKey(services.records, *services.root_key);

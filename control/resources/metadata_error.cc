@@ -11,8 +11,7 @@ ApiError ErrorOf(const absl::Status& status) {
     case absl::StatusCode::kDeadlineExceeded:
     case absl::StatusCode::kAborted:
     case absl::StatusCode::kCancelled:
-      return {
-          503, "ServiceUnavailable", "The cluster does not answer for the moment; try again.", {}};
+      return {503, "ServiceUnavailable", "The cluster is temporarily unavailable; try again.", {}};
     case absl::StatusCode::kFailedPrecondition:
     case absl::StatusCode::kUnimplemented:
       return {400, "BadRequest", std::string(status.message()), {}};

@@ -7,8 +7,8 @@
 namespace openefs::control {
 
 inline metrics::Counter& FailuresOf(const Job& job) {
-  return metrics::GetCounter("openefs_job_failures_total",
-                             "Rounds of background jobs that got nowhere", {{"job", job.name()}});
+  return metrics::GetCounter("openefs_job_failures_total", "Failed rounds of background jobs",
+                             {{"job", job.name()}});
 }
 
 }  // namespace openefs::control

@@ -48,8 +48,8 @@ JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
   scheduled.failures = &FailuresOf(*job);
   scheduled.items = &metrics::GetCounter(
       "openefs_job_items_total", "Blobs collected, swept or repaired; purge entries", labels);
-  scheduled.leading =
-      &metrics::GetGauge("openefs_job_leading", "1: this process does the job", labels);
+  scheduled.leading = &metrics::GetGauge("openefs_job_leading",
+                                         "1 while this process holds the job's lease", labels);
   scheduled.lease_ms = std::min(options_.lease_ms, job->longest_lease_ms());
   scheduled.job = std::move(job);
   return scheduled;

@@ -93,7 +93,8 @@ absl::Status WaitsForKey(const Requester& requester) {
 }
 
 absl::Status TooManyWait(const PlacementGroup& group) {
-  return absl::UnavailableError("too many wait for the data nodes of " + group.pool.Name());
+  return absl::UnavailableError("too many requests are queued for the data nodes of " +
+                                group.pool.Name());
 }
 
 class StripedBlobClient final : public BlobClient {

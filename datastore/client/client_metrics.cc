@@ -8,7 +8,7 @@ ClientMetrics& ClientMetrics::Get() {
   using metrics::GetLatency;
   static ClientMetrics all{
       GetLatency("openefs_blob_write_seconds", "Time from a blob write to its acknowledgement"),
-      GetLatency("openefs_blob_read_seconds", "Time from a blob read to its answer"),
+      GetLatency("openefs_blob_read_seconds", "Latency of blob reads"),
       GetCounter("openefs_blob_write_bytes_total", "Bytes of blobs acknowledged"),
       GetCounter("openefs_blob_read_bytes_total", "Bytes of blobs returned"),
       GetCounter("openefs_blob_failed_writes_total", "Blob writes that ended with an error"),
@@ -18,12 +18,12 @@ ClientMetrics& ClientMetrics::Get() {
                  "Fragments not durable yet when their write was acknowledged"),
       GetCounter("openefs_blob_rebuilt_fragments_total",
                  "Fragments rebuilt from others by reads and repairs"),
-      GetGauge("openefs_blob_writes_waiting", "Blob writes that wait for others to end"),
-      GetGauge("openefs_blob_reads_waiting", "Blob reads that wait for others to end"),
+      GetGauge("openefs_blob_writes_waiting", "Queued blob writes"),
+      GetGauge("openefs_blob_reads_waiting", "Queued blob reads"),
       GetCounter("openefs_blob_cache_hits_total", "Blob reads answered from memory"),
       GetCounter("openefs_blob_cache_misses_total", "Blob reads that went to data nodes"),
-      GetCounter("openefs_blob_read_ahead_bytes_total", "Bytes of blobs fetched before asked for"),
-      GetGauge("openefs_blob_cache_bytes", "Memory that cached bytes of blobs take")};
+      GetCounter("openefs_blob_read_ahead_bytes_total", "Bytes of blobs read ahead"),
+      GetGauge("openefs_blob_cache_bytes", "Memory used by the blob cache")};
   return all;
 }
 

@@ -88,7 +88,7 @@ FetchFragments::Step FetchFragments::Plan() {
   Step step;
   step.placement = context_->placement();
   const PlacementGroup* group = step.placement->Find(id_.placement_group(), *stripe_.spec);
-  if (!answered_ && refused_) Answer(absl::UnavailableError("too many reads wait"), &step);
+  if (!answered_ && refused_) Answer(absl::UnavailableError("too many reads are queued"), &step);
   if (!answered_ && admitted_ && group != nullptr) {
     NoticeMapChange(*group);
     const uint32_t targets = PlanDirect(*group, &step);
@@ -226,8 +226,7 @@ void FetchFragments::Rebuild(uint32_t targets, uint32_t sources, const ColumnRan
 // one tells that they are lost.
 void FetchFragments::JudgeLoss(uint64_t membership, Step* step) {
   if (newest_membership_ == membership) {
-    return Answer(
-        absl::DataLossError("fewer fragments of the blob are left than it takes to read it"), step);
+    return Answer(absl::DataLossError("too few fragments remain to read the blob"), step);
   }
   step->refresh_map = !std::exchange(map_asked_, true);
   step->membership = membership;

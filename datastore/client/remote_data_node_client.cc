@@ -72,7 +72,7 @@ absl::StatusOr<Buffer> CheckedBytes(absl::StatusOr<Message> reply) {
   if (!reply.ok()) return reply.status();
   pb::GetFragmentResponse header;
   if (!header.ParseFromString(reply->header) || Crc32c(reply->payload) != header.crc32c()) {
-    return absl::UnavailableError("fragment damaged on its way");
+    return absl::UnavailableError("fragment corrupted in transit");
   }
   return Whole(std::move(reply->payload));
 }

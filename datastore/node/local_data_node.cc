@@ -192,7 +192,8 @@ void LocalDataNode::DeleteLeft(std::vector<FragmentId> ids, uint64_t membership,
                                absl::AnyInvocable<void(absl::Status)> done) {
   for (const FragmentId& id : ids) {
     if (adopted_->MayDelete(id.blob.placement_group(), membership)) continue;
-    return done(absl::FailedPreconditionError("the place has come back since"));
+    return done(
+        absl::FailedPreconditionError("the slot has since been assigned to this node again"));
   }
   Delete(std::move(ids), std::move(done));
 }

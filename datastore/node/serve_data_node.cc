@@ -48,7 +48,7 @@ void PutFragment(DataNode* node, Message request, ReplyCallback reply) {
   pb::PutFragmentRequest header;
   if (!Decode(node, request, &header, reply)) return;
   if (Crc32c(request.payload) != header.crc32c()) {
-    return reply(absl::UnavailableError("fragment damaged on its way"));
+    return reply(absl::UnavailableError("fragment corrupted in transit"));
   }
   node->Put(IdOf(header.fragment()), std::move(request.payload), RequesterOf(header.requester()),
             ReplyEmpty(std::move(reply)));

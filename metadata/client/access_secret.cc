@@ -30,8 +30,8 @@ absl::StatusOr<std::string> SecretOf(const SealingKey* root, const pb::EfsAccess
     if (secret.ok()) return secret;
   }
   return absl::FailedPreconditionError("the secret of access key " + key.id() +
-                                       " is sealed by the cluster's root key, which this host does "
-                                       "not have: set `root_key_file`");
+                                       " is encrypted with the cluster's root key, which this host "
+                                       "does not have: set `root_key_file`");
 }
 
 bool IsSignedWith(const std::string& secret, const pb::SignedRequest& request) {

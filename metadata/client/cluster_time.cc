@@ -12,7 +12,7 @@ absl::StatusOr<int64_t> ReadClusterTime(const std::shared_ptr<StopSignal>& signa
   get.mutable_get_cluster_state()->set_brief(true);
   const auto got = ExecuteOneWithin(patience_ms, signal, client, kSystemGroup, std::move(get));
   if (!got.ok() || got->cluster_state().time_ms() == 0) {
-    return absl::UnavailableError("the system group does not tell the time");
+    return absl::UnavailableError("the system group did not report the time");
   }
   return static_cast<int64_t>(got->cluster_state().time_ms());
 }

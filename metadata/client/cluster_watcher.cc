@@ -112,7 +112,7 @@ void ClusterWatcher::Take(std::unique_ptr<pb::SegmentResponse> reply) {
 void ClusterWatcher::TakeTime(int64_t time_ms) const {
   if (time_ms == 0) return;
   static metrics::Gauge& ahead = metrics::GetGauge(
-      "openefs_clock_ahead_ms", "How far this host's clock stands ahead of the cluster's time");
+      "openefs_clock_ahead_ms", "Offset of this host's clock from cluster time; positive if ahead");
   ahead.Set(SystemClock::Get()->WallMs() - time_ms);
   if (on_time_) on_time_(time_ms);
 }

@@ -16,7 +16,7 @@ std::unique_ptr<pb::SegmentRequest> SegmentOf(GroupId group, pb::Operation opera
 
 absl::StatusOr<pb::OperationResult> OnlyResult(Response response) {
   if (!response.ok()) return response.status();
-  if ((*response)->results_size() != 1) return absl::InternalError("no result came back");
+  if ((*response)->results_size() != 1) return absl::InternalError("the reply has no result");
   return std::move(*(*response)->mutable_results(0));
 }
 

@@ -24,7 +24,7 @@ absl::StatusOr<MasterKey> MasterKey::Open(const SealingKey& root, const pb::KmsK
     const std::string context = MaterialContext(record.id(), key.materials_.size());
     absl::StatusOr<std::string> material = root.Open(sealed, context);
     if (!material.ok() || material->size() != SealingKey::kBytes) {
-      return absl::DataLossError("the root key does not open master key " + record.id());
+      return absl::DataLossError("the root key cannot decrypt master key " + record.id());
     }
     key.materials_.emplace_back(*std::move(material));
   }
@@ -47,7 +47,7 @@ absl::StatusOr<std::string> MasterKey::Decrypt(std::string_view encrypted,
                                                std::string_view context) const {
   const size_t index = MaterialOf(encrypted);
   if (encrypted.size() <= sizeof(Index) || index >= materials_.size()) {
-    return absl::DataLossError("a secret that this key does not open");
+    return absl::DataLossError("cannot decrypt the secret with this key");
   }
   return materials_[index].Open(encrypted.substr(sizeof(Index)), context);
 }

@@ -151,7 +151,7 @@ class LeaderClient final : public GrowingMetadataClient {
     }
     WakeSleepers(INT64_MAX);
     for (const CallPtr& call : left) {
-      std::exchange(call->done, nullptr)(absl::CancelledError("the metadata client goes away"));
+      std::exchange(call->done, nullptr)(absl::CancelledError("the metadata client is stopping"));
     }
   }
 
@@ -170,7 +170,7 @@ class LeaderClient final : public GrowingMetadataClient {
         if (!EnterSlot(call)) return;
       }
     }
-    if (done) return done(absl::CancelledError("the metadata client goes away"));
+    if (done) return done(absl::CancelledError("the metadata client is stopping"));
     Attempt(call);
   }
 
@@ -249,7 +249,7 @@ class LeaderClient final : public GrowingMetadataClient {
       if (attempt != call->attempt || call->attempt_ends_ms == 0)
         return Completion();  // given up on before
       if (moved && (*response)->brings_garbage()) {
-        return Finish(call, absl::UnavailableError("the data has to be written anew"));
+        return Finish(call, absl::UnavailableError("the data must be written again"));
       }
       if (moved) return AwaitMigration(call);
       if (!Reroute(call, response.status())) return Finish(call, response.status());
@@ -261,7 +261,7 @@ class LeaderClient final : public GrowingMetadataClient {
 
   Completion AwaitMigration(const CallPtr& call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     call->moved = true;
-    call->last_error = absl::UnavailableError("the file system migrates to another group");
+    call->last_error = absl::UnavailableError("the file system is migrating to another group");
     Delay(call);
     return Completion();
   }
@@ -474,7 +474,7 @@ class LeaderClient final : public GrowingMetadataClient {
     for (auto it = outstanding_.begin(); it != outstanding_.end();) {
       CallPtr call = *it++;  // Finish takes it out
       const bool silent = call->attempt_ends_ms != 0 && now_ms >= call->attempt_ends_ms;
-      const absl::Status silence = absl::UnknownError("no answer in time");
+      const absl::Status silence = absl::UnknownError("timed out");
       if (silent && !Reroute(call, silence)) {
         over->push_back(Finish(call, silence));
       } else if (now_ms >= call->give_up_ms) {

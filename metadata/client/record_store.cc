@@ -49,7 +49,7 @@ absl::StatusOr<pb::OperationResult> RecordStore::Run(pb::Operation operation) {
   }
   if (result->error() == pb::FS_NOTSUPP) {
     return absl::FailedPreconditionError(
-        "the cluster's rules are older than this program: run `openefs cluster upgrade`");
+        "the cluster's feature version is too old: run `openefs cluster upgrade`");
   }
   return absl::InternalError(absl::StrCat("refused: ", pb::FsError_Name(result->error())));
 }

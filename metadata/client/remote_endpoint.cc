@@ -47,7 +47,7 @@ absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> Decode(
   auto response = std::make_unique<pb::SegmentResponse>();
   if (!response->ParseFromString(reply->header) ||
       !calls::RestorePayload(reply->payload, FileBytesIn(response.get()))) {
-    return absl::UnknownError("the metadata node's answer does not parse");
+    return absl::UnknownError("the metadata node's answer is malformed");
   }
   return response;
 }

@@ -22,7 +22,7 @@ absl::StatusOr<pb::VaultReply> AskNode(calls::Channel& node, const std::string& 
   if (!answer.ok()) return answer.status();
   pb::VaultReply reply;
   if (reply.ParseFromString(answer->header)) return reply;
-  return absl::InternalError("the vault's answer does not parse");
+  return absl::InternalError("the vault's answer is malformed");
 }
 
 class RemoteVault final : public Vault {

@@ -9,8 +9,8 @@ namespace openefs::metadata {
 
 absl::Status ClaimForRootKey(RecordStore& records, const SealingKey& root) {
   const absl::Status others = absl::DataLossError(
-      "The secrets of this cluster are sealed by another root key than the one that this process "
-      "has: check `root_key_file`.");
+      "The secrets of this cluster are encrypted with another root key than this process has: "
+      "check `root_key_file`.");
   // Again where somebody else was faster.
   while (true) {
     const absl::StatusOr<Record> proofs = records.Read(efs_keys::RootKeyProof());

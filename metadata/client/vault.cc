@@ -22,7 +22,7 @@ absl::StatusOr<std::optional<Message>> Read(RecordStore& records, const std::str
   if (!record.ok()) return record.status();
   if (record->revision == 0) return std::nullopt;
   Message message;
-  if (!message.ParseFromString(record->value)) return absl::InternalError(key + " does not parse");
+  if (!message.ParseFromString(record->value)) return absl::InternalError(key + " is malformed");
   return message;
 }
 
@@ -93,7 +93,7 @@ class DirectVault final : public Vault {
       case pb::VaultRequest::WHAT_NOT_SET:
         break;
     }
-    return absl::InvalidArgumentError("the request asks for nothing that this build knows");
+    return absl::InvalidArgumentError("unknown vault request");
   }
 
  private:

@@ -25,11 +25,11 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
     ++reporter->report.blobs;
     const bool queued = record.queued_ms() != 0;
     if (queued != (record.references() == 0)) {
-      reporter->Problem(Name(id), queued ? " is to be collected though in use"
-                                         : " is used by nobody and not to be collected");
+      reporter->Problem(Name(id), queued ? " is marked as garbage but in use"
+                                         : " is unreferenced but not marked as garbage");
     }
     if (queued && !HasKey(snapshot, keys::Collect(record.queued_ms(), id))) {
-      reporter->Problem(Name(id), " is not in the collect queue");
+      reporter->Problem(Name(id), " is not in the garbage collection queue");
     }
   }
   CheckCollectQueue(snapshot, reporter);
@@ -45,7 +45,8 @@ void BlobTable::CheckCollectQueue(const KvSnapshot& snapshot, Reporter* reporter
     const BlobId id = key.Blob();
     pb::BlobRecord record;
     if (!FindRecord(snapshot, keys::Blob(id), &record) || record.queued_ms() != queued_ms) {
-      reporter->Problem(Name(id), " is in the collect queue, and its record does not say so");
+      reporter->Problem(Name(id),
+                        " is in the garbage collection queue, and its record does not say so");
     }
   }
 }
@@ -56,7 +57,7 @@ void BlobTable::CheckRepairQueue(const KvSnapshot& snapshot, Reporter* reporter)
     const BlobId id = rows.Key().Blob();
     const Entry* entry = Find(id);
     if (entry == nullptr || entry->said == 0) {
-      reporter->Problem(Name(id), " is in the repair queue, and nobody refers to it");
+      reporter->Problem(Name(id), " is in the repair queue but unreferenced");
     }
     pb::RepairRecord record;
     if (!ParseRecord(rows.Value(), &record)) continue;

@@ -53,12 +53,12 @@ void CheckCluster(const KvSnapshot& snapshot, Reporter* reporter) {
     pb::PlacementGroup group;
     if (!ParseRecord(groups.Value(), &group)) continue;
     if (group.id() != groups.Key().U32()) {
-      reporter->Problem("placement group ", group.id(), " stands under another number");
+      reporter->Problem("placement group ", group.id(), " is stored under another number");
     }
     for (const uint32_t node : group.node_ids()) {
       if (HasKey(snapshot, keys::Node(node))) continue;
       reporter->Problem("placement group ", group.id(), " is on node ", node,
-                        ", which is not there");
+                        ", which does not exist");
     }
   }
   SoundRows nodes(snapshot, keys::kClusterWide, KeyTag::kNode);
@@ -74,7 +74,7 @@ void CheckMergeQueue(const KvSnapshot& snapshot, Reporter* reporter) {
     const FileSystemId fs = key.U64();
     const InodeId inode = key.U64();
     if (reporter->partial.contains(fs) || HasKey(snapshot, keys::Inode(fs, inode))) continue;
-    reporter->FileProblem(fs, inode, "is in the merge queue and not there");
+    reporter->FileProblem(fs, inode, "is in the merge queue but does not exist");
   }
 }
 
@@ -87,7 +87,7 @@ void CheckKeptOrphans(const KvSnapshot& snapshot, Reporter* reporter) {
     const InodeId inode = key.U64();
     if (reporter->partial.contains(fs)) continue;
     if (FindNumber(snapshot, keys::Orphan(fs, inode)) == until_ms) continue;
-    reporter->FileProblem(fs, inode, "is to be freed as an orphan, and is none that says so");
+    reporter->FileProblem(fs, inode, "is queued as an orphan but not marked as one");
   }
 }
 

@@ -48,7 +48,7 @@ void ClientCheck::CheckSessions() {
     if (!ParseRecord(value, &session)) return;
     ++sessions_[session.client_id()];
     if (ClientOfSession(id) != session.client_id() || !HasClient(session.client_id())) {
-      Problem(session.client_id(), "session ", absl::BytesToHexString(id), " of nobody");
+      Problem(session.client_id(), "session ", absl::BytesToHexString(id), " has no client");
     }
     if (!HasKey(snapshot_, keys::SessionByClient(session.client_id(), id))) {
       Problem(session.client_id(), "session ", absl::BytesToHexString(id), " is not in the index");
@@ -62,7 +62,7 @@ void ClientCheck::CheckSessionIndex() {
     pb::SessionRecord session;
     if (!FindRecord(snapshot_, keys::Session(key.Rest()), &session) ||
         session.client_id() != client) {
-      Problem(client, "an index row of a session that is not there");
+      Problem(client, "an index row of a session that does not exist");
     }
   });
 }
@@ -71,7 +71,7 @@ void ClientCheck::CheckSlots() {
   ForEach(KeyTag::kSlot, [this](KeyReader key, absl::string_view value) {
     const absl::string_view session = key.Rest().substr(0, kSessionIdBytes);
     if (!HasKey(snapshot_, keys::Session(session))) {
-      Problem(ClientOfSession(session), "a slot of a session that is not there");
+      Problem(ClientOfSession(session), "a slot of a session that does not exist");
     }
     pb::SlotRecord slot;
     if (ParseRecord(value, &slot) && slot.done_size() == 0 && slot.notes().empty()) {
@@ -120,7 +120,7 @@ void ClientCheck::CheckOwners() {
       if (!FindRecord(snapshot_, keys::Client(id), &client) ||
           absl::string_view(client.owner_id()) != key.Rest() ||
           client.confirmed() != (id == owner.confirmed())) {
-        Problem(id, "its owner names it, and it is not there or another's");
+        Problem(id, "is listed by its owner but is missing or belongs to another");
       }
     }
     if (owner.confirmed() == 0 && owner.unconfirmed() == 0) {
@@ -133,7 +133,7 @@ void ClientCheck::CheckUsageRows() {
   ForEach(KeyTag::kClientUsage, [this](KeyReader key, absl::string_view) {
     const uint64_t client = key.U64();
     if (HasClient(client) || HasKey(snapshot_, keys::GoneClient(client))) return;
-    Problem(client, "a usage row of a client that is not there");
+    Problem(client, "a usage row of a client that does not exist");
   });
 }
 

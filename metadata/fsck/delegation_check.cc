@@ -44,7 +44,7 @@ void DelegationCheck::CheckRecords() {
 void DelegationCheck::CheckRecord(uint64_t id, const pb::DelegationRecord& record) {
   const uint64_t client = record.client_id();
   if (!HasKey(snapshot_, keys::Client(client)) && !HasKey(snapshot_, keys::GoneClient(client))) {
-    Problem(id, "of a client that is not there");
+    Problem(id, "of a client that does not exist");
   }
   if (!HasKey(snapshot_, keys::DelegationByClient(client, id))) {
     Problem(id, "is not in the index by client");
@@ -58,7 +58,7 @@ void DelegationCheck::CheckRecord(uint64_t id, const pb::DelegationRecord& recor
   if (FindNumber(snapshot_, by_file) != id) Problem(id, "is not in the index by file");
   const uint64_t until_ms = record.recall_until_ms();
   if (until_ms != 0 && !HasKey(snapshot_, keys::Recall(until_ms, id))) {
-    Problem(id, "is recalled, and nobody is told");
+    Problem(id, "is recalled but not in the recall queue");
   }
 }
 
@@ -71,7 +71,7 @@ void DelegationCheck::CheckIndices() {
         if (FindRecord(snapshot_, keys::Delegation(id), &record) && record.client_id() == client) {
           return;
         }
-        Problem(id, "stands under a client, and is not there or another's");
+        Problem(id, "is indexed under a client but is missing or belongs to another");
       });
   ForEach(keys::kClusterWide, KeyTag::kRecall, [this](KeyReader key, absl::string_view) {
     const uint64_t until_ms = key.U64();
@@ -81,7 +81,7 @@ void DelegationCheck::CheckIndices() {
         record.recall_until_ms() == until_ms) {
       return;
     }
-    Problem(id, "clients are told to give it back, and it is not recalled");
+    Problem(id, "is in the recall queue but not recalled");
   });
 }
 
@@ -95,7 +95,7 @@ void DelegationCheck::CheckFiles(FileSystemId fs) {
     const bool found = FindRecord(snapshot_, keys::Delegation(id), &record) && !record.revoked() &&
                        record.client_id() == client && record.file().fs_id() == fs &&
                        record.file().inode() == inode;
-    if (!found) Problem(id, "stands under a file, and is not there or of another one");
+    if (!found) Problem(id, "is indexed under a file but is missing or belongs to another");
   });
 }
 
@@ -113,7 +113,7 @@ void DelegationCheck::CheckCounts() {
                               said.held(), " and ", said.revoked());
           });
   for (const auto& [client, counted] : clients_) {
-    reporter_.Problem("client ", absl::Hex(client), ": has delegations that nobody counts");
+    reporter_.Problem("client ", absl::Hex(client), ": has delegations but no counter");
   }
   pb::DelegationTotalsRecord totals;
   (void)FindRecord(snapshot_, keys::DelegationTotals(), &totals);  // none yet: all zero

@@ -108,7 +108,7 @@ class NamespaceCheck {
     CheckLinks();
     if (!has_legs_)
       inodes_.VisitLostDirectories(
-          [this](InodeId inode) { Problem(inode, "directory does not hang below the root"); });
+          [this](InodeId inode) { Problem(inode, "directory is not reachable from the root"); });
     CheckCounters();
     CheckIdleFiles();
   }
@@ -188,7 +188,7 @@ void NamespaceCheck::CheckOne(InodeId inode) {
   const pb::LegId& intent = record->intent();
   if (record->has_intent() &&
       !HasKey(snapshot_, keys::Leg(fs_, intent.transaction(), intent.number())))
-    Problem(inode, "is locked by a transaction that has no leg here");
+    Problem(inode, "is locked by a transaction that has no participant record here");
   if (record->delegations() != counted.delegations) {
     Problem(inode, "has ", counted.delegations, " delegations, its record says ",
             record->delegations());
@@ -204,13 +204,13 @@ void NamespaceCheck::CheckOne(InodeId inode) {
 
 // Rows of an inode that is not there.
 void NamespaceCheck::CheckNothing(InodeId inode, const Uses& uses, const Counted& counted) {
-  if (counted.names > 0) Problem(inode, counted.names, " names in a directory that is not there");
+  if (counted.names > 0) Problem(inode, counted.names, " names in a directory that does not exist");
   if (counted.cookies > 0) {
-    Problem(inode, counted.cookies, " cookies of a directory that is not there");
+    Problem(inode, counted.cookies, " cookies of a directory that does not exist");
   }
-  if (uses.orphan) Problem(inode, "orphan row of an inode that is not there");
-  if (uses.open) Problem(inode, "open of an inode that is not there");
-  if (counted.delegations > 0) Problem(inode, "delegation of an inode that is not there");
+  if (uses.orphan) Problem(inode, "orphan row of an inode that does not exist");
+  if (uses.open) Problem(inode, "open of an inode that does not exist");
+  if (counted.delegations > 0) Problem(inode, "delegation of an inode that does not exist");
 }
 
 void NamespaceCheck::ReadOrphan(Uses* uses) {
@@ -232,7 +232,7 @@ void NamespaceCheck::ReadName(InodeId directory, Counted* counted) {
   if (child == nullptr) {
     if (has_legs_) return;  // a transaction may be about to remove the name
     return Problem(directory, "entry ", absl::CHexEscape(name), " of inode ", entry.inode(),
-                   ", which is not there");
+                   ", which does not exist");
   }
   ++child->links;
   if (child->generation != entry.generation() || child->type != entry.type()) {
@@ -247,7 +247,8 @@ void NamespaceCheck::ReadCookie(InodeId directory, const pb::InodeRecord* record
   if (!ParseRecord(cookies_.Value(), &entry)) return;
   ++counted->cookies;
   counted->cookies_sum += EntryHash(entry.name(), entry);
-  if (entry.cookie() != cookie) Problem(directory, "cookie ", cookie, " stands under another");
+  if (entry.cookie() != cookie)
+    Problem(directory, "cookie ", cookie, " is stored under another cookie");
   if (record != nullptr && cookie >= record->next_cookie()) {
     Problem(directory, "cookie ", cookie, " has not been handed out");
   }
@@ -346,7 +347,7 @@ void NamespaceCheck::CheckPlace(InodeId directory, const pb::InodeRecord& record
   const bool found = FindRecord(
       snapshot_, keys::DirentByName(fs_, record.parent(), record.name_in_parent()), &entry);
   if (!found || entry.inode() != directory) {
-    Problem(directory, "does not stand in inode ", record.parent(), " as it says");
+    Problem(directory, "is not listed in inode ", record.parent(), ", its recorded parent");
   }
 }
 
@@ -398,7 +399,7 @@ void NamespaceCheck::CheckLifecycle(InodeId inode, const pb::InodeRecord& record
   }
   const std::string key = IdleKeyOf(fs_, inode, record);
   if (key.empty()) return;
-  if (!HasKey(snapshot_, key)) return Problem(inode, "is missing in the life cycle's index");
+  if (!HasKey(snapshot_, key)) return Problem(inode, "is missing in the lifecycle index");
   ++idle_files_;
 }
 
@@ -409,7 +410,7 @@ void NamespaceCheck::CheckIdleFiles() {
     ++count;
   if (count <= idle_files_) return;
   reporter_.Problem("fs ", absl::Hex(fs_), ": ", count - idle_files_,
-                    " rows of the life cycle's index belong to no file");
+                    " rows of the lifecycle index belong to no file");
 }
 
 void NamespaceCheck::CheckLinks() {
@@ -418,7 +419,7 @@ void NamespaceCheck::CheckLinks() {
     // Other shards may have further names of it, and a transaction may be about to count one.
     if (IsSharded(fs_) && (entry.links < entry.nlink || has_legs_)) continue;
     if (entry.type == pb::DIRECTORY) {
-      Problem(entry.inode, "directory stands in ", entry.links, " directories");
+      Problem(entry.inode, "directory is listed in ", entry.links, " directories");
     } else {
       Problem(entry.inode, "nlink is ", entry.nlink, " with ", entry.links, " names");
     }

@@ -41,7 +41,7 @@ void OwnerCheck::CheckOwners() {
     const uint8_t kind = key.U8();
     if (kind == pb::StateRecord::OPEN) ++open_owners_[client];
     if (!HasKey(snapshot_, keys::Client(client)) && !HasKey(snapshot_, keys::GoneClient(client))) {
-      Problem(client, "an owner of a client that is not there");
+      Problem(client, "an owner of a client that does not exist");
     }
     pb::StateOwnerRecord owner;
     if (!ParseRecord(value, &owner) || owner.closed_state() == 0) return;
@@ -64,10 +64,10 @@ void OwnerCheck::CheckStatesOfOwners() {
     if (!FindRecord(snapshot_, keys::State(DecodeU64(rest.substr(length))), &state) ||
         !state.counted() || state.client_id() != client || state.kind() != kind ||
         absl::string_view(state.owner()) != owner) {
-      Problem(client, "a state stands under an owner, and is not there or another's");
+      Problem(client, "a state is indexed under an owner but is missing or belongs to another");
     }
     if (!HasKey(snapshot_, keys::StateOwner(client, kind, owner))) {
-      Problem(client, "a state of an owner that is not there");
+      Problem(client, "a state of an owner that does not exist");
     }
   });
 }
@@ -81,7 +81,7 @@ void OwnerCheck::CheckClosedStates() {
     const bool found = FindRecord(
         snapshot_, keys::StateOwner(name.client_id(), pb::StateRecord::OPEN, name.owner()), &owner);
     if (!found || owner.closed_state() != id || HasKey(snapshot_, keys::State(id))) {
-      Problem(name.client_id(), "state ", id, " is called closed, and is not");
+      Problem(name.client_id(), "state ", id, " is indexed as closed but is not");
     }
   });
 }

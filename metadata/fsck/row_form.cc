@@ -140,7 +140,7 @@ std::string FaultOfRow(absl::string_view key, absl::string_view value) {
   if (reader.Rest().size() < form->min_bytes || reader.Rest().size() > form->max_bytes) {
     return absl::StrCat("a key of a wrong length, ", name);
   }
-  return form->parses(value) ? "" : absl::StrCat("a value that does not parse, ", name);
+  return form->parses(value) ? "" : absl::StrCat("a value that is malformed, ", name);
 }
 
 SoundRows::SoundRows(const KvSnapshot& snapshot, FileSystemId fs, KeyTag tag) {

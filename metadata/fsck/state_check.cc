@@ -31,10 +31,10 @@ class StateCheck : RowCheck {
     }
     if (reporter_.ended()) return;
     for (const auto& [state, missing] : ranges_missing_) {
-      if (missing != 0) Problem(state, "counts ", missing, " lock ranges that are not there");
+      if (missing != 0) Problem(state, "counts ", missing, " lock ranges that do not exist");
     }
     for (const auto& [open, missing] : locks_missing_) {
-      if (missing != 0) Problem(open, "counts ", missing, " lock states that are not there");
+      if (missing != 0) Problem(open, "counts ", missing, " lock states that do not exist");
     }
     CheckUsage();
   }
@@ -90,12 +90,12 @@ void StateCheck::CheckRecord(uint64_t id, const pb::StateRecord& record) {
   const pb::FileRef& file = record.file();
   const uint64_t client = record.client_id();
   if (!HasKey(snapshot_, keys::Client(client)) && !IsGone(client)) {
-    Problem(id, "of a client that is not there");
+    Problem(id, "of a client that does not exist");
   }
   pb::InodeRecord inode;
   if (!FindRecord(snapshot_, keys::Inode(file.fs_id(), file.inode()), &inode) ||
       inode.generation() != file.generation()) {
-    Problem(id, "of a file that is not there");
+    Problem(id, "of a file that does not exist");
   }
   Expect(id, keys::StateByClient(client, id), "client");
   const std::string by_owner = keys::StateByOwner(client, static_cast<uint8_t>(record.kind()),
@@ -140,7 +140,8 @@ void StateCheck::CheckIndices() {
     const uint64_t id = key.U64();
     pb::StateRecord record;
     if (!Find(id, &record) || record.client_id() != client) {
-      Problem(id, "stands under client ", absl::Hex(client), ", and is not there or not its own");
+      Problem(id, "is indexed under client ", absl::Hex(client),
+              " but is missing or belongs to another");
     }
   });
   ForEach(keys::kClusterWide, KeyTag::kLockStateByOpen, [this](KeyReader key, absl::string_view) {
@@ -149,7 +150,7 @@ void StateCheck::CheckIndices() {
     pb::StateRecord record;
     if (!Find(id, &record) || record.kind() != pb::StateRecord::LOCK ||
         record.open_state() != open) {
-      Problem(id, "stands under open ", open, ", and is not there or not from it");
+      Problem(id, "is indexed under open ", open, " but is missing or belongs to another");
     }
   });
   CheckOwnerIndex();
@@ -167,7 +168,7 @@ void StateCheck::CheckOwnerIndex() {
             if (!Find(id, &record) || record.client_id() != client || record.kind() != kind ||
                 record.file().fs_id() != fs || record.file().inode() != inode ||
                 absl::string_view(record.owner()) != key.Rest()) {
-              Problem(id, "stands under an owner, and is not there or not that owner's");
+              Problem(id, "is indexed under an owner but is missing or belongs to another");
             }
           });
 }
@@ -181,7 +182,8 @@ void StateCheck::CheckOpensOfFiles(FileSystemId fs) {
       const bool found = Find(id, &record) && record.kind() == pb::StateRecord::OPEN &&
                          record.file().fs_id() == fs && record.file().inode() == inode;
       if (!found || (tag == KeyTag::kDenyByFile && record.share_deny() == 0)) {
-        reporter_.FileProblem(fs, inode, "state ", id, " stands there and is not an open of it");
+        reporter_.FileProblem(fs, inode, "state ", id,
+                              " is indexed under this file but is not an open of it");
       }
     });
   }
@@ -249,7 +251,7 @@ void StateCheck::CheckRangeCounts(FileSystemId fs) {
       counted.Add(ParseStored<pb::LockRecord>(it->Key(), it->Value()).end() - start);
     }
     if (counted.Total() == 0 || RangeCounts::Decode(value) != counted)
-      reporter_.FileProblem(fs, inode, "its lock ranges are not as it has counted them");
+      reporter_.FileProblem(fs, inode, "its lock ranges do not match its counters");
   });
 }
 

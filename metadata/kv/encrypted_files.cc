@@ -108,7 +108,7 @@ class EncryptedFiles final : public rocksdb::FileSystemWrapper {
     return IOStatus::NotSupported("mapping a file that may be encrypted");
   }
   IOStatus Truncate(const std::string&, size_t, const IOOptions&, IODebugContext*) override {
-    return IOStatus::NotSupported("cutting a file that may be encrypted");
+    return IOStatus::NotSupported("truncating a file that may be encrypted");
   }
 
  private:

@@ -77,8 +77,8 @@ void MetadataStateMachine::LoadPosition() {
 absl::Status MetadataStateMachine::CheckRules() const {
   if (rules() <= newest_rules_) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("group ", group_, " applies its entries by rules ", rules(),
-                   ", and this program knows them only up to ", newest_rules_,
+      absl::StrCat("group ", group_, " is at feature version ", rules(),
+                   ", but this program supports only up to ", newest_rules_,
                    ": install the openefs that the other metadata hosts run"));
 }
 
@@ -148,7 +148,7 @@ absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
   google::protobuf::Arena arena(options);
   auto& entry = *google::protobuf::Arena::CreateMessage<pb::MetadataEntry>(&arena);
   if (!entry.ParseFromArray(committed.data.data(), static_cast<int>(committed.data.size()))) {
-    return absl::DataLossError(absl::StrCat("entry ", committed.index, " does not parse"));
+    return absl::DataLossError(absl::StrCat("entry ", committed.index, " is malformed"));
   }
   ApplyEnvironment environment;
   environment.wall_time_ns = std::max(time_ns(), static_cast<int64_t>(entry.wall_time_ns()));

@@ -23,7 +23,7 @@ absl::Status CheckNotCondemned(const std::string& path) {
   const absl::StatusOr<std::string> why = ReadDurableFile(MarkOf(path));
   if (absl::IsNotFound(why.status())) return absl::OkStatus();
   if (!why.ok()) return why.status();
-  return absl::FailedPreconditionError(absl::StrCat("store ", path, " is condemned: ", *why));
+  return absl::FailedPreconditionError(absl::StrCat("store ", path, " is quarantined: ", *why));
 }
 
 absl::Status PardonStore(const std::string& path) {

@@ -434,8 +434,9 @@ void Group::WatchTime(bool leading) {
       {{"node", node_id_},
        {"group", parts_.id},
        {"ahead_ms", ahead_ms},
-       {"meaning", off ? "it goes on at half speed until the voters' clocks have caught up"
-                       : "it follows the voters' clocks again"}});
+       {"meaning",
+        off ? "the group's time runs at half speed until the voters' clocks have caught up"
+            : "it follows the voters' clocks again"}});
 }
 
 void Group::Tend(size_t sharing) {

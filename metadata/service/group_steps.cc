@@ -33,7 +33,7 @@ using Source = UnloggedRows::Source;
 
 metrics::Counter* TriesThatEnded(const char* outcome) {
   return &metrics::GetCounter("openefs_metadata_steps_total",
-                              "Tries to answer OPEN or CLOSE without the log",
+                              "Attempts to serve OPEN or CLOSE as an unlogged update",
                               {{"outcome", outcome}});
 }
 

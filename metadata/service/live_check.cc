@@ -49,7 +49,7 @@ absl::StatusOr<pb::StoreCheckStatus> LiveCheck::Begin(TakeSnapshot take) {
 absl::StatusOr<pb::StoreCheckStatus> LiveCheck::Ask(uint64_t id) const {
   MutexLock lock(mu_);
   if (id == 0 || status_.id() != id) {
-    return absl::NotFoundError("the node knows nothing of this check: it was started anew");
+    return absl::NotFoundError("unknown check: the node has restarted");
   }
   return status_;
 }

@@ -61,7 +61,7 @@ absl::StatusOr<SurvivingReplica> OfflineRecovery::Inspect(GroupId group) const {
     if (entry.kind != replication::raft::EntryKind::kNormal || entry.data == nullptr) continue;
     pb::MetadataEntry change;
     if (!change.ParseFromString(*entry.data)) {
-      return absl::DataLossError(absl::StrCat("entry ", entry.index, " does not parse"));
+      return absl::DataLossError(absl::StrCat("entry ", entry.index, " is malformed"));
     }
     time_ns = std::max(time_ns, static_cast<int64_t>(change.wall_time_ns()));
   }

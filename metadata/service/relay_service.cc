@@ -35,7 +35,7 @@ absl::Status CheckRelayedCall(const pb::RelayRequest& request, const calls::Peer
   if (!CarriesOperations(method) || caller.identity() == nullptr) return absl::OkStatus();
   pb::SegmentRequest operations;
   if (!calls::Parse(request.header(), &operations))
-    return absl::InvalidArgumentError("the segment does not parse");
+    return absl::InvalidArgumentError("the operation batch is malformed");
   if (MayRun(*caller.identity(), operations)) return absl::OkStatus();
   return caller.Refuse(method,
                        absl::StrCat(tls::Describe(*caller.identity()), " may not run that"));
@@ -44,7 +44,7 @@ absl::Status CheckRelayedCall(const pb::RelayRequest& request, const calls::Peer
 absl::StatusOr<calls::Message> RedactFor(Role caller, calls::Message reply) {
   pb::SegmentResponse response;
   if (!response.ParseFromString(reply.header))
-    return absl::UnknownError("the metadata node's answer does not parse");
+    return absl::UnknownError("the metadata node's answer is malformed");
   HideSecrets(caller, &response);
   reply.header = response.SerializeAsString();
   return reply;
@@ -98,7 +98,7 @@ void RelayService::Forward(calls::Message message, calls::ReplyCallback reply,
                            const calls::PeerRights& caller) {
   pb::RelayRequest request;
   if (!calls::Parse(message.header, &request))
-    return reply(absl::InvalidArgumentError("the request does not parse"));
+    return reply(absl::InvalidArgumentError("the request is malformed"));
   if (absl::Status allowed = CheckRelayedCall(request, caller); !allowed.ok())
     return reply(allowed);
   const Connection connection = ConnectTo(calls::DecodeTarget(request.target()));
@@ -122,7 +122,7 @@ absl::StatusOr<calls::Message> RelayService::AnswerProbe(const calls::Message& m
                                                          const calls::PeerRights& caller) {
   pb::RelayProbe asked;
   if (!calls::Parse(message.header, &asked) || asked.targets_size() > calls::kMaxProbedTargets) {
-    return absl::InvalidArgumentError("the probe does not parse, or names too many nodes");
+    return absl::InvalidArgumentError("the probe is malformed, or names too many nodes");
   }
   const std::string from = caller.identity() != nullptr ? tls::Describe(*caller.identity())
                                                         : "a node without a certificate";

@@ -144,11 +144,11 @@ bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules) {
 absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
   const int count = request.operations_size();
   if (bytes > kMaxSegmentBytes) {
-    return absl::InvalidArgumentError(absl::StrCat("a segment of ", bytes, " bytes"));
+    return absl::InvalidArgumentError(absl::StrCat("an operation batch of ", bytes, " bytes"));
   }
   if (count < 1 || count > static_cast<int>(kMaxOperations) ||
       request.first_operation_index() > kMaxOperations) {
-    return absl::InvalidArgumentError(absl::StrCat("a segment of ", count, " operations"));
+    return absl::InvalidArgumentError(absl::StrCat("an operation batch of ", count, " operations"));
   }
   if (request.credentials().gids_size() > static_cast<int>(kMaxGroups)) {
     return absl::InvalidArgumentError("too many groups in the credentials");
@@ -163,13 +163,13 @@ absl::Status CheckRequest(const pb::SegmentRequest& request, size_t bytes) {
       return absl::InvalidArgumentError("an unknown operation");
     }
     if (operation.raise_rules().version() > kNewestRules) {
-      return absl::InvalidArgumentError("this program does not know those rules");
+      return absl::InvalidArgumentError("unsupported feature version");
     }
     if ((OfLeaderMemory(operation) || AboutFrontEnds(operation)) && count != 1) {
-      return absl::InvalidArgumentError("a call to the leader's memory travels alone");
+      return absl::InvalidArgumentError("an in-memory leader operation must be alone in its batch");
     }
     if (TellsTooMuch(operation)) {
-      return absl::InvalidArgumentError("a front-end tells too much of itself");
+      return absl::InvalidArgumentError("the front-end's report is too large");
     }
   }
   return absl::OkStatus();

@@ -31,7 +31,7 @@ void ServeExecute(MetadataService* service, calls::Method method, const calls::M
   auto request = std::make_unique<pb::SegmentRequest>();
   if (!calls::Parse(message.header, request.get()) ||
       !calls::RestorePayload(message.payload, FileBytesIn(request.get()))) {
-    return reply(absl::InvalidArgumentError("the segment does not parse"));
+    return reply(absl::InvalidArgumentError("the operation batch is malformed"));
   }
   if (caller.identity() != nullptr && !MayRun(*caller.identity(), *request)) {
     return reply(caller.Refuse(
@@ -161,7 +161,7 @@ void ServeCheck(MetadataService* service, const calls::Message& message,
                 calls::ReplyCallback reply) {
   pb::StoreCheckRequest request;
   if (!request.ParseFromString(message.header)) {
-    return reply(absl::InvalidArgumentError("the request does not parse"));
+    return reply(absl::InvalidArgumentError("the request is malformed"));
   }
   const absl::StatusOr<pb::StoreCheckStatus> status = service->CheckStore(request);
   if (!status.ok()) return reply(status.status());
@@ -191,7 +191,7 @@ void ServeAdmin(MetadataService* service, const calls::Message& message,
   pb::MetadataAdminRequest request;
   const bool parsed = request.ParseFromString(message.header);
   if (!parsed || request.what_case() == pb::MetadataAdminRequest::WHAT_NOT_SET) {
-    return reply(absl::InvalidArgumentError("the request does not parse"));
+    return reply(absl::InvalidArgumentError("the request is malformed"));
   }
   auto done = [reply = std::move(reply)](absl::Status status) mutable {
     if (!status.ok()) return reply(ToWire(status));

@@ -15,7 +15,7 @@ constexpr size_t kKinds = 256;
 metrics::LatencyHistogram& MakeHistogram(uint8_t kind) {
   const auto* field = pb::Operation::descriptor()->FindFieldByNumber(kind);
   return metrics::GetLatency("openefs_metadata_operation_seconds",
-                             "Time of the segments that carried the operation",
+                             "Latency of the batches that contained the operation",
                              {{"operation", field == nullptr ? "unknown" : field->name()}});
 }
 
@@ -47,21 +47,21 @@ void ObserveSegment(const OperationKinds& kinds, int64_t elapsed_ns) {
 void ObserveEntry(size_t segments) {
   static metrics::Counter& entries =
       metrics::GetCounter("openefs_metadata_entries_total", "Entries proposed to the log");
-  static metrics::Counter& carried = metrics::GetCounter(
-      "openefs_metadata_entry_segments_total", "Segments carried by the entries proposed");
+  static metrics::Counter& carried = metrics::GetCounter("openefs_metadata_entry_segments_total",
+                                                         "Operation batches in proposed entries");
   entries.Add();
   carried.Add(segments);
 }
 
 void CountRefused(const char* limit) {
   metrics::GetCounter("openefs_metadata_refused_total",
-                      "Segments refused because a limit was reached", {{"limit", limit}})
+                      "Operation batches refused because a limit was reached", {{"limit", limit}})
       .Add();
 }
 
 void CountJoined() {
   static metrics::Counter& joined = metrics::GetCounter(
-      "openefs_metadata_joined_total", "Segments joined to a copy of themselves in flight");
+      "openefs_metadata_joined_total", "Operation batches merged with a duplicate in flight");
   joined.Add();
 }
 
@@ -73,7 +73,7 @@ metrics::Labels GroupLabels(uint32_t node, uint32_t group) {
 
 void CountDifference(uint32_t node, uint32_t group) {
   metrics::GetCounter("openefs_metadata_state_differences_total",
-                      "Comparisons that showed another state than a peer's",
+                      "State comparisons in which this replica diverged from a peer",
                       GroupLabels(node, group))
       .Add();
 }
@@ -86,15 +86,16 @@ void SetAgreedIndex(uint32_t node, uint32_t group, uint64_t index) {
 }
 
 void SetTimeAhead(uint32_t node, uint32_t group, int64_t ms) {
-  metrics::GetGauge("openefs_metadata_time_ahead_ms",
-                    "How far the group's time stands ahead of its voters' clocks (leader only)",
-                    GroupLabels(node, group))
+  metrics::GetGauge(
+      "openefs_metadata_time_ahead_ms",
+      "Offset of the group's time from its voters' clocks; positive if ahead (leader only)",
+      GroupLabels(node, group))
       .Set(ms);
 }
 
 void SetClockAhead(uint32_t node, int64_t ms) {
   metrics::GetGauge("openefs_clock_ahead_ms",
-                    "How far this host's clock stands ahead of the cluster's time",
+                    "Offset of this host's clock from cluster time; positive if ahead",
                     {{"node", std::to_string(node)}})
       .Set(ms);
 }
@@ -105,7 +106,7 @@ void ShowSpace(uint32_t node, uint64_t free_bytes, bool full) {
                     labels)
       .Set(static_cast<int64_t>(free_bytes));
   metrics::GetGauge("openefs_metadata_disk_full",
-                    "1: free space is below the reserve, the node is for nothing that grows",
+                    "1: free space is below the reserve, operations that need space are refused",
                     labels)
       .Set(full ? 1 : 0);
 }
@@ -115,13 +116,13 @@ void SetDepths(uint32_t node, uint32_t group, const GroupDepths& depths) {
   auto set = [&labels](const char* name, const char* help, size_t value) {
     metrics::GetGauge(name, help, labels).Set(static_cast<int64_t>(value));
   };
-  set("openefs_metadata_mutations_queued", "Mutating segments queued or in the log",
+  set("openefs_metadata_mutations_queued", "Mutating operation batches queued or in the log",
       depths.mutations);
-  set("openefs_metadata_mutation_bytes_queued", "Bytes of mutating segments queued or in the log",
-      depths.mutation_bytes);
-  set("openefs_metadata_reads_queued", "Reading segments under way", depths.reads);
+  set("openefs_metadata_mutation_bytes_queued",
+      "Bytes of mutating operation batches queued or in the log", depths.mutation_bytes);
+  set("openefs_metadata_reads_queued", "Read-only operation batches in flight", depths.reads);
   set("openefs_metadata_clients", "NFS clients with a lease (leader only)", depths.clients);
-  set("openefs_metadata_lapsed_clients", "Clients whose lease has run out (leader only)",
+  set("openefs_metadata_lapsed_clients", "Clients whose lease has expired (leader only)",
       depths.lapsed);
   set("openefs_metadata_leading", "1 while this node leads the group", depths.leading ? 1 : 0);
 }
@@ -132,10 +133,10 @@ void SetDelegations(uint32_t group, const pb::DelegationTotalsRecord& totals) {
     metrics::GetGauge(name, help, labels).Set(static_cast<int64_t>(value));
   };
   set("openefs_metadata_delegations", "Read delegations that clients hold", totals.held());
-  set("openefs_metadata_delegation_recalls", "Delegations recalled since the group was made",
+  set("openefs_metadata_delegation_recalls", "Delegations recalled since the group was created",
       totals.recalls());
   set("openefs_metadata_delegation_revocations",
-      "Delegations that were not given back in time, since the group was made",
+      "Delegations revoked after a recall timed out, since the group was created",
       totals.revocations());
 }
 

@@ -54,7 +54,7 @@ void StorePosition(Transaction& txn, Position position) {
 absl::Status TakeRecovered(Transaction& txn, uint32_t rules, absl::string_view data) {
   pb::RaftVolatileEntries recovered;
   if (!ParseRecord(data, &recovered)) {
-    return absl::DataLossError("what was recovered from memory does not parse");
+    return absl::DataLossError("the recovered unlogged updates are malformed");
   }
   uint64_t next = NextStep(txn, recovered.term());
   for (const pb::RaftVolatileEntries::Entry& entry : recovered.entries()) {
@@ -62,7 +62,7 @@ absl::Status TakeRecovered(Transaction& txn, uint32_t rules, absl::string_view d
     if (entry.number() > next) break;  // what lacks a step before it was never answered
     pb::UnloggedRows step;
     if (!ParseRecord(entry.data(), &step)) {
-      return absl::DataLossError("a step recovered from memory does not parse");
+      return absl::DataLossError("a recovered unlogged update is malformed");
     }
     PutRows(txn, rules, step);
     StorePosition(txn, {recovered.term(), next++});

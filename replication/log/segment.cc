@@ -44,7 +44,7 @@ absl::StatusOr<std::shared_ptr<Segment>> Segment::Create(FileSystem* files,
   if (!file.ok()) return OfLog(file.status());
   const auto size = (*file)->Size();
   if (!size.ok()) return OfLog(size.status());
-  if (*size != 0) return absl::DataLossError(absl::StrCat("raft log: ", path, " is there already"));
+  if (*size != 0) return absl::DataLossError(absl::StrCat("raft log: ", path, " already exists"));
   auto segment =
       std::make_shared<Segment>(files, path, *std::move(file), header, std::move(cipher), 0);
   // The header page stands alone until it is durable: see ReplaySegment.

@@ -417,7 +417,7 @@ void RaftNode::OnPeers(LoopInput& in) {
     if (accepts(arrival.request.envelope())) {
       snapshots_->OnArrival(std::move(arrival));
     } else {
-      arrival.reply(absl::UnavailableError("not introduced to each other"));
+      arrival.reply(absl::UnavailableError("the peer handshake has not completed"));
     }
   }
   for (const SnapshotNews& news : in.snapshot_news) snapshots_->OnNews(news);

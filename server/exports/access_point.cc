@@ -99,7 +99,7 @@ awaitable<absl::Status> Make(Services& services, FileSystemId file_system, const
   if (error == pb::FS_OK || error == pb::FS_EXIST || error == pb::FS_NOENT) {
     co_return absl::OkStatus();
   }
-  co_return Denied(absl::StrCat("its root directory cannot be made: ", pb::FsError_Name(error)));
+  co_return Denied(absl::StrCat("cannot create its root directory: ", pb::FsError_Name(error)));
 }
 
 awaitable<absl::StatusOr<pb::FileRef>> OpenRoot(Services& services, FileSystemId file_system,
@@ -124,7 +124,7 @@ awaitable<absl::StatusOr<pb::FileRef>> OpenRoot(Services& services, FileSystemId
         co_await Make(services, file_system, path, missing, point.creation_info());
     if (!made.ok()) co_return made;
   }
-  co_return absl::UnavailableError("the access point's root directory comes and goes");
+  co_return absl::UnavailableError("the access point's root directory keeps being removed");
 }
 
 pb::Credentials CredentialsOf(const pb::EfsPosixUser& user) {

@@ -57,7 +57,7 @@ class InterfaceAddresses final : public HostAddresses {
     const int refused = Send(RTM_DELADDR, 0, {"192.0.2.1"}).error;  // RFC 5737: for documentation
     if (refused != EPERM) return absl::OkStatus();
     errno = refused;
-    return Failure("it gives this process no addresses (CAP_NET_ADMIN)");
+    return Failure("this process may not add addresses (CAP_NET_ADMIN)");
   }
 
   bool IsReachable() override {

@@ -20,7 +20,8 @@ constexpr size_t kMaxQuestions = 16'384;
 absl::StatusOr<std::string> KeyIn(const absl::StatusOr<pb::VaultReply>& reply) {
   if (absl::IsDataLoss(reply.status())) return reply.status();
   if (!reply.ok()) {
-    return absl::UnavailableError(absl::StrCat("nobody tells its key: ", reply.status().message()));
+    return absl::UnavailableError(
+        absl::StrCat("its key is unavailable: ", reply.status().message()));
   }
   if (reply->data_key().size() == StreamCipher::kKeyBytes) return reply->data_key();
   return absl::UnavailableError("the vault's answer holds no key");

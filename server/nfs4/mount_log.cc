@@ -7,10 +7,10 @@ namespace openefs::nfs4 {
 namespace {
 
 metrics::Counter& Mounts(const std::string& result) {
-  return metrics::GetCounter("openefs_nfs_mounts_total",
-                             "Connections of NFS clients by what they were given, and again "
-                             "whenever that has changed",
-                             {{"result", result}});
+  return metrics::GetCounter(
+      "openefs_nfs_mounts_total",
+      "Authorization results of NFS connections, counted again when a result changes",
+      {{"result", result}});
 }
 
 std::string RightsOf(const Export& exported) {

@@ -24,8 +24,7 @@ OperationMetrics* MakeMetrics(const std::string& name) {
   };
   // Lives until the process ends, as metrics do.
   return new OperationMetrics{
-      metrics::GetLatency("openefs_nfs_operation_seconds",
-                          "Time from the begin of an operation's run to its result",
+      metrics::GetLatency("openefs_nfs_operation_seconds", "Latency of NFS operations",
                           {{"operation", name}}),
       errors("delay"), errors("serverfault"), errors("other")};
 }

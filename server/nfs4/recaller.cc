@@ -31,8 +31,7 @@ constexpr int kMostPages = 8;
 
 void Count(Outcome outcome) {
   const auto counter = [](const char* name) {
-    return &metrics::GetCounter("openefs_nfs_recalls_total",
-                                "Delegations that clients were told to give back",
+    return &metrics::GetCounter("openefs_nfs_recalls_total", "Delegation recalls sent to clients",
                                 {{"outcome", name}});
   };
   static const std::array<metrics::Counter*, 3> kCounters = {counter("told"), counter("refused"),

@@ -49,16 +49,16 @@ constexpr uint32_t kLastFragmentBit = 0x80000000;
 
 struct ConnectionMetrics {
   metrics::Gauge& requests = metrics::GetGauge(
-      "openefs_rpc_requests_in_flight", "RPC requests whose reply is not sent yet, with the sent");
+      "openefs_rpc_requests_in_flight", "RPC requests whose reply has not been sent completely");
   metrics::Counter& received =
       metrics::GetCounter("openefs_rpc_received_bytes_total", "Bytes of RPC requests");
   metrics::Counter& sent =
       metrics::GetCounter("openefs_rpc_sent_bytes_total", "Bytes of RPC replies");
-  metrics::Counter& malformed = metrics::GetCounter(
-      "openefs_rpc_malformed_total", "Connections closed because the bytes made no sense");
-  metrics::Counter& unwanted =
-      metrics::GetCounter("openefs_rpc_unwanted_total",
-                          "Connections closed because nothing is served to them at their address");
+  metrics::Counter& malformed = metrics::GetCounter("openefs_rpc_malformed_total",
+                                                    "Connections closed because of malformed data");
+  metrics::Counter& unwanted = metrics::GetCounter(
+      "openefs_rpc_unwanted_total",
+      "Connections closed because nothing is exported to the client at that address");
   metrics::Counter& not_secured = metrics::GetCounter(
       "openefs_rpc_tls_refused_total", "Connections closed because TLS or its certificate failed");
   metrics::Counter& timed_out = metrics::GetCounter(
@@ -157,7 +157,7 @@ awaitable<absl::Status> Connection::ReadProxyHeader(Route* route) {
   std::string start(kProxyStartBytes, '\0');
   const auto [no_start, bytes] =
       co_await boost::asio::async_read(socket_, boost::asio::buffer(start), kUseTuple);
-  if (no_start && bytes == 0) co_return absl::CancelledError("it has said nothing");
+  if (no_start && bytes == 0) co_return absl::CancelledError("it sent no data");
   if (no_start) co_return absl::InvalidArgumentError("it ends within its first bytes");
   const absl::StatusOr<size_t> rest_bytes = ProxyRestBytes(start);
   if (!rest_bytes.ok()) co_return rest_bytes.status();

@@ -34,7 +34,7 @@ absl::StatusOr<std::optional<ProxiedAddresses>> ReadAddresses(std::string_view r
   typename Address::bytes_type destination;
   constexpr size_t kPorts = 2 * sizeof(uint16_t);
   if (rest.size() < client.size() + destination.size() + kPorts) {
-    return absl::InvalidArgumentError("its addresses are cut off");
+    return absl::InvalidArgumentError("its addresses are truncated");
   }
   std::copy_n(rest.begin(), client.size(), client.begin());
   std::copy_n(rest.begin() + client.size(), destination.size(), destination.begin());

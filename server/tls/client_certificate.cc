@@ -129,7 +129,7 @@ absl::Status CheckDates(X509* certificate, int64_t now_s) {
     return Refused("the certificate is not valid yet: clocks of client and server differ");
   }
   if (X509_cmp_time(X509_get0_notAfter(certificate), &now) <= 0) {
-    return Refused("the certificate is not valid any more");
+    return Refused("the certificate has expired");
   }
   return absl::OkStatus();
 }
@@ -209,7 +209,7 @@ absl::StatusOr<ClientClaim> ReadClientCertificate(const std::string& der, const 
 
   const auto file_system = IdExtension(certificate.get(), kFileSystem, "fs-");
   if (!file_system.ok()) return file_system.status();
-  if (file_system->empty()) return Malformed("the certificate does not say which file system");
+  if (file_system->empty()) return Malformed("the certificate names no file system");
   const auto access_point = IdExtension(certificate.get(), kAccessPoint, "fsap-");
   if (!access_point.ok()) return access_point.status();
   const auto info = Extension(certificate.get(), kClientInfo);

@@ -16,7 +16,8 @@ ConnectionMetrics::ConnectionMetrics(const metrics::Labels& flow, const metrics:
     : metered_(Hold<Counter>("openefs_efs_metered_io_bytes_total",
                              "MeteredIOBytes: what counts against the permitted throughput", flow)),
       total_(Hold<Counter>("openefs_efs_total_io_bytes_total",
-                           "TotalIOBytes: bytes of all requests, with their least sizes", flow)),
+                           "TotalIOBytes: bytes of all requests, rounded up to their minimum sizes",
+                           flow)),
       read_(Hold<Counter>("openefs_efs_data_read_io_bytes_total", "DataReadIOBytes", flow)),
       written_(Hold<Counter>("openefs_efs_data_write_io_bytes_total", "DataWriteIOBytes", flow)),
       metadata_(Hold<Counter>("openefs_efs_metadata_io_bytes_total", "MetadataIOBytes", flow)),
@@ -26,12 +27,11 @@ ConnectionMetrics::ConnectionMetrics(const metrics::Labels& flow, const metrics:
       client_metered_(Hold<Counter>("openefs_efs_client_metered_io_bytes_total",
                                     "MeteredIOBytes by client", client)),
       client_seconds_(Hold<LatencyHistogram>("openefs_efs_client_request_seconds",
-                                             "Time of NFS requests, by client", client)),
+                                             "Latency of NFS requests, by client", client)),
       seconds_(Hold<LatencyHistogram>("openefs_efs_request_seconds",
-                                      "Time of NFS requests, with their waiting", flow)),
-      wait_seconds_(Hold<LatencyHistogram>(
-          "openefs_efs_wait_seconds", "Waiting of the requests that a limit or fairness held back",
-          flow)),
+                                      "Latency of NFS requests, including queueing", flow)),
+      wait_seconds_(Hold<LatencyHistogram>("openefs_efs_wait_seconds",
+                                           "Queueing time of throttled requests", flow)),
       connections_(
           Hold<metrics::Gauge>("openefs_efs_client_connections", "ClientConnections", flow)) {
   connections_->Add(1);

@@ -13,7 +13,7 @@ void GroupCalls::Start(GroupId group, pb::Operation operation, Done done) {
   client_->Execute(std::move(request), [answers = answers_, group,
                                         done = std::move(done)](auto response) mutable {
     if (response.ok() && (*response)->results().empty())
-      response = absl::InternalError("no result came back");
+      response = absl::InternalError("the reply has no result");
     answers->Put({group, response.ok() ? Result((*response)->results(0)) : response.status(),
                   std::move(done)});
   });

@@ -179,13 +179,13 @@ class CertificatesTest(unittest.TestCase):
                              "--root-key-file", self.host.path("other-key"))
         self.assertEqual(made.returncode, 0, made.stderr)
         self.assertRefused(self.host.run("cluster", "token", "list", "--config", config),
-                           "the server's certificate is of another authority")
+                           "the server's certificate was issued by another authority")
         # It trusts the cluster, but the cluster does not trust it.
         with open(self.host.path("other/ca.pem"), "a") as both, open(self.host.path("certificates/ca.pem")) as ours:
             both.write(ours.read())
         self.assertRefused(self.host.run("cluster", "token", "list", "--config", config),
                            "may refuse this host's certificate")
-        self.assertIn("the caller's certificate is of another authority", self.host.log("metadata"))
+        self.assertIn("the caller's certificate was issued by another authority", self.host.log("metadata"))
 
     def test_a_role_does_not_start_with_another_one_s_certificate(self):
         config = self.host.config("datanode", "wrong", node_id=2,
@@ -232,7 +232,7 @@ class OwnAuthorityTest(unittest.TestCase):
         for authority in "ca", "foreign-ca":
             cls.openssl("req", "-x509", *cls.new_key(authority), "-out", authority + ".pem")
         cls.control = cls.issue("control")
-        cls.bad = {"is missing": None, "ended on": cls.issue("control", days=-1),
+        cls.bad = {"is missing": None, "expired on": cls.issue("control", days=-1),
                    "another authority": cls.issue("control", "foreign-ca"), "may not": cls.issue("frontend")}
 
         def config(role, *more):
@@ -319,7 +319,7 @@ class OwnAuthorityTest(unittest.TestCase):
 
     def test_ports_for_calls_refuse_who_has_no_good_certificate(self):
         for role, call in self.CALLS.items():
-            for why in "ended on", "may not":
+            for why in "expired on", "may not":
                 self.assertIn(why, self.refusal(role, self.bad[why]), role)
             # A stranger hears not a byte of HTTP/2. Only some lines a second get into the log.
             for why in "is missing", "another authority":
@@ -338,7 +338,7 @@ class OwnAuthorityTest(unittest.TestCase):
         self.assertAllServe()
 
     def test_a_segment_is_taken_as_a_unary_call(self):
-        self.assertIn("ended on", self.refusal("metadata", self.bad["ended on"], "Metadata/Run"))
+        self.assertIn("expired on", self.refusal("metadata", self.bad["expired on"], "Metadata/Run"))
         self.assertIn("operations", self.refusal("metadata", self.control, "Metadata/Run"))  # an empty one has none
 
 

@@ -150,7 +150,7 @@ class DevTest(unittest.TestCase):
         key = pathlib.Path(self.data_dir + ".root-key").read_bytes().strip()
         for path in pathlib.Path(self.data_dir).rglob("*"):
             self.assertFalse(path.is_file() and key in path.read_bytes(), path)
-        self.assert_refused(self.start("--root-key-file", self.data_dir + "/az-a/key"), "must not lie in")
+        self.assert_refused(self.start("--root-key-file", self.data_dir + "/az-a/key"), "must not be inside")
         # Where an earlier build has made it.
         os.rename(self.data_dir + ".root-key", self.data_dir + "/root-key")
         again = self.start()

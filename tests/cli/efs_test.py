@@ -218,7 +218,7 @@ class OtherAddressesTest(unittest.TestCase):
             dev.nfs_null("127.200.1.0" if "127.200.1.0" not in addresses else "127.200.1.1", running.nfs_port)
 
     def test_options_that_make_no_sense(self):
-        for options, said in ((["--subnet", "127.200.0.0"], "no range"),
+        for options, said in ((["--subnet", "127.200.0.0"], "not an IPv4 CIDR block"),
                               (["--subnet", "127.200.0.0/29"], "too few addresses"),
                               (["--access-key-id", "a/b", "--secret-access-key", "c"], "letters, digits"),
                               (["--access-key-id", "a"], "--secret-access-key")):

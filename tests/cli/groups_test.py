@@ -103,8 +103,8 @@ class GroupsTest(join_test.Hosts):
     def migrate_there_and_back(self, name):
         home = self.file_systems()[0][name]
         self.assertIn("no file system fs-0", self.openefs("cluster", "migrate", "fs-0", "--group", 1, code=1))
-        self.assertIn("takes no file systems", self.openefs("cluster", "migrate", name, "--group", 99, code=1))
-        self.assertIn("does not migrate", self.openefs("cluster", "migrate", name, "--cancel", code=1))
+        self.assertIn("accepts no file systems", self.openefs("cluster", "migrate", name, "--group", 99, code=1))
+        self.assertIn("is not migrating", self.openefs("cluster", "migrate", name, "--cancel", code=1))
         self.assertIn("--accept-fewer-replicas", self.openefs("cluster", "migrate", name, "--group", 1, code=1))
         for group in (1, home, home):
             self.openefs("cluster", "migrate", name, "--group", group, "--accept-fewer-replicas")

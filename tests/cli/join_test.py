@@ -236,7 +236,7 @@ class JoinTest(Hosts):
             run("cluster", "remove", "--node", node, "--lost")
         checked = subprocess.run([OPENEFS, "fsck", "--data", "--config", first.path("etc/control.yaml")], capture_output=True, text=True)
         self.assertEqual(checked.returncode, 1, checked.stdout)
-        self.assertIn("2 of 2 blobs lack fragments; no data node holds", checked.stdout)
+        self.assertIn("2 of 2 blobs lack fragments; some of their slots have no data node", checked.stdout)
 
     def test_leaving_stops_no_units_of_another_configuration(self):
         """The units of a host are those of /etc/openefs, which may be another cluster's."""

@@ -66,7 +66,7 @@ class KeysTest(unittest.TestCase):
         self.refused(self.dev.run(*backup, self.write("short", "short")), "12 characters")
         self.succeeds(self.dev.run(*backup, self.passphrase))
         self.assertEqual(os.stat(saved).st_mode & 0o777, 0o600)
-        self.refused(self.dev.run(*backup, self.passphrase), "is there already")
+        self.refused(self.dev.run(*backup, self.passphrase), "already exists")
         self.assertTrue(self.status()["saved"])
         with open(saved) as file:
             self.assertNotIn(self.read_root_key()[0], file.read())
@@ -83,7 +83,7 @@ class KeysTest(unittest.TestCase):
             self.assertIn(file.read().strip(), self.succeeds(openefs(*restore, self.passphrase, "--check")))
         self.assertFalse(os.path.exists(restored))
         self.succeeds(openefs(*restore, self.passphrase))
-        self.refused(openefs(*restore, self.passphrase), "is there already")
+        self.refused(openefs(*restore, self.passphrase), "already exists")
         with open(restored) as file:
             self.assertEqual(without_remarks(file.read()), self.read_root_key())
 
@@ -95,7 +95,7 @@ class KeysTest(unittest.TestCase):
         finally:
             self.dev.process.send_signal(signal.SIGCONT)
         self.succeeds(done)
-        self.assertIn("was not compared", done.stderr)
+        self.assertIn("was not verified", done.stderr)
         restored = os.path.join(self.dev.directory, "restored-in-need")
         self.succeeds(openefs("cluster", "restore-keys", saved, "--output", restored, "--passphrase-file", self.passphrase))
         with open(restored) as file:

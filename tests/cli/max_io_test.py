@@ -52,7 +52,7 @@ class MaxIo(unittest.TestCase):
         self.assertIn(f"{fs}  in group 1: shards 0 1 2 3", self.command("cluster", "status"))
         for wrong in fs, f"{fs}/4":
             self.assertIn(f"name one of its shards, {fs}/0 to {fs}/3", self.dev.run("cluster", "migrate", wrong, "--group", "1").stderr)
-        self.assertIn(f"{fs}/0 is in group 1 already", self.command("cluster", "migrate", f"{fs}/0", "--group", "1"))
+        self.assertIn(f"{fs}/0 is already in group 1", self.command("cluster", "migrate", f"{fs}/0", "--group", "1"))
         self.assertIn("maxIO", self.dev.run("fs", "update", fs, "--throughput-mode", "elastic").stderr)
         address = re.search(r"(\S+):/ ", self.command("mount-target", "create", fs))[1]
         with nfs.mount(address, self.dev.nfs_port) as client:

@@ -172,7 +172,7 @@ class ReplicasTest(unittest.TestCase):
         del self.cluster.processes["metadata", 3]
         said = [line for line in self.cluster.log("metadata", 3).splitlines() if line.startswith("openefs: ")]
         self.assertEqual(len(said), 1)
-        self.assertIn("never comes back under its old id", said[0])
+        self.assertIn("cannot reuse its id", said[0])
         wait_for(lambda: any("raft.refuses_peer" in self.cluster.log("metadata", node) for node in (1, 2)),
                  "the others say so too")
         self.load.go_on()
@@ -188,7 +188,7 @@ class ReplicasTest(unittest.TestCase):
             self.assertEqual(added.returncode, 0, added.stderr)
             removed = self.cluster.run("cluster", "remove-replica", "--node", "3", config=config)
             self.assertEqual(removed.returncode, 0, removed.stderr)
-            self.assertNotIn("survive no failure", removed.stdout)
+            self.assertNotIn("tolerate no failure", removed.stdout)
         self.assertIn("voters 1,2,4", self.cluster.status())
         self.load.go_on()
         self.load.report("replaced by a new one", mark)

@@ -114,7 +114,7 @@ comparison_progress() { local zone; for zone in a b c; do metric "control-$zone"
 # busy machine, so only the time counts in which it does not advance, up to four times the limit.
 check_clean() {
   local said progress before='' deadline=$((SECONDS + RECOVERY_LIMIT_S)) latest=$((SECONDS + 4 * RECOVERY_LIMIT_S))
-  until said=$(fsck_data) && [[ $said != *"wait to be deleted"* ]]; do
+  until said=$(fsck_data) && [[ $said != *"await garbage collection"* ]]; do
     progress=$(comparison_progress)
     [[ $progress == "$before" ]] || before=$progress deadline=$((SECONDS + RECOVERY_LIMIT_S))
     (( SECONDS < deadline && SECONDS < latest )) || fault_fail "fsck --data: $said"

@@ -272,11 +272,11 @@ class FirstRelease(Release):
         join = ("cluster", "join", "datanode", "--member", cluster.address("metadata-1"), "--az", "az-a",
                 "--address", cluster.address("datanode-7"), *cluster.places("datanode-7"))
         self.assert_refused("belongs to cluster", *join, "--cluster-id", "0" * 32)
-        self.assert_refused("there already", *join, "--node-id", len(DATA))
+        self.assert_refused("already exists", *join, "--node-id", len(DATA))
         self.assert_refused("excludes", *join, "--disk", cluster.directory)
         self.assertIn("WARNING", cluster.attempt(*join).stderr)
         self.assertIn("node_id: 7\n", cluster.config("datanode-7").read_text())
-        self.assert_refused("there already", *join)
+        self.assert_refused("already exists", *join)
         self.assert_refused("--az is required", "cluster", "init", "--config-dir", cluster.directory, "--no-start")
 
 

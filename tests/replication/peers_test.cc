@@ -218,7 +218,7 @@ TEST_CASE("a wiped node is refused by those who knew it, with a line on both sid
   CHECK_FALSE(net.at("3").peers->formed());
   const absl::Status& fatal = net.at("3").peers->fatal();
   CHECK(fatal.code() == absl::StatusCode::kFailedPrecondition);
-  CHECK(fatal.message().find("never comes back under its old id") != absl::string_view::npos);
+  CHECK(fatal.message().find("cannot reuse its id") != absl::string_view::npos);
   CHECK_FALSE(net.Talks("3", "1"));
   CHECK_FALSE(net.Talks("1", "3"));
   CHECK(TroubleWith(net.at("1"), 3).find("another directory") != std::string::npos);

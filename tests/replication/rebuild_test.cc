@@ -429,7 +429,7 @@ TEST_CASE("a replica that is damaged over and over waits") {
   }
   GroupRebuild rebuild(mark, 10);
   CHECK_FALSE(rebuild.Request(3, 1, wall_ms).has_value());
-  CHECK(rebuild.Describe().find("is the disk good") != std::string::npos);
+  CHECK(rebuild.Describe().find("check the disk") != std::string::npos);
   CHECK(rebuild.Request(3, 100, wall_ms + kRebuildWindowMs).has_value());
   // A mark that asks stays what it is.
   CHECK(MarkToRebuild(&mark, 1, "other", 5).SerializeAsString() == mark.SerializeAsString());

@@ -16,7 +16,7 @@ class GetattrActor final : public SetActor {
     const absl::StatusOr<Attributes> found = co_await client().GetAttr(file.handle);
     if (!found.ok()) co_return StepResult{found.status()};
     const bool right = found->fileid == file.fileid && found->size == file.bytes;
-    co_return StepResult{right ? absl::OkStatus() : absl::DataLossError("GETATTR: another file")};
+    co_return StepResult{right ? absl::OkStatus() : absl::DataLossError("GETATTR: wrong file")};
   }
 };
 

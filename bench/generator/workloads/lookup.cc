@@ -16,7 +16,7 @@ class LookupActor final : public SetActor {
         co_await client().Lookup(files().directory(file.directory), file.name);
     if (!found.ok()) co_return StepResult{found.status()};
     const bool right = found->attributes.fileid == file.fileid;
-    co_return StepResult{right ? absl::OkStatus() : absl::DataLossError("LOOKUP: another file")};
+    co_return StepResult{right ? absl::OkStatus() : absl::DataLossError("LOOKUP: wrong file")};
   }
 };
 

@@ -23,8 +23,7 @@ class ReaddirActor final : public SetActor {
       entries += page.entries.size();
     } while (!page.end);
     const bool whole = entries == files().FilesIn(directory());
-    co_return StepResult{whole ? absl::OkStatus()
-                               : absl::DataLossError("READDIR: not what the directory holds")};
+    co_return StepResult{whole ? absl::OkStatus() : absl::DataLossError("READDIR: wrong entries")};
   }
 };
 

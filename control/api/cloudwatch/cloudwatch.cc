@@ -44,7 +44,8 @@ const Action* FindAction(const std::string& name) {
 ApiError InvalidAction() {
   return {400,
           "InvalidAction",
-          "CloudWatch has only GetMetricData, GetMetricStatistics and ListMetrics here.",
+          "Only the CloudWatch actions GetMetricData, GetMetricStatistics and ListMetrics are "
+          "supported.",
           {}};
 }
 

@@ -94,7 +94,7 @@ absl::Status Queries::Add(const efs::Input& query) {
     return Invalid(id, "must not name another account");
   }
   if (query.Has("MetricStat")) metric_ids_.push_back(id);
-  return queries_.emplace(id, query).second ? absl::OkStatus() : Invalid(id, "is there twice");
+  return queries_.emplace(id, query).second ? absl::OkStatus() : Invalid(id, "is defined twice");
 }
 
 Value Queries::Find(const std::string& id) {

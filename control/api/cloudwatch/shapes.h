@@ -24,7 +24,7 @@ inline constexpr Shape kShapes[] = {
     Text("Expression", 1, 2'048),
     Text("ExtendedStatistic", 1, 32, kPercentile, "a percentile such as p99"),
     List("ExtendedStatistics", "ExtendedStatistic", 1, 10),
-    Text("Id", 1, 255, "[a-z][a-zA-Z0-9_]*", "a small letter, then letters, digits and _"),
+    Text("Id", 1, 255, "[a-z][a-zA-Z0-9_]*", "a lowercase letter, then letters, digits and _"),
     Text("Label", 0, 1'024),
     Whole("MaxDatapoints", 1, kAny),
     Structure("Metric", "Namespace! MetricName! Dimensions"),

@@ -55,7 +55,7 @@ std::optional<ApiError> CheckRules(const Rules& rules) {
   if (rules.size() <= kMaxRules) return std::nullopt;
   return ApiError{400,
                   "RulesPerSecurityGroupLimitExceeded",
-                  absl::StrCat("A security group has at most ", kMaxRules, " rules of a kind"),
+                  absl::StrCat("A security group has at most ", kMaxRules, " rules per direction"),
                   {}};
 }
 

@@ -101,7 +101,7 @@ Error AddReferences(const QueryCall& call, const Form& permission, const Rule& r
 }
 
 Error AddRules(const QueryCall& call, const Form& permission, std::vector<Rule>* rules) {
-  if (permission.HasPart("PrefixListIds")) return Invalid("Prefix lists are not offered");
+  if (permission.HasPart("PrefixListIds")) return Invalid("Prefix lists are not supported");
   if (permission.Has("SourceSecurityGroupName")) {
     return Invalid("Name a source group in IpPermissions, not in SourceSecurityGroupName");
   }

@@ -28,7 +28,7 @@ std::optional<ApiError> CheckFileSystem(const Call& call, const pb::EfsFileSyste
   return ApiError{403,
                   "AccessPointLimitExceeded",
                   absl::StrCat("File system '", file_system.id(), "' has ", most,
-                               " access points already; it may not have more."),
+                               " access points, which is the maximum."),
                   {}};
 }
 

@@ -27,7 +27,7 @@ namespace {
 
 std::optional<ApiError> CheckOffered(const Input& input) {
   if (input.Flag("Backup")) {
-    return BadRequest("Automatic backups are not offered; set Backup to false.");
+    return BadRequest("Automatic backups are not supported; set Backup to false.");
   }
   return std::nullopt;
 }
@@ -109,12 +109,12 @@ std::optional<ApiError> CheckNew(const Call& call, const std::string& token_key)
   const uint32_t most = call.services.limits.file_systems;
   if (CountFileSystems(call.records, call.caller.account) >= most) {
     return LimitExceeded(
-        absl::StrCat("The account has ", most, " file systems already; it may not have more."));
+        absl::StrCat("The account has ", most, " file systems, which is the maximum."));
   }
   if (CountAllFileSystems(call.records) >= kMaxFileSystems) {
-    return LimitExceeded(absl::StrCat("This cluster has ", kMaxFileSystems,
-                                      " file systems and shards already, of all accounts together; "
-                                      "it cannot have more until one is deleted."));
+    return LimitExceeded(
+        absl::StrCat("This cluster has ", kMaxFileSystems,
+                     " file systems and shards across all accounts, which is the maximum."));
   }
   return std::nullopt;
 }

@@ -34,7 +34,7 @@ std::optional<ApiError> CheckZone(const pb::EfsFileSystem& file_system, const Su
       400,
       "AvailabilityZonesMismatch",
       absl::StrCat("File system '", file_system.id(), "' is in Availability Zone ",
-                   file_system.zone(), " alone, and the subnet is in ", subnet.zone, "."),
+                   file_system.zone(), " only, but the subnet is in ", subnet.zone, "."),
       {}};
 }
 
@@ -92,7 +92,10 @@ std::variant<std::string, ApiError> ChooseResting(const Call& call,
     if (!IsTaken(call, address)) return address;
   }
   if (resting.size() > kMostTried) {
-    return ApiError{503, "ServiceUnavailable", "Others take the subnet's last addresses.", {}};
+    return ApiError{503,
+                    "ServiceUnavailable",
+                    "Concurrent requests are taking the subnet's last addresses; try again.",
+                    {}};
   }
   return ApiError{409, "NoFreeAddressesInSubnet", "The subnet has no free address.", {}};
 }

@@ -9,8 +9,8 @@ ApiResult CreateReplicationConfiguration(const Call& call) {
   if (!FindFileSystem(call, id)) return FileSystemNotFound(id);
   return ApiError{400,
                   "ValidationException",
-                  "Replication to another file system is not offered; every file system is kept in "
-                  "all Availability Zones.",
+                  "Replication to another file system is not supported; every file system is kept "
+                  "in all Availability Zones.",
                   {}};
 }
 

@@ -23,8 +23,8 @@ ApiResult DeleteFileSystem(const Call& call) {
     return ApiError{409,
                     "FileSystemInUse",
                     absl::StrCat("File system '", file_system->id(),
-                                 "' is the cluster's first; front-ends serve it at addresses of "
-                                 "their own, so it stays."),
+                                 "' is the cluster's first and cannot be deleted: front-ends serve "
+                                 "it at their own addresses."),
                     {}};
   }
   file_system->set_state(pb::EFS_DELETING);

@@ -34,7 +34,7 @@ std::optional<ApiError> AddOutsideKey(const Call& call, pb::EfsFileSystem* file_
   const std::string& endpoint = call.services.network.kms;
   if (call.services.outside_kms == nullptr) {
     return BadRequest(absl::StrCat("Keys come from the KMS at ", endpoint,
-                                   ", which this program does not know: set `kms` in its "
+                                   ", which is not configured for this process: set `kms` in its "
                                    "configuration, or OPENEFS_KMS for `openefs dev`."));
   }
   std::string name = call.input.Text("KmsKeyId");

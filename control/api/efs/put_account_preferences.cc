@@ -6,7 +6,7 @@ namespace openefs::control::efs {
 
 ApiResult PutAccountPreferences(const Call& call) {
   if (call.input.Text("ResourceIdType") != "LONG_ID") {
-    return BadRequest("ResourceIdType must be LONG_ID: there are no short ids any more.");
+    return BadRequest("ResourceIdType must be LONG_ID: short ids are not supported.");
   }
   return Reply(200, AccountPreferences());
 }

@@ -10,7 +10,7 @@ ApiResult PutBackupPolicy(const Call& call) {
   const auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
   if (call.input.Part("BackupPolicy").Text("Status") != "DISABLED") {
-    return BadRequest("Automatic backups are not offered; BackupPolicy.Status must be DISABLED.");
+    return BadRequest("Automatic backups are not supported; BackupPolicy.Status must be DISABLED.");
   }
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
   return Reply(200, {{"BackupPolicy", {{"Status", "DISABLED"}}}});

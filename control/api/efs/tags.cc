@@ -50,7 +50,7 @@ void PutTag(Tags* tags, const std::string& key, const std::string& value) {
 std::optional<ApiError> AddTags(const Call& call, Tags* tags) {
   const uint32_t most = call.services.limits.tags;
   const ApiError too_many =
-      BadRequest(absl::StrCat("A resource has at most ", most, " tags; Tags would make it more."));
+      BadRequest(absl::StrCat("A resource has at most ", most, " tags; Tags would exceed that."));
   const std::vector<Input> added = call.input.Parts("Tags");
   if (added.size() > most) return too_many;
   std::set<std::string> keys;

@@ -45,10 +45,11 @@ std::variant<std::string, ApiError> DecryptFor(const Call& call, const pb::KmsKe
   if (!master.ok()) return ErrorOf(master.status());
   auto secret = master->Decrypt(ciphertext.encrypted, ContextOf(call));
   if (secret.ok()) return *std::move(secret);
-  return ApiError{400,
-                  "InvalidCiphertextException",
-                  "The ciphertext was changed, or was made with another EncryptionContext.",
-                  {}};
+  return ApiError{
+      400,
+      "InvalidCiphertextException",
+      "The ciphertext was modified, or was encrypted with a different EncryptionContext.",
+      {}};
 }
 
 std::optional<ApiError> CheckAlgorithm(const Call& call) {
@@ -56,11 +57,11 @@ std::optional<ApiError> CheckAlgorithm(const Call& call) {
   if (!algorithm.empty() && algorithm != "SYMMETRIC_DEFAULT") {
     return ApiError{400,
                     "InvalidKeyUsageException",
-                    "Keys encrypt by the EncryptionAlgorithm SYMMETRIC_DEFAULT only.",
+                    "Only the EncryptionAlgorithm SYMMETRIC_DEFAULT is supported.",
                     {}};
   }
   if (call.input.Has("Recipient")) {
-    return Unsupported("Answers are not encrypted for a Recipient; leave it out.");
+    return Unsupported("Recipient is not supported.");
   }
   return std::nullopt;
 }

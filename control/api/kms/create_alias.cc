@@ -18,7 +18,7 @@ ApiResult CreateAlias(const Call& call) {
   if (before == key.id() && call.records.again()) return Reply(200, {});
   if (!before.empty()) {
     return ApiError{
-        400, "AlreadyExistsException", absl::StrCat("There is an alias ", alias, " already."), {}};
+        400, "AlreadyExistsException", absl::StrCat("The alias ", alias, " already exists."), {}};
   }
   if (auto error = Lead(call, alias, std::move(key))) return *std::move(error);
   return Reply(200, {});

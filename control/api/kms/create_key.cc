@@ -28,10 +28,10 @@ std::optional<ApiError> CheckOffered(const Call& call) {
                          Is(call, "KeyUsage", "ENCRYPT_DECRYPT");
   if (!symmetric) {
     return Unsupported(
-        "Keys are symmetric here: KeySpec SYMMETRIC_DEFAULT, KeyUsage ENCRYPT_DECRYPT.");
+        "Only symmetric keys are supported: KeySpec SYMMETRIC_DEFAULT, KeyUsage ENCRYPT_DECRYPT.");
   }
   if (!Is(call, "Origin", "AWS_KMS") || call.input.Has("CustomKeyStoreId")) {
-    return Unsupported("Keys are made here only: leave Origin and CustomKeyStoreId out.");
+    return Unsupported("External key material is not supported: omit Origin and CustomKeyStoreId.");
   }
   if (call.input.Flag("MultiRegion")) {
     return Unsupported("There is one region; set MultiRegion to false.");
@@ -45,7 +45,8 @@ ApiResult CreateKey(const Call& call) {
   if (auto error = CheckOffered(call)) return *std::move(error);
   const std::string& account = call.caller.account;
   if (!call.records.HasFewer(efs_keys::KmsKeysOf(account), kMaxKeys)) {
-    return LimitExceeded(absl::StrCat("The account has ", kMaxKeys, " keys already."));
+    return LimitExceeded(
+        absl::StrCat("The account has ", kMaxKeys, " keys, which is the maximum."));
   }
   pb::KmsKey key = MakeMasterKey(call.services, account, call.fresh_id);
   key.set_description(call.input.Text("Description"));

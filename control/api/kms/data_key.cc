@@ -23,7 +23,7 @@ size_t BytesWanted(const Call& call) {
 ApiResult MakeDataKey(const Call& call, bool with_plaintext) {
   if (auto error = CheckAlgorithm(call)) return *std::move(error);
   const size_t bytes = BytesWanted(call);
-  if (bytes == 0) return Invalid("Say either KeySpec, AES_256 or AES_128, or NumberOfBytes.");
+  if (bytes == 0) return Invalid("Specify either KeySpec (AES_256 or AES_128) or NumberOfBytes.");
   FoundKey found = FindKeyToUse(call, call.input.Text("KeyId"));
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);
   const pb::KmsKey& key = std::get<pb::KmsKey>(found);

@@ -24,11 +24,8 @@ FoundKey FindKeyOf(const Call& call, const Ciphertext& ciphertext) {
     const auto named = FindMasterKey(call.records, call.services.network, call.caller.account,
                                      call.input.Text("KeyId"));
     if (!named || named->id() != key->id()) {
-      return ApiError{400,
-                      "IncorrectKeyException",
-                      "KeyId names another key than the one that has "
-                      "encrypted the ciphertext.",
-                      {}};
+      return ApiError{
+          400, "IncorrectKeyException", "KeyId is not the key that encrypted the ciphertext.", {}};
     }
   }
   if (auto error = CheckUsable(call, *key)) return *std::move(error);
@@ -41,7 +38,8 @@ ApiResult Decrypt(const Call& call) {
   if (auto error = CheckAlgorithm(call)) return *std::move(error);
   const auto ciphertext = ReadCiphertext(call.input.Bytes("CiphertextBlob"));
   if (!ciphertext) {
-    return ApiError{400, "InvalidCiphertextException", "CiphertextBlob is no ciphertext.", {}};
+    return ApiError{
+        400, "InvalidCiphertextException", "CiphertextBlob is not a valid ciphertext.", {}};
   }
   FoundKey found = FindKeyOf(call, *ciphertext);
   if (auto* error = std::get_if<ApiError>(&found)) return std::move(*error);

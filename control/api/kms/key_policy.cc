@@ -47,7 +47,7 @@ std::optional<ApiError> CheckKeyPolicy(const efs::Call& call) {
   const std::string policy = call.input.Text("Policy");
   if (policy.empty() || IsDefault(policy, call.caller.account)) return std::nullopt;
   return Unsupported(
-      "Keys have the default policy only; say in the policies of access keys who may use them.");
+      "Only the default key policy is supported; control access in the policies of access keys.");
 }
 
 }  // namespace openefs::control::kms

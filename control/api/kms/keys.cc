@@ -33,12 +33,12 @@ FoundKey FindByAnyName(const Call& call, const std::string& name) {
 
 std::optional<ApiError> CheckOwn(const Call& call, const pb::KmsKey& key) {
   if (!key.managed()) return std::nullopt;
-  return ApiError{400,
-                  "AccessDeniedException",
-                  absl::StrCat(ArnOf(call, key),
-                               " is managed by the service; make a key of your "
-                               "own to use or change it."),
-                  {}};
+  return ApiError{
+      400,
+      "AccessDeniedException",
+      absl::StrCat(ArnOf(call, key),
+                   " is managed by the service; create a customer managed key instead."),
+      {}};
 }
 
 std::optional<ApiError> CheckNotPending(const Call& call, const pb::KmsKey& key) {
@@ -52,7 +52,8 @@ std::optional<ApiError> CheckNotPending(const Call& call, const pb::KmsKey& key)
 ApiError NoSuchKey(const Call& call, const std::string& name) {
   const auto parts = policy::SplitArn(name);
   if (parts && (*parts)[policy::kArnAccount] != call.caller.account) {
-    return {400, "AccessDeniedException", absl::StrCat("'", name, "' is of another account."), {}};
+    return {
+        400, "AccessDeniedException", absl::StrCat("'", name, "' belongs to another account."), {}};
   }
   return NotFound(absl::StrCat("Key '", name, "' does not exist."));
 }

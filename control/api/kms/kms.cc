@@ -75,9 +75,9 @@ std::optional<ApiError> CheckOwn(const ApiRequest& request, const Action& action
       resources->begin(), resources->end(),
       [](const AccessCheck& check) { return check.resource.find(":key/") != std::string::npos; });
   if (names_key) return std::nullopt;
-  return Unsupported(absl::StrCat("The keys of this cluster are in the KMS at ", elsewhere,
-                                  "; ask there. Here only keys can be used that were made here "
-                                  "before."));
+  return Unsupported(absl::StrCat(
+      "The keys of this cluster are in the KMS at ", elsewhere,
+      "; send the request there. This endpoint serves only keys that it created earlier."));
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ Fault CheckNumber(const json::value& value, const Shape& shape) {
   boost::system::error_code error;
   const double number = value.is_number() ? value.to_number<double>(error) : 0;
   if (!value.is_number() || error) return "must be a number";
-  if (shape.kind == Kind::kWhole && std::floor(number) != number) return "must be a whole number";
+  if (shape.kind == Kind::kWhole && std::floor(number) != number) return "must be an integer";
   if (shape.max == kAny && number > kAny) return absl::StrCat("must be at most ", kAny);
   return IsWithin(number, shape) ? "" : "must be " + Range(shape, "");
 }
@@ -261,9 +261,9 @@ std::string Model::CheckValue(const Shape& shape, const json::value& value) cons
 }
 
 std::string Model::CheckText(const Shape& shape, const json::value& value) const {
-  if (!value.is_string()) return "must be a text";
+  if (!value.is_string()) return "must be a string";
   const std::string text(value.get_string().data(), value.get_string().size());
-  if (!IsUtf8(text)) return "must be a text";  // no parser has looked at the URI
+  if (!IsUtf8(text)) return "must be a string";  // no parser has looked at the URI
   // Patterns meet only texts of limited length.
   if (!IsWithin(static_cast<double>(Characters(text)), shape)) {
     return "must have " + Range(shape, " characters");

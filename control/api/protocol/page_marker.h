@@ -21,7 +21,7 @@ inline bool IsIdMarker(std::string_view marker, std::string_view type) {
 }
 
 inline ApiError InvalidMarker(const std::string& member, const char* code = "BadRequest") {
-  return {400, code, member + " must be one that an earlier answer gave.", {}};
+  return {400, code, member + " must be a value from an earlier response.", {}};
 }
 
 }  // namespace openefs::control

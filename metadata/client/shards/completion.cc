@@ -69,7 +69,7 @@ Task<absl::Status> CompletePage(ShardClient& client, const pb::SegmentRequest& r
     *result = (*response)->results(0);
     if (result->error() != pb::FS_OK) co_return absl::OkStatus();
   }
-  co_return absl::UnavailableError("the entries of a directory go faster than they are listed");
+  co_return absl::UnavailableError("directory entries are removed faster than they can be listed");
 }
 
 // The shard of the first stateid has answered for its own.

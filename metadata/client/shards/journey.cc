@@ -29,7 +29,7 @@ constexpr int64_t kLongestPauseMs = 32;
 metrics::Counter* DetoursOfKind(const char* kind) {
   return &metrics::GetCounter(
       "openefs_shard_detours_total",
-      "Operations on Max I/O file systems that a shard could not run at once", {{"kind", kind}});
+      "Operations on Max I/O file systems that a shard redirected or deferred", {{"kind", kind}});
 }
 
 void Count(const pb::Detour& detour) {
@@ -268,7 +268,7 @@ Settlement Journey::OwnSettlement() const {
 
 Task<absl::Status> Journey::Follow(pb::Detour detour) {
   if (detour.kind_case() == pb::Detour::KIND_NOT_SET)
-    co_return absl::InternalError("a detour of an unknown kind");
+    co_return absl::InternalError("unknown kind of redirect");
   Count(detour);
   if (detour.has_blocker()) co_return co_await WaitFor(detour.blocker());
   if (detour.has_dead_end()) co_return co_await TurnBack();
@@ -365,14 +365,14 @@ Task<absl::Status> Journey::Admit(uint64_t dismissals) {
     co_return absl::OkStatus();
   }
   if (result->error() != pb::FS_OK)
-    co_return absl::UnavailableError("shard 0 does not tell of a session");
+    co_return absl::UnavailableError("shard 0 did not return the session");
   operation.mutable_admit_guest()->set_session_id(SessionInShard(session_id, stop_.shard()));
   operation.mutable_admit_guest()->set_dismissals(dismissals);
   operation.mutable_admit_guest()->set_client_instance(result->session().client_instance());
   result = co_await client_.Ask(SegmentFor(ShardId(fs_, stop_.shard()), operation));
   if (!result.ok() || result->error() == pb::FS_OK || result->error() == pb::FS_NOT_SAME)
     co_return result.status();
-  co_return absl::UnavailableError("the group of a shard takes no further client");
+  co_return absl::UnavailableError("the group of a shard has reached its client limit");
 }
 
 Task<bool> Journey::Pause() {

@@ -145,7 +145,7 @@ class Router : public std::enable_shared_from_this<Router> {
   }
 
   void Send(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) {
-    if (!BeginSending()) return done(absl::CancelledError("the metadata client goes away"));
+    if (!BeginSending()) return done(absl::CancelledError("the metadata client is stopping"));
     client_->Execute(std::move(request), std::move(done));
     EndSending();
   }

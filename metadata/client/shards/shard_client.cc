@@ -22,7 +22,8 @@ pb::SegmentRequest SegmentAt(const pb::FileRef& file, pb::Operation operation) {
 }
 
 void ShardClient::Execute(pb::SegmentRequest request, SegmentCallback done) {
-  if (request.operations().empty()) return done(absl::InvalidArgumentError("an empty segment"));
+  if (request.operations().empty())
+    return done(absl::InvalidArgumentError("empty operation batch"));
   Serve(std::move(request), std::move(done));
 }
 
@@ -57,7 +58,7 @@ Task<ShardClient::Response> ShardClient::Send(pb::SegmentRequest request) {
   transport_.send(std::make_unique<pb::SegmentRequest>(std::move(request)), answer.Callback());
   Response response = co_await answer;
   if (response.ok() && (*response)->results().empty())
-    co_return absl::InternalError("no result came back");
+    co_return absl::InternalError("the reply has no result");
   co_return response;
 }
 
@@ -69,7 +70,7 @@ Task<absl::Status> ShardClient::Step(Settlement& settlement) {
   const auto result = co_await Ask(settlement.Next());
   if (!result.ok()) co_return result.status();
   if (result->error() != pb::FS_OK)
-    co_return absl::UnavailableError("a shard does not settle a transaction: " +
+    co_return absl::UnavailableError("a shard failed to resolve a transaction: " +
                                      pb::FsError_Name(result->error()));
   settlement.Take(*result);
   co_return absl::OkStatus();

@@ -35,7 +35,7 @@ Task<absl::StatusOr<std::vector<uint32_t>>> ListOldNames(ShardClient& client,
     if (page.entries().empty()) co_return absl::NotFoundError("the directory is gone");
     next.set_cookie(page.entries().rbegin()->cookie());
   }
-  co_return absl::OutOfRangeError("the directory had too many names when it was spread");
+  co_return absl::OutOfRangeError("the directory had too many entries when it was striped");
 }
 
 void KeepLater(const pb::Timestamp& time, pb::Timestamp* latest) {

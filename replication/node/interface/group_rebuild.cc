@@ -75,8 +75,8 @@ std::optional<pb::RaftMessage> GroupRebuild::Request(NodeId self, int64_t now_ms
   // A clock that was set back must not make it wait for ever.
   if (wait_ms > 0 && wait_ms <= kRebuildWindowMs) {
     waits_for_ = absl::StrCat("it was rebuilt ", kMaxRebuilds,
-                              " times within an hour: is the disk good? It is tried again later; "
-                              "openefs cluster remove-replica takes the node out");
+                              " times within an hour: check the disk. The rebuild is retried "
+                              "later; openefs cluster remove-replica removes the node");
     Complain(now_ms);
     return std::nullopt;
   }

@@ -83,7 +83,7 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
     Erase(now, node);
     if (now.voters.empty()) {
       return absl::FailedPreconditionError(
-          absl::StrCat("node ", node, " is the only voter: nobody has what it lost"));
+          absl::StrCat("node ", node, " is the only voter: no other replica has its data"));
     }
     now.learners.push_back(node);
     note.set_life(member.life());
@@ -94,8 +94,8 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
   } else if (!now.Contains(replaced) || note.replaces() == replaced) {
     return std::nullopt;
   } else if (now.IsIncomingVoter(node)) {
-    return absl::InvalidArgumentError(absl::StrCat("node ", node, " votes already: remove node ",
-                                                   replaced, " instead of replacing it"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "node ", node, " is already a voter: remove node ", replaced, " instead of replacing it"));
   } else {
     note.set_replaces(replaced);  // it was added in nobody's place
   }
@@ -180,12 +180,13 @@ void Membership::OnConfiguration(raft::Raft& core, const raft::Ready::Configurat
 }
 
 void Membership::Change(MemberChange change, MemberCallback done) {
-  if (changes_.size() >= kMaxChanges) return done(absl::UnavailableError("too many changes wait"));
+  if (changes_.size() >= kMaxChanges)
+    return done(absl::UnavailableError("too many membership changes are queued"));
   changes_.push_back({std::move(change), std::move(done)});
 }
 
 void Membership::Transfer(NodeId to, MemberCallback done) {
-  if (transfer_.has_value()) return done(absl::UnavailableError("a transfer is under way"));
+  if (transfer_.has_value()) return done(absl::UnavailableError("a transfer is in progress"));
   transfer_.emplace(to, std::move(done));
 }
 
@@ -276,7 +277,7 @@ void Membership::Tick(raft::Raft& core) {
     const bool proposed = changes_.front().proposed;
     changes_.front().done(
         proposed ? absl::UnknownError("the change is not committed: is a majority up?")
-                 : absl::UnavailableError("another change is under way, or no majority is up"));
+                 : absl::UnavailableError("another change is in progress, or no majority is up"));
     changes_.pop_front();
   }
 }

@@ -71,7 +71,8 @@ absl::Status Identity::Write() const {
   std::string bytes = identity.SerializeAsString();
   const uint32_t checksum = Crc32c(bytes);
   bytes.append(reinterpret_cast<const char*>(&checksum), kChecksumBytes);
-  if (bytes.size() > kMaxIdentityBytes) return absl::ResourceExhaustedError("too much on record");
+  if (bytes.size() > kMaxIdentityBytes)
+    return absl::ResourceExhaustedError("the membership record is too large");
   return WriteFileDurably(path_, bytes, files_);
 }
 

@@ -42,8 +42,8 @@ absl::Status NodeMembers::CheckQuorumWithout(const Group& group, NodeId node, si
   const auto sound = static_cast<size_t>(std::count_if(
       now.begin(), now.end(), [&](NodeId v) { return v != node && IsSound(group, v); }));
   if (sound >= raft::QuorumOf(voters)) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("without node ", node, " only ", sound, " of ", voters,
-                                             " voters are sound and up"));
+  return absl::UnavailableError(
+      absl::StrCat("without node ", node, " only ", sound, " of ", voters, " voters are healthy"));
 }
 
 bool NodeMembers::IsSound(const Group& group, NodeId voter) const {

@@ -74,7 +74,7 @@ NodeSnapshots::NodeSnapshots(const ReplicaNodeOptions& options, NodeGroups* grou
           [peers, transport](NodeId to, pb::SnapshotRequest request, BufferList bytes,
                              Transport::SnapshotCallback done) {
             if (!peers->Stamp(to, request.mutable_envelope())) {
-              return done(absl::UnavailableError("not introduced to each other"));
+              return done(absl::UnavailableError("the peer handshake has not completed"));
             }
             transport->Snapshot(to, std::move(request), std::move(bytes), std::move(done));
           },

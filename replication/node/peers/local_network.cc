@@ -78,7 +78,7 @@ class LocalTransport final : public Transport {
 
  private:
   static absl::Status NotThere(NodeId node) {
-    return absl::UnavailableError(absl::StrCat("node ", node, " is not there"));
+    return absl::UnavailableError(absl::StrCat("node ", node, " does not exist"));
   }
 
   const NodeId node_;

@@ -320,14 +320,12 @@ Peers::Verdict Peers::JudgeMember(const pb::PeerHello& hello) const {
                                            "replica with a new id instead")};
   }
   if (known != nullptr && known->incarnation() != hello.incarnation()) {
-    return {
-        Refusal::OTHER_INCARNATION,
-        absl::StrCat(
-            "node ", node, " comes with another directory (incarnation ",
-            ShortHex(hello.incarnation()), ") than the one it had (",
-            ShortHex(known->incarnation()),
-            "): a replica that lost its data never comes back under its old id; add "
-            "one with a new id (openefs cluster add-node) and remove this one (remove-replica)")};
+    return {Refusal::OTHER_INCARNATION,
+            absl::StrCat("node ", node, " has another directory (incarnation ",
+                         ShortHex(hello.incarnation()), ") than the one it had (",
+                         ShortHex(known->incarnation()),
+                         "): a replica that lost its data cannot reuse its id; add one with a new "
+                         "id (openefs cluster add-node) and remove this one (remove-replica)")};
   }
   const pb::ReplicaMember* me = FindIn(hello, self);
   if (me != nullptr && me->incarnation() != identity_->incarnation()) {

@@ -87,7 +87,7 @@ class Delivery {
   }
   void OnHello(calls::Message message, calls::ReplyCallback reply, Note note) {
     pb::PeerHello hello;
-    absl::Status status = absl::InvalidArgumentError("no hello");
+    absl::Status status = absl::InvalidArgumentError("malformed hello");
     if (calls::Parse(message.header, &hello)) status = note({hello.node_id(), hello.session()});
     MutexLock lock(mu_);
     if (status.ok() && !receiver_.hello) status = NotRunning();
@@ -99,7 +99,7 @@ class Delivery {
   }
   void OnSnapshot(calls::Message message, calls::ReplyCallback reply, Note note) {
     pb::SnapshotRequest request;
-    absl::Status status = absl::InvalidArgumentError("no snapshot request");
+    absl::Status status = absl::InvalidArgumentError("malformed snapshot request");
     if (calls::Parse(message.header, &request)) {
       status = note({request.envelope().from(), request.envelope().from_session()});
     }
@@ -146,7 +146,7 @@ absl::Status NoteOrigin(Links& links, const Speaker& speaker, calls::Method meth
   const tls::Identity* const identity = origin.rights().identity();
   if (identity != nullptr && identity->node_id != speaker.node) {
     return origin.rights().Refuse(
-        method, absl::StrCat(tls::Describe(*identity), " speaks for node ", speaker.node));
+        method, absl::StrCat(tls::Describe(*identity), " claims to be node ", speaker.node));
   }
   links.NoteOrigin(speaker.node, speaker.session, origin);
   return absl::OkStatus();
@@ -236,7 +236,7 @@ class RemoteTransport final : public Transport {
                  if (!reply.ok()) return done(reply.status());
                  Reply answer;
                  if (calls::Parse(reply->header, &answer)) return done(std::move(answer));
-                 done(absl::InternalError("the answer does not parse"));
+                 done(absl::InternalError("the answer is malformed"));
                });
   }
   void SendPart(NodeId to, calls::Caller& link, pb::RaftMessageBatch part) const {

@@ -14,7 +14,7 @@ namespace {
 
 void SetRebuilding(NodeId node, GroupId group, bool rebuilding) {
   metrics::GetGauge("openefs_raft_rebuilding",
-                    "1 while this replica takes no part because it is to be rebuilt.",
+                    "1 while this replica is quarantined and awaits a rebuild.",
                     GroupLabels(node, group))
       .Set(rebuilding ? 1 : 0);
 }
@@ -24,10 +24,9 @@ absl::Status Mark(GroupId id, const absl::Status& why, Identity* identity, const
   const auto is_there = [](const auto& entry) { return !entry.second.removed(); };
   const auto& members = identity->members();
   if (!identity->formed() || std::none_of(members.begin(), members.end(), is_there)) {
-    return absl::DataLossError(
-        absl::StrCat(why.message(),
-                     "; no other replica is on record that could have what is lost: restore a "
-                     "backup"));
+    return absl::DataLossError(absl::StrCat(
+        why.message(),
+        "; no other replica is known that could have the lost data: restore a backup"));
   }
   return identity->RecordRebuild(
       MarkToRebuild(identity->FindRebuild(id), id, std::string(why.message()), clock->WallMs()));
@@ -203,7 +202,7 @@ absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, StateMachine* mac
   if (old != nullptr) old->StopApplying();
   machine->OnFollower();
   const auto configuration = raft::DecodeConfiguration(mark.configuration().SerializeAsString());
-  if (!configuration.has_value()) return absl::DataLossError("the mark to rebuild is damaged");
+  if (!configuration.has_value()) return absl::DataLossError("the rebuild marker is damaged");
   const auto log = store_->Load(mark.group(), UINT64_MAX);  // no entries are read
   if (!log.ok()) return log.status();
   GroupWrite reset;
@@ -244,7 +243,7 @@ absl::Status NodeRebuilds::End(pb::GroupRebuild mark) {
   Log(LogLevel::kInfo, "raft.rebuild_learns",
       {{"node", options_.node_id}, {"group", mark.group()}, {"life", mark.life()}});
   metrics::GetCounter("openefs_raft_rebuilds_total",
-                      "Times this replica was emptied, to be brought up by its leader.",
+                      "Times this replica was erased and rebuilt from its leader.",
                       GroupLabels(options_.node_id, mark.group()))
       .Add();
   SetRebuilding(options_.node_id, mark.group(), false);

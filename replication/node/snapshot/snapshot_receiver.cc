@@ -78,7 +78,7 @@ void SnapshotReceiver::Carry(SnapshotArrival arrival) {
   if (incoming == nullptr)
     return arrival.reply(absl::AbortedError("no such transfer: begin again"));
   incoming->touched_ms = clock_->MonotonicMs();
-  absl::Status status = absl::InvalidArgumentError("no such step of a snapshot");
+  absl::Status status = absl::InvalidArgumentError("unknown phase of a snapshot transfer");
   if (request.step() == pb::SnapshotRequest::PART) {
     status = TakePart(request.group(), *incoming, arrival);
   } else if (request.step() == pb::SnapshotRequest::END) {
@@ -208,7 +208,7 @@ absl::Status SnapshotReceiver::TakePart(GroupId group, Incoming& incoming,
   const pb::SnapshotRequest& request = arrival.request;
   const size_t bytes = TotalBytes(arrival.bytes);
   if (bytes == 0 || bytes > kMaxSnapshotPartBytes) {
-    return absl::InvalidArgumentError("snapshot: a part of no size that parts have");
+    return absl::InvalidArgumentError("snapshot: invalid part size");
   }
   if (request.file() >= incoming.files.size()) {
     return absl::InvalidArgumentError("snapshot: a part of no file");
@@ -219,7 +219,7 @@ absl::Status SnapshotReceiver::TakePart(GroupId group, Incoming& incoming,
     return absl::InvalidArgumentError("snapshot: a part beyond the end of its file");
   }
   FileState& file = incoming.files[request.file()];
-  if (request.offset() != file.have) return absl::OutOfRangeError("snapshot: another part is next");
+  if (request.offset() != file.have) return absl::OutOfRangeError("snapshot: part out of order");
   if (auto status = OpenFile(group, incoming, number); !status.ok()) return status;
   std::vector<iovec> pieces;
   for (const Buffer& piece : arrival.bytes) {
@@ -272,7 +272,7 @@ absl::Status SnapshotReceiver::Reject(GroupId group, Incoming& incoming, int num
   incoming.files[static_cast<size_t>(number)] = {};
   incoming.transfer = 0;  // to be begun again
   return absl::DataLossError(absl::StrCat("snapshot: file ", incoming.manifest.files(number).name(),
-                                          " is not what its hash says"));
+                                          " does not match its hash"));
 }
 
 // What came before a restart, or in pieces, is read again.

@@ -182,7 +182,7 @@ TEST_CASE("a server refuses who has no good certificate, counts and logs it") {
   Member late(authority, caller);
   late.Write(authority, caller, SystemClock::Get()->WallMs() / 1000 + 600);
   const SecurityPtr expired = late.Load();
-  refuse(expired, "certificate ended on");
+  refuse(expired, "certificate expired on");
 }
 
 TEST_CASE("who has no certificate of the authority does not get past the handshake") {
@@ -206,15 +206,15 @@ TEST_CASE("who has no certificate of the authority does not get past the handsha
   CHECK(absl::IsPermissionDenied(
       CallOnce(*server, NewHost(authority, tls::TokenOf(authority)), Method::kMetadataStatus)));
   refuse(NewHost(authority, {}), "is missing");
-  refuse(NewHost(authority, tls::TokenOf(NewAuthority())), "is of another authority");
-  refuse(NewHost(authority, tls::TokenOf(authority, "0a", tls::InAnHour() - 7'200)), "ended on");
+  refuse(NewHost(authority, tls::TokenOf(NewAuthority())), "was issued by another authority");
+  refuse(NewHost(authority, tls::TokenOf(authority, "0a", tls::InAnHour() - 7'200)), "expired on");
 
   // It believes the server, so that the server is the one that refuses.
   const Credential theirs = NewAuthority();
   const Member foreign(theirs, {kTestCluster, "az-a", Role::kMetadata, 1});
   REQUIRE(
       WriteFileDurably(foreign.files().authority, authority.certificate + theirs.certificate).ok());
-  refuse(foreign.Load(), "is of another authority");
+  refuse(foreign.Load(), "was issued by another authority");
 }
 
 TEST_CASE("a channel that was refused gets through once its certificate is renewed") {
@@ -361,7 +361,8 @@ TEST_CASE("files that do not fit together are refused in one line that names one
           "another authority");
   refused({files.authority, files.key, files.authority}, files.authority, "is not for the key");
   refused({files.certificate, files.authority, files.authority}, files.authority, "no private key");
-  refused({files.certificate, files.key, files.certificate}, files.certificate, "no authority's");
+  refused({files.certificate, files.key, files.certificate}, files.certificate,
+          "not a CA certificate");
   refused({"/nowhere", files.key, files.authority}, "/nowhere", "");
 }
 

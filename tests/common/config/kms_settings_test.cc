@@ -45,7 +45,7 @@ TEST_CASE("what is wrong with the settings of a KMS is said in one line") {
     CHECK_THAT(ErrorOf(usual + "endpoint=" + endpoint), Catch::Contains("https://HOST"));
   }
   for (const char* endpoint : {"http://kms.test", "http://localhost.test:1", "http://127.a.test"}) {
-    CHECK_THAT(ErrorOf(usual + "endpoint=" + endpoint), Catch::Contains("the answers hold keys"));
+    CHECK_THAT(ErrorOf(usual + "endpoint=" + endpoint), Catch::Contains("responses contain keys"));
   }
   for (const char* endpoint : {"http://127.0.0.1:2999", "http://localhost:1", "http://[::1]:1"}) {
     CHECK(ErrorOf(usual + "endpoint=" + endpoint).empty());

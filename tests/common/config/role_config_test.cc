@@ -113,7 +113,7 @@ TEST_CASE("the optional keys of a role may be left out") {
   CHECK(ConfigFile(nfs + "proxy_protocol_from: [10.0.0.0/24, \"fd00::7\"]\n")
             .Error(Role::kFrontend) == "");
   CHECK(ConfigFile(nfs + "proxy_protocol_from: [10.0.0.0/24, balancer]\n").Error(Role::kFrontend) ==
-        "5: proxy_protocol_from: is no range of addresses such as 10.0.1.0/24");
+        "5: proxy_protocol_from: is not a CIDR block such as 10.0.1.0/24");
   CHECK(ConfigFile(nfs + "proxy_protocol_from: 10.0.0.0/24\n").Error(Role::kFrontend) ==
         "5: proxy_protocol_from: must be a list of 1 to 64 ranges of addresses");
   CHECK(LoadRoleConfig(Role::kFrontend, ConfigFile(nfs).path())->tcp_congestion_control == "cubic");
@@ -142,9 +142,9 @@ TEST_CASE("a certificate and whom to trust belong together") {
   };
   CHECK(error("certificate: /c.pem\ncluster_ca: /ca.pem\n") == "");
   CHECK(error("certificate: /c.pem\ncluster_ca: /ca.pem\ncertificate_key: /k.pem\n") == "");
-  CHECK(error("certificate: /c.pem\n") == "4: certificate: needs cluster_ca beside it");
-  CHECK(error("cluster_ca: /ca.pem\n") == "4: cluster_ca: needs certificate beside it");
-  CHECK(error("certificate_key: /k.pem\n") == "4: certificate_key: needs certificate beside it");
+  CHECK(error("certificate: /c.pem\n") == "4: certificate: needs cluster_ca as well");
+  CHECK(error("cluster_ca: /ca.pem\n") == "4: cluster_ca: needs certificate as well");
+  CHECK(error("certificate_key: /k.pem\n") == "4: certificate_key: needs certificate as well");
   CHECK(error("certificate: c.pem\ncluster_ca: /ca.pem\n") ==
         "4: certificate: must be an absolute path");
 }

@@ -265,7 +265,7 @@ TEST_CASE("what is asked before a policy is stored") {
   CHECK(CheckLockout(harmless, put, everything).ok());
   CHECK(std::string(CheckLockout(locks_out, put, everything).message()) ==
         "you could not change this policy any more (denied by statement \"B\" of the file system's "
-        "policy); set BypassPolicyLockoutSafetyCheck to put it all the same");
+        "policy); set BypassPolicyLockoutSafetyCheck to apply it anyway");
   CHECK_FALSE(CheckLockout(harmless, put, Policy()).ok());
 
   CHECK(CheckResources(harmless, put.resource).ok());

@@ -30,8 +30,8 @@ TEST_CASE("a certificate says who its owner is, at either end") {
   const int64_t now_s = InAnHour() - 3600;
   CHECK(trust.Check(shown, PeerEnd::kClient, now_s).value() == kNode);
   CHECK(trust.Check(shown, PeerEnd::kServer, now_s).value() == kNode);
-  CHECK(
-      Why(trust.Check(shown, PeerEnd::kClient, now_s + 3700)).starts_with("certificate ended on"));
+  CHECK(Why(trust.Check(shown, PeerEnd::kClient, now_s + 3700))
+            .starts_with("certificate expired on"));
   CHECK(Why(trust.Check("", PeerEnd::kClient, now_s)) == "certificate cannot be read");
 }
 
@@ -42,7 +42,7 @@ TEST_CASE("others than members of the cluster are not believed") {
   // Another authority may call itself the same.
   const std::string foreign = MakeRoleCredential(Authority(), kNode, InAnHour()).value();
   CHECK(Why(trust.Check(foreign, PeerEnd::kClient, now_s)) ==
-        "certificate is of another authority");
+        "certificate was issued by another authority");
   // What a front-end shows to NFS clients names no role.
   const Credential front_end = IssueServerCertificate(authority, {"*.efs.example.com"}).value();
   CHECK(Why(trust.Check(front_end.certificate, PeerEnd::kServer, now_s)) ==

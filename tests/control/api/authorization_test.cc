@@ -309,7 +309,7 @@ TEST_CASE("a page marker that no answer gave is refused", "[api]") {
     for (const char* marker : {"zzz", "999", "fs-zzzzzzzz"}) {
       INFO(action << " " << marker);
       CHECK_THAT(account.Send(action, absl::StrCat("Marker=", marker, "&NextToken=", marker, of)),
-                 Catch::Contains("an earlier answer gave"));
+                 Catch::Contains("from an earlier response"));
       CHECK(account.status == 400);
     }
   }

@@ -381,7 +381,7 @@ TEST_CASE("a metadata service without a leader is worth another try", "[api]") {
   api.metadata.SetStatus(absl::UnavailableError("no leader"));
   const std::string get = "GET /2015-02-01/tags/fs-1 HTTP/1.1\n";
   CHECK(ErrorIn(api.Ask(get)) ==
-        "503 ServiceUnavailable: The cluster does not answer for the moment; try again.");
+        "503 ServiceUnavailable: The cluster is temporarily unavailable; try again.");
   api.metadata.SetStatus(absl::InternalError("broken"));
   CHECK(ErrorIn(api.Ask(get)).starts_with("500 InternalServerError"));
   api.metadata.SetStatus(absl::OkStatus());

@@ -189,7 +189,7 @@ TEST_CASE("a key is gone only if the KMS says so that has made it", "[outside_km
   Await([&] {
     const absl::Status status = kms.OpenDataKey(file_system, 0).status();
     REQUIRE(absl::IsUnavailable(status));
-    return status.message().find("made at https://another.test") != std::string::npos;
+    return status.message().find("created at https://another.test") != std::string::npos;
   });
 }
 
@@ -256,7 +256,7 @@ TEST_CASE("a KMS that does not answer takes no key away", "[outside_kms]") {
   Await([&] {
     const absl::Status status = later.OpenDataKey(file_system, 0).status();
     REQUIRE(absl::IsUnavailable(status));
-    return status.message().find("does not tell") != std::string::npos;
+    return status.message().find("did not return") != std::string::npos;
   });
   pb::EfsFileSystem another;
   CHECK(absl::IsUnavailable(later.AddDataKey("", &another)));

@@ -50,7 +50,7 @@ become admin
 tls_tunnel admin --iam
 wrong_tunnel foreign "the certificate is for $other, but the address leads to $FILE_SYSTEM" --iam --file-system "$other"
 wrong_tunnel old-signature "the signature is older than a day" --iam --signed-hours-ago 25
-wrong_tunnel old-certificate "the certificate is not valid any more" --iam --hours-ago 25
+wrong_tunnel old-certificate "the certificate has expired" --iam --hours-ago 25
 AWS_SECRET_ACCESS_KEY=guessed wrong_tunnel guessed "the signature with access key $AWS_ACCESS_KEY_ID is wrong" --iam
 
 tls_mount admin reader || fail "they cannot mount"

@@ -202,10 +202,10 @@ struct NamedStateDamage {
 };
 
 const std::vector<NamedStateDamage> kStateDamages = {
-    {"of a client that is not there", [](auto& f) { f.Delete(keys::Client(f.client.id())); }},
+    {"of a client that does not exist", [](auto& f) { f.Delete(keys::Client(f.client.id())); }},
     {"its owner does not name it", [](auto& f) { f.Delete(keys::ClientByOwner("owner")); }},
     {"client owner without clients", [](auto& f) { f.group.Damage(keys::ClientByOwner("x"), ""); }},
-    {"its owner names it",
+    {"is listed by its owner",
      [](auto& f) {
        pb::ClientOwnerRecord owner;
        owner.set_confirmed(f.client.id());
@@ -228,14 +228,14 @@ const std::vector<NamedStateDamage> kStateDamages = {
      }},
     {"the counter says", [](auto& f) { f.group.SetClientCount(7); }},
     {"counter of client ids", [](auto& f) { f.Delete(keys::ClientCounter()); }},
-    {"a session that is not there", [](auto& f) { f.Delete(keys::Session(f.client.session())); }},
+    {"a session that does not exist", [](auto& f) { f.Delete(keys::Session(f.client.session())); }},
     {"is not in the index",
      [](auto& f) { f.Delete(keys::SessionByClient(f.client.id(), f.client.session())); }},
-    {"session 78787878787878787878787878787878 of nobody",
+    {"session 78787878787878787878787878787878 has no client",
      [](auto& f) {
        f.group.Damage(keys::Session(std::string(16, 'x')), pb::SessionRecord().SerializeAsString());
      }},
-    {"a slot of a session that is not there",
+    {"a slot of a session that does not exist",
      [](auto& f) {
        pb::SlotRecord slot;
        slot.add_done();
@@ -245,15 +245,15 @@ const std::vector<NamedStateDamage> kStateDamages = {
      [](auto& f) {
        f.group.Damage(keys::Slot(f.client.session(), 9), pb::SlotRecord().SerializeAsString());
      }},
-    {"a usage row of a client that is not there", [](auto& f) { f.group.SetUsage(1, 0, 0); }},
+    {"a usage row of a client that does not exist", [](auto& f) { f.group.SetUsage(1, 0, 0); }},
     {"usage says 5 and 1", [](auto& f) { f.group.SetUsage(f.client.id(), 5, 1); }},
     {"usage says 2 and 3", [](auto& f) { f.group.SetUsage(f.client.id(), 2, 3); }},
     {"states and no usage row", [](auto& f) { f.Delete(keys::ClientUsage(f.client.id())); }},
-    {"is not there or not its own", [](auto& f) { f.Delete(keys::State(f.open_id)); }},
+    {"is indexed under client", [](auto& f) { f.Delete(keys::State(f.open_id)); }},
     {"index by client", [](auto& f) { f.Delete(keys::StateByClient(f.client.id(), f.open_id)); }},
     {"index by owner",
      [](auto& f) { f.Delete(keys::StateByOwner(f.client.id(), 0, testing::kFs, f.inode, "o")); }},
-    {"not that owner's",
+    {"is indexed under an owner",
      [](auto& f) {
        f.group.Damage(keys::StateByOwner(f.client.id(), 0, testing::kFs, f.inode, "p"),
                       EncodeU64(f.open_id));
@@ -265,13 +265,14 @@ const std::vector<NamedStateDamage> kStateDamages = {
     {"is not an open of it",
      [](auto& f) { f.group.Damage(keys::DenyByFile(testing::kFs, f.inode, f.lock_id), ""); }},
     {"index by open", [](auto& f) { f.Delete(keys::LockStateByOpen(f.open_id, f.lock_id)); }},
-    {"not from it", [](auto& f) { f.group.Damage(keys::LockStateByOpen(77, f.lock_id), ""); }},
+    {"is indexed under open",
+     [](auto& f) { f.group.Damage(keys::LockStateByOpen(77, f.lock_id), ""); }},
     {"without the open",
      [](auto& f) {
        f.template Change<pb::StateRecord>(keys::State(f.lock_id),
                                           [](pb::StateRecord* r) { r->set_open_state(77); });
      }},
-    {"of a file that is not there",
+    {"of a file that does not exist",
      [](auto& f) {
        f.template Change<pb::StateRecord>(
            keys::State(f.open_id), [](pb::StateRecord* r) { r->mutable_file()->set_inode(99); });
@@ -281,15 +282,15 @@ const std::vector<NamedStateDamage> kStateDamages = {
        f.template Change<pb::StateRecord>(keys::State(f.open_id),
                                           [](pb::StateRecord* r) { r->set_share_access(0); });
      }},
-    {"counts 1 lock states that are not there",
+    {"counts 1 lock states that do not exist",
      [](auto& f) {
        f.template Change<pb::StateRecord>(keys::State(f.open_id),
                                           [](pb::StateRecord* r) { r->set_lock_states(2); });
      }},
     {"counter of state ids", [](auto& f) { f.Delete(keys::StateCounter()); }},
-    {"lock ranges that are not there",
+    {"lock ranges that do not exist",
      [](auto& f) { f.Delete(keys::LockRange(testing::kFs, f.inode, 10, f.lock_id)); }},
-    {"not as it has counted them",
+    {"do not match its counters",
      [](auto& f) { f.group.Damage(keys::RangeCountsOfFile(testing::kFs, f.inode), EncodeU64(1)); }},
     {"does not belong to its state",
      [](auto& f) {

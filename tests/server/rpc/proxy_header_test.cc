@@ -51,7 +51,7 @@ TEST_CASE("headers that do not say for whom a connection is") {
   CHECK(Decode(ProxyHeader(0x21, 0x12, std::string(12, '\1'))) == no_client);  // UDP
   CHECK(Decode(ProxyHeader(0x21, 0x31, std::string(216, 'u'))) == no_client);  // a UNIX socket
   CHECK(Decode(ProxyHeader(0x21, 0x41, Ipv6())) == no_client);
-  const std::string cut = "its addresses are cut off";
+  const std::string cut = "its addresses are truncated";
   CHECK(Decode(ProxyHeader(0x21, 0x11, std::string(11, '\1'))) == cut);
   CHECK(Decode(ProxyHeader(0x21, 0x21, std::string(35, '\1'))) == cut);
   CHECK(Decode(ProxyHeader(0x21, 0x21, "")) == cut);

@@ -112,7 +112,7 @@ TEST_CASE("certificates with less and with more") {
 TEST_CASE("certificates that do not hold are refused with the reason") {
   CHECK(Refusal({}, kNow - kHour) ==
         "the certificate is not valid yet: clocks of client and server differ");
-  CHECK(Refusal({}, kNow + 4 * kHour) == "the certificate is not valid any more");
+  CHECK(Refusal({}, kNow + 4 * kHour) == "the certificate has expired");
   CHECK(Refusal({.signed_s = kNow - 25 * kHour}) == "the signature is older than a day");
   CHECK(Refusal({.signed_s = kNow + kHour}) == "the signature is from the future");
   const std::string wrong = "wrong signature";
@@ -151,7 +151,7 @@ TEST_CASE("certificates that efs-utils would not make are refused") {
   };
   CHECK(refusal(file_system) == "taken");
   CHECK(refusal("1.3.6.1.4.1.4843.7.1 = ASN1:UTF8String:fsap-1") ==
-        "the certificate does not say which file system");
+        "the certificate names no file system");
   CHECK(refusal("1.3.6.1.4.1.4843.7.3 = ASN1:UTF8String:fs-1/../2") == wrong(3));
   CHECK(refusal("1.3.6.1.4.1.4843.7.3 = ASN1:UTF8String:web") == wrong(3));
   CHECK(refusal("1.3.6.1.4.1.4843.7.3 = ASN1:IA5String:fs-1") == wrong(3));

@@ -34,7 +34,7 @@ TEST_CASE("an error names the member and the rule") {
   CHECK(Check("CreationToken!", R"({"CreationToken": null})") == "CreationToken is required.");
   CHECK(Check("CreationToken", R"({"CreationToken": ""})") ==
         "CreationToken must have 1 to 64 characters.");
-  CHECK(Check("CreationToken", R"({"CreationToken": 5})") == "CreationToken must be a text.");
+  CHECK(Check("CreationToken", R"({"CreationToken": 5})") == "CreationToken must be a string.");
   CHECK(Check("CreationToken", R"({"CreationToken": "a\u0000b"})") ==
         "CreationToken must not have control characters.");
   CHECK(Check("Encrypted", R"({"Encrypted": "yes"})") == "Encrypted must be true or false.");
@@ -42,7 +42,7 @@ TEST_CASE("an error names the member and the rule") {
         "PerformanceMode must be generalPurpose or maxIO.");
   CHECK(Check("MaxItems", R"({"MaxItems": 0})") == "MaxItems must be at least 1.");
   CHECK(Check("MaxItems", R"({"MaxItems": 1e18})") == "MaxItems must be at most 2147483647.");
-  CHECK(Check("MaxItems", R"({"MaxItems": 1.5})") == "MaxItems must be a whole number.");
+  CHECK(Check("MaxItems", R"({"MaxItems": 1.5})") == "MaxItems must be an integer.");
   CHECK(Check("SubnetId", R"({"SubnetId": "subnet-x2345678"})") ==
         "SubnetId must be the id of a subnet.");
   CHECK(Check("Tags", R"({"Tags": {}})") == "Tags must be a list.");
@@ -100,7 +100,8 @@ TEST_CASE("members of the URI and the query are read as what they are") {
   CHECK(members.at("TagKeys") == json::array{"a b", "c/d"});
   const ApiRequest broken{
       efs.services, efs.caller, {}, {{"Marker", "\xff\xfe"}, {"MaxItems", "many"}}, {}};
-  CHECK(std::get<ApiError>(efs::ReadMembers(broken, "Marker")).message == "Marker must be a text.");
+  CHECK(std::get<ApiError>(efs::ReadMembers(broken, "Marker")).message ==
+        "Marker must be a string.");
   CHECK(std::get<ApiError>(efs::ReadMembers(broken, "MaxItems")).message ==
         "MaxItems must be a number.");
 }
