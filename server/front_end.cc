@@ -145,12 +145,9 @@ class FrontEndImpl final : public FrontEnd {
         });
   }
 
-  // A root key beside the nodes is from a configuration that an earlier build wrote. It serves
-  // until one of them has been upgraded.
   metadata::VaultPtr MakeVault(metadata::MetadataClient* client) const {
-    metadata::VaultPtr own = metadata::MakeVault(client, options_.root_key);
-    if (options_.vault_nodes == nullptr) return own;
-    return metadata::MakeRemoteVault(options_.vault_nodes, options_.root_key ? own : nullptr);
+    if (options_.vault_nodes == nullptr) return metadata::MakeVault(client, options_.root_key);
+    return metadata::MakeRemoteVault(options_.vault_nodes);
   }
 
   absl::Status MakeKeeper() {

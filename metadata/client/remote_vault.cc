@@ -27,38 +27,33 @@ absl::StatusOr<pb::VaultReply> AskNode(calls::Channel& node, const std::string& 
 
 class RemoteVault final : public Vault {
  public:
-  RemoteVault(MetadataChannels nodes, VaultPtr meanwhile)
-      : nodes_(std::move(nodes)), meanwhile_(std::move(meanwhile)) {}
+  explicit RemoteVault(MetadataChannels nodes) : nodes_(std::move(nodes)) {}
 
   absl::StatusOr<pb::VaultReply> Ask(const pb::VaultRequest& request,
                                      const std::shared_ptr<StopSignal>& signal) override {
     const std::vector<std::shared_ptr<calls::Channel>> nodes = nodes_();
     const std::string bytes = request.SerializeAsString();
     absl::Status failure = absl::UnavailableError("no metadata node is known");
-    bool met_earlier_build = false;
     for (size_t i = 0, first = last_good_; i < nodes.size(); ++i) {
       const size_t at = (first + i) % nodes.size();
       absl::StatusOr<pb::VaultReply> reply = AskNode(*nodes[at], bytes, signal);
       if (reply.ok()) last_good_ = at;
       if (reply.ok() || absl::IsDataLoss(reply.status())) return reply;
-      met_earlier_build |= absl::IsUnimplemented(reply.status());
       failure = reply.status();
     }
-    if (met_earlier_build && meanwhile_ != nullptr) return meanwhile_->Ask(request, signal);
     // A node that lacks the root key does not speak for those that were silent.
     return absl::UnavailableError(failure.message());
   }
 
  private:
   const MetadataChannels nodes_;
-  const VaultPtr meanwhile_;
   std::atomic<size_t> last_good_ = 0;
 };
 
 }  // namespace
 
-VaultPtr MakeRemoteVault(MetadataChannels nodes, VaultPtr meanwhile) {
-  return std::make_shared<RemoteVault>(std::move(nodes), std::move(meanwhile));
+VaultPtr MakeRemoteVault(MetadataChannels nodes) {
+  return std::make_shared<RemoteVault>(std::move(nodes));
 }
 
 }  // namespace openefs::metadata

@@ -39,9 +39,8 @@ using VaultPtr = std::shared_ptr<Vault>;
 VaultPtr MakeVault(MetadataClient* client, RootKeyPtr root_key);
 
 // That of the first metadata node which answers. `nodes` tells the channels to all that are known,
-// the same ones in the same order but for new ones. `meanwhile` answers as long as the nodes that
-// are reached run a build without a vault; null: nobody does. Errors but DATA_LOSS are UNAVAILABLE.
+// the same ones in the same order but for new ones. Errors but DATA_LOSS are UNAVAILABLE.
 using MetadataChannels = std::function<std::vector<std::shared_ptr<calls::Channel>>()>;
-VaultPtr MakeRemoteVault(MetadataChannels nodes, VaultPtr meanwhile);
+VaultPtr MakeRemoteVault(MetadataChannels nodes);
 
 }  // namespace openefs::metadata

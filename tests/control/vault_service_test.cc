@@ -55,22 +55,19 @@ class Cluster {
     Put(efs_keys::KmsKey("master"), master);
   }
 
-  // `vault` null: a node of a build that has none.
   void AddNode(metadata::VaultPtr vault) {
     const auto id = static_cast<NodeId>(servers_.size() + 1);
     calls::Server& server =
         *servers_.emplace_back(calls::MakeServer(SecurityOf(Role::kMetadata, id)));
-    if (vault != nullptr)
-      services_.emplace_back(std::make_unique<VaultService>(server))->Open(vault);
+    services_.emplace_back(std::make_unique<VaultService>(server))->Open(vault);
     REQUIRE(server.Start("127.0.0.1:0").ok());
     channels_.push_back(calls::MakeChannel("127.0.0.1:" + std::to_string(server.port()), nullptr,
                                            {SecurityOf(Role::kFrontend, 0), Role::kMetadata, id}));
   }
   void AddNode() { AddNode(metadata::MakeVault(&group, kRoot)); }
 
-  absl::StatusOr<pb::VaultReply> Ask(const pb::VaultRequest& request,
-                                     metadata::VaultPtr meanwhile = nullptr) {
-    return metadata::MakeRemoteVault([this] { return channels_; }, meanwhile)
+  absl::StatusOr<pb::VaultReply> Ask(const pb::VaultRequest& request) {
+    return metadata::MakeRemoteVault([this] { return channels_; })
         ->Ask(request, std::make_shared<StopSignal>());
   }
 
@@ -147,14 +144,6 @@ TEST_CASE("a vault that cannot answer calls no key lost, and the next one is ask
   CHECK(absl::IsUnavailable(cluster.Ask(DataKey()).status()));
   cluster.AddNode();
   CHECK(cluster.Ask(DataKey()).value().data_key() == kDataKey);
-}
-
-TEST_CASE("a front-end's own root key serves while the metadata nodes have no vault") {
-  Cluster cluster;
-  cluster.AddNode(nullptr);
-  CHECK(absl::IsUnavailable(cluster.Ask(DataKey()).status()));
-  CHECK(cluster.Ask(DataKey(), metadata::MakeVault(&cluster.group, kRoot)).value().data_key() ==
-        kDataKey);
 }
 
 TEST_CASE("the vault says whether a signature is right, and keeps the secret") {
