@@ -161,7 +161,7 @@ inline constexpr uint32_t kRulesReplayedDenials = 27;
 
 // Only the client that created a file exclusively can repeat that creation.
 inline constexpr uint32_t kRulesExclusiveCreator = 28;
-// Partly overwritten blobs are rewritten, also in files that are never idle (store/merges.h).
+// Partly overwritten blobs are rewritten, also in files that are never idle (schema/merges.h).
 inline constexpr uint32_t kRulesReclaimedSpace = 28;
 // A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.
 inline constexpr uint32_t kRulesAwaitedRecalls = 28;

@@ -38,15 +38,15 @@ enum class KeyTag : uint8_t {
   kForeignName = 0x25,       // digest of directory and name -> inode, 8 bytes big-endian
   kRangeCounts = 0x26,       // inode                        -> see range_counts.h
   // Cluster-wide: data.
-  kBlob = 0x30,              // blob                          -> BlobRecord
-  kCollectQueue = 0x31,      // Unix ms when queued, blob     -> empty
-  kRepairQueue = 0x32,       // blob                          -> RepairRecord
-  kPurgeQueue = 0x33,        // file system, inode            -> PurgeRecord: extents to be freed
-  kPlacementFence = 0x34,    // placement group               -> PlacementFenceRecord
-  kMergeQueue = 0x35,        // file system, inode            -> MergeRecord: perhaps in many pieces
-  kKeptOrphan = 0x36,        // Unix ms when it goes, file system, inode -> empty: see ops/orphans.h
-  kMeterMonth = 0x37,        // month, file system            -> MeterMonth
-  kRepairOrder = 0x39,       // missing mask, blob            -> empty: the queue as it is listed
+  kBlob = 0x30,            // blob                          -> BlobRecord
+  kCollectQueue = 0x31,    // Unix ms when queued, blob     -> empty
+  kRepairQueue = 0x32,     // blob                          -> RepairRecord
+  kPurgeQueue = 0x33,      // file system, inode            -> PurgeRecord: extents to be freed
+  kPlacementFence = 0x34,  // placement group               -> PlacementFenceRecord
+  kMergeQueue = 0x35,      // file system, inode            -> MergeRecord: perhaps in many pieces
+  kKeptOrphan = 0x36,      // Unix ms when it goes, file system, inode -> empty: see state/orphans.h
+  kMeterMonth = 0x37,      // month, file system            -> MeterMonth
+  kRepairOrder = 0x39,     // missing mask, blob            -> empty: the queue as it is listed
   kUnloggedPosition = 0x3B,  //                             -> term and number, 8 bytes each
   kRules = 0x3C,             //                               -> RulesRecord
   kStateHash = 0x3D,         //                               -> 8 bytes big-endian

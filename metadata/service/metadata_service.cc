@@ -243,7 +243,7 @@ class Service final : public MetadataService {
   }
 
   // A placed group may move to any node, and all nodes know the rules of the system group.
-  // Where the local replica lags, control raises the group before use (jobs/prepare_group.h).
+  // Where the local replica lags, control raises the group before use (groups/prepare_group.h).
   std::function<uint32_t()> FirstRulesOf(GroupId group) const {
     if (!IsPlacedGroup(group)) return nullptr;
     return [this] { return std::max(SystemRules(), kRulesPlacedGroups); };

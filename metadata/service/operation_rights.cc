@@ -114,7 +114,7 @@ std::string WithoutSecret(const pb::RecordsResult::Record& record) {
   return key.SerializeAsString();
 }
 
-// Front-ends of earlier builds need the authority's certificate, behind which its key may stand.
+// `fs ca` on a front-end's host reads the authority's certificate, which its key may follow.
 std::string ValueForFrontEnd(const pb::RecordsResult::Record& record) {
   if (record.key().starts_with(efs_keys::AccessKeys())) return WithoutSecret(record);
   if (record.key() != efs_keys::TlsAuthority()) return "";
