@@ -7,6 +7,7 @@
 //           -> mutation: join copies  -> proposal queue -> log, apply  -> answer to every copy
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -19,6 +20,7 @@
 #include "common/mutex.h"
 #include "common/worker_pool.h"
 #include "metadata/machine/state_machine.h"
+#include "metadata/machine/topic.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/front_end_table.h"
 #include "metadata/service/group_clock.h"
@@ -31,6 +33,7 @@
 #include "metadata/service/service_metrics.h"
 #include "metadata/service/throughput_table.h"
 #include "metadata/service/unlogged_rows.h"
+#include "metadata/service/wait_list.h"
 
 namespace openefs::metadata {
 
@@ -85,6 +88,10 @@ class Group {
   // expires overdue clients and judges data nodes.
   // `sharing`: among so many led groups the memory for rows is divided.
   void Tend(size_t sharing = 1);
+  // Ends the waits of held requests that are due. Part of Tend; a quiesced group needs it as often.
+  void ExpireWaits();
+  // Fails the held requests, and holds no more until this replica is elected again.
+  void EndWaits();
   bool leads() const { return leading_; }
   // Empty unless this replica leads the system group. Any thread.
   std::map<NodeId, std::string> SickDataDisks();
@@ -105,6 +112,19 @@ class Group {
   void NoteVoters();
   void CompareStates();
   void StopIfOdd();
+
+  // Of held requests (group_waits.cc).
+  void BeginWaits();
+  void OnChanged(Topic topic, uint64_t index);
+  void LongPoll(Topic topic, SharedRequest request, SegmentCallback done);
+  // `deadline_ms`: of the request's wait for recalls; 0: it has not waited yet.
+  void ProposeAndWait(SharedRequest request, size_t bytes, int64_t deadline_ms,
+                      SegmentCallback done);
+  void AwaitRecalls(SharedRequest request, std::vector<std::string> rows, int64_t deadline_ms,
+                    SegmentCallback done);
+
+  // group_job_leases.cc
+  void AcquireJobLease(SharedRequest request, size_t bytes, SegmentCallback done);
 
   // Of OPEN and CLOSE (group_steps.cc).
   struct PendingStep;
@@ -164,6 +184,8 @@ class Group {
   FrontEndTable front_ends_;
   ThroughputTable throughput_;
   JoinedRequests joined_;
+  std::array<WaitList, kTopics> waits_;
+  std::array<std::atomic<uint64_t>, kTopics> changed_index_{};  // no later entry changed the topic
   MetadataStateMachine machine_;
   UnloggedRows unlogged_;
   const std::shared_ptr<ReadyReads> ready_reads_;

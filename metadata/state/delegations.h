@@ -5,8 +5,13 @@
 //     -> front-ends find them (LIST_RECALLS) and call the clients, which give them back
 //     -> the change is tried again and happens; after a lease it revokes what is still out
 //
+// While the recall is young the leader tries again, and the client sees no FS_DELAY (RecallWait).
+//
 // The inode counts its delegations, so that a file without any costs no further look.
 #pragma once
+
+#include <string>
+#include <vector>
 
 #include "metadata/state/context.h"
 #include "metadata/state/inode.h"
@@ -26,6 +31,22 @@ inline constexpr uint64_t kRowsOfDelegations = 4'096;
 // The driver's part: notes in the log that the delegations of a file are to be given back. Those of
 // clients whose lease ran out are revoked at once.
 void RecallDelegations(OperationContext& context, const pb::FileRef& file);
+
+// Of a segment that the leader may hold through a recall.
+struct RecallWait {
+  struct Conflict {
+    pb::FileRef file;
+    bool spares_own = false;
+  };
+
+  uint32_t max_age_ms = 0;               // nobody waits for an older recall
+  std::vector<Conflict> conflicts = {};  // of the current operation
+  std::vector<std::string> rows = {};    // keys of the recalls to wait for
+};
+
+// The driver's part, after RecallDelegations. If only young recalls are in the operation's way, it
+// leaves the operation unfinished, so that no slot or owner keeps its FS_DELAY.
+void PauseForRecalls(OperationContext& context);
 
 // Gives a delegation to the client that has just opened the file, if the request allows that and
 // nobody is about to change the file.

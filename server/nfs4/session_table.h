@@ -212,6 +212,8 @@ class SessionTable {
   // else the latest. Null: it holds none, or does not come here.
   std::shared_ptr<Session> FindHolder(uint64_t client_id) const ABSL_LOCKS_EXCLUDED(mu_);
   absl::flat_hash_set<FileSystemId> FileSystemsOfHolders() const ABSL_LOCKS_EXCLUDED(mu_);
+  // `grown` runs, under the table's lock, whenever that set grows. It may be null.
+  void WatchHolders(absl::AnyInvocable<void()> grown) ABSL_LOCKS_EXCLUDED(mu_);
 
   // The metadata says that it is gone.
   void Erase(std::string_view id) ABSL_LOCKS_EXCLUDED(mu_);
@@ -237,6 +239,7 @@ class SessionTable {
   absl::flat_hash_map<std::string, std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mu_);
   // Of the holders, and until the next EvictIdle of some that were.
   absl::flat_hash_set<FileSystemId> held_file_systems_ ABSL_GUARDED_BY(mu_);
+  absl::AnyInvocable<void()> on_holders_grown_ ABSL_GUARDED_BY(mu_);
   // By client, each of its sessions once, and the one that was noted last at the end.
   absl::flat_hash_map<uint64_t, std::vector<std::weak_ptr<Session>>> holders_ ABSL_GUARDED_BY(mu_);
 };

@@ -35,6 +35,7 @@ struct LocalServer {
     options.serve_mount_targets = {"az-a"};
     options.lease_ms = lease_ms;
     options.stop_grace_ms = 200;
+    options.recall_wait_ms = 0;  // LocalMetadata has no leader that could hold a request
     return options;
   }
 

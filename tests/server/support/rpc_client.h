@@ -38,6 +38,8 @@ class RpcClient {
   bool PeerCloses();
   // Holds back what is sent from here on; false: lets all of it go at once.
   void Hold(bool back);
+  // Bytes that were sent, and that the peer's TCP has not acknowledged.
+  int UnacknowledgedBytes() const;
   // No more will be sent.
   void CloseSending();
 
