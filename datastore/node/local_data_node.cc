@@ -1,5 +1,7 @@
 #include "datastore/node/local_data_node.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <future>
@@ -68,6 +70,8 @@ absl::Status LocalDataNode::Start() {
                                             {"cluster", absl::BytesToHexString(node.cluster_id)}});
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
+  struct stat volume {};
+  if (::stat(node.directory.c_str(), &volume) == 0) volume_id_ = volume.st_dev;
   absl::Status status = LoadStoreId();
   if (!status.ok()) return status;
   auto adopted = AdoptedPlaces::Open(absl::StrCat(node.directory, "/adopted_places"));
@@ -121,6 +125,7 @@ absl::Status LocalDataNode::LoadStoreId() {
     return absl::FailedPreconditionError(absl::StrCat(path, " is damaged"));
   }
   store_id_ = *std::move(id);
+  restart_id_ = SystemRandom::Get()->Next64();
   return absl::OkStatus();
 }
 
@@ -232,6 +237,8 @@ pb::DataNodeStatus LocalDataNode::Status() {
   pb::DataNodeStatus status;
   status.set_node_id(options_.node.node_id);
   status.set_store_id(store_id_);
+  status.set_restart_id(restart_id_);
+  status.set_volume_id(volume_id_);
   status.set_az(options_.node.az);
   status.set_fragments(totals.fragments);
   status.set_live_bytes(totals.live_bytes);

@@ -117,9 +117,9 @@ std::unique_ptr<metadata::KvEngine> Replica::OpenStore() const {
   limits.rows = static_cast<size_t>(machine.options->write_behind_rows);
   const auto before_read = [&machine] {
     const int64_t cold = machine.options->cold_reads;
-    if (cold == 0 || !Fiber::MustNotBlock() || !machine.random->Chance(cold)) return;
+    if (cold == 0 || !metadata::Fiber::MustNotBlock() || !machine.random->Chance(cold)) return;
     machine.counts->Add("reads and steps that waited for the disk");
-    Fiber::WillBlock();
+    metadata::Fiber::WillBlock();
   };
   return metadata::WithRowCache(machine.stores->at(id_).Open(before_read), limits);
 }
