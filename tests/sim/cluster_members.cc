@@ -24,7 +24,6 @@ bool Cluster::CanLose(const SimNode& node) const {
   if (ChangeUnderWay()) return false;
   const auto lost = [&](NodeId id) { return id == node.id() || Find(id)->damaged(); };
   for (const auto& [group, checkers] : env_.checkers) {
-    if (node.LifeIn(group) >= replication::kMaxRebuilds) return false;  // it would wait an hour
     for (const Configuration& members : checkers.membership().Possible()) {
       if (members.Contains(node.id()) && !GoesOnWithout(members, lost)) return false;
     }

@@ -34,11 +34,14 @@ void MembershipChecker::Turned(const raft::Raft& core) {
 void MembershipChecker::Appended(const raft::Raft& core, Position position) {
   const Configuration& now = core.ConfigurationAt(position.first);
   const Configuration& before = core.ConfigurationAt(position.first - 1);
-  if (!single_steps_ && !Follows(before, now)) {
+  const bool over = !committed_.empty() && position.first <= committed_.rbegin()->first;
+  // An emptied replica starts from the configuration that demoted it, and then gets earlier ones.
+  const bool replays = over && before.notes.contains(core.id()) && !before.IsVoter(core.id()) &&
+                       before == core.ConfigurationAt(core.log().first_index() - 1);
+  if (!single_steps_ && !replays && !Follows(before, now)) {
     throw Violation(absl::StrCat("membership: ", raft::ToString(now), " in entry ", position.first,
                                  " does not follow from ", raft::ToString(before)));
   }
-  const bool over = !committed_.empty() && position.first <= committed_.rbegin()->first;
   if (over) return;
   if (Note(position, now)) counts_->Add(now.joint() ? "joint configurations" : "configurations");
 }

@@ -163,7 +163,7 @@ void Process::OnLocalNews(replication::LoopInput& in) {
     for (const auto& replica : replicas_) replica->group().Fail(in.log_failure);
   }
   for (const replication::GroupFailure& failure : in.failures) {
-    if (failure.rebuild) throw Violation("a log lost its end: " + failure.why.ToString());
+    if (failure.rebuild) OnLostEntries(failure);
     Find(failure.group).group().Fail(failure.why);
   }
 }

@@ -93,6 +93,7 @@ class Process final : public replication::ReplicaNode,
   // process_rebuild.cc
   absl::Status ResumeRebuilds();
   absl::Status EmptyReplica(const pb::GroupRebuild& mark);
+  void OnLostEntries(const replication::GroupFailure& failure);
   void AskForRebuilds();
   void OnRebuildAsked(const pb::RaftMessage& asked);
   void OnRebuildReply(const pb::RaftMessage& reply);

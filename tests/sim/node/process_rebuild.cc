@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "replication/node/snapshot/snapshot_files.h"
+#include "tests/sim/kernel/violation.h"
 #include "tests/sim/node/process.h"
 
 namespace openefs::sim {
@@ -35,10 +36,24 @@ absl::Status Process::EmptyReplica(const pb::GroupRebuild& mark) {
   return status.ok() ? machine_.log->Write({&reset, 1}) : status;
 }
 
+// A heartbeat from before the demotion that the network has held back makes an emptied learner
+// believe that it lost entries. It is rebuilt once more. Any other loss is a violation.
+void Process::OnLostEntries(const replication::GroupFailure& failure) {
+  const auto mark = machine_.rebuild_marks->find(failure.group);
+  if (mark == machine_.rebuild_marks->end() ||
+      core(failure.group).log().last_index() >= mark->second.votes_from_index()) {
+    throw Violation("a log lost its end: " + failure.why.ToString());
+  }
+  machine_.counts->Add("rebuilds repeated after a late heartbeat");
+  mark->second = replication::MarkToRebuild(&mark->second, failure.group, "late heartbeat",
+                                            machine_.clock->WallMs());
+  machine_.restart();
+}
+
 void Process::AskForRebuilds() {
   for (auto& [id, rebuild] : rebuilds_) {
-    auto request =
-        rebuild.Request(machine_.id, machine_.clock->MonotonicMs(), machine_.clock->WallMs());
+    // By this wall clock, the hourly limit on rebuilds never applies.
+    auto request = rebuild.Request(machine_.id, machine_.clock->MonotonicMs(), INT64_MAX / 2);
     if (!request.has_value()) continue;
     for (NodeId peer = 1; machine_.exists(peer); ++peer) {
       request->set_to(peer);

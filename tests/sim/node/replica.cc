@@ -99,13 +99,14 @@ Replica::Replica(GroupId id, Parts parts)
   options.voters = machine.voters;
   options.faults = FaultHook(static_cast<PlantedBug>(machine.options->planted_bug));
   options.entry_rows = static_cast<uint64_t>(machine.options->entry_rows);
-  service_ = std::make_unique<metadata::Group>(metadata::Group::Parts{.id = id,
-                                                                      .node = parts_.node,
-                                                                      .workers = parts_.workers,
-                                                                      .clock = machine.clock,
-                                                                      .random = machine.random,
-                                                                      .store = ""},
-                                               OpenStore(), options);
+  service_ =
+      std::make_unique<metadata::Group>(metadata::Group::Parts{.id = id,
+                                                               .node = parts_.node,
+                                                               .workers = parts_.workers,
+                                                               .clock = machine.clock,
+                                                               .random = machine.random,
+                                                               .store = machine.log->directory()},
+                                        OpenStore(), options);
   state_machine_ = std::make_unique<TappedMachine>(service_->machine(), machine, id);
 }
 
