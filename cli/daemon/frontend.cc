@@ -28,8 +28,10 @@ class FrontEndRole final : public RunningRole {
 
   absl::Status Start(const RoleConfig& config, const calls::SecurityPtr& security) {
     client_ = ConnectToMetadata(config, security, FrontEndMetadataOptions());
+    datastore::BlobClientOptions blob_options = FrontEndBlobOptions();
+    blob_options.az = config.az;
     blobs_ = datastore::MakeCachingBlobClient(
-        MakeRemoteBlobClient(security, FrontEndBlobOptions(), client_->router()),
+        MakeRemoteBlobClient(security, blob_options, client_->router()),
         std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
     nfs4::FrontEndOptions options;
     options.listen = config.nfs_listen;

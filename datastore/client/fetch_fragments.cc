@@ -1,6 +1,7 @@
 #include "datastore/client/fetch_fragments.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "datastore/client/client_metrics.h"
@@ -91,6 +92,7 @@ FetchFragments::Step FetchFragments::Plan() {
   if (!answered_ && refused_) Answer(absl::UnavailableError("too many reads are queued"), &step);
   if (!answered_ && admitted_ && group != nullptr) {
     NoticeMapChange(*group);
+    if (last_ask_ == 0) substituted_ = ChooseSubstituted(*group);
     const uint32_t targets = PlanDirect(*group, &step);
     if (targets != 0) PlanRebuild(*group, targets, &step);
     if (MissingMask() == 0) Answer(Collect(), &step);
@@ -126,6 +128,27 @@ void FetchFragments::NoticeMapChange(const PlacementGroup& group) {
   }
 }
 
+bool FetchFragments::IsLocal(const GroupMember& holder) const {
+  return !holder.az.empty() && holder.az == context_->options.az;
+}
+
+// Decoding needs the same columns of k fragments. That costs no extra bytes only for a whole blob,
+// or where each fragment is a copy.
+uint32_t FetchFragments::ChooseSubstituted(const PlacementGroup& group) const {
+  const int k = stripe_.spec->k;
+  uint32_t remote_data = 0;
+  int local_parity = 0;
+  for (int i = 0; i < stripe_.spec->n(); ++i) {
+    if (k > 1 && i < k && !wanted_[i].Contains({0, stripe_.LengthOf(i)})) return 0;
+    const GroupMember& holder = HolderOf(group, i);
+    if (holder.status != pb::NODE_UP || slots_[i].lost) continue;
+    if (i >= k && IsLocal(holder)) ++local_parity;
+    if (i < k && !IsLocal(holder) && !wanted_[i].empty()) remote_data |= uint32_t{1} << i;
+  }
+  while (std::popcount(remote_data) > local_parity) remote_data &= remote_data - 1;
+  return remote_data;
+}
+
 uint32_t FetchFragments::PlanDirect(const PlacementGroup& group, Step* step) {
   uint32_t targets = 0;
   for (uint32_t i = 0; i < group.members.size(); ++i) {
@@ -134,7 +157,7 @@ uint32_t FetchFragments::PlanDirect(const PlacementGroup& group, Step* step) {
     if (wanted_[i].empty() || had) continue;
     if (slot.state == Slot::kInFlight && slot.range.Contains(wanted_[i]) && !Late(slot)) continue;
     const bool fresh = slot.state == Slot::kIdle && !slot.lost && slot.failures == 0;
-    if (fresh && HolderOf(group, i).status == pb::NODE_UP) {
+    if (fresh && (substituted_ >> i & 1) == 0 && HolderOf(group, i).status == pb::NODE_UP) {
       Ask(group, i, wanted_[i], step);
     } else {
       targets |= uint32_t{1} << i;
@@ -171,14 +194,17 @@ void FetchFragments::PlanRebuild(const PlacementGroup& group, uint32_t targets, 
 int FetchFragments::AskMore(const PlacementGroup& group, pb::NodeStatus status,
                             const ColumnRange& columns, int count, Step* step) {
   int asked = 0;
-  for (uint32_t i = 0; i < group.members.size() && asked < count; ++i) {
-    const Slot& slot = slots_[i];
-    const ColumnRange stored = Stored(i, columns);
-    if (HolderOf(group, i).status != status || slot.lost || stored.empty()) continue;
-    if (slot.state == Slot::kInFlight || slot.retry_at_ms > NowMs()) continue;
-    if (slot.state == Slot::kHave && slot.range.Contains(stored)) continue;
-    Ask(group, i, stored.Hull(wanted_[i]), step);
-    ++asked;
+  for (const bool local : {true, false}) {
+    for (uint32_t i = 0; i < group.members.size() && asked < count; ++i) {
+      if (IsLocal(HolderOf(group, i)) != local) continue;
+      const Slot& slot = slots_[i];
+      const ColumnRange stored = Stored(i, columns);
+      if (HolderOf(group, i).status != status || slot.lost || stored.empty()) continue;
+      if (slot.state == Slot::kInFlight || slot.retry_at_ms > NowMs()) continue;
+      if (slot.state == Slot::kHave && slot.range.Contains(stored)) continue;
+      Ask(group, i, stored.Hull(wanted_[i]), step);
+      ++asked;
+    }
   }
   return asked;
 }
@@ -209,7 +235,7 @@ void FetchFragments::Rebuild(uint32_t targets, uint32_t sources, const ColumnRan
   }
   std::vector<Buffer> rebuilt =
       RebuildColumns(*stripe_.spec, sources, lists, targets, columns.end - columns.begin);
-  ClientMetrics::Get().rebuilt_fragments.Add(rebuilt.size());
+  ClientMetrics::Get().rebuilt_fragments.Add(std::popcount(targets & ~substituted_));
   size_t next = 0;
   for (uint32_t i = 0; i < kMaxFragments; ++i) {
     if ((targets >> i & 1) == 0) continue;

@@ -88,11 +88,14 @@ class FetchFragments final : public Operation {
   const GroupMember& HolderOf(const PlacementGroup& group, size_t place) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoticeMapChange(const PlacementGroup& group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool IsLocal(const GroupMember& holder) const;
+  // The data fragments in other zones that parity in the reader's zone can stand in for.
+  uint32_t ChooseSubstituted(const PlacementGroup& group) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Asks for what is wanted and can be had directly; returns the mask of what must be rebuilt.
   uint32_t PlanDirect(const PlacementGroup& group, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void PlanRebuild(const PlacementGroup& group, uint32_t targets, Step* step)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Asks up to `count` more fragments for `columns`; those whose node is `status`.
+  // Asks up to `count` more fragments for `columns`; those whose node is `status`, local first.
   int AskMore(const PlacementGroup& group, pb::NodeStatus status, const ColumnRange& columns,
               int count, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Ask(const PlacementGroup& group, uint32_t index, const ColumnRange& range, Step* step)
@@ -134,6 +137,7 @@ class FetchFragments final : public Operation {
   std::array<Slot, kMaxFragments> slots_ ABSL_GUARDED_BY(mu_);
   Done done_ ABSL_GUARDED_BY(mu_);  // until answered
   bool answered_ ABSL_GUARDED_BY(mu_) = false;
+  uint32_t substituted_ ABSL_GUARDED_BY(mu_) = 0;  // chosen before the first request
   int in_flight_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t last_ask_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t wake_at_ms_ ABSL_GUARDED_BY(mu_) = INT64_MAX;
