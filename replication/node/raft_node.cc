@@ -505,9 +505,8 @@ void RaftNode::TickPeers() {
   for (const NodeId peer : peers_->TakeLost()) {
     // Of one that was removed meanwhile nothing is known.
     const int64_t heard_ms = peers_->HeardMs(peer);
-    const int64_t silent_ticks = heard_ms == 0 ? 0 : (now_ms - heard_ms) / options_.tick_ms;
-    quiet_->OnPeerLost(peer,
-                       static_cast<int>(std::min<int64_t>(silent_ticks, options_.election_ticks)));
+    const int64_t silent_ms = heard_ms == 0 ? 0 : now_ms - heard_ms;
+    quiet_->OnPeerLost(peer, MissedTicks(silent_ms, options_.tick_ms, options_.election_ticks));
   }
   for (const NodeId peer : peers_->TakeBack()) quiet_->OnPeerBack(peer);
   absl::Status trouble = peers_->fatal();

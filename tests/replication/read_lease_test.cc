@@ -109,6 +109,15 @@ TEST_CASE("read lease: it is shorter than the promise behind it by what clocks m
   CHECK(SystemClock::Get()->BootNs() >= without_suspensions_ns);
 }
 
+TEST_CASE("read lease: a quiesced follower that wakes keeps its whole promise") {
+  constexpr int kElectionTicks = 10;
+  constexpr int kRegularTicks = 2;  // one on either side of the silence
+  for (int64_t silent_ms = 0; silent_ms < 1'000; ++silent_ms) {
+    const bool votes = MissedTicks(silent_ms, 50, kElectionTicks) + kRegularTicks >= kElectionTicks;
+    REQUIRE(votes == (silent_ms >= 450));
+  }
+}
+
 TEST_CASE("a read under a lease needs no round to the others") {
   Leases nodes;
   REQUIRE(nodes.cluster.Barrier(nodes.leader).ok());  // from here on it has a lease

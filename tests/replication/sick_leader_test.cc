@@ -17,6 +17,7 @@ struct SickLeaderCluster {
     // As in production, so that leadership does not move by chance.
     nodes.options.heartbeat_ticks = 20;
     nodes.options.election_ticks = 100;
+    nodes.options.read_leases = true;
     for (const NodeId id : nodes.voters()) {
       nodes.options.log_files = &disks.at(id);
       REQUIRE(nodes.Start(id).ok());
@@ -65,6 +66,7 @@ TEST_CASE("a leader with a sick disk gives up leadership and does not get it bac
       return leader;
     };
     Await([&] { return nodes.Propose(successor(), "after").ok(); });
+    CHECK_FALSE(nodes.node(cluster.victim).MayReadAtOnce(kGroup));
     Await([&] { return !nodes.node(cluster.victim).State().sick_disk.empty(); });
     CHECK(Eventually([&] {
       return nodes.Transfer(successor(), cluster.victim).ToString().ends_with("its disk is sick");

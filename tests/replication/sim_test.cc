@@ -106,6 +106,19 @@ void ManyChanges(SimOptions& options) {
   options.changes = 150;
 }
 
+TEST_CASE("leases are safe beside voters that have them off", "[seeds]") {
+  SimCounts counts;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    for (const auto prepare : {ManyLeases, ManyTransfersOfLeases, ManyBrokenPromises}) {
+      SimOptions options = SimOptions::FromSeed(seed);
+      prepare(options);
+      options.without_leases = 1 + seed % 2;
+      REQUIRE(RunSeed(options, counts) == "");
+    }
+  }
+  CHECK(counts.lease_reads > 100);
+}
+
 void ManyVolatiles(SimOptions& options) {
   options.volatiles = 60;
   options.crashes = 50;

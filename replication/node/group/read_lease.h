@@ -34,4 +34,12 @@ inline uint64_t ReadLeaseTimeUs(const Clock& clock) {
   return static_cast<uint64_t>(clock.BootNs()) / 1000;
 }
 
+// The ticks that a quiesced follower makes up for when it loses its leader. A regular tick may come
+// right before the silence and another right after it, but a lease allows for only one early tick.
+inline int MissedTicks(int64_t silent_ms, int64_t tick_ms, int election_ticks) {
+  const int64_t ticks = silent_ms / tick_ms;
+  if (ticks >= election_ticks) return election_ticks;
+  return ticks > 0 ? static_cast<int>(ticks) - 1 : 0;
+}
+
 }  // namespace openefs::replication

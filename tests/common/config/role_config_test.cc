@@ -20,7 +20,7 @@ metrics_listen: 10.0.0.1:9101
 nfs_listen: [10.0.0.1, "fd00::1"]
 nfs_port: 2050
 lease_seconds: 15
-read_leases: true
+read_leases: false
 log_level: debug
 metadata_nodes:
   - {id: 1, az: az-b, address: "meta-1.example:7000"}
@@ -73,7 +73,8 @@ TEST_CASE("every key is read") {
   CHECK(config->nfs_listen == std::vector<std::string>{"10.0.0.1", "fd00::1"});
   CHECK(config->nfs_port == 2050);
   CHECK(config->lease_seconds == 15);
-  CHECK(config->read_leases);
+  CHECK_FALSE(config->read_leases);
+  CHECK(RoleConfig().read_leases);
   CHECK(config->log_level == LogLevel::kDebug);
   REQUIRE(config->metadata_nodes.size() == 2);
   CHECK(config->metadata_nodes[0].id == 1);
@@ -194,7 +195,7 @@ TEST_CASE("what is wrong is told with line and key") {
         "9: nfs_port: must be a whole number from 1 to 65535");
   CHECK(ErrorWith("2050", "[2050]") == "9: nfs_port: must be a whole number from 1 to 65535");
   CHECK(ErrorWith(": 15", ": 0") == "10: lease_seconds: must be a whole number from 1 to 3600");
-  CHECK(ErrorWith(": true", ": yes") == "11: read_leases: must be true or false");
+  CHECK(ErrorWith("leases: false", "leases: yes") == "11: read_leases: must be true or false");
   CHECK(ErrorWith("00112233", "0011223") == "2: cluster_id: must be 32 hex digits");
   CHECK(ErrorWith("00112233", "0011223g") == "2: cluster_id: must be 32 hex digits");
   CHECK(ErrorWith("/var", "var") == "5: data_dir: must be an absolute path");

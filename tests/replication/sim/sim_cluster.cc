@@ -55,6 +55,7 @@ SimCluster::SimCluster(SimOptions options)
   raft::RaftOptions raft = CoreOptions(options);
   for (NodeId id = 1; id <= hosts_.size(); ++id) {
     raft.id = id;
+    raft.lease = id <= options.without_leases ? raft::LeaseOptions() : CoreOptions(options).lease;
     const bool member = id <= options.nodes;
     nodes_.push_back(std::make_unique<SimNode>(
         id, raft, member ? FirstVoters(options.nodes) : raft::Configuration()));

@@ -46,6 +46,7 @@ struct SimOptions {
   // kStatedDrift.
   static constexpr uint64_t kStatedDrift = 5;
   bool leases = false;
+  uint64_t without_leases = 0;  // the nodes up to this id have them off
   uint64_t drift_percent = kStatedDrift;
 
   static SimOptions FromSeed(uint64_t seed);
