@@ -24,6 +24,10 @@ constexpr size_t kTransfersAtOnce = 4;
 // heavier one. Then loads that vary a little move nothing back and forth.
 constexpr double kWorthMoving = 1.5;
 constexpr double kTolerance = 0.1;
+// A node attracts no leadership that takes it beyond this many segments a second, unless it leads
+// next to nothing else. At twice these rates, balancing overrides the clients' zone.
+constexpr double kSaturatingRate = 16'000;
+constexpr double kNegligibleRate = 1'000;
 
 bool Has(const google::protobuf::RepeatedField<uint32_t>& nodes, NodeId node) {
   return absl::c_linear_search(nodes, node);
@@ -187,12 +191,15 @@ class LeaderPlanner {
   explicit LeaderPlanner(const GroupLayout& layout) : layout_(layout) {
     for (const auto& [id, group] : layout.groups) {
       led_[group.leader] += group.weight;
-      if (IsPlacedGroup(id) && group.leader != 0 && group.record.leaving().empty())
-        movable_[group.leader].push_back(&group);
+      rates_[group.leader] += group.segments_per_second;
+      if (IsPlacedGroup(id) && MayTransfer(group)) movable_[group.leader].push_back(&group);
     }
   }
 
   std::map<GroupId, NodeId> Plan() && {
+    for (const auto& [id, group] : layout_.groups) {
+      if (leaders_.size() < kTransfersAtOnce) FollowClients(group);
+    }
     for (const auto& [node, groups] : movable_) {
       while (leaders_.size() < kTransfersAtOnce && Relieve(node)) continue;
     }
@@ -205,6 +212,35 @@ class LeaderPlanner {
     NodeId to;
   };
   using Chain = std::vector<Transfer>;
+
+  static bool MayTransfer(const Group& group) {
+    return group.leader != 0 && group.record.leaving().empty() && !group.pinned;
+  }
+
+  bool MayLead(const Group& group, NodeId node) const {
+    return Has(group.record.nodes(), node) && StateOf(layout_, node) == State::kUp;
+  }
+
+  bool IsNearClients(const Group& group, NodeId node) const {
+    return !group.client_zone.empty() && ZoneOf(layout_, node) == group.client_zone;
+  }
+
+  bool Saturates(const Group& group, NodeId node, double factor) {
+    const double own = group.segments_per_second;
+    const double others = rates_[node] - (node == group.leader ? own : 0);
+    return others > factor * kNegligibleRate && others + own > factor * kSaturatingRate;
+  }
+
+  void FollowClients(const Group& group) {
+    if (!group.seeks_clients || !MayTransfer(group) || IsNearClients(group, group.leader)) return;
+    NodeId best = 0;
+    for (const NodeId node : group.successors) {
+      if (!IsNearClients(group, node) || !MayLead(group, node)) continue;
+      if (!layout_.nodes.at(node).stable || Saturates(group, node, 1)) continue;
+      if (best == 0 || led_[node] < led_[best]) best = node;
+    }
+    if (best != 0) Take({{&group, best}});
+  }
 
   // A group can be led only where it has a replica. So a light node may be reached only by a chain:
   // a neighbour takes the group and hands one of its own on. The shortest one is taken. False:
@@ -235,10 +271,11 @@ class LeaderPlanner {
           chain.empty() ||
           IsWorthMoving(chain.back().group->weight, led_[heavy], led_[from] - group->weight);
       if (!stays_lighter || leaders_.contains(group->record.id())) continue;
+      const bool keeps_zone = IsNearClients(*group, from) && !Saturates(*group, from, 2);
       for (const NodeId node : group->successors) {
+        if (keeps_zone && !IsNearClients(*group, node)) continue;
         const bool is_passed = node == heavy || std::ranges::count(chain, node, &Transfer::to) > 0;
-        const bool stays = Has(group->record.nodes(), node) && StateOf(layout_, node) == State::kUp;
-        if (!is_passed && stays) transfers.push_back({group, node});
+        if (!is_passed && MayLead(*group, node)) transfers.push_back({group, node});
       }
     }
     std::ranges::stable_sort(transfers, {}, [this](const auto& each) { return led_[each.to]; });
@@ -249,12 +286,15 @@ class LeaderPlanner {
     for (const auto& [group, to] : chain) {
       led_[group->leader] -= group->weight;
       led_[to] += group->weight;
+      rates_[group->leader] -= group->segments_per_second;
+      rates_[to] += group->segments_per_second;
       leaders_[group->record.id()] = to;
     }
   }
 
   const GroupLayout& layout_;
-  std::map<NodeId, double> led_;  // the weight of what each node leads
+  std::map<NodeId, double> led_;    // the weight of what each node leads
+  std::map<NodeId, double> rates_;  // its segments a second
   std::map<NodeId, std::vector<const Group*>> movable_;
   std::map<GroupId, NodeId> leaders_;
 };

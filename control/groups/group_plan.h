@@ -26,6 +26,7 @@ struct GroupLayout {
     std::string az;
     State state = State::kUp;
     uint64_t free_bytes = UINT64_MAX;
+    bool stable = true;  // it has had no fault lately
   };
   struct Group {
     pb::MetadataGroup record;
@@ -36,16 +37,20 @@ struct GroupLayout {
     std::set<NodeId> voters = {};      // as its leader has them
     bool has_shards = false;           // of Max I/O file systems
     std::set<NodeId> successors = {};  // would serve at once as its leader
+    double segments_per_second = 0;
+    std::string client_zone = {};  // where most of its clients are; empty: in no one zone
+    bool seeks_clients = false;    // its leadership may move to that zone now
+    bool pinned = false;           // an operator chose its leader
   };
 
   std::map<NodeId, Node> nodes;     // the members of the system group
-  std::map<GroupId, Group> groups;  // with the first, which weighs on its nodes and never moves
+  std::map<GroupId, Group> groups;  // with the first, whose replicas never move
 };
 
 // The records that are to be made or changed now. No zone gets more than a third of a group.
 std::vector<pb::MetadataGroup> PlanGroups(GroupLayout layout);
 
-// The new leaders of some groups, by group.
+// The new leaders of some groups, by group: first towards their clients, then for balance.
 std::map<GroupId, NodeId> PlanLeaders(const GroupLayout& layout);
 
 // Whether a replica, by its own view, would serve at once as the successor of `leader`.

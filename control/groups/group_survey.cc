@@ -122,6 +122,7 @@ GroupLayout GroupSurvey::Take(const MetadataNodes& nodes, const pb::ClusterState
     group.voters.insert(views.at(id).voters().begin(), views.at(id).voters().end());
     group.leader = views.at(id).leader();
     group.weight = Weigh(views.at(id));
+    group.segments_per_second = loads_.at(id).per_second;
     group.record.set_crowded(IsCrowded(group, nodes));
   }
   FindSuccessors(nodes, views, &layout);

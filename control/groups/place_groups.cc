@@ -9,6 +9,7 @@
 #include "control/groups/draining.h"
 #include "control/groups/group_survey.h"
 #include "control/groups/jobs.h"
+#include "control/groups/leader_affinity.h"
 #include "control/groups/prepare_group.h"
 #include "control/scheduler/job.h"
 #include "metadata/contract/features.h"
@@ -54,12 +55,13 @@ class PlaceGroupsJob final : public Job {
   const View* FindReplica(NodeId id, GroupId group) const;
   bool Introduce(GroupId group, pb::MetadataAdminRequest::Add* add) const;
   void Ask(NodeId leader, const pb::MetadataAdminRequest& request);
-  void MoveLeaders(const GroupLayout& layout);
+  void MoveLeaders(GroupLayout& layout, int64_t now_ms);
 
   const ConnectReplicas connect_;
   std::unique_ptr<ReplicaAdmin> nodes_;
   std::map<GroupId, View> views_;
   GroupSurvey survey_;
+  LeaderAffinity affinity_;
   bool is_busy_ = false;  // in this round
   metrics::Gauge& leaderless_ =
       metrics::GetGauge("openefs_groups_without_leader", "Namespace groups without a leader");
@@ -100,7 +102,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   for (const auto& [id, record] : changed) {
     if (absl::Status put = Put(context, record); !put.ok()) return put;
   }
-  MoveLeaders(layout);
+  MoveLeaders(layout, context.clock.MonotonicMs());
   leaderless_.Set(
       absl::c_count_if(layout.groups, [](const auto& each) { return each.second.leader == 0; }));
   return is_busy_ || !changed.empty() ? RoundEnd::kDone : RoundEnd::kIdle;
@@ -143,11 +145,16 @@ void PlaceGroupsJob::Ask(NodeId leader, const pb::MetadataAdminRequest& request)
       {{"group", request.group()}, {"why", asked.ToString()}});
 }
 
-void PlaceGroupsJob::MoveLeaders(const GroupLayout& layout) {
+void PlaceGroupsJob::MoveLeaders(GroupLayout& layout, int64_t now_ms) {
+  affinity_.Observe(nodes_->nodes(), now_ms, &layout);
   for (const auto& [group, to] : PlanLeaders(layout)) {
     pb::MetadataAdminRequest request;
     request.set_group(group);
     request.mutable_transfer()->set_to(to);
+    request.mutable_transfer()->set_planned(true);
+    affinity_.NoteTransfer(layout.groups.at(group), to, now_ms);
+    Log(LogLevel::kInfo, "control.leader_transfer",
+        {{"group", group}, {"to", to}, {"client_zone", layout.groups.at(group).client_zone}});
     Ask(views_.at(group).leader(), request);
   }
 }

@@ -328,7 +328,7 @@ absl::Status ReplicaAdmin::Transfer(NodeId to, const std::function<bool(GroupId)
     if (absl::Status asked = Ask(request); !asked.ok()) return asked;
   }
   Refresh(signal_);
-  std::erase_if(groups, IsPlacedGroup);  // their leaders may be balanced again at once
+  std::erase_if(groups, IsPlacedGroup);  // their replicas may be moving
   return WaitUntil(groups, [&](const pb::MetadataNodeStatus::Group& group) {
     return group.leader() == to ? "" : absl::StrCat("node ", group.leader(), " leads");
   });

@@ -12,6 +12,7 @@
 #include "common/text.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
+#include "metadata/service/leader_hints.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/operation_rights.h"
 #include "metadata/service/relay_service.h"
@@ -26,8 +27,9 @@ absl::Status ToWire(const absl::Status& status) {
   return absl::ResourceExhaustedError(status.message());
 }
 
-void ServeExecute(MetadataService* service, calls::Method method, const calls::Message& message,
-                  calls::ReplyCallback reply, const calls::PeerRights& caller) {
+void ServeExecute(MetadataService* service, LeaderHints& hints, calls::Method method,
+                  const calls::Message& message, calls::ReplyCallback reply,
+                  const calls::PeerRights& caller) {
   auto request = std::make_unique<pb::SegmentRequest>();
   if (!calls::Parse(message.header, request.get()) ||
       !calls::RestorePayload(message.payload, FileBytesIn(request.get()))) {
@@ -37,6 +39,7 @@ void ServeExecute(MetadataService* service, calls::Method method, const calls::M
     return reply(caller.Refuse(
         method, absl::StrCat(tls::Describe(*caller.identity()), " may not run that")));
   }
+  if (caller.identity() != nullptr) hints.CountRequest(*caller.identity(), *request);
   // Where roles call in clear nobody is known, and nothing is hidden.
   const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
   service->Execute(std::move(request),
@@ -126,7 +129,7 @@ void FillFaults(const MetadataStatus& status, RelayService* relay, pb::MetadataN
   }
 }
 
-void ServeStatus(const MetadataService* service, RelayService* relay,
+void ServeStatus(const MetadataService* service, RelayService* relay, const LeaderHints& hints,
                  const calls::RevocationList* revocations, calls::ReplyCallback reply) {
   const MetadataStatus status = service->Status();
   pb::MetadataNodeStatus answer;
@@ -152,6 +155,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay,
     added->set_store_bytes(machine->second.store_bytes);
     added->set_time_ms(machine->second.time_ms);
   }
+  hints.Report(&answer);
   calls::Message message;
   message.header = answer.SerializeAsString();
   reply(std::move(message));
@@ -186,7 +190,7 @@ replication::MemberChange ChangeOf(const pb::MetadataAdminRequest& request) {
   return change;
 }
 
-void ServeAdmin(MetadataService* service, const calls::Message& message,
+void ServeAdmin(MetadataService* service, LeaderHints& hints, const calls::Message& message,
                 calls::ReplyCallback reply) {
   pb::MetadataAdminRequest request;
   const bool parsed = request.ParseFromString(message.header);
@@ -198,6 +202,7 @@ void ServeAdmin(MetadataService* service, const calls::Message& message,
     reply(calls::Message());
   };
   if (request.has_transfer()) {
+    hints.NoteTransfer(request.group(), request.transfer());
     service->TransferLeadership(request.group(), request.transfer().to(), std::move(done));
   } else {
     service->ChangeMembers(request.group(), ChangeOf(request), std::move(done));
@@ -212,22 +217,23 @@ void ServeMetadata(MetadataService* service, calls::Server* server) {
 
 void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
                    const calls::RevocationList* revocations) {
+  const auto hints = std::make_shared<LeaderHints>(SystemClock::Get());
   if (relay != nullptr) relay->Serve(server);
   for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun}) {
     server->RegisterWithOrigin(
-        method, [service, method](calls::Message message, calls::ReplyCallback reply,
-                                  calls::Origin& origin) {
-          ServeExecute(service, method, message, std::move(reply), origin.rights());
+        method, [service, hints, method](calls::Message message, calls::ReplyCallback reply,
+                                         calls::Origin& origin) {
+          ServeExecute(service, *hints, method, message, std::move(reply), origin.rights());
         });
   }
   server->Register(calls::Method::kMetadataAdmin,
-                   [service](calls::Message message, calls::ReplyCallback reply) {
-                     ServeAdmin(service, message, std::move(reply));
+                   [service, hints](calls::Message message, calls::ReplyCallback reply) {
+                     ServeAdmin(service, *hints, message, std::move(reply));
                    });
-  server->Register(calls::Method::kMetadataStatus,
-                   [service, relay, revocations](calls::Message, calls::ReplyCallback reply) {
-                     ServeStatus(service, relay, revocations, std::move(reply));
-                   });
+  server->Register(calls::Method::kMetadataStatus, [service, relay, hints, revocations](
+                                                       calls::Message, calls::ReplyCallback reply) {
+    ServeStatus(service, relay, *hints, revocations, std::move(reply));
+  });
   server->Register(calls::Method::kMetadataCheck,
                    [service](calls::Message message, calls::ReplyCallback reply) {
                      ServeCheck(service, message, std::move(reply));

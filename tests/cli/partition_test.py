@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Zones a and b lose their link while zone a leads. Then a data disk fails as well.
+"""Leadership follows a client. Zones a and b lose their link while zone a leads. Then a data disk fails as well.
 
 usage: partition_test.py OPENEFS_BINARY
 
@@ -47,7 +47,33 @@ class PartitionTest(unittest.TestCase):
         self.admin("transfer", "--to", "1")
         return {group["leader"] for group in self.status().get("groups", [])} == {1}
 
+    def cluster(self, command, *words, check=True):
+        return subprocess.run([CLUSTER, command, self.directory, *words], stdout=subprocess.PIPE, text=True, check=check)
+
+    def check_leadership_follows(self):
+        def leader():
+            return self.cluster("leader", check=False).stdout.strip()
+        zone, address = ("b", "10.77.2.31") if wait_for(leader, "a leader") == "metadata-a" else ("a", "10.77.1.31")
+        load = [OPENEFS, "bench", "getattr", "--server", address, "--sessions", "4", "--files", "4", "--rate", "50",
+                "--seconds", "600", "--quiet", "--keep"]
+        with subprocess.Popen(load, stdout=subprocess.DEVNULL) as client:
+            try:
+                wait_for(lambda: time.sleep(1) or leader() == "metadata-" + zone, "the client's zone leads", 300)
+            finally:
+                client.kill()
+
+    def check_distant_zones_can_be_cut(self):
+        def connects():
+            return self.cluster("exec", "az-c", "timeout", "1", "bash", "-c", ": </dev/tcp/10.77.1.31/2049", check=False).returncode == 0
+        self.cluster("distance", "1")
+        wait_for(connects, "zone c reaches zone a over the distance")
+        self.cluster("cut", "az-c")
+        self.assertFalse(connects())
+        self.cluster("heal", "az-c")
+        wait_for(connects, "zone c reaches zone a again")
+
     def test_clients_go_on_and_status_names_the_faults(self):
+        self.check_leadership_follows()
         clients = [self.enterContext(nfs.mount(f"10.77.{zone}.31", 2049)) for zone in (1, 2)]
         wait_for(self.zone_a_leads, "zone a leads")
         # One direction only: packets from zone a to zone b vanish.
@@ -77,6 +103,7 @@ class PartitionTest(unittest.TestCase):
         self.assertIn("metadata 2 of az-b CANNOT REACH metadata 1 of az-a", text)
         for client in clients:
             wait_for(lambda: client.write(b"last", bytes(SIZE)) == nfs.OK, "a write reaches all five other data nodes")
+        self.check_distant_zones_can_be_cut()
 
 
 if __name__ == "__main__":
