@@ -47,6 +47,13 @@ class Mount final : public rpc::ConnectionState {
     return traffic_->flow().HasParkedMuch() || legacy_mounts_.CrowdsWaiters();
   }
 
+  // A reply may come before the connection's first request.
+  std::string ClientName() const override {
+    const auto exported = exported_ != nullptr ? exported_ : exports_->Find(arrival_);
+    if (exported == nullptr) return "";
+    return std::string(exported->scope.begin(), exported->scope.end()) + arrival_.peer;
+  }
+
   bool MayGoOn() override {
     // What it gets is not decided before the first request: it may be about to begin with TLS.
     if (exported_ == nullptr) return !ended_ && exports_->Accept(arrival_).ok();

@@ -1,10 +1,12 @@
 #include "server/rpc/connection.h"
 
+#include <netinet/tcp.h>
+
 #include <algorithm>
+#include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
@@ -70,13 +72,11 @@ ConnectionMetrics& Metrics() {
   return metrics;
 }
 
-std::string WithRecordMark(const std::string& header, size_t body_bytes) {
-  const auto mark = static_cast<uint32_t>(header.size() + body_bytes) | kLastFragmentBit;
-  std::string bytes;
-  bytes.reserve(4 + header.size());
-  for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(mark >> shift);
-  bytes += header;
-  return bytes;
+// A client with Nagle's algorithm sends the rest of a record only when its start is acknowledged.
+// The kernel would delay that ACK by 40 ms, hoping to send it with a reply.
+void AcknowledgeNow(boost::asio::ip::tcp::socket& socket) {
+  constexpr int kOn = 1;
+  (void)::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &kOn, sizeof kOn);
 }
 
 std::string TextOf(const boost::asio::ip::address& address) {
@@ -273,6 +273,7 @@ awaitable<void> Connection::ReadMore() {
     if (turn_bytes_ < kTurnBytes) co_return;
     co_await boost::asio::post(socket_.get_executor(), boost::asio::use_awaitable);
   } else if (error == boost::asio::error::would_block) {
+    if (assembler_.in_record()) AcknowledgeNow(socket_);
     assembler_.ReleaseIfIdle();
     co_await socket_.async_wait(boost::asio::ip::tcp::socket::wait_read, kUseTuple);
   } else if (error == boost::asio::error::eof) {
@@ -323,6 +324,7 @@ void Connection::NoteRecordBegin() {
 
 // False: the stream makes no sense.
 bool Connection::TakeRecord(Buffer record) {
+  record_began_ms_ = 0;
   return IsReply(record.view()) ? TakeReply(record) : StartRequest(std::move(record));
 }
 
@@ -336,7 +338,6 @@ bool Connection::StartRequest(Buffer record) {
   if (of_balancer_ && header.procedure != 0) return false;
   if (of_balancer_ && !environment_.program->IsReady()) return false;
   last_record_ms_ = environment_.now_ms();
-  record_began_ms_ = 0;
   seen_record_ = true;
   ++requests_;
   request_bytes_ += record.size();
@@ -365,11 +366,8 @@ bool Connection::StartRequest(Buffer record) {
               record.size(),
               header.xid,
               weak_from_this()};
-    boost::asio::co_spawn(
-        socket_.get_executor(),
-        [self = shared_from_this(), program, xid = header.xid, call = std::move(call)]() mutable
-        -> awaitable<void> { co_await self->RunRequest(*program, xid, std::move(call)); },
-        boost::asio::detached);
+    boost::asio::co_spawn(socket_.get_executor(), RunRequest(*program, header.xid, std::move(call)),
+                          [self = shared_from_this()](const std::exception_ptr&) {});
   }
   return true;
 }
@@ -389,14 +387,48 @@ awaitable<void> Connection::RunRequest(Program& program, uint32_t xid, Call call
   Answer(EncodeAccepted(xid, results.status, program.version()), body, record_bytes);
 }
 
+std::string Connection::WithRecordMark(const std::string& header, size_t body_bytes) {
+  const auto mark = static_cast<uint32_t>(header.size() + body_bytes) | kLastFragmentBit;
+  std::string bytes;
+  bytes.reserve(4 + header.size());
+  for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(mark >> shift);
+  bytes += header;
+  return bytes;
+}
+
 void Connection::Answer(const std::string& header, const BufferList& body, size_t record_bytes) {
   if (closed_) return EndRequest(record_bytes);
+  const size_t body_bytes = TotalBytes(body);
+  std::string start = WithRecordMark(header, body_bytes);
+  size_t sent = TryWrite(start, body);
+  if (sent == start.size() + body_bytes) {
+    EndRequest(record_bytes);
+    return CloseIfDrained();
+  }
   Reply reply;
   reply.record_bytes = record_bytes;
   reply.pieces.reserve(1 + body.size());
-  reply.pieces.push_back(Buffer::FromString(WithRecordMark(header, TotalBytes(body))));
+  reply.pieces.push_back(Buffer::FromString(std::move(start)));
   reply.pieces.insert(reply.pieces.end(), body.begin(), body.end());
+  for (auto piece = reply.pieces.begin(); sent > 0; ++piece) {
+    const size_t skipped = std::min(sent, piece->size());
+    *piece = piece->Slice(skipped, piece->size());
+    sent -= skipped;
+  }
   Send(std::move(reply));
+}
+
+// A lone reply without file data nearly always fits into the socket. It then needs no queue and no
+// completion handler. Returns the bytes sent.
+size_t Connection::TryWrite(const std::string& start, const BufferList& body) {
+  const bool is_alone = !writing_ && requests_ == 1 && !assembler_.in_record();
+  if (!is_alone || tls_ != nullptr || body.size() != 1) return 0;
+  const std::array<boost::asio::const_buffer, 2> pieces = {
+      boost::asio::buffer(start), boost::asio::buffer(body[0].data(), body[0].size())};
+  boost::system::error_code ignored;  // the queued write fails too
+  const size_t sent = socket_.write_some(pieces, ignored);
+  Metrics().sent.Add(sent);
+  return sent;
 }
 
 void Connection::Send(Reply reply) {
@@ -451,61 +483,6 @@ void Connection::Written(const boost::system::error_code& error, size_t bytes) {
 void Connection::Forget(const Reply& reply) {
   reply_bytes_ -= reply.bytes;
   if (!reply.is_call) EndRequest(reply.record_bytes);
-}
-
-void Connection::CallBack(Callback call, Done done) {
-  boost::asio::post(socket_.get_executor(), [self = shared_from_this(), call = std::move(call),
-                                             done = std::move(done)]() mutable {
-    self->StartCallback(call, std::move(done));
-  });
-}
-
-void Connection::StartCallback(const Callback& call, Done done) {
-  if (draining_ || callbacks_.size() >= environment_.limits.max_callbacks) {
-    return done(absl::UnavailableError("the client cannot be called"));
-  }
-  const std::string header = EncodeCall(++last_xid_, call.program, call.version, call.procedure,
-                                        call.flavor, call.credentials);
-  callbacks_[last_xid_] = {std::move(done), environment_.now_ms()};
-  Reply message;
-  message.is_call = true;
-  message.pieces.push_back(
-      Buffer::FromString(WithRecordMark(header, call.arguments.size()) + call.arguments));
-  Send(std::move(message));
-}
-
-// False: it is not readable, or nobody has asked.
-bool Connection::TakeReply(const Buffer& record) {
-  ReplyHeader reply;
-  if (!DecodeReply(record, &reply)) return false;
-  const auto call = callbacks_.find(reply.xid);
-  if (call == callbacks_.end()) return false;
-  record_began_ms_ = 0;
-  Done done = std::move(call->second.done);
-  callbacks_.erase(call);
-  if (done == nullptr) return true;
-  if (reply.success) {
-    done(record.Slice(reply.results_at, record.size()));
-  } else {
-    done(absl::FailedPreconditionError("the client refuses the call"));
-  }
-  return true;
-}
-
-// No more replies will be read.
-void Connection::EndCallbacks() {
-  for (auto& [xid, call] : std::exchange(callbacks_, {})) {
-    if (call.done != nullptr) call.done(absl::UnavailableError("the connection is gone"));
-  }
-}
-
-void Connection::DropSlowCallbacks(int64_t now_ms) {
-  for (auto& [xid, call] : callbacks_) {
-    if (call.done == nullptr || now_ms - call.began_ms < environment_.limits.callback_timeout_ms) {
-      continue;
-    }
-    std::exchange(call.done, nullptr)(absl::DeadlineExceededError("the client does not answer"));
-  }
 }
 
 void Connection::EndRequest(size_t record_bytes) {

@@ -20,6 +20,7 @@
 #include "common/ip_range.h"
 #include "common/log_gate.h"
 #include "server/rpc/byte_budget.h"
+#include "server/rpc/callback_routes.h"
 #include "server/rpc/program.h"
 #include "server/rpc/record_assembler.h"
 
@@ -63,6 +64,7 @@ struct ConnectionEnvironment {
   const std::vector<IpRange> balancers;            // ServerOptions::proxy_protocol_from
   LogGate* balancer_log = nullptr;                 // for what is wrong with what they send
   std::atomic<tls::ServerContext*> tls = nullptr;  // null: clear text only
+  const std::unique_ptr<CallbackRoutes> callback_routes = std::make_unique<CallbackRoutes>();
 };
 
 // On the thread of its socket's executor only. Lives until it is closed and the last of its
@@ -114,6 +116,8 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   void DropSlowCallbacks(int64_t now_ms);
   boost::asio::awaitable<void> RunRequest(Program& program, uint32_t xid, Call call);
   void Answer(const std::string& header, const BufferList& body, size_t record_bytes);
+  static std::string WithRecordMark(const std::string& header, size_t body_bytes);
+  size_t TryWrite(const std::string& start, const BufferList& body);
   void EndRequest(size_t record_bytes);
   bool Full() const;
   boost::asio::awaitable<void> WaitForRoom();
@@ -158,7 +162,6 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   std::deque<Reply> sending_;
   bool writing_ = false;
   absl::flat_hash_map<uint32_t, PendingCallback> callbacks_;  // by xid
-  uint32_t last_xid_ = 0;
   bool draining_ = false;
   bool of_balancer_ = false;  // made by a balancer for itself
   bool closed_ = false;

@@ -1,5 +1,6 @@
 #include "server/rpc/message.h"
 
+#include <arpa/inet.h>
 #include <rpc/types.h>
 //
 #include <rpc/auth.h>
@@ -127,17 +128,13 @@ std::string EncodeCall(uint32_t xid, uint32_t program, uint32_t version, uint32_
   return TakeBytes(writer);
 }
 
+// Every reply begins with this, so it does without the allocations of an xdr::Writer.
 std::string EncodeAccepted(uint32_t xid, AcceptStatus status, uint32_t version) {
-  xdr::Writer writer;
-  EncodeReply(writer, xid, MSG_ACCEPTED);
-  writer.U32(AUTH_NONE);
-  writer.U32(0);
-  writer.U32(static_cast<uint32_t>(status));
-  if (status == AcceptStatus::kProgramMismatch) {
-    writer.U32(version);
-    writer.U32(version);
-  }
-  return TakeBytes(writer);
+  std::array<uint32_t, 8> words = {
+      xid, REPLY, MSG_ACCEPTED, AUTH_NONE, 0, static_cast<uint32_t>(status), version, version};
+  for (uint32_t& word : words) word = htonl(word);
+  const size_t bytes = status == AcceptStatus::kProgramMismatch ? sizeof words : kReplyHeaderBytes;
+  return std::string(reinterpret_cast<const char*>(words.data()), bytes);
 }
 
 std::string EncodeDenied(uint32_t xid, CallFault fault) {

@@ -136,6 +136,21 @@ bool Echoes(RpcClient& client, const std::string& text = "12345678") {
   return record.has_value() && record->substr(kReplyHeaderBytes) == text;
 }
 
+TEST_CASE("the start of a record is acknowledged without waiting for its reply") {
+  TestServer test;
+  RpcClient on_first_thread = test.Connect();
+  RpcClient on_second_thread = test.Connect();
+  bool acknowledged = false;
+  for (int attempt = 0; attempt < 20 && !acknowledged; ++attempt) {
+    RpcClient client = test.Connect();
+    for (int i = 0; i < 20; ++i) REQUIRE(Echoes(client));  // TCP begins to delay its ACKs
+    REQUIRE(client.SendBytes(std::string("\x80\0\1\0start", 9)));
+    for (int i = 0; i < 2; ++i) REQUIRE((Echoes(on_first_thread) && Echoes(on_second_thread)));
+    acknowledged = client.UnacknowledgedBytes() == 0;
+  }
+  CHECK(acknowledged);
+}
+
 TEST_CASE("who only announces much, or stops in the middle of it, keeps nobody waiting") {
   TestServer test({}, 1'000, size_t{2} << 20);
   const std::string mark = {'\x80', '\x0f', '\xff', '\x00'};  // of a record of nearly a MiB

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -121,6 +122,12 @@ bool RpcClient::PeerCloses() {
 void RpcClient::Hold(bool back) {
   const int value = back;
   ::setsockopt(socket_, IPPROTO_TCP, TCP_CORK, &value, sizeof value);
+}
+
+int RpcClient::UnacknowledgedBytes() const {
+  int bytes = 0;
+  OPENEFS_CHECK(::ioctl(socket_, TIOCOUTQ, &bytes) == 0);
+  return bytes;
 }
 
 void RpcClient::CloseSending() {
