@@ -117,8 +117,9 @@ class FrontEndImpl final : public FrontEnd {
     blobs_->SetClusterMap(metadata::MapOf(state));
     MutexLock lock(mu_);
     if (services_ == nullptr) {
-      services_ = std::make_unique<Services>(metadata_, blobs_, clock_, options_.lease_ms,
-                                             state->secrets(), options_.read_delegations);
+      services_ =
+          std::make_unique<Services>(metadata_, blobs_, clock_, options_.lease_ms, state->secrets(),
+                                     options_.read_delegations, options_.recall_wait_ms);
       exports_ = MakeExports();
     }
     exports_->SetCluster(*state);

@@ -21,6 +21,9 @@ namespace {
 // A peer that is cut off is noticed after the two together, about 5 s.
 constexpr int kKeepaliveMs = 2'000;
 constexpr int kKeepaliveTimeoutMs = 3'000;
+// A server pings this much later and waits this much less. Its client's ping then comes first and
+// restarts its timer, so an idle connection carries one ping instead of two.
+constexpr int kServerPingLagMs = 250;
 // The pause between attempts to connect stays below half a second, so a process that comes back is
 // found soon. An attempt includes its handshake. If a busy peer had only a second for that, callers
 // would keep it busy with handshakes that never end.
@@ -100,8 +103,8 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const
 
 void ConfigureServer(grpc::ServerBuilder& builder) {
   Prepare();
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs + kServerPingLagMs);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs - kServerPingLagMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,

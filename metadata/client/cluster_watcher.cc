@@ -9,6 +9,9 @@
 namespace openefs::metadata {
 namespace {
 
+// Each reply also brings the cluster's time, and shows that the leader is alive.
+constexpr uint32_t kStateWaitMs = 3'000;
+
 bool IsState(const pb::SegmentResponse& reply) {
   return reply.results_size() == 1 && reply.results(0).has_cluster_state();
 }
@@ -62,34 +65,49 @@ ClusterStatePtr ClusterWatcher::Latest() const {
 }
 
 void ClusterWatcher::Loop() {
+  uint64_t poll_index = 0;  // stays 0 while the leader holds no polls
   do {
     const ClusterStatePtr known = Latest();
     const auto refreshes = TakeRefreshes();  // those that come later want a later answer
-    Ask(known == nullptr ? 0 : known->map().epoch(), 0);
-    auto reply = AwaitReply(false);
+    if (!refreshes.empty()) poll_index = 0;
+    Ask(known == nullptr ? 0 : known->map().epoch(), poll_index);
+    auto reply = AwaitReply(poll_index != 0);
     const bool fresh = reply != nullptr && IsState(*reply);
+    poll_index = fresh ? reply->poll_index() : 0;
     if (fresh) Take(std::move(reply));
     for (const auto& done : refreshes) done(fresh);
   } while (Sleep());
 }
 
-void ClusterWatcher::Ask(uint64_t known_epoch, uint64_t) {
+void ClusterWatcher::Ask(uint64_t known_epoch, uint64_t poll_index) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(kSystemGroup);
   request->add_operations()->mutable_get_cluster_state()->set_known_epoch(known_epoch);
-  client_->Execute(std::move(request),
-                   [state = state_](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> reply) {
-                     MutexLock lock(state->mu);
-                     state->replied = true;
-                     state->reply = reply.ok() ? *std::move(reply) : nullptr;
-                     state->changed.SignalAll();
-                   });
+  request->set_wait_ms(kStateWaitMs);
+  request->set_poll_index(poll_index);
+  uint64_t question = 0;
+  {
+    MutexLock lock(state_->mu);
+    question = state_->question;
+  }
+  client_->Execute(
+      std::move(request),
+      [state = state_, question](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> reply) {
+        MutexLock lock(state->mu);
+        if (question != state->question) return;
+        state->replied = true;
+        state->reply = reply.ok() ? *std::move(reply) : nullptr;
+        state->changed.SignalAll();
+      });
 }
 
-// Null: no answer, or the watcher stops.
-std::unique_ptr<pb::SegmentResponse> ClusterWatcher::AwaitReply(bool) {
+// Null: no answer, the watcher stops, or a refresh cannot wait for a poll that the leader holds.
+std::unique_ptr<pb::SegmentResponse> ClusterWatcher::AwaitReply(bool is_held) {
   MutexLock lock(state_->mu);
-  while (!state_->replied && !state_->stopping) state_->changed.Wait(state_->mu);
+  while (!state_->replied && !state_->stopping && (!is_held || state_->refreshes.empty())) {
+    state_->changed.Wait(state_->mu);
+  }
+  ++state_->question;
   state_->replied = false;
   return state_->stopping ? nullptr : std::move(state_->reply);
 }

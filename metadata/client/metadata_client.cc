@@ -24,7 +24,7 @@ namespace openefs::metadata {
 namespace {
 
 // How often the scheduler looks for attempts that take too long and calls whose patience is over,
-// and asks one more node about a leader in doubt.
+// and asks one more node about a leader in doubt. It skips scans that could find nothing.
 constexpr int64_t kScanMs = 100;
 
 // The wait between attempts grows to this many times the first one.
@@ -48,6 +48,7 @@ struct Call {
   // Constant.
   SharedRequest request;
   int64_t give_up_ms = 0;
+  int64_t hold_ms = 0;  // of a long poll: for so long the leader's silence means nothing
   std::optional<ReplaySlot> slot;
 
   SegmentCallback done;  // null: has run, or is about to
@@ -159,8 +160,9 @@ class LeaderClient final : public GrowingMetadataClient {
     auto call = std::make_shared<Call>();
     call->slot = SlotTakenBy(*request);
     call->group = request->group();
+    if (request->poll_index() != 0) call->hold_ms = request->wait_ms();
     call->request = std::move(request);
-    call->give_up_ms = NowMs() + options_.patience_ms;
+    call->give_up_ms = NowMs() + call->hold_ms + options_.patience_ms;
     call->wait_ms = options_.retry_wait_ms;
     {
       MutexLock lock(mu_);
@@ -227,7 +229,7 @@ class LeaderClient final : public GrowingMetadataClient {
       group = call->group;
       call->target = Leader(call->group);
       endpoint = endpoints_.find(call->target)->second.get();
-      call->attempt_ends_ms = NowMs() + options_.attempt_timeout_ms;
+      call->attempt_ends_ms = NowMs() + call->hold_ms + options_.attempt_timeout_ms;
     }
     SharedRequest request = ForGroup(call->request, group);
     endpoint->Execute(std::move(request), [gate = gate_, call, attempt](Response response) {
@@ -387,11 +389,15 @@ class LeaderClient final : public GrowingMetadataClient {
     if (!endpoints_.contains(leader)) return;
     bool moved = false;
     for (const CallPtr& call : outstanding_) {
-      if (call->group != group || call->target == leader || !InDoubt(*call)) continue;
+      const bool is_held = call->hold_ms != 0 && call->attempt_ends_ms != 0;
+      if (call->group != group || call->target == leader || !(is_held || InDoubt(*call))) continue;
       call->attempt_ends_ms = NowMs();  // the next scan sends it where the leader is
       moved = true;
     }
-    if (moved) leaders_[group] = leader;
+    if (!moved) return;
+    leaders_[group] = leader;
+    next_scan_ms_ = std::min(next_scan_ms_, NowMs() + kScanMs);
+    wake_.Signal();
   }
 
   // Its attempt's answer is overdue, and another attempt does no harm.
@@ -466,11 +472,23 @@ class LeaderClient final : public GrowingMetadataClient {
     return due;
   }
 
+  // No call is overdue earlier, not even one that begins now. So Execute need not wake the
+  // scheduler.
+  int64_t FirstOverdueMs(int64_t now_ms) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const int64_t silence_ms = std::min(options_.doubt_after_ms, options_.attempt_timeout_ms);
+    int64_t first_ms = now_ms + std::min(silence_ms, options_.patience_ms);
+    for (const CallPtr& call : outstanding_) {
+      const int64_t began_ms = call->attempt_ends_ms - options_.attempt_timeout_ms;
+      first_ms = std::min({first_ms, call->give_up_ms, began_ms + silence_ms});
+    }
+    return first_ms;
+  }
+
   // Attempts without an answer, and calls that have waited long enough.
   void Scan(std::vector<CallPtr>* due, std::vector<Completion>* over)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const int64_t now_ms = NowMs();
-    next_scan_ms_ = now_ms + kScanMs;
+    next_scan_ms_ = std::max(now_ms + kScanMs, FirstOverdueMs(now_ms));
     for (auto it = outstanding_.begin(); it != outstanding_.end();) {
       CallPtr call = *it++;  // Finish takes it out
       const bool silent = call->attempt_ends_ms != 0 && now_ms >= call->attempt_ends_ms;

@@ -13,6 +13,9 @@ namespace {
 // Between two questions to a cluster that has no records yet: until somebody upgrades it.
 constexpr int64_t kNoRecordsPollMs = 5'000;
 
+// Short, because it counts as silence (IsSilentFor) when an outage follows.
+constexpr uint32_t kRecordsWaitMs = 1'500;
+
 // In one call. Records have up to 64 KiB, and all of them are in one reply.
 constexpr size_t kRecordsPerRead = 64;
 constexpr uint32_t kRecordsPerPage = 1'000;  // pages end by bytes, too
@@ -58,31 +61,62 @@ void RecordWatcher::Loop() {
   while (!signal_->Stopped()) {
     const int64_t asked_ms = clock_->MonotonicMs();
     const absl::StatusOr<bool> more = Follow();
-    const bool knows_all = more.ok() && !*more;
-    if (knows_all || HasNoRecords(more.status())) heard_ms_ = asked_ms;
     if (HasNoRecords(more.status())) {
+      heard_ms_ = asked_ms;
       complete_ = true;
       signal_->Sleep(kNoRecordsPollMs);
-    } else if (!more.ok() || !*more) {
+    } else if (!more.ok() || !*more) {  // the pause gathers changes
       signal_->Sleep(kPollMs);
     }
   }
 }
 
+// Null: a refresh cannot wait for the poll that the leader holds.
+absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> RecordWatcher::Poll() {
+  using Reply = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+  if (wants_refresh_.exchange(false)) poll_index_ = 0;
+  const bool is_held = poll_index_ != 0;
+  auto request = std::make_unique<pb::SegmentRequest>();
+  request->set_group(kSystemGroup);
+  request->add_operations()->mutable_list_record_changes()->set_since(revision_);
+  request->set_wait_ms(kRecordsWaitMs);
+  request->set_poll_index(std::exchange(poll_index_, 0));
+  const auto inbox = std::make_shared<Inbox<Reply>>(signal_);
+  client_->Execute(std::move(request), [inbox](Reply reply) { inbox->Put(std::move(reply)); });
+  for (int64_t waited_ms = 0; !signal_->Stopped(); waited_ms += kPollMs) {
+    if (is_held && wants_refresh_) return std::unique_ptr<pb::SegmentResponse>();
+    if (is_held && waited_ms <= kRecordsWaitMs) on_answer_({});
+    if (std::optional<Reply> reply = inbox->Take(kPollMs)) return *std::move(reply);
+  }
+  return absl::CancelledError("stopping");
+}
+
 // True: there may be more changes.
 absl::StatusOr<bool> RecordWatcher::Follow() {
-  const absl::StatusOr<RecordStore::Changes> changes = store_.ChangesSince(revision_);
-  if (!changes.ok()) return changes.status();
+  const int64_t asked_ms = clock_->MonotonicMs();
+  const auto reply = Poll();
+  if (!reply.ok()) return reply.status();
+  if (*reply == nullptr) return true;
+  if ((*reply)->results_size() != 1) return absl::InternalError("no result came back");
+  const pb::OperationResult& result = (*reply)->results(0);
+  if (result.error() == pb::FS_NOTSUPP) return absl::FailedPreconditionError("no records yet");
+  if (result.error() != pb::FS_OK) return absl::InternalError(pb::FsError_Name(result.error()));
+  const int64_t read_ms = std::min(asked_ms + (*reply)->waited_ms(), clock_->MonotonicMs());
+  const pb::RecordChangesResult& changes = result.record_changes();
+  const std::vector<std::string> keys(changes.keys().begin(), changes.keys().end());
   // What changes while it is read is read once more the next time.
-  absl::StatusOr<std::vector<Record>> news = changes->unknown ? ReadAll() : Reread(changes->keys);
+  absl::StatusOr<std::vector<Record>> news = changes.unknown() ? ReadAll() : Reread(keys);
   if (!news.ok()) return news.status();
   if (signal_->Stopped()) return absl::CancelledError("stopped while reading");
-  if (changes->unknown) AddGone(&*news);
+  if (changes.unknown()) AddGone(&*news);
   Keep(*news);
-  revision_ = changes->revision;
+  revision_ = changes.revision();
   on_answer_(*news);
   complete_ = true;
-  return changes->keys.size() >= kManyChanges;
+  if (keys.size() >= kManyChanges) return true;
+  heard_ms_ = read_ms;
+  poll_index_ = (*reply)->poll_index();
+  return false;
 }
 
 absl::StatusOr<std::vector<Record>> RecordWatcher::ReadAll() {

@@ -10,6 +10,7 @@
 #include "google/protobuf/arena.h"
 #include "metadata/kv/state_hash.h"
 #include "metadata/machine/proposal.h"
+#include "metadata/machine/topic.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/unlogged_table.h"
@@ -103,7 +104,9 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   txn.Put(keys::AppliedIndex(), EncodeU64(applied));
   txn.Put(keys::LastWallTime(), EncodeU64(static_cast<uint64_t>(time_ns())));
   if (hash_known_) txn.Put(keys::StateHash(), EncodeU64(hash));
-  if (absl::Status status = WriteAll(txn.TakeChanges()); !status.ok()) return status;
+  Changes changes = txn.TakeChanges();
+  const std::bitset<kTopics> topics = TopicsOf(changes);
+  if (absl::Status status = WriteAll(std::move(changes)); !status.ok()) return status;
   applied_index_.store(applied, std::memory_order_release);
   state_hash_ = hash;
   const uint64_t steps = std::exchange(steps_last_, 0);
@@ -112,6 +115,9 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
     if (callbacks_.on_served) callbacks_.on_served(fs);
   }
   if (hash_known_) comparison_.Note(digests);
+  for (size_t topic = 0; topic < kTopics && callbacks_.on_changed; ++topic) {
+    if (topics[topic]) callbacks_.on_changed(static_cast<Topic>(topic), applied);
+  }
   return absl::OkStatus();
 }
 

@@ -72,7 +72,8 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_served = [this](FileSystemId fs) { OnServed(fs); },
            .on_unlogged = [this](uint64_t term, uint64_t last) { unlogged_.OnApplied(term, last); },
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
-           .on_cleared = [this] { return OnCleared(); }},
+           .on_cleared = [this] { return OnCleared(); },
+           .on_changed = std::bind_front(&Group::OnChanged, this)},
           options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
       ready_reads_(
@@ -109,6 +110,7 @@ void Group::OnLeader(uint64_t term) {
   front_ends_.Reset(NowMs());
   throughput_.Reset(NowMs());
   unlogged_.Begin(term);
+  BeginWaits();
   leading_.store(!odd_.load(std::memory_order_acquire), std::memory_order_release);
 }
 
@@ -134,6 +136,7 @@ void Group::GrantLeases(const KvSnapshot& state, std::optional<FileSystemId> fs)
 void Group::OnFollower() {
   leading_.store(false, std::memory_order_release);
   unlogged_.End();
+  EndWaits();
 }
 
 // On a thread of the node. What has to wait for a disk is left to StopIfOdd.
@@ -183,6 +186,9 @@ SharedRequest Group::WithoutNews(SharedRequest request) const {
 void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
   if (TooNew(*request)) return done(OneResult(pb::FS_NOTSUPP));
+  if (const std::optional<Topic> topic = PolledTopic(*request)) {
+    return LongPoll(*topic, std::move(request), std::move(done));
+  }
   request = WithoutNews(std::move(request));
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
   segments_.fetch_add(1, std::memory_order_relaxed);
@@ -193,7 +199,9 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
     if (response.ok()) NoteClients(client, **response);
     done(std::move(response));
   };
-  if (SegmentMutates(*request)) {
+  if (request->operations_size() == 1 && request->operations(0).has_acquire_job_lease()) {
+    AcquireJobLease(std::move(request), bytes, std::move(observed));
+  } else if (SegmentMutates(*request)) {
     const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
     if (may_be_step) return BeginStep(std::move(request), bytes, std::move(observed));
     Mutate(std::move(request), bytes, std::move(observed));
@@ -232,14 +240,14 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (parts_.node->LacksRoom(parts_.id) && MayGrow(*request)) {
     return ProposeWithoutGrowth(std::move(request), std::move(answer));
   }
-  proposals_.Push(std::move(request), bytes, std::move(answer));
+  ProposeAndWait(std::move(request), bytes, 0, std::move(answer));
 }
 
 void Group::ProposeWithoutGrowth(SharedRequest request, SegmentCallback done) {
   Submit(std::move(done), [this, request = std::move(request)](SegmentCallback done) mutable {
     auto modest = std::make_shared<pb::SegmentRequest>(*request);
     RefuseGrowth(machine_.Snapshot(), machine_.rules(), modest.get());
-    proposals_.Push(modest, modest->ByteSizeLong(), std::move(done));
+    ProposeAndWait(modest, modest->ByteSizeLong(), 0, std::move(done));
   });
 }
 
@@ -440,6 +448,7 @@ void Group::WatchTime(bool leading) {
 }
 
 void Group::Tend(size_t sharing) {
+  ExpireWaits();
   CompareStates();
   const bool leading = leading_.load(std::memory_order_acquire);
   const size_t lapsed = leading ? leases_.Lapsed(NowMs()).size() : 0;

@@ -88,6 +88,7 @@ class Service final : public MetadataService {
     // In this order everything under way is answered: proposals and barriers by the node, reads
     // that have passed their barrier by the workers.
     if (started_) node_->Stop();
+    for (const auto* entry : groups_.AllHere()) entry->group->EndWaits();
     for (const auto* entry : groups_.AllHere()) entry->group->DrainReads();
     if (workers_ != nullptr) workers_->Stop();
     // What waits in memory goes to the stores, so that a clean stop leaves nothing to replay.
@@ -347,6 +348,7 @@ class Service final : public MetadataService {
     for (GroupTable::Entry* entry : all) {
       const uint64_t turn = round_ + entry->id;
       const bool rests = IsPlacedGroup(entry->id) && node_->Status(entry->id).quiet;
+      if (rests) entry->group->ExpireWaits();
       if (!rests || turn % kRoundsOfQuiet == 0) entry->group->Tend(std::max<size_t>(led, 1));
       if (turn % kRoundsOfSize == 0) entry->store_bytes = BytesBelow(StoreOf(entry->id));
     }

@@ -1,10 +1,12 @@
 #include "metadata/state/delegations.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
@@ -89,15 +91,22 @@ bool ComesToStand(const OperationContext& context, const Inode& inode) {
                   context.environment.leading_since_ms + lease_ms / kSharesToBeHeard);
 }
 
+pb::FsError NoteConflict(OperationContext& context, const Inode& inode, bool spares_own) {
+  if (context.recall_wait != nullptr) {
+    context.recall_wait->conflicts.push_back({inode.Ref(), spares_own});
+  }
+  return pb::FS_DELAY;
+}
+
 pb::FsError Yield(OperationContext& context, Inode* inode, bool spares_own) {
   const pb::InodeRecord& record = inode->record;
   if (record.recall_until_ms() == 0 || WasRecallInterrupted(context, *inode)) {
     context.recalled_files.push_back(inode->Ref());
-    return pb::FS_DELAY;
+    return NoteConflict(context, *inode, spares_own);
   }
   if (context.environment.WallMs() < record.recall_until_ms()) {
     if (ComesToStand(context, *inode)) context.recalled_files.push_back(inode->Ref());
-    return pb::FS_DELAY;
+    return NoteConflict(context, *inode, spares_own);
   }
   for (const Delegation& delegation : DelegationsOfFile(context.txn, inode->Ref())) {
     const bool own = delegation.record.client_id() == context.client_id;
@@ -145,6 +154,25 @@ void RecallDelegations(OperationContext& context, const pb::FileRef& file) {
   }
   inode.record.set_recall_until_ms(last_ms);
   StoreInode(context.txn, &inode);
+}
+
+// Without rows, all holders had expired and were revoked: the operation runs again at once.
+void PauseForRecalls(OperationContext& context) {
+  RecallWait* const wait = context.recall_wait;
+  if (wait == nullptr || wait->conflicts.empty()) return;
+  std::vector<std::string> rows;
+  for (const RecallWait::Conflict& conflict : std::exchange(wait->conflicts, {})) {
+    for (const auto& [id, record] : DelegationsOfFile(context.txn, conflict.file)) {
+      if (conflict.spares_own && record.client_id() == context.client_id) continue;
+      const uint64_t until_ms = record.recall_until_ms();  // a lease after the recall began
+      if (context.environment.WallMs() + record.lease_ms() >= until_ms + wait->max_age_ms) return;
+      rows.push_back(keys::Recall(until_ms, id));
+    }
+  }
+  if (rows.empty() && context.recalled_files.empty()) return;  // another try would end alike
+  wait->rows = std::move(rows);
+  context.unfinished = true;
+  if (context.environment.step != nullptr) context.environment.step->needs_log = true;
 }
 
 void OfferDelegation(OperationContext& context, const pb::Open& request, Inode* inode,

@@ -87,6 +87,7 @@ void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
   oldest_since_ms_ = oldest_since_ms_ ? services_->clock().MonotonicMs() : 0;
+  records_.Refresh();  // FindOldest waits for it
   ++version_;
 }
 

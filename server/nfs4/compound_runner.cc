@@ -272,6 +272,7 @@ void CompoundRunner::FillRequest() {
   request_->set_first_operation_index(static_cast<uint32_t>(run_begin_));
   if (!run_has_slot_) return;
   *request_->mutable_slot() = *context_.slot;
+  if (run_mutates_) request_->set_wait_ms(context_.services->recall_wait_ms());
   const OperationKind last = operations_[next_ - 1].operation->info().kind;
   request_->set_tell_overtaken(last == OperationKind::kMetadataEndRun);
 }

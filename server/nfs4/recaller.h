@@ -1,5 +1,5 @@
 // Tells clients which delegations they have to give back. While clients of this front-end hold any,
-// it asks the metadata 20 times a second which are recalled, and calls those that have bound a
+// it keeps a long poll for recalls at their group's leader, and calls those that have bound a
 // connection here.
 #pragma once
 
@@ -12,9 +12,6 @@ namespace openefs::nfs4 {
 
 class Recaller {
  public:
-  // Whoever wants to change the file waits for it.
-  static constexpr int64_t kIntervalMs = 50;
-
   // Both outlive it. Runs on the first thread of `io`.
   Recaller(Services* services, rpc::IoPool* io);
   // Waits for what is under way. A call to a client ends when its connection does, a question when

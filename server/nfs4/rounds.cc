@@ -22,7 +22,9 @@ Rounds::~Rounds() {
   while (running_ > 0) changed_.Wait(mu_);
 }
 
-void Rounds::Stop() { Spawn(End()); }
+void Rounds::Stop() { Spawn(Interrupt(/*stop=*/true)); }
+
+void Rounds::Wake() { Spawn(Interrupt(/*stop=*/false)); }
 
 void Rounds::Spawn(awaitable<void> task) {
   {
@@ -53,8 +55,8 @@ awaitable<void> Rounds::RunFor(GroupId group, awaitable<void> task) {
   busy_.erase(group);
 }
 
-awaitable<void> Rounds::End() {
-  stopping_ = true;
+awaitable<void> Rounds::Interrupt(bool stop) {
+  stopping_ |= stop;
   timer_.cancel();
   co_return;
 }

@@ -21,7 +21,11 @@ class Rounds {
   // Begins no more rounds. Any thread.
   void Stop();
 
+  // Begins the next round now, but not inside this call. Any thread.
+  void Wake();
+
   // From a round or a task.
+  bool stopping() const { return stopping_; }
   void Spawn(boost::asio::awaitable<void> task);
   // The same, unless the group's last task is still under way. So a group that does not answer
   // holds up no other.
@@ -30,7 +34,7 @@ class Rounds {
  private:
   boost::asio::awaitable<void> Run(int64_t interval_ms, std::function<void(Rounds&)> round);
   boost::asio::awaitable<void> RunFor(GroupId group, boost::asio::awaitable<void> task);
-  boost::asio::awaitable<void> End();
+  boost::asio::awaitable<void> Interrupt(bool stop);
 
   // On the io thread only.
   boost::asio::steady_timer timer_;

@@ -223,10 +223,15 @@ void SessionTable::SetHolder(const std::shared_ptr<Session>& session, bool holds
                 [&](const auto& each) { return each.expired() || each.lock() == session; });
   if (holds) {
     sessions.push_back(session);
-    held_file_systems_.insert(session->fs_id);
+    if (held_file_systems_.insert(session->fs_id).second && on_holders_grown_) on_holders_grown_();
   } else if (sessions.empty()) {
     holders_.erase(session->client_id);
   }
+}
+
+void SessionTable::WatchHolders(absl::AnyInvocable<void()> grown) {
+  MutexLock lock(mu_);
+  on_holders_grown_ = std::move(grown);
 }
 
 void SessionTable::Succeed(const std::shared_ptr<Session>& session) {

@@ -23,6 +23,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
+#include "metadata/state/delegations.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
@@ -383,6 +384,14 @@ bool MayRunAgain(OperationContext& context, const pb::SlotRef& slot, const SlotR
   return others_before;
 }
 
+// Whether the next operation may wait for a recall. The segment then runs again, and has to find
+// the results of its earlier mutations, which NFSv4.0 does not always keep.
+bool MayAwaitRecall(const OperationContext& context, const pb::SegmentRequest& request,
+                    const SlotReplay& replay) {
+  return context.environment.rules >= kRulesAwaitedRecalls && request.wait_ms() != 0 &&
+         request.has_slot() && !(context.counts_owners && replay.changed());
+}
+
 void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::SegmentRequest& request,
                 pb::SegmentResponse* response) {
   // The rows that are left of this entry may be few; another one begins with all of them.
@@ -407,6 +416,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, false});
   const size_t mark = txn.Mark();
   bool may_run_again = true;
+  RecallWait recall_wait{.max_age_ms = request.wait_ms()};
   for (int i = 0; i < request.operations_size(); ++i) {
     // What ran is in the slot's record, so that the segment can go on from here.
     context.unfinished = IsFull(txn, environment) &&
@@ -414,6 +424,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
     if (context.unfinished) break;
     const pb::Operation& operation = request.operations(i);
     pb::OperationResult* result = response->add_results();
+    context.recall_wait = MayAwaitRecall(context, request, replay) ? &recall_wait : nullptr;
     RunAt(context, request, i, &replay, result);
     // Another request than the slot's: nothing of it may happen, for the client sends it anew.
     if (result->error() == pb::FS_SEQ_FALSE_RETRY) {
@@ -428,7 +439,8 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
   }
   replay.Save(txn);
   if (!request.has_slot() || context.counts_owners) response->set_client_id(context.client_id);
-  if (context.unfinished && may_run_again) response->Clear();
+  for (std::string& row : recall_wait.rows) response->add_awaited_recalls(std::move(row));
+  if (context.unfinished && may_run_again && recall_wait.rows.empty()) response->Clear();
 }
 
 // A blob that came with a commit, and that nothing refers to now, will never be referred to: its
@@ -477,7 +489,7 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
   if (IsShardVisit(request) && !EnterShard(txn, request, response)) return;
   const size_t mark = txn.Mark();
   RunSegment(txn, environment, request, response);
-  const bool has_ended = response->results_size() != 0;
+  const bool has_ended = response->results_size() != 0 && response->awaited_recalls().empty();
   // Without a slot a commit may come again and succeed; in the system group none ever does.
   if (has_ended && request.has_slot() && request.group() != kSystemGroup) {
     CollectLeftBlobs(txn, environment, request, *response);
@@ -492,9 +504,8 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   if (!ServesSegment(txn, environment, request)) return Fail(pb::FS_MOVED, response);
   if (IsShardVisit(request) && !EnterShard(txn, request, response)) return;
   const bool counts_owners = IsReplayKey(request.slot());
-  pb::SessionRecord session;
-  if (request.has_slot() && !counts_owners &&
-      !txn.GetRecord(keys::Session(request.slot().session_id()), &session))
+  const bool has_session = request.has_slot() && !counts_owners;
+  if (has_session && !txn.Contains(keys::Session(request.slot().session_id())))
     return Fail(pb::FS_BADSESSION, response);
   pb::SlotRecord slot;
   if (request.has_slot() && request.tell_overtaken() &&
@@ -504,7 +515,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   if (OvertakenInAnyRow(txn, request, environment.rules)) response->set_overtaken(true);
   *response->mutable_registers() = request.registers();
   OperationContext context{txn, environment, request.credentials(), *response->mutable_registers(),
-                           session.client_id()};
+                           has_session ? ClientOfSession(request.slot().session_id()) : 0};
   context.counts_owners = counts_owners;
   context.fs_id = request.fs_id();
   std::optional<ShardVisit> visit;

@@ -328,9 +328,9 @@ void ApplyOperation(OperationContext& context, const pb::Operation& operation,
   }
   context.txn.LimitRows(Transaction::kNoLimit);
   if (error != pb::FS_OK && !keeps_changes) context.txn.RollbackTo(mark);
-  for (const pb::FileRef& file : std::exchange(context.recalled_files, {})) {
-    RecallDelegations(context, file);
-  }
+  for (const pb::FileRef& file : context.recalled_files) RecallDelegations(context, file);
+  PauseForRecalls(context);
+  context.recalled_files.clear();
   result->set_error(error);
 }
 

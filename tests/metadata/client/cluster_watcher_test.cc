@@ -19,7 +19,8 @@ class FakeClient final : public MetadataClient {
       MutexLock lock(mu_);
       ++asked_;
       changed_.SignalAll();
-      if (silent_) {
+      if (holds_polls) response->set_poll_index(1);
+      if (silent_ || request->poll_index() != 0) {
         kept_.push_back(std::move(done));
         changed_.SignalAll();
         return;
@@ -57,6 +58,8 @@ class FakeClient final : public MetadataClient {
     while (kept_.empty()) changed_.Wait(mu_);
     return std::exchange(kept_, {});
   }
+
+  bool holds_polls = false;  // for ever; set before the first call
 
  private:
   void Fill(uint64_t known, pb::OperationResult* result) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -192,6 +195,21 @@ TEST_CASE("who needs the newest state gets it at once, or hears that nobody answ
   CHECK_FALSE(ask());
   watcher.reset();
   CHECK_FALSE(ask());
+}
+
+TEST_CASE("long polls: a refresh of the cluster state overtakes one") {
+  FakeClient client;
+  client.holds_polls = true;
+  client.Set(1);
+  ClusterWatcher watcher(
+      &client, [](const ClusterStatePtr&) {}, 1);
+  client.WaitForKept();
+  client.Set(2);
+  std::promise<bool> fresh;
+  watcher.Refresher()([&fresh](bool is_fresh) { fresh.set_value(is_fresh); });
+  CHECK(fresh.get_future().get());
+  CHECK(watcher.Latest()->map().epoch() == 2);
+  CHECK(client.WaitForKept().size() == 1);
 }
 
 TEST_CASE("a watcher that sleeps stops at once") {

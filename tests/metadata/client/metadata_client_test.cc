@@ -329,6 +329,17 @@ TEST_CASE("a leader that falls silent is left as soon as another is known") {
   CHECK(once.get().ok());
 }
 
+TEST_CASE("long polls: one follows the leader that another call has found") {
+  Silence silence;
+  Harness h({{silence.Behave()}, {Ok()}}, {.attempt_timeout_ms = 3'600'000, .doubt_after_ms = 1});
+  pb::SegmentRequest poll = Read();
+  poll.set_wait_ms(3'600'000);
+  poll.set_poll_index(1);
+  auto held = h.Start(poll);
+  CHECK(h.Run(Read()).ok());
+  CHECK(held.get().ok());
+}
+
 TEST_CASE("a slow leader that still leads keeps its calls") {
   Silence silence;
   Harness h({{silence.Behave()}, {Fail(Hint("1"))}, {Fail(Hint(""))}},

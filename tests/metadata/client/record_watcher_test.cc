@@ -22,6 +22,11 @@ class SystemGroup final : public MetadataClient {
  public:
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
     auto response = std::make_unique<pb::SegmentResponse>();
+    if (holds_polls) response->set_poll_index(1);
+    if (request->poll_index() != 0) {
+      ++held_polls;
+      return;
+    }
     absl::Status refusal;
     {
       MutexLock lock(mu_);
@@ -44,6 +49,9 @@ class SystemGroup final : public MetadataClient {
   void Remove(const std::string& key) {
     OPENEFS_CHECK(*RecordStore(this).Change(RecordChange().Remove(key)));
   }
+
+  std::atomic<bool> holds_polls = false;  // for ever
+  std::atomic<int> held_polls = 0;
 
  private:
   void Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response)
@@ -129,6 +137,17 @@ TEST_CASE("a record watcher that was away for long finds out what is gone") {
   Await([&] { return w.watcher.IsSilentFor(2 * RecordWatcher::kPollMs); });
   w.group.Refuse(absl::OkStatus());
   CHECK(w.heard.Next() == Values{{"a/1", "gone"}, {"a/2", "two"}});
+}
+
+TEST_CASE("long polls: a refresh of the records overtakes one") {
+  Watched w;
+  w.group.holds_polls = true;
+  Await([&] { return w.group.held_polls == 1; });
+  const int64_t heard_ms = w.watcher.heard_ms();
+  w.group.Put("a/2", "two");
+  w.watcher.Refresh();
+  Await([&] { return w.watcher.heard_ms() > heard_ms; });
+  CHECK(w.watcher.Find("a/2").value == "two");
 }
 
 TEST_CASE("a record watcher of a cluster that has no records yet") {

@@ -7,7 +7,9 @@
 #include <thread>
 
 #include "absl/strings/escaping.h"
+#include "server/rpc/callback_routes.h"
 #include "tests/server/support/file_client.h"
+#include "tests/server/support/local_cluster.h"
 #include "tests/server/support/local_server.h"
 
 namespace openefs::testing {
@@ -168,9 +170,57 @@ TEST_CASE("delegations: a client is told to give one back, and the other goes on
   CHECK(holder.StatusFlags() == 0);
 }
 
+TEST_CASE("delegations: a prompt recall causes no NFS4ERR_DELAY, whichever front-end is asked") {
+  LocalCluster cluster(2);
+  Holder holder(cluster.port(0));
+  for (const size_t front_end : {0, 1}) {
+    FileClient writer(cluster.port(front_end), "writer " + std::to_string(front_end));
+    MakeFile(writer, "f");
+    const Opened opened = holder.MustGet("f");
+    writer.nfs().Send(writer.nfs().InSession().PutRootFh().Remove("f"));
+    const NfsClient::Callback call = holder.nfs.ReceiveCallback();
+    CHECK(Recall(call).stateid == opened.delegation);
+    holder.nfs.AnswerCallback(call);
+    CHECK(holder.Return(opened) == NFS4_OK);
+    CHECK(writer.nfs().Receive().status == NFS4_OK);
+    CHECK(writer.Stat("f").status == NFS4ERR_NOENT);
+  }
+}
+
+TEST_CASE("delegations: a callback's reply counts on another connection, as efs-proxy sends it") {
+  LocalServer server;
+  FileClient writer(server.port(), "writer");
+  Holder holder(server.port());
+  NfsClient second(server.port());
+  second.session_id = holder.nfs.session_id;
+  for (uint32_t turn = 1; turn <= 2; ++turn) {
+    const std::string name = "f" + std::to_string(turn);
+    MakeFile(writer, name);
+    const Opened opened = holder.MustGet(name);
+    REQUIRE(writer.Truncate(name, 0) == NFS4ERR_DELAY);
+    const NfsClient::Callback call = holder.nfs.ReceiveCallback();
+    CHECK(Recall(call).sequence_id == turn);  // only a reply advances it
+    second.AnswerCallback(call);
+    CHECK(holder.Return(opened) == NFS4_OK);
+  }
+  CHECK(second.Run(holder.nfs.InSession()).status == NFS4_OK);
+}
+
+TEST_CASE("delegations: only the client that was called may reply, and only once") {
+  rpc::CallbackRoutes routes;
+  int replies = 0;
+  const auto count = [&replies](const Buffer&) { ++replies; };
+  const uint32_t xid = routes.Add("client", count);
+  CHECK_FALSE(routes.Forward(xid, "stranger", {}));
+  CHECK(routes.Forward(xid, "client", {}));
+  CHECK_FALSE(routes.Forward(xid, "client", {}));
+  CHECK_FALSE(routes.Forward(routes.Add("", count), "", {}));
+  CHECK(replies == 1);
+}
+
 // A measurement for docs/operators/performance.md: server_test "[.recall_time]".
 TEST_CASE("delegations: how soon a recall reaches its client", "[.recall_time]") {
-  LocalServer server;
+  LocalCluster server;
   FileClient writer(server.port(), "writer");
   Holder holder(server.port());
   std::multiset<double> ms;
@@ -178,14 +228,14 @@ TEST_CASE("delegations: how soon a recall reaches its client", "[.recall_time]")
     const std::string name = "f" + std::to_string(turn);
     MakeFile(writer, name);
     const Opened opened = holder.MustGet(name);
-    SleepMs(turn % 50);  // front-ends look for recalls in a rhythm
     const auto asked = std::chrono::steady_clock::now();
-    REQUIRE(writer.Open(name).status == NFS4ERR_DELAY);
+    writer.nfs().Send(writer.nfs().InSession().PutRootFh().Remove(name));
     const NfsClient::Callback call = holder.nfs.ReceiveCallback();
     ms.insert((std::chrono::steady_clock::now() - asked) /
               std::chrono::duration<double, std::milli>(1));
     holder.nfs.AnswerCallback(call);
     REQUIRE(holder.Return(opened) == NFS4_OK);
+    REQUIRE(writer.nfs().Receive().status == NFS4_OK);
   }
   WARN("median " << *std::next(ms.begin(), 100) << " ms, worst " << *ms.rbegin() << " ms");
 }

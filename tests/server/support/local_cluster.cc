@@ -180,6 +180,7 @@ void LocalCluster::StartFrontEnd(size_t index) {
   options.listen = {"127.0.0.1"};
   options.port = 0;
   options.stop_grace_ms = 200;
+  options.recall_wait_ms = 30'000;  // a recall is prompt, however busy the machine is
   clients_.resize(front_end_count_);
   blobs_.resize(front_end_count_);
   front_ends_.resize(front_end_count_);

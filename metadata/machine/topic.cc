@@ -1,0 +1,39 @@
+#include "metadata/machine/topic.h"
+
+#include <string>
+
+#include "metadata/schema/keys.h"
+
+namespace openefs::metadata {
+
+std::bitset<kTopics> TopicsOf(const Changes& changes) {
+  const std::string map = keys::ClusterMap();  // has the epoch of the whole cluster state
+  const std::string revision = keys::RecordRevision();
+  const std::string recalls = keys::Prefix(keys::kClusterWide, KeyTag::kRecall);
+  std::bitset<kTopics> topics;
+  const auto add = [&topics](Topic topic) { topics.set(static_cast<size_t>(topic)); };
+  for (const ChangedRow& row : changes) {
+    if (row.first == map) add(Topic::kClusterState);
+    if (row.first == revision) add(Topic::kRecords);
+    if (row.first.starts_with(recalls)) {
+      add(row.second.has_value() ? Topic::kNewRecalls : Topic::kEndedRecalls);
+    }
+  }
+  return topics;
+}
+
+std::optional<Topic> PolledTopic(const pb::SegmentRequest& request) {
+  if (request.wait_ms() == 0 || request.operations_size() != 1) return std::nullopt;
+  switch (request.operations(0).kind_case()) {
+    case pb::Operation::kGetClusterState:
+      return Topic::kClusterState;
+    case pb::Operation::kListRecordChanges:
+      return Topic::kRecords;
+    case pb::Operation::kListRecalls:
+      return Topic::kNewRecalls;
+    default:
+      return std::nullopt;
+  }
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,119 @@
+// Requests that a group's leader holds: long polls, and mutations that wait for a recall.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "common/metrics/metrics.h"
+#include "metadata/service/group.h"
+#include "metadata/service/request_check.h"
+
+namespace openefs::metadata {
+namespace {
+
+// No caller's RPC lasts longer.
+constexpr uint32_t kMaxHoldMs = 30'000;
+// A process has one poll for each topic. Beyond the limit, callers poll at intervals.
+constexpr WaitList::Limits kPollLimits = {.total = 8'192, .per_client = 8'192};
+// A held mutation occupies a slot of its session and of its front-end's scheduler. Enough must stay
+// free for DELEGRETURN.
+constexpr WaitList::Limits kRecallWaitLimits = {.total = 128, .per_client = 16};
+
+void CountRecallWait(WaitList::End end) {
+  constexpr std::array kOutcomes = {"returned", "timeout", "no_room", "not_leader"};
+  metrics::GetCounter("openefs_metadata_recall_waits_total",
+                      "Requests that were held for the recall of a delegation",
+                      {{"outcome", kOutcomes.at(static_cast<size_t>(end))}})
+      .Add();
+}
+
+SharedRequest WithoutWaiting(const pb::SegmentRequest& request) {
+  auto impatient = std::make_shared<pb::SegmentRequest>(request);
+  impatient->clear_wait_ms();
+  return impatient;
+}
+
+}  // namespace
+
+// A snapshot or a restart may have hidden any earlier change.
+void Group::BeginWaits() {
+  for (std::atomic<uint64_t>& index : changed_index_) index = machine_.AppliedIndex();
+  for (WaitList& waits : waits_) waits.Open();
+}
+
+void Group::EndWaits() {
+  for (WaitList& waits : waits_) waits.Close();
+}
+
+void Group::ExpireWaits() {
+  const int64_t now_ms = NowMs();
+  for (WaitList& waits : waits_) waits.WakeExpired(now_ms);
+}
+
+void Group::OnChanged(Topic topic, uint64_t index) {
+  changed_index_.at(static_cast<size_t>(topic)) = index;
+  waits_.at(static_cast<size_t>(topic)).WakeReady();
+}
+
+// The wait only delays an ordinary linearizable read.
+void Group::LongPoll(Topic topic, SharedRequest request, SegmentCallback done) {
+  const auto list = static_cast<size_t>(topic);
+  const int64_t began_ms = NowMs();
+  WaitList::Waiter waiter;
+  waiter.deadline_ms = began_ms + std::min(request->wait_ms(), kMaxHoldMs);
+  waiter.is_ready = [this, list, known = request->poll_index()] {
+    return known == 0 || known < changed_index_.at(list) || known > machine_.AppliedIndex();
+  };
+  waiter.wake = [this, began_ms, request = std::move(request),
+                 done = std::move(done)](WaitList::End end) mutable {
+    if (end == WaitList::End::kClosed) return done(NotLeader());
+    const uint64_t index = end == WaitList::End::kNoRoom ? 0 : machine_.AppliedIndex();
+    const auto waited_ms = static_cast<uint32_t>(NowMs() - began_ms);
+    Execute(WithoutWaiting(*request), request->ByteSizeLong(),
+            [index, waited_ms, done = std::move(done)](Response response) mutable {
+              if (response.ok()) {
+                (*response)->set_poll_index(index);
+                (*response)->set_waited_ms(waited_ms);
+              }
+              done(std::move(response));
+            });
+  };
+  waits_.at(list).Add(std::move(waiter), kPollLimits);
+}
+
+void Group::ProposeAndWait(SharedRequest request, size_t bytes, int64_t deadline_ms,
+                           SegmentCallback done) {
+  auto applied = [this, request, deadline_ms, done = std::move(done)](Response response) mutable {
+    if (!response.ok() || (*response)->awaited_recalls().empty()) return done(std::move(response));
+    if (deadline_ms == 0) deadline_ms = NowMs() + std::min(request->wait_ms(), kMaxHoldMs);
+    const auto& rows = (*response)->awaited_recalls();
+    AwaitRecalls(std::move(request), std::vector<std::string>(rows.begin(), rows.end()),
+                 deadline_ms, std::move(done));
+  };
+  proposals_.Push(std::move(request), bytes, std::move(applied));
+}
+
+// NFS4ERR_DELAY goes through the log too. The slot has to keep it, or a late copy of the request
+// could succeed after the client was told that it failed.
+void Group::AwaitRecalls(SharedRequest request, std::vector<std::string> rows, int64_t deadline_ms,
+                         SegmentCallback done) {
+  WaitList::Waiter waiter;
+  waiter.client = RequesterOf(*request).client;
+  waiter.deadline_ms = deadline_ms;
+  waiter.is_ready = [this, rows = std::move(rows)]() mutable {
+    const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
+    std::string unused;
+    while (!rows.empty() && !state->Get(rows.back(), &unused)) rows.pop_back();
+    return rows.empty();
+  };
+  waiter.wake = [this, deadline_ms, request = std::move(request),
+                 done = std::move(done)](WaitList::End end) mutable {
+    CountRecallWait(end);
+    // Operations before the held one may have taken effect.
+    if (end == WaitList::End::kClosed) return done(absl::UnknownError("the leadership has ended"));
+    if (end != WaitList::End::kReady || NowMs() >= deadline_ms) request = WithoutWaiting(*request);
+    ProposeAndWait(request, request->ByteSizeLong(), deadline_ms, std::move(done));
+  };
+  waits_.at(static_cast<size_t>(Topic::kEndedRecalls)).Add(std::move(waiter), kRecallWaitLimits);
+}
+
+}  // namespace openefs::metadata
