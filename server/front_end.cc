@@ -80,7 +80,8 @@ class FrontEndImpl final : public FrontEnd {
         metadata::ClusterWatcher::kPollMs, [this](int64_t time_ms) { blobs_->SetTime(time_ms); });
     blobs_->SetMapRefresher(watcher_->Refresher());
     if (!WaitForCluster()) return absl::UnavailableError("the metadata service does not answer");
-    program_ = std::make_unique<NfsProgram>(services(), exports());
+    program_ = std::make_unique<NfsProgram>(services(), exports(),
+                                            traffic::Depths{options_.io_depth_bytes});
     lease_keeper_ = std::make_unique<LeaseKeeper>(services(), io_);
     if (options_.read_delegations) recaller_ = std::make_unique<Recaller>(services(), io_);
     grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);

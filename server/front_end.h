@@ -61,7 +61,7 @@ struct FrontEndOptions {
   bool read_delegations = true;
   // A change of a delegated file waits until the recall is so old, and then gets NFS4ERR_DELAY.
   uint32_t recall_wait_ms = 500;
-  // Large I/O in flight for each pool and direction (server/traffic/gate.h). 0: by the cores.
+  // Large I/O in flight for each pool and direction (server/traffic/scheduler.h). 0: by cores.
   uint64_t io_depth_bytes = 0;
 };
 

@@ -56,6 +56,7 @@ class FrontEndRole final : public RunningRole {
     if (config.kms) options.outside_kms = std::make_shared<control::OutsideKms>(*config.kms);
     options.lease_ms = config.lease_seconds * 1000;
     options.tcp_congestion_control = config.tcp_congestion_control;
+    options.io_depth_bytes = config.io_depth_bytes;
     options.read_delegations = config.read_delegations;
     front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
                                     SystemClock::Get());

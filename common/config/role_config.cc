@@ -206,8 +206,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 38>& Keys() {
-  static const auto* keys = new std::array<Key, 38>{{
+const std::array<Key, 39>& Keys() {
+  static const auto* keys = new std::array<Key, 39>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -230,6 +230,7 @@ const std::array<Key, 38>& Keys() {
       {"proxy_protocol_from", kOptional, Into(&RoleConfig::proxy_protocol_from, &ParseRanges)},
       {"read_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::read_cache_bytes, 0, kMaxCacheBytes)},
+      {"io_depth_bytes", kOptional, IntegerInto(&RoleConfig::io_depth_bytes, 0, kMaxCacheBytes)},
       {"tcp_congestion_control", kOptional, Into(&RoleConfig::tcp_congestion_control, &ParseText)},
       {"read_delegations", kOptional, Into(&RoleConfig::read_delegations, &ParseBool)},
       {"tls_certificate", kOptional, Into(&RoleConfig::tls_certificate, &ParseText)},

@@ -4,14 +4,12 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
 #include "control/lifecycle/rewrite_run.h"
-#include "control/scheduler/background_window.h"
 #include "control/scheduler/group_turns.h"
 #include "control/scheduler/job.h"
 #include "metadata/contract/merge_key.h"
@@ -95,25 +93,13 @@ class MergeExtentsJob final : public Job {
   const HomeOf home_of_;
   std::map<GroupId, Pass> passes_;
   GroupTurns turns_;
-  BackgroundWindow window_;
-  std::optional<int64_t> moving_ms_;  // of this round, in the groups where data changed its class
 };
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::RunRound(JobContext& context) {
-  const int64_t began_ms = context.clock.MonotonicMs();
-  const auto end = turns_.Run(context, [&](GroupId group) { return MergeGroup(context, group); });
-  const std::optional<int64_t> moving_ms = std::exchange(moving_ms_, std::nullopt);
-  const int64_t merging_ms = context.clock.MonotonicMs() - began_ms - moving_ms.value_or(0);
-  if (moving_ms) window_.Rest(context, *moving_ms);
-  // Small extents fill the metadata's disks, so merging rests no longer than it works.
-  if (end.ok() && *end == RoundEnd::kMore) {
-    (void)context.signal->Sleep(std::min(merging_ms, BackgroundWindow::kLongestRestMs));
-  }
-  return end;
+  return turns_.Run(context, [&](GroupId group) { return MergeGroup(context, group); });
 }
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupId group) {
-  const int64_t began_ms = context.clock.MonotonicMs();
   Pass& pass = passes_[group];
   pb::Operation list;
   list.mutable_list_merges()->set_limit(kMaxMerges);
@@ -132,22 +118,20 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupI
   });
   const absl::Status ended = ExecuteAll(context.signal, context.metadata, group, std::move(ends));
   if (!ended.ok()) return ended;
-  const bool moves = std::ranges::any_of(rewrites, IsMove, &Rewrite::run);
   const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/false);
   if (!bytes.ok()) return bytes.status();
   pass.got_on |= *bytes > 0;
-  if (moves) moving_ms_ = moving_ms_.value_or(0) + context.clock.MonotonicMs() - began_ms;
   return RoundEnd::kMore;
 }
 
-// The runs that can be written now. The list ends before the first move for which the pace has no
-// room, as a shorter one would have. Files whose key cannot be had wait, and front-ends say so
-// (server.data_waits_for_key).
+// The runs that can be written now. The list ends before the first move beyond
+// kMoveBytesInFlight, as a shorter one would have. Files whose key cannot be had wait, and
+// front-ends say so (server.data_waits_for_key).
 std::vector<Rewrite> MergeExtentsJob::TakeRewrites(const pb::ClusterMap& map,
                                                    pb::MergesResult* listed) const {
   std::vector<Rewrite> rewrites;
   std::map<FileSystemId, absl::StatusOr<metadata::DataHome>> homes;
-  uint32_t room = window_.runs();
+  uint64_t moving_bytes = 0;
   auto& merges = *listed->mutable_merges();
   for (auto merge = merges.begin(); merge != merges.end(); ++merge) {
     const auto file_system = metadata::FileSystemOfMerge(merge->key());
@@ -159,12 +143,14 @@ std::vector<Rewrite> MergeExtentsJob::TakeRewrites(const pb::ClusterMap& map,
       if (!TakesRewrites(map,
                          {static_cast<StorageClass>(merge->storage_class()), home->second->zone}))
         continue;
-      if (room-- == 0) {
+      if (moving_bytes >= kMoveBytesInFlight) {
         merges.erase(merge, merges.end());
         break;
       }
+      for (const auto& piece : merge->plan().pieces()) moving_bytes += piece.length();
     }
-    rewrites.push_back({*merge, *home->second});
+    // Small extents fill the metadata's disks, so merging has the share of a file system.
+    rewrites.push_back({*merge, *home->second, IsMove(*merge) ? kMoveRequester : Requester()});
   }
   return rewrites;
 }

@@ -13,7 +13,6 @@
 #include "control/lifecycle/jobs.h"
 #include "control/lifecycle/rewrite_run.h"
 #include "control/records/test_scale.h"
-#include "control/scheduler/background_window.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/cluster_time.h"
 #include "metadata/client/each_record.h"
@@ -27,7 +26,7 @@ namespace {
 constexpr int64_t kIntervalMs = 10'000;
 constexpr int64_t kPatienceMs = 5'000;
 // In a round, each up to 1 MiB.
-constexpr uint32_t kRuns = 16;
+constexpr uint32_t kRuns = 8;
 // By then every front-end has heard of the new version.
 constexpr uint64_t kSettledMs = 60'000;
 
@@ -43,7 +42,6 @@ class RewriteOldDataJob final : public Job {
                                 const metadata::Record& record, std::set<GroupId>* silent);
 
   const HomeOf home_of_;
-  BackgroundWindow window_;
 };
 
 const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id,
@@ -101,7 +99,7 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   pb::Operation list;
   list.mutable_list_old_data()->set_fs_id(file_system->fs_id());
   list.mutable_list_old_data()->set_data_key(change.data_key());
-  list.mutable_list_old_data()->set_limit(std::min(kRuns, window_.runs()));
+  list.mutable_list_old_data()->set_limit(kRuns);
   list.mutable_list_old_data()->set_after(change.after());
   auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (absl::IsUnavailable(listed.status())) silent->insert(group);
@@ -126,7 +124,6 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
 
 absl::StatusOr<RoundEnd> RewriteOldDataJob::RunRound(JobContext& context) {
   metadata::RecordStore records(&context.metadata, context.signal);
-  const int64_t began_ms = context.clock.MonotonicMs();
   std::vector<metadata::Record> changes;  // one for each file system, at most
   const absl::Status read =
       metadata::ForEachRecord(records, efs_keys::KeyChanges(), [&](const auto& record) {
@@ -150,7 +147,6 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::RunRound(JobContext& context) {
     failed.Update(went_on.status());
   }
   if (end == RoundEnd::kIdle && !failed.ok()) return failed;
-  if (end == RoundEnd::kMore) window_.Rest(context, context.clock.MonotonicMs() - began_ms);
   return end;
 }
 

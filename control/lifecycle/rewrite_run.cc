@@ -155,7 +155,8 @@ class Rewriting {
       for (const Buffer& buffer : *read) next->second.bytes.append(buffer.view());
       Read(task, std::next(next));
     };
-    context_.blobs.Read({next->first, part.blob_length, part.begin, length, task.rewrite.home.key},
+    context_.blobs.Read({next->first, part.blob_length, part.begin, length, task.rewrite.home.key,
+                         task.rewrite.requester},
                         calls_.Expect(then));
   }
 
@@ -166,7 +167,8 @@ class Rewriting {
       task.blob = *written;
     };
     context_.blobs.Write({Buffer::FromString(std::move(bytes))},
-                         {task.rewrite.home.key, PoolOf(task.rewrite)}, calls_.Expect(then));
+                         {task.rewrite.home.key, PoolOf(task.rewrite), task.rewrite.requester},
+                         calls_.Expect(then));
   }
 
   // Runs of one file are all as of one generation of its data. Each commit that is taken makes a

@@ -9,9 +9,13 @@
 
 namespace openefs::control {
 
+// What a job moves at once: about 1 MiB for each node of a placement group.
+inline constexpr uint64_t kMoveBytesInFlight = 4 << 20;
+
 struct Rewrite {
   pb::MergesResult::Merge run;
   metadata::DataHome home;
+  Requester requester = kMoveRequester;
 };
 
 // A Standard pool does while it takes clients' writes.

@@ -148,13 +148,15 @@ bool DataNodes::Leave(JobContext& context, NodeId node, const std::vector<Fragme
 bool DataNodes::Copy(JobContext& context, const FragmentId& id, uint32_t length, NodeId from,
                      NodeId to) {
   const std::vector<Question<absl::StatusOr<Buffer>>> get = {
-      {from,
-       [&](auto& client, auto done) { client.Get(id, 0, length, Requester(), std::move(done)); }}};
+      {from, [&](auto& client, auto done) {
+         client.Get(id, 0, length, kRepairRequester, std::move(done));
+       }}};
   const auto got = AskAll(context, get);
   if (got.empty()) return false;
   const BufferList bytes = {*got.front().second};
   const std::vector<Question<absl::Status>> put = {
-      {to, [&](auto& client, auto done) { client.Put(id, bytes, Requester(), std::move(done)); }}};
+      {to,
+       [&](auto& client, auto done) { client.Put(id, bytes, kRepairRequester, std::move(done)); }}};
   return !AskAll(context, put).empty();
 }
 

@@ -15,7 +15,7 @@ Admission::Verdict Admission::Enter(uint64_t bytes, absl::AnyInvocable<void()> g
       !waiting_.HasRoom(requester, waiting_bytes_ + bytes, max_waiting_bytes_))
     return Verdict::kRefused;
   waiting_bytes_ += bytes;
-  waiting_.Push(requester, {bytes, std::move(go)});
+  waiting_.Push(requester, {bytes, std::move(go)}, bytes);
   waiting_metric_->Add(1);
   return Verdict::kWait;
 }

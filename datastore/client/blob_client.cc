@@ -186,7 +186,7 @@ void StripedBlobClient::Write(BufferList bytes, BlobTarget target,
     WriteSomewhere(std::move(bytes), std::move(target), deadline_ms, std::move(counted));
   };
   const bool is_for_coder = context_->options.coder_threads > 0 && length >= kLeastBytesForCoder;
-  if (!is_for_coder || !coders_.Submit(write, requester)) write(false);
+  if (!is_for_coder || !coders_.Submit(write, requester, length)) write(false);
 }
 
 // A group that turns out to be full is no reason to fail while another one has room. Each try makes

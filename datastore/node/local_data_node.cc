@@ -178,7 +178,7 @@ void LocalDataNode::Get(FragmentId id, uint32_t offset, uint32_t length, const R
     CountGet(started_ns, bytes);
     (*callback)(std::move(bytes));
   };
-  if (!pool_->Submit(job, requester))
+  if (!pool_->Submit(job, requester, length))
     (*callback)(absl::UnavailableError("data node busy: too many reads"));
 }
 

@@ -11,9 +11,9 @@
 namespace openefs::datastore {
 namespace {
 
-// What one sync makes durable: far above what a disk takes in a sync's own time, and far below what
-// would make the first of a batch wait noticeably for the last.
-constexpr uint64_t kMaxBatchBytes = 16u << 20;
+// What one sync makes durable. This is the depth of the fair queue: a small write waits for the
+// batch before it and for its own.
+constexpr uint64_t kMaxBatchBytes = 4u << 20;
 
 // What may wait: a second or so of a slow disk. Beyond it callers are told to come again.
 constexpr uint64_t kMaxQueuedBytes = 128u << 20;
@@ -82,7 +82,10 @@ void SegmentWriter::Submit(Work work, Done done) {
     } else {
       queued_bytes_ += bytes;
       metrics_->queued_bytes.Set(static_cast<int64_t>(queued_bytes_));
-      queue_.Push(requester, {std::move(work), bytes, std::move(done), absl::OkStatus()});
+      const bool is_mark = std::holds_alternative<MarkWork>(work);
+      Item item = {std::move(work), bytes, std::move(done), absl::OkStatus()};
+      // A repair that overtook the mark would take the corrupt fragment for a good copy.
+      is_mark ? queue_.PutBack(std::move(item)) : queue_.Push(requester, std::move(item), bytes);
     }
   }
   if (!refused.ok()) return done(refused);

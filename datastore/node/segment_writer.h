@@ -79,7 +79,7 @@ class SegmentWriter {
 
   // `done` runs once, on the writer's thread, or inside the call if nothing can be queued:
   // UNAVAILABLE when too much waits, INTERNAL once the disk has failed. Any thread.
-  // The puts of clients take turns; all other work keeps its order.
+  // Puts share the disk by their requesters, marks go first, and all other work keeps its order.
   void Submit(Work work, Done done);
 
   bool failing() const { return health_->failing(); }

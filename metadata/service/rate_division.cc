@@ -23,8 +23,6 @@ constexpr double kMostCreditSeconds = 0.3;
 // Who repays a debt, or stands behind the guarantees of others, still gets on.
 constexpr double kLeastPartInDebt = 0.1;
 constexpr double kMostGuaranteedPart = 0.99;
-// Windows make a rate swing around their aim, and a guarantee is a lower bound.
-constexpr double kAimOfGuarantee = 1.08;
 
 struct Claim {
   double clients = 0;
@@ -93,7 +91,6 @@ double RateDivision::Grant(const Flow& flow, double total, int64_t now_ms) {
   if (total != total_ || IsDue(now_ms)) {
     ForgetSilent(now_ms);
     Divide(total, now_ms);
-    FindStarving();
     divided_ms_ = now_ms;
     total_ = total;
   }
@@ -123,9 +120,6 @@ bool RateDivision::Hear(const Flow& flow, int64_t now_ms) {
            std::max(flow.clients, 1u),
            heard.used + weight * (used * 1'000 / elapsed_ms - heard.used),
            flow.use.exhausted(),
-           std::min(flow.floods, flow.clients),
-           std::min({flow.lighter_floods, flow.floods, flow.clients}),
-           flow.held_by_other_rate,
            flow.use.modest_clients(),
            static_cast<double>(flow.use.modest_rate())};
   debt_.Add(used);
@@ -158,7 +152,7 @@ double RateDivision::Debt::Repay(double limit, bool wants_more, int64_t now_ms) 
 void RateDivision::Divide(double limit, int64_t now_ms) {
   std::vector<Claim> of_points;
   std::vector<std::vector<Claim>> of_front_ends;
-  used_ = clients_ = floods_ = lighter_floods_ = 0;
+  used_ = clients_ = 0;
   flows_ = new_flows_ = 0;
   bool wants_more = false;
   for (auto& [id, point] : points_) {
@@ -168,8 +162,6 @@ void RateDivision::Divide(double limit, int64_t now_ms) {
       ++flows_;
       used_ += heard.used;
       clients_ += heard.clients;
-      floods_ += heard.floods;
-      lighter_floods_ += heard.lighter_floods;
     }
     Claim& all = of_points.emplace_back(Together(claims, point.rates));
     all.ceiling = point.debt.Repay(all.ceiling, all.wanted == kNoLimit, now_ms);
@@ -184,19 +176,10 @@ void RateDivision::Divide(double limit, int64_t now_ms) {
   }
 }
 
-void RateDivision::FindStarving() {
-  starving_clients_ = 0;
-  for (auto& [id, point] : points_) {
-    Heard all;
-    for (const auto& [front_end, heard] : point.front_ends) {
-      all.clients += heard.clients;
-      all.used += heard.used;
-      if (!heard.exhausted && !heard.held_by_other_rate) all.floods += heard.floods;
-    }
-    point.starves = all.floods > 0 &&
-                    all.used < kAimOfGuarantee * static_cast<double>(point.rates.guaranteed());
-    if (point.starves) starving_clients_ += all.clients;
-  }
+double RateDivision::UsedBy(const std::string& access_point) const {
+  double used = 0;
+  for (const auto& [front_end, heard] : points_.at(access_point).front_ends) used += heard.used;
+  return used;
 }
 
 }  // namespace openefs::metadata

@@ -26,9 +26,6 @@ class RateDivision {
     uint32_t clients = 0;
     const pb::ShareThroughput::Use& use;
     uint32_t elapsed_ms = 0;
-    uint32_t floods = 0;          // of the clients
-    uint32_t lighter_floods = 0;  // of those
-    bool held_by_other_rate = false;
   };
 
   // What is remembered of a flow.
@@ -37,9 +34,6 @@ class RateDivision {
     uint32_t clients = 0;
     double used = 0;  // smoothed
     bool exhausted = false;
-    uint32_t floods = 0;
-    uint32_t lighter_floods = 0;
-    bool held_by_other_rate = false;
     uint32_t modest_clients = 0;
     double modest_rate = 0;
   };
@@ -52,14 +46,8 @@ class RateDivision {
   // The rate that is in use, and by how many clients, at the last division.
   double used() const { return used_; }
   uint32_t clients() const { return clients_; }
-  uint32_t floods() const { return floods_; }
-  // Those that no other flood outweighs.
-  uint32_t heavy_floods() const { return floods_ - lighter_floods_; }
-
-  // An access point starves if it wants more and has less than is guaranteed, though no rate holds
-  // it back. These are the clients of all that do.
-  uint32_t starving_clients() const { return starving_clients_; }
-  bool Starves(const std::string& access_point) const { return points_.at(access_point).starves; }
+  // Of an access point that has just had a grant.
+  double UsedBy(const std::string& access_point) const;
 
  private:
   // Flows grow and shrink between two divisions, so they use more or less than a limit. Later
@@ -83,7 +71,6 @@ class RateDivision {
     std::map<uint64_t, Heard> front_ends;
     double share = 0;
     double per_client = 0;
-    bool starves = false;
   };
 
   // True: the flow is new.
@@ -91,7 +78,6 @@ class RateDivision {
   bool IsDue(int64_t now_ms) const;
   void ForgetSilent(int64_t now_ms);
   void Divide(double limit, int64_t now_ms);
-  void FindStarving();
 
   std::map<std::string, AccessPoint> points_;
   int64_t divided_ms_ = 0;
@@ -102,9 +88,6 @@ class RateDivision {
   Debt debt_;
   double used_ = 0;
   uint32_t clients_ = 0;
-  uint32_t floods_ = 0;
-  uint32_t lighter_floods_ = 0;
-  uint32_t starving_clients_ = 0;
 };
 
 }  // namespace openefs::metadata

@@ -10,8 +10,6 @@
 #include "absl/functional/function_ref.h"
 #include "common/ids.h"
 #include "common/mutex.h"
-#include "common/recent_most.h"
-#include "metadata/service/flood_window.h"
 #include "metadata/service/rate_division.h"
 
 namespace openefs::metadata {
@@ -21,9 +19,6 @@ class ThroughputTable {
  public:
   // A new leader grants nothing for so long, because it has not heard every front-end yet.
   static constexpr int64_t kListenMs = 400;
-  // Requests that all clients together may have running without showing that they delay nobody.
-  static constexpr uint32_t kSharedWindow = 32;
-  static constexpr uint32_t kLeastWindow = 1;
 
   // Of a file system, from the group's state.
   struct Balance {
@@ -55,20 +50,11 @@ class ThroughputTable {
   bool Hear(const Demand& demand, int64_t now_ms) ABSL_LOCKS_EXCLUDED(mu_);
   void Grant(const pb::ShareThroughput& request, const Demand& demand, int64_t now_ms,
              pb::GrantsResult::Grant* grant) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  uint32_t WindowOf(const FileSystem& file_system, const std::string& access_point) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  double LeastOfFloods(const FileSystem& file_system) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Sweep(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;
   int64_t reset_ms_ ABSL_GUARDED_BY(mu_) = 0;
   int64_t swept_ms_ ABSL_GUARDED_BY(mu_) = 0;
-  int64_t aged_ms_ ABSL_GUARDED_BY(mu_) = 0;
-  RecentMost heaviest_ ABSL_GUARDED_BY(mu_);       // of floods
-  RecentMost lightness_ ABSL_GUARDED_BY(mu_);      // 1 / the least weight
-  uint32_t at_work_ ABSL_GUARDED_BY(mu_) = 0;      // file systems, then
-  double quiet_clients_ ABSL_GUARDED_BY(mu_) = 0;  // of all those
-  FloodWindow flood_window_ ABSL_GUARDED_BY(mu_);
   std::map<FileSystemId, FileSystem> file_systems_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -61,6 +61,13 @@ boost::asio::awaitable<bool> AwaitTurn(traffic::Ticket& ticket, CompoundContext&
   co_return true;
 }
 
+// A change of a file may keep its slot through a delegation recall. DELEGRETURN, and the OPENs and
+// LOCKs before it, change no file and so use the other gate.
+traffic::Resource MetadataResourceOf(const CompoundContext& context) {
+  return {.metadata_of = context.requester.file_system,
+          .writes = context.ticket != nullptr && context.ticket->changes_files()};
+}
+
 // Data that reached the data nodes count as written even if the file did not take them, or refused
 // WRITEs would load the disks beyond any limit. They count once: a retry that uses them again is
 // not billed for them. The rest is not billed, least of all as metadata.
@@ -86,7 +93,8 @@ boost::asio::awaitable<void> CompoundRunner::Run(size_t first) {
   if (context_.traffic == nullptr || !context_.exported->may_mount) return RunAll(first);
   if (first >= operations_.size()) return RunAll(first);  // SEQUENCE alone, which renews a lease
   const std::optional<metering::RequestIo> expected = ExpectedIo(operations_, context_.io);
-  if (!expected.has_value()) return RunFree(first);
+  if (!expected.has_value()) return RunAll(first);  // it names no file
+  context_.requester.below_guarantee = context_.traffic->flow().below_guarantee();
   return expected->HasData() ? RunWithData(first, *expected) : RunInTurn(first, *expected);
 }
 
@@ -102,29 +110,14 @@ boost::asio::awaitable<void> CompoundRunner::RunWithData(size_t first,
     co_await context_.traffic->HoldRefusal(record_bytes);
 }
 
-// What makes and keeps clients and sessions costs nothing, but a flood of it delays others too.
-// RENEW waits apart: clients may share an address, and one's lease must outlast another's flood.
-boost::asio::awaitable<void> CompoundRunner::RunFree(size_t first) {
-  const bool renews = operations_.size() == 1 && operations_.front().opcode == OP_RENEW;
-  const uint64_t client = context_.requester.client;
-  traffic::Ticket ticket(*context_.traffic, renews ? ~client : client, context_.services->clock());
-  run_began_ns_ = context_.services->clock().MonotonicNs();
-  if (!ticket.TryBeginFree(context_.io.message_bytes)) {
-    const bool may_run = co_await AwaitTurn(ticket, context_);
-    const bool is_retried = context_.session != nullptr || context_.minor_version == 0;
-    if (!may_run && is_retried) co_return LeaveUndecided();
-    if (!may_run) co_return FailResult(operations_[first], NFS4ERR_DELAY);
-  }
-  co_await RunAll(first);
-}
-
 // NFSv4.0 has no slot that refuses a copy which comes very late. So what changes something there
 // runs at once, and its reply waits instead. A client that has hung up on such replies would escape
 // its limit that way. So its changes wait until it has paid, and then it has to send them again.
 boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::RequestIo expected) {
   const bool has_session = context_.session != nullptr;
-  traffic::Ticket ticket(*context_.traffic, context_.requester.client, context_.services->clock());
   const bool must_be_fresh = !has_session && FirstChangeBehind(first) < operations_.size();
+  traffic::Ticket ticket(*context_.traffic, context_.requester, must_be_fresh,
+                         context_.services->clock());
   const bool waits = !ticket.TryBegin(expected, context_.io.message_bytes) &&
                      !(must_be_fresh && ticket.TryKeptTurn());
   const bool runs_first = waits && must_be_fresh && !ticket.QueueBehindDebt();
@@ -132,7 +125,10 @@ boost::asio::awaitable<void> CompoundRunner::RunInTurn(size_t first, metering::R
     const bool may_run = co_await AwaitTurn(ticket, context_);
     if (!may_run || must_be_fresh) co_return LeaveUndecided();
   }
+  context_.ticket = &ticket;
   co_await RunAll(first);
+  context_.ticket = nullptr;
+  if (ticket.owes_slot()) co_await ticket.RepaySlot();
   if (runs_first) co_await ticket.WaitAfterwards();
   // What stands behind an operation that failed has not run.
   const auto ran = std::span(operations_).first(std::min(first + results_, operations_.size()));
@@ -251,9 +247,13 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
 }
 
 boost::asio::awaitable<CompoundRunner::SegmentAnswer> CompoundRunner::Ask() {
-  return rpc::Await<SegmentAnswer>([this](auto done) {
+  traffic::Slot slot(context_.ticket, MetadataResourceOf(context_), 0);
+  if (slot.must_wait()) co_await slot.Wait();
+  SegmentAnswer answer = co_await rpc::Await<SegmentAnswer>([this](auto done) {
     context_.services->metadata().Execute(std::move(request_), std::move(done));
   });
+  slot.set_served(answer.ok());
+  co_return answer;
 }
 
 void CompoundRunner::FillRequest() {

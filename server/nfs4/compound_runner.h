@@ -52,7 +52,6 @@ class CompoundRunner {
 
   boost::asio::awaitable<void> RunWithData(size_t first, metering::RequestIo expected);
   boost::asio::awaitable<void> RunInTurn(size_t first, metering::RequestIo expected);
-  boost::asio::awaitable<void> RunFree(size_t first);
   boost::asio::awaitable<void> RunAll(size_t first);
   boost::asio::awaitable<void> PlanRun();
   boost::asio::awaitable<Planned> PlanNext();

@@ -18,11 +18,11 @@ namespace openefs::nfs4 {
 class NfsProgram final : public rpc::Program {
  public:
   // Both outlive it and its connections.
-  NfsProgram(Services* services, ExportSource* exports)
+  NfsProgram(Services* services, ExportSource* exports, traffic::Depths depths = {})
       : services_(services),
         exports_(exports),
         log_(&services->clock()),
-        flows_(&services->clock()) {}
+        flows_(&services->clock(), depths) {}
 
   uint32_t number() const override { return kNfsProgram; }
   uint32_t version() const override { return kNfsVersion; }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 #include "common/metering/throughput.h"
-#include "common/metrics/metrics.h"
 #include "common/timers.h"
 
 namespace openefs::traffic {
@@ -20,29 +19,11 @@ constexpr int64_t kOwnParkedBytes = 8 << 20;
 // What the front-end sets aside for any request.
 constexpr size_t kLeastParkedBytes = 64 << 10;
 
-void CountFairness(const pb::ShareThroughput::Demand& demand) {
-  static metrics::Counter& quiet = metrics::GetCounter("openefs_efs_quiet_requests_total",
-                                                       "Requests that were judged for lateness");
-  static metrics::Counter& late = metrics::GetCounter(
-      "openefs_efs_late_requests_total",
-      "Those of them that took much longer than usual; floods are held back for them");
-  quiet.Add(demand.quiet_requests());
-  late.Add(demand.late_requests());
-}
-
-// Who only mounts, or renews a lease, is not a client at work and takes nobody's window.
-void CopyFloods(const pb::ShareThroughput::Demand& of_free, pb::ShareThroughput::Demand* demand) {
-  demand->set_clients(of_free.floods());
-  demand->set_floods(of_free.floods());
-  demand->set_lighter_floods(of_free.lighter_floods());
-  demand->set_heaviest_flood(of_free.heaviest_flood());
-  demand->set_lightest_flood(of_free.lightest_flood());
-}
-
 }  // namespace
 
-Flow::Flow(FlowSettings settings, const Clock* clock)
+Flow::Flow(FlowSettings settings, Scheduler* scheduler, const Clock* clock)
     : fs_id_(settings.fs_id),
+      scheduler_(scheduler),
       clock_(clock),
       settings_(std::move(settings)),
       activity_(clock->MonotonicNs()) {
@@ -87,8 +68,8 @@ Cost Flow::CostOf(const metering::RequestIo& io) const {
 
 bool Flow::TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request) {
   MutexLock lock(mu_);
-  if (!request->is_free) request->cost = CostOf(expected);
-  return ThrottleOf(*request).TryBegin(*request, now_ns);
+  request->cost = CostOf(expected);
+  return throttle_.TryBegin(*request, now_ns);
 }
 
 bool Flow::MayOwe(uint64_t client) {
@@ -101,29 +82,19 @@ bool Flow::TryKeptTurn(Request* request, int64_t now_ns) {
   return throttle_.TryKeptTurn(request, now_ns);
 }
 
-bool Flow::GivesWay(uint64_t client) {
-  MutexLock lock(mu_);
-  return throttle_.GivesWay(client);
-}
-
 void Flow::Wait(Waiter waiter) {
   MutexLock lock(mu_);
-  Throttle& throttle = ThrottleOf(waiter.request);
-  throttle.Wait(std::move(waiter));
+  throttle_.Wait(std::move(waiter));
   Dispatch(clock_->MonotonicNs());
 }
 
 void Flow::End(const Request& request, bool had_turn, const std::string& address,
                const Outcome& outcome, int64_t now_ns) {
   MutexLock lock(mu_);
-  if (request.is_free) {
-    free_.End(request, {}, outcome.came_ns + outcome.waited_ns, now_ns);
-    return Dispatch(now_ns);
-  }
   metering::AddRequest(outcome.io, settings_.throughput, &io_);
   activity_.Add(address, outcome, now_ns);
   if (had_turn) {
-    throttle_.End(request, CostOf(outcome.io), outcome.came_ns + outcome.waited_ns, now_ns);
+    throttle_.End(request, CostOf(outcome.io), now_ns);
   } else {
     throttle_.Owe(request.client, CostOf(outcome.io));
   }
@@ -132,18 +103,12 @@ void Flow::End(const Request& request, bool had_turn, const std::string& address
 
 void Flow::Dismiss(const void* connection) {
   MutexLock lock(mu_);
-  for (Throttle* throttle : {&throttle_, &free_}) {
-    for (Waiter& waiter : throttle->TakeOf(connection)) waiter.go(false);
-  }
+  for (Waiter& waiter : throttle_.TakeOf(connection)) waiter.go(false);
 }
 
 void Flow::Dispatch(int64_t now_ns) {
-  int64_t due_in_ns = 0;
-  for (Throttle* throttle : {&throttle_, &free_}) {
-    for (Waiter& waiter : throttle->TakeDue(now_ns)) waiter.go(true);
-    const int64_t own_ns = throttle->DueInNs(now_ns);
-    if (own_ns != 0 && (due_in_ns == 0 || own_ns < due_in_ns)) due_in_ns = own_ns;
-  }
+  for (Waiter& waiter : throttle_.TakeDue(now_ns)) waiter.go(true);
+  const int64_t due_in_ns = throttle_.DueInNs(now_ns);
   if (due_in_ns != 0)
     SetTimer(now_ns / kNsPerMs, std::min(due_in_ns / kNsPerMs + 1, kLongestTimerMs));
 }
@@ -173,36 +138,25 @@ std::optional<pb::ShareThroughput::Demand> Flow::Tick() {
   MutexLock lock(mu_);
   const int64_t now_ns = clock_->MonotonicNs();
   activity_.Tick(now_ns);
-  pb::ShareThroughput::Demand of_free;
-  if (!free_.idle()) free_.Tick(now_ns, &of_free);
   Dispatch(now_ns);
-  if (throttle_.idle() && of_free.floods() == 0) {
-    free_.SetWindows({});  // no grant will come that lifts them
-    return std::nullopt;
-  }
+  if (throttle_.idle()) return std::nullopt;
   pb::ShareThroughput::Demand demand;
   demand.set_fs_id(fs_id_);
   demand.set_access_point(settings_.access_point);
   *demand.mutable_throughput() = settings_.throughput;
   *demand.mutable_access_point_rates() = settings_.access_point_rates;
-  CopyFloods(of_free, &demand);
   throttle_.Tick(now_ns, &demand);
-  CountFairness(demand);
   Dispatch(now_ns);
   return demand;
-}
-
-void Flow::SetWindows(const pb::GrantsResult::Grant& grant) {
-  MutexLock lock(mu_);
-  throttle_.SetWindows(grant);
-  free_.SetWindows(grant);
-  Dispatch(clock_->MonotonicNs());
 }
 
 void Flow::SetRates(const pb::GrantsResult::Grant& grant) {
   MutexLock lock(mu_);
   const int64_t now_ns = clock_->MonotonicNs();
   has_grant_ = true;
+  below_guarantee_.store(
+      {grant.file_system_below_guarantee(), grant.access_point_below_guarantee()},
+      std::memory_order_relaxed);
   throttle_.SetRates(grant, now_ns);
   Dispatch(now_ns);
 }

@@ -11,6 +11,7 @@
 #include "common/mutex.h"
 #include "server/traffic/activity.h"
 #include "server/traffic/flow_settings.h"
+#include "server/traffic/scheduler.h"
 #include "server/traffic/throttle.h"
 
 namespace openefs::traffic {
@@ -18,8 +19,8 @@ namespace openefs::traffic {
 // Any thread.
 class Flow : public std::enable_shared_from_this<Flow> {
  public:
-  // `clock` outlives every request.
-  Flow(FlowSettings settings, const Clock* clock);
+  // `scheduler` and `clock` outlive every request.
+  Flow(FlowSettings settings, Scheduler* scheduler, const Clock* clock);
 
   // ---- for connections
 
@@ -35,12 +36,17 @@ class Flow : public std::enable_shared_from_this<Flow> {
   bool TryBegin(const metering::RequestIo& expected, int64_t now_ns, Request* request);
   bool MayOwe(uint64_t client);
   bool TryKeptTurn(Request* request, int64_t now_ns);
-  bool GivesWay(uint64_t client);
   void Wait(Waiter waiter);
   // A request that has not `had_turn` is owed.
   void End(const Request& request, bool had_turn, const std::string& address,
            const Outcome& outcome, int64_t now_ns);
   void Dismiss(const void* connection);
+
+  Scheduler& scheduler() const { return *scheduler_; }
+  // As the leader said last.
+  BelowGuarantee below_guarantee() const {
+    return below_guarantee_.load(std::memory_order_relaxed);
+  }
 
   // The life cycle has to hear that the file was read.
   void NoteRead(InodeId inode);
@@ -50,7 +56,6 @@ class Flow : public std::enable_shared_from_this<Flow> {
   // Every 100 ms. Nothing: no client is at work.
   std::optional<pb::ShareThroughput::Demand> Tick();
   void SetRates(const pb::GrantsResult::Grant& grant);
-  void SetWindows(const pb::GrantsResult::Grant& grant);
 
   // Adds what was counted since the last call, and the most connections since then.
   void TakeReport(pb::RecordIo::Report* report);
@@ -62,23 +67,20 @@ class Flow : public std::enable_shared_from_this<Flow> {
  private:
   Cost CostOf(const metering::RequestIo& io) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LimitUntilGranted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Throttle& ThrottleOf(const Request& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return request.is_free ? free_ : throttle_;
-  }
   // Lets those go whose turn has come, and sets a timer for the next.
   void Dispatch(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SetTimer(int64_t now_ms, int64_t after_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnTimer(int64_t due_ms);
 
   const FileSystemId fs_id_;
+  Scheduler* const scheduler_;
   const Clock* const clock_;
   std::atomic<int64_t> parked_bytes_{0};
+  std::atomic<BelowGuarantee> below_guarantee_{BelowGuarantee()};
 
   Mutex mu_;
   FlowSettings settings_ ABSL_GUARDED_BY(mu_);
   Throttle throttle_ ABSL_GUARDED_BY(mu_);
-  // Has windows and no rates. Leases must not wait behind a client's files.
-  Throttle free_ ABSL_GUARDED_BY(mu_);
   bool has_grant_ ABSL_GUARDED_BY(mu_) = false;
   int64_t timer_ms_ ABSL_GUARDED_BY(mu_) = INT64_MAX;  // when the timer that counts is due
   Activity activity_ ABSL_GUARDED_BY(mu_);

@@ -7,7 +7,7 @@ namespace openefs::traffic {
 std::shared_ptr<Flow> FlowTable::Join(const FlowSettings& settings) {
   MutexLock lock(mu_);
   std::shared_ptr<Flow>& flow = flows_[{settings.fs_id, settings.access_point}];
-  if (flow == nullptr) flow = std::make_shared<Flow>(settings, clock_);
+  if (flow == nullptr) flow = std::make_shared<Flow>(settings, &scheduler_, clock_);
   return flow;
 }
 

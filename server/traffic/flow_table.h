@@ -14,8 +14,9 @@ namespace openefs::traffic {
 // Any thread. It has no more flows than the server has had connections since the last report.
 class FlowTable {
  public:
-  explicit FlowTable(const Clock* clock) : clock_(clock) {}
+  explicit FlowTable(const Clock* clock, Depths depths = {}) : clock_(clock), scheduler_(depths) {}
 
+  Scheduler& scheduler() { return scheduler_; }
   std::shared_ptr<Flow> Join(const FlowSettings& settings);
   // Also forgets the flows that nobody holds and that have nothing more to tell.
   std::vector<std::shared_ptr<Flow>> All();
@@ -24,6 +25,7 @@ class FlowTable {
 
  private:
   const Clock* const clock_;
+  Scheduler scheduler_;
 
   Mutex mu_;
   std::map<std::pair<FileSystemId, std::string>, std::shared_ptr<Flow>> flows_ ABSL_GUARDED_BY(mu_);

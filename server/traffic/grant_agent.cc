@@ -1,17 +1,9 @@
 #include "server/traffic/grant_agent.h"
 
-#include <set>
 #include <utility>
 #include "common/limits.h"
 
 namespace openefs::traffic {
-namespace {
-
-constexpr GroupId kGroupOfWindows = kFirstNamespaceGroup;
-// After so many rounds without its answer, the windows of each file system's own group count.
-constexpr int64_t kMostUnanswered = 20;
-
-}  // namespace
 
 GrantAgent::GrantAgent(uint64_t front_end, FlowTable* flows, metadata::MetadataClient* client,
                        const Clock* clock)
@@ -29,9 +21,9 @@ void GrantAgent::Run() {
   int64_t gathered_ms = clock_->MonotonicMs();
   while (signal_->Sleep(kIntervalMs)) {
     const int64_t before_ms = std::exchange(gathered_ms, clock_->MonotonicMs());
+    flows_->scheduler().Tick(clock_->MonotonicNs());
     calls_.TakeAnswers(0);
     for (auto& [group, questions] : Gather()) {
-      if (group == kGroupOfWindows) ++unanswered_;
       if (calls_.Awaits(group)) continue;
       for (Question& question : questions) Ask(group, std::move(question), gathered_ms - before_ms);
     }
@@ -44,13 +36,10 @@ std::map<GroupId, std::vector<GrantAgent::Question>> GrantAgent::Gather() {
   for (const std::shared_ptr<Flow>& flow : flows_->All()) {
     const std::optional<pb::ShareThroughput::Demand> demand = flow->Tick();
     if (!demand.has_value()) continue;
-    for (const GroupId group : std::set{kGroupOfWindows, client_->GroupOf(flow->fs_id())}) {
-      std::vector<Question>& questions = all[group];
-      if (questions.empty() || questions.back().flows.size() == kMaxDemands)
-        questions.emplace_back();
-      *questions.back().share.add_demands() = *demand;
-      questions.back().flows.push_back(flow);
-    }
+    std::vector<Question>& questions = all[client_->GroupOf(flow->fs_id())];
+    if (questions.empty() || questions.back().flows.size() == kMaxDemands) questions.emplace_back();
+    *questions.back().share.add_demands() = *demand;
+    questions.back().flows.push_back(flow);
   }
   return all;
 }
@@ -63,11 +52,8 @@ void GrantAgent::Ask(GroupId group, Question question, int64_t elapsed_ms) {
   calls_.Start(group, std::move(operation),
                [this, group, flows = std::move(question.flows)](const GroupCalls::Result& result) {
                  if (!result.ok() || result->grants().grants_size() != std::ssize(flows)) return;
-                 if (group == kGroupOfWindows) unanswered_ = 0;
                  for (int i = 0; const std::shared_ptr<Flow>& flow : flows) {
                    const pb::GrantsResult::Grant& grant = result->grants().grants(i++);
-                   if (group == kGroupOfWindows || unanswered_ > kMostUnanswered)
-                     flow->SetWindows(grant);
                    if (group == client_->GroupOf(flow->fs_id())) flow->SetRates(grant);
                  }
                });

@@ -1,7 +1,6 @@
 // Tells the leaders every 100 ms what the flows that are at work want, and gives them what they
 // grant. Without an answer they keep what they have. Rates come from the group of the file system,
-// which has its credits. Windows come from the first group, because all groups share the data
-// nodes.
+// which has its credits. It also drives the scheduler's Tick.
 #pragma once
 
 #include <map>
@@ -38,8 +37,7 @@ class GrantAgent {
   const Clock* const clock_;
   const std::shared_ptr<StopSignal> signal_ = std::make_shared<StopSignal>();
   GroupCalls calls_{client_};
-  int64_t unanswered_ = 0;  // rounds in a row, by the group of windows
-  std::thread thread_;      // last: it uses the rest
+  std::thread thread_;  // last: it uses the rest
 };
 
 }  // namespace openefs::traffic

@@ -36,30 +36,26 @@ boost::asio::awaitable<void> Connection::HoldRefusal(size_t record_bytes) {
   Park(false, record_bytes);
 }
 
-Ticket::Ticket(Connection& connection, uint64_t client, const Clock& clock)
-    : connection_(connection), clock_(clock) {
-  request_.client = client;
+Ticket::Ticket(Connection& connection, const Requester& requester, bool must_be_fresh,
+               const Clock& clock)
+    : connection_(connection), requester_(requester), clock_(clock), must_be_fresh_(must_be_fresh) {
+  request_.client = requester.client;
   outcome_.came_ns = clock.MonotonicNs();
 }
 
 Ticket::~Ticket() {
   if (!began_ && !ran_first_) return;
   const int64_t now_ns = clock_.MonotonicNs();
-  request_.kind = KindOf(outcome_.io);
   connection_.flow_->End(request_, began_, connection_.address_, outcome_, now_ns);
-  if (!request_.is_free) connection_.metrics_.Add(outcome_, now_ns);
+  connection_.metrics_.Add(outcome_, now_ns);
 }
 
 bool Ticket::TryBegin(const metering::RequestIo& expected, size_t record_bytes) {
   record_bytes_ = record_bytes;
   request_.has_data = expected.HasData();
+  changes_files_ = expected.changes > 0;
   began_ = connection_.flow_->TryBegin(expected, outcome_.came_ns, &request_);
   return began_;
-}
-
-bool Ticket::TryBeginFree(size_t record_bytes) {
-  request_.is_free = true;
-  return TryBegin({}, record_bytes);
 }
 
 bool Ticket::QueueBehindDebt() {
@@ -74,11 +70,19 @@ bool Ticket::TryKeptTurn() {
 }
 
 boost::asio::awaitable<void> Ticket::WaitAfterwards() {
-  // A request that took longer has waited for something that was away.
-  constexpr int64_t kLongestTurnNs = 100'000'000;
-  const int64_t ran_ns = std::min(clock_.MonotonicNs() - outcome_.came_ns, kLongestTurnNs);
   ran_first_ = true;
-  if (!co_await Wait(nullptr)) co_return;
+  (void)co_await Wait(nullptr);
+}
+
+boost::asio::awaitable<void> Ticket::RepaySlot() {
+  if (connection_.state_->ending) co_return;
+  // A call that took longer has waited for something unavailable.
+  constexpr int64_t kLongestHoldNs = 100'000'000;
+  const int64_t ran_ns = std::min(owed_slot_->ran_ns, kLongestHoldNs);
+  must_be_fresh_ = false;
+  Slot slot(this, owed_slot_->resource, owed_slot_->bytes);
+  if (!slot.must_wait()) co_return;  // the backlog is gone
+  co_await slot.Wait();
   boost::asio::steady_timer turn(co_await boost::asio::this_coro::executor,
                                  std::chrono::nanoseconds(ran_ns));
   co_await turn.async_wait(boost::asio::use_awaitable);
@@ -93,8 +97,37 @@ boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {
     connection_.flow_->Wait({request_, &connection_, std::move(go), std::move(still_waits)});
   });
   connection_.Park(false, record_bytes_);
-  outcome_.waited_ns = clock_.MonotonicNs() - since_ns;
+  outcome_.waited_ns += clock_.MonotonicNs() - since_ns;
   co_return began_;
+}
+
+Slot::Slot(Ticket* ticket, Resource resource, uint64_t bytes) : ticket_(ticket) {
+  if (ticket_ == nullptr) return;
+  call_ = {std::move(resource), ticket_->requester_, bytes};
+  came_ns_ = ticket_->clock_.MonotonicNs();
+  entered_ = scheduler().TryEnter(&call_, came_ns_);
+}
+
+Slot::~Slot() {
+  if (ticket_ == nullptr) return;
+  const int64_t now_ns = ticket_->clock_.MonotonicNs();
+  if (entered_) {
+    scheduler().Leave(&call_, served_, now_ns);
+  } else if (served_ && !ticket_->owes_slot()) {
+    ticket_->owed_slot_ = Ticket::OwedSlot{call_.resource, call_.bytes, now_ns - came_ns_};
+  }
+}
+
+// The wait outlasts the connection, as a running call does. Every gate keeps moving.
+boost::asio::awaitable<void> Slot::Wait() {
+  ticket_->has_queued_ = true;
+  ticket_->connection_.Park(true, ticket_->record_bytes_);
+  entered_ = co_await rpc::Await<bool>([this](auto done) {
+    scheduler().Wait(
+        &call_, [done = std::move(done)]() mutable { done(true); }, came_ns_);
+  });
+  ticket_->connection_.Park(false, ticket_->record_bytes_);
+  ticket_->outcome_.waited_ns += ticket_->clock_.MonotonicNs() - came_ns_;
 }
 
 }  // namespace openefs::traffic

@@ -1,9 +1,10 @@
-// A connection's part in its flow, and one request's way through the flow.
+// A connection's part in its flow, and one request's way through the flow and the scheduler.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include "server/rpc/program.h"
 #include "server/traffic/connection_metrics.h"
@@ -29,6 +30,7 @@ class Connection {
   void NoteServed() { refusals_.ReleaseAll(); }
 
  private:
+  friend class Slot;
   friend class Ticket;
 
   // As ConnectionState::on_park.
@@ -46,23 +48,28 @@ class Connection {
 // On the connection's thread. A request that has run is counted when its ticket goes.
 class Ticket {
  public:
-  // `client` tells the NFS clients of a flow apart.
-  Ticket(Connection& connection, uint64_t client, const Clock& clock);
+  // A request that `must_be_fresh` never waits for a slot. Its reply waits instead.
+  Ticket(Connection& connection, const Requester& requester, bool must_be_fresh,
+         const Clock& clock);
   ~Ticket();
   Ticket(const Ticket&) = delete;
   Ticket& operator=(const Ticket&) = delete;
 
   // False: the request has to Wait, and holds `record_bytes` of memory meanwhile.
   bool TryBegin(const metering::RequestIo& expected, size_t record_bytes);
-  // The same for a request that names no file. It waits only while its client has too many of them.
-  bool TryBeginFree(size_t record_bytes);
   // False: the connection has ended. `still_waits`: as Waiter's.
   boost::asio::awaitable<bool> Wait(std::function<void()> still_waits);
 
-  // For a request that has run without its turn. Its reply waits for the turn and keeps it as long
-  // as the request ran, so that a client has on average no more under way than its window. If the
+  // For a request that has run without its turn. Its reply waits for the turn. If the
   // connection ends first, the client owes the turn.
   boost::asio::awaitable<void> WaitAfterwards();
+  // For a request that has passed a full gate. Its reply waits for a slot and holds it as long as
+  // the call ran, so that the depth holds on average.
+  bool owes_slot() const { return owed_slot_.has_value(); }
+  boost::asio::awaitable<void> RepaySlot();
+
+  bool changes_files() const { return changes_files_; }
+  bool has_queued() const { return has_queued_; }  // for a slot
   // For a request that would run without its turn. True: its client may not owe more turns
   // (Throttle::MayOwe), or might not when an earlier request of the connection asked. Wait then
   // lasts until its own are paid, and for one more.
@@ -77,13 +84,51 @@ class Ticket {
   }
 
  private:
+  friend class Slot;
+
+  struct OwedSlot {
+    Resource resource;
+    uint64_t bytes;
+    int64_t ran_ns;
+  };
+
   Connection& connection_;
+  const Requester requester_;
   const Clock& clock_;
   Request request_;
   Outcome outcome_;
   size_t record_bytes_ = 0;
   bool began_ = false;
   bool ran_first_ = false;
+  bool must_be_fresh_;
+  bool changes_files_ = false;
+  bool has_queued_ = false;
+  std::optional<OwedSlot> owed_slot_;
+};
+
+// A place at a gate for one call to the resource. A request holds at most one. On the connection's
+// thread.
+class Slot {
+ public:
+  // Without a `ticket` the call passes no gate.
+  Slot(Ticket* ticket, Resource resource, uint64_t bytes);
+  ~Slot();
+  Slot(const Slot&) = delete;
+  Slot& operator=(const Slot&) = delete;
+
+  // True: Wait has to precede the call.
+  bool must_wait() const { return ticket_ != nullptr && !entered_ && !ticket_->must_be_fresh_; }
+  boost::asio::awaitable<void> Wait();
+  void set_served(bool served) { served_ = served; }
+
+ private:
+  Scheduler& scheduler() const { return ticket_->connection_.flow().scheduler(); }
+
+  Ticket* const ticket_;
+  Scheduler::Call call_;
+  int64_t came_ns_ = 0;
+  bool entered_ = false;
+  bool served_ = false;
 };
 
 }  // namespace openefs::traffic

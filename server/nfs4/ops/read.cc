@@ -114,6 +114,16 @@ awaitable<nfsstat4> FetchSome(const CompoundContext& context, const std::vector<
                               const pb::ReadPlanResult& plan, std::vector<BufferList>* data) {
   std::vector<const Piece*> pieces;
   for (size_t index : indexes) pieces.push_back(&plan.pieces(static_cast<int>(index)));
+  uint64_t total_bytes = 0;
+  Pool coldest = {.zone = context.exported->zone};
+  for (const Piece* piece : pieces) {
+    total_bytes += piece->length();
+    coldest.storage_class =
+        std::max(coldest.storage_class, FromProto(piece->blob().id()).storage_class());
+  }
+  traffic::Slot slot(total_bytes >= traffic::kLargeIoBytes ? context.ticket : nullptr,
+                     {.pool = coldest}, total_bytes);
+  if (slot.must_wait()) co_await slot.Wait();
   const auto fetch = co_await rpc::Await<std::shared_ptr<Fetch>>(
       [&](auto done) { StartFetch(context, pieces, std::move(done)); });
   for (size_t i = 0; i < pieces.size(); ++i) {
@@ -122,6 +132,7 @@ awaitable<nfsstat4> FetchSome(const CompoundContext& context, const std::vector<
     if (TotalBytes(*bytes) != pieces[i]->length()) co_return NFS4ERR_IO;
     (*data)[indexes[i]] = *std::move(bytes);
   }
+  slot.set_served(true);
   co_return NFS4_OK;
 }
 
@@ -178,9 +189,9 @@ bool GoesOn(const pb::ReadPlanResult& plan) {
   return in_blobs && plan.pieces_size() <= kMaxPieces && !plan.end_of_file();
 }
 
-// What is fetched ahead comes in bursts of several MiB, and no window or pause holds it back.
-bool GivesWay(const CompoundContext& context) {
-  return context.traffic != nullptr && context.traffic->flow().GivesWay(context.requester.client);
+// Read-ahead passes no gate, so it is only for a READ that found its gates open.
+bool HasQueued(const CompoundContext& context) {
+  return context.ticket != nullptr && context.ticket->has_queued();
 }
 
 void Meter(CompoundContext& context, const pb::ReadPlanResult& plan) {
@@ -206,7 +217,7 @@ awaitable<nfsstat4> Read::Finish(CompoundContext& context, const pb::OperationRe
   const bool is_old = context.services->clock().MonotonicMs() - planned_ms_ > kOldPlanMs;
   if (status == NFS4ERR_IO && is_old) status = NFS4ERR_DELAY;
   if (status != NFS4_OK) co_return status;
-  if (GoesOn(plan) && !GivesWay(context)) {
+  if (GoesOn(plan) && !HasQueued(context)) {
     context.services->read_ahead().OnRead(context.credentials, context.requester.client,
                                           context.registers.current(), offset_, count_,
                                           context.exported->data_key);

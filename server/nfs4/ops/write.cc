@@ -15,6 +15,7 @@
 #include "server/nfs4/ops/arguments.h"
 #include "server/nfs4/services.h"
 #include "server/rpc/await.h"
+#include "server/traffic/ticket.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -38,6 +39,7 @@ class Write final : public Operation {
   using StoredBlob = absl::StatusOr<datastore::WrittenBlob>;
 
   nfsstat4 Check() const;
+  awaitable<StoredBlob> Store(CompoundContext& context);
   void PlanRefusal(pb::RefuseWrite* refusal) const;
 
   pb::Stateid stateid_;
@@ -75,6 +77,30 @@ pb::FsError ErrorOf(const absl::Status& status) {
   }
 }
 
+// Re-encryption relies on front-ends giving up a data key soon after its rotation.
+bool HasCurrentDataKey(const CompoundContext& context) {
+  const DataKey& key = context.exported->data_key;
+  if (key == nullptr) return true;
+  const std::shared_ptr<const Export> latest = context.exported_now();
+  return latest != nullptr && latest->data_key != nullptr && *latest->data_key == *key;
+}
+
+awaitable<Write::StoredBlob> Write::Store(CompoundContext& context) {
+  const Pool pool = {.zone = context.exported->zone};
+  traffic::Slot slot(data_.size() >= traffic::kLargeIoBytes ? context.ticket : nullptr,
+                     {.pool = pool, .writes = true}, data_.size());
+  if (slot.must_wait()) {
+    co_await slot.Wait();
+    if (!HasCurrentDataKey(context)) co_return absl::UnavailableError("the data key has changed");
+  }
+  StoredBlob blob = co_await rpc::Await<StoredBlob>([&](auto done) {
+    context.services->blobs().Write({data_}, {context.exported->data_key, pool, context.requester},
+                                    std::move(done));
+  });
+  slot.set_served(blob.ok());
+  co_return blob;
+}
+
 awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
   const nfsstat4 status = Check();
   // The metadata is in all zones, so it takes no data of a One Zone file system.
@@ -85,12 +111,7 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
   } else if (context.blobs.size() < context.earlier_blobs.size()) {
     blob_ = context.earlier_blobs[context.blobs.size()];
   } else {
-    blob_ = co_await rpc::Await<StoredBlob>([&](auto done) {
-      context.services->blobs().Write(
-          {data_},
-          {context.exported->data_key, {.zone = context.exported->zone}, context.requester},
-          std::move(done));
-    });
+    blob_ = co_await Store(context);
   }
   context.store_failure = blob_->status();
   if (blob_->ok()) context.blobs.push_back(**blob_);

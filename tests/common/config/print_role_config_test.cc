@@ -92,6 +92,7 @@ TEST_CASE("the keys of each role are read back") {
   front_end.lease_seconds = 7;
   front_end.mount_target_interface = "eth0";
   front_end.read_cache_bytes = 0;
+  front_end.io_depth_bytes = 2 << 20;
   front_end.tcp_congestion_control = "system";
   front_end.read_delegations = false;
   front_end.tls_certificate = "/etc/openefs/tls.pem";
@@ -103,6 +104,7 @@ TEST_CASE("the keys of each role are read back") {
   CHECK(Reread(front_end).proxy_protocol_from == front_end.proxy_protocol_from);
   CHECK(Reread(front_end).lease_seconds == front_end.lease_seconds);
   CHECK(Reread(front_end).mount_target_interface == front_end.mount_target_interface);
+  CHECK(Reread(front_end).io_depth_bytes == front_end.io_depth_bytes);
   CHECK(Reread(front_end).read_cache_bytes == front_end.read_cache_bytes);
   CHECK(Reread(front_end).tcp_congestion_control == front_end.tcp_congestion_control);
   CHECK_FALSE(Reread(front_end).read_delegations);

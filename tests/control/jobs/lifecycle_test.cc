@@ -135,15 +135,16 @@ TEST_CASE("life cycle: the meter says how far behind the policy it is") {
   CHECK(overdue_hours() == 0);
 }
 
-TEST_CASE("life cycle: moves begin with a few runs at a time") {
+TEST_CASE("life cycle: moves keep a fixed amount in flight") {
   World world;
-  for (int i = 0; i < 40; ++i) world.Make("small");
+  for (int i = 0; i < 9; ++i) world.Make(std::string(1 << 20, 'x'));
   world.SetPolicy(1, 0, false);
   std::vector<uint64_t> committed;  // runs, when each blob is written
   world.blobs.on_write = [&] { committed.push_back(world.on.items.Value()); };
   world.Pass(48);
-  REQUIRE(committed.size() == 40);
+  REQUIRE(committed.size() == 9);
   CHECK(std::ranges::count(committed, committed.front()) == 4);
+  CHECK(std::ranges::count(committed, committed[4]) == 4);
 }
 
 TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do not") {

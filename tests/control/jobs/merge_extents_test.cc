@@ -19,9 +19,9 @@ const std::string kKey = metadata::keys::Merge(7, 5);
 class Blobs final : public datastore::BlobClient {
  public:
   void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
-  void Write(BufferList bytes, datastore::BlobTarget,
+  void Write(BufferList bytes, datastore::BlobTarget target,
              absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
-    if (on_write) on_write();
+    classes.insert(target.requester.traffic_class);
     std::string& blob = written.emplace_back();
     for (const Buffer& buffer : bytes) blob.append(buffer.view());
     done(datastore::WrittenBlob{kFresh, static_cast<uint32_t>(blob.size()), 4});
@@ -29,7 +29,8 @@ class Blobs final : public datastore::BlobClient {
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
     ++reads;
-    if (range.id != kOld || range.blob_length != old.size())
+    classes.insert(range.requester.traffic_class);
+    if (range.id != old_id || range.blob_length != old.size())
       return done(absl::DataLossError("no such blob"));
     done(BufferList{Buffer::Copy(old.substr(range.offset, range.length))});
   }
@@ -44,7 +45,8 @@ class Blobs final : public datastore::BlobClient {
 
   const std::string old = "0123456789";
   std::vector<std::string> written;
-  std::function<void()> on_write;
+  BlobId old_id = kOld;
+  std::set<TrafficClass> classes;
   int reads = 0;
   int deletes = 0;
 };
@@ -177,13 +179,17 @@ TEST_CASE("merge: no run is begun that would wait for nodes that are down") {
   CHECK(fixture.blobs.reads == 0);
 }
 
-TEST_CASE("merge: a round leaves the disks to clients for as long as it took") {
+TEST_CASE("merge: a change of class is traffic of the lowest class, and merging is not") {
   Fixture fixture;
   fixture.queue.merge = Pieces();
-  fixture.blobs.on_write = [&] { fixture.job.clock.AdvanceMs(200); };
-  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  const bool moves = GENERATE(false, true);
+  if (moves) fixture.blobs.old_id = BlobId::Make(1 << 14, 1, 1);  // in IA
+  for (auto& piece : *fixture.queue.merge.mutable_plan()->mutable_pieces()) {
+    if (piece.has_blob()) *piece.mutable_blob()->mutable_id() = ToProto(fixture.blobs.old_id);
+  }
   CHECK(*fixture.Run() == RoundEnd::kMore);
-  CHECK(SystemClock::Get()->MonotonicMs() - began_ms >= 200);  // no machine makes a rest shorter
+  REQUIRE(fixture.blobs.written.size() == 1);
+  CHECK(fixture.blobs.classes == std::set{moves ? TrafficClass::kMove : TrafficClass::kClient});
 }
 
 TEST_CASE(

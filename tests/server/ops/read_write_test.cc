@@ -145,16 +145,19 @@ TEST_CASE("READ: of a file that is read from front to back what follows is fetch
     for (uint64_t i = 0; i < 3; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched == std::vector<BlobId>{{1, 2}});
   }
-  SECTION("and its reader is a flood that gives way") {
-    const auto flow = std::make_shared<traffic::Flow>(traffic::FlowSettings(), &fixture.clock);
-    traffic::Request request{fixture.context.requester.client, true, {}};
-    for (int i = 0; i < 8; ++i) REQUIRE(flow->TryBegin({}, 0, &request));
-    for (int tick = 0; tick < 2; ++tick) flow->Tick();
-    pb::GrantsResult::Grant grant;
-    grant.set_flood_window(1);
-    flow->SetWindows(grant);
-    traffic::Connection connection(flow, {}, "", nullptr);
-    fixture.context.traffic = &connection;
+  SECTION("and its reader has to queue") {
+    traffic::Scheduler scheduler({.io_bytes = 1});
+    traffic::Scheduler::Call other;
+    REQUIRE(scheduler.TryEnter(&other, 0));
+    rpc::ConnectionState state;
+    state.on_park = [&](bool waits, size_t) {
+      if (waits) scheduler.Leave(&other, true, 0);
+    };
+    traffic::Connection connection(
+        std::make_shared<traffic::Flow>(traffic::FlowSettings(), &scheduler, &fixture.clock), {},
+        "", &state);
+    traffic::Ticket ticket(connection, {}, false, fixture.clock);
+    fixture.context.ticket = &ticket;
     for (uint64_t i = 0; i < 5; ++i) read(i * kBytes);
     CHECK(fixture.blobs.prefetched.empty());
   }

@@ -1,5 +1,6 @@
 // Requests that wait in a real front-end.
 #include <algorithm>
+#include <atomic>
 #include <catch2/catch.hpp>
 #include "metadata/service/request_check.h"
 #include "server/traffic/refusal_pace.h"
@@ -94,6 +95,59 @@ TEST_CASE("requests that wait in one file system do not stop the connections of 
   NfsClient client = zone.Mount(kSecond);
   client.Send(client.InSession().PutRootFh().MakeDirectory("waits"));
   for (int i = 0; i < 3; ++i) CHECK(client.Run(client.InSession(1)).count == 1);
+}
+
+struct StoppableClock final : Clock {
+  int64_t MonotonicNs() const override {
+    return std::min(SystemClock::Get()->MonotonicNs(), stopped_ns.load());
+  }
+  int64_t WallNs() const override { return SystemClock::Get()->WallNs(); }
+
+  std::atomic<int64_t> stopped_ns = INT64_MAX;
+};
+
+TEST_CASE("changes that the leader holds block neither DELEGRETURN nor another file system") {
+  StoppableClock clock;
+  EfsZone zone(0);
+  zone.front_ends.push_back(
+      MakeFrontEnd(EfsZone::Options(), &zone.io, zone.metadata.get(), &zone.blobs, &clock));
+  REQUIRE(zone.front_ends.back()->Start().ok());
+  zone.AddBoth();
+  clock.stopped_ns = clock.MonotonicNs();  // no call becomes overdue
+  const auto mount = [&](const std::string& address, const std::string& owner) {
+    NfsClient client(zone.port(), address);
+    client.Mount(owner);
+    return client;
+  };
+  zone.metadata->SetFate([](const pb::SegmentRequest& request) {
+    const bool removes = request.operations().rbegin()->has_remove();
+    return removes ? LocalMetadata::Fate::kHold : LocalMetadata::Fate::kServe;
+  });
+  constexpr uint32_t kEach = 8;
+  const size_t depth = size_t{64} * std::thread::hardware_concurrency();
+  std::vector<NfsClient> clients;
+  while (clients.size() * kEach <= depth) {
+    NfsClient& client = clients.emplace_back(mount(kFirst, std::to_string(clients.size())));
+    for (uint32_t slot = 0; slot < kEach; ++slot)
+      client.Send(client.InSession(slot).PutRootFh().Remove("f"));
+  }
+  Await([&] { return zone.metadata->held() >= depth; });
+
+  NfsClient holder = mount(kFirst, "holder");
+  zone.metadata->ClearRequests();
+  holder.Run(holder.InSession().PutRootFh().Op(
+      OP_DELEGRETURN, [](xdr::Writer& writer) { writer.FixedOpaque(std::string(16, 'x')); }));
+  CHECK(std::ranges::any_of(zone.metadata->requests(), [](const pb::SegmentRequest& request) {
+    return request.operations().rbegin()->has_deleg_return();
+  }));
+  CHECK(FileClient(mount(kSecond, "neighbour")).MakeDirectory("d") == NFS4_OK);
+  CHECK(zone.metadata->held() == depth);
+
+  zone.metadata->SetFate(nullptr);
+  zone.metadata->Release();
+  for (NfsClient& client : clients) {
+    for (uint32_t slot = 0; slot < kEach; ++slot) CHECK(client.Receive().status == NFS4ERR_NOENT);
+  }
 }
 
 TEST_CASE("WRITEs whose data nodes are away are refused one after the other") {

@@ -99,7 +99,7 @@ TEST_CASE("a stream of new clients keeps no other one from its turns") {
   int turns = 0;
   for (int64_t now_ns = 0; now_ns < 10'000 * kMs; now_ns += kMs) {
     for (const Waiter& waiter : throttle.TakeDue(now_ns)) {
-      throttle.End(waiter.request, waiter.request.cost, now_ns, now_ns);
+      throttle.End(waiter.request, waiter.request.cost, now_ns);
       turns += waiter.request.client == kSteady;
       ask(waiter.request.client == kSteady ? kSteady : ++newest);
     }
@@ -147,7 +147,7 @@ TEST_CASE("hosts that write without a turn and leave get no more than the rate, 
     }
     if (Request write{kHonest, true, {kMiB, 0}}; resend_ms == ms) {
       if (throttle.TryKeptTurn(&write, ms * kMs)) {
-        throttle.End(write, write.cost, ms * kMs, ms * kMs);
+        throttle.End(write, write.cost, ms * kMs);
         ++of_honest;
       }
       throttle.Wait({{.client = kHonest, .has_data = true, .cost = {kMiB, 0}, .is_held = true},
@@ -156,7 +156,7 @@ TEST_CASE("hosts that write without a turn and leave get no more than the rate, 
       resend_ms.reset();
     }
     for (const Waiter& held : throttle.TakeDue(ms * kMs)) {
-      throttle.End(held.request, {4096, 0}, ms * kMs, ms * kMs);
+      throttle.End(held.request, {4096, 0}, ms * kMs);
       resend_ms = ms + 3'000;  // as Linux connects again
     }
     throttle.Tick(ms * kMs, &demand);
@@ -186,7 +186,7 @@ struct BehindDebts {
     for (const int64_t end_ns = now_ns + seconds * 1'000 * kMs; now_ns < end_ns;
          now_ns += 100 * kMs) {
       for (const Waiter& held : throttle.TakeDue(now_ns)) {
-        throttle.End(held.request, {4096, 0}, now_ns, now_ns);
+        throttle.End(held.request, {4096, 0}, now_ns);
         ++turns;
       }
       pb::ShareThroughput::Demand demand;
@@ -220,7 +220,7 @@ TEST_CASE_METHOD(BehindDebts, "a held request has no turn while one runs on a ke
   REQUIRE(throttle.TryKeptTurn(&write, now_ns));
   Hold(4096);
   CHECK(Pass(3) == 0);
-  throttle.End(write, write.cost, now_ns, now_ns);
+  throttle.End(write, write.cost, now_ns);
   CHECK(Pass(3) == 1);
 }
 

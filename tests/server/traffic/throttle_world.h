@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include "common/fair_queue.h"
 #include "common/metering/throughput.h"
 #include "common/random.h"
 #include "metadata/service/throughput_table.h"
@@ -24,17 +25,16 @@ struct Client {
   Cost cost = {kMiB, 0};
   int64_t think_ms = 0;
   int64_t blocks_ms = 0;     // each of its requests holds up the whole queue for so long
-  bool scatters = false;     // its requests take long now and then, whatever the queue holds
   double listing_bytes = 0;  // not 0: its requests have no data, and are charged so much in advance
   double apart_ms = 0;   // not 0: its requests stand in no queue, and take half to twice as long
   int64_t works_ms = 0;  // not 0: it works for so long and then rests for five times as long
 
   double mibps = 0;  // of the last measurement
   int64_t longest_ms = 0;
-  int delayed = 0;  // requests that took more than a millisecond
 };
 
-// Behind the front-ends stands one queue, of which `served_per_ms` requests end in a millisecond.
+// Behind the front-ends stands one fair queue, of which `served_per_ms` requests end in a
+// millisecond.
 class World {
  public:
   explicit World(double provisioned_mibps) { Provision(provisioned_mibps); }
@@ -59,7 +59,7 @@ class World {
   // MiB/s of all clients, after they have settled.
   double Measure(int seconds = 20, int settle_seconds = 3) {
     for (int i = 0; i < settle_seconds * 1'000; ++i) Step();
-    for (Client& client : clients_) client.mibps = client.longest_ms = client.delayed = 0;
+    for (Client& client : clients_) client.mibps = client.longest_ms = 0;
     for (int i = 0; i < seconds * 1'000; ++i) Step();
     double sum = 0;
     for (Client& client : clients_) sum += client.mibps /= seconds;
@@ -75,7 +75,7 @@ class World {
  private:
   struct Running {
     uint64_t client;
-    int64_t came_ms, began_ms;
+    int64_t came_ms;
   };
 
   Throttle& ThrottleOf(uint64_t id) {
@@ -90,12 +90,14 @@ class World {
   Request RequestOf(uint64_t id) const {
     const Client& client = clients_[id];
     if (client.listing_bytes != 0) return {id, false, {client.listing_bytes, 0}};
-    return {id, true, client.cost, client.cost.bytes > 4'096};
+    return {id, true, client.cost};
   }
 
   void Begin(const Running& request) {
     const double apart_ms = clients_[request.client].apart_ms;
-    if (apart_ms == 0) return running_.push_back(request);
+    const BelowGuarantee below = below_guarantee_[clients_[request.client].access_point];
+    if (apart_ms == 0)
+      return running_.Push({1, request.client, TrafficClass::kClient, below}, request);
     const double times = std::exp2(static_cast<double>(random_.Next64() % 201) / 100 - 1);
     apart_.emplace(now_ms_ + std::llround(apart_ms * times), request);
   }
@@ -111,25 +113,17 @@ class World {
 
   void Send(uint64_t id) {
     const Request request = RequestOf(id);
-    const auto go = [this, id, came_ms = now_ms_](bool) { Begin({id, came_ms, now_ms_}); };
+    const auto go = [this, id, came_ms = now_ms_](bool) { Begin({id, came_ms}); };
     if (ThrottleOf(id).TryBegin(request, now_ms_ * kMs)) return go(true);
     ThrottleOf(id).Wait({request, nullptr, go});
   }
 
-  // Pareto's distribution: the 99th percentile is 9 ms, as on a host that others share.
-  int64_t ScatterNs() {
-    const double chance = static_cast<double>(random_.Next64() % 100'000 + 1) / 100'000;
-    return std::llround((1 / std::sqrt(chance) - 1) * kMs);
-  }
-
   void End(const Running& ended) {
     Client& client = clients_[ended.client];
-    const int64_t began_ns = ended.began_ms * kMs - (client.scatters ? ScatterNs() : 0);
-    ThrottleOf(ended.client).End(RequestOf(ended.client), client.cost, began_ns, now_ms_ * kMs);
+    ThrottleOf(ended.client).End(RequestOf(ended.client), client.cost, now_ms_ * kMs);
     client.mibps += client.cost.bytes / kMiB;
     unreported_bytes_ += static_cast<uint64_t>(client.cost.bytes);
     client.longest_ms = std::max(client.longest_ms, now_ms_ - ended.came_ms);
-    client.delayed += now_ms_ - ended.came_ms > 1;
     arrivals_.emplace(NextRequestMs(client), ended.client);
   }
 
@@ -148,7 +142,7 @@ class World {
         share, [this](FileSystemId) { return balance_; }, now_ms_);
     for (const auto& grant : answer.grants()) {
       throttle.SetRates(grant, now_ms_ * kMs);
-      throttle.SetWindows(grant);
+      below_guarantee_[access_point].access_point = grant.access_point_below_guarantee();
     }
   }
 
@@ -158,7 +152,7 @@ class World {
           metering::CreditsAfter(balance_.credit_bytes, balance_.standard_bytes, kReportMs,
                                  std::exchange(unreported_bytes_, 0));
     }
-    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.pop_front()) {
+    for (size_t i = 0; i < served_per_ms && !running_.empty(); ++i, running_.Pop()) {
       if (blocked_ms_++ < clients_[running_.front().client].blocks_ms) break;
       blocked_ms_ = 0;
       End(running_.front());
@@ -182,7 +176,8 @@ class World {
   std::deque<Client> clients_;
   std::map<std::pair<uint64_t, std::string>, Throttle> flows_;
   std::multimap<int64_t, uint64_t> arrivals_;
-  std::deque<Running> running_;
+  std::map<std::string, BelowGuarantee> below_guarantee_;  // by access point
+  FairQueue<Running> running_;
   std::multimap<int64_t, Running> apart_;  // by their end
 };
 

@@ -97,25 +97,21 @@ TEST_CASE("operations have a limit of their own") {
   CHECK(world.Measure(3) * kMiB / 4096 == About(7'000));
 }
 
-TEST_CASE("clients that only wait for their rate are not taken for more than they are") {
-  Throttle throttle;
-  pb::GrantsResult::Grant grant;
-  grant.set_bytes_per_second(kMiB / 10);
-  throttle.SetRates(grant, 0);
-  const Request serial{1, true, {kMiB, 0}};
-  REQUIRE(throttle.TryBegin(serial, 0));
-  throttle.End(serial, serial.cost, 0, kMs);
-  REQUIRE_FALSE(throttle.TryBegin(serial, kMs));
-  throttle.Wait({serial, nullptr, nullptr});
-  for (int i = 0; i < 8; ++i) throttle.Wait({{2, false, {4096, 0}}, nullptr, nullptr});
-  pb::ShareThroughput::Demand demand;
-  for (int tick = 1; tick < 5; ++tick) throttle.Tick(tick * 100 * kMs, &demand);
-  CHECK(demand.floods() == 0);
-
-  grant.set_bytes_per_second(GENERATE(0, 100) * kMiB);
-  throttle.SetRates(grant, 500 * kMs);
-  throttle.Tick(600 * kMs, &demand);
-  CHECK(demand.floods() == 1);  // once the limit is lifted
+TEST_CASE("a file system weighs more only while it uses less than is guaranteed") {
+  metadata::ThroughputTable leader;
+  int64_t now_ms = 0;
+  const auto is_below = [&](uint64_t used_mibps, uint64_t guaranteed_mibps) {
+    pb::ShareThroughput share;
+    share.set_elapsed_ms(1'000);
+    pb::ShareThroughput::Demand* demand = share.add_demands();
+    demand->mutable_throughput()->mutable_rates()->set_guaranteed(guaranteed_mibps * kMiB);
+    demand->mutable_bytes()->set_used(used_mibps * kMiB);
+    const auto balance = [](FileSystemId) { return metadata::ThroughputTable::Balance(); };
+    return leader.Share(share, balance, now_ms += 1'000).grants(0).file_system_below_guarantee();
+  };
+  CHECK_FALSE(is_below(0, 0));
+  CHECK(is_below(99, 100));
+  CHECK_FALSE(is_below(120, 100));
 }
 
 TEST_CASE("a file system gets its rate although the client that takes most of it delays others") {
@@ -131,16 +127,15 @@ TEST_CASE("a file system gets its rate although the client that takes most of it
   CHECK(world.Measure() == About(50));
 }
 
-TEST_CASE("waiters keep their leases, pass requests that hang, and go with their connection") {
+TEST_CASE("waiters keep their leases and go with their connection") {
   Throttle throttle;
   pb::GrantsResult::Grant grant;
-  grant.set_window(1);
+  grant.set_bytes_per_second(kMiB);
   throttle.SetRates(grant, 0);
-  throttle.SetWindows(grant);
-  const Request write{1, true, {}};
+  const Request write{1, true, {kMiB, 0}};
   REQUIRE(throttle.TryBegin(write, 0));
   REQUIRE_FALSE(throttle.TryBegin(write, 0));
-  CHECK(throttle.TryBegin({1, false, {}}, 0));
+  throttle.Wait({{1, false, {}}, nullptr, nullptr});
   int stays = 0, ends = 0;
   throttle.Wait({write, &stays, nullptr, [&] { ++stays; }});
   throttle.Wait({write, &ends, nullptr});
@@ -151,10 +146,9 @@ TEST_CASE("waiters keep their leases, pass requests that hang, and go with their
   CHECK(demand.clients() == 1);
   CHECK(throttle.TakeDue(100 * kMs).empty());
   throttle.Tick(1'000 * kMs, &demand);
-  CHECK(throttle.TakeDue(1'000 * kMs).size() == 1);
-  // The window holds again as soon as anything moves, however long that took.
-  throttle.End(write, {}, 0, 3'000 * kMs);
-  CHECK_FALSE(throttle.TryBegin(write, 3'000 * kMs));
+  const std::vector<Waiter> due = throttle.TakeDue(1'100 * kMs);
+  REQUIRE(due.size() == 2);
+  CHECK_FALSE(due.front().request.has_data);
 }
 
 TEST_CASE("clients that come and go at other front-ends cost the file system none of its rate") {
