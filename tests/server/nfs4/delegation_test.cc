@@ -261,8 +261,8 @@ TEST_CASE("delegations: a file that is opened again and again gets one unasked")
   LocalServer server(1, {"fs-1"}, kLeaseMs);
   FileClient writer(server.port(), "writer");
   MakeFile(writer, "f");
-  Holder holder(server.port());
   SleepMs(kLeaseMs + 100);  // nobody writes it
+  Holder holder(server.port());
   const auto gets = [&](uint32_t access) {
     const Opened opened = holder.Open("f", access);
     REQUIRE(opened.status == NFS4_OK);
