@@ -38,6 +38,8 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterDrainCommand(*cluster, exit_code);
   AddClusterRemoveCommand(*cluster, exit_code);
   AddClusterReplaceDiskCommand(*cluster, exit_code);
+  AddClusterReplaceHostCommand(*cluster, exit_code);
+  AddClusterAddSubnetCommand(*cluster, exit_code);
   AddClusterAddNodeCommand(*cluster, exit_code);
   AddClusterAddReplicaCommand(*cluster, exit_code);
   AddClusterReplaceReplicaCommand(*cluster, exit_code);
@@ -55,6 +57,8 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   CLI::App* certificates =
       cluster->add_subcommand("certificates", "Manage the TLS certificates of the cluster's nodes");
   certificates->require_subcommand(1);
+  AddClusterCertificatesListCommand(*certificates, exit_code);
+  AddClusterCertificatesRevokeCommand(*certificates, exit_code);
   AddClusterCertificatesRenewCommand(*certificates, exit_code);
 
   CLI::App* token =

@@ -19,6 +19,7 @@
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"
 #include "server/exports/mount_listeners.h"
+#include "server/exports/standby_zones.h"
 #include "server/exports/tls_switch.h"
 #include "server/nfs4/lease_keeper.h"
 #include "server/nfs4/nfs_program.h"
@@ -139,12 +140,14 @@ class FrontEndImpl final : public FrontEnd {
     const auto tls = std::make_shared<TlsSwitch>(
         metadata::CertificateSource{options_.tls_certificate, options_.tls_key},
         options_.dns_suffix, server_.get(), vault_.get(), stop_);
-    return std::make_unique<ExportTable>(
-        services_.get(), vault_.get(), stop_, options_.outside_kms, configured, server_->port(),
-        [listeners = listeners_, tls](const std::vector<metadata::Record>& news) {
-          tls->Take(news);
-          if (listeners != nullptr) listeners->Take(news);
-        });
+    return std::make_unique<ExportTable>(services_.get(), vault_.get(), stop_, options_.outside_kms,
+                                         configured, server_->port(),
+                                         [listeners = listeners_, standby = standby_,
+                                          tls](const std::vector<metadata::Record>& news) {
+                                           tls->Take(news);
+                                           if (standby != nullptr) standby->Update(news);
+                                           if (listeners != nullptr) listeners->Take(news);
+                                         });
   }
 
   metadata::VaultPtr MakeVault(metadata::MetadataClient* client) const {
@@ -156,6 +159,7 @@ class FrontEndImpl final : public FrontEnd {
     if (options_.mount_target_interface.empty()) return absl::OkStatus();
     auto host = MakeInterfaceAddresses(options_.mount_target_interface);
     if (!host.ok()) return host.status();
+    standby_ = std::make_shared<StandbyZones>(options_.az, options_.mount_target_interface, clock_);
     keeper_ = std::make_unique<AddressKeeper>(
         id_, *std::move(host),
         [this](const std::set<std::string>& addresses, bool at_once) {
@@ -176,13 +180,27 @@ class FrontEndImpl final : public FrontEnd {
         metadata_, clock_, std::move(self),
         [this](bool with_clients, pb::FrontEnd* now) { Describe(with_clients, now); },
         [this](const pb::FrontEndsResult& answer) {
-          if (keeper_ != nullptr) keeper_->Take(answer, Listeners()->Addresses());
+          if (keeper_ != nullptr) KeepAddresses(answer);
         });
+  }
+
+  void KeepAddresses(const pb::FrontEndsResult& answer) {
+    for (const auto& orphaned : answer.orphaned_zones()) Listeners()->AddZone(orphaned.zone());
+    AddressKeeper::AddressesByZone by_zone = Listeners()->Addresses();
+    std::vector<std::string> own;
+    for (const std::string& zone : options_.serve_mount_targets) {
+      own.insert(own.end(), by_zone[zone].begin(), by_zone[zone].end());
+      by_zone.erase(zone);
+    }
+    keeper_->Take(answer, own, by_zone);
   }
 
   void Describe(bool with_clients, pb::FrontEnd* self) const {
     // Otherwise the others take its part.
     self->set_holds_addresses(keeper_ != nullptr && keeper_->MayHold());
+    if (standby_ != nullptr) {
+      for (const std::string& zone : standby_->zones()) self->add_standby_zones(zone);
+    }
     const Load& load = services()->load();
     self->mutable_load()->set_requests(load.requests);
     self->mutable_load()->set_request_us(load.request_ns / 1'000);
@@ -241,6 +259,7 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<Recaller> recaller_;  // null: clients get no delegations
   std::unique_ptr<rpc::TcpServer> server_;
   std::unique_ptr<AddressKeeper> keeper_;  // null: this host has the addresses that it has
+  std::shared_ptr<StandbyZones> standby_;  // null without a keeper
   std::unique_ptr<FrontEndAgent> agent_;
   std::unique_ptr<traffic::GrantAgent> grants_;
   std::unique_ptr<traffic::MeterAgent> meters_;

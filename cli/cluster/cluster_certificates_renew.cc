@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/connection/role_security.h"
@@ -34,7 +35,7 @@ absl::Status AskCluster(const RoleConfig& config) {
 
 absl::Status Renew(const RenewOptions& options) {
   const std::optional<Role> role = FindRole(options.role);
-  if (!role) return absl::InvalidArgumentError("\"" + options.role + "\" is no role");
+  if (!role) return absl::InvalidArgumentError("\"" + options.role + "\" is not a role");
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(*role, options.config);
   if (!config.ok()) return config.status();
   if (config->certificate.empty()) {
@@ -51,6 +52,9 @@ absl::Status Renew(const RenewOptions& options) {
       SafePrintf("wrote %s\n", config->certificate);
       return asked;
     }
+    // A certificate from the root key would name the same node, and be refused too.
+    if (absl::IsPermissionDenied(asked) && absl::StrContains(asked.message(), "revoked"))
+      return asked;
     if (config->root_key_file.empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
           asked.message(), "; with --root-key-file the certificate is made without the cluster"));
@@ -70,13 +74,11 @@ absl::Status Renew(const RenewOptions& options) {
 void AddClusterCertificatesRenewCommand(CLI::App& certificates, int* exit_code) {
   auto options = std::make_shared<RenewOptions>();
   CLI::App* renew = certificates.add_subcommand(
-      "renew",
-      "Makes a new certificate for a role, in the files that its configuration names. The role "
-      "takes it within seconds, without a restart");
+      "renew", "Renew a role's certificate. The role reloads it within seconds");
   renew->add_option("role", options->role, "metadata, datanode, frontend or control")->required();
   renew->add_option("--config", options->config, "Configuration of the role")->required();
   renew->add_option("--root-key-file", options->root_key_file,
-                    "The cluster's root key: signs here, where the cluster cannot be asked");
+                    "Sign locally with this root key instead of asking the cluster");
   renew->callback([options, exit_code] {
     const absl::Status status = Renew(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -1,6 +1,7 @@
 // `openefs cluster init`: begins a cluster on its first host, which does everything that a host
 // can, and prints the line that makes another host part of it.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -12,10 +13,12 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/host/addresses.h"
+#include "cli/host/floating_addresses.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
+#include "cli/host/unused_flags.h"
 #include "cli/input/command.h"
 #include "cli/input/utf8_option.h"
 #include "cli/input/zone_ranges.h"
@@ -31,6 +34,7 @@
 #include "control/membership/metadata_places.h"
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
+#include "control/resources/added_subnets.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -53,15 +57,15 @@ struct InitOptions {
 // that, and could read the disks of the old one and sign its certificates.
 absl::Status CheckMayBegin(const InitOptions& options) {
   if (!Wants(options.host, Role::kMetadata)) {
-    return absl::InvalidArgumentError("a cluster begins with a metadata node: name it in --roles");
+    return absl::InvalidArgumentError("the first host needs a metadata node: add it to --roles");
   }
   const std::string key = RootKeyPath(options.host.config_dir);
   std::error_code ignored;  // writing the key tells what is wrong
   if (options.keep_root_key || !std::filesystem::exists(key, ignored)) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat(key,
-                   " is there already and may be another cluster's: move it away, or say "
-                   "--keep-root-key if it is meant for this one"));
+                   " already exists and may belong to another cluster: move it away, or pass "
+                   "--keep-root-key to use it"));
 }
 
 // Done again, it goes on with what is there; but only here, where the cluster began.
@@ -115,8 +119,9 @@ void Complete(const InitOptions& options, const FirstHost& first, HostRole* role
   if (NeedsRootKey(config.role)) config.root_key_file = first.root_key_file;
   config.node_id = config.role == Role::kDataNode ? ++*data_nodes : first.metadata.id;
   if (config.role == Role::kControl) config.subnets = first.subnets;
-  if (config.role == Role::kFrontend && !first.subnets.empty()) {
-    config.mount_target_interface = FindInterface(config.nfs_listen.front());
+  if (config.role == Role::kFrontend) {
+    config.mount_target_interface =
+        ChooseFloatingInterface(options.host, config.nfs_listen.front(), !first.subnets.empty());
   }
 }
 
@@ -137,6 +142,22 @@ absl::Status WriteRoles(const InitOptions& options, const FirstHost& first,
     if (absl::Status written = WriteHostRole(options.host, &role); !written.ok()) return written;
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckInitFlagsApply(const InitOptions& options, const std::vector<HostRole>& roles) {
+  absl::Status status = CheckHostFlagsApply(options.host, roles);
+  if (FindHostRole(roles, Role::kMetadata)->written) {
+    status.Update(CheckFlagApplies(
+        options.host, roles, "--lease-seconds", "lease_seconds", [&](const RoleConfig& config) {
+          return config.role == Role::kMetadata && config.lease_seconds == options.lease_seconds;
+        }));
+  }
+  if (const HostRole* api = FindHostRole(roles, Role::kControl); api != nullptr && api->written) {
+    status.Update(CheckFlagApplies(
+        options.host, {*api}, "--region", "region",
+        [&](const RoleConfig& config) { return config.region == options.region; }));
+  }
+  return status;
 }
 
 absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
@@ -168,6 +189,7 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
     return added;
   }
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
+  if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;
   const absl::StatusOr<std::string> key = MakeRootKeyForRoles(options.host.config_dir);
   if (!key.ok()) return key.status();
   first.root_key_file = *key;
@@ -175,16 +197,38 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   return roles;
 }
 
-// Later the control nodes publish it, whose configurations may say more than this command.
-absl::Status PublishFirstNetwork(const InitOptions& options, const RoleConfig& config,
-                                 metadata::RecordStore& records) {
-  const absl::Status known = control::ReadNetwork(records).status();
-  if (!absl::IsNotFound(known)) return known;
+// The control nodes publish the network too, and their configurations may say more than this
+// command.
+absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
+                          metadata::MetadataClient& client) {
+  metadata::RecordStore records(&client);
   const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
   std::vector<control::ZoneSubnet> ranges;
   for (const SubnetConfig& subnet : *subnets) ranges.push_back({subnet.az, subnet.cidr});
-  return control::PublishNetwork(records, control::MakeNetwork(config.cluster_id, options.region,
-                                                               ranges, options.host.nfs_port));
+  absl::StatusOr<control::Network> network = control::ReadNetwork(records);
+  if (absl::IsNotFound(network.status())) {
+    network =
+        control::MakeNetwork(config.cluster_id, options.region, ranges, options.host.nfs_port);
+    if (auto published = control::PublishNetwork(records, *network); !published.ok())
+      return published;
+  }
+  if (!network.ok()) return network.status();
+  if (options.host.given_flags.contains("--region") && network->region != options.region) {
+    return absl::FailedPreconditionError("--region: the cluster is already in " + network->region);
+  }
+  const absl::StatusOr<std::vector<HostRole>> roles = ReadHostRoles(options.host.config_dir);
+  if (!roles.ok()) return roles.status();
+  if (const HostRole* api = FindHostRole(*roles, Role::kControl)) {
+    std::erase_if(ranges, [api](const control::ZoneSubnet& range) {
+      return std::ranges::any_of(api->config.subnets, [&](const SubnetConfig& configured) {
+        return configured.az == range.zone && configured.cidr == range.cidr;
+      });
+    });
+  }
+  if (ranges.empty()) return absl::OkStatus();
+  if (auto added = control::AddSubnets(records, config.cluster_id, ranges); !added.ok())
+    return added;
+  return config.joins ? ReportZonesWithoutHolder(client, ranges) : absl::OkStatus();
 }
 
 // What the cluster must know before anybody joins.
@@ -200,7 +244,14 @@ absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostR
   const auto place = control::TakeMetadataPlace(records, config.az, address, {});
   if (!place.ok()) return place.status();
   if (absl::Status told = control::AwaitHosts(records, options.hosts); !told.ok()) return told;
-  if (absl::Status told = PublishFirstNetwork(options, config, records); !told.ok()) return told;
+  if (absl::Status told = SetUpNetwork(options, config, *cluster->client); !told.ok()) return told;
+  const absl::StatusOr<uint32_t> awaited = control::AwaitedHosts(records);
+  if (!awaited.ok()) return awaited.status();
+  if (options.host.given_flags.contains("--hosts") && *awaited != options.hosts) {
+    std::fprintf(stderr,
+                 "warning: the initial size of the cluster is already set, so --hosts only limits "
+                 "the new token\n");
+  }
   const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
   if (!authority.ok()) return authority.status();
   const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
@@ -253,31 +304,31 @@ int RunClusterInit(const InitOptions& options) {
 
 void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<InitOptions>();
-  CLI::App* init = cluster.add_subcommand(
-      "init",
-      "Begins a cluster on this host and prints the line with which others join. Done again, it "
-      "goes on where it stopped");
+  CLI::App* init =
+      cluster.add_subcommand("init",
+                             "Create a cluster on this host and print the join command for other "
+                             "hosts. Repeat it if it is interrupted");
   AddHostOptions(*init, &options->host);
   init->add_option("--subnet", options->subnets,
-                   "ZONE=RANGE of the addresses for that zone's mount targets, such as "
-                   "az-a=10.0.1.128/25, which nothing else uses; once for each zone");
-  init->add_option("--hosts", options->hosts,
-                   "Hosts to begin with. The token is good once for each, and the first file "
-                   "system is made when all are there: from six on, two in "
-                   "each zone, files take twice their size instead of three times")
+                   "Unused address range for a zone's mount targets, such as az-a=10.0.1.128/25; "
+                   "repeat for each zone");
+  init->add_option(
+          "--hosts", options->hosts,
+          "Initial number of hosts. The first file system is created when all have joined. With "
+          "two or more per zone, files take twice their size instead of three times")
       ->check(CLI::Range(control::kFewestHosts, 1'000u))
       ->capture_default_str();
-  init->add_option("--region", options->region, "Region that clients of the EFS API name")
+  init->add_option("--region", options->region, "Region name in the EFS API")
       ->check(CheckUtf8Option)
       ->capture_default_str();
-  init->add_option("--lease-seconds", options->lease_seconds, "Lease of NFS clients")
+  init->add_option("--lease-seconds", options->lease_seconds, "NFS lease time")
       ->check(CLI::Range(kMinLeaseSeconds, kMaxLeaseSeconds))
       ->capture_default_str();
-  init->add_option("--token-hours", options->token_hours, "How long others may join")
+  init->add_option("--token-hours", options->token_hours, "Lifetime of the join token")
       ->check(CLI::Range(int64_t{1}, control::kMaxTokenMs / kHourMs))
       ->capture_default_str();
   init->add_flag("--keep-root-key", options->keep_root_key,
-                 "Takes the file root-key that is in the directory of the configuration already");
+                 "Use the existing root-key file in the configuration directory");
   auto old = std::make_shared<legacy::InitOptions>();
   init->add_option("--metadata", old->metadata,
                    "Legacy form, WITHOUT ENCRYPTION, instead of --az: AZ=HOST[:PORT] of each first "
@@ -290,6 +341,7 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   init->callback([init, options, old, exit_code] {
     if (old->metadata.empty()) {
       if (init->count("--az") == 0) throw CLI::RequiredError("--az");
+      options->host.given_flags = GivenFlags(*init);
       *exit_code = RunClusterInit(*options);
       return;
     }

@@ -19,11 +19,14 @@
 #include "cli/connection/role_security.h"
 #include "cli/daemon/role_process.h"
 #include "cli/host/addresses.h"
+#include "cli/host/floating_addresses.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
+#include "cli/host/node_location.h"
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
+#include "cli/host/unused_flags.h"
 #include "cli/input/command.h"
 #include "cli/legacy/join.h"
 #include "cli/output/mount_line.h"
@@ -95,6 +98,17 @@ absl::StatusOr<control::Network> AskForNetwork(const RoleConfig& config) {
   return control::ReadNetwork(records);
 }
 
+// A certificate must be revocable even if its role never starts.
+absl::Status RegisterNewRole(const RoleConfig& config) {
+  const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
+  if (!security.ok()) return security.status();
+  const auto client = FollowMetadataMembers(AddressesOf(config), config.cluster_id, *security,
+                                            {.patience_ms = kAskMs});
+  metadata::RecordStore records(client.get());
+  const absl::Status registered = RegisterOwnLocation(records, config, config.node_id);
+  return absl::IsPermissionDenied(registered) ? absl::OkStatus() : registered;
+}
+
 bool ServesClients(const RoleConfig& config) {
   return config.role == Role::kControl || config.role == Role::kFrontend;
 }
@@ -115,6 +129,7 @@ class Join {
     if (absl::Status prepared = Prepare(); !prepared.ok()) return prepared;
     if (absl::Status enrolled = EnrolNew(); !enrolled.ok()) return enrolled;
     if (absl::Status taken = TakeMetadata(); !taken.ok()) return taken;
+    if (auto apply = CheckHostFlagsApply(options_.host, roles_); !apply.ok()) return apply;
     if (options_.host.no_start) {
       std::fprintf(stderr,
                    "wrote the configuration in %s; without --no-start the same command "
@@ -173,6 +188,7 @@ class Join {
       if (!completed.ok()) return completed;
     }
     for (HostRole* role : fresh) {
+      if (auto registered = RegisterNewRole(role->config); !registered.ok()) return registered;
       if (absl::Status known = AddNetwork(role); !known.ok()) return known;
       if (absl::Status written = WriteHostRole(options_.host, role); !written.ok()) return written;
     }
@@ -213,8 +229,10 @@ class Join {
     for (const control::Subnet& subnet : network->subnets) {
       config.subnets.push_back({subnet.zone, subnet.cidr});
     }
-    if (config.role == Role::kFrontend && !config.subnets.empty()) {
-      config.mount_target_interface = FindInterface(address_);
+    if (config.role == Role::kFrontend) {
+      config.mount_target_interface =
+          ChooseFloatingInterface(options_.host, address_, !config.subnets.empty());
+      ReportZonesWithoutFailover(config, *network);
     }
     return absl::OkStatus();
   }
@@ -311,9 +329,8 @@ class Join {
       if (*awaited > 0 && !missing.empty()) return missing;
       if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
         return absl::UnavailableError(
-            "all hosts are there, but there is no file system to mount: a control node must run, "
-            "which "
-            "makes the first one");
+            "all hosts have joined, but there is no file system yet: check that a control node is "
+            "running");
       }
       pause.Sleep(kLookAgainMs);
     }
@@ -338,11 +355,9 @@ int RunClusterJoin(const JoinOptions& options) {
 void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<JoinOptions>();
   CLI::App* join = cluster.add_subcommand(
-      "join",
-      "Makes this host part of a cluster. Done again, it goes on where it stopped, or adds the "
-      "disks and roles that are new");
+      "join", "Add this host to a cluster. Repeat it to resume, or to add disks and roles");
   join->add_option("token", options->token,
-                   "As `openefs cluster init` or `openefs cluster token create` printed it")
+                   "From `openefs cluster init` or `openefs cluster token create`")
       ->required();
   AddHostOptions(*join, &options->host);
   auto old = std::make_shared<legacy::JoinOptions>();
@@ -351,7 +366,8 @@ void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
                    "Name a role instead of a token. Writes one file and starts nothing")
       ->needs("--address");
   SelectLegacyFormBy(*join, "--member", {"token", "--az", "--address", "--data-dir", "--nfs-port"});
-  join->add_option("--node-id", old->node_id, "Never used before; the next free one if left out")
+  join->add_option("--node-id", old->node_id,
+                   "An id that was never used. Default: the next free one")
       ->needs("--member");
   join->add_option("--cluster-id", old->cluster_id, "Refuse to join any other cluster")
       ->needs("--member");
@@ -360,6 +376,7 @@ void AddClusterJoinCommand(CLI::App& cluster, int* exit_code) {
   join->callback([join, options, old, exit_code] {
     if (old->members.empty()) {
       if (join->count("--az") == 0) throw CLI::RequiredError("--az");
+      options->host.given_flags = GivenFlags(*join);
       *exit_code = RunClusterJoin(*options);
       return;
     }

@@ -53,8 +53,8 @@ absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& r
     if (!role.config.root_key_file.empty()) root_key = role.config.root_key_file;
   }
   std::printf(
-      "this host is out of the cluster; once `openefs cluster status` shows its data nodes as "
-      "GONE, nobody needs what is in\n");
+      "this host has left the cluster. Once `openefs cluster status` reports healthy, you can "
+      "delete\n");
   for (const std::string& directory : left) SafePrintf("  %s\n", directory);
   if (!root_key.empty()) {
     SafePrintf("%s opens all that the cluster has: remove it before you give this host away\n",
@@ -136,9 +136,8 @@ class Leave {
     if (!missing.empty() && options_.force) return absl::OkStatus();
     if (!missing.empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
-          "nobody could take the data of this host: data nodes are needed on other hosts, ",
-          missing,
-          ". Let these join first, or say --force: files then have fewer copies until they come"));
+          "cannot drain this host: no eligible data node remains. Data nodes needed: ", missing,
+          ". Add them first, or pass --force to accept reduced redundancy until then"));
     }
     const absl::Status draining = ForEachDataNode([](auto& client, NodeId node) {
       const absl::Status set = control::SetDraining(client, node, true);
@@ -223,12 +222,12 @@ int RunClusterLeave(const LeaveOptions& options) {
 
 void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<LeaveOptions>();
-  CLI::App* leave = cluster.add_subcommand("leave",
-                                           "Takes this host out of its cluster: its data moves to "
-                                           "others first, its clients go on there");
-  leave->add_flag("--force", options->force,
-                  "Also if nobody can take its data, which others must have then");
-  leave->add_option("--config-dir", options->host.config_dir, "Where the configuration is kept")
+  CLI::App* leave =
+      cluster.add_subcommand("leave", "Drain this host and remove it from its cluster");
+  leave->add_flag(
+      "--force", options->force,
+      "Leave even if it cannot be drained, provided that its data is readable elsewhere");
+  leave->add_option("--config-dir", options->host.config_dir, "Configuration directory")
       ->capture_default_str();
   leave->callback([options, exit_code] { *exit_code = RunClusterLeave(*options); });
 }

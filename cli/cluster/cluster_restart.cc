@@ -89,9 +89,9 @@ absl::Status CheckOtherHosts(metadata::RecordStore& records, const std::string& 
   const absl::StatusOr<std::string> halted = control::FindHaltedRestart(records, host);
   if (!halted.ok()) return halted.status();
   if (halted->empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      *halted, ": nothing is restarted here until `openefs cluster restart` has ended ",
-      "well there, or with --anyway"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(*halted, ": restarts are halted until `openefs cluster restart` succeeds ",
+                   "there; --anyway overrides this"));
 }
 
 absl::Status Restart(const RestartOptions& options) {
@@ -143,12 +143,11 @@ void AddClusterRestartCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<RestartOptions>();
   CLI::App* restart = cluster.add_subcommand(
       "restart",
-      "Restarts the roles of this host, one after the other, and waits for each; several hosts "
-      "take turns");
+      "Restart this host's roles one by one. A cluster-wide lock admits one host at a time");
   restart->add_flag("--anyway", options->anyway,
-                    "Also if a role of another host did not come back after its restart");
+                    "Continue even if a restart has failed on another host");
   restart
-      ->add_option("--wait", options->host.patience_s, "Seconds that each role has until it serves")
+      ->add_option("--wait", options->host.patience_s, "Startup timeout of each role, in seconds")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
   restart->callback([options, exit_code] { *exit_code = RunClusterRestart(*options); });

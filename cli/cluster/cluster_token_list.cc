@@ -38,7 +38,7 @@ int RunTokenList(const ClusterLocation& location) {
 
 void AddClusterTokenListCommand(CLI::App& token, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
-  CLI::App* list = token.add_subcommand("list", "Lists tokens by their ids, without their secrets");
+  CLI::App* list = token.add_subcommand("list", "List join tokens, without their secrets");
   AddClusterLocationOptions(*list, location.get());
   list->callback([location, exit_code] { *exit_code = RunTokenList(*location); });
 }

@@ -24,9 +24,9 @@ void AddClusterTokenRevokeCommand(CLI::App& token, int* exit_code) {
   auto location = std::make_shared<ClusterLocation>();
   auto id = std::make_shared<std::string>();
   CLI::App* revoke =
-      token.add_subcommand("revoke", "Lets nobody join with a token any more; members stay");
+      token.add_subcommand("revoke", "Revoke a join token. Hosts that have joined stay");
   AddClusterLocationOptions(*revoke, location.get());
-  revoke->add_option("id", *id, "As `openefs cluster token list` shows it")->required();
+  revoke->add_option("id", *id, "Token id from `openefs cluster token list`")->required();
   revoke->callback([location, id, exit_code] { *exit_code = RunTokenRevoke(*location, *id); });
 }
 

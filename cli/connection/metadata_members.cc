@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/calls/channel.h"
+#include "common/calls/revocation_list.h"
 #include "common/config/members_file.h"
 #include "common/log.h"
 #include "common/mutex.h"
@@ -82,6 +83,15 @@ class Follower : public std::enable_shared_from_this<Follower> {
     pb::MetadataNodeStatus status;
     if (!status.ParseFromString(bytes) || !status.formed()) return;
     if (Take(status) && !members_file_.empty()) Remember(status);
+    LearnRevocations(status);
+  }
+
+  // The channel has verified that the sender is a metadata node of this cluster.
+  void LearnRevocations(const pb::MetadataNodeStatus& status) const {
+    if (security_ == nullptr) return;
+    const absl::StatusOr<calls::NodeNames> nodes = calls::ParseNodeNames(status.revoked_nodes());
+    if (nodes.ok()) return security_->revocations().Add(*nodes);
+    Log(LogLevel::kError, "control.revocations_damaged", {{"node", status.node_id()}});
   }
 
   // For the next start, when those that the configuration names may be gone.

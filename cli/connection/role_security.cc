@@ -8,6 +8,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/tls/trust.h"
+#include "control/enrolment/revocation.h"
 
 namespace openefs::cli {
 namespace {
@@ -31,7 +32,10 @@ absl::StatusOr<calls::SecurityPtr> Load(const RoleConfig& config) {
       config.certificate_key.empty() ? config.certificate : config.certificate_key;
   absl::StatusOr<calls::SecurityPtr> security =
       calls::LoadSecurity({config.certificate, key, config.cluster_ca});
-  if (!security.ok() || (*security)->self().cluster_id == config.cluster_id) return security;
+  if (!security.ok()) return security;
+  if (auto loaded = control::LoadRevocations(config.certificate, **security); !loaded.ok())
+    return loaded;
+  if ((*security)->self().cluster_id == config.cluster_id) return security;
   return absl::FailedPreconditionError(
       absl::StrCat(config.certificate, ": is a certificate of another cluster"));
 }

@@ -12,9 +12,11 @@
 #include "common/log.h"
 #include "common/random.h"
 #include "control/api/query.h"
+#include "control/resources/added_subnets.h"
 #include "control/resources/network.h"
 #include "metadata/client/root_key_claim.h"
 #include "metadata/client/vault.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -27,6 +29,14 @@ std::vector<control::ApiAction> AllActions() {
   const auto& own = control::OpenefsActions();
   actions.insert(actions.end(), own.begin(), own.end());
   return actions;
+}
+
+control::FormHandler QueryHandlerOf(const control::ApiServices& services) {
+  return [services](const control::HttpRequest& request,
+                    const std::multimap<std::string, std::string>& form,
+                    const control::Caller& caller) {
+    return control::HandleQuery(request, form, caller, services);
+  };
 }
 
 }  // namespace
@@ -62,16 +72,10 @@ ApiRole::ApiRole(metadata::MetadataClient* client,
       outside_kms_(std::move(outside_kms)),
       records_(client),
       monitor_(client, control::MetadataNodes(metadata_nodes, std::move(security)), stop_),
-      services_{records_, network_,  limits_,         *SystemClock::Get(), *SystemRandom::Get(),
-                *client,  &monitor_, root_key_.get(), outside_kms_.get()},
+      services_(ServicesFor(network_, *client)),
       certificate_{files.certificate_file, files.key_file, NamesOfServer(http.addresses.front()),
                    tls::ClientCertificates::kNone},
-      server_(std::move(http), services_, AllActions(),
-              [this](const control::HttpRequest& request,
-                     const std::multimap<std::string, std::string>& form,
-                     const control::Caller& caller) {
-                return control::HandleQuery(request, form, caller, services_);
-              }),
+      server_(std::move(http), services_, AllActions(), QueryHandlerOf(services_)),
       network_records_(client, stop_) {}
 
 ApiRole::~ApiRole() {
@@ -92,24 +96,46 @@ bool ApiRole::Publish() {
   return control::PublishNetwork(network_records_, network_).ok();
 }
 
-// False: the certificate cannot be had yet.
-bool ApiRole::OfferTls() {
-  auto made = metadata::MakeServerContext(certificate_, *vault_, stop_);
-  if (made.ok()) {
-    tls_ = *std::move(made);
-    server_.SetTls(tls_.get());
-  } else if (!std::exchange(told_of_tls_, true)) {
-    Log(LogLevel::kWarning, "api.tls_unavailable", {{"status", made.status().ToString()}});
+void ApiRole::RefreshTls() {
+  const absl::StatusOr<bool> made = tls_.Refresh(certificate_);
+  if (made.value_or(false)) {
+    told_of_tls_ = false;
+    server_.SetTls(tls_.context());
+  } else if (!made.ok() && !std::exchange(told_of_tls_, true)) {
+    Log(LogLevel::kWarning,
+        tls_.context() == nullptr ? "api.tls_unavailable" : "api.tls_not_renewed",
+        {{"status", made.status().ToString()}});
   }
-  return made.ok();
+}
+
+void ApiRole::FollowAddedSubnets(const std::vector<metadata::Record>& changed) {
+  pb::EfsNetwork added;
+  if (changed.empty() || !added.ParseFromString(changed.back().value)) return;
+  const control::Network& current =
+      extended_networks_.empty() ? network_ : extended_networks_.back();
+  control::Network extended = control::WithAddedSubnets(current, added);
+  if (extended.subnets.size() == current.subnets.size()) return;
+  const control::ApiServices services =
+      ServicesFor(extended_networks_.emplace_back(std::move(extended)), services_.metadata);
+  server_.Reconfigure(services, AllActions(), QueryHandlerOf(services));
+}
+
+control::ApiServices ApiRole::ServicesFor(const control::Network& network,
+                                          metadata::MetadataClient& client) {
+  return {records_, network,   limits_,         *SystemClock::Get(), *SystemRandom::Get(),
+          client,   &monitor_, root_key_.get(), outside_kms_.get()};
 }
 
 absl::Status ApiRole::Start() {
   if (absl::Status started = server_.Start(); !started.ok()) return started;
   publisher_.Start("api-publish", 0, [this, published = false]() mutable {
     published = published || Publish();
-    return stop_->Stopped() || (published && OfferTls()) ? PeriodicWorker::kFinished : kAgainMs;
+    if (published && !stop_->Stopped()) RefreshTls();
+    return kAgainMs;
   });
+  subnet_watcher_ = std::make_unique<metadata::RecordWatcher>(
+      &services_.metadata, std::vector{efs_keys::AddedSubnets()},
+      [this](const std::vector<metadata::Record>& changed) { FollowAddedSubnets(changed); });
   return absl::OkStatus();
 }
 

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,7 +17,8 @@
 #include "common/stop_signal.h"
 #include "control/api/api_server.h"
 #include "control/status/cluster_monitor.h"
-#include "metadata/client/certificate_source.h"
+#include "metadata/client/record_watcher.h"
+#include "metadata/client/server_certificate.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::cli {
@@ -45,8 +48,11 @@ class ApiRole {
   uint16_t port() const { return server_.port(); }  // after Start
 
  private:
+  control::ApiServices ServicesFor(const control::Network& network,
+                                   metadata::MetadataClient& client);
   bool Publish();
-  bool OfferTls();
+  void RefreshTls();
+  void FollowAddedSubnets(const std::vector<metadata::Record>& changed);
 
   const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
   const control::Network network_;
@@ -58,9 +64,12 @@ class ApiRole {
   control::ClusterMonitor monitor_;
   const control::ApiServices services_;
   const metadata::CertificateSource certificate_;
-  std::unique_ptr<tls::ServerContext> tls_;  // the publisher's; null: clear text only
-  bool told_of_tls_ = false;                 // that it does not work
+  metadata::ServerCertificate tls_{vault_.get(), stop_};  // the publisher's
+  bool told_of_tls_ = false;                              // that it does not work
+  // One for each change of the subnets. Requests in flight may use an older one.
+  std::deque<control::Network> extended_networks_;
   control::ApiServer server_;
+  std::unique_ptr<metadata::RecordWatcher> subnet_watcher_;
   metadata::RecordStore network_records_;
   PeriodicWorker publisher_;  // last: it uses the rest
 };

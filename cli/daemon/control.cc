@@ -9,6 +9,7 @@
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/api_role.h"
 #include "cli/daemon/role_process.h"
+#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -39,7 +40,9 @@ class ControlProcess final : public RunningRole {
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)) {}
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)) {
+    RegisterInBackground(registration_, client_.get(), config, security_);
+  }
 
   ~ControlProcess() override {
     if (kms_ != nullptr) kms_->Stop();  // for which the API would wait
@@ -68,6 +71,7 @@ class ControlProcess final : public RunningRole {
   const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
   control::ControlRole control_;
   std::unique_ptr<ApiRole> api_;  // null: none
+  PeriodicWorker registration_;
 };
 
 absl::StatusOr<std::unique_ptr<RunningRole>> StartControl(const RoleConfig& config,

@@ -6,6 +6,7 @@
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/front_end_patience.h"
 #include "cli/daemon/role_process.h"
+#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/clock.h"
 #include "common/ip_range.h"
@@ -20,6 +21,7 @@ namespace {
 class FrontEndRole final : public RunningRole {
  public:
   ~FrontEndRole() override {
+    registration_.Stop();
     front_end_->Stop();
     // What a request still waits for ends with the clients, and then the front-end can go.
     blobs_.reset();
@@ -60,6 +62,7 @@ class FrontEndRole final : public RunningRole {
     options.read_delegations = config.read_delegations;
     front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
                                     SystemClock::Get());
+    RegisterInBackground(registration_, client_.get(), config, security);
     return front_end_->Start();
   }
 
@@ -68,6 +71,7 @@ class FrontEndRole final : public RunningRole {
   std::unique_ptr<nfs4::FrontEnd> front_end_;
   std::unique_ptr<FollowingClient> client_;
   std::unique_ptr<datastore::BlobClient> blobs_;
+  PeriodicWorker registration_;
 };
 
 absl::StatusOr<std::unique_ptr<RunningRole>> StartFrontEnd(const RoleConfig& config,

@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "control/enrolment/enrolment_service.h"
+#include "control/enrolment/revocation.h"
 #include "control/keys/vault_service.h"
 #include "control/membership/own_replica.h"
 #include "metadata/client/cluster_watcher.h"
@@ -28,6 +29,7 @@ class MetadataRole final : public RunningRole {
   ~MetadataRole() override {
     own_replica_ = nullptr;
     watcher_ = nullptr;
+    revocations_ = nullptr;
     if (vault_) vault_->Stop();
     client_ = nullptr;
     if (enrolment_) enrolment_->Stop();
@@ -73,13 +75,15 @@ class MetadataRole final : public RunningRole {
         metadata::MakeMetadataService(std::move(options), transport_.get(), SystemClock::Get());
     relay_ = std::make_unique<metadata::RelayService>(
         security, [this](calls::Target target) { return Locate(target); }, SystemClock::Get());
-    metadata::ServeMetadata(service_.get(), relay_.get(), server_.get());
+    metadata::ServeMetadata(service_.get(), relay_.get(), server_.get(),
+                            security != nullptr ? &security->revocations() : nullptr);
     if (security != nullptr) ServeEnrolment(config, security);
     // No key is told in clear, or to somebody who has not proven who it is.
     if (security != nullptr) vault_ = std::make_unique<control::VaultService>(*server_);
     if (absl::Status status = service_->Start(); !status.ok()) return status;
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
     client_ = ConnectToMetadata(config, security);
+    if (security != nullptr) revocations_ = control::WatchRevokedNodes(client_.get(), security);
     if (vault_) vault_->Open(metadata::MakeVault(client_.get(), *root_key));
     watcher_ = std::make_unique<metadata::ClusterWatcher>(client_.get(), [this](const auto& state) {
       service_->FollowPlacement(*state);
@@ -144,6 +148,7 @@ class MetadataRole final : public RunningRole {
   std::unique_ptr<metadata::MetadataService> service_;
   std::unique_ptr<metadata::MetadataClient> client_;
   std::unique_ptr<metadata::ClusterWatcher> watcher_;
+  std::unique_ptr<metadata::RecordWatcher> revocations_;
   std::unique_ptr<control::OwnReplica> own_replica_;  // null: it is a member, or somebody adds it
 };
 

@@ -3,6 +3,7 @@
 #include <sys/prctl.h>
 
 #include <CLI/CLI.hpp>
+#include <optional>
 #include <utility>
 
 #include "cli/connection/role_security.h"
@@ -13,6 +14,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "control/enrolment/renewal.h"
+#include "control/enrolment/revocation.h"
 
 namespace openefs::cli {
 namespace {
@@ -43,6 +45,8 @@ absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
   }
   const absl::StatusOr<calls::SecurityPtr> security = LoadRoleSecurity(config);
   if (!security.ok()) return security.status();
+  std::optional<control::RevocationSaver> revocations;
+  if (*security != nullptr) revocations.emplace(config.certificate, *security);
   absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
   if (!role.ok()) return role.status();
   const auto renewal = Renew(config, *security);

@@ -71,7 +71,7 @@ absl::StatusOr<std::string> FindOnlyAddress() {
   return absl::FailedPreconditionError(absl::StrCat(
       found.empty() ? "this host has no address that others could reach"
                     : absl::StrCat("this host has several addresses, ", absl::StrJoin(found, ", ")),
-      ": say with --address which one the other hosts shall use"));
+      ": choose one with --address"));
 }
 
 }  // namespace
@@ -88,7 +88,7 @@ std::string MetricsAddress(Role role, const std::string& host, int nth) {
 absl::Status CheckHostAddress(const std::string& address) {
   if (IsNumericAddress(address) && !IsIpv6(address)) return absl::OkStatus();
   return absl::InvalidArgumentError(address +
-                                    " will not do: give --address a numeric address of IPv4");
+                                    " is not usable: --address must be a numeric IPv4 address");
 }
 
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
@@ -98,12 +98,12 @@ absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
   addrinfo hints = {};
   hints.ai_socktype = SOCK_DGRAM;
   if (::getaddrinfo(host.c_str(), PortIn(peer).c_str(), &hints, &found) != 0) {
-    return absl::UnavailableError(absl::StrCat(host, ": no host of this name is known here"));
+    return absl::UnavailableError(absl::StrCat(host, ": cannot resolve this host name"));
   }
   const std::string own = SourceTowards(*found);
   ::freeaddrinfo(found);
   if (!own.empty()) return own;
-  return absl::UnavailableError(absl::StrCat(peer, ": this host has no way there"));
+  return absl::UnavailableError(absl::StrCat(peer, ": no route from this host"));
 }
 
 std::vector<std::string> NamesOfServer(const std::string& address) {

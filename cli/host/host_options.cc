@@ -25,37 +25,46 @@ void SelectLegacyFormBy(CLI::App& command, const std::string& selector,
   }
 }
 
+std::set<std::string> GivenFlags(const CLI::App& command) {
+  std::set<std::string> flags;
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->count() > 0) flags.insert(option->get_name());
+  }
+  return flags;
+}
+
 void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option("--az", options->az, "Zone of this host, such as az-a")
       ->check(CheckUtf8Option)
       ->required();
-  command.add_option("--disk", options->disks,
-                     "Directory for data, such as the mount point of a disk; once for each disk "
-                     "(one below --data-dir if left out)");
+  command.add_option(
+      "--disk", options->disks,
+      "Mount point of a data disk; repeat for each disk. Default: a directory in --data-dir");
   command
       .add_option("--class", options->storage_classes,
-                  "Storage classes that the new disks take (all if left out)")
+                  "Storage classes of the new disks. Default: all")
       ->delimiter(',')
       ->check(CLI::IsMember(StorageClassNames(0)));
   command
       .add_option("--address", options->address,
-                  "Address under which other hosts and clients reach this one (found out if left "
-                  "out)")
+                  "IPv4 address of this host for other hosts and clients. Default: detected")
       ->check(CheckUtf8Option);
   AddRolesOption(command,
-                 "What this host does (if left out all that the token admits, metadata where its "
-                 "zone has none)",
+                 "Roles of this host. Default: all that the token allows, but metadata only if the "
+                 "zone has no replica",
                  &options->roles);
-  command.add_option("--nfs-port", options->nfs_port, "Where clients mount")
+  command.add_option("--nfs-port", options->nfs_port, "NFS port")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
-  command.add_option("--config-dir", options->config_dir, "Where the configuration is kept")
+  command.add_option("--config-dir", options->config_dir, "Configuration directory")
       ->capture_default_str();
-  command.add_option("--data-dir", options->data_dir, "Where data is kept that has no disk")
+  command
+      .add_option("--data-dir", options->data_dir,
+                  "Directory for metadata, and for file data without --disk")
       ->capture_default_str();
   command.add_flag("--no-start", options->no_start,
-                   "Only write the configuration; the same command without this goes on later");
-  command.add_option("--wait", options->patience_s, "Seconds that each role has until it serves")
+                   "Only write the configuration; repeat without this flag to start");
+  command.add_option("--wait", options->patience_s, "Startup timeout of each role, in seconds")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,10 +22,13 @@ struct HostOptions {
   std::string config_dir = "/etc/openefs";
   std::string data_dir = "/var/lib/openefs";
   bool no_start = false;
-  int64_t patience_s = 120;  // for each role to serve
+  int64_t patience_s = 120;           // for each role to serve
+  std::set<std::string> given_flags;  // such as "--disk"
 };
 
 void AddHostOptions(CLI::App& command, HostOptions* options);
+// After parsing.
+std::set<std::string> GivenFlags(const CLI::App& command);
 
 // `selector` chooses the command's form of release 4417d8a, which writes one file and starts
 // nothing. It excludes the options that were added before it, but for `shared`. The caller requires

@@ -61,8 +61,8 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
   std::vector<std::string> wanted;
   for (const std::string& disk : options.disks) {
     if (!fs::is_directory(disk)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--disk ", disk, ": is no directory; a new disk needs a file system and a mount point"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("--disk ", disk, ": not a directory; format and mount the disk first"));
     }
     wanted.push_back((fs::canonical(disk) / "openefs").string());
   }

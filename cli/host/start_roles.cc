@@ -98,10 +98,9 @@ absl::Status AwaitRole(const HostOptions& options, const HostRole& role) {
     const std::string why = UnitsAreMeant(options) ? WhyNotRunning(role.Unit()) : "";
     if (!why.empty()) return absl::UnavailableError(absl::StrCat(role.name, ": ", why));
     if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
-      return absl::UnavailableError(
-          absl::StrCat(role.name, " does not serve after ", options.patience_s,
-                       " s; its log says why (journalctl -u ", role.Unit(),
-                       "). The same command goes on from here"));
+      return absl::UnavailableError(absl::StrCat(
+          role.name, " does not serve after ", options.patience_s,
+          " s; its log says why (journalctl -u ", role.Unit(), "). Repeat the command to resume"));
     }
     std::this_thread::sleep_for(kLookAgain);
   }

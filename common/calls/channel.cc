@@ -14,6 +14,7 @@
 #include "common/calls/grpc_options.h"
 #include "common/calls/methods.h"
 #include "common/calls/pending_calls.h"
+#include "common/calls/revocation_list.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
 #include "common/calls/unary_calls.h"
@@ -35,6 +36,9 @@ constexpr int64_t kLastedMs = 5'000;
 // So long the peer's refusal of a stream is the reason that calls are given. A peer that is still
 // there has said it again by then.
 constexpr int64_t kRefusalHoldsMs = 3 * kLastPauseMs;
+// Revocation is permanent, and the handshakes of a whole host would keep its former peers busy.
+constexpr int64_t kRevokedPauseMs = 60'000;
+constexpr char kRevokedRefusal[] = "the caller's certificate is revoked";
 
 // Half as long to as long: peers that lost each other at once do not come back at once.
 int64_t Jittered(int64_t pause_ms) {
@@ -64,7 +68,9 @@ PeerRights RightsOf(const std::string& address, const ExpectedPeer& peer) {
 }
 
 // What outlives the Channel while gRPC and timers still know of it.
-class ChannelCore final : public StreamOwner, public std::enable_shared_from_this<ChannelCore> {
+class ChannelCore final : public StreamOwner,
+                          public RevocationList::Listener,
+                          public std::enable_shared_from_this<ChannelCore> {
  public:
   ChannelCore(std::string address, std::shared_ptr<const Handlers> handlers,
               const ExpectedPeer& peer)
@@ -79,6 +85,10 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
         state_(IsStreamPath(path_) ? State::kConnecting : State::kUp) {}
 
   void Start() {
+    if (peer_.security != nullptr) {
+      peer_.security->revocations().Subscribe(weak_from_this());
+      OnRevocation();
+    }
     if (!IsStreamPath(path_)) return;
     StartStream();
     Later(kFirstConnectMs, &ChannelCore::GiveUpFirstConnect);
@@ -89,6 +99,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   bool IsUp();
   void Close();
 
+  void OnRevocation() override;
   void OnUp() override;
   void OnClosed(Stream& stream) override;
   void OnEnded(Stream& stream, const grpc::Status& status) override;
@@ -122,6 +133,7 @@ class ChannelCore final : public StreamOwner, public std::enable_shared_from_thi
   Mutex mu_;
   grpc::GenericStub stub_ ABSL_GUARDED_BY(mu_);
   State state_ ABSL_GUARDED_BY(mu_);
+  bool peer_is_revoked_ ABSL_GUARDED_BY(mu_) = false;  // the channel stays down
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
   // Calls that wait for the first connection, each with its timeout.
   std::vector<std::pair<Frame, int64_t>> early_ ABSL_GUARDED_BY(mu_);
@@ -140,7 +152,7 @@ void ChannelCore::Later(int64_t delay_ms, void (ChannelCore::*step)()) {
 void ChannelCore::StartStream() {
   // Under the lock, so that no event of the stream comes before stream_ is set.
   MutexLock lock(mu_);
-  if (state_ == State::kClosed) return;
+  if (state_ == State::kClosed || peer_is_revoked_) return;
   stream_ = std::make_shared<Stream>(weak_from_this(), handlers_, calls_, Stream::Excess::kRefused,
                                      rights_);
   Dial(stub_, path_, stream_);
@@ -158,6 +170,8 @@ void ChannelCore::GiveUpFirstConnect() {
 }
 
 absl::Status ChannelCore::WhyDown() const {
+  if (peer_is_revoked_)
+    return absl::UnavailableError(absl::StrCat("the certificate of ", address_, " is revoked"));
   const int64_t now_ms = SystemClock::Get()->MonotonicMs();
   if (now_ms < refused_until_ms_) return absl::PermissionDeniedError(refusal_);
   const int64_t met_ms = *met_ms_;
@@ -220,10 +234,24 @@ bool ChannelCore::IsUp() {
   return state_ == State::kUp;
 }
 
+void ChannelCore::OnRevocation() {
+  if (!peer_.security->revocations().Contains({peer_.role, peer_.node_id})) return;
+  {
+    MutexLock lock(mu_);
+    if (state_ == State::kClosed || std::exchange(peer_is_revoked_, true)) return;
+    state_ = State::kDown;
+    early_.clear();
+    if (stream_ != nullptr) stream_->Cancel();
+    calls_->FailAll(WhyDown());
+    unary_->CancelAll();
+  }
+  calls_->RunReady();
+}
+
 void ChannelCore::OnUp() {
   MutexLock lock(mu_);
   // On another thread the end of the stream may have overtaken this news.
-  if (state_ == State::kClosed || !stream_->IsUp()) return;
+  if (state_ == State::kClosed || peer_is_revoked_ || !stream_->IsUp()) return;
   state_ = State::kUp;
   refused_until_ms_ = 0;
   *met_ms_ = 0;
@@ -262,6 +290,10 @@ void ChannelCore::OnEnded(Stream&, const grpc::Status& status) {
   if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED)
     NoteRefusal(status.error_message());
   if (state_ == State::kConnecting) Later(0, &ChannelCore::GiveUpFirstConnect);
+  if (status.error_message().find(kRevokedRefusal) != std::string::npos) {
+    refused_until_ms_ += kRevokedPauseMs;
+    return Later(Jittered(kRevokedPauseMs), &ChannelCore::StartStream);
+  }
   Later(Jittered(pause_ms_), &ChannelCore::StartStream);
   pause_ms_ = std::min(pause_ms_ * 2, kLastPauseMs);
 }

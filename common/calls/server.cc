@@ -21,6 +21,7 @@
 #include "common/calls/methods.h"
 #include "common/calls/poller.h"
 #include "common/calls/reflection.h"
+#include "common/calls/revocation_list.h"
 #include "common/calls/security.h"
 #include "common/calls/stream.h"
 #include "common/check.h"
@@ -60,6 +61,7 @@ std::string ConnectionOf(const grpc::ServerContext& context) {
 // What ports and streams know of a server.
 class Accepted final : public StreamOwner,
                        public PortKeeper,
+                       public RevocationList::Listener,
                        public std::enable_shared_from_this<Accepted> {
  public:
   explicit Accepted(SecurityPtr security) : security_(std::move(security)) {}
@@ -83,6 +85,7 @@ class Accepted final : public StreamOwner,
 
   void OnCall(AcceptedPort& port) override;
   void OnPortGone() override;
+  void OnRevocation() override;
 
   void OnClosed(Stream& stream) override;
   void OnIdle(Stream& stream) override { ForgetIfDone(stream); }
@@ -102,6 +105,10 @@ class Accepted final : public StreamOwner,
     return std::make_shared<Stream>(weak_from_this(), handlers_,
                                     std::make_shared<PendingCalls>(context.peer()),
                                     Stream::Excess::kWaits, std::move(rights));
+  }
+  bool IsRevoked(const PeerRights& rights) const {
+    const tls::Identity* peer = rights.identity();
+    return peer != nullptr && security_->revocations().Contains({peer->role, peer->node_id});
   }
   void ForgetIfDone(Stream& stream);
   absl::flat_hash_set<std::shared_ptr<Stream>> Streams() const {
@@ -139,6 +146,10 @@ grpc::Status RefuseNobody(const PeerRights& rights, const std::string& path) {
   return {grpc::StatusCode::PERMISSION_DENIED, std::string(rights.RefuseNobody(path).message())};
 }
 
+grpc::Status RefuseRevoked() {
+  return {grpc::StatusCode::PERMISSION_DENIED, "the caller's certificate is revoked"};
+}
+
 void LimitTimeOfNewHost(const std::shared_ptr<AskedCall>& call) {
   if (!call->rights().is_nobody()) return;
   Timers::Get().RunAfter(kNewHostMs, [weak = std::weak_ptr(call)] {
@@ -170,6 +181,7 @@ void Accepted::Declare() {
 
 void Accepted::Start(grpc::ServerCompletionQueue* queue) {
   queue_ = queue;
+  if (security_ != nullptr) security_->revocations().Subscribe(weak_from_this());
   AwaitCall();
 }
 
@@ -189,6 +201,19 @@ void Accepted::OnCall(AcceptedPort& port) {
 void Accepted::OnPortGone() {
   MutexLock lock(mu_);
   if (--ports_ == 0) changed_.SignalAll();
+}
+
+// Admit checks under the same lock, so no call slips in between.
+void Accepted::OnRevocation() {
+  for (const auto& stream : Streams()) {
+    if (!IsRevoked(stream->rights())) continue;
+    stream->Close(RefuseRevoked());
+    stream->Cancel();
+  }
+  MutexLock lock(mu_);
+  for (AskedCall* call : asked_calls_) {
+    if (IsRevoked(call->rights())) call->Cancel();
+  }
 }
 
 void Accepted::AwaitPorts() {
@@ -211,6 +236,7 @@ grpc::Status Accepted::Begin(AcceptedPort& port) {
 
 grpc::Status Accepted::Admit(const PeerRights& rights, size_t open) const {
   if (stopping_) return {grpc::StatusCode::UNAVAILABLE, "server is stopping"};
+  if (IsRevoked(rights)) return RefuseRevoked();
   if (open >= kMaxOpen) return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many RPCs"};
   if (rights.is_nobody() && !HasRoomForNewHost(rights)) {
     ReportCutPeer(rights.address());

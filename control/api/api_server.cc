@@ -15,12 +15,12 @@ static_assert(kGraceMs < 1'000, "the API stops within a second");
 ApiServer::ApiServer(HttpServerOptions options, const ApiServices& services,
                      const std::vector<ApiAction>& actions, FormHandler forms)
     : records_(services.records),
-      dispatcher_(services, actions, std::move(forms)),
+      dispatcher_(&dispatchers_.emplace_back(services, actions, std::move(forms))),
       http_(std::make_unique<HttpServer>(
           std::move(options),
           [this](const HttpRequest& request) {
             auto page = AnswerForConsole(request);
-            return page ? *std::move(page) : dispatcher_.Handle(request);
+            return page ? *std::move(page) : dispatcher_.load()->Handle(request);
           },
           &services.clock, &services.random)) {}
 
@@ -29,6 +29,11 @@ ApiServer::~ApiServer() { Stop(); }
 absl::Status ApiServer::Start() { return http_->Start(); }
 
 uint16_t ApiServer::port() const { return http_->port(); }
+
+void ApiServer::Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions,
+                            FormHandler forms) {
+  dispatcher_ = &dispatchers_.emplace_back(services, actions, std::move(forms));
+}
 
 void ApiServer::Stop() {
   if (http_ == nullptr) return;

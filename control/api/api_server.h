@@ -3,7 +3,9 @@
 // cluster.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <vector>
 
@@ -26,6 +28,10 @@ class ApiServer {
   absl::Status Start();
   uint16_t port() const;  // after Start
 
+  // New requests use these instead of the constructor's. For rare changes, by one thread.
+  void Reconfigure(const ApiServices& services, const std::vector<ApiAction>& actions,
+                   FormHandler forms);
+
   // As HttpServer's. Not after Stop.
   void SetTls(tls::ServerContext* context) { http_->SetTls(context); }
 
@@ -35,7 +41,8 @@ class ApiServer {
 
  private:
   metadata::RecordStore& records_;
-  Dispatcher dispatcher_;
+  std::list<Dispatcher> dispatchers_;  // requests in flight may use an older one
+  std::atomic<Dispatcher*> dispatcher_;
   std::unique_ptr<HttpServer> http_;  // null: stopped
 };
 

@@ -100,7 +100,8 @@ absl::StatusOr<Enrolled> Finish(const HostRequest& host, Asked asked, const pb::
 absl::Status NobodyAnswers(const JoinToken& token, const std::vector<std::string>& reasons) {
   if (token.certificate_end_s < SystemClock::Get()->WallMs() / 1'000) {
     return absl::PermissionDeniedError(
-        "the token has ended, if this host's clock is right: make a new one with `openefs cluster "
+        "the token has expired, if this host's clock is right: make a new one with `openefs "
+        "cluster "
         "token create`");
   }
   return absl::UnavailableError(absl::StrCat("no metadata node of the token's cluster answers: ",

@@ -16,6 +16,7 @@
 #include "common/tls/authority.h"
 #include "control/enrolment/join_tokens.h"
 #include "control/enrolment/node_ids.h"
+#include "control/enrolment/revocation.h"
 #include "control/nodes/metadata_nodes.h"
 #include "control/records/system_client.h"
 #include "metadata/client/cluster_authority.h"
@@ -55,7 +56,8 @@ absl::StatusOr<Members> AskMembers(MetadataNodes& nodes, const std::shared_ptr<S
     members.lease_seconds = status.lease_seconds();
     for (const auto& peer : status.peers()) members.nodes.emplace(peer.node_id(), peer);
   }
-  if (members.nodes.empty()) return absl::UnavailableError("the metadata nodes have not begun");
+  if (members.nodes.empty())
+    return absl::UnavailableError("the metadata nodes have not formed a cluster yet");
   return members;
 }
 
@@ -68,10 +70,11 @@ HighestIds HighestOf(const Members& members, const pb::ClusterMap& map) {
   return highest;
 }
 
-void Fill(const Members& members, pb::EnrolReply* reply) {
+void Fill(const Members& members, const calls::RevocationList& revocations, pb::EnrolReply* reply) {
   reply->set_lease_seconds(members.lease_seconds);
   for (const auto& [id, peer] : members.nodes) {
-    if (peer.removed() || peer.address().empty()) continue;
+    if (peer.removed() || peer.address().empty() || revocations.Contains({Role::kMetadata, id}))
+      continue;
     pb::EnrolReply::MetadataNode* const node = reply->add_metadata_nodes();
     node->set_node_id(id);
     node->set_az(peer.az());
@@ -102,6 +105,22 @@ absl::Status Certify(const tls::Credential& authority, const pb::EnrolRequest& r
     role->set_certificate(*certificate);
   }
   return absl::OkStatus();
+}
+
+// Manually configured nodes choose their own ids, so the next free id may be revoked. Each attempt
+// takes new ids, and so passes at least one entry of the list.
+absl::StatusOr<std::vector<NodeId>> TakeUnrevokedIds(metadata::RecordStore& records,
+                                                     const HighestIds& highest,
+                                                     const std::vector<RoleRequest>& wanted,
+                                                     const calls::RevocationList& revocations) {
+  while (true) {
+    absl::StatusOr<std::vector<NodeId>> ids = TakeNodeIds(records, highest, wanted);
+    bool any_revoked = false;
+    for (size_t i = 0; ids.ok() && i < wanted.size(); ++i) {
+      any_revoked = any_revoked || revocations.Contains({wanted[i].role, (*ids)[i]});
+    }
+    if (!any_revoked) return ids;
+  }
 }
 
 int64_t EndFrom(const pb::ClusterState& state) {
@@ -225,13 +244,13 @@ absl::StatusOr<std::string> EnrolmentService::Enrol(const std::string& address,
   reply.set_cluster_id(options_.security->self().cluster_id);
   reply.set_authority(authority->certificate);
   reply.set_time_ms(now_ms);
-  Fill(*members, &reply);
+  Fill(*members, options_.security->revocations(), &reply);
   if (absl::Status filled = FillRootKey(options_.root_key_file, *wanted, &reply); !filled.ok()) {
     return filled;
   }
   metadata::RecordStore records(&Client(), stop_);
-  const absl::StatusOr<std::vector<NodeId>> ids =
-      TakeNodeIds(records, HighestOf(*members, state->map()), *wanted);
+  const absl::StatusOr<std::vector<NodeId>> ids = TakeUnrevokedIds(
+      records, HighestOf(*members, state->map()), *wanted, options_.security->revocations());
   if (!ids.ok()) return ids.status();
   const absl::Status certified =
       Certify(*authority, request, *wanted, *ids, EndFrom(*state), &reply);
@@ -251,8 +270,15 @@ absl::StatusOr<std::string> EnrolmentService::Renew(const tls::Identity& caller,
   const absl::StatusOr<Members> members =
       caller.role == Role::kMetadata ? AskMembers(metadata_nodes, stop_) : Members();
   if (!members.ok()) return members.status();
+  // This node's own list may lag behind the record.
+  metadata::RecordStore records(&Client(), stop_);
+  const absl::StatusOr<calls::NodeNames> revoked = ReadRevokedNodes(records);
+  if (!revoked.ok()) return revoked.status();
+  if (revoked->contains({caller.role, caller.node_id})) {
+    return absl::PermissionDeniedError("the caller's certificate is revoked");
+  }
   if (IsGone(state->map(), *members, caller)) {
-    return absl::PermissionDeniedError(tls::Describe(caller) + " was taken out of the cluster");
+    return absl::PermissionDeniedError(tls::Describe(caller) + " was removed from the cluster");
   }
   const absl::StatusOr<std::string> certificate =
       tls::IssueRoleCertificate(*authority, caller, request.certificate_request(), EndFrom(*state));

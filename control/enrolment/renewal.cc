@@ -58,8 +58,9 @@ absl::Status RenewCertificate(const std::string& file, const calls::SecurityPtr&
   for (const auto& [node, address] : addresses) {
     const absl::StatusOr<std::string> certificate =
         Ask(node, address, security, request.SerializeAsString());
-    last = certificate.status();
-    if (!last.ok()) continue;
+    // A refusal says more than a node that is down.
+    if (!absl::IsPermissionDenied(last)) last = certificate.status();
+    if (!certificate.ok()) continue;
     if (absl::Status same = CheckAuthority(file, *certificate); !same.ok()) return same;
     return WriteCertificateFile(file, key->key + *certificate);
   }

@@ -63,7 +63,13 @@ absl::Status PublishNetwork(metadata::RecordStore& records, const Network& netwo
     added->set_cidr(subnet.cidr);
   }
   return Decide(records, [&](Draft& draft) {
-    draft.Put(efs_keys::Network(), record);
+    pb::EfsNetwork merged = record;
+    const auto later =
+        draft.Find<pb::EfsNetwork>(efs_keys::AddedSubnets()).value_or(pb::EfsNetwork());
+    for (const pb::EfsNetwork::Subnet& subnet : later.subnets()) {
+      if (SubnetIn(network, subnet.zone()) == nullptr) *merged.add_subnets() = subnet;
+    }
+    draft.Put(efs_keys::Network(), merged);
     return true;
   });
 }

@@ -24,6 +24,8 @@ absl::StatusOr<Credential> Issue(const CertificateSource& source, Vault& vault,
   pb::VaultRequest request;
   request.mutable_certify_server()->mutable_names()->Add(source.names.begin(), source.names.end());
   request.mutable_certify_server()->set_certificate_request(key->request);
+  request.mutable_certify_server()->set_end_s(SystemClock::Get()->WallMs() / 1000 +
+                                              tls::kServerCertificateSeconds);
   const absl::StatusOr<pb::VaultReply> reply = vault.Ask(request, signal);
   if (!reply.ok()) return reply.status();
   return Credential{reply->certificate(), key->key};

@@ -14,8 +14,8 @@ namespace openefs::metadata {
 class Vault;
 
 struct CertificateSource {
-  // PEM files: the certificate, followed by those that clients need to trust it, and its key. Read
-  // at the start only. Both empty: the cluster's authority certifies a new key.
+  // PEM files: the certificate, followed by those that clients need to trust it, and its key.
+  // Both empty: the cluster's authority certifies a new key.
   std::string certificate_file;
   std::string key_file;
   // What it certifies: "*.efs.us-east-1.example.com", at least one.

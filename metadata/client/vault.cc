@@ -66,8 +66,11 @@ absl::StatusOr<pb::VaultReply> CertifyServer(RecordStore& records, const Sealing
                                              const pb::VaultRequest::CertifyServer& asked) {
   const absl::StatusOr<tls::Credential> authority = ClusterAuthority(records, root_key);
   if (!authority.ok()) return authority.status();
+  // Either host's clock may be behind.
+  const int64_t own_end_s = SystemClock::Get()->WallMs() / 1000 + tls::kServerCertificateSeconds;
+  const int64_t end_s = asked.end_s() == 0 ? 0 : std::max(asked.end_s(), own_end_s);
   absl::StatusOr<std::string> certificate = tls::CertifyServer(
-      *authority, {asked.names().begin(), asked.names().end()}, asked.certificate_request());
+      *authority, {asked.names().begin(), asked.names().end()}, asked.certificate_request(), end_s);
   if (!certificate.ok()) return certificate.status();
   pb::VaultReply reply;
   reply.set_certificate(*std::move(certificate));

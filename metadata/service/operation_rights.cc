@@ -4,11 +4,14 @@
 #include <array>
 #include <string>
 
+#include "common/calls/revocation_list.h"
 #include "common/random.h"
 #include "metadata/client/access_key_record.h"
 #include "metadata/state/shard_choice.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
+#include "proto/enrolment.pb.h"
+#include "proto/enrolment_keys.h"
 
 namespace openefs::metadata {
 namespace {
@@ -95,6 +98,18 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
   }
 }
 
+// A node registers its host once. It cannot move itself later to escape that host's revocation.
+bool RegistersOwnLocation(const tls::Identity& node, const pb::SegmentRequest& request) {
+  if (request.has_slot() || request.operations_size() != 1 || node.node_id == 0) return false;
+  const pb::ChangeRecords& records = request.operations(0).change_records();
+  if (records.changes_size() != 1 || records.conditions_size() != 1) return false;
+  const std::string key =
+      enrolment_keys::NodeLocations() + calls::FormatNodeName({node.role, node.node_id});
+  return records.conditions(0).key() == key && records.conditions(0).revision() == 0 &&
+         records.changes(0).key() == key &&
+         pb::NodeLocation().ParseFromString(records.changes(0).value());
+}
+
 bool FrontEndMayRead(const std::string& key) {
   static const auto* const kPrefixes = new std::array{
       efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
@@ -124,6 +139,7 @@ std::string ValueForFrontEnd(const pb::RecordsResult::Record& record) {
 }  // namespace
 
 bool MayRun(const tls::Identity& caller, const pb::SegmentRequest& request) {
+  if (RegistersOwnLocation(caller, request)) return true;
   if (caller.role == Role::kFrontend)
     return std::ranges::all_of(request.operations(), IsFrontEndsWork);
   if (caller.role != Role::kDataNode) return true;

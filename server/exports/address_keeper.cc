@@ -16,6 +16,10 @@ constexpr int64_t kRenewMs = 1'000;
 // For so long the one who had an address before may answer for it, too.
 constexpr int64_t kContestedMs = kLifetimeMs + HostAddresses::kSlackMs;
 
+// A new leader needs some seconds to tell which zones are orphaned. One of release dfcfc7c9 never
+// does.
+constexpr int64_t kKeepStandbysMs = 20'000;
+
 std::vector<std::string> List(const std::set<std::string>& addresses) {
   return {addresses.begin(), addresses.end()};
 }
@@ -23,11 +27,13 @@ std::vector<std::string> List(const std::set<std::string>& addresses) {
 }  // namespace
 
 void AddressKeeper::Take(const pb::FrontEndsResult& answer,
-                         const std::vector<std::string>& addresses) {
+                         const std::vector<std::string>& addresses,
+                         const AddressesByZone& foreign) {
   const int64_t now_ms = clock_->MonotonicMs();
   NoticeLapse(now_ms);
+  NoteOrphanedZones(answer, now_ms);
   // A new leader does not know yet who holds what is not held here.
-  if (answer.complete()) Divide(answer, addresses, now_ms);
+  if (answer.complete()) Divide(answer, addresses, foreign, now_ms);
   HandOver(now_ms);
   if (now_ms - renewed_ms_ >= kRenewMs) Renew(now_ms);
 }
@@ -40,16 +46,33 @@ void AddressKeeper::NoticeLapse(int64_t now_ms) {
   for (const auto& [address, holding] : std::exchange(held_, {})) lapsed_.insert(address);
 }
 
+void AddressKeeper::NoteOrphanedZones(const pb::FrontEndsResult& answer, int64_t now_ms) {
+  if (!answer.knows_orphaned_zones() && now_ms - standbys_known_ms_ < kKeepStandbysMs) return;
+  standbys_known_ms_ = now_ms;
+  standbys_.clear();
+  for (const auto& zone : answer.orphaned_zones()) {
+    standbys_[zone.zone()].assign(zone.standbys().begin(), zone.standbys().end());
+  }
+}
+
 void AddressKeeper::Divide(const pb::FrontEndsResult& answer,
-                           const std::vector<std::string>& addresses, int64_t now_ms) {
+                           const std::vector<std::string>& addresses,
+                           const AddressesByZone& foreign, int64_t now_ms) {
   std::vector<uint64_t> front_ends;
   for (const pb::FrontEnd& each : answer.front_ends()) front_ends.push_back(each.id());
   std::set<std::string> ours;
   std::vector<std::string> missing;
-  for (const std::string& address : addresses) {
-    if (HolderOf(address, front_ends) != self_) continue;
-    ours.insert(address);
-    if (!held_.contains(address)) missing.push_back(address);
+  const auto claim = [&](const std::vector<std::string>& some,
+                         const std::vector<uint64_t>& holders) {
+    for (const std::string& address : some) {
+      if (HolderOf(address, holders) != self_) continue;
+      ours.insert(address);
+      if (!held_.contains(address)) missing.push_back(address);
+    }
+  };
+  claim(addresses, front_ends);
+  for (const auto& [zone, standbys] : standbys_) {
+    if (foreign.contains(zone)) claim(foreign.at(zone), standbys);
   }
   for (auto& [address, holding] : held_) {
     if (ours.contains(address)) {

@@ -1,4 +1,5 @@
-// Gives this host its part of the addresses of the zone's mount targets.
+// Gives this host its part of the addresses of the zone's mount targets, and of the zones that
+// it stands by for while they have no front-end.
 //
 //   heartbeat answered -> which front-ends there are -> whose each address is -> take, renew, give
 //   up
@@ -39,8 +40,10 @@ class AddressKeeper {
       : self_(self), host_(std::move(host)), end_(std::move(end)), clock_(clock) {}
 
   // The system group has answered a heartbeat. `addresses`: of all mount targets of the zone, whose
-  // connections are accepted here as soon as they come.
-  void Take(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses);
+  // connections are accepted here as soon as they come. `foreign`: the same for other zones.
+  using AddressesByZone = std::map<std::string, std::vector<std::string>>;
+  void Take(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
+            const AddressesByZone& foreign = {});
 
   // Whether this host can be a holder of addresses now. Any thread.
   bool MayHold() const { return host_->IsReachable(); }
@@ -57,7 +60,8 @@ class AddressKeeper {
 
   void NoticeLapse(int64_t now_ms);
   void Divide(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
-              int64_t now_ms);
+              const AddressesByZone& foreign, int64_t now_ms);
+  void NoteOrphanedZones(const pb::FrontEndsResult& answer, int64_t now_ms);
   void HandOver(int64_t now_ms);
   void Renew(int64_t now_ms);
 
@@ -72,6 +76,8 @@ class AddressKeeper {
   // back.
   std::set<std::string> lapsed_;
   int64_t renewed_ms_ = 0;
+  std::map<std::string, std::vector<uint64_t>> standbys_;  // by orphaned zone
+  int64_t standbys_known_ms_ = 0;
 };
 
 }  // namespace openefs::nfs4

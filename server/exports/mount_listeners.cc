@@ -1,6 +1,5 @@
 #include "server/exports/mount_listeners.h"
 
-#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/udp.hpp>
@@ -32,23 +31,33 @@ bool HostHas(const std::string& address) {
 
 }  // namespace
 
-bool MountListeners::IsWanted(const metadata::Record& record) const {
-  pb::EfsMountTarget target;
-  return record.revision != 0 && target.ParseFromString(record.value) &&
-         target.state() != pb::EFS_DELETING && !target.address_rests() &&
-         std::find(zones_.begin(), zones_.end(), target.zone()) != zones_.end();
+void MountListeners::AddZone(const std::string& zone) {
+  MutexLock lock(mu_);
+  added_zones_.insert(zone);
+}
+
+void MountListeners::AdoptAddedZones(std::map<std::string, metadata::Record>* wanted) {
+  MutexLock lock(mu_);
+  for (const std::string& zone : added_zones_) {
+    if (zones_.insert(zone).second) wanted->merge(foreign_[zone]);
+  }
 }
 
 void MountListeners::Take(const std::vector<metadata::Record>& news) {
   std::map<std::string, metadata::Record> wanted;
   for (const metadata::Record& record : news) {
     if (!record.key.starts_with(efs_keys::AllMountTargets())) continue;
-    if (IsWanted(record)) {
-      wanted[record.key] = record;
+    pb::EfsMountTarget target;
+    const bool is_active = record.revision != 0 && target.ParseFromString(record.value) &&
+                           target.state() != pb::EFS_DELETING && !target.address_rests();
+    if (is_active) {
+      (zones_.contains(target.zone()) ? wanted : foreign_[target.zone()])[record.key] = record;
     } else {
+      for (auto& [zone, records] : foreign_) records.erase(record.key);
       Leave(record.key);  // before a new one may take its address
     }
   }
+  AdoptAddedZones(&wanted);
   const int64_t now_ms = clock_->MonotonicMs();
   for (const auto& [key, waiting] : waiting_) {
     if (waiting.until_ms <= now_ms) wanted.emplace(key, waiting.record);
@@ -71,17 +80,17 @@ void MountListeners::Leave(const std::string& key) {
     MutexLock lock(mu_);
     const auto served = served_.find(key);
     if (served == served_.end()) return;
-    address = served->second;
+    address = served->second.address();
     served_.erase(served);
   }
   server_->RemoveAddress(address);
   Log(LogLevel::kInfo, "server.mount_target_gone", {{"address", address}});
 }
 
-std::vector<std::string> MountListeners::Addresses() const {
-  std::vector<std::string> addresses;
+std::map<std::string, std::vector<std::string>> MountListeners::Addresses() const {
+  std::map<std::string, std::vector<std::string>> addresses;
   MutexLock lock(mu_);
-  for (const auto& [key, address] : served_) addresses.push_back(address);
+  for (const auto& [key, target] : served_) addresses[target.zone()].push_back(target.address());
   return addresses;
 }
 
@@ -97,7 +106,7 @@ MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
     }
     return Outcome::kAgain;
   }
-  if (NoteServed(record.key, target.address())) {
+  if (NoteServed(record.key, target)) {
     Log(LogLevel::kInfo, "server.mount_target",
         {{"mount_target", target.id()}, {"address", target.address()}});
   }
@@ -106,9 +115,9 @@ MountListeners::Outcome MountListeners::Serve(const metadata::Record& record) {
 }
 
 // False: that is known.
-bool MountListeners::NoteServed(const std::string& key, const std::string& address) {
+bool MountListeners::NoteServed(const std::string& key, const pb::EfsMountTarget& target) {
   MutexLock lock(mu_);
-  return served_.emplace(key, address).second;
+  return served_.emplace(key, target).second;
 }
 
 MountListeners::Outcome MountListeners::SayAvailable(const metadata::Record& record,

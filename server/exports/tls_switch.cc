@@ -14,7 +14,6 @@ constexpr char kUsualSuffix[] = "amazonaws.com";
 }  // namespace
 
 void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
-  if (context_ != nullptr) return;
   for (const metadata::Record& record : news) {
     pb::EfsNetwork network;
     const bool says = record.key == efs_keys::Network() && record.revision != 0;
@@ -22,13 +21,15 @@ void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
   }
   const bool given = !source_.certificate_file.empty() || !source_.key_file.empty();
   if (!given && source_.names.empty()) return;  // nobody could mount by the API's names yet
-  auto made = metadata::MakeServerContext(source_, *vault_, stop_);
-  if (made.ok()) {
-    context_ = *std::move(made);
-    server_->SetTls(context_.get());
+  const absl::StatusOr<bool> made = certificate_.Refresh(source_);
+  if (made.value_or(false)) {
+    told_ = false;
+    server_->SetTls(certificate_.context());
     Log(LogLevel::kInfo, "server.tls", {{"certificate", given ? source_.certificate_file : "own"}});
-  } else if (!std::exchange(told_, true)) {
-    Log(LogLevel::kWarning, "server.tls_unavailable", {{"status", made.status().ToString()}});
+  } else if (!made.ok() && !std::exchange(told_, true)) {
+    Log(LogLevel::kWarning,
+        certificate_.context() == nullptr ? "server.tls_unavailable" : "server.tls_not_renewed",
+        {{"status", made.status().ToString()}});
   }
 }
 

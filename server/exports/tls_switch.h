@@ -1,12 +1,12 @@
-// Turns TLS on at a front-end's server, as soon as that is possible.
+// Turns TLS on at a front-end's server, as soon as that is possible, and renews its certificate.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "metadata/client/certificate_source.h"
 #include "metadata/client/record_store.h"
+#include "metadata/client/server_certificate.h"
 #include "server/rpc/server.h"
 
 namespace openefs::nfs4 {
@@ -22,8 +22,7 @@ class TlsSwitch {
       : source_(std::move(files)),
         dns_suffix_(std::move(dns_suffix)),
         server_(server),
-        vault_(vault),
-        stop_(std::move(stop)) {}
+        certificate_(vault, std::move(stop)) {}
 
   // Records that are new, changed or gone, those of others among them. Called every second or so,
   // also with none: what could not be done is tried again.
@@ -35,10 +34,8 @@ class TlsSwitch {
   metadata::CertificateSource source_;
   const std::string dns_suffix_;
   rpc::TcpServer* const server_;
-  metadata::Vault* const vault_;
-  const std::shared_ptr<StopSignal> stop_;
-  std::unique_ptr<tls::ServerContext> context_;  // null: clear text only
-  bool told_ = false;                            // that it does not work
+  metadata::ServerCertificate certificate_;
+  bool told_ = false;  // that it does not work
 };
 
 }  // namespace openefs::nfs4

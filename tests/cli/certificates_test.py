@@ -12,12 +12,14 @@ import pathlib
 import shutil
 import socket
 import ssl
+import struct
 import subprocess
 import tempfile
 import unittest
 import urllib.request
 
 import dev
+import nfs
 from dev import wait
 
 CLUSTER_ID = "5f0c2e7a9b1d4c3e8f60718293a4b5c6"
@@ -336,6 +338,63 @@ class OwnAuthorityTest(unittest.TestCase):
                     self.assertEqual(self.frames(port, call, certificate), [], (port, why))
                 self.assertEqual(self.frames(port, call, tls=False), [], port)
         self.assertAllServe()
+
+    def restart(self, role):
+        os.remove(self.host.path(role + ".log"))
+        self.processes[role] = self.host.start(role, self.host.path(role + ".yaml"))
+
+    def test_a_revoked_certificate_is_refused_after_a_restart_too(self):
+        host, stolen = self.host, self.issue("control/9")
+        self.assertIn("store", self.refusal("datanode", stolen))
+        revoke = ["cluster", "certificates", "revoke", "--yes", "--config", host.path("control.yaml"), "--node"]
+        self.assertIn("ROLE/ID", host.run(*revoke, "control").stderr)
+        wait(lambda: host.run(*revoke, "control/9").returncode == 0)
+        self.assertIn("revoked", self.refusal("metadata", stolen, "Administration/RenewCertificate"))
+        wait(lambda: "control.revocations_saved" in host.log("datanode"))
+        self.assertIn("revoked", self.refusal("datanode", stolen))
+        for role in self.CALLS:
+            self.processes[role].terminate()
+            self.processes[role].wait()
+        saved = pathlib.Path(host.path("datanode1-ca-1.key.revoked"))
+        text = saved.read_text()
+        for damaged in "", text.replace("control/9", "control/8"):
+            saved.write_text(damaged)
+            self.assertIn("cannot read the list", host.run("datanode", "--config", host.path("datanode.yaml")).stderr)
+        saved.write_text(text)
+        for role in "datanode", "metadata":  # the data node has nobody to ask
+            self.restart(role)
+            self.assertIn("revoked", self.refusal(role, stolen))
+        wait(lambda: host.run("fs", "list", "--config", host.path("control.yaml")).returncode == 0)
+
+        def all_serve():
+            with contextlib.suppress(OSError, struct.error):  # a role has not reconnected yet
+                self.assertAllServe()
+                return True
+        wait(all_serve)
+
+    def test_clients_see_a_replaced_certificate_without_a_restart(self):
+        host = self.host
+        host.add_ports(["nfs-2", "api-2"])
+        self.openssl("req", "-x509", *self.new_key("clients"), "-out", "clients.pem")
+        settings = ["tls_certificate: " + host.path("clients.pem"), "tls_key: " + host.path("clients.key"), "nfs_listen: [127.0.0.1]",
+                    "nfs_port: %d" % host.ports["nfs-2"], "api_listen: 127.0.0.1:%d" % host.ports["api-2"]]
+        for role, port, root_key in ("frontend", "nfs-2", None), ("control", "api-2", "root-key"):
+            config = host.config(role, role + "-2", root_key, 2, self.issue(role + "/2"), host.path("ca.pem"), more=settings)
+            self.addCleanup(host.start(role, config, role + "-2").terminate)
+            before = wait(lambda: host.speaks_tls(port))
+        with client_context().wrap_socket(socket.create_connection(("127.0.0.1", host.ports["nfs-2"]), LIMIT_SECONDS)) as connected:
+            def call_null():
+                connected.sendall(nfs.u32(0x80000028, 7, 0, 2, 100003, 4, 0, 0, 0, 0, 0))
+                self.assertEqual(connected.recv(28)[4:12], nfs.u32(7, 1))
+            call_null()
+            pathlib.Path(host.path("clients.pem")).write_text("half written")
+            wait(lambda: "server.tls_not_renewed" in host.log("frontend-2"))
+            self.assertEqual(host.shown("nfs-2"), before)
+            self.openssl("req", "-x509", *self.new_key("clients"), "-out", "clients.pem")
+            renewed = ssl.PEM_cert_to_DER_cert(pathlib.Path(host.path("clients.pem")).read_text())
+            for port in "nfs-2", "api-2":
+                wait(lambda: host.shown(port) == renewed)
+            call_null()
 
     def test_a_segment_is_taken_as_a_unary_call(self):
         self.assertIn("expired on", self.refusal("metadata", self.bad["expired on"], "Metadata/Run"))

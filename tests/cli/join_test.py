@@ -21,6 +21,9 @@ import tempfile
 import unittest
 import unittest.mock
 
+import boto3
+import botocore.config
+
 import nfs
 from aws_mock import AwsMock
 from ports import free_port
@@ -106,6 +109,12 @@ class Host:
         for config in list(self.roles):
             self.start(re.match(r"[a-z]+", os.path.basename(config))[0], config)
 
+    def run(self, *words, typed=""):
+        """Runs a command with this host's control node's configuration. Returns the same as set_up."""
+        ended = subprocess.run([OPENEFS, *words, "--config", self.path("etc/control.yaml")], input=typed,
+                               capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        return ended.returncode, ended.stdout, ended.stderr.splitlines()
+
     def status(self):
         said = subprocess.run([OPENEFS, "cluster", "status", "--json", "--config", self.path("etc/control.yaml")],
                               capture_output=True, text=True, timeout=LIMIT_SECONDS)
@@ -180,6 +189,98 @@ class JoinTest(Hosts):
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
 
+    def test_an_operator_adds_subnets_and_replaces_hosts(self):
+        first, second, third, new = self.hosts[:4]
+        token = self.init(first)
+        for host, zone in zip((second, third), ZONES[1:]):
+            self.join(host, token, zone)
+        self.check_subnets_are_added(first, second)
+        self.check_no_flag_is_ignored(first, second, token)
+        self.check_a_dead_host_is_replaced(second, third, new)
+        self.check_a_stolen_host_is_locked_out(second, new)
+
+    def succeed(self, host, *words, typed=""):
+        """Repeats a command that refuses while a node is late, and returns its output."""
+        def attempt():
+            code, said, errors = host.run(*words, typed=typed)
+            if code != 0:
+                print(*words, errors)
+            return code == 0 and [said]
+        return wait_for(attempt, " ".join(words))[0]
+
+    def await_refusal(self, host, why, *words):
+        """The command never succeeds. A node that is late may give it another reason first."""
+        def attempt():
+            code, said, errors = host.run(*words)
+            self.assertEqual(code, 1, said)
+            return why in errors[-1]
+        wait_for(attempt, "refused: " + why)
+
+    def check_subnets_are_added(self, first, second):
+        ranges = [host.address.rsplit(".", 1)[0] + ".128/25" for host in self.hosts[:3]]
+        self.init(first, "--subnet", "az-a=" + ranges[0])
+        for wrong, why in ("az-a=" + ranges[1], "already has"), ("az-b=" + ranges[0], "overlaps"), ("az-b=::1/64", "IPv4"), ("az-b", "ZONE=RANGE"):
+            self.await_refusal(second, why, "cluster", "add-subnet", wrong)
+        self.succeed(second, "cluster", "add-subnet", *map("=".join, zip(ZONES, ranges)))
+        key = dict(re.findall(r"(AWS_\w+)=(\S+)", self.succeed(second, "access", "create", "ann")))
+        ec2 = boto3.client("ec2", endpoint_url=f"http://{second.address}:2999", region_name="us-east-1",
+                           aws_access_key_id=key["AWS_ACCESS_KEY_ID"], aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"],
+                           config=botocore.config.Config(proxies={}))
+        wait_for(lambda: sorted(each["CidrBlock"] for each in ec2.describe_subnets()["Subnets"]) == ranges, "a running API has them")
+        ec2.close()
+        control = first.path("etc/control.yaml")  # it names no subnet
+        first.roles[control].kill()
+        first.roles[control].wait()
+        first.start("control", control)
+        wait_for(lambda: self.offers_https(first.address), "it has published its network, which it does before this")
+        self.assertEqual(self.succeed(first, "fs", "create", "web").count("mount -t nfs4"), 3)
+
+    def check_no_flag_is_ignored(self, first, second, token):
+        changed = [("--nfs-port", "12050"), ("--address", self.hosts[5].address), ("--data-dir", self.hosts[5].directory), ("--class", "ia")]
+        for flag in *changed, ("--region", "eu-west-1"), ("--lease-seconds", "30"):
+            self.assert_refused(first.set_up("init", "--az", ZONES[0], "--config-dir", first.path("etc"), *flag), flag[0] + " differs")
+        again = ["join", token, "--az", ZONES[1], "--config-dir", second.path("etc"), "--no-start"]
+        self.assert_refused(second.set_up(*again, *changed[0]), "--nfs-port differs")
+        self.assertIn("--disk has no effect", second.set_up(*again, "--roles", "frontend", "--disk", second.directory)[2][0])
+
+    def check_a_dead_host_is_replaced(self, admin, dead, new):
+        data = random.Random(1).randbytes(128 << 10)
+        with nfs.mount(admin.address, NFS_PORT) as client:
+            wait_for(lambda: client.write(b"kept", data) == nfs.OK, "a file is written")
+        replace = ["cluster", "replace-host", dead.address]
+        self.await_refusal(admin, "no host", "cluster", "replace-host", "nobody")
+        self.await_refusal(admin, "still answers", *replace, "--yes")
+        dead.stop(signal.SIGKILL)
+        self.await_refusal(admin, "not confirmed", *replace)
+        with subprocess.Popen([OPENEFS, *replace, "--yes", "--config", admin.path("etc/control.yaml")], stdout=subprocess.PIPE) as interrupted:
+            any(line.startswith(b"removed metadata") for line in interrupted.stdout)
+            interrupted.kill()
+        for _ in range(2):
+            said = self.succeed(admin, *replace, typed="replace\n")
+            self.assertIn("revoked the certificates of metadata/3 datanode/3 frontend/3 control/3", said)
+        token, zone, roles = re.search(r"^openefs cluster join (\S+) --az (\S+) --roles (\S+)$", said, re.M).groups()
+        code, _, errors = new.set_up("join", token, *new.options(zone), "--roles", roles)
+        self.assertEqual(code, 0, errors)
+        self.assertIn("cannot take over the mount targets of az-a", "".join(errors))
+        wait_for(lambda: (now := admin.status())["whole"] and [each["voters"] for each in now["groups"]] == [[1, 2, 4]] * 2, "it is healthy")
+        wait_for(lambda: admin.run("fsck", "--data")[0] == 0, "all fragments are rebuilt")
+        with nfs.mount(new.address, NFS_PORT) as client:
+            wait_for(lambda: client.read(b"kept", len(data)) == data, "the new host serves the file")
+
+    def check_a_stolen_host_is_locked_out(self, admin, stolen):
+        """It goes on running, and leads the metadata groups."""
+        revoke = ["cluster", "certificates", "revoke", "--yes"]
+        self.await_refusal(admin, "another host", *revoke, admin.address)
+        self.succeed(admin, "cluster", "transfer", "--to", "4")
+        self.assertIn("root key", self.succeed(admin, *revoke, stolen.address))
+        listed = self.succeed(admin, "cluster", "certificates", "list").splitlines()
+        self.assertEqual([line.split()[-1] for line in listed if stolen.address in line], ["revoked"] * 4)
+        saved = pathlib.Path(admin.path("etc/certificates"))
+        wait_for(lambda: sum("metadata/4" in path.read_text() for path in saved.rglob("*.revoked")) == 4, "every role knows")
+        renew = [OPENEFS, "cluster", "certificates", "renew", "frontend", "--config", stolen.path("etc/frontend.yaml")]
+        wait_for(lambda: "caller's certificate is revoked" in subprocess.run(renew, capture_output=True, text=True).stderr, "no renewal")
+        self.assertIn("removed metadata/4", self.succeed(admin, "cluster", "replace-host", stolen.address, "--yes"))
+
     def check_commands_find_their_host(self, host):
         def run(*words):
             return subprocess.run([os.path.abspath(OPENEFS), *words], env={**os.environ, "OPENEFS_CONFIG_DIR": host.path("etc")},
@@ -234,9 +335,12 @@ class JoinTest(Hosts):
         for node in "3", "6":  # nobody is left in their zone to take their places
             wait_for(lambda: first.status()["data_nodes"][int(node) - 1]["status"] == "down", "a data node is missed")
             run("cluster", "remove", "--node", node, "--lost")
+        self.await_refusal(first, "would have no quorum", "cluster", "certificates", "revoke", "--yes", self.hosts[1].address)
         checked = subprocess.run([OPENEFS, "fsck", "--data", "--config", first.path("etc/control.yaml")], capture_output=True, text=True)
         self.assertEqual(checked.returncode, 1, checked.stdout)
         self.assertIn("2 of 2 blobs lack fragments; some of their slots have no data node", checked.stdout)
+        self.hosts[3].stop(signal.SIGKILL)
+        self.await_refusal(first, "last readable copy", "cluster", "replace-host", "--yes", self.hosts[3].address)
 
     def test_leaving_stops_no_units_of_another_configuration(self):
         """The units of a host are those of /etc/openefs, which may be another cluster's."""

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Leadership follows a client. Zones a and b lose their link while zone a leads. Then a data disk fails as well.
+"""Leadership follows a client. Zone c loses its front-end for a while. Zones a and b lose their link while zone a leads.
+Then a data disk fails as well.
 
 usage: partition_test.py OPENEFS_BINARY
 
@@ -11,6 +12,8 @@ import glob
 import json
 import os
 import random
+import re
+import struct
 import subprocess
 import sys
 import tempfile
@@ -72,8 +75,29 @@ class PartitionTest(unittest.TestCase):
         self.cluster("heal", "az-c")
         wait_for(connects, "zone c reaches zone a again")
 
+    def check_another_zone_takes_a_mount_target(self):
+        def local(verb, *words):
+            return self.cluster(verb, *words).stdout
+
+        def call(what):
+            try:
+                with nfs.Client(address, 2049) as client:
+                    return what(client)
+            except (OSError, struct.error):  # the address is moving
+                return None
+        created = local("exec", OPENEFS, "fs", "create", "floating", "--config", self.directory + "/nodes/control-a.yaml")
+        address = re.search(r"10\.77\.3\.\d+", created)[0]
+        wait_for(lambda: call(lambda client: client.write(b"kept", b"data")) == nfs.OK, "zone c serves")
+        for verb, holders in ("kill", ("frontend-a", "frontend-b")), ("start", ("frontend-c",)):
+            began = time.monotonic()
+            local(verb, "frontend-c")
+            wait_for(lambda: local("holders", address).strip() in holders, f"one of {holders} has the address")
+            wait_for(lambda: call(lambda client: client.read(b"kept", 4)) == b"data", "it serves the same file system")
+            print(f"the mount target had moved {time.monotonic() - began:.1f} s after the {verb}")
+
     def test_clients_go_on_and_status_names_the_faults(self):
         self.check_leadership_follows()
+        self.check_another_zone_takes_a_mount_target()
         clients = [self.enterContext(nfs.mount(f"10.77.{zone}.31", 2049)) for zone in (1, 2)]
         wait_for(self.zone_a_leads, "zone a leads")
         # One direction only: packets from zone a to zone b vanish.

@@ -236,7 +236,7 @@ class PackageTest(unittest.TestCase):
             return
         left = host.run("openefs", "cluster", "leave", check=False, timeout=900)
         self.assertEqual(left.returncode, 1, left.stdout)
-        self.assertIn("nobody could take the data", left.stderr)
+        self.assertIn("cannot drain this host", left.stderr)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
 
 #include "common/calls/channel.h"
 #include "common/calls/methods.h"
+#include "common/calls/revocation_list.h"
 #include "common/metrics/metrics.h"
 #include "tests/common/calls/after_unlock.h"
 #include "tests/common/captured_log.h"
@@ -364,6 +365,33 @@ TEST_CASE("files that do not fit together are refused in one line that names one
   refused({files.certificate, files.key, files.certificate}, files.certificate,
           "not a CA certificate");
   refused({"/nowhere", files.key, files.authority}, "/nowhere", "");
+}
+
+TEST_CASE("a revoked peer loses its open connection and gets no new one", "[hosts]") {
+  const Credential authority = NewAuthority();
+  const Member server_files(authority, kServer);
+  const Member caller_files(authority, {kTestCluster, "az-a", Role::kFrontend, 1});
+  const Member other_files(authority, {kTestCluster, "az-a", Role::kFrontend, 2});
+  const SecurityPtr serving = server_files.Load();
+  const SecurityPtr calling = caller_files.Load();
+  const std::unique_ptr<Server> server = Serve(serving);
+  const auto channel = MakeChannel(AddressOf(*server), nullptr, {calling, Role::kMetadata, 2});
+  const auto other =
+      MakeChannel(AddressOf(*server), nullptr, {other_files.Load(), Role::kMetadata, 2});
+  Await([&] { return channel->IsUp() && other->IsUp(); });
+  REQUIRE(CallOnce(*channel, Method::kMetadataExecute).ok());
+
+  SECTION("the caller") { serving->revocations().Add({{Role::kFrontend, 1}}); }
+  SECTION("the server") { calling->revocations().Add({{Role::kMetadata, 2}}); }
+  CHECK_FALSE(CallOnce(*channel, Method::kMetadataExecute).ok());
+  CHECK_FALSE(CallOnce(*channel, Method::kRenewCertificate).ok());
+  Await([&] { return server->streams() == 1; });
+  Await([&] {
+    const absl::Status anew = CallOnce(*server, calling, Method::kMetadataStatus);
+    REQUIRE_FALSE(anew.ok());
+    return anew.message().find("is revoked") != std::string::npos;
+  });
+  CHECK(CallOnce(*other, Method::kMetadataExecute).ok());
 }
 
 }  // namespace openefs::calls

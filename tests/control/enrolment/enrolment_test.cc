@@ -301,7 +301,7 @@ TEST_CASE("a token's certificate holds for its id and its time alone") {
   changed = good;
   changed.certificate_end_s = SystemClock::Get()->WallMs() / 1000 - 10;
   changed.signature = cluster.Sign(changed);
-  CHECK_THAT(Enrol(changed, kDisk).status().ToString(), Catch::Contains("the token has ended"));
+  CHECK_THAT(Enrol(changed, kDisk).status().ToString(), Catch::Contains("the token has expired"));
   changed.signature.clear();
   CHECK_THAT(JoinToken::Parse(changed.ToString()).status().ToString(),
              Catch::Contains("copy the whole word"));

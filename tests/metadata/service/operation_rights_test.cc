@@ -182,4 +182,20 @@ TEST_CASE("a front-end sees a damaged access key as disabled", "[text]") {
   }
 }
 
+TEST_CASE("a node registers only its own location, and only once", "[hosts]") {
+  const auto may_put = [](const std::string& key, uint64_t revision) {
+    pb::SegmentRequest request = Put(key);
+    auto* condition = request.mutable_operations(0)->mutable_change_records()->add_conditions();
+    condition->set_key(key);
+    condition->set_revision(revision);
+    return MayRun(kDataNode, request);
+  };
+  const std::string own = enrolment_keys::NodeLocations() + "datanode/7";
+  CHECK(may_put(own, 0));
+  CHECK_FALSE(may_put(own, 5));
+  CHECK_FALSE(MayRun(kDataNode, Put(own)));
+  CHECK_FALSE(may_put(enrolment_keys::NodeLocations() + "frontend/7", 0));
+  CHECK_FALSE(may_put(enrolment_keys::RevokedNodes(), 0));
+}
+
 }  // namespace openefs::metadata

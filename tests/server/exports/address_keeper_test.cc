@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "metadata/service/front_end_table.h"
+#include "server/exports/standby_zones.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -83,6 +84,8 @@ struct Member {
   Host host;
   AddressKeeper keeper;
   bool reaches_metadata = true;
+  std::string az = "az-a";
+  bool stands_by = false;  // for az-a
 };
 
 struct Zone {
@@ -111,10 +114,14 @@ struct Zone {
     pb::FrontEndHeartbeat heartbeat;
     heartbeat.set_leaving(leaving);
     heartbeat.mutable_self()->set_id(id);
-    heartbeat.mutable_self()->set_az("az-a");
+    Member& member = front_ends.at(id);
+    heartbeat.mutable_self()->set_az(member.az);
+    if (member.stands_by) heartbeat.mutable_self()->add_standby_zones("az-a");
     heartbeat.mutable_self()->set_holds_addresses(front_ends.at(id).keeper.MayHold());
     const pb::OperationResult answer = table.Hear(heartbeat, clock.MonotonicMs());
-    if (!leaving) front_ends.at(id).keeper.Take(answer.front_ends(), addresses);
+    if (leaving) return;
+    if (member.az == "az-a") return member.keeper.Take(answer.front_ends(), addresses);
+    member.keeper.Take(answer.front_ends(), {}, {{"az-a", addresses}});
   }
 
   // How many of the addresses lead to that front-end. Each must lead to a host that has it.
@@ -263,6 +270,37 @@ TEST_CASE("an address that somebody else has put there is neither renewed nor ta
   zone.Run(5'000);
   CHECK(front_end.host.until_ms.empty());
   CHECK(front_end.keeper.held() == 0);
+}
+
+TEST_CASE("zones in the same network take over a dead zone's addresses and return them",
+          "[hosts]") {
+  Zone zone(1);
+  for (const uint64_t id : {2, 3, 4}) {
+    Member& other = zone.Join(id);
+    other.az = "az-" + std::to_string(id);
+    other.stands_by = id != 4;
+  }
+  bool& is_alive = zone.front_ends.at(1).reaches_metadata;
+  is_alive = false;
+  zone.Run(4'000);
+  CHECK(zone.Reached(2) + zone.Reached(3) == 0);  // it may only be restarting
+  zone.Run(2'000);
+  CHECK(zone.Reached(2) + zone.Reached(3) == zone.addresses.size());
+  zone.table.Reset(zone.clock.MonotonicMs());
+  zone.Run(8'000);
+  CHECK(zone.front_ends.at(2).host.sent_away.empty());
+  zone.CheckEachHasOneHost();
+  is_alive = true;
+  zone.Run(3'000);
+  CHECK(zone.Reached(1) == zone.addresses.size());
+  zone.CheckEachHasOneHost();
+}
+
+TEST_CASE("a subnet is on-link only if the interface's network contains all of it", "[hosts]") {
+  CHECK(IsOnLink("lo", "127.3.0.0/24"));
+  CHECK_FALSE(IsOnLink("lo", "126.0.0.0/7"));
+  CHECK_FALSE(IsOnLink("lo", "192.0.2.0/24"));
+  CHECK_FALSE(IsOnLink("no-such0", "127.3.0.0/24"));
 }
 
 }  // namespace

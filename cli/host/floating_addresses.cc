@@ -1,0 +1,59 @@
+#include "cli/host/floating_addresses.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "cli/host/addresses.h"
+#include "cli/host/start_roles.h"
+#include "common/text.h"
+#include "control/records/system_client.h"
+#include "server/exports/host_addresses.h"
+#include "server/exports/standby_zones.h"
+
+namespace openefs::cli {
+
+// Subnets may be added later. But a front-end with an interface does not start without two
+// capabilities, so it gets one in advance only where its unit can grant them.
+std::string ChooseFloatingInterface(const HostOptions& options, const std::string& address,
+                                    bool has_subnets) {
+  std::string interface = FindInterface(address);
+  if (has_subnets || interface.empty()) return interface;
+  return UnitsAreMeant(options) && nfs4::MakeInterfaceAddresses(interface).ok() ? interface : "";
+}
+
+void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network) {
+  const std::string& interface = front_end.mount_target_interface;
+  for (const control::Subnet& subnet : network.subnets) {
+    if (subnet.zone == front_end.az || nfs4::IsOnLink(interface, subnet.cidr)) continue;
+    const std::string why = interface.empty()
+                                ? "it has no mount_target_interface"
+                                : subnet.cidr + " is outside the network of " + interface;
+    std::fprintf(
+        stderr, "note: this host cannot take over the mount targets of %s if that zone fails: %s\n",
+        EscapeUnprintable(subnet.zone).c_str(), EscapeUnprintable(why).c_str());
+  }
+}
+
+absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
+                                      const std::vector<control::ZoneSubnet>& subnets) {
+  pb::Operation operation;
+  operation.mutable_list_front_ends()->set_without_clients(true);
+  const auto listed = control::ExecuteOne(client, kSystemGroup, std::move(operation));
+  if (!listed.ok()) return listed.status();
+  for (const control::ZoneSubnet& subnet : subnets) {
+    const auto holds = [&](const pb::FrontEnd& each) {
+      return each.az() == subnet.zone && each.holds_addresses();
+    };
+    if (std::ranges::any_of(listed->front_ends().front_ends(), holds)) continue;
+    std::fprintf(
+        stderr,
+        "note: no running front-end of %s takes floating addresses. Unless the range is static "
+        "or behind a load balancer, set mount_target_interface in frontend.yaml there and run "
+        "`openefs cluster restart`\n",
+        EscapeUnprintable(subnet.zone).c_str());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,25 @@
+// What `cluster init`, `join` and `add-subnet` decide and report about mount target addresses.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cli/host/host_options.h"
+#include "common/config/role_config.h"
+#include "control/resources/network.h"
+
+namespace openefs::cli {
+
+// The mount_target_interface of a new front-end at `address`; empty: none.
+std::string ChooseFloatingInterface(const HostOptions& options, const std::string& address,
+                                    bool has_subnets);
+
+// Says on standard error which zones' mount targets this front-end cannot take over.
+void ReportZonesWithoutFailover(const RoleConfig& front_end, const control::Network& network);
+
+// Says on standard error which of these zones have no front-end that takes floating addresses.
+absl::Status ReportZonesWithoutHolder(metadata::MetadataClient& client,
+                                      const std::vector<control::ZoneSubnet>& subnets);
+
+}  // namespace openefs::cli

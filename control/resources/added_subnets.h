@@ -1,0 +1,26 @@
+// Subnets that were added to a running cluster. They have a record of their own, because every
+// control node rewrites the network's record from its configuration when it starts.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "control/resources/network.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control {
+
+// INVALID_ARGUMENT: one of `added` has no usable address, overlaps another range, or its zone has
+// another range. Repeating a subnet of `existing` is allowed. Pure.
+absl::Status CheckNewSubnets(std::vector<ZoneSubnet> existing,
+                             const std::vector<ZoneSubnet>& added);
+
+// Adds all of them or none. Idempotent and blocking. Errors as above and as ReadNetwork's.
+absl::Status AddSubnets(metadata::RecordStore& records, const std::string& cluster_id,
+                        const std::vector<ZoneSubnet>& subnets);
+
+// `added` is the record efs_keys::AddedSubnets. A zone keeps the range that `configured` gives it.
+Network WithAddedSubnets(Network configured, const pb::EfsNetwork& added);
+
+}  // namespace openefs::control
