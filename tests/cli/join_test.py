@@ -233,7 +233,8 @@ class JoinTest(Hosts):
         first.roles[control].wait()
         first.start("control", control)
         wait_for(lambda: self.offers_https(first.address), "it has published its network, which it does before this")
-        self.assertEqual(self.succeed(first, "fs", "create", "web").count("mount -t nfs4"), 3)
+        self.succeed(first, "fs", "create", "web")
+        wait_for(lambda: first.run("fs", "describe", "web")[1].count("mount -t nfs4") == 3, "each zone has a mount target")
 
     def check_no_flag_is_ignored(self, first, second, token):
         changed = [("--nfs-port", "12050"), ("--address", self.hosts[5].address), ("--data-dir", self.hosts[5].directory), ("--class", "ia")]

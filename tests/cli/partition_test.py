@@ -85,8 +85,9 @@ class PartitionTest(unittest.TestCase):
                     return what(client)
             except (OSError, struct.error):  # the address is moving
                 return None
-        created = local("exec", OPENEFS, "fs", "create", "floating", "--config", self.directory + "/nodes/control-a.yaml")
-        address = re.search(r"10\.77\.3\.\d+", created)[0]
+        floating = ["floating", "--config", self.directory + "/nodes/control-a.yaml"]
+        local("exec", OPENEFS, "fs", "create", *floating)
+        address = re.search(r"10\.77\.3\.\d+", local("exec", OPENEFS, "fs", "describe", *floating))[0]
         wait_for(lambda: call(lambda client: client.write(b"kept", b"data")) == nfs.OK, "zone c serves")
         for verb, holders in ("kill", ("frontend-a", "frontend-b")), ("start", ("frontend-c",)):
             began = time.monotonic()
