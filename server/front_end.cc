@@ -175,6 +175,8 @@ class FrontEndImpl final : public FrontEnd {
     self.set_az(options_.az);
     self.set_known_rules(metadata::kKnownRules);
     self.set_host(HostName());
+    if (!options_.listen.empty()) self.add_listen(options_.listen.front());
+    for (const std::string& zone : options_.serve_mount_targets) self.add_zones(zone);
     self.set_holds_addresses(keeper_ != nullptr);
     return std::make_unique<FrontEndAgent>(
         metadata_, clock_, std::move(self),

@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 #include <chrono>
+#include <cstdio>
 #include <thread>
 #include <utility>
 
@@ -21,9 +22,6 @@ namespace {
 
 namespace json = boost::json;
 
-// A file system is there in a second; a mount target once its front-end has looked, and its address
-// has rested (control/provisioning/release_addresses.cc).
-constexpr int64_t kPatienceMs = 90'000;
 constexpr auto kPause = std::chrono::milliseconds(100);
 
 // Where the action's URI or its method has each of them.
@@ -142,18 +140,23 @@ absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id
   return absl::NotFoundError("there is no file system " + id);
 }
 
-absl::StatusOr<json::object> EfsCalls::AwaitAvailable(const std::string& action,
-                                                      const std::string& list,
-                                                      const json::object& members) {
-  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kPatienceMs;
+absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id) {
+  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  bool announced = false;
   while (true) {
-    auto found = Call(action, members);
+    auto found = Call("DescribeFileSystems", {{"FileSystemId", id}});
     if (!found.ok()) return found.status();
-    json::object& item = found->at(list).as_array().at(0).as_object();
+    json::object& item = found->at("FileSystems").as_array().at(0).as_object();
     if (ToText(item.at("LifeCycleState")) == "available") return std::move(item);
-    if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
-      return absl::DeadlineExceededError(absl::StrCat(
-          "still not available after ", kPatienceMs / 1'000, " s: ", json::serialize(item)));
+    const int64_t waited_ms = SystemClock::Get()->MonotonicMs() - began_ms;
+    if (waited_ms > kAvailableTimeoutMs) {
+      return absl::DeadlineExceededError(
+          absl::StrCat(id, " was created, but is not available after ", kAvailableTimeoutMs / 1'000,
+                       " s: see `openefs cluster status`"));
+    }
+    if (waited_ms > kAnnounceWaitMs && !std::exchange(announced, true)) {
+      std::fprintf(stderr, "waiting for a control node and a metadata group to set up %s\n",
+                   id.c_str());
     }
     std::this_thread::sleep_for(kPause);
   }

@@ -16,6 +16,11 @@
 
 namespace openefs::cli {
 
+// A file system is there in a second; a mount target once its front-end has looked, and its address
+// has rested (control/provisioning/release_addresses.cc).
+inline constexpr int64_t kAvailableTimeoutMs = 90'000;
+inline constexpr int64_t kAnnounceWaitMs = 2'000;
+
 // A string as it is, anything else as JSON.
 std::string ToText(const boost::json::value& value);
 
@@ -35,10 +40,8 @@ class EfsCalls {
   absl::StatusOr<std::string> FindFileSystem(const std::string& id_or_name);
   absl::StatusOr<pb::EfsFileSystem> ReadFileSystem(const std::string& id);
 
-  // Until an item, described by `action` under `list`, is "available". DEADLINE_EXCEEDED.
-  absl::StatusOr<boost::json::object> AwaitAvailable(const std::string& action,
-                                                     const std::string& list,
-                                                     const boost::json::object& members);
+  // Until it is "available"; a long wait is explained on standard error. DEADLINE_EXCEEDED.
+  absl::StatusOr<boost::json::object> AwaitFileSystem(const std::string& id);
 
   // Finds the root key and the outside KMS, as an API server has them. Without them these calls
   // encrypt nothing and open no key. Errors as FindRootKey's and FindKms's.

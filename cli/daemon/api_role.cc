@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/remote_blobs.h"
 #include "cli/host/addresses.h"
 #include "cli/output/mount_line.h"
 #include "common/clock.h"
@@ -71,7 +72,8 @@ ApiRole::ApiRole(metadata::MetadataClient* client,
       vault_(metadata::MakeVault(client, root_key_)),
       outside_kms_(std::move(outside_kms)),
       records_(client),
-      monitor_(client, control::MetadataNodes(metadata_nodes, std::move(security)), stop_),
+      monitor_({client, control::MetadataNodes(metadata_nodes, security), RemoteDataNodes(security),
+                stop_}),
       services_(ServicesFor(network_, *client)),
       certificate_{files.certificate_file, files.key_file, NamesOfServer(http.addresses.front()),
                    tls::ClientCertificates::kNone},

@@ -19,6 +19,7 @@
 #include "control/outside_kms/outside_kms.h"
 #include "control/resources/network.h"
 #include "control/role/control_role.h"
+#include "control/status/health_metrics.h"
 
 namespace openefs::cli {
 namespace {
@@ -40,7 +41,9 @@ class ControlProcess final : public RunningRole {
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)) {
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)),
+        health_(client_.get(), control::MetadataNodes(AddressesOf(config), security_),
+                RemoteDataNodes(security_)) {
     RegisterInBackground(registration_, client_.get(), config, security_);
   }
 
@@ -70,6 +73,7 @@ class ControlProcess final : public RunningRole {
   const RootKeyPtr root_key_;
   const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
   control::ControlRole control_;
+  control::HealthMetrics health_;
   std::unique_ptr<ApiRole> api_;  // null: none
   PeriodicWorker registration_;
 };

@@ -26,6 +26,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/resources/network.h"
 #include "control/role/control_role.h"
+#include "control/status/health_metrics.h"
 #include "datastore/client/blob_cache.h"
 #include "datastore/client/blob_client.h"
 #include "datastore/node/data_node.h"
@@ -108,6 +109,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::vector<std::unique_ptr<datastore::BlobClient>> front_end_blobs_;
   std::unique_ptr<datastore::BlobClient> control_blobs_;
   std::unique_ptr<control::ControlRole> control_;
+  std::unique_ptr<control::HealthMetrics> health_;
   std::unique_ptr<ApiRole> api_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
 };
@@ -281,6 +283,11 @@ absl::Status EmbeddedClusterImpl::StartControl() {
         return std::make_unique<control::ReplicaAdmin>(status_addresses_, control_security_,
                                                        nullptr, signal);
       });
+  if (metrics_ != nullptr) {
+    health_ = std::make_unique<control::HealthMetrics>(
+        client_.get(), control::MetadataNodes(status_addresses_, control_security_),
+        ConnectDirectly());
+  }
   return absl::OkStatus();
 }
 
@@ -400,6 +407,7 @@ void EmbeddedClusterImpl::Stop() {
   for (std::thread& thread : stopping) thread.join();
   if (kms_ != nullptr) kms_->Stop();  // for which the API would wait
   api_.reset();
+  health_.reset();
   control_.reset();
   // Ends what a front-end still waits for, so that it can go.
   front_end_blobs_.clear();

@@ -77,8 +77,8 @@ void WarnOfOneZone(const std::string& zone) {
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_mount_targets && calls.network().subnets.empty()) {
     return absl::FailedPreconditionError(
-        "the cluster has no addresses for mount targets: set `subnets` of its control nodes "
-        "(docs/operators/installation.md), or add --no-mount-targets");
+        "the cluster has no addresses for mount targets: run `openefs cluster add-subnet "
+        "ZONE=RANGE`, or add --no-mount-targets");
   }
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
@@ -86,8 +86,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   const auto created = calls.Call("CreateFileSystem", Request(options, calls.can_encrypt()));
   if (!created.ok()) return created.status();
   const std::string id = TextOf(*created, "FileSystemId");
-  auto available =
-      calls.AwaitAvailable("DescribeFileSystems", "FileSystems", {{"FileSystemId", id}});
+  auto available = calls.AwaitFileSystem(id);
   if (!available.ok()) return available.status();
   if (absl::Status set = Configure(calls, id, options.settings); !set.ok()) return set;
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
@@ -103,7 +102,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     return absl::OkStatus();
   }
   std::printf("%s\n", id.c_str());
-  if (!options.quiet) PrintMountLines(targets, calls.network().nfs_port);
+  if (!options.quiet) PrintMountLines(OnlyAvailable(targets), calls.network().nfs_port);
   return absl::OkStatus();
 }
 

@@ -1,5 +1,6 @@
 #include "cli/fs/meter_text.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "cli/connection/efs_command.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "control/status/phrases.h"
 
 namespace openefs::cli {
 namespace {
@@ -99,11 +101,7 @@ void PrintSettings(const json::value& file_system, const json::value& settings) 
 }  // namespace
 
 std::string BytesOf(const json::value& item, const char* member) {
-  constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
-  double value = NumberOf(item, member);
-  size_t unit = 0;
-  for (; value >= 1'024 && unit + 1 < std::size(kUnits); ++unit) value /= 1'024;
-  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
+  return control::ByteSizeText(static_cast<uint64_t>(std::max(NumberOf(item, member), 0.0)));
 }
 
 void PrintStorageClasses(const json::array& classes) {

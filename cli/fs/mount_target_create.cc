@@ -46,6 +46,7 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
     targets = MakeMountTargets(calls, *id, IdOf(options.access_point));
   } else {
     if (absl::Status made = MakeOne(calls, options, *id); !made.ok()) return made;
+    WarnIfZoneIsUnserved(calls, options.zone);
     targets = calls.List("DescribeMountTargets", "MountTargets",
                          {{"FileSystemId", *id}, {"WithAccessPoints", true}});
   }
@@ -53,7 +54,8 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   if (options.json) {
     PrintJson(*targets);
   } else {
-    PrintMountLines(*targets, calls.network().nfs_port);
+    PrintMountLines(options.zone.empty() ? OnlyAvailable(*targets) : *targets,
+                    calls.network().nfs_port);
   }
   return absl::OkStatus();
 }

@@ -1,18 +1,29 @@
 #include "cli/fs/mount_targets.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <set>
+#include <thread>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/connection/efs_command.h"
 #include "cli/output/mount_line.h"
 #include "cli/output/safe_printf.h"
+#include "common/clock.h"
+#include "control/status/front_end_list.h"
 
 namespace openefs::cli {
 
 namespace json = boost::json;
 
 namespace {
+
+// A front-end that restarts or stalls is missing from the list for a shorter time.
+constexpr int64_t kUnservedZoneMs = 5'000;
+constexpr auto kMountTargetPause = std::chrono::milliseconds(100);
 
 absl::StatusOr<json::array> ListMountTargets(EfsCalls& calls, const std::string& id,
                                              const std::string& access_point) {
@@ -24,6 +35,66 @@ absl::StatusOr<json::array> ListMountTargets(EfsCalls& calls, const std::string&
     if (TextOf(target, "AccessPointId") == access_point) found.push_back(std::move(target));
   }
   return found;
+}
+
+bool IsServedTarget(const json::value& target) {
+  return TextOf(target, "LifeCycleState") == "available";
+}
+
+bool AreZonesUnserved(EfsCalls& calls, const std::set<std::string>& zones) {
+  const auto list = control::ListRunningFrontEnds(std::make_shared<StopSignal>(), calls.metadata());
+  return list.complete() && std::ranges::none_of(zones, [&](const std::string& zone) {
+           return control::HasFrontEndFor(list, zone) || control::HasStandbyFor(list, zone);
+         });
+}
+
+void WarnOfUnservedTargets(const json::array& targets, const char* why) {
+  for (const json::value& target : targets) {
+    if (IsServedTarget(target)) continue;
+    std::fprintf(stderr,
+                 "warning: mount target %s in %s cannot be mounted yet: %s. Until then, mount "
+                 "another zone's address. See `openefs cluster status`.\n",
+                 TextOf(target, "IpAddress").c_str(),
+                 EscapeUnprintable(TextOf(target, "AvailabilityZoneName")).c_str(), why);
+  }
+}
+
+absl::StatusOr<json::array> AwaitMountTargets(EfsCalls& calls, const std::string& id,
+                                              const std::string& access_point) {
+  const int64_t began_ms = SystemClock::Get()->MonotonicMs();
+  int64_t served_ms = began_ms;  // when an awaited zone last had a front-end
+  bool announced = false;
+  while (true) {
+    auto targets = ListMountTargets(calls, id, access_point);
+    if (!targets.ok()) return targets;
+    std::set<std::string> zones;
+    for (const json::value& target : *targets) {
+      if (!IsServedTarget(target)) zones.insert(TextOf(target, "AvailabilityZoneName"));
+    }
+    if (zones.empty()) return targets;
+    const std::string awaited =
+        absl::StrCat("a front-end in ", absl::StrJoin(zones, ", "), " to serve ", id);
+    const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+    if (!AreZonesUnserved(calls, zones)) served_ms = now_ms;
+    if (now_ms > began_ms + kAnnounceWaitMs && !std::exchange(announced, true)) {
+      std::fprintf(stderr, "waiting for %s\n", EscapeUnprintable(awaited).c_str());
+    }
+    const bool is_unserved = now_ms > served_ms + kUnservedZoneMs;
+    const bool timed_out = now_ms > began_ms + kAvailableTimeoutMs;
+    if (is_unserved && zones.size() < targets->size()) {
+      WarnOfUnservedTargets(*targets, "the zone has no running front-end");
+      return targets;
+    }
+    if (timed_out && zones.size() < targets->size()) {
+      WarnOfUnservedTargets(*targets, "no front-end has taken the address");
+      return targets;
+    }
+    if (timed_out) {
+      return absl::DeadlineExceededError(absl::StrCat(
+          "timed out waiting for ", awaited, ", which stays: see `openefs cluster status`"));
+    }
+    std::this_thread::sleep_for(kMountTargetPause);
+  }
 }
 
 }  // namespace
@@ -44,16 +115,23 @@ absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string&
     const auto made = calls.Call("CreateMountTarget", request);
     if (!made.ok()) return made.status();
   }
-  const auto all = ListMountTargets(calls, id, access_point);
-  if (!all.ok()) return all.status();
-  json::array ready;
-  for (const json::value& target : *all) {
-    auto available = calls.AwaitAvailable("DescribeMountTargets", "MountTargets",
-                                          {{"MountTargetId", target.at("MountTargetId")}});
-    if (!available.ok()) return available.status();
-    ready.push_back(*std::move(available));
+  return AwaitMountTargets(calls, id, access_point);
+}
+
+json::array OnlyAvailable(const json::array& mount_targets) {
+  json::array available;
+  for (const json::value& target : mount_targets) {
+    if (IsServedTarget(target)) available.push_back(target);
   }
-  return ready;
+  return available;
+}
+
+void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone) {
+  if (!AreZonesUnserved(calls, {zone})) return;
+  std::fprintf(stderr,
+               "warning: %s has no running front-end, so its mount target cannot be mounted yet. "
+               "See `openefs cluster status`.\n",
+               EscapeUnprintable(zone).c_str());
 }
 
 void PrintMountLines(const json::array& mount_targets, int port) {

@@ -9,9 +9,14 @@ namespace openefs::cli {
 
 // One in each zone, and waits until front-ends serve them. Those that are there
 // stay. `access_point`: the one that they lead to; empty: the whole file system. Returns them as
-// the API describes them.
+// the API describes them. If only some are served, it warns of the others on standard error.
 absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
                                                     const std::string& access_point = "");
+
+boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
+
+// On standard error, if no front-end would serve a mount target there.
+void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone);
 
 // The commands with which clients of each zone mount it.
 void PrintMountLines(const boost::json::array& mount_targets, int port);

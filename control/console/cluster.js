@@ -1,7 +1,7 @@
 // The cluster itself: what is in each zone, and how far repair is.
 import { Activity } from './activity.js';
-import { count, milliseconds, several } from './format.js';
-import { repairs, summary, troubles } from './health.js';
+import { bytes, count, milliseconds, several } from './format.js';
+import { Verdict } from './health.js';
 import { Problem, State } from './parts.js';
 import { html } from './vendor/preact.js';
 
@@ -15,7 +15,7 @@ function metadataState(node) {
 function dataState(node) {
   if (node.status !== 'up') return ['bad', node.status];
   if (node.full) return ['bad', 'disk full'];
-  return node.draining ? ['busy', 'drains'] : ['good', 'up'];
+  return node.draining ? ['busy', 'draining'] : ['good', 'up'];
 }
 
 function Node({ name, state: [tone, word], title, children }) {
@@ -63,7 +63,7 @@ function Zone({ zone, status, activity }) {
     .map(
       (node) =>
         html`<${Node} name="node ${node.id}" state=${dataState(node)} title=${node.address}>
-          ${several(node.places, 'place')}${' '}
+          ${several(node.places, 'slot')}${' '}
           ${node.classes.length < 3 && `of ${node.classes.join('+')}`}
         <//>`,
     );
@@ -84,13 +84,13 @@ function Zone({ zone, status, activity }) {
       <${Nodes}
         title="Front-ends"
         nodes=${serving}
-        none=${activity.data ? 'None serves here.' : 'Not known yet.'}
+        none=${activity.data ? 'None is running.' : 'Not known yet.'}
       />
       <${Nodes} title="Metadata" nodes=${metadata} none="None." />
       <${Nodes}
         title="Data"
         nodes=${data}
-        none=${status.data_nodes ? 'None.' : 'Not known while nobody leads.'}
+        none=${status.data_nodes ? 'None.' : 'Unknown without a quorum.'}
       />
     </section>
   `;
@@ -105,37 +105,59 @@ function zonesOf(status, caller) {
   return [...new Set(names)].filter(Boolean).sort();
 }
 
-function Repair({ status }) {
-  const sentences = status.serving ? repairs(status) : ['Not known while nobody leads.'];
-  if (sentences.length === 0) {
-    const all = several(status.placement_groups.length, 'placement group');
-    sentences.push(`Nothing waits for repair: all ${all} are whole.`);
-  }
+function Storage({ status: { capacity, progress } }) {
+  const [used, free] = [bytes(capacity.used_bytes), bytes(capacity.free_bytes)];
   return html`
-    <section aria-labelledby="repair">
-      <h2 id="repair">Repair</h2>
-      <div class="panel prose">${sentences.map((sentence) => html`<p>${sentence}</p>`)}</div>
+    <section aria-labelledby="storage">
+      <h2 id="storage">Storage</h2>
+      <div class="panel prose">
+        <p>Capacity: ${used} used, ${free} free of ${bytes(capacity.total_bytes)} (raw)</p>
+        ${progress.map((line) => html`<p>${line}</p>`)}
+      </div>
     </section>
   `;
 }
 
-function Troubles({ sentences }) {
-  if (sentences.length === 0) return null;
-  return html`<ul class="problem" role="alert">
-    ${sentences.map((sentence) => html`<li>${sentence}</li>`)}
-  </ul>`;
+function Host({ host }) {
+  const size = (value) => (host.capacity.total_bytes > 0 ? bytes(value) : '–');
+  return html`<tr>
+    <td>${host.name}</td>
+    <td>${host.zones.join(', ')}</td>
+    <td>${host.metadata_ids.join(', ') || '–'}</td>
+    <td>${host.data_ids.join(', ') || '–'}</td>
+    <td>${size(host.capacity.used_bytes)}</td>
+    <td>${size(host.capacity.free_bytes)}</td>
+    <td><${State} tone=${host.state === 'up' ? 'good' : 'bad'}>${host.state}<//></td>
+  </tr>`;
+}
+
+function Hosts({ hosts }) {
+  const columns = ['Host', 'Zone', 'Metadata node ids', 'Data node ids', 'Used', 'Free', 'State'];
+  return html`
+    <section aria-labelledby="hosts">
+      <h2 id="hosts">Hosts</h2>
+      <table>
+        <thead>
+          <tr>
+            ${columns.map((column) => html`<th scope="col">${column}</th>`)}
+          </tr>
+        </thead>
+        <tbody>
+          ${hosts.map((host) => html`<${Host} host=${host} />`)}
+        </tbody>
+      </table>
+    </section>
+  `;
 }
 
 export function Cluster({ caller, cluster, activity }) {
   const status = cluster.data;
-  const how = status && summary(status);
   return html`
     <header class="title">
       <h1 tabindex="-1">Cluster</h1>
-      ${how && html`<${State} tone=${how.tone}>${how.text}<//>`}
     </header>
+    <${Verdict} cluster=${cluster} />
     <${Problem} error=${cluster.error} />
-    <${Troubles} sentences=${status ? troubles(status) : []} />
     <${Activity} activity=${activity} />
     ${
       status &&
@@ -146,7 +168,7 @@ export function Cluster({ caller, cluster, activity }) {
               html`<${Zone} key=${zone} zone=${zone} status=${status} activity=${activity} />`,
           )}
         </div>
-        <${Repair} status=${status} />
+        ${status.hosts && html`<${Storage} status=${status} /><${Hosts} hosts=${status.hosts} />`}
       `
     }
   `;

@@ -1,97 +1,56 @@
-// What the state of the cluster means, in sentences. Pure; `status` is that of `openefs cluster
-// status --json`.
-import { bytes, count, duration, several } from './format.js';
+// The server's verdict on the cluster, as `openefs cluster status` begins with it.
+import { Copyable, State } from './parts.js';
+import { html } from './vendor/preact.js';
 
-function sentence(what, nodes) {
-  const names = nodes.map((node) => (node.az ? `${node.id} (${node.az})` : node.id));
-  return nodes.length > 0 ? [`${what}: ${names.join(', ')}.`] : [];
+const TONES = { healthy: 'good', degraded: 'busy', unavailable: 'bad', unknown: 'bad' };
+
+/** { tone, text } of a live status. An old verdict does not count once the server fails. */
+export function summary(cluster) {
+  const text = (!cluster.error && cluster.data?.verdict) || 'unknown';
+  return { tone: TONES[text], text };
 }
 
-/** What people have to do something about, one sentence each. */
-export function troubles(status) {
-  const metadata = status.metadata_nodes;
-  const data = status.data_nodes ?? [];
-  const clockOff = metadata.filter((node) => Math.abs(node.clock_off_ms ?? 0) >= 5000);
-  const sentences = [
-    ...sentence(
-      'Metadata nodes that do not answer',
-      metadata.filter((node) => !node.answers),
-    ),
-    ...sentence(
-      'Metadata nodes that are out of service',
-      metadata.filter((node) => node.failure),
-    ),
-    ...sentence('Metadata nodes with a wrong clock', clockOff),
-    ...sentence(
-      'Metadata nodes with a full disk',
-      metadata.filter((node) => node.full),
-    ),
-    ...sentence(
-      'Data nodes that are down',
-      data.filter((node) => node.status === 'down'),
-    ),
-    ...sentence(
-      'Data nodes with a full disk',
-      data.filter((node) => node.full),
-    ),
-    ...(status.sick_disks ?? []).map((disk) => `Sick disk of ${disk.role} ${disk.id}: ${disk.why}.`),
-    ...(status.broken_links ?? []).map((link) => `Broken link from ${link.from} to ${link.to}.`),
-  ];
-  if (!status.serving)
-    sentences.unshift('Too few metadata nodes answer: clients wait until a majority is back.');
-  if (status.data_nodes_needed > 0) {
-    sentences.push(
-      `${several(status.data_nodes_needed, 'more data node')} needed to take what was lost.`,
-    );
-  }
-  return sentences;
+function Findings({ title, findings, next }) {
+  if (findings.length === 0) return null;
+  const item = ({ text, command, hint }) => {
+    const isNew = command && `${command} ${hint}` !== next;
+    return html`<li>
+      ${text} ${isNew && html`<div class="note"><code>${command}</code> (${hint})</div>`}
+    </li>`;
+  };
+  return html`<h3>${title}</h3>
+    <ul>
+      ${findings.map(item)}
+    </ul>`;
 }
 
-// Groups that have a data node less.
-const degraded = (groups) => groups.filter((group) => group.up < group.nodes.length).length;
-
-function rebuilding(status) {
-  const waiting = status.repairs_waiting - status.repairs_blocked;
-  if (waiting === 0) return [];
-  const blobs = `${status.repairs_more ? 'more than ' : ''}${several(waiting, 'blob')}`;
-  const left = status.repair_seconds_left;
-  const speed = `${bytes(status.repair_bytes_per_second)}/s`;
-  const rate = left > 0 ? ` at ${speed}, done in about ${duration(left)}` : '';
-  const much = bytes(status.repairs_waiting_bytes);
-  return [`Fragments of ${blobs} (${much}) are being rebuilt${rate}.`];
+function Details({ status }) {
+  const next = `${status.next_command} ${status.next_hint}`;
+  const notes = status.findings.filter((finding) => finding.verdict === 'healthy');
+  const problems = status.findings.filter((finding) => !notes.includes(finding));
+  return html`
+    <p><strong>Data: ${status.data_safety}.</strong> ${status.data_reason}</p>
+    ${
+      status.next_command &&
+      html`<p><strong>Next</strong> (${status.next_hint}):</p>
+        <${Copyable} text=${status.next_command} what="the next command" />`
+    }
+    <${Findings} title="Problems" findings=${problems} next=${next} />
+    <${Findings} title="Notes" findings=${notes} next=${next} />
+  `;
 }
 
-/** What the cluster mends by itself, one sentence each. */
-export function repairs(status) {
-  if (!status.serving) return [];
-  const sentences = rebuilding(status);
-  const lacking = degraded(status.placement_groups);
-  if (lacking > 0) {
-    const all = several(status.placement_groups.length, 'placement group');
-    sentences.unshift(`${count(lacking)} of ${all} lack a data node.`);
-  }
-  if (status.repairs_blocked > 0) {
-    sentences.push(
-      `${several(status.repairs_blocked, 'blob')} can only be mended when data nodes return.`,
-    );
-  }
-  const moving = status.places_moving + status.places_waiting;
-  if (moving > 0) sentences.push(`${several(moving, 'place')} still to move to other data nodes.`);
-  if (
-    status.groups.some((group) => group.learners?.length > 0 || group.need_snapshot?.length > 0)
-  ) {
-    sentences.push('A metadata node is being brought up to date.');
-  }
-  return sentences;
-}
-
-/**
- * { tone, text } for the page's head. `whole` is no good for it: under load it changes by the
- * second, as followers always lack the last few entries.
- */
-export function summary(status) {
-  if (!status.serving) return { tone: 'bad', text: 'not serving' };
-  if (troubles(status).length > 0) return { tone: 'bad', text: 'needs attention' };
-  if (repairs(status).length > 0) return { tone: 'busy', text: 'repairing' };
-  return { tone: 'good', text: 'healthy' };
+export function Verdict({ cluster }) {
+  if (!cluster.data && !cluster.error) return null;
+  const { tone, text } = summary(cluster);
+  return html`
+    <div class="panel prose verdict">
+      <h2 role="status"><${State} tone=${tone}>${text}<//></h2>
+      ${
+        text === 'unknown'
+          ? html`<p>The server gives no verdict. Run <code>openefs cluster status</code>.</p>`
+          : html`<${Details} status=${cluster.data} />`
+      }
+    </div>
+  `;
 }

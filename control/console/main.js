@@ -47,9 +47,10 @@ function Page({ place, ...all }) {
   return html`<${FileSystems} ...${all} />`;
 }
 
-function Health({ status }) {
-  const { tone, text } = summary(status);
-  return html`<${State} tone=${tone}><span class="unseen">${text}</span><//>`;
+function Health({ cluster }) {
+  const { tone, text } = summary(cluster);
+  const look = tone === 'good' ? 'unseen' : '';
+  return html`<${State} tone=${tone}><span class=${look}>${text}</span><//>`;
 }
 
 function Bar({ caller, cluster, place, leave }) {
@@ -63,7 +64,7 @@ function Bar({ caller, cluster, place, leave }) {
         ${
           caller.Administrator &&
           html`<a href="#/cluster" aria-current=${current(atCluster)}>
-            Cluster ${cluster.data && html`<${Health} status=${cluster.data} />`}
+            Cluster ${cluster.data && html`<${Health} cluster=${cluster} />`}
           </a>`
         }
       </nav>

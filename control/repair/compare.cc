@@ -17,6 +17,7 @@
 #include "control/repair/comparison.h"
 #include "control/repair/deletion_guard.h"
 #include "control/repair/jobs.h"
+#include "control/repair/reconciled_nodes.h"
 #include "control/scheduler/job.h"
 
 namespace openefs::control {
@@ -44,6 +45,7 @@ class CompareJob final : public Job {
   void NoticeDamage(JobContext& context);
   absl::StatusOr<RoundEnd> CompareStretch(JobContext& context);
   void EndPass(JobContext& context);
+  void RecordChecked(JobContext& context);
   absl::Status QueueLacking(JobContext& context, const std::vector<Stretch::Lacking>& blobs);
   void NoticeApproval(JobContext& context);
   absl::Status DeleteGarbage(JobContext& context, const Stretch& stretch);
@@ -61,7 +63,9 @@ class CompareJob final : public Job {
   int64_t rest_until_ms_ = 0;  // monotonic
   int64_t next_pass_ms_ = 0;   // monotonic; 0: at once
   int64_t next_damage_look_ms_ = 0;
-  std::map<NodeId, uint64_t> damage_;            // as the nodes counted it then
+  LossMarks marks_;     // as the nodes last reported them; none that are 0
+  LossMarks checking_;  // from before this pass, of the nodes that it has heard throughout
+  LossMarks checked_;   // by an earlier pass, and not recorded yet
   std::set<std::pair<NodeId, std::string>> up_;  // nodes and their stores, when it last looked
   std::optional<uint64_t> memberships_;          // their sum over all placement groups
   std::optional<int64_t> rebalanced_ms_;         // monotonic; unset once a pass is due for it
@@ -92,6 +96,7 @@ absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {
     passing_ = true;
     heard_all_ = true;
     brought_home_ = false;
+    checking_ = marks_;
     began_ms_ = context.clock.MonotonicMs();
     next_pass_ms_ = began_ms_ + kPassIntervalMs;
   }
@@ -109,7 +114,10 @@ void CompareJob::NoticeReturns(const pb::ClusterMap& map) {
   for (const pb::DataNode& node : map.data_nodes()) {
     if (node.status() == pb::NODE_UP) up.emplace(node.node_id(), node.store_id());
   }
-  if (!std::includes(up_.begin(), up_.end(), up.begin(), up.end())) next_pass_ms_ = 0;
+  if (!std::includes(up_.begin(), up_.end(), up.begin(), up.end())) {
+    next_pass_ms_ = 0;
+    next_damage_look_ms_ = 0;
+  }
   up_ = std::move(up);
 }
 
@@ -127,17 +135,25 @@ void CompareJob::NoticeRebalancing(JobContext& context) {
   next_pass_ms_ = 0;
 }
 
-// Nodes count what reads and scrubbers find damaged, and what a start finds gone.
+// Nodes count what reads and scrubbers find damaged, and what a start finds gone. A node that
+// restarts too quickly to be marked down may still have lost fragments.
 void CompareJob::NoticeDamage(JobContext& context) {
   const int64_t now_ms = context.clock.MonotonicMs();
   if (now_ms < next_damage_look_ms_) return;
-  next_damage_look_ms_ = now_ms + kDamageLookMs;
+  next_damage_look_ms_ = now_ms + ScaledWaitMs(kDamageLookMs);
   std::set<NodeId> nodes;
   for (const auto& [node, store] : up_) nodes.insert(node);
   for (const auto& [node, status] : comparison_.nodes().Status(context, nodes)) {
-    const uint64_t before = std::exchange(damage_[node], status.corrupt_blocks());
-    if (status.corrupt_blocks() != before) next_pass_ms_ = 0;
+    const uint64_t mark = LossMark(node, status);
+    if (mark != 0 && std::exchange(marks_[node], mark) != mark) next_pass_ms_ = 0;
   }
+  RecordChecked(context);
+}
+
+void CompareJob::RecordChecked(JobContext& context) {
+  if (checked_.empty()) return;
+  metadata::RecordStore records(&context.metadata, context.signal);
+  if (RecordReconciledMarks(records, checked_, marks_).ok()) checked_.clear();
 }
 
 void CompareJob::NoticeApproval(JobContext& context) {
@@ -157,7 +173,10 @@ absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
     return decision_.to_delete.empty() ? RoundEnd::kDone : RoundEnd::kMore;
   }
   fragments_.Add((*stretch)->fragments);
-  for (const auto& [node, blobs] : (*stretch)->unheard) heard_all_ &= !IsUp(map, node);
+  for (const auto& [node, blobs] : (*stretch)->unheard) {
+    heard_all_ &= !IsUp(map, node);
+    checking_.erase(node);
+  }
   absl::Status done = QueueLacking(context, (*stretch)->lacking);
   if (done.ok()) done = DeleteGarbage(context, **stretch);
   for (const auto& [node, fragments] : (*stretch)->strays) {
@@ -169,6 +188,7 @@ absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
   if (absl::IsCancelled(done)) return done;
   if (!done.ok()) {
     heard_all_ = false;
+    checking_.clear();
     Log(LogLevel::kWarning, "control.compare.failed", {{"error", done.ToString()}});
   }
   return RoundEnd::kMore;
@@ -179,6 +199,8 @@ void CompareJob::EndPass(JobContext& context) {
   metadata::RecordStore records(&context.metadata, context.signal);
   decision_ = std::exchange(guard_, {}).Decide(records);
   held_.Set(static_cast<int64_t>(decision_.held_blobs));
+  checked_ = checking_;
+  RecordChecked(context);
   if (brought_home_ || decision_.more) next_pass_ms_ = 0;
   if (heard_all_) {
     last_pass_.Set(context.clock.WallMs() / 1'000);

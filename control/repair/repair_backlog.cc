@@ -1,5 +1,7 @@
 #include "control/repair/repair_backlog.h"
 
+#include <algorithm>
+#include <bit>
 #include <set>
 #include <string>
 #include <utility>
@@ -7,6 +9,7 @@
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
 #include "control/scheduler/job.h"
+#include "datastore/codes/code_table.h"
 #include "metadata/client/execute_one.h"
 
 namespace openefs::control {
@@ -15,6 +18,8 @@ namespace {
 constexpr uint32_t kMaxListed = 4'096;
 // A person looks: so many blobs are counted in a second, "more" says the rest.
 constexpr int kMaxPages = 64;
+// A write is acknowledged before its slowest fragment, so a busy cluster always queues new blobs.
+constexpr uint64_t kJustWrittenMs = 60'000;
 
 std::set<NodeId> FindUpNodes(const pb::ClusterMap& map) {
   std::set<NodeId> up;
@@ -24,16 +29,40 @@ std::set<NodeId> FindUpNodes(const pb::ClusterMap& map) {
   return up;
 }
 
-// By placement group: the fragments that can be written now.
-std::map<uint32_t, uint32_t> FindWritable(const pb::ClusterMap& map) {
+// Masks of the fragments of one placement group.
+struct GroupFragments {
+  uint32_t writable = 0;
+  uint32_t readable = 0;
+  uint32_t copied = 0;  // moving away from a node that is up
+  int needed = 0;       // to read a blob
+};
+using FragmentsByGroup = std::map<uint32_t, GroupFragments>;
+
+FragmentsByGroup FindGroupFragments(const pb::ClusterMap& map) {
   const std::set<NodeId> up = FindUpNodes(map);
-  std::map<uint32_t, uint32_t> writable;
+  FragmentsByGroup groups;
   for (const pb::PlacementGroup& group : map.placement_groups()) {
+    GroupFragments& fragments = groups[group.id()];
+    if (const auto* code = datastore::FindCode(group.code())) fragments.needed = code->k;
     for (const FragmentPlace& place : PlacesOf(group)) {
-      if (up.contains(place.node)) writable[group.id()] |= uint32_t{1} << place.fragment;
+      const uint32_t bit = uint32_t{1} << place.fragment;
+      if (place.role == FragmentPlace::kTakes) fragments.copied = bit;
+      if (!up.contains(place.node)) continue;
+      fragments.writable |= bit;
+      if (place.role == FragmentPlace::kHolds) fragments.readable |= bit;
     }
+    fragments.copied &= fragments.readable;
   }
-  return writable;
+  return groups;
+}
+
+void CountRedundancy(const pb::RepairsResult::Repair& repair, const GroupFragments& group,
+                     uint64_t now_ms, RepairBacklog& backlog) {
+  const uint32_t missing = repair.missing_mask() & ~group.copied;
+  if (missing == 0) return;
+  backlog.least_spare =
+      std::min(backlog.least_spare, std::popcount(group.readable & ~missing) - group.needed);
+  if (FromProto(repair.id()).created_ms() + kJustWrittenMs < now_ms) ++backlog.degraded;
 }
 
 std::map<NodeId, uint64_t> FindAbsent(const pb::ClusterMap& map) {
@@ -49,7 +78,7 @@ std::map<NodeId, uint64_t> FindAbsent(const pb::ClusterMap& map) {
 }
 
 absl::Status CountGroup(const std::shared_ptr<StopSignal>& signal, metadata::MetadataClient& client,
-                        GroupId group, const std::map<uint32_t, uint32_t>& writable,
+                        GroupId group, const FragmentsByGroup& fragments, uint64_t now_ms,
                         RepairBacklog& backlog) {
   std::string after;
   for (int page = 0; page < kMaxPages; ++page) {
@@ -63,9 +92,10 @@ absl::Status CountGroup(const std::shared_ptr<StopSignal>& signal, metadata::Met
     if (!listed.ok()) return listed.status();
     const auto& repairs = listed->repairs().repairs();
     for (const pb::RepairsResult::Repair& repair : repairs) {
-      const auto of_group = writable.find(FromProto(repair.id()).placement_group());
+      const auto of_group = fragments.find(FromProto(repair.id()).placement_group());
       const bool blocked =
-          of_group == writable.end() || (repair.missing_mask() & of_group->second) == 0;
+          of_group == fragments.end() || (repair.missing_mask() & of_group->second.writable) == 0;
+      if (of_group != fragments.end()) CountRedundancy(repair, of_group->second, now_ms, backlog);
       ++backlog.blobs;
       backlog.bytes += repair.blob_length();
       backlog.blocked += blocked ? 1 : 0;
@@ -94,10 +124,12 @@ absl::StatusOr<RepairBacklog> CountRepairs(const std::shared_ptr<StopSignal>& si
                                            const pb::ClusterState& cluster) {
   RepairBacklog backlog;
   backlog.absent = FindAbsent(cluster.map());
-  const std::map<uint32_t, uint32_t> writable = FindWritable(cluster.map());
+  const FragmentsByGroup fragments = FindGroupFragments(cluster.map());
   for (const GroupId group : NamespaceGroups(cluster)) {
-    const absl::Status counted = CountGroup(signal, client, group, writable, backlog);
+    const absl::Status counted =
+        CountGroup(signal, client, group, fragments, cluster.time_ms(), backlog);
     if (!counted.ok() && !IsPlacedGroup(group)) return counted;
+    if (!counted.ok()) backlog.uncounted.insert(group);
     if (backlog.blobs >= uint64_t{kMaxPages} * kMaxListed) backlog.more = true;
     if (backlog.more) break;
   }

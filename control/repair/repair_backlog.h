@@ -2,9 +2,11 @@
 // are not there have of all others.
 #pragma once
 
+#include <climits>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
@@ -18,7 +20,11 @@ struct RepairBacklog {
   uint64_t bytes = 0;    // of user data in them
   uint64_t blocked = 0;  // of the blobs: the nodes of all that is missing are down
   uint64_t blocked_bytes = 0;
-  bool more = false;  // there are more than were counted
+  // Of the blobs: neither just written, nor queued only to be copied by rebalancing.
+  uint64_t degraded = 0;
+  int least_spare = INT_MAX;    // fragments that the worst blob can still lose
+  std::set<GroupId> uncounted;  // placed groups that did not answer
+  bool more = false;            // there are more than were counted
   // What was repaired between two counts; 0: nothing was, or it cannot be told.
   uint64_t bytes_per_second = 0;
   // By data node that is not there (0: nobody has the place yet): the placement groups that lack

@@ -9,6 +9,7 @@
 #include "control/metering/jobs.h"
 #include "control/provisioning/jobs.h"
 #include "control/repair/jobs.h"
+#include "control/status/rebalancing.h"
 
 namespace openefs::control {
 namespace {
@@ -30,6 +31,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeSampleMetersJob());
+  jobs.push_back(MakeMeasureRebalancingJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
   jobs.push_back(MakeRotateMasterKeysJob(root_key));
   jobs.push_back(MakeRewrapDataKeysJob(root_key));

@@ -10,12 +10,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "common/ids.h"
 #include "common/mutex.h"
-#include "common/stop_signal.h"
-#include "control/nodes/metadata_nodes.h"
-#include "control/repair/repair_backlog.h"
-#include "metadata/client/metadata_client.h"
+#include "control/status/observer.h"
 
 namespace openefs::control {
 
@@ -31,10 +27,7 @@ class ClusterMonitor {
   // Older ones are not told any more, also where a new one is long in coming.
   static constexpr int64_t kOldMs = 60'000;
 
-  // `client` outlives it. Waiting ends as soon as `signal` says so.
-  ClusterMonitor(metadata::MetadataClient* client, MetadataNodes metadata,
-                 std::shared_ptr<StopSignal> signal)
-      : client_(client), signal_(std::move(signal)), metadata_(std::move(metadata)) {}
+  explicit ClusterMonitor(ClusterObserver observer) : observer_(std::move(observer)) {}
 
   // As control/status/cluster_status.h describes it. One caller at a time gathers it, for some
   // seconds where nodes do not answer; the others get what was known last, and UNAVAILABLE if
@@ -48,15 +41,7 @@ class ClusterMonitor {
     int64_t fresh_until_ms = 0;
   };
 
-  boost::json::object Gather();
-
-  metadata::MetadataClient* const client_;
-  const std::shared_ptr<StopSignal> signal_;
-
-  // Of the caller that gathers.
-  MetadataNodes metadata_;
-  std::optional<RepairBacklog> backlog_;
-  int64_t backlog_ms_ = 0;
+  ClusterObserver observer_;  // of the caller that gathers
 
   Mutex mu_;
   bool gathering_ ABSL_GUARDED_BY(mu_) = false;

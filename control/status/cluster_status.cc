@@ -10,7 +10,9 @@
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/status/name_clashes.h"
 #include "control/status/sick_parts.h"
+#include "control/status/verdict.h"
 
 namespace openefs::control {
 namespace {
@@ -154,7 +156,7 @@ bool IsWhole(const MetadataNodes& metadata, const pb::ClusterState& state,
     if (node.status() == pb::NODE_DOWN) return false;
   }
   return ReplicasFollow(metadata) && GroupsRest(metadata, state) && PlacesRest(state) &&
-         backlog.Nothing() && SickParts(metadata).empty();
+         backlog.Nothing() && SickParts(metadata.nodes()).empty();
 }
 
 void DescribeMoves(const pb::ClusterState& state, json::object& status) {
@@ -202,24 +204,75 @@ json::array DescribeMigrations(const pb::ClusterState& state) {
   return all;
 }
 
+json::object DescribeVerdict(const ClusterVerdict& verdict) {
+  json::array findings;
+  for (const HealthFinding& finding : verdict.findings) {
+    findings.push_back({{"verdict", HealthName(finding.health)},
+                        {"text", finding.text},
+                        {"command", finding.remedy.command},
+                        {"hint", finding.remedy.hint}});
+  }
+  return {{"verdict", HealthName(verdict.health)}, {"data_safety", DataSafetyName(verdict.data)},
+          {"data_reason", verdict.data_reason},    {"next_command", verdict.next.command},
+          {"next_hint", verdict.next.hint},        {"findings", std::move(findings)}};
+}
+
+json::object DescribeCapacity(const Capacity& capacity) {
+  return {{"used_bytes", capacity.used_bytes},
+          {"free_bytes", capacity.free_bytes},
+          {"total_bytes", capacity.total_bytes}};
+}
+
+template <typename Items>
+json::array AsJsonArray(const Items& items) {
+  return json::array(items.begin(), items.end());
+}
+
+void DescribeHosts(const Observation& seen, json::object& status) {
+  constexpr const char* kStates[] = {"up", "partly down", "down"};
+  const std::vector<ClusterHost> hosts = HostsOf(seen);
+  json::array described;
+  for (const ClusterHost& host : hosts) {
+    described.push_back({{"name", host.name},
+                         {"zones", AsJsonArray(host.zones)},
+                         {"state", kStates[static_cast<int>(StateOfHost(seen, host))]},
+                         {"metadata_ids", AsJsonArray(host.metadata_nodes)},
+                         {"data_ids", AsJsonArray(host.data_nodes)},
+                         {"front_ends", host.front_ends.size()},
+                         {"capacity", DescribeCapacity(CapacityOf(seen, {host}))}});
+  }
+  status["hosts"] = std::move(described);
+  status["capacity"] = DescribeCapacity(CapacityOf(seen, hosts));
+  json::array& front_ends = status["front_ends"].emplace_array();
+  for (const pb::FrontEnd& front_end : seen.front_ends.front_ends()) {
+    front_ends.push_back({{"host", front_end.host()},
+                          {"az", front_end.az()},
+                          {"addresses", AsJsonArray(front_end.listen())},
+                          {"connections", front_end.load().connections()}});
+  }
+}
+
 }  // namespace
 
-json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterState* state,
-                             const RepairBacklog* backlog,
-                             const std::vector<pb::NameClash>& clashes) {
-  const bool serving = state != nullptr && backlog != nullptr;
-  json::object status = {{"serving", serving},
-                         {"whole", serving && IsWhole(metadata, *state, *backlog)},
-                         {"metadata_nodes", DescribeMetadataNodes(metadata)},
-                         {"groups", DescribeGroups(metadata)}};
-  SickParts(metadata).AddTo(status);
-  if (!serving) return status;
+json::object DescribeCluster(const MetadataNodes& metadata, const Observation& seen) {
+  const pb::ClusterState* const state = &seen.state;
+  json::object status = DescribeVerdict(JudgeCluster(seen));
+  status["serving"] = seen.error.ok();
+  status["whole"] = seen.error.ok() && IsWhole(metadata, *state, seen.backlog);
+  status["metadata_nodes"] = DescribeMetadataNodes(metadata);
+  status["groups"] = DescribeGroups(metadata);
+  SickParts(metadata.nodes()).AddTo(status);
+  if (!seen.error.ok()) return status;
+  DescribeHosts(seen, status);
+  status["progress"] = AsJsonArray(DescribeProgress(seen));
+  status["rebalancing_seconds_left"] = seen.rebalancing.SecondsLeft(state->time_ms());
+  status["unreconciled_data_nodes"] = AsJsonArray(seen.unreconciled);
   status["cluster_id"] = absl::BytesToHexString(state->map().cluster_id());
   status["map_epoch"] = state->map().epoch();
   status["data_nodes"] = DescribeDataNodes(state->map());
   status["placement_groups"] = DescribePlacementGroups(state->map());
   DescribeMoves(*state, status);
-  DescribeRepairs(*backlog, status);
+  DescribeRepairs(seen.backlog, status);
   json::array file_systems;
   for (const pb::FileSystem& fs : state->file_systems()) {
     if (ShardNumber(fs.fs_id()) == 0) file_systems.emplace_back(fs.name());
@@ -228,7 +281,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const pb::ClusterSta
   json::object& group_of = status["group_of_file_system"].emplace_object();
   for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);
   status["migrations"] = DescribeMigrations(*state);
-  status["name_clashes"] = DescribeNameClashes(clashes);
+  status["name_clashes"] = DescribeNameClashes(FindNameClashes(seen.front_ends));
   return status;
 }
 

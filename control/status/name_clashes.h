@@ -2,17 +2,13 @@
 // front-ends tell of them (server/nfs4/name_clashes.h).
 #pragma once
 
-#include <memory>
 #include <vector>
 
-#include "common/stop_signal.h"
-#include "metadata/client/metadata_client.h"
-#include "proto/cluster.pb.h"
+#include "proto/metadata.pb.h"
 
 namespace openefs::control {
 
-// One for each name, the latest. None too where nobody answers.
-std::vector<pb::NameClash> FindNameClashes(const std::shared_ptr<StopSignal>& signal,
-                                           metadata::MetadataClient& client);
+// One for each name, the latest.
+std::vector<pb::NameClash> FindNameClashes(const pb::FrontEndsResult& list);
 
 }  // namespace openefs::control

@@ -3,33 +3,16 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-
 namespace openefs::control {
 
-SickParts::SickParts(const MetadataNodes& metadata) {
-  for (const auto& [id, node] : metadata.nodes()) {
+SickParts::SickParts(const std::map<NodeId, pb::MetadataNodeStatus>& metadata_nodes) {
+  for (const auto& [id, node] : metadata_nodes) {
     if (!node.sick_disk().empty()) disks_[{Role::kMetadata, id}] = node.sick_disk();
     for (const auto& disk : node.sick_data_disks()) {
       disks_[{Role::kDataNode, disk.node_id()}] = disk.why();
     }
     for (const auto& link : node.relayed_links()) links_[link.from()].insert(link.to());
   }
-}
-
-std::string SickParts::ToText() const {
-  std::string text = empty() ? "" : "sick disks and broken links\n";
-  for (const auto& [node, why] : disks_) {
-    absl::StrAppend(&text, "  ", RoleName(node.first), " ", node.second,
-                    " HAS A SICK DISK: ", absl::CHexEscape(why), "\n");
-  }
-  for (const auto& [from, peers] : links_) {
-    absl::StrAppend(&text, "  ", absl::CHexEscape(from), " CANNOT REACH ",
-                    absl::CHexEscape(absl::StrJoin(peers, ", ")), ": calls are relayed\n");
-  }
-  return text;
 }
 
 void SickParts::AddTo(boost::json::object& status) const {

@@ -7,18 +7,19 @@
 #include <string>
 #include <utility>
 
+#include "common/ids.h"
 #include "common/role.h"
-#include "control/nodes/metadata_nodes.h"
+#include "proto/metadata.pb.h"
 
 namespace openefs::control {
 
 class SickParts {
  public:
-  explicit SickParts(const MetadataNodes& metadata);
+  explicit SickParts(const std::map<NodeId, pb::MetadataNodeStatus>& metadata_nodes);
 
   bool empty() const { return disks_.empty() && links_.empty(); }
-  // A section of `openefs cluster status`; empty if nothing is sick.
-  std::string ToText() const;
+  const auto& disks() const { return disks_; }
+  const auto& links() const { return links_; }
   // Adds the keys `sick_disks` and `broken_links`.
   void AddTo(boost::json::object& status) const;
 

@@ -113,7 +113,7 @@ smoke_zone_dies() {
   echo "  checked: $zone killed under load; everything acknowledged is read through it when it is back"
 }
 
-count_missing() { ask_cluster cluster status 2>/dev/null | grep -cE 'DOWN|DOES NOT ANSWER'; }
+count_missing() { ask_cluster cluster status --json 2>/dev/null | grep -oE '"status":"down"|"answers":false' | grep -c .; }
 
 smoke_front_ends_die() {
   local zone=${ZONES[CLIENT]} front_end

@@ -3,12 +3,45 @@
 groups:
   - name: openefs
     rules:
+      # The verdict of `openefs cluster status`. The best view counts, because a control node that is cut off sees an outage.
+      - alert: OpenefsClusterUnavailable
+        expr: min(openefs_cluster_data_safety) and min(openefs_cluster_health) == 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Cluster: unavailable. Data: {{ if eq $value 0.0 }}safe{{ else if eq $value 1.0 }}unknown{{ else if eq $value 2.0 }}at risk{{ else }}unreadable{{ end }}"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsClusterDegraded
+        expr: min(openefs_cluster_data_safety) and min(openefs_cluster_health) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Cluster: degraded. Data: {{ if eq $value 0.0 }}safe{{ else if eq $value 1.0 }}unknown{{ else if eq $value 2.0 }}at risk{{ else }}unreadable{{ end }}"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsDataAtRisk
+        expr: max(openefs_cluster_data_safety) == 2 and min(openefs_cluster_health) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Cluster: degraded. Data: at risk, one more failure can lose it"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsHealthUnknown
+        expr: absent(openefs_cluster_health)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Cluster: unknown. Data: unknown. No control node reports"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
       - alert: OpenefsReplicasDiffer
         expr: sum by (group) (openefs_metadata_state_differences_total) > 0
         labels: {severity: page}
         annotations:
-          summary: "Replicas of metadata group {{ $labels.group }} have different states"
-          what_to_do: "openefs cluster status names the odd replica; replace it (docs/operators/recovery.md)"
+          summary: "Replicas of metadata group {{ $labels.group }} have diverged"
+          what_to_do: "openefs cluster status names the diverged replica; replace it (docs/operators/recovery.md)"
 
       - alert: OpenefsReplicaQuarantined
         expr: max by (node) (openefs_raft_rebuilding) == 1
@@ -16,7 +49,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Metadata node {{ $labels.node }} has a damaged or rolled-back replica that cannot be rebuilt"
-          what_to_do: "openefs cluster status says why; bring back a majority, or run openefs cluster recover"
+          what_to_do: "openefs cluster status says why; restore the quorum, or run openefs cluster recover"
 
       - alert: OpenefsStoreDamaged
         expr: max by (node) (openefs_metadata_store_damaged) == 1
@@ -39,8 +72,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "No replica of metadata group {{ $labels.group }} leads: clients wait"
-          what_to_do: "Bring back enough metadata nodes for a majority"
+          summary: "Metadata group {{ $labels.group }} has no leader: clients wait"
+          what_to_do: "Bring back enough metadata nodes for a quorum"
 
       # A placed group whose nodes are all down has no series for the rule above.
       - alert: OpenefsGroupsWithoutLeader
@@ -48,7 +81,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "Metadata groups have no leader: their file systems wait, and no place of a data node can move"
+          summary: "Metadata groups have no leader: their file systems wait, and rebalancing has stopped"
           what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
 
       - alert: OpenefsNodeDown
@@ -132,14 +165,14 @@ groups:
         for: 6h
         labels: {severity: ticket}
         annotations:
-          summary: "What data nodes hold was last compared with the metadata {{ $value | humanizeDuration }} ago"
+          summary: "Reconciliation last finished {{ $value | humanizeDuration }} ago"
 
       - alert: OpenefsUnstableGroup
         expr: sum by (group) (increase(openefs_raft_elections_total[10m])) > 6
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Metadata group {{ $labels.group }} changes its leader again and again"
+          summary: "Metadata group {{ $labels.group }} keeps changing its leader"
 
       - alert: OpenefsServerFaults
         expr: sum by (operation) (rate(openefs_nfs_operation_errors_total{kind="serverfault"}[5m])) > 0
@@ -153,7 +186,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "The certificate of {{ $labels.job }} {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate of {{ $labels.job }} {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           what_to_do: "Its log says why it is not renewed (control.certificate_not_renewed)"
 
       - alert: OpenefsClockOff
@@ -162,22 +195,22 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The clock of {{ $labels.job }} {{ $labels.instance }} is {{ $value | humanizeDuration }} off"
-          what_to_do: "Mend its time synchronization; while most metadata hosts are right nothing depends on it"
+          what_to_do: "Fix its time synchronization; while most metadata hosts are right nothing depends on it"
 
       - alert: OpenefsTimeAhead
         expr: max by (group) (openefs_metadata_time_ahead_ms) > 5000
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The time of metadata group {{ $labels.group }} stands ahead of its hosts' clocks"
-          what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operators/recovery.md)"
+          summary: "The time of metadata group {{ $labels.group }} is ahead of its hosts' clocks"
+          what_to_do: "Check the clocks of the metadata hosts; cluster time corrects itself, at half speed (docs/operators/recovery.md)"
 
       - alert: OpenefsBurstCreditsEnd
         expr: min by (file_system) (openefs_efs_burst_credit_left_seconds) < 6 * 3600
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The burst credits of {{ $labels.file_system }} end in {{ $value | humanizeDuration }}"
+          summary: "The burst credits of {{ $labels.file_system }} run out in {{ $value | humanizeDuration }}"
           what_to_do: "Provision more, or give it another mode: openefs fs update --throughput-mode elastic"
 
       - alert: OpenefsThroughputAtLimit

@@ -78,8 +78,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, group: "1"}
             exp_annotations:
-              summary: "Replicas of metadata group 1 have different states"
-              what_to_do: "openefs cluster status names the odd replica; replace it (docs/operators/recovery.md)"
+              summary: "Replicas of metadata group 1 have diverged"
+              what_to_do: "openefs cluster status names the diverged replica; replace it (docs/operators/recovery.md)"
 
   - name: nobody leads for more than a minute
     interval: 15s
@@ -93,8 +93,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, group: "0"}
             exp_annotations:
-              summary: "No replica of metadata group 0 leads: clients wait"
-              what_to_do: "Bring back enough metadata nodes for a majority"
+              summary: "Metadata group 0 has no leader: clients wait"
+              what_to_do: "Bring back enough metadata nodes for a quorum"
 
   - name: a zone that is gone pages, one node of it does not
     interval: 15s
@@ -184,7 +184,7 @@ tests:
         alertname: OpenefsNotCompared
         exp_alerts:
           - exp_labels: {severity: ticket}
-            exp_annotations: {summary: "What data nodes hold was last compared with the metadata 1d 8h 0m 0s ago"}
+            exp_annotations: {summary: "Reconciliation last finished 1d 8h 0m 0s ago"}
 
   - name: elections without end, server faults
     interval: 15s
@@ -197,7 +197,7 @@ tests:
         alertname: OpenefsUnstableGroup
         exp_alerts:
           - exp_labels: {severity: ticket, group: "1"}
-            exp_annotations: {summary: "Metadata group 1 changes its leader again and again"}
+            exp_annotations: {summary: "Metadata group 1 keeps changing its leader"}
       - eval_time: 14m
         alertname: OpenefsServerFaults
         exp_alerts:
@@ -216,10 +216,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: datanode, instance: d1}
             exp_annotations:
-              summary: "The certificate of datanode d1 ends in 11d 12h 16m 40s"
+              summary: "The certificate of datanode d1 expires in 11d 12h 16m 40s"
               what_to_do: "Its log says why it is not renewed (control.certificate_not_renewed)"
 
-  - name: a clock that stays wrong, either way, and a group's time that stands ahead
+  - name: a clock that stays wrong, either way, and a group's time that is ahead
     interval: 15s
     input_series:
       - {series: 'openefs_clock_ahead_ms{job="metadata", instance="m2", node="2"}', values: '0 0 -7200000x40'}
@@ -233,14 +233,14 @@ tests:
           - exp_labels: {severity: ticket, job: metadata, instance: m2, node: "2"}
             exp_annotations:
               summary: "The clock of metadata m2 is 2h 0m 0s off"
-              what_to_do: "Mend its time synchronization; while most metadata hosts are right nothing depends on it"
+              what_to_do: "Fix its time synchronization; while most metadata hosts are right nothing depends on it"
       - eval_time: 7m
         alertname: OpenefsTimeAhead
         exp_alerts:
           - exp_labels: {severity: ticket, group: "1"}
             exp_annotations:
-              summary: "The time of metadata group 1 stands ahead of its hosts' clocks"
-              what_to_do: "Check the clocks of the metadata hosts; it comes right by itself, at half speed (docs/operators/recovery.md)"
+              summary: "The time of metadata group 1 is ahead of its hosts' clocks"
+              what_to_do: "Check the clocks of the metadata hosts; cluster time corrects itself, at half speed (docs/operators/recovery.md)"
 
   - name: a file system at its limits, one below them, and a busy one without limits
     interval: 1m
@@ -264,7 +264,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, file_system: fs-1}
             exp_annotations:
-              summary: "The burst credits of fs-1 end in 2h 0m 0s"
+              summary: "The burst credits of fs-1 run out in 2h 0m 0s"
               what_to_do: "Provision more, or give it another mode: openefs fs update --throughput-mode elastic"
       - {eval_time: 8m, alertname: OpenefsThroughputAtLimit, exp_alerts: []}
       - eval_time: 25m
@@ -297,7 +297,7 @@ tests:
           - exp_labels: {severity: page, node: "2"}
             exp_annotations:
               summary: "Metadata node 2 has a damaged or rolled-back replica that cannot be rebuilt"
-              what_to_do: "openefs cluster status says why; bring back a majority, or run openefs cluster recover"
+              what_to_do: "openefs cluster status says why; restore the quorum, or run openefs cluster recover"
       - {alertname: OpenefsReplicaQuarantined, eval_time: 9m, exp_alerts: []}
       - eval_time: 3m
         alertname: OpenefsStoreDamaged
@@ -327,6 +327,47 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: "Metadata groups have no leader: their file systems wait, and no place of a data node can move"
+              summary: "Metadata groups have no leader: their file systems wait, and rebalancing has stopped"
               what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
       - {alertname: OpenefsGroupsWithoutLeader, eval_time: 9m, exp_alerts: []}
+
+  - name: the verdict is healthy with one control node cut off, degraded, at risk, unavailable and then missing
+    interval: 1m
+    input_series:
+      - {series: 'openefs_cluster_health{instance="c1"}', values: '0x9 1x19 2x9'}
+      - {series: 'openefs_cluster_data_safety{instance="c1"}', values: '0x19 2x9 1x9'}
+      - {series: 'openefs_cluster_health{instance="c2"}', values: '2x39'}
+      - {series: 'openefs_cluster_data_safety{instance="c2"}', values: '1x39'}
+    alert_rule_test:
+      - {alertname: OpenefsClusterUnavailable, eval_time: 9m, exp_alerts: []}
+      - eval_time: 35m
+        alertname: OpenefsClusterUnavailable
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Cluster: unavailable. Data: unknown"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsClusterDegraded, eval_time: 9m, exp_alerts: []}
+      - eval_time: 19m
+        alertname: OpenefsClusterDegraded
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Cluster: degraded. Data: safe"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsDataAtRisk, eval_time: 9m, exp_alerts: []}
+      - eval_time: 29m
+        alertname: OpenefsDataAtRisk
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Cluster: degraded. Data: at risk, one more failure can lose it"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsHealthUnknown, eval_time: 9m, exp_alerts: []}
+      - eval_time: 55m
+        alertname: OpenefsHealthUnknown
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Cluster: unknown. Data: unknown. No control node reports"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"

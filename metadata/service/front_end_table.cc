@@ -75,6 +75,10 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
   ForgetSilent(now_ms);
   if (with_clients) clients_wanted_until_ms_ = now_ms + kClientsWantedMs;
   pb::OperationResult result = Answer(now_ms);
+  result.mutable_front_ends()->set_new_leader(now_ms - reset_ms_ < kForgetMs);
+  if (now_ms > control_seen_ms_) {
+    result.mutable_front_ends()->set_control_silent_ms(now_ms - control_seen_ms_);
+  }
   size_t clients = 0;
   size_t activities = 0;
   for (const auto& [id, entry] : front_ends_) {

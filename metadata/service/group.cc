@@ -211,6 +211,9 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
 }
 
 void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
+  if (request->operations_size() > 0 && request->operations(0).has_acquire_job_lease()) {
+    front_ends_.NoteControlNode(NowMs());
+  }
   std::string key;
   if (faults_.Injects(PlantedBug::kDuplicateNotJoined) && request->has_slot() &&
       joined_.InFlight(JoinedRequests::KeyOf(*request))) {
@@ -322,7 +325,7 @@ void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback
 void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result) {
   if (parts_.id != kSystemGroup) return result->set_error(pb::FS_NOTSUPP);
   *result = operation.has_list_front_ends()
-                ? front_ends_.List(NowMs())
+                ? front_ends_.List(NowMs(), !operation.list_front_ends().without_clients())
                 : front_ends_.Hear(operation.front_end_heartbeat(), NowMs());
 }
 

@@ -222,7 +222,11 @@ class ConsoleTest(unittest.TestCase):
         for zone in ("az-a", "az-b", "az-c"):
             self.see(zone, ".zone-card")
         self.see("in service", ".zone-card")
-        self.see("Nothing waits for repair")
+        self.see("Repair: nothing to repair")
+        self.see("Healthy", ".verdict")
+        self.see("Data: at risk. All copies are on one host.", ".verdict")
+        self.see("openefs cluster backup-keys", ".verdict")
+        self.see("127.0.0.1", "td")
         self.assert_quiet()
 
     def test_wrong_keys_are_told_apart(self):

@@ -17,6 +17,7 @@ import unittest
 
 from dev import nfs_null
 from ports import CANDIDATES, FIRST_EPHEMERAL, LAST_EPHEMERAL, free_port
+from waiting import wait_for
 
 OPENEFS = ""
 START_SECONDS = 60
@@ -85,11 +86,13 @@ class DevTest(unittest.TestCase):
         self.assertTrue(dev.mount_line().startswith("mount -t nfs4 "))
         for host in ("127.0.0.1", "127.0.1.1", "127.0.2.1", "127.0.3.1"):
             self.assertEqual(nfs_null(host, dev.port), 0)
-        status = subprocess.run([OPENEFS, "cluster", "status", "--data-dir", self.data_dir],
-                                capture_output=True, text=True, timeout=START_SECONDS)
-        self.assertEqual(status.returncode, 0, status.stderr)
-        self.assertIn("leads", status.stdout)
-        self.assertIn("whole", status.stdout)
+
+        def healthy():
+            status = subprocess.run([OPENEFS, "cluster", "status", "--data-dir", self.data_dir],
+                                    capture_output=True, text=True, timeout=START_SECONDS)
+            self.assertEqual(status.returncode, 0, status.stderr)
+            return status.stdout.startswith("Cluster: HEALTHY\nData:    at risk. All copies are on one host.\n")
+        wait_for(healthy, "status begins with the verdict")
         code, said, errors = self.fsck("--data-dir", self.data_dir)
         self.assertEqual(code, 0, errors)
         self.assertEqual(said.count(": 0 problems in "), 7)  # three replicas of two groups, and the records

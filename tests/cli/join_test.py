@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 import unittest.mock
 
 import boto3
@@ -168,6 +169,7 @@ class JoinTest(Hosts):
         self.assertEqual(self.token(first, "list").split()[-1], "2", "once for each of the other two hosts")
         first.restart()  # it goes on with the cluster that it began
         wait_for(lambda: first.status()["serving"], "the first host serves again")
+        wait_for(lambda: first.status().get("next_command") == "openefs cluster token create", "status asks for more hosts")
         self.assertIn("waits for 1 more host, in 1 new zone", self.join_in_two_steps(second, token))
         said = self.join(third, token, ZONES[2])
         self.assertIn("mount -t nfs4", said)
@@ -294,6 +296,20 @@ class JoinTest(Hosts):
         self.assertIn("openefs-data", run("fs", "list").stderr)
         self.assertIn(f"nfs_port: {NFS_PORT}", pathlib.Path(host.path("etc/control.yaml")).read_text(), "for the mount commands")
 
+    def check_a_dead_zone_is_reported(self, host):
+        config = host.path("etc/control.yaml")
+        problems = f"Host {self.hosts[2].address} in az-c is down", "Zone az-c has no front-end", "has no redundancy left"
+        for problem in problems:
+            wait_for(lambda: problem in str(host.status().get("findings")), problem)
+        made = subprocess.run([OPENEFS, "fs", "create", "late", "--config", config], capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        self.assertEqual(made.returncode, 0, made.stderr)
+        self.assertRegex(made.stderr, "waiting for a front-end in .*az-c")
+        self.assertIn("in az-c cannot be mounted yet", made.stderr)
+        self.assertEqual([line.split()[:2] for line in made.stdout.splitlines()[1:]], [["az-a", "mount"], ["az-b", "mount"]])
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        wait_for(lambda: b"\nopenefs_cluster_data_safety 2\n" in direct.open(f"http://{host.address}:9104/metrics").read(),
+                 "the alerts get the verdict")
+
     def test_a_cluster_that_has_grown_is_widened(self):
         first = self.hosts[0]
         files = {name: random.Random(name).randbytes(192 << 10) for name in (b"before", b"after")}
@@ -312,10 +328,10 @@ class JoinTest(Hosts):
             wait_for(lambda: on_disks() - before >= 2 * len(files[name]), "all fragments are there")
             return (on_disks() - before) / len(files[name])
 
-        token = self.init(first)
+        token = self.init(first, *(f"--subnet={zone}={host.address.rsplit('.', 1)[0]}.128/25" for host, zone in zip(self.hosts, ZONES)))
         for host, zone in zip(self.hosts[1:3], ZONES[1:]):
             self.join(host, token, zone)
-        wait_for(lambda: first.status()["whole"], "nothing is missing")
+        wait_for(lambda: (now := first.status())["whole"] and now["verdict"] == "healthy", "nothing is missing")
         for host in self.hosts[:2]:
             wait_for(lambda: serves_nfs(host.address), "the first file system is exported")
         overhead(b"before")
@@ -323,9 +339,9 @@ class JoinTest(Hosts):
         token = self.token(first, "create", "--hosts", "3", "--roles", "datanode")
         for host, zone in zip(self.hosts[3:], ZONES):
             self.join(host, token, zone)
-        self.assertIn("RS_3_3: openefs cluster widen", run("cluster", "status"))
+        self.assertIn("openefs cluster widen", [each["command"] for each in first.status()["findings"] if "RS_3_3" in each["text"]])
         self.assertEqual(run("cluster", "widen"), "standard: new data is written with RS_3_3\n")
-        wait_for(lambda: " places move" not in run("cluster", "status"), "the first groups are spread over all nodes")
+        wait_for(lambda: "Rebalancing: nothing to move" in run("cluster", "status"), "the first groups are spread over all nodes")
         self.assertNotIn("widen", run("cluster", "status"))
         self.assertAlmostEqual(overhead(b"after"), 2, delta=0.1)
         for host in self.hosts[2], self.hosts[5], self.hosts[4]:  # a zone and another node
@@ -333,6 +349,7 @@ class JoinTest(Hosts):
         with nfs.Client(self.hosts[1].address, NFS_PORT) as client:  # its front-end has cached nothing
             for name, data in files.items():
                 self.assertTrue(client.read(name, len(data)) == data, name)
+        self.check_a_dead_zone_is_reported(first)
         for node in "3", "6":  # nobody is left in their zone to take their places
             wait_for(lambda: first.status()["data_nodes"][int(node) - 1]["status"] == "down", "a data node is missed")
             run("cluster", "remove", "--node", node, "--lost")

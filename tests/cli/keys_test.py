@@ -60,7 +60,7 @@ class KeysTest(unittest.TestCase):
 
     def test_backup_and_restore(self):
         self.assertEqual((self.status()["encrypts"], self.status()["saved"]), (True, False))
-        self.assertIn("NOBODY HAS SAVED IT", self.dev.run("cluster", "status").stdout)
+        self.assertIn("Root key: NOT BACKED UP", self.dev.run("cluster", "status").stdout)
         saved = os.path.join(self.dev.directory, "saved")
         backup = ("cluster", "backup-keys", saved, "--passphrase-file")
         self.refused(self.dev.run(*backup, self.write("short", "short")), "12 characters")

@@ -49,7 +49,7 @@ class MaxIo(unittest.TestCase):
         self.assertEqual(made["PerformanceMode"], "maxIO")
         fs = made["FileSystemId"]
         dev.wait(lambda: self.efs.describe_file_systems(FileSystemId=fs)["FileSystems"][0]["LifeCycleState"] == "available")
-        self.assertIn(f"{fs}  in group 1: shards 0 1 2 3", self.command("cluster", "status"))
+        self.assertRegex(self.command("cluster", "status"), f"{fs} +1 +serving +0,1,2,3")
         for wrong in fs, f"{fs}/4":
             self.assertIn(f"name one of its shards, {fs}/0 to {fs}/3", self.dev.run("cluster", "migrate", wrong, "--group", "1").stderr)
         self.assertIn(f"{fs}/0 is already in group 1", self.command("cluster", "migrate", f"{fs}/0", "--group", "1"))

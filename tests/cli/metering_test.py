@@ -114,7 +114,7 @@ class MeteringTest(Cluster):
         made = json.loads(done.stdout)
         target, = made["MountTargets"]
         self.assertEqual((made["AvailabilityZoneName"], made["AvailabilityZoneId"]), ("az-c", target["AvailabilityZoneId"]))
-        self.assertIn("for standard in az-c: whole", self.say("cluster status"))
+        self.assertRegex(self.say("cluster status"), "standard in az-c .* healthy")
 
     def test_the_usage_report_has_what_decides_a_price(self):
         made = self.ask("fs create priced --zone az-c --throughput-mode elastic")

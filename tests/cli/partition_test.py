@@ -124,8 +124,8 @@ class PartitionTest(unittest.TestCase):
             disk = {"role": "datanode", "id": 5, "why": "writes fail"}
             return status if wanted <= links and down == [5] and disk in status["sick_disks"] else None
         self.assertFalse(wait_for(names_all, "status names the links and the disk")["whole"])
-        text = wait_for(lambda: (said := self.admin("status")).count("datanode 5 HAS A SICK DISK") and said, "the text names the disk")
-        self.assertIn("metadata 2 of az-b CANNOT REACH metadata 1 of az-a", text)
+        text = wait_for(lambda: (said := self.admin("status")).count("Data node 5 on 10.77.3.21 has a sick disk") and said, "the text names the disk")
+        self.assertIn("metadata 2 of az-b cannot reach metadata 1 of az-a", text)
         for client in clients:
             wait_for(lambda: client.write(b"last", bytes(SIZE)) == nfs.OK, "a write reaches all five other data nodes")
         self.check_distant_zones_can_be_cut()

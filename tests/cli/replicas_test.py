@@ -7,6 +7,7 @@ The load makes access keys one after the other through the program itself; every
 there in the end. Times are reported, never judged.
 """
 
+import json
 import os
 import re
 import shutil
@@ -85,6 +86,10 @@ class Cluster:
     def status(self):
         return self.run("cluster", "status").stdout
 
+    def groups(self, key):
+        """That key of each metadata group."""
+        return [group.get(key) for group in json.loads(self.run("cluster", "status", "--json").stdout)["groups"]]
+
     def close(self):
         for process in self.processes.values():
             process.kill()
@@ -155,8 +160,8 @@ class ReplicasTest(unittest.TestCase):
     def in_service(self, *nodes):
         def check():
             lines = self.cluster.status().splitlines()
-            return all(any(line.startswith("  node %d " % node) and line.endswith("in service") for line in lines)
-                       for node in nodes) and not any("LAGS" in line for line in lines)
+            return all(any(line.startswith("node %d " % node) and line.endswith("in service") for line in lines)
+                       for node in nodes) and not any("lags by" in line for line in lines)
         wait_for(check, "nodes %s are in service" % (nodes,))
 
     def test_a_wiped_replica_is_refused_and_replaced_under_load(self):
@@ -189,7 +194,7 @@ class ReplicasTest(unittest.TestCase):
             removed = self.cluster.run("cluster", "remove-replica", "--node", "3", config=config)
             self.assertEqual(removed.returncode, 0, removed.stderr)
             self.assertNotIn("tolerate no failure", removed.stdout)
-        self.assertIn("voters 1,2,4", self.cluster.status())
+        self.assertIn([1, 2, 4], self.cluster.groups("voters"))
         self.load.go_on()
         self.load.report("replaced by a new one", mark)
 
@@ -203,7 +208,7 @@ class ReplicasTest(unittest.TestCase):
 
         moved = self.cluster.run("cluster", "transfer", "--to", "4", config=config)
         self.assertEqual(moved.returncode, 0, moved.stderr)
-        self.assertIn("group 0   node 4 leads", self.cluster.status())
+        self.assertEqual(self.cluster.groups("leader")[0], 4)
         # A configuration of before the change still finds the cluster, through whom it knows.
         removed = self.cluster.run("cluster", "remove-replica", "--node", "1")
         self.assertEqual(removed.returncode, 0, removed.stderr)
@@ -224,10 +229,10 @@ class ReplicasTest(unittest.TestCase):
         self.cluster.start("metadata", 4, members=(1, 2, 4))
         config = os.path.join(self.cluster.directory, "metadata-4.yaml")
         wait_for(lambda: self.cluster.run("cluster", "add-node", "--node", "4", config=config).returncode == 0, "node 4 is added")
-        self.assertNotIn("voters 1,2,4", self.cluster.status())
+        self.assertNotIn([1, 2, 4], self.cluster.groups("voters"))
         added = self.cluster.run("cluster", "add-replica", "--node", "4", config=config)
         self.assertEqual(added.returncode, 0, added.stderr)
-        self.assertEqual(self.cluster.status().count("voters 1,2,4"), 2)
+        self.assertEqual(self.cluster.groups("voters").count([1, 2, 4]), 2)
 
     def test_one_replica_is_enough_to_recover(self):
         cluster = self.cluster
@@ -247,6 +252,9 @@ class ReplicasTest(unittest.TestCase):
             cluster.stop("metadata", node, signal.SIGKILL)
         for node in (2, 3):
             shutil.rmtree(cluster.data_dir("metadata", node))
+        down = cluster.run("cluster", "status")
+        self.assertEqual(down.returncode, 1)
+        self.assertRegex(down.stdout, "^Cluster: UNAVAILABLE\nData: +unknown")
         declined = cluster.run("cluster", "recover", typed="no\n")
         self.assertIn("may be lost", declined.stdout)
         self.assertIn("nothing was changed", declined.stderr)
@@ -262,13 +270,13 @@ class ReplicasTest(unittest.TestCase):
         cluster.start("metadata", 4, members=(1, 4))
         config = os.path.join(cluster.directory, "metadata-4.yaml")
         wait_for(lambda: cluster.run("cluster", "add-replica", "--node", "4", config=config).returncode == 0, "node 4 votes")
-        self.assertEqual(cluster.status().count("voters 1,4"), 2)
+        self.assertEqual(cluster.groups("voters").count([1, 4]), 2)
 
     def test_a_wrong_id_removes_nobody(self):
         self.form()
         self.assertIn("there is no metadata node 99", self.cluster.run("cluster", "remove-replica", "--node", "99").stderr)
         self.cluster.stop("metadata", 3, signal.SIGKILL)
-        wait_for(lambda: self.cluster.status().count(" leads") == 2, "both groups have leaders")
+        wait_for(lambda: sum(map(bool, self.cluster.groups("leader"))) == 2, "both groups have leaders")
         self.assertIn("without node 2 there is no majority", self.cluster.run("cluster", "remove-replica", "--node", "2").stderr)
 
     def test_a_command_that_waits_can_be_interrupted(self):
@@ -316,7 +324,7 @@ class ReplicasTest(unittest.TestCase):
         self.assertEqual(log.count("raft.rebuild_begins"), 2)
         self.assertTrue(os.path.isdir(os.path.join(self.cluster.data_dir("metadata", 3), "log", "damaged-1")))
         self.in_service(1, 2, 3)
-        self.assertIn("voters 1,2,3", self.cluster.status())
+        self.assertIn([1, 2, 3], self.cluster.groups("voters"))
         self.load.go_on()
         self.load.report("a damaged log", mark)
 

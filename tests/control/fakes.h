@@ -134,6 +134,7 @@ class FakeDataNode final : public datastore::DataNodeClient {
     if (!error.ok()) return done(error);
     pb::DataNodeStatus status;
     status.set_corrupt_blocks(damage);
+    status.set_restart_id(restart_id);
     done(status);
   }
   void List(pb::ListFragmentsRequest request,
@@ -160,7 +161,8 @@ class FakeDataNode final : public datastore::DataNodeClient {
   uint32_t fragment = 0;
   std::set<BlobId> corrupt;  // of those
   uint64_t damage = 0;       // as it counts it
-  uint32_t page = ~0u;       // never lists more at once
+  uint64_t restart_id = 0;
+  uint32_t page = ~0u;  // never lists more at once
   std::function<void()> on_list;
   absl::Status error;   // of every call
   bool silent = false;  // never answers

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "control/status/front_end_list.h"
 #include "tests/control/fakes.h"
 
 namespace openefs::control {
@@ -25,7 +26,8 @@ TEST_CASE("of a name that several front-ends tell of the latest clash counts") {
         AddClash(result.mutable_front_ends()->add_front_ends(), "a", 5);
         return absl::OkStatus();
       });
-  const auto clashes = FindNameClashes(std::make_shared<StopSignal>(), metadata);
+  const auto clashes =
+      FindNameClashes(ListRunningFrontEnds(std::make_shared<StopSignal>(), metadata));
   REQUIRE(clashes.size() == 2);
   CHECK(clashes[0].owner() == "a");
   CHECK(clashes[0].seconds_ago() == 5);
@@ -36,7 +38,7 @@ TEST_CASE("nobody answers, and no clash is known") {
   FakeMetadata metadata([](GroupId, const pb::Operation&, pb::OperationResult&) {
     return absl::UnavailableError("no leader");
   });
-  CHECK(FindNameClashes(std::make_shared<StopSignal>(), metadata).empty());
+  CHECK(FindNameClashes(ListRunningFrontEnds(std::make_shared<StopSignal>(), metadata)).empty());
 }
 
 }  // namespace

@@ -93,6 +93,7 @@ fresh_cluster() {
   cluster up --openefs "$OPENEFS" --lease-seconds "$LEASE_SECONDS" >/dev/null || fault_fail "no new cluster"
 }
 
+data_nodes_down() { openefs_cluster status --json 2>/dev/null | grep -o "\"address\":\"$1[^\"]*\",\"status\":\"down\"" | wc -l; }  # ADDRESS-PREFIX
 openefs_cluster() { cluster exec "$OPENEFS" cluster "$@" --config "$LAB_DIR/cluster/nodes/metadata-b.yaml"; }
 
 # metric NODE NAME: the value of one that has no labels, or only its node.

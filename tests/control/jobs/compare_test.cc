@@ -3,6 +3,7 @@
 #include "common/limits.h"
 #include "control/repair/deletion_guard.h"
 #include "control/repair/jobs.h"
+#include "control/repair/reconciled_nodes.h"
 #include "tests/control/fakes.h"
 #include "tests/metadata/state/test_group.h"
 
@@ -375,6 +376,40 @@ TEST_CASE("compare: damage that a node counts is looked for within a minute") {
   fixture.job.clock.AdvanceMs(60'000);
   fixture.Pass();
   CHECK(fixture.records.queued == Queued{{fixture.Old(1), 0b010}});
+}
+
+TEST_CASE("compare: a restarted node counts as reconciled only after a pass that heard it") {
+  CompareFixture fixture({kUp, kUp, kUp});
+  fixture.Store(fixture.Old(1));
+  fixture.Pass();
+  FakeDataNode& node = *fixture.job.nodes[2];
+  const auto is_reconciled = [&] {
+    pb::DataNodeStatus status;
+    status.set_restart_id(node.restart_id);
+    metadata::RecordStore records(&fixture.job.metadata);
+    return ReadReconciledMarks(records).value().contains(LossMark(2, status));
+  };
+  node.restart_id = 1'000;  // too quickly to be marked down
+  node.blobs.clear();
+  CHECK_FALSE(is_reconciled());
+  fixture.job.clock.AdvanceMs(60'000);
+  fixture.Pass();
+  CHECK(fixture.records.queued == Queued{{fixture.Old(1), 0b010}});
+  CHECK(is_reconciled());
+
+  node.restart_id = 2'000;
+  SECTION("it fails during the pass") {
+    node.on_list = [&] { node.error = absl::UnavailableError("down"); };
+  }
+  SECTION("it restarts during the pass") {
+    node.on_list = [&] { node.restart_id = 3'000; };
+  }
+  fixture.PassLater();
+  CHECK_FALSE(is_reconciled());
+  node.on_list = nullptr;
+  node.error = absl::OkStatus();
+  fixture.PassLater();
+  CHECK(is_reconciled());
 }
 
 }  // namespace openefs::control

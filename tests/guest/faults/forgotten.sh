@@ -16,13 +16,13 @@ wait_whole "before segment files are lost"
 check_clean
 
 cluster stop datanode-b1
-until cluster status | grep -q '10\.77\.2\.21.*DOWN'; do sleep 0.3; done
+until [[ $(data_nodes_down 10.77.2.21) == 1 ]]; do sleep 0.3; done
 said=$(fsck_data)
 (( $? == 2 )) || fault_fail "fsck --data with a node down: $said"
 segments=("$LAB_DIR"/cluster/data/datanode-b1/segments/*)
 rm -f "${segments[0]}" || exit
 cluster start datanode-b1
-until ! cluster status | grep -q '10\.77\.2\.21.*DOWN'; do sleep 0.3; done
+until [[ $(data_nodes_down 10.77.2.21) == 0 ]]; do sleep 0.3; done
 back_at=$(date +%s)
 
 # Nothing but the background comparison looks for it: fsck would queue what it finds for repair itself.

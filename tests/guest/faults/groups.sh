@@ -7,11 +7,11 @@ is_short && rounds=(3)
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 address() { openefs fs describe "$1" | sed -n "s/^$2 .* \([0-9.]*\):\/ .*/\1/p"; }
-group_of() { openefs cluster status | sed -n "s/^  $(openefs fs describe "$1" | grep -om1 'fs-[0-9a-f]*')  in group //p"; }
+group_of() { openefs cluster status --json | sed -n "s/.*\"$(openefs fs describe "$1" | grep -om1 'fs-[0-9a-f]*')\":\([0-9]*\).*/\1/p"; }
 id_of() { sed -n 's/^node_id: //p' "$LAB_DIR/cluster/nodes/$1.yaml"; }
 await_groups_on() {  # NODE
   local deadline=$((SECONDS + RECOVERY_LIMIT_S))
-  until openefs cluster status 2>/dev/null | grep -qE "voters [0-9,]*$(id_of "$1")"; do
+  until openefs cluster status --json 2>/dev/null | grep -qE "\"voters\":\[[0-9,]*$(id_of "$1")"; do
     (( SECONDS < deadline )) || { cluster status; fault_fail "$1 gets no group"; }
     sleep 0.5
   done

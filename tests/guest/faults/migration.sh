@@ -14,7 +14,7 @@ await() {  # WHAT COMMAND...
   done
 }
 # Sets fs and from, the group that has it.
-is_at_rest() { read -r fs _ _ from < <(openefs cluster status 2>/dev/null | grep -m1 '^  fs-.* in group [0-9]*$'); }
+is_at_rest() { read -r fs from < <(openefs cluster status 2>/dev/null | sed -n 's/^\(fs-[0-9a-f]*\)  *\([0-9]*\)  *serving  *-$/\1 \2/p'); }
 migrate() { openefs cluster migrate "$fs" --group "$@" >"$LAB_DIR/migrate" 2>&1; }
 migrate_under_load() {  # MARK
   stall_mark nothing

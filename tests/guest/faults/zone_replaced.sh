@@ -10,10 +10,10 @@ wait_whole "before the zone is lost"
 cluster kill az-a 2>/dev/null
 rm -rf "$LAB_DIR"/cluster/data/*-a*
 load_progress 5
-until [[ $(cluster status | grep -c '10\.77\.1\..*DOWN') == 2 ]]; do sleep 0.3; done
+until [[ $(data_nodes_down 10.77.1.) == 2 ]]; do sleep 0.3; done
 started=$SECONDS
 for lost in 1 2; do openefs_cluster remove --lost --node "$lost" || fault_fail "data node $lost cannot be taken out"; done
-openefs_cluster status | grep 'az-a NEEDS 2 MORE DATA NODES' || fault_fail "status does not say that the zone needs nodes"
+openefs_cluster status | grep 'az-a needs 2 more data nodes' || fault_fail "status does not say that the zone needs nodes"
 cluster add datanode-a3 datanode-a4
 cluster forget datanode-a1 datanode-a2 2>/dev/null
 cluster replace metadata-a || fault_fail "no new metadata replica"

@@ -11,7 +11,7 @@ target_start() {
   local deadline=$((SECONDS + 150))
   cluster_start && cluster add metadata-a2 >/dev/null && openefs fs create max-io --max-io --shards 8 >"$LAB_DIR/max-io" || return
   mapfile -t TARGET_ADDRESSES < <(sed -n 's/.* \([0-9.]*\):\/ .*/\1/p' "$LAB_DIR/max-io")
-  until (( $(openefs cluster status 2>/dev/null | grep -cE ': shards [0-9] [0-9]$') == 4 )); do
+  until (( $(openefs cluster status 2>/dev/null | grep -cE '^fs-.* serving +[0-9],[0-9]$') == 4 )); do
     (( SECONDS < deadline )) || return
     sleep 0.5
   done

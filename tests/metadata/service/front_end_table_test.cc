@@ -50,6 +50,18 @@ TEST_CASE("for one lease a new leader does not know whether it has heard all") {
   CHECK(IdsOf(again) == Ids{2});
 }
 
+TEST_CASE("a list for status reports silent control nodes and asks for no clients") {
+  FrontEndTable table;
+  table.Reset(1'000);
+  CHECK(table.List(3'000, false).front_ends().new_leader());
+  CHECK(table.List(3'000, false).front_ends().control_silent_ms() == 2'000);
+  table.NoteControlNode(8'000);
+  const pb::FrontEndsResult list = table.List(9'000, false).front_ends();
+  CHECK(list.control_silent_ms() == 1'000);
+  CHECK_FALSE(list.new_leader());
+  CHECK_FALSE(list.want_clients());
+}
+
 TEST_CASE("who is silent for a lease shares no more") {
   FrontEndTable table;
   table.Reset(0);

@@ -1,0 +1,10 @@
+// What `openefs cluster status` prints for people: the verdict, then tables.
+#pragma once
+
+#include "control/status/observation.h"
+
+namespace openefs::cli {
+
+void PrintClusterStatus(const control::Observation& seen);
+
+}  // namespace openefs::cli

@@ -1,0 +1,126 @@
+// The health checks of data nodes, pools and repair.
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "control/status/health_checks.h"
+#include "control/status/phrases.h"
+#include "datastore/client/placement.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr uint64_t kLowSpacePercent = 10;
+
+std::string PoolTitle(const Pool& pool) {
+  return absl::StrCat(pool.zone.empty() ? "Pool " : "One Zone pool ", pool.Name());
+}
+
+}  // namespace
+
+void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
+  const pb::DataNode& node = *FindDataNode(map_, id);
+  const std::string where = "on " + host.name;
+  const std::string who = absl::StrCat("Data node ", id, " ", where);
+  const std::string or_replace =
+      absl::StrCat(where, "; if the disk has failed: openefs cluster replace-disk --node ", id);
+  if (const auto sick = sick_.disks().find({Role::kDataNode, id}); sick != sick_.disks().end()) {
+    Degrade(absl::StrCat(who, " has a sick disk: ", sick->second, "."), {"dmesg", or_replace});
+  } else if (node.status() != pb::NODE_UP) {
+    Degrade(who + " is down.", {"systemctl start openefs.target", or_replace});
+  } else if (node.full()) {
+    Degrade(who + " has a full disk.",
+            AddHosts(absl::StrCat("a host with a new disk in ", node.az(), "; or delete files")));
+  }
+  if (node.status() == pb::NODE_UP && !seen_.data_nodes.contains(id)) {
+    Add(Health::kDegraded, DataSafety::kUnknown, who + " does not answer this host.",
+        {"systemctl status 'openefs-datanode@*'", where + "; if it runs, check the network"});
+  }
+}
+
+void HealthChecks::CheckPools() {
+  const MovePlan plan = PlanMoves(map_, {.now_ms = seen_.state.time_ms()});
+  for (const auto& [zone, nodes] : plan.nodes_needed) {
+    Degrade(absl::StrCat("Zone ", zone, " needs ", Counted(nodes, "more data node"),
+                         " to take over lost or draining slots."),
+            AddHosts("a new host in " + zone));
+  }
+  for (const auto& [key, pool] : PoolsOf(map_)) {
+    if (seen_.unused_zones.contains(key.first.zone)) continue;
+    const std::string title = PoolTitle(key.first);
+    if (pool.spare < 0) {
+      Add(Health::kUnavailable, DataSafety::kUnreadable,
+          title + " has files that cannot be read until data nodes return.",
+          {"systemctl start openefs.target", "on the hosts of those nodes; keep their disks"});
+    } else if (pool.spare == 0) {
+      Add(Health::kDegraded, DataSafety::kAtRisk, title + " has no redundancy left.");
+    } else if (pool.degraded > 0) {
+      Degrade(absl::StrCat(title, " lacks a data node in ", pool.degraded, " of ",
+                           Counted(pool.groups, "placement group"), "."));
+    }
+  }
+}
+
+// Applies the rule by which front-ends choose a placement group. No node is called.
+void HealthChecks::CheckWritablePools() {
+  datastore::Placement::Connections none;
+  const auto unconnected = [](const pb::DataNode& node) {
+    return datastore::MakeDirectDataNodeClient(nullptr, node.store_id());
+  };
+  const datastore::Placement placement(map_, unconnected, &none);
+  std::set<Pool> pools;
+  for (const pb::PlacementGroup& group : map_.placement_groups()) pools.insert(Pool::Of(group));
+  for (const Pool& pool : pools) {
+    if (placement.TakesAnywhere(pool) || seen_.unused_zones.contains(pool.zone)) continue;
+    // Only lifecycle transitions write to the other classes.
+    Add(pool.storage_class == StorageClass::kStandard ? Health::kUnavailable : Health::kDegraded,
+        DataSafety::kSafe,
+        PoolTitle(pool) + " accepts no writes: too few data nodes are up and have space.");
+  }
+}
+
+void HealthChecks::CheckRepairs() {
+  const RepairBacklog& backlog = seen_.backlog;
+  if (backlog.least_spare < 0) {
+    Add(Health::kUnavailable, DataSafety::kUnreadable, "Some blobs have too few fragments left.",
+        {"openefs fsck --data", "after starting all data nodes that are down"});
+  } else if (backlog.least_spare == 0) {
+    Add(Health::kDegraded, DataSafety::kAtRisk, "Some blobs have no redundancy until repaired.");
+  }
+  if (backlog.more) {
+    Add(Health::kDegraded, DataSafety::kUnknown, "The repair queue is too long to check in full.");
+  } else if (backlog.degraded > 0) {
+    Degrade(absl::StrCat("Fragments of ", Counted(backlog.degraded, "blob"), " await repair."));
+  }
+  if (!seen_.unreconciled.empty()) {
+    Add(Health::kDegraded, DataSafety::kUnknown,
+        absl::StrCat(Numbered("Data node", seen_.unreconciled),
+                     " restarted or found damage, and reconciliation has not finished since."));
+  }
+}
+
+void HealthChecks::AdviseOnStorage() {
+  const auto stores_data = [](const ClusterHost& host) { return !host.data_nodes.empty(); };
+  if (std::ranges::count_if(hosts_, stores_data) == 1) {
+    Add(Health::kHealthy, DataSafety::kAtRisk, "All copies are on one host.");
+  }
+  if (map_.placement_groups().empty()) return;
+  const Capacity capacity = CapacityOf(seen_, hosts_);
+  if (capacity.free_bytes < capacity.total_bytes / 100 * kLowSpacePercent) {
+    Advise(absl::StrCat("Less than ", kLowSpacePercent, "% of the data disks is free."),
+           AddHosts("hosts with new disks; or delete files"));
+  }
+  for (const Pool& pool : {Pool{StorageClass::kInfrequentAccess}, Pool{StorageClass::kArchive}}) {
+    const absl::Status why = CodeOfPool(map_, pool).status();
+    if (why.ok()) continue;
+    Advise(absl::StrCat("No file can move to ", pool.Name(), ": ", why.message(), "."));
+  }
+  for (const auto& [pool, code] : FindWiderCodes(map_)) {
+    Advise(absl::StrCat(PoolTitle(pool), " would use less space with ", pb::Code_Name(code), "."),
+           {"openefs cluster widen", "applies to new data"});
+  }
+}
+
+}  // namespace openefs::control

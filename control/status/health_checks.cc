@@ -1,0 +1,154 @@
+#include "control/status/health_checks.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "control/status/front_end_list.h"
+#include "control/status/name_clashes.h"
+#include "control/status/phrases.h"
+
+namespace openefs::control {
+namespace {
+
+// Control nodes ask for job leases every ten seconds, or every thirty after failures.
+constexpr uint64_t kControlSilenceMs = 60'000;
+
+// A host's name comes from its configuration, and operators paste the command into a shell.
+std::string AsShellWord(const std::string& word) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':';
+  };
+  if (std::ranges::all_of(word, is_plain)) return word;
+  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
+}
+
+}  // namespace
+
+std::vector<HealthFinding> HealthChecks::Run() && {
+  CheckLeaders();
+  CheckSetUp();
+  for (const ClusterHost& host : hosts_) CheckHost(host);
+  CheckLinks();
+  if (!seen_.error.ok()) return std::move(findings_);
+  CheckVoters();
+  CheckFrontEnds();
+  CheckAdministration();
+  CheckPools();
+  CheckWritablePools();
+  CheckRepairs();
+  AdviseOnStorage();
+  return std::move(findings_);
+}
+
+void HealthChecks::Add(Health health, DataSafety data, std::string text, Remedy remedy) {
+  findings_.push_back({health, data, std::move(text), std::move(remedy)});
+}
+
+void HealthChecks::Degrade(std::string text, Remedy remedy) {
+  Add(Health::kDegraded, DataSafety::kSafe, std::move(text), std::move(remedy));
+}
+
+void HealthChecks::Advise(std::string text, Remedy remedy) {
+  Add(Health::kHealthy, DataSafety::kSafe, std::move(text), std::move(remedy));
+}
+
+Remedy HealthChecks::AddHosts(const std::string& which) {
+  return {"openefs cluster token create", "then run `openefs cluster join` on " + which};
+}
+
+void HealthChecks::CheckSetUp() {
+  if (!seen_.error.ok() && !absl::IsFailedPrecondition(seen_.error)) {
+    if (!findings_.empty()) return;  // a group has no leader, which explains it
+    Add(Health::kUnavailable, DataSafety::kUnknown,
+        absl::StrCat("The cluster's state cannot be read: ", seen_.error.message(), "."),
+        {"journalctl -u openefs-metadata", "on the host that leads group 0"});
+  } else if (!seen_.missing_hosts.empty()) {
+    Add(Health::kUnavailable, DataSafety::kSafe,
+        absl::StrCat("The cluster stores no files yet: it needs ", seen_.missing_hosts, "."),
+        AddHosts("each new host"));
+  } else if (map_.placement_groups().empty()) {
+    Add(Health::kUnavailable, seen_.error.ok() ? DataSafety::kSafe : DataSafety::kUnknown,
+        "The cluster is not formatted yet.",
+        {"openefs cluster format", "unless it was made with `openefs cluster init`"});
+  }
+}
+
+void HealthChecks::CheckHost(const ClusterHost& host) {
+  if (!seen_.error.ok() || StateOfHost(seen_, host) != HostState::kDown) {
+    for (const NodeId id : host.metadata_nodes) CheckMetadataNode(host, id);
+    for (const NodeId id : host.data_nodes) CheckDataNode(host, id);
+    return;
+  }
+  const bool is_given_up = std::ranges::any_of(host.data_nodes, [&](NodeId id) {
+    return IsGivenUp(map_, *FindDataNode(map_, id), seen_.state.time_ms());
+  });
+  const std::string replace = "openefs cluster replace-host " + AsShellWord(host.name);
+  Degrade(absl::StrCat("Host ", host.name, " in ", absl::StrJoin(host.zones, ", "), " is down."),
+          is_given_up ? Remedy{replace, "unless the host can be started again"}
+                      : Remedy{"systemctl restart openefs.target",
+                               absl::StrCat("on ", host.name, "; if it is lost: ", replace)});
+}
+
+void HealthChecks::CheckFrontEnds() {
+  std::set<std::string> zones;
+  for (const ClusterHost& host : hosts_) zones.insert(host.zones.begin(), host.zones.end());
+  std::erase_if(zones, [&](const auto& zone) { return HasFrontEndFor(seen_.front_ends, zone); });
+  if (zones.empty()) return;
+  const std::string names = absl::StrJoin(zones, ", ");
+  if (!seen_.front_ends.complete()) {
+    return Degrade(absl::StrCat("No front-end of ", names, " has reported to the leader yet."));
+  }
+  if (seen_.front_ends.front_ends().empty()) {
+    return Add(Health::kUnavailable, DataSafety::kSafe, "No front-end is running.",
+               {"systemctl restart openefs-frontend", "on a host in each zone"});
+  }
+  for (const std::string& zone : zones) {
+    Degrade(absl::StrCat("Zone ", zone, " has no front-end. ",
+                         HasStandbyFor(seen_.front_ends, zone)
+                             ? "Another zone takes over its mount targets."
+                             : "Its clients wait, because no other zone can take its addresses."),
+            {"systemctl restart openefs-frontend", "on a host in " + zone});
+  }
+}
+
+void HealthChecks::CheckAdministration() {
+  if (seen_.front_ends.control_silent_ms() > kControlSilenceMs) {
+    Degrade("No control node is running: repair and garbage collection have stopped.",
+            {"systemctl restart openefs-control", "on the hosts that have one"});
+  }
+  if (seen_.needs_upgrade) {
+    Add(Health::kDegraded, DataSafety::kUnknown,
+        "The feature version is too old to record reconciliation.",
+        {"openefs cluster upgrade", "once all nodes run this release; it cannot be undone"});
+  }
+  if (seen_.held_blobs > 0) {
+    Add(Health::kDegraded, DataSafety::kUnknown,
+        absl::StrCat("Reconciliation holds the deletion of ", Counted(seen_.held_blobs, "blob"),
+                     " that no file refers to: metadata may have been lost."),
+        {"openefs cluster approve-deletion", "only if no file is missing"});
+  }
+  if (!seen_.halted_restart.empty()) {
+    Advise(absl::StrCat("A rolling restart has halted: ", seen_.halted_restart, "."),
+           {"openefs cluster restart", "on that host"});
+  }
+  if (seen_.root_key.encrypts && !seen_.root_key.saved) {
+    Advise("The root key has no backup, and nothing can be decrypted without it.",
+           {"openefs cluster backup-keys openefs-keys.backup", "keep the file off the cluster"});
+  }
+  for (const pb::NameClash& clash : FindNameClashes(seen_.front_ends)) {
+    Advise(absl::StrCat("Clients ", clash.address(), " and ", clash.other_address(),
+                        " have the same name, \"", absl::CHexEscape(clash.owner()),
+                        "\", and ended each other's sessions ", clash.seconds_ago(),
+                        " s ago. Give each its own host name or nfs4_unique_id."));
+  }
+}
+
+}  // namespace openefs::control

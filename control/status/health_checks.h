@@ -1,0 +1,52 @@
+// The checks from which the verdict is made. Each appends its findings, causes before effects.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "control/status/sick_parts.h"
+#include "control/status/verdict.h"
+
+namespace openefs::control {
+
+class HealthChecks {
+ public:
+  explicit HealthChecks(const Observation& seen)
+      : seen_(seen), map_(seen.state.map()), hosts_(HostsOf(seen)), sick_(seen.metadata_nodes) {}
+
+  std::vector<HealthFinding> Run() &&;
+
+ private:
+  // metadata_checks.cc
+  void CheckLeaders();
+  Remedy RemedyForLeaderless(GroupId group) const;
+  void CheckMetadataNode(const ClusterHost& host, NodeId id);
+  void CheckVoters();
+  void CheckLinks();
+
+  // data_checks.cc
+  void CheckDataNode(const ClusterHost& host, NodeId id);
+  void CheckPools();
+  void CheckWritablePools();
+  void CheckRepairs();
+  void AdviseOnStorage();
+
+  // health_checks.cc
+  void CheckSetUp();
+  void CheckHost(const ClusterHost& host);
+  void CheckFrontEnds();
+  void CheckAdministration();
+
+  void Add(Health health, DataSafety data, std::string text, Remedy remedy = {});
+  void Degrade(std::string text, Remedy remedy = {});
+  void Advise(std::string text, Remedy remedy = {});
+  static Remedy AddHosts(const std::string& which);
+
+  const Observation& seen_;
+  const pb::ClusterMap& map_;
+  const std::vector<ClusterHost> hosts_;
+  const SickParts sick_;
+  std::vector<HealthFinding> findings_;
+};
+
+}  // namespace openefs::control

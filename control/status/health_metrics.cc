@@ -1,0 +1,37 @@
+#include "control/status/health_metrics.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "common/metrics/metrics.h"
+#include "control/records/test_scale.h"
+#include "control/status/verdict.h"
+
+namespace openefs::control {
+namespace {
+
+// An alert waits for at least two observations in a row.
+constexpr int64_t kExportVerdictMs = 30'000;
+
+// The gauges do not exist before the first verdict, because 0 would mean healthy.
+void ExportVerdict(const ClusterVerdict& verdict) {
+  metrics::GetGauge("openefs_cluster_health", "0: healthy, 1: degraded, 2: unavailable")
+      .Set(static_cast<int64_t>(verdict.health));
+  metrics::GetGauge("openefs_cluster_data_safety", "0: safe, 1: unknown, 2: at risk, 3: unreadable")
+      .Set(static_cast<int64_t>(verdict.data));
+}
+
+}  // namespace
+
+HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes metadata,
+                             ClusterObserver::Connect connect) {
+  ClusterObserver observer(client, std::move(metadata), std::move(connect), worker_.signal());
+  const int64_t pause_ms = ScaledWaitMs(kExportVerdictMs);
+  worker_.Start("health", pause_ms, [this, pause_ms, observer = std::move(observer)]() mutable {
+    const Observation seen = observer.Observe();
+    if (!worker_.signal()->Stopped()) ExportVerdict(JudgeCluster(seen));
+    return pause_ms;
+  });
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,69 @@
+// Everything that was learned about a cluster at one moment, and the summaries derived from it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/pool.h"
+#include "control/keys/root_key_state.h"
+#include "control/nodes/hosts.h"
+#include "control/repair/repair_backlog.h"
+#include "control/status/rebalancing.h"
+#include "proto/datastore.pb.h"
+#include "proto/metadata.pb.h"
+
+namespace openefs::control {
+
+struct Observation {
+  std::map<NodeId, NodeLocation> metadata_locations;
+  std::map<NodeId, pb::MetadataNodeStatus> metadata_nodes;  // those that answered
+  std::map<GroupId, pb::MetadataNodeStatus::Group> leaders;
+
+  // Why the system group could not be read. Unless it is OK, the members below are empty.
+  absl::Status error;
+  pb::ClusterState state;
+  RepairBacklog backlog;
+  Rebalancing rebalancing;
+  std::map<NodeId, pb::DataNodeStatus> data_nodes;  // those that answered
+  std::set<NodeId> unreconciled;
+  pb::FrontEndsResult front_ends;
+  std::set<std::string> unused_zones;  // their One Zone pools are known to have no file system
+  RootKeyState root_key;
+  uint64_t held_blobs = 0;     // whose deletion waits for approval
+  std::string missing_hosts;   // for which a new cluster waits
+  std::string halted_restart;  // why a rolling restart has stopped
+  bool needs_upgrade = false;  // the feature version has no records
+};
+
+// Includes the groups of which no replica answers.
+std::set<GroupId> MetadataGroupsOf(const Observation& seen);
+
+std::vector<ClusterHost> HostsOf(const Observation& seen);
+enum class HostState { kUp, kPartlyDown, kDown };
+HostState StateOfHost(const Observation& seen, const ClusterHost& host);
+
+// Raw bytes, so parity counts as used.
+struct Capacity {
+  uint64_t used_bytes = 0;
+  uint64_t free_bytes = 0;
+  uint64_t total_bytes = 0;
+};
+// Of the data nodes that answered. A volume that several of them share counts once.
+Capacity CapacityOf(const Observation& seen, const std::vector<ClusterHost>& hosts);
+
+struct PoolState {
+  int groups = 0;
+  int degraded = 0;  // groups with a slot whose node is not up
+  int spare = 0;     // nodes that the worst group can still lose; negative: it is unreadable
+};
+std::map<std::pair<Pool, pb::Code>, PoolState> PoolsOf(const pb::ClusterMap& map);
+
+// One line about repair, and one about rebalancing.
+std::vector<std::string> DescribeProgress(const Observation& seen);
+
+}  // namespace openefs::control

@@ -1,0 +1,136 @@
+#include "control/status/observer.h"
+
+#include <set>
+
+#include "common/clock.h"
+#include "control/membership/restart_halt.h"
+#include "control/placement/fragment_places.h"
+#include "control/provisioning/first_file_system.h"
+#include "control/records/system_client.h"
+#include "control/repair/deletion_guard.h"
+#include "control/repair/reconciled_nodes.h"
+#include "control/status/front_end_list.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control {
+namespace {
+
+// The cluster map calls a node down after the same silence.
+constexpr int64_t kDataNodeAnswerMs = 3'000;
+constexpr char kEveryFileSystemPrefix[] = "file-system/";  // of efs_keys::FileSystems
+
+// A pool outlasts its file systems. They are listed only while a One Zone pool is degraded.
+absl::Status FindUnusedZones(metadata::RecordStore& records, Observation& seen) {
+  for (const auto& [key, pool] : PoolsOf(seen.state.map())) {
+    if (!key.first.zone.empty() && pool.degraded > 0) seen.unused_zones.insert(key.first.zone);
+  }
+  std::string after;
+  while (!seen.unused_zones.empty()) {
+    const auto page = records.List(kEveryFileSystemPrefix, after, 1'000);
+    if (!page.ok()) return page.status();
+    for (const metadata::Record& record : page->records) {
+      pb::EfsFileSystem file_system;
+      if (!file_system.ParseFromString(record.value)) seen.unused_zones.clear();
+      seen.unused_zones.erase(file_system.zone());
+      after = record.key;
+    }
+    if (page->end) break;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen) {
+  const auto reconciled = ReadReconciledMarks(records);
+  seen.needs_upgrade = absl::IsFailedPrecondition(reconciled.status());
+  if (!reconciled.ok()) return seen.needs_upgrade ? absl::OkStatus() : reconciled.status();
+  for (const auto& [id, status] : seen.data_nodes) {
+    const uint64_t mark = LossMark(id, status);
+    if (mark != 0 && !reconciled->contains(mark) && PlacesOn(seen.state.map(), id) > 0) {
+      seen.unreconciled.insert(id);
+    }
+  }
+  const auto held = ReadHeldDeletion(records);
+  if (!held.ok()) return held.status();
+  seen.held_blobs = held->approved ? 0 : held->unreferenced;
+  const auto rebalancing = ReadRebalancing(records);
+  if (!rebalancing.ok()) return rebalancing.status();
+  seen.rebalancing = *rebalancing;
+  const auto halted = FindHaltedRestart(records, "");
+  if (!halted.ok()) return halted.status();
+  seen.halted_restart = *halted;
+  const auto awaited = AwaitedHosts(records);
+  if (!awaited.ok()) return awaited.status();
+  if (*awaited > 0) seen.missing_hosts = MissingHosts(seen.state.map(), *awaited);
+  return FindUnusedZones(records, seen);
+}
+
+}  // namespace
+
+Observation ClusterObserver::Observe(bool await_leader) {
+  metadata_.Refresh(signal_);
+  Observation seen;
+  absl::Status error;
+  if (metadata_.Groups().empty()) {
+    error = absl::UnavailableError("no metadata replica that is in service answers");
+  } else if (!metadata_.Serve() && !await_leader) {
+    error = absl::UnavailableError("the metadata has no quorum: clients wait until it is back");
+  } else {
+    error = ReadSystemGroup(seen);
+    if (error.ok() != metadata_.Serve()) metadata_.Refresh(signal_);  // leaders have changed
+  }
+  if (!error.ok()) seen = Observation();
+  seen.error = error;
+  seen.metadata_locations = LocateMetadataNodes(metadata_);
+  seen.metadata_nodes = metadata_.nodes();
+  seen.leaders = metadata_.LeadersViews();
+  return seen;
+}
+
+absl::Status ClusterObserver::ReadSystemGroup(Observation& seen) {
+  auto state = GetClusterState(*client_, signal_);
+  if (!state.ok()) return state.status();
+  seen.state = *std::move(state);
+  AskDataNodes(seen);
+  metadata::RecordStore records(client_, signal_);
+  if (absl::Status read = ReadStatusRecords(records, seen); !read.ok()) return read;
+  auto root_key = ReadRootKeyState(records, metadata_);
+  if (!root_key.ok()) return root_key.status();
+  seen.root_key = *std::move(root_key);
+  seen.front_ends = ListRunningFrontEnds(signal_, *client_);
+  // Last: a node that counts as reconciled has all its missing fragments in the queues by now.
+  return CountBacklog(seen);
+}
+
+absl::Status ClusterObserver::CountBacklog(Observation& seen) {
+  auto backlog = CountRepairs(signal_, *client_, seen.state);
+  if (!backlog.ok()) return backlog.status();
+  const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+  if (backlog_) backlog->CompareWith(*backlog_, now_ms - backlog_ms_);
+  backlog_ = *backlog;
+  backlog_ms_ = now_ms;
+  seen.backlog = *std::move(backlog);
+  return absl::OkStatus();
+}
+
+void ClusterObserver::AskDataNodes(Observation& seen) {
+  using Reply = absl::StatusOr<pb::DataNodeStatus>;
+  const auto replies = std::make_shared<Inbox<std::pair<NodeId, Reply>>>(signal_);
+  auto earlier = std::exchange(data_clients_, {});
+  for (const pb::DataNode& node : seen.state.map().data_nodes()) {
+    if (node.status() != pb::NODE_UP) continue;
+    const std::pair key(node.address(), node.store_id());
+    const auto client = earlier.contains(key) ? earlier.at(key) : connect_(node);
+    if (client == nullptr) continue;
+    data_clients_[key] = client;
+    client->Status([replies, id = node.node_id()](Reply reply) {
+      replies->Put({id, std::move(reply)});
+    });
+  }
+  for (size_t i = 0; i < data_clients_.size(); ++i) {
+    auto reply = replies->Take(kDataNodeAnswerMs);
+    if (!reply) return;
+    if (reply->second.ok()) seen.data_nodes[reply->first] = *std::move(reply->second);
+  }
+}
+
+}  // namespace openefs::control

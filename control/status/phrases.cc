@@ -1,0 +1,34 @@
+#include "control/status/phrases.h"
+
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+
+namespace openefs::control {
+
+std::string Counted(uint64_t count, const std::string& noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+}
+
+std::string Numbered(const std::string& noun, const std::set<uint32_t>& ids) {
+  return absl::StrCat(noun, ids.size() == 1 ? " " : "s ", absl::StrJoin(ids, ", "));
+}
+
+std::string ByteSizeText(uint64_t bytes) {
+  constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
+  auto value = static_cast<double>(bytes);
+  size_t unit = 0;
+  for (; value >= 1'024 && unit + 1 < std::size(kUnits); ++unit) value /= 1'024;
+  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
+}
+
+std::string TimeLeftText(uint64_t seconds) {
+  if (seconds == 0) return "time left not known yet";
+  if (seconds < 120) return absl::StrCat("about ", seconds, " s left");
+  if (seconds < 7'200) return absl::StrCat("about ", seconds / 60, " min left");
+  return absl::StrCat("about ", seconds / 3'600, " h left");
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,15 @@
+// Numbers and ids in the sentences of cluster status.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+namespace openefs::control {
+
+std::string Counted(uint64_t count, const std::string& noun);                  // "3 nodes"
+std::string Numbered(const std::string& noun, const std::set<uint32_t>& ids);  // "nodes 3, 5"
+std::string ByteSizeText(uint64_t bytes);                                      // "1.5 GiB"
+std::string TimeLeftText(uint64_t seconds);                                    // 0: not known
+
+}  // namespace openefs::control

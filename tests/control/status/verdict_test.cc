@@ -1,0 +1,221 @@
+#include "control/status/verdict.h"
+
+#include <catch2/catch.hpp>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace openefs::control {
+namespace {
+
+// Three hosts in three zones, each with every role. Data is stored in three copies.
+struct Scene : Observation {
+  Scene() {
+    pb::PlacementGroup* const placement = state.mutable_map()->add_placement_groups();
+    placement->set_id(1);
+    placement->set_code(pb::RS_1_2);
+    front_ends.set_complete(true);
+    for (const NodeId id : {1, 2, 3}) {
+      const std::string zone = absl::StrCat("az-", id);
+      const std::string address = absl::StrCat("10.0.0.", id);
+      metadata_locations[id] = {zone, address + ":7001"};
+      metadata_nodes[id].set_formed(true);
+      for (const GroupId group : {0, 1}) leaders[group].add_voters(id);
+      AddDataNode(id, zone, address);
+      placement->add_node_ids(id);
+      pb::FrontEnd* const front_end = front_ends.add_front_ends();
+      front_end->set_az(zone);
+      front_end->add_listen(address);
+    }
+  }
+  void AddDataNode(NodeId id, const std::string& zone, const std::string& address) {
+    pb::DataNode* const node = state.mutable_map()->add_data_nodes();
+    node->set_node_id(id);
+    node->set_az(zone);
+    node->set_address(address + ":7002");
+    data_nodes[id].set_capacity_bytes(1'000);
+    data_nodes[id].set_free_bytes(600);
+    data_nodes[id].set_live_bytes(100);
+    data_nodes[id].set_volume_id(7);
+  }
+  pb::DataNode& Data(int id) { return *state.mutable_map()->mutable_data_nodes(id - 1); }
+  Scene& StopData(int id) {
+    Data(id).set_status(pb::NODE_DOWN);
+    Data(id).set_down_since_ms(1);
+    data_nodes.erase(id);
+    return *this;
+  }
+  Scene& StopFrontEnd() {
+    front_ends.mutable_front_ends()->RemoveLast();
+    return *this;
+  }
+  Scene& StopHost() {
+    metadata_nodes.erase(3);
+    return StopData(3).StopFrontEnd();
+  }
+  Scene& Wait() {
+    state.set_time_ms(3'600'000);
+    return *this;
+  }
+  Scene& LoseLeaders() {
+    leaders.clear();
+    state.Clear();
+    front_ends.Clear();
+    error = absl::UnavailableError("no quorum");
+    return *this;
+  }
+  Scene& RollBack(NodeId id) {
+    metadata_nodes[id].add_groups()->set_rebuild("its disk was rolled back");
+    return *this;
+  }
+  Scene& AddOneZonePool() {
+    pb::PlacementGroup* const group = state.mutable_map()->add_placement_groups();
+    group->set_id(MakePlacementGroupId(StorageClass::kStandard, true, 1));
+    group->set_code(pb::RS_1_1);
+    group->set_zone("az-1");
+    for (const NodeId id : {4, 5}) {
+      AddDataNode(id, "az-1", absl::StrCat("10.0.0.", id));
+      group->add_node_ids(id);
+    }
+    return *this;
+  }
+  void AddSilentGroup() {
+    pb::MetadataGroup* const group = state.add_metadata_groups();
+    group->set_id(2);
+    group->set_ready(true);
+    state.add_file_systems()->add_groups(2);
+    for (const NodeId id : {4, 5, 6}) {
+      metadata_locations[id] = {"az-1", absl::StrCat("10.0.0.", id, ":7001")};
+      group->add_nodes(id);
+    }
+  }
+  void MoveToOneHost() {
+    for (const int id : {1, 2, 3}) {
+      Data(id).set_address("127.0.0.1:1");
+      metadata_locations[id].address = "127.0.0.1:1";
+    }
+  }
+};
+
+struct VerdictCase {
+  const char* says;  // part of a finding, or of the reason why data is safe
+  const char* verdict;
+  const char* next;  // part of the command; empty: there is none
+  void (*change)(Scene& s);
+};
+
+constexpr VerdictCase kVerdictCases[] = {
+    {"full redundancy", "healthy, safe", "", [](Scene&) {}},
+    {"full redundancy", "healthy, safe", "", [](Scene& s) { s.backlog.blobs = 9; }},
+    {"no backup", "healthy, safe", "backup-keys", [](Scene& s) { s.root_key.encrypts = true; }},
+    {"on one host", "healthy, at risk", "", [](Scene& s) { s.MoveToOneHost(); }},
+    {"needs 2 more hosts", "unavailable, safe", "token create",
+     [](Scene& s) { s.missing_hosts = "2 more hosts"; }},
+    {"Host 10.0.0.3 in az-3 is down", "degraded, safe", "restart openefs.target",
+     [](Scene& s) { s.StopHost(); }},
+    {"needs 1 more data node", "degraded, safe", "replace-host 10.0.0.3",
+     [](Scene& s) { s.StopHost().Wait(); }},
+    {"Host a;b", "degraded, safe", "replace-host 'a;b'",
+     [](Scene& s) { s.StopHost().Wait().Data(3).set_host("a;b"); }},
+    {"az-3 has no front-end", "degraded, safe", "openefs-frontend",
+     [](Scene& s) { s.StopFrontEnd(); }},
+    {"has reported", "degraded, safe", "cluster status", [](Scene& s) { s.front_ends.Clear(); }},
+    {"No front-end", "unavailable, safe", "openefs-frontend",
+     [](Scene& s) { s.front_ends.clear_front_ends(); }},
+    {"No control node", "degraded, safe", "openefs-control",
+     [](Scene& s) { s.front_ends.set_control_silent_ms(61'000); }},
+    {"sick disk: hangs", "degraded, safe", "dmesg",
+     [](Scene& s) { s.metadata_nodes[2].set_sick_disk("hangs"); }},
+    {"Broken link", "degraded, safe", "ip route",
+     [](Scene& s) { s.metadata_nodes[2].add_relayed_links(); }},
+    {"9 s behind", "degraded, safe", "timedatectl",
+     [](Scene& s) { s.metadata_nodes[2].set_clock_off_ms(-9'000); }},
+    {"too few voters", "degraded, safe", "token create",
+     [](Scene& s) { s.leaders[1].mutable_voters()->Truncate(2); }},
+    {"only one replica", "degraded, at risk", "token create",
+     [](Scene& s) { s.leaders[1].mutable_voters()->Truncate(1); }},
+    {"lack of space", "unavailable, safe", "df",
+     [](Scene& s) {
+       for (auto& [id, node] : s.metadata_nodes) node.set_full(true);
+     }},
+    {"no leader", "unavailable, unknown", "cluster status", [](Scene& s) { s.LoseLeaders(); }},
+    {"No metadata node", "unavailable, unknown", "restart openefs-metadata",
+     [](Scene& s) { s.LoseLeaders().metadata_nodes.clear(); }},
+    {"cannot be read", "unavailable, unknown", "journalctl",
+     [](Scene& s) { s.error = absl::DeadlineExceededError("timeout"); }},
+    {"rolled back", "degraded, safe", "cluster status", [](Scene& s) { s.RollBack(1); }},
+    {"rolled back", "unavailable, unknown", "cluster recover --dry-run",
+     [](Scene& s) { s.LoseLeaders().RollBack(1).RollBack(2); }},
+    {"rolled back", "unavailable, unknown", "restart openefs-metadata",
+     [](Scene& s) { s.LoseLeaders().RollBack(1).metadata_nodes.erase(2); }},
+    {"metadata group 2", "unavailable, unknown", "restart openefs-metadata",
+     [](Scene& s) { s.AddSilentGroup(); }},
+    {"did not answer", "degraded, unknown", "cluster status",
+     [](Scene& s) { s.backlog.uncounted = {1}; }},
+    {"does not answer", "degraded, unknown", "openefs-datanode",
+     [](Scene& s) { s.data_nodes.erase(2); }},
+    {"Data node 2 restarted", "degraded, unknown", "cluster status",
+     [](Scene& s) { s.unreconciled = {2}; }},
+    {"99 blobs", "degraded, unknown", "approve-deletion", [](Scene& s) { s.held_blobs = 99; }},
+    {"feature version", "degraded, unknown", "cluster upgrade",
+     [](Scene& s) { s.needs_upgrade = true; }},
+    {"await repair", "degraded, safe", "cluster status", [](Scene& s) { s.backlog.degraded = 5; }},
+    {"too long", "degraded, unknown", "cluster status", [](Scene& s) { s.backlog.more = true; }},
+    {"no redundancy", "degraded, at risk", "cluster status",
+     [](Scene& s) { s.backlog.least_spare = 0; }},
+    {"too few fragments", "unavailable, unreadable", "fsck --data",
+     [](Scene& s) { s.backlog.least_spare = -1; }},
+    {"accepts no writes", "unavailable, at risk", "start openefs.target",
+     [](Scene& s) { s.StopData(1).StopData(2); }},
+    {"full disk", "degraded, safe", "token create", [](Scene& s) { s.Data(1).set_full(true); }},
+    {"accepts no writes", "unavailable, safe", "token create",
+     [](Scene& s) {
+       for (const int id : {1, 2}) s.Data(id).set_full(true);
+     }},
+    {"One Zone data in az-1", "healthy, safe", "", [](Scene& s) { s.AddOneZonePool(); }},
+    {"One Zone pool", "unavailable, unreadable", "start openefs.target",
+     [](Scene& s) { s.AddOneZonePool().StopData(4).StopData(5); }},
+    {"Host 10.0.0.4", "degraded, safe", "restart openefs.target",
+     [](Scene& s) { s.AddOneZonePool().StopData(4).StopData(5).unused_zones = {"az-1"}; }},
+};
+
+TEST_CASE("status: the verdict, the safety of data and the next command") {
+  for (const VerdictCase& each : kVerdictCases) {
+    Scene scene;
+    each.change(scene);
+    const ClusterVerdict verdict = JudgeCluster(scene);
+    std::string said = verdict.data_reason;
+    for (const HealthFinding& finding : verdict.findings) said += "\n" + finding.text;
+    CAPTURE(each.says, said);
+    CHECK_THAT(said, Catch::Contains(each.says));
+    CHECK(absl::StrCat(HealthName(verdict.health), ", ", DataSafetyName(verdict.data)) ==
+          each.verdict);
+    CHECK_THAT(verdict.next.command, Catch::Contains(each.next));
+    CHECK(verdict.next.command.empty() == (*each.next == 0));
+  }
+}
+
+TEST_CASE("status: the roles at one address are one host, named by its data nodes") {
+  Scene scene;
+  scene.Data(2).set_host("rack-2");
+  scene.Data(3).set_status(pb::NODE_GONE);
+  const std::vector<ClusterHost> hosts = HostsOf(scene);
+  REQUIRE(hosts.size() == 3);
+  CHECK(hosts[0].name == "10.0.0.1");
+  CHECK(hosts[1].name == "rack-2");
+  CHECK(hosts[1].metadata_nodes == std::vector<NodeId>{2});
+  CHECK(hosts[1].front_ends.size() == 1);
+  CHECK(hosts[2].data_nodes.empty());
+}
+
+TEST_CASE("status: a shared volume counts once") {
+  Scene scene;
+  CHECK(CapacityOf(scene, HostsOf(scene)).free_bytes == 1'800);
+  scene.MoveToOneHost();
+  CHECK(CapacityOf(scene, HostsOf(scene)).free_bytes == 600);
+  CHECK(CapacityOf(scene, HostsOf(scene)).used_bytes == 300);
+}
+
+}  // namespace
+}  // namespace openefs::control
