@@ -36,6 +36,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(client_timeout_ms),
     OPENEFS_SIM_FIELD(attempt_timeout_ms),
     OPENEFS_SIM_FIELD(patience_ms),
+    OPENEFS_SIM_FIELD(recall_wait_ms),
     OPENEFS_SIM_FIELD(hasty),
     OPENEFS_SIM_FIELD(delay_us),
     OPENEFS_SIM_FIELD(sync_us),
@@ -205,6 +206,7 @@ SimOptions SimOptions::SickFromSeed(uint64_t seed) {
   options.safety_ms = 6'000;
   options.damaged_stores = swarm.Pick(10, 60);
   options.bit_rots = swarm.Sometimes(10, 60);
+  options.recall_wait_ms = swarm.Sometimes(50, 500);
   return options;
 }
 

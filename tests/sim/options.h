@@ -36,6 +36,7 @@ struct SimOptions {
   int64_t client_timeout_ms = 1'000;  // then the client sends again, elsewhere
   int64_t attempt_timeout_ms = 500;   // then the front-end asks the next node
   int64_t patience_ms = 3'000;        // then the front-end answers that it could not
+  int64_t recall_wait_ms = 0;         // the leader holds a mutation so long for a delegation
   int64_t hasty = 10;                 // chance that a client sends a second copy at once
 
   // How fast things are.

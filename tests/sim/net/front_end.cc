@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "metadata/client/repeatable.h"
+#include "metadata/ops/driver/segment.h"
 
 namespace openefs::sim {
 namespace {
@@ -51,12 +52,14 @@ void FrontEnd::Reach(const CallPtr& call, uint32_t attempt, SimNode* node) {
     env_->network.Send(Network::Kind::kCall, id, address_,
                        [this, call, attempt, answer] { OnAnswer(call, attempt, answer); });
   };
-  const bool heard =
-      node->Execute(std::make_unique<pb::SegmentRequest>(*call->request),
-                    [back](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
-                      if (!response.ok()) return back(response.status());
-                      back(std::shared_ptr<const pb::SegmentResponse>(*std::move(response)));
-                    });
+  auto request = std::make_unique<pb::SegmentRequest>(*call->request);
+  if (metadata::SegmentMutates(*request))
+    request->set_wait_ms(static_cast<uint32_t>(env_->options.recall_wait_ms));
+  const bool heard = node->Execute(
+      std::move(request), [back](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
+        if (!response.ok()) return back(response.status());
+        back(std::shared_ptr<const pb::SegmentResponse>(*std::move(response)));
+      });
   // A refused connection says nothing about what an earlier one may have carried.
   if (!heard) back(absl::UnknownError("connection refused"));
 }
