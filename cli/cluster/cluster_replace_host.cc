@@ -20,6 +20,7 @@
 #include "common/host_port.h"
 #include "common/log.h"
 #include "control/membership/data_node_admin.h"
+#include "control/membership/loss_check.h"
 #include "control/membership/metadata_places.h"
 #include "control/membership/restart_halt.h"
 #include "control/placement/fragment_places.h"
@@ -65,23 +66,18 @@ absl::Status CheckHostIsReplaceable(const ReplaceHostOptions& options, const Hos
 }
 
 // The cluster map does not show fragments that the surviving nodes never got, or found damaged.
-absl::Status CheckSurvivingFragments(const HostSurvey& survey, const control::Inventory& host) {
+absl::StatusOr<control::DataCheck> ScanSurvivingFragments(const HostSurvey& survey,
+                                                          const control::Inventory& host) {
   const auto stores = [&](const auto& each) {
     return each.first.first == Role::kDataNode &&
            control::PlacesOn(survey.state.map(), each.first.second) > 0;
   };
-  if (std::ranges::none_of(host, stores)) return absl::OkStatus();
+  if (std::ranges::none_of(host, stores)) return control::DataCheck();
   SafePrintf("checking that all data is readable without this host\n");
   std::fflush(stdout);
   const calls::SecurityPtr& security = survey.cluster.security;
-  const absl::StatusOr<control::DataCheck> check = control::CheckData(
-      *survey.cluster.client, *MakeRemoteBlobClient(security), RemoteDataNodes(security));
-  if (!check.ok()) return check.status();
-  if (check->unreadable == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      check->unreadable,
-      " blobs are unreadable, and this host may have their last copy: bring it or the other data "
-      "nodes back, or give them up with --skip-data-check"));
+  return control::CheckData(*survey.cluster.client, *MakeRemoteBlobClient(security),
+                            RemoteDataNodes(security));
 }
 
 absl::Status RemoveDeadNode(const ReplaceHostOptions& options, HostSurvey& survey,
@@ -155,8 +151,15 @@ absl::Status ReplaceHost(const ReplaceHostOptions& options) {
   const absl::StatusOr<control::Inventory> host = control::SelectHost(before->nodes, options.host);
   if (!host.ok()) return host.status();
   absl::Status safe = CheckHostIsReplaceable(options, *before, *host);
-  if (safe.ok() && !options.skip_data_check) safe = CheckSurvivingFragments(*before, *host);
   if (!safe.ok()) return safe;
+  absl::StatusOr<control::DataCheck> scan = control::DataCheck();
+  if (!options.skip_data_check) scan = ScanSurvivingFragments(*before, *host);
+  if (!scan.ok()) return scan.status();
+  const auto check_scan = [&](const HostSurvey& now) {
+    return control::CheckScanWithout(*scan, now.state.map(), control::NamesOf(*host),
+                                     options.accept_one_zone_loss);
+  };
+  if (safe = check_scan(*before); !safe.ok()) return safe;
   if (before->CanRevoke()) NoteUnregisteredRoles(*host);
   if (!options.yes) {
     PrintNodes(*before, *host);
@@ -167,6 +170,7 @@ absl::Status ReplaceHost(const ReplaceHostOptions& options) {
   absl::StatusOr<HostSurvey> survey = SurveyHosts(options.location);
   if (!survey.ok()) return survey.status();
   if (safe = CheckHostIsReplaceable(options, *survey, *host); !safe.ok()) return safe;
+  if (safe = check_scan(*survey); !safe.ok()) return safe;
   if (absl::Status removed = RemoveDeadHost(options, *survey, *host); !removed.ok()) return removed;
   PrintJoinCommand(options, *survey, *host);
   return absl::OkStatus();

@@ -200,6 +200,7 @@ class JoinTest(Hosts):
         self.check_no_flag_is_ignored(first, second, token)
         self.check_a_dead_host_is_replaced(second, third, new)
         self.check_a_stolen_host_is_locked_out(second, new)
+        self.check_the_last_copy_is_not_given_up([first, second], new)
 
     def succeed(self, host, *words, typed=""):
         """Repeats a command that refuses while a node is late, and returns its output."""
@@ -282,7 +283,21 @@ class JoinTest(Hosts):
         wait_for(lambda: sum("metadata/4" in path.read_text() for path in saved.rglob("*.revoked")) == 4, "every role knows")
         renew = [OPENEFS, "cluster", "certificates", "renew", "frontend", "--config", stolen.path("etc/frontend.yaml")]
         wait_for(lambda: "caller's certificate is revoked" in subprocess.run(renew, capture_output=True, text=True).stderr, "no renewal")
-        self.assertIn("removed metadata/4", self.succeed(admin, "cluster", "replace-host", stolen.address, "--yes"))
+
+    def check_the_last_copy_is_not_given_up(self, survivors, lost):
+        """The survivors lose their fragments, which the cluster map does not show."""
+        admin, replace = survivors[-1], ["cluster", "replace-host", lost.address]
+        self.await_refusal(admin, "not confirmed", *replace)
+        data_nodes = [(host, config) for host in survivors for config in host.roles if "datanode" in os.path.basename(config)]
+        for host, config in data_nodes:
+            host.roles[config].terminate()
+            host.roles[config].wait()
+            for segment in list(pathlib.Path(host.path("data")).glob("datanode*/segments/*")):
+                segment.unlink()
+        for host, config in data_nodes:
+            host.start("datanode", config)
+        self.await_refusal(admin, "blobs are unreadable", *replace, "--yes")
+        self.assertIn("removed metadata/4", self.succeed(admin, *replace, "--yes", "--skip-data-check"))
 
     def check_commands_find_their_host(self, host):
         def run(*words):

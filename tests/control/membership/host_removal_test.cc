@@ -4,6 +4,7 @@
 #include "control/enrolment/revocation.h"
 #include "control/membership/host_inventory.h"
 #include "control/membership/loss_check.h"
+#include "control/repair/data_check.h"
 #include "proto/enrolment_keys.h"
 #include "tests/control/groups.h"
 
@@ -67,6 +68,23 @@ TEST_CASE("nodes with the last readable copy are indispensable", "[hosts]") {
   map.mutable_placement_groups(0)->set_zone("az-a");
   CHECK_FALSE(CheckReadableWithout(map, lost, false).ok());
   CHECK(CheckReadableWithout(map, lost, true).ok());
+}
+
+TEST_CASE("a data check vouches only for nodes that answered it and are still up", "[hosts]") {
+  pb::ClusterMap map = MapOfNamedHosts();
+  map.mutable_data_nodes(0)->set_status(pb::NODE_DOWN);
+  DataCheck scan;
+  scan.map = map;
+  scan.lacking = 1;
+  scan.unheard[1] = 5;
+  const auto may_lose = [&] {
+    return CheckScanWithout(scan, map, {{Role::kDataNode, 1}}, false).ok();
+  };
+  CHECK(may_lose());
+  SECTION("a blob is unreadable") { scan.unreadable = 1; }
+  SECTION("no survivor answered") { scan.unheard[3] = scan.unheard[4] = 5; }
+  SECTION("a survivor has failed since") { map.mutable_data_nodes(2)->set_status(pb::NODE_DOWN); }
+  CHECK_FALSE(may_lose());
 }
 
 TEST_CASE("a metadata node is indispensable while a quorum needs it", "[hosts]") {
