@@ -187,7 +187,9 @@ class FrontEndImpl final : public FrontEnd {
   }
 
   void KeepAddresses(const pb::FrontEndsResult& answer) {
-    for (const auto& orphaned : answer.orphaned_zones()) Listeners()->AddZone(orphaned.zone());
+    if (answer.knows_orphaned_zones()) {
+      for (const auto& orphaned : answer.orphaned_zones()) Listeners()->AddZone(orphaned.zone());
+    }
     AddressKeeper::AddressesByZone by_zone = Listeners()->Addresses();
     std::vector<std::string> own;
     for (const std::string& zone : options_.serve_mount_targets) {

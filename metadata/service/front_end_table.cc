@@ -51,8 +51,8 @@ void FrontEndTable::AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms
                                      pb::FrontEndsResult* answer) {
   std::erase_if(zone_heard_ms_,
                 [now_ms](const auto& each) { return now_ms - each.second >= kOrphanedMs; });
-  if (now_ms - reset_ms_ < kOrphanedMs) return;
-  answer->set_knows_orphaned_zones(true);
+  // A new leader lists the zones that it has not heard yet. Standbys only keep what they have then.
+  answer->set_knows_orphaned_zones(now_ms - reset_ms_ >= kOrphanedMs);
   for (const std::string& zone : standby.standby_zones()) {
     if (zone_heard_ms_.contains(zone)) continue;
     pb::FrontEndsResult::OrphanedZone* orphaned = answer->add_orphaned_zones();

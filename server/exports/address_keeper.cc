@@ -16,10 +16,6 @@ constexpr int64_t kRenewMs = 1'000;
 // For so long the one who had an address before may answer for it, too.
 constexpr int64_t kContestedMs = kLifetimeMs + HostAddresses::kSlackMs;
 
-// A new leader needs some seconds to tell which zones are orphaned. One of release dfcfc7c9 never
-// does.
-constexpr int64_t kKeepStandbysMs = 20'000;
-
 std::vector<std::string> List(const std::set<std::string>& addresses) {
   return {addresses.begin(), addresses.end()};
 }
@@ -31,7 +27,7 @@ void AddressKeeper::Take(const pb::FrontEndsResult& answer,
                          const AddressesByZone& foreign) {
   const int64_t now_ms = clock_->MonotonicMs();
   NoticeLapse(now_ms);
-  NoteOrphanedZones(answer, now_ms);
+  NoteOrphanedZones(answer);
   // A new leader does not know yet who holds what is not held here.
   if (answer.complete()) Divide(answer, addresses, foreign, now_ms);
   HandOver(now_ms);
@@ -46,12 +42,14 @@ void AddressKeeper::NoticeLapse(int64_t now_ms) {
   for (const auto& [address, holding] : std::exchange(held_, {})) lapsed_.insert(address);
 }
 
-void AddressKeeper::NoteOrphanedZones(const pb::FrontEndsResult& answer, int64_t now_ms) {
-  if (!answer.knows_orphaned_zones() && now_ms - standbys_known_ms_ < kKeepStandbysMs) return;
-  standbys_known_ms_ = now_ms;
-  standbys_.clear();
+void AddressKeeper::NoteOrphanedZones(const pb::FrontEndsResult& answer) {
+  const auto before = std::exchange(standbys_, {});
   for (const auto& zone : answer.orphaned_zones()) {
-    standbys_[zone.zone()].assign(zone.standbys().begin(), zone.standbys().end());
+    if (answer.knows_orphaned_zones()) {
+      standbys_[zone.zone()].assign(zone.standbys().begin(), zone.standbys().end());
+    } else if (before.contains(zone.zone())) {
+      standbys_[zone.zone()] = before.at(zone.zone());
+    }
   }
 }
 

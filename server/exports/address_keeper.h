@@ -61,7 +61,7 @@ class AddressKeeper {
   void NoticeLapse(int64_t now_ms);
   void Divide(const pb::FrontEndsResult& answer, const std::vector<std::string>& addresses,
               const AddressesByZone& foreign, int64_t now_ms);
-  void NoteOrphanedZones(const pb::FrontEndsResult& answer, int64_t now_ms);
+  void NoteOrphanedZones(const pb::FrontEndsResult& answer);
   void HandOver(int64_t now_ms);
   void Renew(int64_t now_ms);
 
@@ -77,7 +77,6 @@ class AddressKeeper {
   std::set<std::string> lapsed_;
   int64_t renewed_ms_ = 0;
   std::map<std::string, std::vector<uint64_t>> standbys_;  // by orphaned zone
-  int64_t standbys_known_ms_ = 0;
 };
 
 }  // namespace openefs::nfs4

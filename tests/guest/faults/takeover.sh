@@ -9,8 +9,8 @@ is_short && faults=(kill cut) LOAD_PAUSE_MS=100
 
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
 address() { openefs fs describe floating | sed -n "s/^$1 .* \([0-9.]*\):\/ .*/\1/p"; }
-# The only host that has the address, or nothing while there are two or none.
-holder() { local all; all=$(cluster holders "$target"); [[ $all == *$'\n'* ]] || echo "$all"; }
+# The only host that has the address, or nothing while there are two or none, or another zone stands in.
+holder() { local all; all=$(cluster holders "$target"); [[ $all == *$'\n'* || $all != frontend-a* ]] || echo "$all"; }
 await_holder() {
   local deadline=$((SECONDS + RECOVERY_LIMIT_S))
   until [[ -n $(holder) ]]; do (( SECONDS < deadline )) || fault_fail "held by: $(cluster holders "$target")"; sleep 0.1; done

@@ -290,6 +290,8 @@ TEST_CASE("zones in the same network take over a dead zone's addresses and retur
   zone.Run(8'000);
   CHECK(zone.front_ends.at(2).host.sent_away.empty());
   zone.CheckEachHasOneHost();
+  const bool has_new_leader = GENERATE(false, true);
+  if (has_new_leader) zone.table.Reset(zone.clock.MonotonicMs());
   is_alive = true;
   zone.Run(3'000);
   CHECK(zone.Reached(1) == zone.addresses.size());
