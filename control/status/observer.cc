@@ -1,5 +1,6 @@
 #include "control/status/observer.h"
 
+#include <algorithm>
 #include <set>
 
 #include "common/clock.h"
@@ -18,6 +19,31 @@ namespace {
 // The cluster map calls a node down after the same silence.
 constexpr int64_t kDataNodeAnswerMs = 3'000;
 constexpr char kEveryFileSystemPrefix[] = "file-system/";  // of efs_keys::FileSystems
+// Nodes answer at different moments, so even a planned transfer can show a group without a leader.
+constexpr int64_t kElectionPatienceMs = 4'000;
+constexpr int64_t kElectionPollMs = 200;
+
+// Whether a group has no leader, although a quorum of its voters answers.
+bool IsAnyGroupElecting(const MetadataNodes& metadata) {
+  const auto leaders = metadata.LeadersViews();
+  const auto answers = [&](NodeId id) { return metadata.nodes().contains(id); };
+  for (const auto& [id, node] : metadata.nodes()) {
+    for (const auto& replica : node.groups()) {
+      if (leaders.contains(replica.group())) continue;
+      if (2 * std::ranges::count_if(replica.voters(), answers) > replica.voters_size()) return true;
+    }
+  }
+  return false;
+}
+
+void RefreshPastElections(MetadataNodes& metadata, const std::shared_ptr<StopSignal>& signal) {
+  metadata.Refresh(signal);
+  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kElectionPatienceMs;
+  while (IsAnyGroupElecting(metadata) && SystemClock::Get()->MonotonicMs() < deadline_ms &&
+         signal->Sleep(kElectionPollMs)) {
+    metadata.Refresh(signal);
+  }
+}
 
 // A pool outlasts its file systems. They are listed only while a One Zone pool is degraded.
 absl::Status FindUnusedZones(metadata::RecordStore& records, Observation& seen) {
@@ -67,7 +93,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
 }  // namespace
 
 Observation ClusterObserver::Observe(bool await_leader) {
-  metadata_.Refresh(signal_);
+  RefreshPastElections(metadata_, signal_);
   Observation seen;
   absl::Status error;
   if (metadata_.Groups().empty()) {

@@ -354,10 +354,11 @@ class JoinTest(Hosts):
         token = self.token(first, "create", "--hosts", "3", "--roles", "datanode")
         for host, zone in zip(self.hosts[3:], ZONES):
             self.join(host, token, zone)
-        self.assertIn("openefs cluster widen", [each["command"] for each in first.status()["findings"] if "RS_3_3" in each["text"]])
+        wait_for(lambda: "openefs cluster widen" in [each["command"] for each in first.status().get("findings", [])
+                                                     if "RS_3_3" in each["text"]], "status suggests the wider code")
         self.assertEqual(run("cluster", "widen"), "standard: new data is written with RS_3_3\n")
-        wait_for(lambda: "Rebalancing: nothing to move" in run("cluster", "status"), "the first groups are spread over all nodes")
-        self.assertNotIn("widen", run("cluster", "status"))
+        wait_for(lambda: "Rebalancing: nothing to move" in first.run("cluster", "status")[1], "the first groups are spread over all nodes")
+        self.assertNotIn("widen", self.succeed(first, "cluster", "status"))
         self.assertAlmostEqual(overhead(b"after"), 2, delta=0.1)
         for host in self.hosts[2], self.hosts[5], self.hosts[4]:  # a zone and another node
             host.stop(signal.SIGKILL)
