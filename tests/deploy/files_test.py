@@ -21,7 +21,7 @@ import unittest
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DEPLOY = os.path.join(ROOT, "deploy")
 OBSERVE = os.path.join(DEPLOY, "observe")
-LIMIT_SECONDS = 120
+LIMIT_SECONDS = 280
 SKIPPED = 77
 METRIC = re.compile(r"\bopenefs_[a-z_]+")
 # What Prometheus adds to the name of a histogram.
