@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "common/log.h"
 #include "control/placement/fragment_places.h"
+#include "datastore/codes/code_table.h"
 
 namespace openefs::control {
 namespace {
@@ -20,6 +22,35 @@ constexpr uint64_t kUsualUnreferencedBlobs = 64;
 constexpr uint64_t kUsualUnreferencedPercent = 1;
 // Their fragment ids take some tens of megabytes. Later passes delete the rest.
 constexpr uint64_t kMaxDeferredBlobs = 250'000;
+
+// The blobs of `garbage` that garbage collection cannot have left behind.
+std::set<BlobId> PossiblyForgotten(const pb::PlacementGroup* group, size_t unheard_nodes,
+                                   const FragmentsByNode& garbage) {
+  struct Count {
+    size_t anywhere = 0;
+    size_t on_members = 0;
+  };
+  std::map<BlobId, Count> counts;
+  for (const auto& [node, fragments] : garbage) {
+    const bool is_member = group != nullptr && std::ranges::count(group->node_ids(), node) > 0;
+    for (const FragmentId& fragment : fragments) {
+      Count& count = counts[fragment.blob];
+      ++count.anywhere;
+      if (is_member) ++count.on_members;
+    }
+  }
+  const datastore::CodeSpec* const code =
+      group == nullptr ? nullptr : datastore::FindCode(group->code());
+  std::set<BlobId> blobs;
+  for (const auto& [blob, count] : counts) {
+    // A node that did not answer may hold its fragment too.
+    if (code == nullptr || std::cmp_greater_equal(count.on_members + unheard_nodes, code->k) ||
+        std::cmp_greater(2 * (count.anywhere + unheard_nodes), code->n())) {
+      blobs.insert(blob);
+    }
+  }
+  return blobs;
+}
 
 }  // namespace
 
@@ -52,25 +83,17 @@ absl::Status WriteHeldDeletion(metadata::RecordStore& records, const HeldDeletio
 
 FragmentsByNode DeletionGuard::Screen(const pb::ClusterMap& map, const Stretch& stretch,
                                       const FragmentsByNode& garbage) {
-  std::map<BlobId, size_t> copies;
-  for (const auto& [node, fragments] : garbage) {
-    for (const FragmentId& fragment : fragments) ++copies[fragment.blob];
-  }
-  const pb::PlacementGroup* const group = FindPlacementGroup(map, stretch.placement_group);
-  const size_t slots = group == nullptr ? 0 : group->node_ids_size();
-  // A node that did not answer may hold its fragment too.
-  std::erase_if(copies, [&](const auto& blob) {
-    return 2 * (blob.second + stretch.unheard.size()) <= slots;
-  });
+  const std::set<BlobId> counted = PossiblyForgotten(
+      FindPlacementGroup(map, stretch.placement_group), stretch.unheard.size(), garbage);
   FragmentsByNode now;
   FragmentsByNode later;
   for (const auto& [node, fragments] : garbage) {
     for (const FragmentId& id : fragments) {
-      (copies.contains(id.blob) ? later : now)[node].push_back(id);
+      (counted.contains(id.blob) ? later : now)[node].push_back(id);
     }
   }
   in_use_ += stretch.blobs;
-  unreferenced_ += copies.size();
+  unreferenced_ += counted.size();
   overflowed_ = unreferenced_ > kMaxDeferredBlobs;
   if (!later.empty() && !overflowed_) deferred_.push_back(std::move(later));
   return now;

@@ -1,8 +1,9 @@
 // Keeps reconciliation from deleting the data of metadata that was lost or rolled back.
 //
-// Garbage collection leaves fragments behind only on nodes that were down. An unreferenced blob
-// that most of its nodes still hold was either never committed, which is rare, or forgotten. Such
-// blobs are counted for a full pass before any is deleted, and an unusual number needs approval.
+// Garbage collection never leaves enough fragments on a placement group's nodes to read a blob. An
+// unreferenced blob that they could still serve, or that has most of its fragments, was either
+// never committed, which is rare, or forgotten. Such blobs are counted for a full pass before any
+// is deleted, and an unusual number needs approval.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "common/limits.h"
 #include "control/repair/jobs.h"
 #include "tests/control/fakes.h"
 
@@ -76,13 +77,46 @@ TEST_CASE("collect: what the last file system held goes after it") {
 TEST_CASE("collect: a node that is down costs the others nothing") {
   Queues queues;
   for (int i = 0; i < 2'500; ++i) queues.blobs[1][KeyOf(i)] = BlobId::Make(1, 5, i);
-  JobFixture fixture(MakeCollectJob(), Cluster({kUp, kDown, kUp}), std::ref(queues));
+  JobFixture fixture(MakeCollectJob(), Cluster({kUp, kDown, kUp, kUp, kUp, kUp}), std::ref(queues));
   CHECK(*fixture.Run() == RoundEnd::kMore);
   CHECK(*fixture.Run() == RoundEnd::kMore);
   CHECK(*fixture.Run() == RoundEnd::kDone);
   CHECK(queues.blobs[1].empty());
   CHECK(fixture.nodes[1]->deleted.size() == 2'500);
   CHECK(fixture.nodes[2]->deleted.empty());
+}
+
+TEST_CASE("collect: young or readable blobs stay queued for a node that is down") {
+  const bool is_young = GENERATE(true, false);
+  std::vector<pb::NodeStatus> nodes(is_young ? 6 : 3, kUp);
+  nodes[1] = kDown;
+  Queues queues;
+  JobFixture fixture(MakeCollectJob(), Cluster(nodes), std::ref(queues));
+  const uint64_t created_ms = is_young ? fixture.clock.WallMs() : 5;
+  for (int i = 0; i < 1'500; ++i) queues.blobs[1][KeyOf(i)] = BlobId::Make(1, created_ms, i);
+  const auto run_until_idle = [&fixture] {
+    for (int rounds = 0; fixture.Run().value() != RoundEnd::kIdle; ++rounds) REQUIRE(rounds < 3);
+  };
+  run_until_idle();
+  queues.blobs[1][KeyOf(1'500)] = BlobId::Make(1, created_ms, 1'500);
+  run_until_idle();
+  CHECK(fixture.nodes[1]->deleted.size() == 1'501);  // each of them once
+  SECTION("it returns") {
+    nodes[1] = kUp;
+    fixture.context.cluster = Cluster(nodes);
+    run_until_idle();
+    CHECK(fixture.nodes[2]->deleted.size() == 1'501);
+    CHECK(queues.blobs[1].empty());
+  }
+  SECTION("it stays away, and is removed") {
+    fixture.clock.AdvanceMs(kBlobOrphanMs + 1);
+    run_until_idle();
+    CHECK(queues.blobs[1].empty() == is_young);
+    nodes[1] = pb::NODE_GONE;
+    fixture.context.cluster = Cluster(nodes);
+    run_until_idle();
+    CHECK(queues.blobs[1].empty());
+  }
 }
 
 TEST_CASE("collect: a node that hangs keeps blobs of its own placement groups only") {

@@ -197,10 +197,30 @@ TEST_CASE("compare: an unusual share of unreferenced blobs is deleted only after
 }
 
 TEST_CASE("compare: what was collected while a node was down needs no approval") {
-  CompareFixture fixture({kUp, kUp, kUp});
+  auto cluster = Cluster({kUp, kUp, kUp, kUp, kUp, kUp});
+  SECTION("it has too little to read a blob") {}
+  SECTION("it has whole copies, and has lost its slot") {
+    cluster = Cluster({kUp, kUp, kUp});
+    cluster->mutable_map()->add_data_nodes()->set_node_id(4);
+    cluster->mutable_map()->mutable_placement_groups(0)->set_node_ids(2, 4);
+  }
+  CompareFixture fixture(cluster);
   for (uint64_t i = 1; i <= 1'000; ++i) fixture.job.nodes[3]->blobs.insert(fixture.Old(i));
   fixture.Pass();
   CHECK(fixture.Deleted() == 1'000);
+}
+
+TEST_CASE("compare: the last fragments that make forgotten blobs readable are held") {
+  const size_t nodes = GENERATE(3, 6);
+  const NodeId survivors = nodes == 3 ? 1 : 3;
+  CompareFixture fixture(std::vector<pb::NodeStatus>(nodes, kUp));
+  for (NodeId node = 1; node <= survivors; ++node) {
+    for (uint64_t i = 1; i <= 100; ++i) fixture.job.nodes[node]->blobs.insert(fixture.Old(i));
+  }
+  fixture.Pass();
+  CHECK(fixture.Deleted() == 0);
+  metadata::RecordStore records(&fixture.job.context.metadata);
+  CHECK(ReadHeldDeletion(records).value().unreferenced == 100);
 }
 
 // A disk that was given up came back: what it has may be all that is left.
