@@ -185,6 +185,7 @@ class Service final : public MetadataService {
     node_options.on_fatal = options_.on_fatal;
     node_options.read_leases = options_.read_leases;
     node_options.shares_disk = options_.shares_disk;
+    node_options.snapshot_reserve_bytes = options_.reserve_bytes;
     node_options.machine_bytes = [this](GroupId id) -> uint64_t {
       const GroupTable::Entry* const entry = groups_.FindEntry(id);
       return entry == nullptr ? 0 : entry->store_bytes.load();

@@ -11,6 +11,7 @@
 #include "metadata/service/offline_check.h"
 #include "metadata/service/offline_recovery.h"
 #include "replication/node/rebuild/disk_history.h"
+#include "tests/common/captured_log.h"
 #include "tests/common/temp_dir.h"
 #include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
@@ -227,6 +228,24 @@ TEST_CASE("recovery: a store that cannot be opened keeps its files until it is c
   CHECK(!fs::exists(blob));
   engine->reset();
   CHECK(OpenRocksKv(path, {key, key}).ok());
+}
+
+TEST_CASE("recovery: a snapshot leaves the configured reserve free, not the default one") {
+  const CapturedLog log;
+  RecoveryCluster cluster;
+  // Full nodes truncate their logs, so the rebuild will need a snapshot.
+  const uint64_t first = cluster.ReplicaOn(2).first_index;
+  cluster.free_bytes[2] = cluster.free_bytes[3] = 0;
+  Await([&] {
+    return cluster.ReplicaOn(2).first_index > first && cluster.ReplicaOn(3).first_index > first;
+  });
+  cluster.free_bytes[2] = cluster.free_bytes[3] = UINT64_MAX;
+  cluster.Kill(1);
+  RotMiddleOf(LargestStoreFile(cluster.FirstStore(1), ".blob"));
+  cluster.reserve_bytes = uint64_t{1} << 60;
+  cluster.free_bytes[1] = UINT64_MAX;
+  cluster.Start(1);
+  Await([&] { return log.Has(std::to_string(cluster.reserve_bytes) + " must stay free"); });
 }
 
 TEST_CASE("recovery: a rotten replica serves while it is needed, and is rebuilt afterwards") {

@@ -70,6 +70,7 @@ absl::Status TestCluster::TryStart(NodeId node) {
   options.root_key = root_key;
   options.voters = {1, 2, 3};
   options.lease_ms = lease_ms;
+  options.reserve_bytes = reserve_bytes;
   options.free_bytes = [this, node] { return free_bytes[node].load(); };
   std::shared_ptr<MetadataService> service =
       MakeMetadataService(std::move(options), transports_[node].get(), &clocks[node]);

@@ -67,7 +67,8 @@ class TestCluster {
   int64_t lease_ms = 60'000;
   RootKeyPtr root_key;                       // of nodes that are started from now on
   std::array<HostClock, kNodes + 1> clocks;  // by node
-  // What is free on the disk of each node; the reserve is the usual one.
+  uint64_t reserve_bytes = MetadataServiceOptions().reserve_bytes;
+  // What is free on the disk of each node.
   std::array<std::atomic<uint64_t>, kNodes + 1> free_bytes;
 
   // Null: killed.
