@@ -17,6 +17,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/mutex.h"
+#include "common/rocks_logger.h"
 #include "common/rocks_read_options.h"
 #include "datastore/node/coding.h"
 
@@ -169,7 +170,7 @@ rocksdb::Options IndexOptions(rocksdb::Env* env) {
   options.target_file_size_base = kTableBytes;
   options.max_open_files = kOpenFiles;
   options.max_background_jobs = 2;
-  options.keep_log_file_num = 2;
+  options.info_log = std::make_shared<SilentRocksLogger>();
   // A flush is the owner's decision: the index must be able to lose what it did not flush.
   options.avoid_flush_during_shutdown = true;
   rocksdb::BlockBasedTableOptions table;

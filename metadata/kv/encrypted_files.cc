@@ -246,7 +246,8 @@ void RemoveOutdatedFiles(const std::string& directory, const SealingKey& node_ke
     const std::filesystem::path& path = files->path();
     const bool empty_log =
         path.extension() == ".log" && files->file_size(tried_again_later) == kHeadBytes;
-    const bool unneeded = empty_log || path.filename() == "IDENTITY";
+    const bool info_log = path.filename().string().starts_with("LOG");  // of earlier releases
+    const bool unneeded = empty_log || info_log || path.filename() == "IDENTITY";
     if (unneeded && IsOutdatedFile(path.string(), node_key)) outdated.push_back(path);
   }
   for (const auto& path : outdated) std::filesystem::remove(path, tried_again_later);

@@ -19,10 +19,12 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "common/rocks_logger.h"
 #include "common/rocks_read_options.h"
 #include "common/thread_priority.h"
 #include "metadata/kv/blob_file_collector.h"
 #include "metadata/kv/encrypted_files.h"
+#include "metadata/kv/flush_retry.h"
 #include "metadata/kv/plain_tables.h"
 #include "metadata/kv/rocks_damage.h"
 #include "metadata/kv/rocks_snapshot.h"
@@ -46,7 +48,6 @@ constexpr int kBloomBitsPerKey = 10;  // one false positive in a hundred
 constexpr double kMemtableBloomShare = 0.01;
 constexpr size_t kKindBytes = 9;     // of a key: file system and tag
 constexpr int kMaxOpenTables = 512;  // file descriptors of one group
-constexpr int kLogFiles = 2;
 // Of RocksDB's batches: a sequence number and a count; for each row a tag and two lengths.
 constexpr size_t kBatchHeadBytes = 12;
 constexpr size_t kRowHeadBytes = 11;
@@ -57,7 +58,6 @@ constexpr int kFreshTables = 8;
 // (DiskReserve, 256 MiB): all fresh tables and the first level together, or a table and ten below.
 constexpr uint64_t kFirstLevelBytes = uint64_t{64} << 20;
 constexpr uint64_t kTableBytes = uint64_t{8} << 20;
-constexpr size_t kLogFileBytes = size_t{4} << 20;
 // A table goes to the disk in such pieces. The log's syncs would wait behind a whole one.
 constexpr uint64_t kWriteBackBytes = uint64_t{512} << 10;
 // Inline data lies beside the tables, in blob files: merging tables does not write it anew each
@@ -69,19 +69,17 @@ constexpr size_t kVerifyReadAheadBytes = size_t{1} << 20;
 
 std::atomic<bool> compact_deleted_rows{false};
 
-// Written again from memory, or from tables that stay until it worked.
-bool MayTryAgain(rocksdb::BackgroundErrorReason reason) {
-  return reason == rocksdb::BackgroundErrorReason::kFlush ||
-         reason == rocksdb::BackgroundErrorReason::kFlushNoWAL ||
-         reason == rocksdb::BackgroundErrorReason::kCompaction;
-}
-
-// A flush or compaction that fails leaves writes that were accepted and will not last. Only where
-// nothing but room was missing is it tried again, every second; writers wait meanwhile.
+// A flush or compaction that fails leaves writes that were accepted and will not last. Where
+// nothing but room is missing, a compaction is tried again every second, and a flush waits
+// (flush_retry.h).
 class StopOnBackgroundError final : public rocksdb::EventListener {
  public:
+  void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {
+    FlushRetryFileSystem::MarkFlushThread();
+  }
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
-    if (status->IsNoSpace() && MayTryAgain(reason)) {
+    if (status->IsNoSpace() &&
+        (closing_ || reason == rocksdb::BackgroundErrorReason::kCompaction)) {
       Log(LogLevel::kError, "metadata.store_waits_for_room", {{"error", status->ToString()}});
       if (!closing_) *status = rocksdb::Status::OK();
       return;
@@ -106,12 +104,6 @@ size_t BatchBytes(const OrderedChanges& changes) {
   }
   return bytes;
 }
-
-class SilentLogger final : public rocksdb::Logger {
- public:
-  using rocksdb::Logger::Logv;
-  void Logv(const char*, va_list) override {}
-};
 
 absl::Status ToStatus(const rocksdb::Status& status, absl::string_view doing) {
   if (status.ok()) return absl::OkStatus();
@@ -146,9 +138,13 @@ uint64_t FreeBytesAt(const std::string& directory) {
   return unknown ? UINT64_MAX : space.available;
 }
 
-// Null where files are plain: RocksDB has an environment of its own for them.
-std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key) {
-  return node_key == nullptr ? nullptr : MakeEncryptedEnv(node_key);
+std::unique_ptr<rocksdb::Env> MakeEnv(const NodeKeyPtr& node_key,
+                                      std::shared_ptr<rocksdb::FileSystem> files = nullptr) {
+  if (files == nullptr) {
+    files = node_key == nullptr ? rocksdb::FileSystem::Default()
+                                : MakeEncryptedEnv(node_key)->GetFileSystem();
+  }
+  return rocksdb::NewCompositeEnv(std::make_shared<FlushRetryFileSystem>(files));
 }
 
 // RocksDB's own check reads all tables, but not the blobs they refer to: each has a checksum that
@@ -207,8 +203,7 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   options.enable_blob_garbage_collection = true;
   options.blob_garbage_collection_force_threshold = kBlobGarbageShare;
   options.max_open_files = kMaxOpenTables;
-  options.keep_log_file_num = kLogFiles;
-  options.max_log_file_size = kLogFileBytes;
+  options.info_log = std::make_shared<SilentRocksLogger>();
   options.bytes_per_sync = kWriteBackBytes;
   options.listeners.push_back(std::make_shared<StopOnBackgroundError>());
   options.listeners.push_back(std::make_shared<WorkInBackground>());
@@ -219,12 +214,13 @@ void CompactDeletedRows(bool soon) { compact_deleted_rows = soon; }
 
 void SetRocksCacheBytes(uint64_t bytes) { SharedBlockCache()->SetCapacity(bytes); }
 
-absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(const std::string& directory,
-                                                             const NodeKeyPtr& node_key) {
+absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::Open(
+    const std::string& directory, const NodeKeyPtr& node_key,
+    std::shared_ptr<rocksdb::FileSystem> files) {
   const absl::Status ours = CheckDatabaseKey(directory, node_key.get());
   if (!ours.ok()) return ours;
   if (node_key != nullptr) RemoveOutdatedFiles(directory, *node_key);
-  std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key);
+  std::unique_ptr<rocksdb::Env> env = MakeEnv(node_key, std::move(files));
   rocksdb::Options options = RocksStoreOptions(env.get());
   const auto cursors = std::make_shared<SpareCursors>();
   options.listeners.push_back(cursors);
@@ -259,7 +255,6 @@ absl::StatusOr<std::shared_ptr<RocksStore>> RocksStore::OpenForReading(const std
   rocksdb::Options options = RocksStoreOptions(env.get());
   options.create_if_missing = false;
   options.listeners.clear();
-  options.info_log = std::make_shared<SilentLogger>();  // the usual one is a file in the directory
   rocksdb::DB* raw = nullptr;
   rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, directory, &raw);
   std::unique_ptr<rocksdb::DB> db(raw);
@@ -281,10 +276,14 @@ RocksStore::RocksStore(std::string directory, std::unique_ptr<rocksdb::Env> env,
       on_read_error_(std::bind_front(MarkIfDamaged, directory_)) {}
 
 RocksStore::~RocksStore() {
+  const auto listeners = db_->GetDBOptions().listeners;
+  for (const auto& listener : listeners) {
+    if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
+  }
+  static_cast<FlushRetryFileSystem&>(*env_->GetFileSystem()).StopWaiting();
   plain_.reset();
   cursors_->Clear();
-  for (const auto& listener : db_->GetDBOptions().listeners) {
-    if (auto* stopper = dynamic_cast<StopOnBackgroundError*>(listener.get())) stopper->Close();
+  for (const auto& listener : listeners) {
     if (auto* collector = dynamic_cast<BlobFileCollector*>(listener.get())) collector->Stop();
   }
   db_.reset();

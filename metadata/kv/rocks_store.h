@@ -14,6 +14,7 @@
 namespace rocksdb {
 class DB;
 class Env;
+class FileSystem;
 struct Options;
 }  // namespace rocksdb
 
@@ -34,8 +35,10 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
  public:
   // Opens or creates `directory`. New files are encrypted, unless `node_key` is null.
   // FAILED_PRECONDITION, also of the next one: see CheckDatabaseKey. DATA_LOSS: it is damaged.
-  static absl::StatusOr<std::shared_ptr<RocksStore>> Open(const std::string& directory,
-                                                          const NodeKeyPtr& node_key);
+  // `files`, for tests, replaces the plain or encrypted file system.
+  static absl::StatusOr<std::shared_ptr<RocksStore>> Open(
+      const std::string& directory, const NodeKeyPtr& node_key,
+      std::shared_ptr<rocksdb::FileSystem> files = nullptr);
   // Opens what is there, writes nothing into it, and reads all of it once to verify every checksum.
   // DATA_LOSS: one does not fit, or it is not a database.
   static absl::StatusOr<std::shared_ptr<RocksStore>> OpenForReading(const std::string& directory,
@@ -68,7 +71,7 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
              std::unique_ptr<rocksdb::DB> db, std::shared_ptr<SpareCursors> cursors);
 
   const std::string directory_;
-  const std::unique_ptr<rocksdb::Env> env_;  // null: the usual one
+  const std::unique_ptr<rocksdb::Env> env_;  // over a FlushRetryFileSystem
   std::unique_ptr<rocksdb::DB> db_;
   std::unique_ptr<PlainTables> plain_;  // since EncryptPlainTables
   std::atomic<bool> abandoned_{false};

@@ -12,55 +12,12 @@
 #include "tests/common/captured_log.h"
 #include "tests/common/wait.h"
 #include "tests/datastore/node_driver.h"
+#include "tests/disk/small_disk.h"
 
 namespace openefs::datastore {
 namespace {
 
 constexpr uint64_t kSegmentBytes = 24 << 10;  // the index is flushed with each new segment
-
-// The real disk, as long as it has room.
-class SmallDisk final : public rocksdb::FileSystemWrapper {
- public:
-  SmallDisk() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
-  const char* Name() const override { return "SmallDisk"; }
-
-  rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
-                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
-                                    rocksdb::IODebugContext* debug) override {
-    if (name.ends_with(".sst")) busy_.wait(true);
-    const rocksdb::IOStatus made = target()->NewWritableFile(name, options, file, debug);
-    if (made.ok()) *file = std::make_unique<File>(std::move(*file), this);
-    return made;
-  }
-
-  void SetFull(bool full) { full_ = full; }
-  // Tables wait meanwhile.
-  void SetBusy(bool busy) {
-    busy_ = busy;
-    busy_.notify_all();
-  }
-
- private:
-  class File final : public rocksdb::FSWritableFileOwnerWrapper {
-   public:
-    File(std::unique_ptr<rocksdb::FSWritableFile>&& file, SmallDisk* disk)
-        : FSWritableFileOwnerWrapper(std::move(file)), disk_(disk) {}
-    using FSWritableFileOwnerWrapper::Append;
-    rocksdb::IOStatus Append(const rocksdb::Slice& bytes, const rocksdb::IOOptions& options,
-                             rocksdb::IODebugContext* debug) override {
-      if (!disk_->full_) return FSWritableFileOwnerWrapper::Append(bytes, options, debug);
-      rocksdb::IOStatus full = rocksdb::IOStatus::NoSpace("no space left on device");
-      full.SetRetryable(true);  // as the real one says
-      return full;
-    }
-
-   private:
-    SmallDisk* const disk_;
-  };
-
-  std::atomic<bool> full_{false};
-  std::atomic<bool> busy_{false};
-};
 
 struct FullIndex {
   std::unique_ptr<LocalDataNode> Open() {
