@@ -28,7 +28,7 @@ usage() {
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
-                       guests, asan, tsan, fuzz, lab
+                       guests, ageing, asan, tsan, fuzz, lab
 ./do setup             install the packages that building needs (dev and test do it by themselves)
 ./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage
 ./do unit [PRESET]     build and run the unit tests of a preset
@@ -89,7 +89,7 @@ fuzz() {
   done
 }
 
-long_parts=(benches upgrade defaults hosts simulators guests asan tsan fuzz lab)
+long_parts=(benches upgrade defaults hosts simulators guests ageing asan tsan fuzz lab)
 
 long_part() {  # PART [CTEST_ARGUMENT...]
   local part=$1; shift
@@ -98,6 +98,10 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   case $part in
     benches) build release benches ;;
     fuzz) fuzz ;;
+    ageing)
+      build release openefs
+      tests/ageing/ageing.py build/release/cli/openefs "$@"
+      ;;
     defaults)
       build release
       OPENEFS_TEST_SCALE=production run_tests release defaults -L system -LE guest -j 1 "$@"

@@ -1,0 +1,140 @@
+"""An NFSv4.1 client that behaves like a hard mount: it retries until it has an answer."""
+
+import os
+import socket
+import struct
+import time
+
+OK, NOSPC, DELAY, BADSESSION = 0, 28, 10008, 10052
+CLOSE, LOOKUP, OPEN, PUTROOTFH, READ, READDIR, REMOVE, SETATTR, WRITE = 4, 15, 18, 24, 25, 26, 28, 34, 38
+EXCHANGE_ID, CREATE_SESSION, SEQUENCE, RECLAIM_COMPLETE = 42, 43, 53, 58
+FILE_SYNC, SIZE_ATTRIBUTE = 2, 1 << 4
+MAX_IO = 1 << 20
+ANONYMOUS_STATEID, CURRENT_STATEID = bytes(16), struct.pack(">I12x", 1)
+RETRANSMIT_S = 60  # timeo=600
+RETRY_S = 0.2
+
+
+class NfsError(Exception):
+    pass
+
+
+class NoSpace(NfsError):
+    pass
+
+
+def u32(*values):
+    return struct.pack(f">{len(values)}I", *values)
+
+
+def u64(value):
+    return struct.pack(">Q", value)
+
+
+def opaque(data):
+    return u32(len(data)) + data + bytes(-len(data) % 4)
+
+
+class Client:
+    """One session with one slot, for files in the root directory. One thread."""
+
+    def __init__(self, address):
+        self.address, self.stream, self.xid = address, None, 0
+        self._open_session()
+
+    def _open_session(self):
+        owner = opaque(os.urandom(8).hex().encode())
+        granted = self._sessionless(u32(EXCHANGE_ID) + bytes(8) + owner + u32(0, 0, 0))[:12]
+        channel = u32(0, MAX_IO + 8192, MAX_IO + 8192, 4096, 16, 1, 0)
+        created = self._sessionless(u32(CREATE_SESSION) + granted + u32(0) + 2 * channel + u32(1, 1, 0))
+        self.client_id, self.session, self.sequence = granted[:8], created[:16], 1
+        self._call(u32(RECLAIM_COMPLETE, 0))
+
+    def _compound(self, *operations):
+        """The status and the results. After a broken connection, the same request goes again."""
+        self.xid += 1
+        as_root = u32(1, 20) + bytes(28)
+        call = u32(self.xid, 0, 2, 100003, 4, 1) + as_root + u32(0, 1, len(operations)) + b"".join(operations)
+        while True:
+            try:
+                if self.stream is None:
+                    self.socket = socket.create_connection((self.address, 2049), RETRANSMIT_S)
+                    self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    self.stream = self.socket.makefile("rb")
+                self.socket.sendall(u32(1 << 31 | len(call)) + call)
+                reply = self._receive(int.from_bytes(self._receive(4), "big") & ~(1 << 31))
+                assert reply[:24] == u32(self.xid, 1, 0, 0, 0, 0), f"RPC reply {reply[:24].hex()}"
+                return int.from_bytes(reply[24:28], "big"), reply[36:]
+            except OSError:
+                self.socket = self.stream = None
+                time.sleep(RETRY_S)
+
+    def _receive(self, count):
+        data = self.stream.read(count)
+        if len(data) < count:
+            raise ConnectionResetError
+        return data
+
+    def _sessionless(self, operation):
+        while (reply := self._compound(operation))[0] == DELAY:
+            time.sleep(RETRY_S)
+        if reply[0] != OK:
+            raise NfsError(f"no session: status {reply[0]}")
+        return reply[1][8:]
+
+    def _call(self, *operations, cache=True):
+        """The results after those of SEQUENCE and PUTROOTFH."""
+        while True:
+            sequence = u32(SEQUENCE) + self.session + u32(self.sequence, 0, 0, cache)
+            status, results = self._compound(sequence, u32(PUTROOTFH), *operations)
+            if results[4:8] == u32(OK):  # RFC 8881 2.10.6.1.2
+                self.sequence += 1
+            if status == OK:
+                return results[52:]
+            if status == BADSESSION:  # a long stall may cost the lease
+                self._open_session()
+            elif status != DELAY:
+                raise (NoSpace if status == NOSPC else NfsError)(f"status {status} from {self.address}")
+            time.sleep(RETRY_S)
+
+    def _on_file(self, name, operation, cache=True):
+        return self._call(u32(LOOKUP) + opaque(name.encode()), operation, cache=cache)[16:]
+
+    def create(self, name):
+        owner = self.client_id + opaque(b"owner")
+        self._call(u32(OPEN, 0, 3, 0) + owner + u32(1, 0, 0, 0, 0) + opaque(name.encode()),
+                   u32(CLOSE, 0) + CURRENT_STATEID)
+
+    def write(self, name, offset, data):
+        """Returns how many bytes were written."""
+        write = u32(WRITE) + ANONYMOUS_STATEID + u64(offset) + u32(FILE_SYNC) + opaque(data)
+        return int.from_bytes(self._on_file(name, write)[:4], "big")
+
+    def read(self, name, offset, count):
+        """Returns fewer bytes only at the end of the file."""
+        data, at_end = bytearray(), False
+        while len(data) < count and not at_end:
+            extent = u64(offset + len(data)) + u32(min(count - len(data), MAX_IO))
+            result = self._on_file(name, u32(READ) + ANONYMOUS_STATEID + extent, cache=False)
+            at_end, length = struct.unpack_from(">II", result)
+            data += result[8:8 + length]
+        return data
+
+    def truncate(self, name, size):
+        self._on_file(name, u32(SETATTR) + ANONYMOUS_STATEID + u32(1, SIZE_ATTRIBUTE) + opaque(u64(size)))
+
+    def remove(self, name):
+        self._call(u32(REMOVE) + opaque(name.encode()))
+
+    def names(self):
+        names, cookie, verifier = [], bytes(8), bytes(8)
+        while True:
+            page = self._call(u32(READDIR) + cookie + verifier + u32(8192, 8192, 0), cache=False)
+            verifier, at = page[8:16], 16
+            while page[at:at + 4] == u32(1):
+                cookie, length = struct.unpack_from(">8sI", page, at + 4)
+                names.append(page[at + 16:at + 16 + length].decode())
+                at += 16 + length + -length % 4
+                at += 8 + 4 * int.from_bytes(page[at:at + 4], "big")  # a bitmap and no attributes
+            if page[at + 4:at + 8] == u32(1):
+                return names

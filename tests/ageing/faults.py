@@ -1,0 +1,187 @@
+"""The faults. Each is a context manager that proves its effect on entry and ends the fault on exit."""
+
+import contextlib
+import dataclasses
+import functools
+import math
+import subprocess
+import typing
+
+import disks
+from cluster import CONTROL_NODES, DATA_NODES, FRONT_ENDS, NODES, ZONES, zone_of
+
+
+def leader(run):
+    return run.wait_for(run.cluster.leader, "the file system has a leader")
+
+
+def one_of(nodes):
+    return lambda run: run.random.choice(nodes)
+
+
+def rotting_node(run):
+    """Always the same one: damage that nobody has read yet must not add up to the loss of a blob."""
+    return DATA_NODES[run.seed % len(DATA_NODES)]
+
+
+def symptoms(run, node):
+    status = run.cluster.status()
+    return run.cluster.symptoms(node, status) if status else set()
+
+
+@contextlib.contextmanager
+def sick_disk(mode, run, node):
+    injector = run.cluster.injector
+    with injector.inject(run.cluster.disks[node], mode):
+        run.wait_for(lambda: injector.affected_calls() and symptoms(run, node) - {"full"},
+                     "status reports the node")
+        yield
+
+
+@contextlib.contextmanager
+def failed_disk(mode, run, node):
+    """The runbook asks for a restart once the disk works again."""
+    with run.downtime(node), sick_disk(mode, run, node):
+        yield
+
+
+@contextlib.contextmanager
+def full_disk(run, node):
+    def is_full():
+        run.cluster.disks[node].fill_to(1)
+        return "full" in symptoms(run, node)
+    run.unsampled.add(node)
+    try:
+        run.wait_for(is_full, "status reports the full disk")
+        yield
+    finally:
+        run.cluster.reset_ballast()
+
+
+@contextlib.contextmanager
+def partition(run, node, both_ways):
+    """Separates the node's zone from another one. The third zone reaches both."""
+    zones = zone_of(node), run.random.choice(ZONES.replace(zone_of(node), ""))
+
+    def change_routes(verb):
+        for source, target in [zones, zones[::-1]] if both_ways else [zones]:
+            subnet = run.cluster.address("frontend-" + target).rsplit(".", 1)[0] + ".0/24"
+            for host in (each for each in NODES if zone_of(each) == source):
+                subprocess.run(["nsenter", f"--net={run.cluster.network(host)}",
+                                "ip", "route", verb, "blackhole", subnet], check=True)
+    change_routes("add")
+    try:
+        run.wait_for(lambda: (run.cluster.status() or {}).get("broken_links"), "status reports the link")
+        yield
+    finally:
+        change_routes("delete")
+
+
+@contextlib.contextmanager
+def flipped_data(run, node):
+    def found():
+        return run.cluster.metric(node, "datanode_corrupt_blocks")
+
+    def flip_until_found():
+        segments = sorted(run.cluster.disks[node].path.rglob("*.seg"))
+        for segment in run.random.choices(segments, k=32):
+            disks.flip_byte(segment, run.random)
+        return (found() or 0) > before
+    before = run.metric(node, "datanode_corrupt_blocks")
+    run.wait_for(flip_until_found, "the node finds the damage")
+    yield
+
+
+@contextlib.contextmanager
+def flipped_metadata(run, node):
+    """The restart flushes the store, empties the caches and begins a scrub."""
+    cluster = run.cluster
+
+    def is_rebuilt():
+        if not cluster.runs(node):  # reading a damaged row ends the process
+            cluster.script("start", node)
+        return cluster.times_logged(node, "raft.rebuilt") > before
+    before = cluster.times_logged(node, "raft.rebuilt")
+    group, = run.wait_for(cluster.status, "the cluster serves")["group_of_file_system"].values()
+    with run.downtime(node, restart=False):
+        cluster.script("stop", node)
+        tables = sorted(cluster.disks[node].path.glob(f"group-{group}/store-*/*.sst"))
+        assert tables, "the store has no table to damage"
+        for table in 8 * tables:
+            disks.flip_byte(table, run.random)
+        run.wait_for(is_rebuilt, "the replica is rebuilt")
+    yield
+
+
+@contextlib.contextmanager
+def killed(run, node):
+    with run.downtime(node):
+        run.kill(node)
+        if node in run.cluster.disks:
+            run.wait_for(lambda: "down" in symptoms(run, node), "status reports the node")
+        yield
+
+
+@contextlib.contextmanager
+def restarted(run, node):
+    """For the nodes without which a client cannot go on."""
+    nodes = NODES if node == "all" else [node]
+    with run.downtime(*nodes):
+        run.kill(*nodes)
+    yield
+
+
+@contextlib.contextmanager
+def lost_data_disk(run, node):
+    run.unsampled.add(node)
+    with killed(run, node):
+        run.cluster.disks[node].wipe()
+        yield
+    run.wait_for(lambda: run.cluster.disks[node].fullness() > 0.4, "the new disk is being filled")
+
+
+@contextlib.contextmanager
+def lost_metadata_disk(run, node):
+    run.unsampled.add(node)
+    with run.downtime(node, restart=False):
+        run.kill(node)
+        run.cluster.disks[node].wipe()
+        try:
+            run.wait_for(lambda: "down" in symptoms(run, node), "status reports the node")
+            yield
+        finally:
+            run.cluster.script("replace", node)
+
+
+@dataclasses.dataclass(frozen=True)
+class Fault:
+    inject: typing.Callable
+    choose_node: typing.Callable
+    max_times: float = math.inf
+
+
+data_node = one_of(DATA_NODES)
+FAULTS = {
+    "hung-data-disk": Fault(functools.partial(sick_disk, disks.HUNG), data_node),
+    "hung-metadata-disk": Fault(functools.partial(sick_disk, disks.HUNG), leader),
+    "slow-data-disk": Fault(functools.partial(sick_disk, disks.SLOW), data_node),
+    "slow-metadata-disk": Fault(functools.partial(sick_disk, disks.SLOW), leader),
+    "read-only-data-disk": Fault(functools.partial(failed_disk, disks.READ_ONLY), data_node),
+    "read-only-metadata-disk": Fault(functools.partial(failed_disk, disks.READ_ONLY), leader),
+    "erroring-data-disk": Fault(functools.partial(failed_disk, disks.ERRORING), data_node),
+    "erroring-metadata-disk": Fault(functools.partial(failed_disk, disks.ERRORING), leader),
+    "full-data-disk": Fault(full_disk, data_node),
+    "full-metadata-disk": Fault(full_disk, leader),
+    "one-way-partition": Fault(functools.partial(partition, both_ways=False), leader),
+    "partial-partition": Fault(functools.partial(partition, both_ways=True), leader),
+    "flipped-data": Fault(flipped_data, rotting_node),
+    "flipped-metadata": Fault(flipped_metadata, leader),
+    "lost-data-disk": Fault(lost_data_disk, data_node),
+    # deploy/local/cluster has addresses for nine replacements.
+    "lost-metadata-disk": Fault(lost_metadata_disk, leader, max_times=9),
+    "kill-data-node": Fault(killed, data_node),
+    "kill-leader": Fault(killed, leader),
+    "kill-control-node": Fault(killed, one_of(CONTROL_NODES)),
+    "kill-front-end": Fault(restarted, one_of(FRONT_ENDS)),
+    "kill-all": Fault(restarted, one_of(["all"])),
+}
