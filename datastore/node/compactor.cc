@@ -98,8 +98,14 @@ absl::Status Compactor::Drop(uint64_t segment) {
   if (!left.ok()) return left.status();
   if (!left->empty()) return absl::AbortedError("segment still in use");
   // A replay must never again need what is about to go.
+  const absl::StatusOr<Location> needed = index_->Position();
+  if (!needed.ok()) return needed.status();
   absl::Status status = index_->Flush(/*wait=*/true);
   if (!status.ok()) return status;
+  // After a full disk, RocksDB 7.8 can report a flush that is not durable yet.
+  const absl::StatusOr<Location> durable = index_->Position(/*durable=*/true);
+  if (!durable.ok()) return durable.status();
+  if (*durable < *needed) return absl::AbortedError("the index is not durable yet");
   const uint64_t size = segments_->Find(segment).size;
   status = SubmitAndWait(writer_, DropSegmentWork{segment});
   if (!status.ok()) return status;

@@ -388,9 +388,11 @@ absl::Status Index::Flush(bool wait) {
   return !wait && status.IsTryAgain() ? absl::OkStatus() : Checked(status);
 }
 
-absl::StatusOr<Location> Index::Position() const {
+absl::StatusOr<Location> Index::Position(bool durable) const {
+  rocksdb::ReadOptions options = RocksReadOptions();
+  if (durable) options.read_tier = rocksdb::kPersistedTier;
   std::string value;
-  const rocksdb::Status status = database_->db->Get(RocksReadOptions(), kPositionKey, &value);
+  const rocksdb::Status status = database_->db->Get(options, kPositionKey, &value);
   if (status.IsNotFound()) return Location{};
   if (!status.ok()) return Checked(status);
   if (value.size() != 16) return absl::InternalError("fragment index: position of a wrong size");

@@ -124,7 +124,8 @@ class Index {
   // Makes everything applied durable. `wait` false: begins to, unless earlier flushes are behind.
   absl::Status Flush(bool wait);
 
-  absl::StatusOr<Location> Position() const;
+  // `durable`: the one that a restart would find.
+  absl::StatusOr<Location> Position(bool durable = false) const;
 
   // Live records of a segment from `offset` on, in order, at most `limit`.
   absl::StatusOr<std::vector<StoredRecord>> StoredIn(uint64_t segment, uint64_t offset,

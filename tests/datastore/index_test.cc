@@ -115,4 +115,18 @@ TEST_CASE("an index that has lost its MANIFEST is rebuilt") {
   CHECK((*reopened)->Position().value() == Location{});
 }
 
+TEST_CASE("an index's durable position is the one of its last flush") {
+  const TempDir directory;
+  DiskHealth health("here");
+  const auto index = Index::Open(directory.path() + "/index", &health).value();
+  for (const uint64_t segment : {1, 2}) {
+    IndexBatch batch;
+    batch.SetPosition({segment, 0});
+    REQUIRE(index->Apply(batch).ok());
+    CHECK(index->Position().value().segment == segment);
+    CHECK(index->Position(/*durable=*/true).value().segment == segment - 1);
+    REQUIRE(index->Flush(/*wait=*/true).ok());
+  }
+}
+
 }  // namespace openefs::datastore
