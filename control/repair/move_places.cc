@@ -30,6 +30,11 @@ constexpr int64_t kLookAgainMs = 1'000;
 constexpr int64_t kMaxLookAgainMs = 30'000;
 // Steps of one kind in a round: as many as one entry of the metadata takes.
 constexpr size_t kMaxSteps = 256;
+// Repair works through a slot in id order. So after a long backlog was queued, only its last blobs
+// are watched: listing and queueing all of it at every look would take quadratic time.
+constexpr size_t kWatchedBlobs = 256;
+// Those may be lost, so everything is checked again after this long for each queued blob.
+constexpr int64_t kRecheckMsPerBlob = 10;
 
 using Groups = std::vector<const pb::PlacementGroup*>;
 
@@ -45,6 +50,8 @@ class MovePlacesJob final : public Job {
     pb::PlaceMove::Step step = pb::PlaceMove::WRITING_BOTH;
     int64_t until_ms = 0;  // monotonic
     int64_t next_ms = 0;   // the wait after this one
+    BlobId watched_after = {};
+    int64_t recheck_ms = 0;  // monotonic
   };
 
   absl::Status Begin(JobContext& context);
@@ -223,6 +230,13 @@ absl::StatusOr<Groups> MovePlacesJob::Each(JobContext& context, const Groups& gr
 // True: the new node has everything that there is to have.
 absl::StatusOr<bool> MovePlacesJob::CopyOne(JobContext& context, const pb::PlacementGroup& group) {
   const pb::PlaceMove& move = group.move();
+  Wait& wait = waits_[group.id()];
+  if (context.clock.MonotonicMs() < wait.recheck_ms) {
+    const auto last =
+        CheckPlace(context, nodes_, group, move.place(), move.to(), wait.watched_after);
+    if (last.ok() && last->lacking.size() > kWatchedBlobs / 2) return false;
+  }
+  wait.recheck_ms = 0;
   const auto check = CheckPlace(context, nodes_, group, move.place(), move.to());
   if (absl::IsCancelled(check.status())) return check.status();
   if (!check.ok()) {
@@ -232,11 +246,15 @@ absl::StatusOr<bool> MovePlacesJob::CopyOne(JobContext& context, const pb::Place
   }
   if (check->lacking.empty()) return true;
   // Repair has had its time: what is missing still may be lost for good.
-  if (waits_[group.id()].next_ms >= kMaxLookAgainMs) {
+  if (wait.next_ms >= kMaxLookAgainMs) {
     const absl::StatusOr<bool> lost = LacksOnlyLost(context, group, check->lacking);
     if (!lost.ok() || *lost) return lost;
   }
   if (absl::Status queued = QueueRepairs(context, check->lacking); !queued.ok()) return queued;
+  if (const size_t blobs = check->lacking.size(); blobs > kWatchedBlobs) {
+    wait.watched_after = check->lacking[blobs - kWatchedBlobs - 1].id;
+    wait.recheck_ms = context.clock.MonotonicMs() + static_cast<int64_t>(blobs) * kRecheckMsPerBlob;
+  }
   return false;
 }
 

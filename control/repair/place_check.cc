@@ -88,11 +88,11 @@ absl::StatusOr<std::set<BlobId>> LostForPlace(JobContext& context, DataNodes& no
 }
 
 absl::StatusOr<PlaceCheck> CheckPlace(JobContext& context, DataNodes& nodes,
-                                      const pb::PlacementGroup& group, uint32_t place,
-                                      NodeId node) {
+                                      const pb::PlacementGroup& group, uint32_t place, NodeId node,
+                                      BlobId after) {
   const auto id = static_cast<uint16_t>(group.id());
   PlaceCheck check;
-  BlobId after = BlobId::Make(id, 0, 0);
+  after = std::max(after, BlobId::Make(id, 0, 0));
   while (after < LastBlobOf(id)) {
     // The metadata first: what is in use then was on its nodes before.
     const absl::StatusOr<PlacedBlobs> placed = ListPlaced(context, id, after);

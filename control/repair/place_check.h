@@ -19,9 +19,11 @@ struct PlaceCheck {
 };
 
 // Compares all blobs in use of `group` with what `node` has of their fragments `place`.
+// Blobs up to `after` are left out.
 // UNAVAILABLE: not all were heard, and nothing is said.
 absl::StatusOr<PlaceCheck> CheckPlace(JobContext& context, DataNodes& nodes,
-                                      const pb::PlacementGroup& group, uint32_t place, NodeId node);
+                                      const pb::PlacementGroup& group, uint32_t place, NodeId node,
+                                      BlobId after = {});
 
 // Of `blobs` of the group those whose fragment `place` nobody has and nobody can rebuild, as too
 // few others are left. Nodes that were given up by `now_ms` (placement_plan.h) are not waited for.

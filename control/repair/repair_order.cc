@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 #include <utility>
 
 #include "control/placement/fragment_places.h"
@@ -13,11 +14,15 @@ namespace openefs::control {
 namespace {
 
 constexpr uint32_t kMaxListed = 512;
+// Every worker surveys all runs, so a survey reads little of each.
+constexpr uint32_t kMaxSurveyed = 64;
+// Fewer blobs are repaired before another process could join.
+constexpr uint64_t kBlobsWorthSharing = uint64_t{2} * kMaxSurveyed;
 
 absl::StatusOr<pb::RepairsResult> ListRepairs(JobContext& context, GroupId group,
-                                              const std::string& after) {
+                                              const std::string& after, uint32_t limit) {
   pb::Operation list;
-  list.mutable_list_repairs()->set_limit(kMaxListed);
+  list.mutable_list_repairs()->set_limit(limit);
   list.mutable_list_repairs()->set_after(after);
   auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (!listed.ok()) return listed.status();
@@ -54,22 +59,52 @@ RepairRun MakeRun(const pb::ClusterMap& map, GroupId group, const pb::RepairsRes
     }
   }
   run.spare = std::popcount(there) - code->k;
+  run.data_fragments = code->k;
+  if (run.targets.empty()) return run;
+  run.is_move = run.targets.size() == 2 && std::has_single_bit(run.repairable_mask);
+  // Hashed, because consecutive placement groups list the same nodes in rotation.
+  const uint32_t hash = (run.placement_group * 0x9E3779B1U) >> 16;
+  run.charged = run.is_move ? placement->move().to() : run.targets[hash % run.targets.size()];
   return run;
+}
+
+// Nodes are dealt out zone by zone, because the targets of one failure share a zone.
+std::set<NodeId> NodesOfPartition(const pb::ClusterMap& map, JobPartition partition) {
+  std::vector<std::pair<std::string, NodeId>> up;
+  for (const pb::DataNode& node : map.data_nodes()) {
+    if (node.status() == pb::NODE_UP) up.emplace_back(node.az(), node.node_id());
+  }
+  std::ranges::sort(up);
+  std::set<NodeId> nodes;
+  for (size_t i = partition.index; i < up.size(); i += partition.count) nodes.insert(up[i].second);
+  return nodes;
+}
+
+bool IsWorthSharing(const std::vector<RepairRun>& runs) {
+  std::set<NodeId> nodes;
+  uint64_t blobs = 0;
+  for (const RepairRun& run : runs) {
+    if (run.repairable_mask == 0) continue;
+    nodes.insert(run.charged);
+    blobs += run.seen;
+  }
+  return nodes.size() > 1 && blobs >= kBlobsWorthSharing;
 }
 
 absl::Status SurveyGroup(JobContext& context, GroupId group, std::vector<RepairRun>* runs) {
   const size_t known = runs->size();
   std::string after;
   while (true) {
-    const auto listed = ListRepairs(context, group, after);
+    const auto listed = ListRepairs(context, group, after, kMaxSurveyed);
     if (!listed.ok()) return listed.status();
     for (const pb::RepairsResult::Repair& repair : listed->repairs()) {
       if (runs->size() == known || !IsOfRun(repair, runs->back())) {
         runs->push_back(MakeRun(context.cluster->map(), group, repair, after));
       }
+      ++runs->back().seen;
       after = repair.key();
     }
-    if (static_cast<uint32_t>(listed->repairs_size()) < kMaxListed) return absl::OkStatus();
+    if (static_cast<uint32_t>(listed->repairs_size()) < kMaxSurveyed) return absl::OkStatus();
     after = metadata::BehindAllLike(after);
   }
 }
@@ -95,9 +130,13 @@ absl::StatusOr<std::vector<RepairRun>> RepairOrder::SurveyRepairs(JobContext& co
   return runs;
 }
 
-absl::Status RepairOrder::Survey(JobContext& context) {
+absl::Status RepairOrder::Survey(JobContext& context, JobPartition partition) {
+  if (partition.count != partition_.count) turns_.Reset();
   absl::StatusOr<std::vector<RepairRun>> runs = SurveyRepairs(context);
   if (!runs.ok()) return runs.status();
+  partition_ = partition;
+  worth_sharing_ = IsWorthSharing(*runs);
+  const std::set<NodeId> nodes = NodesOfPartition(context.cluster->map(), partition);
   runs_.clear();
   std::map<RunId, std::string> given_out;
   for (RepairRun& run : *runs) {
@@ -105,26 +144,29 @@ absl::Status RepairOrder::Survey(JobContext& context) {
     const auto before = given_out_.find(id);
     const std::string after = before == given_out_.end() ? run.before : before->second;
     if (before != given_out_.end()) given_out[id] = after;
-    if (run.repairable_mask != 0) runs_.push_back({std::move(run), after, {}, false});
+    if (nodes.contains(run.charged)) runs_.push_back({std::move(run), after, {}, false});
   }
   given_out_ = std::move(given_out);
   return absl::OkStatus();
 }
 
 absl::Status RepairOrder::ListMore(JobContext& context, Open& open) const {
-  const auto listed = ListRepairs(context, open.run.group, open.after);
+  // Most of a full page would lie behind a short run.
+  const uint32_t limit = open.run.seen < kMaxSurveyed ? kMaxSurveyed : kMaxListed;
+  const auto listed = ListRepairs(context, open.run.group, open.after, limit);
   if (!listed.ok()) return listed.status();
   for (const pb::RepairsResult::Repair& repair : listed->repairs()) {
     if (IsOfRun(repair, open.run)) open.page.push_back(repair);
   }
-  open.listed = open.page.size() < kMaxListed;
+  open.listed = open.page.size() < limit;
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<RepairOrder::Next>> RepairOrder::Take(JobContext& context,
                                                                    const Passes& passes) {
   for (Open& open : runs_) {
-    if (!passes(open.run)) continue;
+    const bool is_used_up = open.page.empty() && open.listed;
+    if (!is_used_up && !passes(open.run)) continue;
     if (open.page.empty() && !open.listed) {
       const absl::Status listed = ListMore(context, open);
       if (!listed.ok()) return listed;

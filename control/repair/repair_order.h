@@ -25,6 +25,10 @@ struct RepairRun {
   uint32_t missing_mask = 0;
   uint32_t repairable_mask = 0;  // of the missing: their nodes are up
   std::vector<NodeId> targets;   // these nodes
+  NodeId charged = 0;            // the one of them whose limit the run counts against
+  int data_fragments = 1;        // of the code
+  bool is_move = false;          // it copies a fragment from a node that is up
+  uint32_t seen = 0;             // blobs; a survey counts only the first of a long run
   int spare = 0;                 // so many more fragments may go before the blob is lost
   std::string before;  // a list behind this key begins with the run; empty: with the queue
 };
@@ -39,7 +43,12 @@ class RepairOrder {
   using Passes = std::function<bool(const RepairRun&)>;
 
   // Looks at the runs anew. What was given out is not given out again before all of its run was.
-  absl::Status Survey(JobContext& context);
+  // Keeps the runs whose charged node belongs to `partition`.
+  absl::Status Survey(JobContext& context, JobPartition partition);
+  JobPartition partition() const { return partition_; }
+
+  // Whether the last survey found, in all partitions, enough work for several processes.
+  bool worth_sharing() const { return worth_sharing_; }
 
   // Whether the last survey found nothing that can be repaired now.
   bool empty() const { return runs_.empty(); }
@@ -61,6 +70,8 @@ class RepairOrder {
   absl::Status ListMore(JobContext& context, Open& open) const;
 
   GroupTurns turns_;
+  JobPartition partition_;
+  bool worth_sharing_ = false;
   std::vector<NodeId> up_;  // data nodes at the last survey
   std::vector<Open> runs_;
   std::map<RunId, std::string> given_out_;  // up to this key

@@ -5,7 +5,6 @@
 
 #include "common/log.h"
 #include "control/scheduler/job_failures.h"
-#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
@@ -51,6 +50,10 @@ JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
   scheduled.leading = &metrics::GetGauge("openefs_job_leading",
                                          "1 while this process holds the job's lease", labels);
   scheduled.lease_ms = std::min(options_.lease_ms, job->longest_lease_ms());
+  scheduled.lease = std::make_unique<JobLease>(
+      JobLease::Options{job->name(), holder_, scheduled.lease_ms,
+                        job->is_partitioned() && !options_.is_only_runner},
+      metadata_, signal_);
   scheduled.job = std::move(job);
   return scheduled;
 }
@@ -71,13 +74,14 @@ void JobRunner::Loop(Scheduled& scheduled) {
 }
 
 void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster) {
-  const absl::StatusOr<bool> held = HoldLease(scheduled);
-  scheduled.leading->Set(held.ok() && *held);
-  if (held.ok() && !*held) {
+  const auto held = scheduled.lease->Hold(clock_->MonotonicMs(), scheduled.job->NeedsWorkers());
+  scheduled.leading->Set(held.ok() && scheduled.lease->leads());
+  if (held.ok() && !held->has_value()) {
     scheduled.due_ms = clock_->MonotonicMs() + scheduled.lease_ms / 2;
     return;
   }
   JobContext context{*metadata_, *blobs_, connect_, *clock_, signal_, cluster, *scheduled.items};
+  if (held.ok()) context.partition = **held;
   const absl::StatusOr<RoundEnd> round =
       held.ok() ? scheduled.job->RunRound(context) : absl::StatusOr<RoundEnd>(held.status());
   scheduled.rounds->Add();
@@ -103,26 +107,9 @@ int64_t JobRunner::DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEn
     case RoundEnd::kDone:
       return scheduled.job->interval_ms();
     case RoundEnd::kMore:
-      return options_.pause_ms;
+      return std::min(options_.pause_ms, scheduled.job->longest_pause_ms());
   }
   return scheduled.job->interval_ms();
-}
-
-// True: this process may do the job. The lease runs from before it was asked for, so that this
-// process never believes in it longer than the metadata service does.
-absl::StatusOr<bool> JobRunner::HoldLease(Scheduled& scheduled) {
-  const int64_t now_ms = clock_->MonotonicMs();
-  if (now_ms + scheduled.lease_ms / 2 < scheduled.lease_until_ms) return true;
-  pb::Operation acquire;
-  acquire.mutable_acquire_job_lease()->set_job(scheduled.job->name());
-  acquire.mutable_acquire_job_lease()->set_holder(holder_);
-  acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
-  acquire.mutable_acquire_job_lease()->set_lease_ms(static_cast<uint32_t>(scheduled.lease_ms));
-  const auto acquired = Execute(signal_, *metadata_, kSystemGroup, std::move(acquire));
-  if (!acquired.ok()) return acquired.status();
-  if (!acquired->job_lease().acquired()) return false;
-  scheduled.lease_until_ms = now_ms + scheduled.lease_ms;
-  return true;
 }
 
 }  // namespace openefs::control

@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "control/scheduler/job.h"
+#include "control/scheduler/job_lease.h"
 #include "metadata/client/cluster_watcher.h"
 
 namespace openefs::control {
@@ -42,20 +43,19 @@ class JobRunner {
  private:
   struct Scheduled {
     std::unique_ptr<Job> job;
+    std::unique_ptr<JobLease> lease;
     int64_t lease_ms;
     metrics::Counter* rounds;
     metrics::Counter* failures;
     metrics::Counter* items;
     metrics::Gauge* leading;
-    int64_t due_ms = 0;          // monotonic
-    int64_t lease_until_ms = 0;  // monotonic, counted from before it was asked for
-    int64_t retry_ms = 0;        // 0: the last round did not fail
+    int64_t due_ms = 0;    // monotonic
+    int64_t retry_ms = 0;  // 0: the last round did not fail
   };
 
   Scheduled Schedule(std::unique_ptr<Job> job) const;
   void Loop(Scheduled& scheduled);
   void RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& cluster);
-  absl::StatusOr<bool> HoldLease(Scheduled& scheduled);
   int64_t DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEnd>& round) const;
 
   // Constant.

@@ -46,11 +46,13 @@ void RepairBlob::Start() {
     copies = copies_;
     waiting_ = copies.size() + 1;
   }
+  const bool is_move = copies.size() == 2 && copies[0].fragment == copies[1].fragment;
+  const Requester requester = is_move ? kMoveRequester : kRepairRequester;
   for (size_t i = 0; i < copies.size(); ++i) {
     const uint32_t fragment = copies[i].fragment;
     // All of it, because a fragment with a corrupt block is to be rebuilt as well.
     copies[i].client->Get(
-        {id_, fragment}, 0, stripe_.LengthOf(static_cast<int>(fragment)), Requester(),
+        {id_, fragment}, 0, stripe_.LengthOf(static_cast<int>(fragment)), requester,
         [self, i](absl::StatusOr<Buffer> bytes) { self->OnProbe(i, std::move(bytes)); });
   }
   OnProbe(copies.size(), absl::CancelledError());  // which kept us from going on too early
@@ -102,6 +104,7 @@ bool RepairBlob::MissingEverywhere(uint32_t fragment) const {
 void RepairBlob::Fetch() {
   FetchRequest request;
   request.id = id_;
+  request.requester = kRepairRequester;
   request.blob_length = stripe_.blob_length;
   FetchFragments::Fragments found;
   bool nothing_to_do = false;
@@ -125,7 +128,7 @@ void RepairBlob::Fetch() {
     if (nothing_to_get) found = std::move(found_);
   }
   if (nothing_to_do) return Finish(durable);
-  if (nothing_to_get) return Put(std::move(found));
+  if (nothing_to_get) return Put(std::move(found), kMoveRequester);
   const auto self = std::static_pointer_cast<RepairBlob>(shared_from_this());
   std::make_shared<FetchFragments>(context_, *stripe_.spec, request,
                                    [self](absl::StatusOr<FetchFragments::Fragments> fragments) {
@@ -142,10 +145,10 @@ void RepairBlob::OnFetched(absl::StatusOr<FetchFragments::Fragments> fragments) 
       if (!found_[i].empty()) (*fragments)[i] = std::move(found_[i]);
     }
   }
-  Put(*std::move(fragments));
+  Put(*std::move(fragments), kRepairRequester);
 }
 
-void RepairBlob::Put(FetchFragments::Fragments fragments) {
+void RepairBlob::Put(FetchFragments::Fragments fragments, const Requester& requester) {
   const auto self = std::static_pointer_cast<RepairBlob>(shared_from_this());
   std::vector<std::pair<size_t, Copy>> puts;
   {
@@ -157,7 +160,7 @@ void RepairBlob::Put(FetchFragments::Fragments fragments) {
   }
   for (const auto& [index, copy] : puts) {
     copy.client->Put(
-        {id_, copy.fragment}, {fragments[copy.fragment]}, Requester(),
+        {id_, copy.fragment}, {fragments[copy.fragment]}, requester,
         [self, index = index](const absl::Status& status) { self->OnPut(index, status); });
   }
   OnPut(SIZE_MAX, absl::CancelledError());

@@ -42,7 +42,7 @@ class RepairBlob final : public Operation {
   void OnProbe(size_t copy, absl::StatusOr<Buffer> bytes);
   void Fetch();
   void OnFetched(absl::StatusOr<FetchFragments::Fragments> fragments);
-  void Put(FetchFragments::Fragments fragments);
+  void Put(FetchFragments::Fragments fragments, const Requester& requester);
   void OnPut(size_t copy, const absl::Status& status);
   void Finish(const absl::StatusOr<uint32_t>& result);
 

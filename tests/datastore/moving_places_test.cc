@@ -106,6 +106,9 @@ TEST_CASE("repair brings a fragment to the node that takes its place") {
   const bool lost = GENERATE(false, true);
   if (lost) cluster.Wipe(kPlace);
   CHECK(*cluster.Repair(*blob, 1u << kPlace) == 1u << kPlace);
+  for (const int node : {kTo, lost ? 0 : kPlace}) {
+    CHECK(cluster.way(node).last_class() == (lost ? TrafficClass::kRepair : TrafficClass::kMove));
+  }
   CHECK(Has(cluster, kTo, blob->id, kPlace));
   CHECK(Has(cluster, kPlace, blob->id, kPlace));
 }

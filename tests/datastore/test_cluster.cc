@@ -73,6 +73,7 @@ void FaultyClient::AwaitNobodyInside() {
 void FaultyClient::Put(FragmentId id, BufferList bytes, const Requester& requester,
                        absl::AnyInvocable<void(absl::Status)> done) {
   ++puts_;
+  last_class_ = requester.traffic_class;
   absl::StatusCode error;
   {
     MutexLock lock(mu_);
@@ -90,6 +91,7 @@ void FaultyClient::Put(FragmentId id, BufferList bytes, const Requester& request
 void FaultyClient::Get(FragmentId id, uint32_t offset, uint32_t length, const Requester& requester,
                        absl::AnyInvocable<void(absl::StatusOr<Buffer>)> done) {
   ++gets_;
+  last_class_ = requester.traffic_class;
   got_bytes_ += length;
   auto shared = std::make_shared<absl::AnyInvocable<void(absl::StatusOr<Buffer>)>>(std::move(done));
   const auto real = Pass([shared](absl::Status status) { (*shared)(std::move(status)); });

@@ -42,6 +42,7 @@ class FaultyClient final : public DataNodeClient {
   int gets() const { return gets_; }
   int puts() const { return puts_; }
   uint64_t got_bytes() const { return got_bytes_; }
+  TrafficClass last_class() const { return last_class_; }  // of a get or put
 
   void Put(FragmentId id, BufferList bytes, const Requester& requester,
            absl::AnyInvocable<void(absl::Status)> done) override;
@@ -64,6 +65,7 @@ class FaultyClient final : public DataNodeClient {
   std::atomic<int> gets_{0};
   std::atomic<int> puts_{0};
   std::atomic<uint64_t> got_bytes_{0};
+  std::atomic<TrafficClass> last_class_{TrafficClass::kClient};
   Mutex mu_;
   CondVar left_;
   Mode mode_ ABSL_GUARDED_BY(mu_) = kOpen;

@@ -23,10 +23,11 @@ std::shared_ptr<pb::ClusterState> Moving(pb::NodeStatus third = kUp) {
   return cluster;
 }
 
-// One blob is in use.
+// `blob` is in use, and so are `more` behind it.
 struct Metadata {
   metadata::ClusterStatePtr cluster;
   BlobId blob = BlobId::Make(1, 5, 1);
+  uint64_t more = 0;
   int advances = 0;
   int queued = 0;
 
@@ -34,9 +35,12 @@ struct Metadata {
     if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *cluster;
     if (op.has_list_placed_blobs()) {
       result.mutable_placed_blobs()->set_end(true);
-      auto* placed = result.mutable_placed_blobs()->add_blobs();
-      *placed->mutable_id() = ToProto(blob);
-      placed->set_length(1'000);
+      for (BlobId id = blob; id.low <= blob.low + more; ++id.low) {
+        if (id <= FromProto(op.list_placed_blobs().after())) continue;
+        auto* placed = result.mutable_placed_blobs()->add_blobs();
+        *placed->mutable_id() = ToProto(id);
+        placed->set_length(1'000);
+      }
     }
     advances += op.advance_moves().advances_size();
     queued += op.queue_repairs().repairs_size();
@@ -74,6 +78,27 @@ TEST_CASE("moving: a place has moved once its new node has everything") {
   fixture.job.nodes[4]->blobs = {fixture.metadata.blob};
   fixture.RunForMinutes();
   CHECK(fixture.metadata.advances > 0);
+}
+
+TEST_CASE("moving: a long backlog is not queued again while repair works through it") {
+  MoveFixture fixture(Moving());
+  fixture.metadata.more = 2'999;
+  const auto look = [&] {
+    REQUIRE(fixture.job.Run().ok());
+    fixture.job.clock.AdvanceMs(5'000);
+  };
+  for (int i = 0; i < 3; ++i) look();
+  CHECK(fixture.metadata.queued == 3'000);
+  SECTION("the end is checked in full") {
+    for (uint64_t i = 2; i <= 3'000; ++i) fixture.job.nodes[4]->blobs.insert(BlobId::Make(1, 5, i));
+    look();
+    CHECK(fixture.metadata.queued == 3'001);
+    CHECK(fixture.metadata.advances == 0);
+  }
+  SECTION("lost blobs do not hold it up") {
+    fixture.RunForMinutes();
+    CHECK(fixture.metadata.advances > 0);
+  }
 }
 
 TEST_CASE("moving: a blob that is lost for good holds up no place") {

@@ -22,8 +22,7 @@ struct Queue {
   };
   std::map<std::string, Entry> entries;
   int lists = 0;
-  int windows_asked = 0;
-  pb::GrantsResult::Grant grant;  // what the leader says of windows
+  uint32_t blob_length = 4096;
 
   void Add(BlobId id, uint32_t missing) {
     std::string key = "queue";
@@ -50,15 +49,13 @@ struct Queue {
       auto* repair = result->add_repairs();
       repair->set_key(key);
       *repair->mutable_id() = ToProto(entry.id);
-      repair->set_blob_length(4096);
+      repair->set_blob_length(blob_length);
       repair->set_missing_mask(entry.missing);
     }
   }
 
   absl::Status operator()(GroupId, const pb::Operation& op, pb::OperationResult& result) {
     if (op.has_list_repairs()) List(op.list_repairs(), result.mutable_repairs());
-    windows_asked += op.has_share_throughput();
-    if (op.has_share_throughput()) *result.mutable_grants()->add_grants() = grant;
     if (op.has_finish_repair()) {
       const auto found = entries.find(op.finish_repair().key());
       if (found == entries.end()) return absl::OkStatus();
@@ -142,15 +139,15 @@ TEST_CASE("repair: blobs that cannot be rebuilt do not hold up the others, and a
 
 TEST_CASE("repair: a node that never answers holds up its own fragments only") {
   Queue queue;
-  for (uint64_t i = 1; i <= 50; ++i) queue.Add(i, i % 2 == 0 ? 0b001 : 0b010);
+  for (uint64_t i = 1; i <= 100; ++i) queue.Add(i, i % 2 == 0 ? 0b001 : 0b010);
   JobFixture fixture(MakeRepairJob(), Cluster({kUp, kUp, kUp}), std::ref(queue));
   fixture.blobs.hanging = 0b001;
   CHECK(*fixture.Run() == RoundEnd::kMore);  // waits for the first
   const size_t given = fixture.blobs.held.size();
-  REQUIRE(given == 17);  // the first window, of 2 MiB
+  REQUIRE(given == 32);  // 2 MiB
   fixture.clock.AdvanceMs(5'000);
   CHECK(*fixture.Run() == RoundEnd::kMore);
-  CHECK(queue.entries.size() == 25);
+  CHECK(queue.entries.size() == 50);
   CHECK(fixture.blobs.held.size() == given);  // no more is given to it
   fixture.blobs.hanging = 0;
   for (auto& done : fixture.blobs.held) done(0b001);
@@ -159,29 +156,100 @@ TEST_CASE("repair: a node that never answers holds up its own fragments only") {
   CHECK(queue.entries.empty());
 }
 
-TEST_CASE(
-    "repair: many blobs are rebuilt at once, fewer beside clients, one while those are late") {
-  const auto [window, flood_window, at_once] =
-      GENERATE(table<uint32_t, double, size_t>({{0, 0, 1'009}, {1, 0, 17}, {16, 0.1, 1}}));
+TEST_CASE("repair: each target node has 2 MiB in flight") {
+  const auto [nodes, targets, blobs] =
+      GENERATE(table<size_t, uint64_t, size_t>({{3, 1, 2}, {3, 2, 4}, {6, 1, 6}, {6, 5, 30}}));
   Queue queue;
-  queue.grant.set_window(window);
-  queue.grant.set_flood_window(flood_window);
-  for (uint64_t i = 1; i <= 2'000; ++i) queue.Add(i, 1);
-  JobFixture fixture(MakeRepairJob(), Cluster({kUp}), std::ref(queue));
+  queue.blob_length = 1 << 20;
+  for (uint64_t i = 0; i < 100; ++i) queue.Add(i, 1 << i % targets);
+  JobFixture fixture(MakeRepairJob(), Cluster(std::vector(nodes, kUp)), std::ref(queue));
   fixture.blobs.answers = 0;
-  for (int round = 0; round < 19; ++round) {  // less than it takes to hang
-    REQUIRE(*fixture.Run() == RoundEnd::kMore);
-    fixture.clock.AdvanceMs(100);
-  }
-  CHECK(fixture.blobs.held.size() == at_once);
+  REQUIRE(*fixture.Run() == RoundEnd::kMore);
+  REQUIRE(fixture.blobs.held.size() == blobs);
+  fixture.blobs.held[0](1);
+  REQUIRE(*fixture.Run() == RoundEnd::kMore);
+  CHECK(fixture.blobs.held.size() == blobs + 1);
 }
 
-TEST_CASE("repair: with nothing to do it takes no window from clients") {
+TEST_CASE("repair: a move has 1 MiB in flight, unless it replaces a dead node") {
+  const pb::NodeStatus source = GENERATE(kUp, kDown);
+  const auto cluster = Cluster({source, kUp, kUp, kUp});
+  pb::PlacementGroup* group = cluster->mutable_map()->mutable_placement_groups(0);
+  group->mutable_node_ids()->RemoveLast();
+  group->mutable_move()->set_from(1);
+  group->mutable_move()->set_to(4);
+  group->mutable_move()->set_step(pb::PlaceMove::COPYING);
   Queue queue;
-  if (GENERATE(false, true)) queue.Add(1, 0b10);
-  JobFixture fixture(MakeRepairJob(), Cluster({kUp, kDown}), std::ref(queue));
-  CHECK(*fixture.Run() == RoundEnd::kIdle);
-  CHECK(queue.windows_asked == 0);
+  queue.blob_length = 1 << 20;
+  for (uint64_t i = 0; i < 10; ++i) queue.Add(i, 1);
+  JobFixture fixture(MakeRepairJob(), cluster, std::ref(queue));
+  fixture.blobs.answers = 0;
+  REQUIRE(*fixture.Run() == RoundEnd::kMore);
+  CHECK(fixture.blobs.held.size() == (source == kUp ? 1 : 2));
+}
+
+TEST_CASE("repair: partitions are even and cover every blob once") {
+  Queue queue;
+  for (uint64_t i = 0; i < 300; ++i) queue.Add(i, 1 << i % 6);
+  for (uint32_t index = 0; index < 3; ++index) {
+    JobFixture worker(MakeRepairJob(), Cluster(std::vector(6, kUp)), std::ref(queue));
+    worker.context.partition = {index, 3};
+    while (*worker.Run() == RoundEnd::kMore) continue;
+    CHECK(worker.blobs.repaired.size() == 100);
+  }
+  CHECK(queue.entries.empty());
+}
+
+TEST_CASE("repair: blobs that two nodes lack are divided between their workers") {
+  const auto cluster = Cluster({kUp, kUp, kUp});
+  Queue queue;
+  for (uint16_t id = 2; id < 102; ++id) {
+    pb::PlacementGroup* group = cluster->mutable_map()->add_placement_groups();
+    (*group = cluster->map().placement_groups(0)).set_id(id);
+    if (id % 2 == 0) group->mutable_node_ids()->SwapElements(0, 1);
+    queue.Add(BlobId::Make(id, 5, id), 0b011);
+  }
+  JobFixture worker(MakeRepairJob(), cluster, std::ref(queue));
+  worker.context.partition = {0, 2};
+  while (*worker.Run() == RoundEnd::kMore) continue;
+  CHECK(queue.entries.size() == Approx(50).margin(15));
+}
+
+TEST_CASE("repair: a worker that gets nothing done loses its nodes to the next") {
+  Queue queue;
+  for (uint64_t i = 0; i < 3; ++i) queue.Add(i, 1 << i);
+  JobFixture worker(MakeRepairJob(), Cluster({kUp, kUp, kUp}), std::ref(queue));
+  worker.context.partition = {1, 3};
+  for (const size_t left : {2, 1, 0}) {
+    REQUIRE(worker.Run().ok());
+    CHECK(queue.entries.size() == left);
+    worker.clock.AdvanceMs(60'000);
+  }
+}
+
+TEST_CASE("repair: only a long backlog for several nodes that are up needs workers") {
+  const auto [blobs, second, needed] = GENERATE(table<uint64_t, pb::NodeStatus, bool>(
+      {{400, kUp, true}, {400, kDown, false}, {20, kUp, false}}));
+  Queue queue;
+  for (uint64_t i = 0; i < blobs; ++i) queue.Add(i, 1 << i % 2);
+  JobFixture fixture(MakeRepairJob(), Cluster({kUp, second, kUp}), std::ref(queue));
+  REQUIRE(fixture.Run().ok());
+  CHECK(fixture.job->NeedsWorkers() == needed);
+  while (*fixture.Run() != RoundEnd::kIdle) continue;
+  CHECK_FALSE(fixture.job->NeedsWorkers());
+}
+
+TEST_CASE("repair: an answer from long ago takes no blob off the queue") {
+  Queue queue;
+  queue.Add(1, 1);
+  JobFixture fixture(MakeRepairJob(), Cluster({kUp}), std::ref(queue));
+  fixture.blobs.answers = 0;
+  REQUIRE(*fixture.Run() == RoundEnd::kMore);
+  fixture.blobs.held[0](1);
+  fixture.clock.AdvanceMs(3'600'000);
+  REQUIRE(fixture.Run().ok());
+  CHECK(queue.entries.size() == 1);
+  CHECK(fixture.blobs.held.size() == 2);
 }
 
 TEST_CASE("repair: a long queue that waits for a node costs two questions") {
