@@ -14,6 +14,17 @@ namespace {
 // and nobody sees how far a backlog has come.
 constexpr size_t kMaxApplyEntries = 512;
 
+// A state machine holds the rows of one call in memory, and they take many times their entries.
+constexpr size_t kMaxFeedBytes = size_t{1} << 20;
+
+absl::Span<const CommittedEntry> TakeFeed(absl::Span<const CommittedEntry>& entries) {
+  size_t count = 0;
+  for (size_t bytes = 0; count < entries.size() && bytes < kMaxFeedBytes; ++count) {
+    bytes += entries[count].data.size();
+  }
+  return std::exchange(entries, entries.subspan(count)).first(count);
+}
+
 }  // namespace
 
 Applier::Applier(GroupId group, StateMachine* machine, Inbox* inbox)
@@ -126,7 +137,9 @@ void Applier::Apply(std::vector<ApplyTask::Item> items) {
     entries.push_back({e.index, e.term, wanted ? absl::string_view(*e.data) : absl::string_view(),
                        std::move(item.context), recovered});
   }
-  const absl::Status status = failed_ ? absl::UnknownError("failed before") : Feed(entries);
+  absl::Status status = failed_ ? absl::UnknownError("failed before") : absl::OkStatus();
+  absl::Span<const CommittedEntry> left = entries;
+  while (status.ok() && !left.empty()) status = Feed(TakeFeed(left));
   for (CommittedEntry& entry : entries) {
     if (entry.context == nullptr) continue;
     status.ok() ? entry.context->OnApplied()

@@ -58,7 +58,9 @@ void GroupLog::FlushIfBehind() {
 
 // Everything below is in every member's log, or more than is kept for those that lack it.
 uint64_t GroupLog::WantedFront() const {
-  const uint64_t wanted = std::max(core_->truncate_below(), limit_below_);
+  const bool is_alone = core_->leads() && core_->progress().empty();
+  const uint64_t held_by_all = is_alone ? core_->commit_index() : core_->truncate_below();
+  const uint64_t wanted = std::max(held_by_all, limit_below_);
   return std::max(std::min(wanted, snapshots_->KeepFrom()), limit_anyway_);
 }
 
