@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr size_t kMostListBytes = size_t{64} << 20;  // some 900,000 files
+constexpr size_t kMostListBytes = size_t{1} << 30;  // some 14 million files
 
 // For each file that is encrypted: its name, a zero byte, and its sealed key.
 constexpr char kListName[] = "/FILE-KEYS";

@@ -121,8 +121,8 @@ void RaftNode::MakeParts(Identity* identity) {
       std::make_unique<NodeGroups>(options_, machines_, store_.get(), identity, &clocks_, inbox);
   quiet_ = std::make_unique<NodeQuiet>(groups_.get());
   members_ = std::make_unique<NodeMembers>(groups_.get(), peers_.get(), clock_);
-  snapshots_ = std::make_unique<NodeSnapshots>(options_, groups_.get(), peers_.get(), transport_,
-                                               inbox, clock_);
+  snapshots_ = std::make_unique<NodeSnapshots>(options_, groups_.get(), members_.get(),
+                                               peers_.get(), transport_, inbox, clock_);
   rebuilds_ = std::make_unique<NodeRebuilds>(options_, identity, store_.get(), writer_.get(),
                                              groups_.get(), inbox, clock_);
   rollback_ = std::make_unique<RollbackGuard>(options_, identity, peers_.get(), groups_.get(),

@@ -48,6 +48,7 @@ class MemoryMachine final : public StateMachine {
   absl::Status Apply(absl::Span<const CommittedEntry> entries) override {
     if (!Eventually([this] { return !hung_; })) return absl::InternalError("left hung");
     std::lock_guard lock(mu_);
+    longest_batch_ = std::max(longest_batch_.load(), entries.size());
     for (const CommittedEntry& entry : entries) {
       if (entry.index != applied_ + 1) return absl::InternalError("gap");
       if (!fail_on_.empty() && entry.data == fail_on_) return absl::InternalError("told to fail");
@@ -170,6 +171,7 @@ class MemoryMachine final : public StateMachine {
     std::lock_guard lock(mu_);
     return installs_;
   }
+  size_t longest_batch() const { return longest_batch_; }
   int clears() const {
     std::lock_guard lock(mu_);
     return clears_;
@@ -177,6 +179,7 @@ class MemoryMachine final : public StateMachine {
 
  private:
   std::atomic<bool> hung_{false};
+  std::atomic<size_t> longest_batch_{0};
   mutable std::mutex mu_;
   uint64_t applied_ = 0;
   uint64_t flushed_ = 0;

@@ -54,6 +54,16 @@ class Receiver {
     *request.mutable_manifest() = manifest;
     return Say(std::move(request));
   }
+  absl::StatusOr<pb::SnapshotReply> List(pb::SnapshotManifest page, uint32_t first,
+                                         uint32_t total) {
+    pb::SnapshotRequest request;
+    request.set_step(pb::SnapshotRequest::LIST);
+    request.set_transfer(transfer);
+    request.set_file(first);
+    request.set_total_files(total);
+    *request.mutable_manifest() = std::move(page);
+    return Say(std::move(request));
+  }
   absl::Status Part(uint32_t file, uint64_t offset, const std::string& bytes) {
     pb::SnapshotRequest request;
     request.set_step(pb::SnapshotRequest::PART);
@@ -283,6 +293,46 @@ TEST_CASE("a disk without room for it is told, and nothing is left there") {
   REQUIRE(receiver.Begin(Manifest({{"a", "12"}})).ok());
   CHECK(receiver.Part(0, 0, "1").code() == absl::StatusCode::kResourceExhausted);
   CHECK_FALSE(fs::exists(receiver.path("/log/snapshots/7/incoming")));
+}
+
+TEST_CASE("a snapshot of over 100,000 files is listed and answered in pages") {
+  Receiver receiver;
+  pb::SnapshotManifest page = Manifest({{"0", "x"}});
+  for (int i = 1; i < kMaxPageFiles; ++i) {
+    (*page.add_files() = page.files(0)).set_name(std::to_string(i));
+  }
+  REQUIRE(receiver.List(std::move(page), 0, kMaxPageFiles + 1).ok());
+  const auto begun = receiver.List(Manifest({{"last", "hello"}}), kMaxPageFiles, kMaxPageFiles + 1);
+  CHECK(begun.value().have_bytes_size() == kMaxPageFiles);
+  REQUIRE(receiver.Part(kMaxPageFiles, 0, "hel").ok());
+  pb::SnapshotRequest have;
+  have.set_step(pb::SnapshotRequest::HAVE);
+  have.set_transfer(receiver.transfer);
+  have.set_file(kMaxPageFiles);
+  const pb::SnapshotReply rest = receiver.Say(have).value();
+  REQUIRE(rest.have_bytes_size() == 1);
+  CHECK(rest.have_bytes(0) == 3);
+}
+
+TEST_CASE("a snapshot does not begin with a part of its manifest") {
+  Receiver receiver;
+  REQUIRE(receiver.List(Manifest({{"a", ""}}), 0, 3).ok());
+  const pb::SnapshotManifest rest = Manifest({{"b", ""}, {"c", ""}});
+  SECTION("a page is skipped") { CHECK(absl::IsAborted(receiver.List(rest, 2, 4).status())); }
+  SECTION("too many files") { CHECK(absl::IsInvalidArgument(receiver.List(rest, 1, 2).status())); }
+  SECTION("a name on two pages") {
+    CHECK(absl::IsInvalidArgument(receiver.List(Manifest({{"a", ""}, {"b", ""}}), 1, 3).status()));
+  }
+  SECTION("another transfer") {
+    ++receiver.transfer;
+    CHECK(absl::IsAborted(receiver.List(rest, 1, 3).status()));
+  }
+  SECTION("a restart") {
+    receiver.Restart();
+    CHECK(absl::IsAborted(receiver.List(rest, 1, 3).status()));
+  }
+  CHECK(absl::IsAborted(receiver.End()));
+  CHECK(receiver.Offered().empty());
 }
 
 }  // namespace

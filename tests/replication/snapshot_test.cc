@@ -282,6 +282,18 @@ TEST_CASE(
   SECTION("all is well elsewhere") { is_emptied = true; }
   SECTION("the snapshot would not fit either way") { old_state_bytes = 1'000; }
   SECTION("another voter is down") { cluster.Kill(cluster.other); }
+  SECTION("another voter is up, but its copy is damaged") {
+    cluster.Kill(cluster.other);
+    cluster.condemned = cluster.other;
+    const ReplicaNodeOptions cramped = std::exchange(cluster.options, roomy);
+    REQUIRE(cluster.Start(cluster.other).ok());
+    cluster.options = cramped;
+    REQUIRE(Eventually([&] {
+      return std::ranges::any_of(cluster.node(cluster.leader).State().peers, [&](const auto& peer) {
+        return peer.node == cluster.other && peer.unsound;
+      });
+    }));
+  }
   const CapturedLog log;
   REQUIRE(cluster.Start(cluster.away).ok());
   REQUIRE(Eventually([&] {
@@ -292,6 +304,48 @@ TEST_CASE(
   REQUIRE(cluster.Start(cluster.away).ok());
   CHECK(cluster.WaitForValues(cluster.away, cluster.proposed));
   CHECK(log.Has("raft.rebuild_begins") == is_emptied);
+}
+
+TEST_CASE("a snapshot with more files than one message names arrives whole") {
+  constexpr int kExtraFiles = 7;
+  SnapshotCluster cluster;
+  cluster.LeaveBehind();
+  cluster.KillAll();
+  const std::string sent = cluster.Directory(cluster.leader) + "/snapshots/1/outgoing-" +
+                           std::to_string(cluster.away) + "/";
+  const std::string received = cluster.Directory(cluster.away) + "/snapshots/1/incoming/files/";
+  std::atomic<int> arrived{0};
+  cluster.options.snapshot_page_files = GENERATE(3, 4);
+  cluster.options.snapshot_fault = [&](SnapshotStep step) {
+    int found = 0;
+    for (int i = 0; i < kExtraFiles; ++i) {
+      const std::string name = "table" + std::to_string(i);
+      if (step == SnapshotStep::kCheckpoint) std::ofstream(sent + name) << name;
+      found += ReadSmallFile(received + name, 100).value_or("") == name;
+    }
+    if (step == SnapshotStep::kVerified) arrived = found;
+    return absl::OkStatus();
+  };
+  CHECK(cluster.Start(cluster.leader).ok());
+  CHECK(cluster.Start(cluster.away).ok());
+  CHECK(cluster.WaitForValues(cluster.away, cluster.proposed));
+  cluster.KillAll();
+  CHECK(arrived == kExtraFiles);
+}
+
+TEST_CASE("a lone replica replays its log in slices, and cuts it after a flush") {
+  NodeCluster cluster(1);
+  cluster.StartAll();
+  const std::vector<std::string> values(16, std::string(256 << 10, 'v'));
+  for (const std::string& value : values)
+    REQUIRE(cluster.Propose(cluster.WaitForLeader(), value).ok());
+  cluster.Kill(1);
+  cluster.machine(1).LoseUnflushed();
+  cluster.options.flush_log_bytes = 1 << 20;
+  cluster.StartAll();
+  REQUIRE(cluster.WaitForValues(1, values));
+  CHECK(cluster.machine(1).longest_batch() < values.size() / 2);
+  CHECK(Eventually([&] { return cluster.node(1).Status(kGroup).first_index > 1; }));
 }
 
 }  // namespace

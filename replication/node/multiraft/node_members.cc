@@ -46,6 +46,19 @@ absl::Status NodeMembers::CheckQuorumWithout(const Group& group, NodeId node, si
       absl::StrCat("without node ", node, " only ", sound, " of ", voters, " voters are healthy"));
 }
 
+bool NodeMembers::QuorumHasEntry(const Group& group, uint64_t index, NodeId without) const {
+  const raft::Raft& core = group.core();
+  if (group.failed() || !core.leads()) return false;
+  return raft::HasQuorum(core.configuration(), [&](NodeId voter) {
+    if (voter == core.id()) return true;
+    const auto found = core.progress().find(voter);
+    if (voter == without || found == core.progress().end()) return false;
+    const raft::Progress& progress = found->second;
+    return progress.state() == raft::Progress::State::kReplicate && progress.recently_active &&
+           progress.match() >= index && IsSound(group, voter);
+  });
+}
+
 bool NodeMembers::IsSound(const Group& group, NodeId voter) const {
   if (!peers_->Alive(voter)) return false;
   const auto asked = asked_.find({group.id(), voter});

@@ -27,6 +27,9 @@ class NodeMembers {
   absl::Status Check(const Group& group, const MemberChange& change) const;
   // Whether the voters that are sound and up, without `node`, are a majority of `voters`.
   absl::Status CheckQuorumWithout(const Group& group, NodeId node, size_t voters) const;
+  // On the leader: whether a quorum of other voters is sound, answers for this group and has
+  // acknowledged the entry `index`.
+  bool QuorumHasEntry(const Group& group, uint64_t index, NodeId without) const;
 
   // A member asks to be rebuilt (group_rebuild.h). The answer to it; nothing: it shall ask again.
   // `group` is null while this node's own replica is rebuilt.

@@ -25,6 +25,7 @@ SnapshotReceiver::Options ReceiverOptions(const ReplicaNodeOptions& options,
   receiver.cluster_id = options.cluster_id;
   receiver.log_directory = options.directory;
   receiver.reserve_bytes = options.snapshot_reserve_bytes;
+  receiver.page_files = std::clamp(options.snapshot_page_files, 1, kMaxPageFiles);
   receiver.fault = options.snapshot_fault;
   for (const auto& [id, machine] : groups) receiver.groups.push_back(id);
   return receiver;
@@ -64,11 +65,12 @@ absl::Status NodeSnapshots::Recover(GroupId group, const std::string& log_direct
 }
 
 NodeSnapshots::NodeSnapshots(const ReplicaNodeOptions& options, NodeGroups* groups,
-                             const Peers* peers, Transport* transport, Inbox* inbox,
-                             const Clock* clock)
+                             const NodeMembers* members, const Peers* peers, Transport* transport,
+                             Inbox* inbox, const Clock* clock)
     : options_(options),
       peers_(peers),
       groups_(groups),
+      members_(members),
       sender_(
           options,
           [peers, transport](NodeId to, pb::SnapshotRequest request, BufferList bytes,
@@ -86,6 +88,19 @@ void NodeSnapshots::Stop() {
   receiver_.Stop();
 }
 
+void NodeSnapshots::Tick() {
+  receiver_.Tick();
+  for (const auto& [key, job] : sending_) {
+    if (job.has_value()) UpdateQuorum(*job);
+  }
+}
+
+void NodeSnapshots::UpdateQuorum(const SnapshotJob& job) const {
+  const Group* const group = groups_->Find(job.group);
+  *job.quorum_has_state =
+      group != nullptr && members_->QuorumHasEntry(*group, job.meta.index, job.follower);
+}
+
 void NodeSnapshots::OnArrival(SnapshotArrival arrival) {
   const Group* const group = groups_->Find(arrival.request.group());
   if (group == nullptr) return arrival.reply(absl::NotFoundError("no such group here"));
@@ -95,9 +110,10 @@ void NodeSnapshots::OnArrival(SnapshotArrival arrival) {
   receiver_.Submit(std::move(arrival));
 }
 
-// A replica that asks to be rebuilt stops voting. So it asks only while the others are a majority.
+// A replica that asks to be rebuilt stops voting. So it asks only if the leader knows a quorum
+// of good copies elsewhere, and a majority is alive.
 uint64_t NodeSnapshots::ReplaceableBytes(const pb::SnapshotRequest& request) const {
-  if (request.step() != pb::SnapshotRequest::BEGIN || !options_.machine_bytes) return 0;
+  if (!request.quorum_has_state() || !options_.machine_bytes) return 0;
   const auto& voters = request.manifest().configuration().voters();
   const auto others = std::ranges::count_if(
       voters, [this](NodeId voter) { return voter != options_.node_id && peers_->Alive(voter); });
@@ -135,7 +151,11 @@ void NodeSnapshots::OnNews(const SnapshotNews& news) {
 void NodeSnapshots::OnCheckpoint(const SnapshotNews& news, Group* group) {
   std::optional<SnapshotJob> job;
   if (!group->failed()) job = group->snapshots().OnCheckpoint(news);
-  if (job.has_value()) return sender_.Submit(*std::move(job));
+  if (job.has_value()) {
+    UpdateQuorum(*job);
+    sending_[{news.group, news.follower}] = job;
+    return sender_.Submit(*std::move(job));
+  }
   sending_.erase({news.group, news.follower});  // the next checkpoint removes what is left of this
 }
 
@@ -156,7 +176,7 @@ void NodeSnapshots::Serve() {
     }
     waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(i));
     Group* group = groups_->Find(key.first);
-    if (!group->failed() && group->snapshots().Checkpoint(key.second)) sending_.insert(key);
+    if (!group->failed() && group->snapshots().Checkpoint(key.second)) sending_.try_emplace(key);
   }
 }
 

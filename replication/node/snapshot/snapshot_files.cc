@@ -114,7 +114,7 @@ absl::Status CheckManifest(const pb::SnapshotManifest& manifest, const std::stri
   if (!raft::DecodeConfiguration(manifest.configuration().SerializeAsString()).has_value()) {
     return bad("its configuration is not valid");
   }
-  if (static_cast<size_t>(manifest.files_size()) > kMaxSnapshotFiles) return bad("too many files");
+  if (manifest.ByteSizeLong() > kMaxManifestBytes) return bad("it is larger than 1 GiB");
   std::set<std::string> names;
   uint64_t left = uint64_t{1} << 62;  // so that their sum is a number
   for (const pb::SnapshotFile& file : manifest.files()) {

@@ -23,10 +23,11 @@
 
 namespace openefs::replication {
 
-// RocksDB keeps a multi-gigabyte state in some hundreds of tables; a manifest is one call.
-inline constexpr size_t kMaxSnapshotFiles = 100'000;
+// Files that one message names. Older releases take a manifest of up to so many, in one piece.
+inline constexpr int kMaxPageFiles = 100'000;
 inline constexpr size_t kSnapshotHashBytes = 32;  // SHA-256: equal means the same file
-inline constexpr size_t kMaxManifestBytes = size_t{32} << 20;
+// Bounds a receiver's memory. It is enough for a store of over 100 TiB.
+inline constexpr size_t kMaxManifestBytes = size_t{1} << 30;
 
 class SnapshotPaths {
  public:

@@ -74,10 +74,14 @@ void SnapshotReceiver::Tick() {
 void SnapshotReceiver::Carry(SnapshotArrival arrival) {
   const pb::SnapshotRequest& request = arrival.request;
   if (request.step() == pb::SnapshotRequest::BEGIN) return arrival.reply(Begin(arrival));
+  if (request.step() == pb::SnapshotRequest::LIST) return arrival.reply(TakePage(arrival));
   Incoming* incoming = Find(request);
   if (incoming == nullptr)
     return arrival.reply(absl::AbortedError("no such transfer: begin again"));
   incoming->touched_ms = clock_->MonotonicMs();
+  if (request.step() == pb::SnapshotRequest::HAVE) {
+    return arrival.reply(ProgressFrom(*incoming, request.file()));
+  }
   absl::Status status = absl::InvalidArgumentError("unknown phase of a snapshot transfer");
   if (request.step() == pb::SnapshotRequest::PART) {
     status = TakePart(request.group(), *incoming, arrival);
@@ -122,7 +126,6 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::Begin(const SnapshotArrival&
   incoming.leader_term = request.leader_term();
   incoming.transfer = request.transfer();
   incoming.touched_ms = clock_->MonotonicMs();
-  pb::SnapshotReply reply;
   for (int i = 0; i < incoming.manifest.files_size(); ++i) {
     std::error_code error;
     const std::string path = PathOf(group, incoming, i);
@@ -133,7 +136,6 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::Begin(const SnapshotArrival&
       fs::remove(path, error);
     }
     incoming.files.push_back({have, false});
-    reply.add_have_bytes(have);
   }
   if (auto status = CheckSpace(group, incoming); !status.ok()) {
     // The outdated state is in the way. A rebuild empties it once the leader has agreed.
@@ -148,6 +150,36 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::Begin(const SnapshotArrival&
     return status;
   }
   if (auto status = Reached(SnapshotStep::kBegun); !status.ok()) return status;
+  return ProgressFrom(incoming, 0);
+}
+
+absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::TakePage(SnapshotArrival& arrival) {
+  if (auto status = CheckBegin(arrival); !status.ok()) return status;
+  pb::SnapshotRequest& request = arrival.request;
+  Listing& listing = listings_[request.group()];
+  if (request.file() == 0) listing = {.transfer = request.transfer()};
+  auto& files = *listing.manifest.mutable_files();
+  if (listing.transfer != request.transfer() || std::cmp_not_equal(files.size(), request.file())) {
+    return absl::AbortedError("snapshot: manifest page out of order");
+  }
+  listing.touched_ms = clock_->MonotonicMs();
+  listing.bytes += request.manifest().ByteSizeLong();
+  files.MergeFrom(request.manifest().files());
+  if (listing.bytes > kMaxManifestBytes || std::cmp_greater(files.size(), request.total_files())) {
+    listings_.erase(request.group());
+    return absl::InvalidArgumentError("snapshot manifest: longer than announced, or than 1 GiB");
+  }
+  if (std::cmp_less(files.size(), request.total_files())) return pb::SnapshotReply();
+  request.mutable_manifest()->mutable_files()->Swap(&files);
+  listings_.erase(request.group());
+  return Begin(arrival);
+}
+
+pb::SnapshotReply SnapshotReceiver::ProgressFrom(const Incoming& incoming,
+                                                 size_t first_file) const {
+  const size_t end = std::min(incoming.files.size(), first_file + options_.page_files);
+  pb::SnapshotReply reply;
+  for (size_t i = first_file; i < end; ++i) reply.add_have_bytes(incoming.files[i].have);
   return reply;
 }
 
@@ -332,6 +364,9 @@ void SnapshotReceiver::DropIdle() {
     if (!incoming.offered && now_ms - incoming.touched_ms > options_.idle_ms) idle.push_back(group);
   }
   for (const GroupId group : idle) Drop(group);
+  std::erase_if(listings_, [&](const auto& listing) {
+    return now_ms - listing.second.touched_ms > options_.idle_ms;
+  });
 }
 
 std::string SnapshotReceiver::PathOf(GroupId group, const Incoming& incoming, int number) const {

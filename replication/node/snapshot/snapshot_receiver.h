@@ -38,6 +38,7 @@ class SnapshotReceiver {
     int64_t idle_ms = 600'000;
     // Disk that must stay free for the log and the state machines.
     uint64_t reserve_bytes = uint64_t{256} << 20;
+    int page_files = kMaxPageFiles;  // in one answer
   };
   // `inbox` hears of a complete snapshot as SnapshotNews::kReceived.
   SnapshotReceiver(Options options, Inbox* inbox, const Clock* clock);
@@ -82,7 +83,16 @@ class SnapshotReceiver {
     std::unique_ptr<File> file;
     std::unique_ptr<Sha256> hash;
   };
+  // A manifest whose last page has not come yet.
+  struct Listing {
+    pb::SnapshotManifest manifest;
+    uint64_t transfer = 0;
+    size_t bytes = 0;
+    int64_t touched_ms = 0;
+  };
   void Carry(SnapshotArrival arrival);
+  absl::StatusOr<pb::SnapshotReply> TakePage(SnapshotArrival& arrival);
+  pb::SnapshotReply ProgressFrom(const Incoming& incoming, size_t first_file) const;
   absl::StatusOr<pb::SnapshotReply> Begin(const SnapshotArrival& arrival);
   absl::Status CheckBegin(const SnapshotArrival& arrival);
   absl::Status Prepare(GroupId group, const pb::SnapshotManifest& manifest);
@@ -110,6 +120,7 @@ class SnapshotReceiver {
 
   // Receiver thread only.
   std::map<GroupId, Incoming> incoming_;
+  std::map<GroupId, Listing> listings_;
 
   std::atomic<size_t> queued_bytes_{0};
   std::atomic<bool> stopping_{false};

@@ -159,19 +159,18 @@ absl::Status SnapshotSender::Attempt(const SnapshotJob& job, const pb::SnapshotM
                                      int64_t* progress_ms) {
   const Transfer transfer{&job, &manifest, SystemRandom::Get()->Next64() | 1,
                           std::make_shared<Flight>(), progress_ms};
-  pb::SnapshotRequest begin;
-  begin.set_step(pb::SnapshotRequest::BEGIN);
-  *begin.mutable_manifest() = manifest;
-  Call(transfer, std::move(begin), {});
-  const auto have = AwaitFlight(transfer, 0);
-  if (!have.ok()) return have.status();
-  if (have->have_bytes_size() != manifest.files_size()) {
-    return absl::InternalError("snapshot: an answer about other files");
-  }
-  for (int i = 0; i < manifest.files_size(); ++i) {
-    auto status = SendFile(transfer, i, have->have_bytes(i));
-    if (!status.ok()) return status;
-  }
+  int next = 0;
+  do {
+    const auto have = next == 0 ? SendManifest(transfer) : AskProgress(transfer, next);
+    if (!have.ok()) return have.status();
+    const int left = manifest.files_size() - next;
+    if (have->have_bytes_size() > left || (have->have_bytes().empty() && left > 0)) {
+      return absl::InternalError("snapshot: an answer about other files");
+    }
+    for (const uint64_t from : have->have_bytes()) {
+      if (auto status = SendFile(transfer, next++, from); !status.ok()) return status;
+    }
+  } while (next < manifest.files_size());
   if (auto taken = AwaitFlight(transfer, 0); !taken.ok()) return taken.status();
   pb::SnapshotRequest end;
   end.set_step(pb::SnapshotRequest::END);
@@ -179,6 +178,39 @@ absl::Status SnapshotSender::Attempt(const SnapshotJob& job, const pb::SnapshotM
   const auto ended = AwaitFlight(transfer, 0);
   if (ended.ok()) *progress_ms = clock_->MonotonicMs();
   return ended.status();
+}
+
+// An older release refuses LIST, so it never takes a page for the whole manifest.
+absl::StatusOr<pb::SnapshotReply> SnapshotSender::SendManifest(const Transfer& transfer) {
+  const auto& files = transfer.manifest->files();
+  const int page_files = std::clamp(options_.snapshot_page_files, 1, kMaxPageFiles);
+  pb::SnapshotManifest head = *transfer.manifest;
+  head.clear_files();
+  for (int first = 0;; first += page_files) {
+    const int end = std::min(first + page_files, files.size());
+    pb::SnapshotRequest page;
+    page.set_step(files.size() > page_files ? pb::SnapshotRequest::LIST
+                                            : pb::SnapshotRequest::BEGIN);
+    page.set_file(static_cast<uint32_t>(first));
+    page.set_total_files(static_cast<uint32_t>(files.size()));
+    page.set_quorum_has_state(*transfer.job->quorum_has_state);
+    *page.mutable_manifest() = head;
+    page.mutable_manifest()->mutable_files()->Add(files.begin() + first, files.begin() + end);
+    Call(transfer, std::move(page), {});
+    auto reply = AwaitFlight(transfer, 0);
+    if (!reply.ok() || end == files.size()) return reply;
+  }
+}
+
+absl::StatusOr<pb::SnapshotReply> SnapshotSender::AskProgress(const Transfer& transfer,
+                                                              int first_file) {
+  // Only the last reply is kept, so no part may be in flight.
+  if (auto taken = AwaitFlight(transfer, 0); !taken.ok()) return taken;
+  pb::SnapshotRequest have;
+  have.set_step(pb::SnapshotRequest::HAVE);
+  have.set_file(static_cast<uint32_t>(first_file));
+  Call(transfer, std::move(have), {});
+  return AwaitFlight(transfer, 0);
 }
 
 absl::Status SnapshotSender::SendFile(const Transfer& transfer, int number, uint64_t from) {

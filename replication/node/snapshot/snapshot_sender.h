@@ -3,6 +3,7 @@
 //
 //   hash all files -> BEGIN (what the follower has) -> PART, PART, ... -> END (verified there)
 //
+// A long manifest goes in pages (LIST) in place of BEGIN, and so does the answer (HAVE).
 // After a broken connection it begins again with the same checkpoint, and goes on where the
 // follower is.
 #pragma once
@@ -35,6 +36,8 @@ struct SnapshotJob {
   raft::SnapshotMeta meta;
   std::string directory;  // of the checkpoint, which the sender removes
   std::shared_ptr<std::atomic<bool>> cancelled;
+  // As in SnapshotRequest; the event loop keeps it current.
+  std::shared_ptr<std::atomic<bool>> quorum_has_state = std::make_shared<std::atomic<bool>>(false);
 };
 
 class SnapshotSender {
@@ -69,6 +72,8 @@ class SnapshotSender {
   absl::Status SendPatiently(const SnapshotJob& job, const pb::SnapshotManifest& manifest);
   absl::Status Attempt(const SnapshotJob& job, const pb::SnapshotManifest& manifest,
                        int64_t* progress_ms);
+  absl::StatusOr<pb::SnapshotReply> SendManifest(const Transfer& transfer);
+  absl::StatusOr<pb::SnapshotReply> AskProgress(const Transfer& transfer, int first_file);
   absl::Status SendFile(const Transfer& transfer, int number, uint64_t from);
   void Call(const Transfer& transfer, pb::SnapshotRequest request, BufferList bytes);
   // Until at most so many calls are under way. The last reply, or the first error.
