@@ -34,11 +34,6 @@ class Groups final : public metadata::MetadataClient {
       refused->add_results()->set_error(pb::FS_DQUOT);
       return done(std::move(refused));
     }
-    if (request->operations(0).has_share_throughput()) {  // no client works, so no window limits
-      auto granted = std::make_unique<pb::SegmentResponse>();
-      granted->add_results()->mutable_grants()->add_grants();
-      return done(std::move(granted));
-    }
     TestGroup& group = request->group() == kSystemGroup ? system : namespaces;
     done(std::make_unique<pb::SegmentResponse>(group.Apply(*request)));
   }
