@@ -190,4 +190,40 @@ TEST_CASE_METHOD(Placing,
   }));
 }
 
+TEST_CASE("an idle group does not keep the log segments that a busy group has filled") {
+  std::map<NodeId, MemoryMachine> idle;
+  NodeCluster cluster(3);
+  cluster.options.segment_bytes = cluster.options.flush_log_bytes = 16 << 10;
+  for (const NodeId id : cluster.voters()) cluster.placed[id][kPlaced] = &idle[id];
+  cluster.StartAll();
+  const auto write_to_idle = [&](const std::string& value) {
+    return Eventually([&] {
+      for (const NodeId id : cluster.voters()) {
+        cluster.node(id).Place({kPlaced, &idle[id], {1, 2, 3}, true});
+        if (!cluster.node(id).Status(kPlaced).is_leader) continue;
+        const auto context = std::make_shared<TestContext>();
+        cluster.node(id).Propose(kPlaced, value, context);
+        context->Wait().IgnoreError();
+      }
+      return std::ranges::all_of(idle, [&](const auto& each) {
+        return std::ranges::count(each.second.Values(), value) > 0;
+      });
+    });
+  };
+  REQUIRE(write_to_idle("before"));
+  for (const NodeId id : cluster.voters()) {
+    const std::string oldest = cluster.Directory(id) + "/0000000000000001.log";
+    REQUIRE(Eventually([&] {
+      cluster.Propose(cluster.WaitForLeader(), std::string(4 << 10, 'v')).IgnoreError();
+      const GroupStatus status = cluster.node(id).Status(kPlaced);
+      return status.first_index > status.last_index && !std::filesystem::exists(oldest);
+    }));
+  }
+  cluster.KillAll();
+  for (auto& [id, machine] : idle) machine.LoseUnflushed();
+  cluster.StartAll();
+  REQUIRE(write_to_idle("after"));
+  for (const auto& [id, machine] : idle) CHECK(machine.Values().front() == "before");
+}
+
 }  // namespace openefs::replication::testing

@@ -49,6 +49,7 @@ void GroupLog::RequestFlush() {
 }
 
 void GroupLog::FlushIfItHelps() {
+  pins_segments_ = true;
   if (WantedFront() > flushed_index_) FlushIfBehind();
 }
 
@@ -60,7 +61,7 @@ void GroupLog::FlushIfBehind() {
 uint64_t GroupLog::WantedFront() const {
   const bool is_alone = core_->leads() && core_->progress().empty();
   const uint64_t held_by_all = is_alone ? core_->commit_index() : core_->truncate_below();
-  const uint64_t wanted = std::max(held_by_all, limit_below_);
+  const uint64_t wanted = std::max(held_by_all + (pins_segments_ ? 1 : 0), limit_below_);
   return std::max(std::min(wanted, snapshots_->KeepFrom()), limit_anyway_);
 }
 
@@ -68,9 +69,12 @@ uint64_t GroupLog::WantedFront() const {
 void GroupLog::Process(std::vector<WriteTask>& writes) {
   if (bytes_since_flush_ >= flush_at_bytes_) RequestFlush();
   if (core_->installing()) return;
-  const uint64_t to = std::min({WantedFront(), flushed_index_, applier_->applied_index()});
+  // Segments are deleted oldest first, so an idle group's last entry would keep all later ones.
+  const uint64_t safe = std::min(flushed_index_, applier_->applied_index());
+  const uint64_t to = std::min(WantedFront(), safe + (pins_segments_ ? 1 : 0));
+  pins_segments_ = false;
   const uint64_t first = core_->log().first_index();
-  const bool worth_it = to == flushed_index_ || to >= first + kTruncateStep || limit_below_ > first;
+  const bool worth_it = to >= flushed_index_ || to >= first + kTruncateStep || limit_below_ > first;
   if (to <= first || !worth_it) return;
   core_->OnApplied(applier_->applied_index());
   WriteTask task;

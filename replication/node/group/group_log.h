@@ -55,6 +55,7 @@ class GroupLog {
   uint64_t bytes_since_flush_ = 0;
   std::minstd_rand random_;
   uint64_t flush_at_bytes_;
+  bool pins_segments_ = false;  // until the next Process
   bool flush_requested_ = false;
   uint64_t flushed_index_;
   uint64_t limit_below_ = 0;
