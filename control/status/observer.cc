@@ -109,6 +109,11 @@ Observation ClusterObserver::Observe(bool await_leader) {
   seen.metadata_locations = LocateMetadataNodes(metadata_);
   seen.metadata_nodes = metadata_.nodes();
   seen.leaders = metadata_.LeadersViews();
+  // At feature version 1 records read as absent, and reconciliation cannot write its own.
+  if (seen.leaders.contains(kSystemGroup) && seen.leaders.at(kSystemGroup).rules() == 1) {
+    seen.needs_upgrade = true;
+    seen.unreconciled.clear();
+  }
   return seen;
 }
 

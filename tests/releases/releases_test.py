@@ -89,6 +89,8 @@ class Release(unittest.TestCase):
     def check_upgrade(self, mounts, rules):
         cluster = self.cluster
         self.assertEqual(cluster.rules(), {rules})
+        commands = [finding["command"] for finding in cluster.await_healthy()["findings"]]
+        self.assertEqual("openefs cluster upgrade" in commands, rules == 1)
         self.add_files(mounts, "before")
         cluster.admin("cluster", "upgrade")
         newest = cluster.status()["metadata_nodes"][0]["max_rules"]
