@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/health_checks.h"
@@ -35,6 +36,19 @@ std::set<NodeId> LastKnownVoters(const Observation& seen, GroupId group) {
   }
   for (const auto& [id, location] : seen.metadata_locations) voters.insert(id);
   return voters;
+}
+
+// A former member that has started on an empty directory. Only the peers' reason for refusing it
+// (Peers::JudgeMember) tells it from a node that is joining.
+bool HasLostDirectory(const Observation& seen, NodeId id) {
+  if (seen.metadata_nodes.at(id).formed()) return false;
+  for (const auto& [reporter, node] : seen.metadata_nodes) {
+    for (const auto& peer : node.peers()) {
+      if (peer.node_id() != id && reporter != id) continue;
+      if (absl::StrContains(peer.trouble(), "another directory")) return true;
+    }
+  }
+  return false;
 }
 
 bool HasQuarantined(const pb::MetadataNodeStatus& node, GroupId group) {
@@ -78,7 +92,7 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
       if (node == seen_.metadata_nodes.end() || !node->second.failure().empty()) {
         ++stopped;
         to_restart.insert(host.name);
-      } else if (!HasQuarantined(node->second, group)) {
+      } else if (!HasQuarantined(node->second, group) && !HasLostDirectory(seen_, id)) {
         ++running;
       }
     }
@@ -103,6 +117,11 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   if (!node.failure().empty()) {
     return Degrade(absl::StrCat(who, " is out of service: ", node.failure(), "."),
                    {"journalctl -u openefs-metadata", where});
+  }
+  if (HasLostDirectory(seen_, id)) {
+    return Degrade(who + " has lost its data directory.",
+                   {"systemctl stop openefs-metadata",
+                    where + "; mount its disk, or replace the node (docs/operators/recovery.md)"});
   }
   if (!node.formed()) {
     return Advise(who + " is not a member yet.",

@@ -69,6 +69,13 @@ struct Scene : Observation {
     metadata_nodes[id].add_groups()->set_rebuild("its disk was rolled back");
     return *this;
   }
+  Scene& Wipe(NodeId id) {
+    metadata_nodes[id].set_formed(false);
+    auto* const peer = metadata_nodes[3].add_peers();
+    peer->set_node_id(id);
+    peer->set_trouble(absl::StrCat("node ", id, " has another directory"));
+    return *this;
+  }
   Scene& AddOneZonePool() {
     pb::PlacementGroup* const group = state.mutable_map()->add_placement_groups();
     group->set_id(MakePlacementGroupId(StorageClass::kStandard, true, 1));
@@ -149,6 +156,12 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.LoseLeaders().RollBack(1).RollBack(2); }},
     {"rolled back", "unavailable, unknown", "restart openefs-metadata",
      [](Scene& s) { s.LoseLeaders().RollBack(1).metadata_nodes.erase(2); }},
+    {"not a member yet", "healthy, safe", "add-node",
+     [](Scene& s) { s.metadata_nodes[1].set_formed(false); }},
+    {"lost its data directory", "degraded, safe", "stop openefs-metadata",
+     [](Scene& s) { s.Wipe(1); }},
+    {"lost its data directory", "unavailable, unknown", "cluster recover --dry-run",
+     [](Scene& s) { s.LoseLeaders().Wipe(1).Wipe(2); }},
     {"metadata group 2", "unavailable, unknown", "restart openefs-metadata",
      [](Scene& s) { s.AddSilentGroup(); }},
     {"did not answer", "degraded, unknown", "cluster status",
