@@ -1,5 +1,8 @@
 // `openefs cluster join`: makes this host part of a cluster, with the token that another one
 // printed.
+#include <pwd.h>
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <cstdlib>
@@ -31,13 +34,16 @@
 #include "cli/legacy/join.h"
 #include "cli/output/mount_line.h"
 #include "cli/output/report.h"
+#include "common/calls/channel.h"
 #include "common/clock.h"
+#include "common/config/members_file.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "common/text.h"
 #include "common/tls/authority.h"
 #include "control/enrolment/enrol.h"
 #include "control/membership/metadata_places.h"
+#include "control/nodes/metadata_nodes.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/records/system_client.h"
 #include "control/resources/network.h"
@@ -120,6 +126,56 @@ absl::StatusOr<std::string> HostId(const std::string& config_dir) {
   return LoadOrCreateId(config_dir + "/host-id");
 }
 
+// The metadata nodes that the first answering member of the token knows. Empty: none answers.
+std::vector<MetadataNodeConfig> AskTokenMembers(const RoleConfig& config,
+                                                const control::JoinToken& token) {
+  const absl::StatusOr<calls::SecurityPtr> security = BorrowRoleSecurity(config);
+  if (!security.ok()) return {};
+  for (const std::string& address : token.members) {
+    const auto status =
+        control::AskMetadataNode(*calls::MakeChannel(address, nullptr, {*security}), kAskMs);
+    if (!status.ok() || !status->formed() || status->cluster_id() != config.cluster_id) continue;
+    std::vector<MetadataNodeConfig> members;
+    for (const auto& peer : status->peers()) {
+      if (peer.removed() || peer.address().empty()) continue;
+      members.push_back({peer.node_id(), peer.az(), peer.address()});
+    }
+    return members;
+  }
+  return {};
+}
+
+absl::Status WriteMembersFile(const RoleConfig& config,
+                              const std::vector<MetadataNodeConfig>& members) {
+  const auto directory = std::filesystem::path(config.members_file).parent_path();
+  std::error_code ignored;  // writing the file tells what is wrong
+  const bool is_new = std::filesystem::create_directories(directory, ignored);
+  const absl::Status written = RememberMembers(config.members_file, config.cluster_id, members);
+  const passwd* const user = ::getpwnam("openefs");
+  if (!written.ok() || user == nullptr || ::geteuid() != 0) return written;
+  const auto give = [user](const char* path) {
+    return ::lchown(path, user->pw_uid, user->pw_gid) == 0;
+  };
+  if (give(config.members_file.c_str()) && (!is_new || give(directory.c_str()))) return written;
+  return absl::PermissionDeniedError(config.members_file + ": cannot be given to the user openefs");
+}
+
+// They are lost with the host's metadata disk. The configurations name only the metadata nodes of
+// the day when the host joined, which may all be gone.
+absl::Status RestoreMembersFiles(const std::vector<HostRole>& roles,
+                                 const control::JoinToken& token) {
+  std::vector<MetadataNodeConfig> members;
+  for (const HostRole& role : roles) {
+    const std::string& file = role.config.members_file;
+    std::error_code unreadable;
+    if (!role.written || file.empty() || std::filesystem::exists(file, unreadable)) continue;
+    if (members.empty()) members = AskTokenMembers(role.config, token);
+    if (members.empty()) break;  // the configurations may be enough
+    if (auto written = WriteMembersFile(role.config, members); !written.ok()) return written;
+  }
+  return absl::OkStatus();
+}
+
 class Join {
  public:
   explicit Join(JoinOptions options)
@@ -127,6 +183,7 @@ class Join {
 
   absl::Status Run() {
     if (absl::Status prepared = Prepare(); !prepared.ok()) return prepared;
+    if (absl::Status known = RestoreMembersFiles(roles_, token_); !known.ok()) return known;
     if (absl::Status enrolled = EnrolNew(); !enrolled.ok()) return enrolled;
     if (absl::Status taken = TakeMetadata(); !taken.ok()) return taken;
     if (auto apply = CheckHostFlagsApply(options_.host, roles_); !apply.ok()) return apply;

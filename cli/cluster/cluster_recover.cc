@@ -163,8 +163,8 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
   std::puts(
       "Next:\n"
       "  1. Start this metadata node. Old members that are up rebuild from it.\n"
-      "  2. For each lost node run `openefs cluster remove-replica`, and `add-replica` for a new "
-      "one.\n"
+      "  2. For each lost node run `openefs cluster remove-replica`, then replace it\n"
+      "     (docs/operators/recovery.md).\n"
       "  3. Restart front-ends and control nodes, and remount clients: they may cache lost "
       "changes.\n"
       "  4. Run `openefs fsck` and `openefs fsck --data`.");

@@ -35,7 +35,12 @@ void AddRememberedMembers(const std::string& path, const std::string& cluster_id
                                    [&](const auto& each) { return each.id == node.id; });
     node.az = words[1];
     node.address = words[2];
-    if (!known && node.address.rfind(':') != std::string::npos) nodes->push_back(std::move(node));
+    if (known || node.address.rfind(':') == std::string::npos) continue;
+    // A node that was replaced at its address would fail every handshake, with a warning each time.
+    std::erase_if(*nodes, [&](const auto& each) {
+      return each.address == node.address && each.id < node.id;
+    });
+    nodes->push_back(std::move(node));
   }
 }
 

@@ -534,11 +534,12 @@ class JoinTest(Hosts):
         self.assertEqual(self.read_log(config).count("raft.formed"), 1, "once, when the cluster began")
 
     def check_it_joins_again(self, host, other):
-        """The first token names the metadata node that is gone."""
+        """The first token and this host's configurations name only the metadata node that is gone."""
         host.stop()
         token = self.token(other, "create")
         os.remove(host.path("etc/metadata.yaml"))
         shutil.rmtree(host.path("data/metadata"))
+        shutil.rmtree(host.path("data/members"))  # they are on the same disk
         self.join(host, token, ZONES[0])
         wait_for(lambda: host.status()["whole"], "nothing is missing")
         self.assertEqual([group["voters"] for group in host.status()["groups"]], [[2, 3, 4], [2, 3, 4]])

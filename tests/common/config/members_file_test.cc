@@ -22,6 +22,17 @@ TEST_CASE("nodes that were heard of are there at the next start") {
   CHECK(nodes[1].address == "[fd00::2]:7001");
 }
 
+TEST_CASE("a remembered node replaces an older one at its address, but no newer one") {
+  const TempDir dir;
+  const std::string path = dir.path() + "/members";
+  REQUIRE(RememberMembers(path, "ours", {{2, "az-b", "b:1"}, {4, "az-a", "a:1"}}).ok());
+  std::vector<MetadataNodeConfig> nodes = {{1, "az-a", "a:1"}, {5, "az-b", "b:1"}};
+  AddRememberedMembers(path, "ours", &nodes);
+  REQUIRE(nodes.size() == 3);
+  CHECK(nodes.front().id == 5);
+  CHECK(nodes.back().id == 4);
+}
+
 TEST_CASE("a host that has gone to another cluster forgets the members of the first") {
   const TempDir dir;
   const std::string path = dir.path() + "/members";
