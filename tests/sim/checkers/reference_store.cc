@@ -24,6 +24,15 @@ bool IsEffect(absl::string_view key) {
   return file_system != 0 || (tag != KeyTag::kSlot && tag != KeyTag::kReplay);
 }
 
+// Recalling a delegation writes its rows, and its file's inode.
+bool IsRowOfRecall(absl::string_view key) {
+  metadata::KeyReader reader(key);
+  reader.U64();
+  const auto tag = static_cast<KeyTag>(reader.U8());
+  return tag == KeyTag::kInode || tag == KeyTag::kDelegationByFile ||
+         (tag >= KeyTag::kDelegation && tag <= KeyTag::kDelegationTotals);
+}
+
 }  // namespace
 
 ReferenceStore::ReferenceStore(GroupId group, uint64_t entry_rows)
@@ -72,11 +81,15 @@ void ReferenceStore::ApplySegments(metadata::Transaction& txn, uint64_t index,
     pb::SegmentResponse response;
     metadata::ApplySegment(txn, environment, request, &response);
     bool changed = false;
-    txn.VisitChangesSince(mark, [&changed](absl::string_view key, const auto&) {
-      changed = changed || IsEffect(key);
+    const bool held = !response.awaited_recalls().empty();
+    txn.VisitChangesSince(mark, [&](absl::string_view key, const auto&) {
+      changed = changed || (IsEffect(key) && !(held && IsRowOfRecall(key)));
     });
-    // Without results it has not ended, and is proposed again.
-    if (response.results_size() > 0) exactly_once_.Executed(request, response, changed);
+    if (held && changed) {
+      throw Violation("a request that is held has had an effect: " + request.ShortDebugString());
+    }
+    // If it is held or has no results it has not ended, and is proposed again.
+    if (!held && response.results_size() > 0) exactly_once_.Executed(request, response, changed);
   }
   if (environment.raised_rules != 0) rules_ = environment.raised_rules;
 }

@@ -52,7 +52,9 @@ class ProgressWatch {
       scheduler.RunUntil(scheduler.now_ns() + kLastingFaultStep);
       for (size_t i = 0; i < seen_.size(); ++i) {
         const uint32_t sequence_id = cluster_.workers()[i]->sequence_id();
-        if (sequence_id != seen_[i].first) seen_[i] = {sequence_id, scheduler.now_ns()};
+        if (sequence_id != seen_[i].first || cluster_.workers()[i]->thinks()) {
+          seen_[i] = {sequence_id, scheduler.now_ns()};
+        }
         longest_ns_ = std::max(longest_ns_, scheduler.now_ns() - seen_[i].second);
       }
     }

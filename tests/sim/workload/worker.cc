@@ -18,10 +18,12 @@ void Worker::Think() {
     return;
   }
   if (left_ > 0) --left_;
+  thinks_ = true;
   env_->scheduler.After(env_->random.Exponential(env_->options.think_us * kUs), [this] { Next(); });
 }
 
 void Worker::Next() {
+  thinks_ = false;
   const Op op = Choose();
   const bool by_handle = op.inode != 0;
   const size_t domain = by_handle ? held_domain_ : mine_[env_->random.Below(mine_.size())];

@@ -35,6 +35,7 @@ class Worker {
   // After `more` further operations it is done.
   void FinishAfter(int more) { left_ = more; }
   bool done() const { return done_; }
+  bool thinks() const { return thinks_; }  // between an answer and the next request
   // Grows with each request, and a request follows the answer to the last one.
   uint32_t sequence_id() const { return sequence_id_; }
 
@@ -63,6 +64,7 @@ class Worker {
   size_t held_domain_ = 0;
   int left_ = -1;  // operations to do yet; -1: no end in sight
   bool done_ = false;
+  bool thinks_ = false;
 };
 
 }  // namespace openefs::sim
