@@ -270,7 +270,9 @@ TEST_CASE("a server is there again after the process had no file descriptor left
   server->Register(Method::kEnrol, [](const Message&, ReplyCallback reply) { reply(Message{}); });
   REQUIRE(server->Start("127.0.0.1:0").ok());
   const std::string address = "127.0.0.1:" + std::to_string(server->port());
-  REQUIRE(Enrol(*MakeChannel(address), 10).ok());
+  // It stays open: closing it would free low descriptors at some later moment.
+  const auto channel = MakeChannel(address);
+  REQUIRE(Enrol(*channel, 10).ok());
 
   sockaddr_in to{};
   to.sin_family = AF_INET;
@@ -281,15 +283,14 @@ TEST_CASE("a server is there again after the process had no file descriptor left
   const auto connect = [&](int stranger) {
     CHECK(::connect(stranger, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0);
   };
-  const auto leave = [&](int descriptors) {
-    rlimit few = before;
-    few.rlim_cur = static_cast<rlim_t>(strangers.back() + 1 + descriptors);
-    REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
-  };
-  leave(0);
+  // The two highest descriptors, so that no other thread has them.
+  const int spare[] = {::dup(strangers.back()), ::dup(strangers.back())};
+  rlimit few = before;
+  few.rlim_cur = static_cast<rlim_t>(std::max(spare[0], spare[1]) + 1);
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
   connect(strangers.front());
   std::this_thread::sleep_for(std::chrono::milliseconds(200));  // the server finds that out
-  leave(2);
+  for (const int descriptor : spare) ::close(descriptor);
   for (size_t i = 1; i < strangers.size(); ++i) connect(strangers[i]);
   char byte = 0;
   CHECK(::recv(strangers.back(), &byte, 1, 0) <= 0);  // it was closed
