@@ -35,6 +35,12 @@ absl::Status SetThroughputLimits(metadata::MetadataClient& client, const std::st
   return absl::OkStatus();
 }
 
+absl::Status DisableModeLimits(metadata::MetadataClient& client) {
+  if (absl::Status set = control::DisableModeLimits(client); !set.ok()) return set;
+  std::printf("throughput limits are off for all file systems; --highest-mibps still applies\n");
+  return absl::OkStatus();
+}
+
 int RunSet(const SetOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   absl::Status status = cluster.status();
@@ -42,7 +48,9 @@ int RunSet(const SetOptions& options) {
     status = SetRebuildTime(*cluster->client, *options.rebuild_after_s);
   }
   if (status.ok() && !options.throughput_limits.empty()) {
-    status = SetThroughputLimits(*cluster->client, options.throughput_limits);
+    status = options.throughput_limits == "never"
+                 ? DisableModeLimits(*cluster->client)
+                 : SetThroughputLimits(*cluster->client, options.throughput_limits);
   }
   return status.ok() ? 0 : ReportError(status);
 }
@@ -61,8 +69,9 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
       ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED));
   what->add_option(
           "--throughput-limits", options->throughput_limits,
-          "Enforce throughput mode limits on file systems that have no setting of their own")
-      ->check(CLI::IsMember({"on", "off"}));
+          "Enforce throughput mode limits on file systems that have no setting of their own. "
+          "never: on none, whatever its setting")
+      ->check(CLI::IsMember({"on", "off", "never"}));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });
 }

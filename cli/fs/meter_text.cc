@@ -38,7 +38,11 @@ std::string ModeText(const json::value& file_system, const json::value& settings
   if (Has(file_system, "ProvisionedThroughputInMibps")) {
     absl::StrAppend(&text, " ", NumberOf(file_system, "ProvisionedThroughputInMibps"), " MiB/s");
   }
-  return absl::StrCat(text, ", limits ", settings.at("Enforced").as_bool() ? "on" : "off",
+  const bool enforced = settings.at("Enforced").as_bool();
+  if (!enforced && TextOf(settings, "Limits") == "on") {
+    return text + ", limits off (for the whole cluster)";
+  }
+  return absl::StrCat(text, ", limits ", enforced ? "on" : "off",
                       TextOf(settings, "Limits") == "default" ? " (the cluster's default)" : "");
 }
 
@@ -59,6 +63,18 @@ std::string LoadText(const json::value& throughput) {
                                     : "no limit";
   return absl::StrCat(BytesOf(throughput, "MeteredBytesPerSecond"), "/s in the last 5 minutes, ",
                       permitted);
+}
+
+std::string ThrottlingText(const json::value& file_system, const json::object& meter) {
+  const double percent = NumberOf(meter.at("Throughput"), "PercentThrottled");
+  if (percent == 0) return "";
+  std::string text =
+      absl::StrCat("a limit delayed ", percent, "% of the requests in the last 5 minutes");
+  if (meter.at("Settings").at("Enforced").as_bool()) {
+    absl::StrAppend(&text, "; `openefs fs update ", TextOf(file_system, "FileSystemId"),
+                    " --limits off` lifts those of the mode");
+  }
+  return text;
 }
 
 std::string CreditsText(const json::value& throughput) {
@@ -118,6 +134,7 @@ void PrintMeter(const json::value& file_system, const json::object& meter) {
   if (!meter.contains("Storage")) return PrintLine("meter", "cannot be read at the moment");
   PrintLine("moving", ProgressText(meter.at("Storage")));
   PrintLine("load", LoadText(meter.at("Throughput")));
+  PrintLine("SLOWED", ThrottlingText(file_system, meter));
   PrintLine("credits", CreditsText(meter.at("Throughput")));
   std::printf("\n");
   PrintStorageClasses(meter.at("Storage").at("Classes").as_array());

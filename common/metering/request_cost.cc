@@ -101,6 +101,7 @@ void AddStatistics(const pb::IoStatistics& part, pb::IoStatistics* sum) {
   sum->set_archive_read_bytes(sum->archive_read_bytes() + part.archive_read_bytes());
   sum->set_elastic_read_bytes(sum->elastic_read_bytes() + part.elastic_read_bytes());
   sum->set_elastic_write_bytes(sum->elastic_write_bytes() + part.elastic_write_bytes());
+  sum->set_throttled_requests(sum->throttled_requests() + part.throttled_requests());
 }
 
 }  // namespace openefs::metering

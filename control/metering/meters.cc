@@ -31,6 +31,16 @@ uint64_t RecentRate(const pb::MeterResult& meter) {
   return bytes * 1'000 / (kRecentMinutes * kMinuteMs + meter.time_ms() % kMinuteMs);
 }
 
+uint64_t PercentThrottled(const pb::MeterResult& meter) {
+  uint64_t requests = 0;
+  uint64_t throttled = 0;
+  for (const pb::MeterMinute& minute : meter.minutes()) {
+    requests += minute.io().total().count();
+    throttled += minute.io().throttled_requests();
+  }
+  return throttled == 0 ? 0 : 100 * throttled / std::max(requests, throttled);
+}
+
 double LastPercentIoLimit(const pb::MeterResult& meter) {
   for (const pb::MeterMinute& minute : meter.minutes()) {
     if (minute.minute() + 1 == meter.time_ms() / kMinuteMs) return PercentIoLimit(minute.io());
@@ -92,6 +102,7 @@ double PercentIoLimit(const pb::IoStatistics& minute) {
 ThroughputOutlook OutlookOf(const pb::MeterResult& meter, const pb::Throughput& effective) {
   ThroughputOutlook outlook;
   outlook.recent_rate = RecentRate(meter);
+  outlook.percent_throttled = PercentThrottled(meter);
   outlook.percent_io_limit = LastPercentIoLimit(meter);
   const uint64_t standard_bytes = metering::StandardBytes(meter.usage());
   const uint64_t permitted =

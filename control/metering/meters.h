@@ -27,6 +27,7 @@ double PercentIoLimit(const pb::IoStatistics& minute);
 // Rates are metered bytes per second.
 struct ThroughputOutlook {
   uint64_t recent_rate = 0;
+  uint64_t percent_throttled = 0;          // of recent requests: those that a limit delayed
   double percent_io_limit = 0;             // in the last whole minute
   std::optional<uint64_t> permitted_rate;  // none: there is no limit
   std::optional<uint64_t> credit_bytes;    // none: credits do not decide the rate

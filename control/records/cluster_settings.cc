@@ -8,6 +8,20 @@
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
+namespace {
+
+absl::Status StoreModeLimits(metadata::MetadataClient& client, bool by_default, bool never) {
+  metadata::RecordStore records(&client);
+  return Decide(records, [&](Draft& draft) {
+    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+    settings.set_throughput_limits(by_default);
+    settings.set_no_mode_limits(never);
+    draft.Put(efs_keys::Settings(), settings);
+    return true;
+  });
+}
+
+}  // namespace
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
   pb::Operation operation;
@@ -21,13 +35,11 @@ absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) 
 }
 
 absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced) {
-  metadata::RecordStore records(&client);
-  return Decide(records, [&](Draft& draft) {
-    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
-    settings.set_throughput_limits(enforced);
-    draft.Put(efs_keys::Settings(), settings);
-    return true;
-  });
+  return StoreModeLimits(client, /*by_default=*/enforced, /*never=*/false);
+}
+
+absl::Status DisableModeLimits(metadata::MetadataClient& client) {
+  return StoreModeLimits(client, /*by_default=*/false, /*never=*/true);
 }
 
 }  // namespace openefs::control

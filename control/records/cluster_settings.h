@@ -15,4 +15,7 @@ absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds);
 // Whether file systems without a setting of their own get only what their throughput mode permits.
 absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced);
 
+// No file system is limited by its throughput mode, until the next SetThroughputLimits.
+absl::Status DisableModeLimits(metadata::MetadataClient& client);
+
 }  // namespace openefs::control

@@ -10,9 +10,12 @@ pb::Throughput EffectiveThroughput(const pb::EfsFileSystem& file_system, uint64_
   effective.set_one_zone(!file_system.zone().empty());
   effective.set_max_io(file_system.shards() != 0);
   effective.set_revision(std::max(revision, settings.revision));
-  if (effective.limits() != pb::Throughput::CLUSTER_DEFAULT) return effective;
   pb::EfsSettings cluster;
-  const bool enforced = cluster.ParseFromString(settings.value) && cluster.throughput_limits();
+  if (!cluster.ParseFromString(settings.value)) cluster.Clear();
+  const bool wanted = effective.limits() == pb::Throughput::CLUSTER_DEFAULT
+                          ? cluster.throughput_limits()
+                          : effective.limits() == pb::Throughput::ENFORCED;
+  const bool enforced = wanted && !cluster.no_mode_limits();
   effective.set_limits(enforced ? pb::Throughput::ENFORCED : pb::Throughput::NOT_ENFORCED);
   return effective;
 }

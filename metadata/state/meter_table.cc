@@ -82,6 +82,7 @@ bool SpendsCredits(const pb::Throughput& throughput, uint64_t standard_bytes, ui
 
 // An older replica would not add up what it does not know.
 pb::IoStatistics KnownUnder(uint32_t rules, pb::IoStatistics io) {
+  if (rules < kRulesThrottledRequests) io.clear_throttled_requests();
   if (rules >= kRulesElasticUsage) return io;
   io.clear_elastic_read_bytes();
   io.clear_elastic_write_bytes();

@@ -16,6 +16,7 @@ struct Outcome {
   uint64_t inode = 0;  // of its last current file; 0: none
   int64_t came_ns = 0;
   int64_t waited_ns = 0;
+  bool throttled = false;  // it waited for a rate limit, not only for its fair share
 };
 
 // Times are a monotonic clock's nanoseconds. One thread at a time.

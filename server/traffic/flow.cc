@@ -92,6 +92,7 @@ void Flow::End(const Request& request, bool had_turn, const std::string& address
                const Outcome& outcome, int64_t now_ns) {
   MutexLock lock(mu_);
   metering::AddRequest(outcome.io, settings_.throughput, &io_);
+  if (outcome.throttled) io_.set_throttled_requests(io_.throttled_requests() + 1);
   activity_.Add(address, outcome, now_ns);
   if (had_turn) {
     throttle_.End(request, CostOf(outcome.io), now_ns);

@@ -98,6 +98,7 @@ boost::asio::awaitable<bool> Ticket::Wait(std::function<void()> still_waits) {
   });
   connection_.Park(false, record_bytes_);
   outcome_.waited_ns += clock_.MonotonicNs() - since_ns;
+  outcome_.throttled = true;
   co_return began_;
 }
 

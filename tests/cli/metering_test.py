@@ -85,7 +85,9 @@ class MeteringTest(Cluster):
                                ("fs update limited --limits off", 0), ("fs update limited --throughput-mode bursting", 0),
                                ("fs update limited --limits default", 100),
                                ("cluster set --throughput-limits off", 0), ("fs update limited --highest-mibps 7", 7),
-                               ("fs update limited --highest-mibps 0 --throughput-mode elastic", 5120)]:
+                               ("fs update limited --highest-mibps 0 --throughput-mode elastic", 5120),
+                               ("cluster set --throughput-limits never", 0), ("fs update limited --highest-mibps 7", 7),
+                               ("fs update limited --highest-mibps 0", 0), ("cluster set --throughput-limits off", 5120)]:
             self.say(command)
             throughput = self.ask("fs describe limited")["Meter"]["Throughput"]
             self.assertEqual(throughput.get("PermittedThroughput", 0), mibps << 20, command)
@@ -94,6 +96,16 @@ class MeteringTest(Cluster):
         self.refused("fs update limited", "At least 1")
         self.refused("fs update limited --throughput-mode provisioned --provisioned-mibps 9 --highest-mibps 0.5", "HighestMibps")
         self.assertEqual(self.ask("fs describe limited")["ThroughputMode"], "elastic")
+
+    def test_describe_says_when_a_limit_slows_a_file_system(self):
+        made = self.ask("fs create throttled --highest-mibps 1")
+        with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+            def slowed():
+                for _ in range(4):
+                    self.assertEqual(client.write(b"file", bytes(512 << 10)), nfs.OK)
+                return "SLOWED  a limit delayed" in self.say("fs describe throttled")
+            dev.wait(slowed)
+        self.assertNotIn("SLOWED", self.say("fs describe filled"))
 
     def test_a_life_cycle_is_changed_in_parts(self):
         self.say("fs create cold --no-mount-targets --ia-after 30 --back-after-access")

@@ -37,6 +37,7 @@ json::object DescribeSettings(const pb::EfsFileSystem& file_system,
 
 json::object DescribeThroughput(const ThroughputOutlook& outlook) {
   json::object described = {{"MeteredBytesPerSecond", outlook.recent_rate},
+                            {"PercentThrottled", outlook.percent_throttled},
                             {"PercentIOLimit", JsonNumber(outlook.percent_io_limit)}};
   const auto add = [&described](const char* name, std::optional<uint64_t> value) {
     if (value) described[name] = *value;

@@ -138,6 +138,18 @@ TEST_CASE(
   CHECK(month.io().elastic_write_bytes() == (is_new ? 4 << 10 : 0));
 }
 
+TEST_CASE("meter: throttled requests are counted, but not under old rules") {
+  const uint32_t rules = GENERATE(kRulesThrottledRequests - 1, kRulesThrottledRequests);
+  TestGroup group;
+  pb::RecordIo io = Report(1, 1, 1).record_io();
+  io.mutable_reports(0)->mutable_io()->set_throttled_requests(3);
+  Transaction txn(group.Snapshot());
+  AddToMeter(txn, io, io.reports(0), 0, rules);
+  pb::MeterMonth month;
+  REQUIRE(txn.GetRecord(keys::MeterMonth(197001, kFs), &month));
+  CHECK(month.io().throttled_requests() == (rules == kRulesThrottledRequests ? 3 : 0));
+}
+
 TEST_CASE("meter: a file system costs nothing while it is purged") {
   TestGroup group;
   for (uint64_t i = 1; i <= 1'500; ++i, group.AdvanceMs(kMinuteMs)) group.Run({Report(1, i, 1)});
