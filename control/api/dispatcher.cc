@@ -64,17 +64,17 @@ ApiError UnknownOperation(const HttpRequest& request) {
 
 std::optional<ApiError> CheckService(Protocol protocol, const std::string& service) {
   // The protocol is told by more than the signature covers; the policy is asked about the service.
-  const bool fits = (protocol == Protocol::kEc2) == (service == "ec2") &&
-                    (protocol == Protocol::kJson) == (service == "kms") &&
-                    (protocol == Protocol::kQuery
-                         ? service != "elasticfilesystem"
-                         : (protocol == Protocol::kQueryJson) == (service == kCloudWatch));
+  const bool fits =
+      (protocol == Protocol::kEc2) == (service == "ec2") &&
+      (protocol == Protocol::kJson) == (service == "kms") &&
+      (protocol == Protocol::kQuery ? service != "elasticfilesystem"
+                                    : IsCloudWatchOnly(protocol) == (service == kCloudWatch));
   for (const std::string_view known : kServices) {
     if (fits && service == known) return std::nullopt;
   }
-  const char* correct = protocol == Protocol::kJson        ? "kms"
-                        : protocol == Protocol::kQueryJson ? kCloudWatch
-                                                           : "elasticfilesystem";
+  const char* correct = protocol == Protocol::kJson  ? "kms"
+                        : IsCloudWatchOnly(protocol) ? kCloudWatch
+                                                     : "elasticfilesystem";
   return ErrorOf(protocol,
                  SignatureError{SignatureError::Kind::kMismatch,
                                 absl::StrCat("Credential should be scoped to correct service: '",

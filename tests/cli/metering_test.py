@@ -6,6 +6,7 @@ usage: metering_test.py OPENEFS_BINARY
 
 import concurrent.futures
 import csv
+import datetime
 import json
 import os
 import re
@@ -17,9 +18,14 @@ import dev
 import nfs
 
 try:
+    import cbor2
+    from botocore.auth import SigV4Auth
+    from botocore.awsrequest import AWSRequest
+    from botocore.credentials import Credentials
     from botocore.exceptions import ClientError
+    from botocore.httpsession import URLLib3Session
 except ImportError:
-    dev.skip("python3-boto3 is not installed")
+    dev.skip("python3-boto3 or python3-cbor2 is not installed")
 
 FILES = 5
 FILE_BYTES = 96 << 10
@@ -179,6 +185,30 @@ class MeteringTest(Cluster):
                              ("Combination", {"StartTime": 0})]:
             with self.assertRaisesRegex(ClientError, f"InvalidParameter{code}"):
                 self.statistics("DataWriteIOBytes", **change)
+
+    def call_in_cbor(self, action, members, secret=None):
+        """Debian's botocore only signs: it is older than this protocol."""
+        url = f"{self.watch.meta.endpoint_url}/service/GraniteServiceVersion20100801/operation/{action}"
+        request = AWSRequest("POST", url, {"smithy-protocol": "rpc-v2-cbor", "content-type": "application/cbor"},
+                             cbor2.dumps(members, datetime_as_timestamp=True))
+        key = Credentials(self.dev.environment["AWS_ACCESS_KEY_ID"], secret or self.dev.environment["AWS_SECRET_ACCESS_KEY"])
+        SigV4Auth(key, "monitoring", "us-east-1").add_auth(request)
+        reply = URLLib3Session().send(request.prepare())
+        self.assertEqual(reply.headers["smithy-protocol"], "rpc-v2-cbor")
+        return cbor2.loads(reply.content), reply.headers.get("x-amzn-query-error")
+
+    def test_cbor(self):
+        hour = {name: datetime.datetime.fromtimestamp(second, datetime.timezone.utc) for name, second in self.this_hour().items()}
+        request = {**self.metric("DataWriteIOBytes"), **hour, "Period": 3600, "Statistics": ["Sum"]}
+        point, = self.call_in_cbor("GetMetricStatistics", request)[0]["Datapoints"]
+        self.assertEqual([point], self.watch.get_metric_statistics(**request)["Datapoints"])
+        self.assertIsInstance(point["Sum"], float)
+        body, error = self.call_in_cbor("GetMetricStatistics", {**request, "Period": 90})
+        self.assertEqual(body["__type"], "com.amazonaws.cloudwatch#InvalidParameterValueException")
+        self.assertEqual(error, "InvalidParameterValue;Sender")
+        self.assertEqual(self.call_in_cbor("ListMetrics", [])[1], "SerializationException;Sender")
+        self.assertEqual(self.call_in_cbor("PutMetricData", {})[1], "InvalidAction;Sender")
+        self.assertEqual(self.call_in_cbor("ListMetrics", {}, "wrong")[1], "SignatureDoesNotMatch;Sender")
 
     def test_utilization_by_metric_math(self):
         def query(name, metric, stat):

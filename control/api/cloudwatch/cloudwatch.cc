@@ -7,6 +7,7 @@
 #include "absl/time/time.h"
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/shapes.h"
+#include "control/api/protocol/cbor.h"
 #include "control/api/protocol/model.h"
 #include "control/api/protocol/protocol.h"
 #include "control/http/uri.h"
@@ -68,6 +69,17 @@ std::variant<Request, ApiError> DecodeJson(const std::string& target, const std:
   return ApiError{400, "SerializationException", "The body must be a JSON object.", {}};
 }
 
+std::variant<Request, ApiError> DecodeRpcV2(const HttpRequest& request) {
+  constexpr std::string_view kPrefix = "/service/GraniteServiceVersion20100801/operation/";
+  const std::string path(PathOf(request.target));
+  const Action* action =
+      path.starts_with(kPrefix) ? FindAction(path.substr(kPrefix.size())) : nullptr;
+  if (action == nullptr) return InvalidAction();
+  absl::StatusOr<json::object> body = DecodeCbor(request.body);
+  if (body.ok()) return Request{action, *std::move(body)};
+  return ApiError{400, "SerializationException", std::string(body.status().message()), {}};
+}
+
 std::string TextOf(const json::value& value, bool is_time) {
   if (value.is_string()) return std::string(value.get_string());
   if (!is_time) return json::serialize(value);
@@ -96,7 +108,9 @@ std::string MembersAsXml(const json::object& members) {
 }  // namespace
 
 std::variant<Request, ApiError> Decode(const HttpRequest& request) {
-  if (ProtocolOf(request) != Protocol::kQueryJson) return DecodeForm(request.body);
+  const Protocol protocol = ProtocolOf(request);
+  if (protocol == Protocol::kCbor) return DecodeRpcV2(request);
+  if (protocol != Protocol::kQueryJson) return DecodeForm(request.body);
   return DecodeJson(*request.Header("x-amz-target"), request.body);
 }
 

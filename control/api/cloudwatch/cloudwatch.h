@@ -1,5 +1,5 @@
 // The actions of CloudWatch that read the namespace AWS/EFS (docs/users/metering.md). Older clients
-// send forms and newer ones send JSON. The actions see JSON in both cases.
+// send forms and newer ones send JSON or CBOR. The actions always see JSON.
 #pragma once
 
 #include <boost/json/object.hpp>

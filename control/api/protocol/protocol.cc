@@ -11,12 +11,15 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/text.h"
+#include "control/api/protocol/cbor.h"
 #include "control/http/xml.h"
 
 namespace openefs::control {
 namespace {
 
 constexpr char kErrorType[] = "x-amzn-ErrorType";
+constexpr char kSmithyProtocol[] = "smithy-protocol";
+constexpr char kRpcV2Cbor[] = "rpc-v2-cbor";
 
 const char* JsonType(Protocol protocol) {
   if (protocol == Protocol::kQueryJson) return "application/x-amz-json-1.0";
@@ -108,13 +111,13 @@ std::string ShapeOfError(const std::string& code) {
 
 const char* FaultOf(const ApiError& error) { return error.status < 500 ? "Sender" : "Receiver"; }
 
-HttpResponse RenderQueryJsonError(const ApiError& error) {
+HttpResponse RenderCloudWatchError(Protocol protocol, const ApiError& error) {
   const boost::json::object body{{"__type", "com.amazonaws.cloudwatch#" + ShapeOfError(error.code)},
                                  {"message", EscapeErrorMessage(error.message)}};
-  return {error.status,
-          {{"Content-Type", JsonType(Protocol::kQueryJson)},
-           {"x-amzn-query-error", absl::StrCat(error.code, ";", FaultOf(error))}},
-          boost::json::serialize(body)};
+  HttpResponse response = RenderReply(protocol, {error.status, boost::json::value(body)});
+  response.headers.emplace_back("x-amzn-query-error",
+                                absl::StrCat(error.code, ";", FaultOf(error)));
+  return response;
 }
 
 HttpResponse RenderXml(int status, const std::string& text) {
@@ -148,6 +151,8 @@ std::string Ec2ErrorBody(const ApiError& error, const std::string& request_id) {
 }  // namespace
 
 Protocol ProtocolOf(const HttpRequest& request) {
+  const std::string* smithy = request.Header(kSmithyProtocol);
+  if (smithy != nullptr && *smithy == kRpcV2Cbor) return Protocol::kCbor;
   if (const std::string* target = request.Header("x-amz-target")) {
     return target->starts_with(kCloudWatchTarget) ? Protocol::kQueryJson : Protocol::kJson;
   }
@@ -163,6 +168,11 @@ Protocol ProtocolOf(const HttpRequest& request) {
 
 HttpResponse RenderReply(Protocol protocol, const ApiReply& reply) {
   if (!reply.body || reply.status == 204) return {reply.status, {}, ""};
+  if (protocol == Protocol::kCbor) {
+    return {reply.status,
+            {{"Content-Type", "application/cbor"}, {kSmithyProtocol, kRpcV2Cbor}},
+            EncodeCbor(reply.body->as_object())};
+  }
   return {reply.status,
           {{"Content-Type", JsonType(protocol)}},
           EscapeUnprintableInJson(boost::json::serialize(*reply.body))};
@@ -187,7 +197,7 @@ HttpResponse RenderEc2Reply(const std::string& action, const std::string& result
 HttpResponse RenderError(Protocol protocol, const ApiError& error, const std::string& request_id) {
   if (protocol == Protocol::kRestJson) return RenderJsonError(error);
   if (protocol == Protocol::kJson) return RenderKmsError(error);
-  if (protocol == Protocol::kQueryJson) return RenderQueryJsonError(error);
+  if (IsCloudWatchOnly(protocol)) return RenderCloudWatchError(protocol, error);
   const auto body = protocol == Protocol::kEc2 ? Ec2ErrorBody : QueryErrorBody;
   return RenderXml(error.status, body(error, request_id));
 }
@@ -198,6 +208,7 @@ ApiError ErrorOf(Protocol protocol, const SignatureError& error) {
       return ToError(JsonCode(error.kind), error);
     case Protocol::kJson:
       return ToError({400, JsonCode(error.kind).code}, error);
+    case Protocol::kCbor:
     case Protocol::kQueryJson:
     case Protocol::kQuery:
       return ToError(QueryCode(error.kind), error);
@@ -208,7 +219,7 @@ ApiError ErrorOf(Protocol protocol, const SignatureError& error) {
 }
 
 ApiError AccessDenied(Protocol protocol, std::string message) {
-  const bool is_query = protocol == Protocol::kQuery || protocol == Protocol::kQueryJson;
+  const bool is_query = protocol == Protocol::kQuery || IsCloudWatchOnly(protocol);
   const char* code = is_query                     ? "AccessDenied"
                      : protocol == Protocol::kEc2 ? "UnauthorizedOperation"
                                                   : "AccessDeniedException";

@@ -16,7 +16,12 @@ enum class Protocol {
   kQueryJson,  // CloudWatch for newer clients: like kJson, with the error codes of kQuery
   kQuery,      // STS and CloudWatch: forms, answered in XML
   kEc2,        // the same with errors and codes of its own
+  kCbor,       // CloudWatch for the newest clients: kQueryJson in CBOR, with the action in the path
 };
+
+constexpr bool IsCloudWatchOnly(Protocol protocol) {
+  return protocol == Protocol::kQueryJson || protocol == Protocol::kCbor;
+}
 
 // X-Amz-Target has this before the name of an action of CloudWatch.
 inline constexpr char kCloudWatchTarget[] = "GraniteServiceVersion20100801.";
