@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
+#include "control/http/http_client.h"
 #include "control/http/signature.h"
-#include "control/outside_kms/http_client.h"
 
 namespace openefs::control {
 

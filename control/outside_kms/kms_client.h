@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "common/config/kms_settings.h"
 #include "common/stop_signal.h"
-#include "control/outside_kms/http_client.h"
+#include "control/http/http_client.h"
 #include "control/outside_kms/instance_credentials.h"
 
 namespace openefs::control {

@@ -1,4 +1,4 @@
-#include "control/outside_kms/http_client.h"
+#include "control/http/http_client.h"
 
 #include <curl/curl.h>
 
@@ -12,8 +12,11 @@ namespace openefs::control {
 namespace {
 
 constexpr long kConnectMs = 3'000;
-constexpr long kPatienceMs = 5'000;
-constexpr size_t kMaxAnswerBytes = size_t{64} << 10;
+
+struct ResponseBody {
+  std::string& bytes;
+  size_t max_bytes;
+};
 
 struct FreeFields {
   void operator()(curl_slist* fields) const { curl_slist_free_all(fields); }
@@ -22,9 +25,9 @@ using Fields = std::unique_ptr<curl_slist, FreeFields>;
 
 // Fewer bytes taken than there are end the request.
 size_t TakeBytes(const char* bytes, size_t, size_t count, void* answer) {
-  std::string& body = static_cast<HttpResponse*>(answer)->body;
-  if (body.size() + count > kMaxAnswerBytes) return 0;
-  body.append(bytes, count);
+  const ResponseBody& body = *static_cast<ResponseBody*>(answer);
+  if (body.bytes.size() + count > body.max_bytes) return 0;
+  body.bytes.append(bytes, count);
   return count;
 }
 
@@ -33,7 +36,7 @@ int IsStopped(void* signal, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 }
 
 Fields FieldsOf(const HttpRequest& request) {
-  curl_slist* fields = nullptr;
+  curl_slist* fields = curl_slist_append(nullptr, "Expect:");  // saves large bodies a round trip
   for (const auto& [name, value] : request.headers) {
     fields = curl_slist_append(fields, absl::StrCat(name, ": ", value).c_str());
   }
@@ -42,8 +45,12 @@ Fields FieldsOf(const HttpRequest& request) {
 
 }  // namespace
 
-HttpClient::HttpClient(std::string authorities, std::shared_ptr<StopSignal> signal)
-    : authorities_(std::move(authorities)), signal_(std::move(signal)), curl_(curl_easy_init()) {
+HttpClient::HttpClient(std::string authorities, std::shared_ptr<StopSignal> signal,
+                       HttpClientOptions options)
+    : authorities_(std::move(authorities)),
+      signal_(std::move(signal)),
+      options_(std::move(options)),
+      curl_(curl_easy_init()) {
   OPENEFS_CHECK(curl_ != nullptr);
 }
 
@@ -54,6 +61,7 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
   const std::string url = origin + request.target;
   const Fields fields = FieldsOf(request);
   HttpResponse answer;
+  ResponseBody body{answer.body, options_.max_response_bytes};
   char error[CURL_ERROR_SIZE] = {};
   curl_easy_reset(curl_);  // the connection stays
   curl_easy_setopt(curl_, CURLOPT_URL, url.c_str());
@@ -68,16 +76,28 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
   }
   if (!authorities_.empty()) curl_easy_setopt(curl_, CURLOPT_CAINFO, authorities_.c_str());
+  if (!options_.ca_pem.empty()) {
+    std::string pem = options_.ca_pem;
+    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
+    curl_easy_setopt(curl_, CURLOPT_CAINFO_BLOB, &blob);
+    curl_easy_setopt(curl_, CURLOPT_CAPATH, nullptr);
+  }
   curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT_MS, kConnectMs);
-  curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, kPatienceMs);
+  curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout_ms));
+  curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1L);
+  curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.stall_timeout_s));
+  curl_easy_setopt(curl_, CURLOPT_BUFFERSIZE, 256L << 10);
   curl_easy_setopt(curl_, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl_, CURLOPT_XFERINFOFUNCTION, &IsStopped);
   curl_easy_setopt(curl_, CURLOPT_XFERINFODATA, signal_.get());
   curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &TakeBytes);
-  curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &answer);
+  curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &body);
   curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error);
   const CURLcode code = curl_easy_perform(curl_);
+  if (code == CURLE_WRITE_ERROR) {
+    return absl::UnavailableError(absl::StrCat("the response exceeds ", body.max_bytes, " bytes"));
+  }
   if (code != CURLE_OK) {
     return absl::UnavailableError(error[0] != '\0' ? error : curl_easy_strerror(code));
   }
