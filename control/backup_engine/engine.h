@@ -1,0 +1,64 @@
+// Backups and restores as sequences of steps. A step takes seconds and bounded memory, and returns
+// the next checkpoint, which the caller stores. Any process may continue from the stored
+// checkpoint, also after a step failed or its result was lost.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "control/repository/repository.h"
+#include "control/scheduler/job.h"
+
+namespace openefs::control {
+
+struct BackupEngineContext {
+  JobContext& job;
+  const Repository& repository;
+  FileSystemId fs_id;       // the source of a backup, the destination of a restore
+  metadata::DataHome home;  // of that file system
+  // A step ends once it has reached one of these.
+  uint64_t step_rows = 50'000;
+  uint64_t step_bytes = uint64_t{256} << 20;
+  int64_t step_ms = 5'000;
+};
+
+// False: the job has failed, and the message says why. True: repeat the step later.
+bool IsRetryableBackupError(const absl::Status& status);
+
+// The caller holds both snapshots until the backup is done.
+struct BackupTask {
+  std::string file_system;  // "fs-..."
+  uint64_t snapshot = 0;
+  // An earlier point of this file system in this store, and its snapshot. The backup is full if
+  // there is none, or if that point is found missing or damaged.
+  std::string base_point = {};
+  uint64_t base_snapshot = 0;
+};
+
+absl::StatusOr<pb::BackupCheckpoint> RunBackupStep(const BackupEngineContext& context,
+                                                   const BackupTask& task,
+                                                   pb::BackupCheckpoint checkpoint);
+
+// Writes the manifest, after a checkpoint that is done was stored. The caller fills in all but
+// `root` and `row_format`. Idempotent.
+absl::Status PublishBackup(const Repository& repository, const pb::BackupCheckpoint& checkpoint,
+                           pb::BackupManifest manifest);
+
+struct RestoreTask {
+  std::string job;  // unique
+  PointName point;
+  // Empty: fills the root of a new, empty file system with the source's shard count; clients see
+  // nothing until it is done. Otherwise: copies into a new directory of this name in the root of
+  // any file system.
+  std::string directory = {};
+  std::vector<std::string> paths = {};  // with `directory`: absolute paths; none means all
+};
+
+// NOT_FOUND: the point or a path does not exist.
+absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& context,
+                                                     const RestoreTask& task,
+                                                     pb::RestoreCheckpoint checkpoint);
+
+}  // namespace openefs::control

@@ -1,0 +1,32 @@
+// The backup stores that operators have configured. Calls block.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/stop_signal.h"
+#include "control/repository/repository.h"
+#include "metadata/client/record_store.h"
+
+namespace openefs::control {
+
+// Record keys. A pb::BackupStore is below kBackupStores, by id.
+inline constexpr char kBackupStores[] = "backup-store/";
+// The id of the store that takes new backups, as text. Absent: none is configured.
+inline constexpr char kCurrentBackupStore[] = "current-backup-store";
+
+absl::StatusOr<std::vector<pb::BackupStore>> ListBackupStores(metadata::RecordStore& records);
+
+// NOT_FOUND: there is no such store.
+absl::StatusOr<pb::BackupStore> FindBackupStore(metadata::RecordStore& records,
+                                                const std::string& id);
+
+// Checks that the location still holds this store. Writes to a read-only store fail with
+// PERMISSION_DENIED. `root_key` may be null.
+absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const std::string& id,
+                                           const SealingKey* root_key,
+                                           std::shared_ptr<StopSignal> signal);
+
+}  // namespace openefs::control
