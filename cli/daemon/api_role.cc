@@ -64,13 +64,14 @@ std::string ApiLine(const std::string& address_and_port, const std::string& regi
 ApiRole::ApiRole(metadata::MetadataClient* client,
                  const std::map<NodeId, std::string>& metadata_nodes, calls::SecurityPtr security,
                  control::Network network, const ApiLimits& limits, RootKeyPtr root_key,
-                 metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
-                 metadata::CertificateSource files)
+                 metadata::KeyServicePtr outside_kms, control::FileDataAccess data,
+                 control::HttpServerOptions http, metadata::CertificateSource files)
     : network_(std::move(network)),
       limits_(limits),
       root_key_(std::move(root_key)),
       vault_(metadata::MakeVault(client, root_key_)),
       outside_kms_(std::move(outside_kms)),
+      data_(data),
       records_(client),
       monitor_({client, control::MetadataNodes(metadata_nodes, security), RemoteDataNodes(security),
                 stop_}),
@@ -125,7 +126,7 @@ void ApiRole::FollowAddedSubnets(const std::vector<metadata::Record>& changed) {
 control::ApiServices ApiRole::ServicesFor(const control::Network& network,
                                           metadata::MetadataClient& client) {
   return {records_, network,   limits_,         *SystemClock::Get(), *SystemRandom::Get(),
-          client,   &monitor_, root_key_.get(), outside_kms_.get()};
+          client,   &monitor_, root_key_.get(), outside_kms_.get(),  data_};
 }
 
 absl::Status ApiRole::Start() {

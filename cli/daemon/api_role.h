@@ -37,8 +37,8 @@ class ApiRole {
   // certificate and its key; otherwise the cluster's authority certifies this host.
   ApiRole(metadata::MetadataClient* client, const std::map<NodeId, std::string>& metadata_nodes,
           calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
-          RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::HttpServerOptions http,
-          metadata::CertificateSource files = {});
+          RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::FileDataAccess data,
+          control::HttpServerOptions http, metadata::CertificateSource files = {});
 
   ~ApiRole();
 
@@ -60,6 +60,7 @@ class ApiRole {
   const RootKeyPtr root_key_;
   const std::shared_ptr<metadata::Vault> vault_;
   const metadata::KeyServicePtr outside_kms_;
+  const control::FileDataAccess data_;
   metadata::RecordStore records_;
   control::ClusterMonitor monitor_;
   const control::ApiServices services_;

@@ -61,7 +61,8 @@ class ControlProcess final : public RunningRole {
     if (config.kms) network.kms = config.kms->endpoint;
     api_ = std::make_unique<ApiRole>(
         client_.get(), AddressesOf(config), security_, std::move(network), config.api_limits,
-        root_key_, kms_, ListenAt(config.api_listen),
+        root_key_, kms_, control::FileDataAccess{blobs_.get(), control_.data_keys()},
+        ListenAt(config.api_listen),
         metadata::CertificateSource{config.tls_certificate, config.tls_key});
     return api_->Start();
   }

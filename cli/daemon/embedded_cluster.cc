@@ -296,9 +296,10 @@ absl::Status EmbeddedClusterImpl::StartApi() {
   control::Network network =
       control::MakeNetwork(cluster_id_, RoleConfig().region, subnets_, options_.nfs_port);
   if (options_.kms) network.kms = options_.kms->endpoint;
-  api_ = std::make_unique<ApiRole>(client_.get(), status_addresses_, control_security_, network,
-                                   options_.api_limits, root_key_, kms_,
-                                   ListenAt(options_.api_listen));
+  api_ = std::make_unique<ApiRole>(
+      client_.get(), status_addresses_, control_security_, network, options_.api_limits, root_key_,
+      kms_, control::FileDataAccess{control_blobs_.get(), control_->data_keys()},
+      ListenAt(options_.api_listen));
   if (absl::Status started = api_->Start(); !started.ok()) return started;
   // So that commands find it as soon as the lines below are printed.
   metadata::RecordStore records(client_.get());

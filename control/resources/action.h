@@ -19,6 +19,13 @@
 #include "metadata/client/key_service.h"
 #include "metadata/client/record_store.h"
 
+namespace openefs::datastore {
+class BlobClient;
+}
+namespace openefs::metadata {
+class DataKeys;
+}
+
 namespace openefs::control {
 
 class ClusterMonitor;
@@ -49,6 +56,12 @@ struct Network {
   std::string kms = {};         // endpoint of the KMS that has taken the place of the cluster's own
 };
 
+// For actions that read the contents of files. Null: this server cannot.
+struct FileDataAccess {
+  datastore::BlobClient* blobs = nullptr;
+  const metadata::DataKeys* keys = nullptr;
+};
+
 // What all actions share; outlives them. Any thread.
 struct ApiServices {
   metadata::RecordStore& records;
@@ -61,6 +74,7 @@ struct ApiServices {
   const SealingKey* root_key = nullptr;  // null: nothing is encrypted
   // Where Network::kms names one: that, unless this process does not know it.
   metadata::KeyService* outside_kms = nullptr;
+  FileDataAccess data = {};
 };
 
 struct ApiRequest {

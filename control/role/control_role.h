@@ -34,6 +34,8 @@ class ControlRole {
   // elsewhere.
   void Stop();
 
+  const metadata::DataKeys* data_keys() const { return &data_keys_; }
+
  private:
   metadata::ClusterWatcher watcher_;
   metadata::DataKeys data_keys_;

@@ -1,0 +1,83 @@
+// The snapshots of one file system as users and jobs know them: ids, names, expiry and holds. A
+// record precedes its snapshot in the shards and outlives it, so that the job tend_snapshots can
+// finish whatever a crash interrupts.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "common/stop_signal.h"
+#include "metadata/client/metadata_client.h"
+#include "metadata/client/record_store.h"
+#include "proto/snapshot_catalog.pb.h"
+
+namespace openefs::control {
+
+// Keeps a snapshot from expiring and from being deleted, except with its file system.
+struct SnapshotHold {
+  std::string holder;   // such as "backup/VAULT"; empty: no hold
+  uint64_t for_ms = 0;  // 0: until it is released
+  bool weak = false;    // it only saves work later, so a user may still delete the snapshot
+};
+
+struct NewSnapshot {
+  std::string id;         // from SnapshotIdFor
+  std::string name = {};  // under `.snapshot`; empty: hidden, and deleted with its last hold
+  pb::EfsSnapshot::Origin origin = pb::EfsSnapshot::MANUAL;
+  SnapshotHold hold = {};
+  uint64_t retain_ms = 0;  // of a named one; 0: until it is deleted
+  std::string schedule = {};
+};
+
+// Equal seeds give equal ids, so a job that derives the seed from its record can repeat a step.
+std::string SnapshotIdFor(std::string_view seed);
+
+// Calls block, and all of them can be repeated. Cheap to construct.
+class SnapshotCatalog {
+ public:
+  SnapshotCatalog(metadata::MetadataClient* client, std::shared_ptr<StopSignal> signal,
+                  std::string account, std::string file_system);
+
+  // Returns the snapshot with this id, AVAILABLE, and takes it first if there is none.
+  //   NOT_FOUND           The file system does not exist or is being deleted.
+  //   ALREADY_EXISTS      Another snapshot has the name.
+  //   RESOURCE_EXHAUSTED  Too many snapshots, or the metadata disks are full.
+  //   UNIMPLEMENTED       The cluster needs `openefs cluster upgrade`.
+  // Anything else is worth another attempt.
+  absl::StatusOr<pb::EfsSnapshot> Take(const NewSnapshot& snapshot);
+
+  // The same for a caller that takes it in the shards itself, for example together with a pin.
+  // `take` gets the CREATING record, uses its id as the UUID, and returns the number. It may be
+  // called again for a snapshot that the shards already have.
+  using TakeInShards = absl::FunctionRef<absl::StatusOr<uint64_t>(const pb::EfsSnapshot&)>;
+  absl::StatusOr<pb::EfsSnapshot> Take(const NewSnapshot& snapshot, TakeInShards take);
+
+  // By id or by name. NOT_FOUND unless it is AVAILABLE.
+  absl::StatusOr<pb::EfsSnapshot> Find(const std::string& id_or_name);
+  // In any state, oldest first.
+  absl::StatusOr<std::vector<pb::EfsSnapshot>> List();
+
+  // Adds or replaces the holder's hold. NOT_FOUND unless the snapshot is AVAILABLE.
+  absl::StatusOr<pb::EfsSnapshot> Hold(const std::string& id, const SnapshotHold& hold);
+  // OK also if the snapshot or the hold is gone.
+  absl::Status Release(const std::string& id, const std::string& holder);
+  // Releases the holder's holds on all snapshots but those with the ids `except`.
+  absl::Status ReleaseAll(const std::string& holder, const std::vector<std::string>& except = {});
+
+  // tend_snapshots frees the space. FAILED_PRECONDITION: it has a hold that is not weak.
+  absl::Status Delete(const std::string& id);
+
+ private:
+  metadata::MetadataClient* const client_;
+  const std::shared_ptr<StopSignal> signal_;
+  const std::string account_;
+  const std::string file_system_;
+  metadata::RecordStore records_;
+};
+
+}  // namespace openefs::control
