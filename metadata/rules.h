@@ -163,6 +163,8 @@ inline constexpr uint32_t kRulesReplayedDenials = 27;
 inline constexpr uint32_t kRulesExclusiveCreator = 28;
 // Partly overwritten blobs are rewritten, also in files that are never idle (schema/merges.h).
 inline constexpr uint32_t kRulesReclaimedSpace = 28;
+// Snapshots of file systems, and the name `.snapshot`.
+inline constexpr uint32_t kRulesSnapshots = 28;
 // Meters count the requests that a rate limit delayed.
 inline constexpr uint32_t kRulesThrottledRequests = 28;
 // A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.

@@ -37,6 +37,10 @@ void AddUsage(const pb::UsageRecord& part, int64_t factor, pb::UsageRecord* sum)
   sum->set_archive_files(sum->archive_files() + factor * part.archive_files());
   sum->set_archive_overhead_bytes(sum->archive_overhead_bytes() +
                                   factor * part.archive_overhead_bytes());
+  sum->set_snapshot_bytes(sum->snapshot_bytes() + factor * part.snapshot_bytes());
+  sum->set_snapshot_ia_bytes(sum->snapshot_ia_bytes() + factor * part.snapshot_ia_bytes());
+  sum->set_snapshot_archive_bytes(sum->snapshot_archive_bytes() +
+                                  factor * part.snapshot_archive_bytes());
   sum->set_moving_files(sum->moving_files() + factor * part.moving_files());
   sum->set_returning_files(sum->returning_files() + factor * part.returning_files());
 }

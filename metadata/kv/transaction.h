@@ -26,6 +26,7 @@ class RowMeter {
     if (++rows_ == many_) Fiber::WillBlock();
   }
   uint64_t rows() const { return rows_; }
+  uint64_t limit() const { return limit_; }
   void set_limit(uint64_t limit) { limit_ = limit; }
   void set_many(uint64_t many) { many_ = many; }
 
@@ -48,11 +49,29 @@ class Transaction {
   void LimitRows(uint64_t more) {
     meter_.set_limit(more == kNoLimit ? kNoLimit : meter_.rows() + more);
   }
+  // Rows that are touched while one of these exists count in rows(), but not against the limit.
+  class Exemption {
+   public:
+    explicit Exemption(const Transaction& txn) : meter_(txn.meter_) { meter_.set_limit(kNoLimit); }
+    ~Exemption() {
+      if (limit_ != kNoLimit) meter_.set_limit(limit_ + (meter_.rows() - rows_));
+    }
+    Exemption(const Exemption&) = delete;
+    Exemption& operator=(const Exemption&) = delete;
+
+   private:
+    RowMeter& meter_;
+    const uint64_t limit_ = meter_.limit();
+    const uint64_t rows_ = meter_.rows();
+  };
   // A fiber that comes to so many rows leaves a thread that must not block.
   void PauseAtRows(uint64_t rows) { meter_.set_many(rows); }
 
   bool Get(absl::string_view key, std::string* value) const;
   bool Contains(absl::string_view key) const;
+  // For a row that is read very often: it does not count in rows(), and the last one is cached.
+  // Null: there is none. The value is valid until the next call.
+  const std::string* Peek(absl::string_view key) const;
   void Put(std::string key, std::string value);
   // A key that no row ever had, not even one that is gone: it has in it a number that is given out
   // once. Such rows cost little if they go soon.
@@ -98,6 +117,7 @@ class Transaction {
   std::vector<size_t> last_change_;  // of each of them: the place in `undo_`
   std::vector<Undo> undo_;
   mutable RowMeter meter_;
+  mutable Change peeked_;        // without a key: none
   mutable std::string scratch_;  // a record on its way from the row to the message
 };
 

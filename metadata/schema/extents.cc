@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 
 namespace openefs::metadata {
 namespace {
@@ -72,7 +73,8 @@ std::optional<Extent> FindCovering(const Transaction& txn, FileSystemId fs, Inod
 }
 
 void Put(const FileData& data, const Extent& extent) {
-  data.txn.PutRecord(keys::Extent(data.fs, data.inode, extent.end), extent.record);
+  PutVersioned(data.txn, keys::Extent(data.fs, data.inode, extent.end),
+               extent.record.SerializeAsString());
 }
 
 void DropReference(Transaction& txn, const pb::ExtentRecord& record, uint64_t now_ms) {
@@ -90,7 +92,7 @@ void Count(const FileData& data, const pb::ExtentRecord& extent, int64_t sign) {
 }
 
 void Free(const FileData& data, const Extent& extent) {
-  data.txn.Delete(keys::Extent(data.fs, data.inode, extent.end));
+  DeleteVersioned(data.txn, keys::Extent(data.fs, data.inode, extent.end));
   DropReference(data.txn, extent.record, data.now_ms);
   OPENEFS_CHECK(data.record.data_bytes() >= extent.record.length());
   Count(data, extent.record, -1);

@@ -37,6 +37,14 @@ enum class KeyTag : uint8_t {
   kEnded = 0x24,             // client or session id         -> empty: see state/guest_table.h
   kForeignName = 0x25,       // digest of directory and name -> inode, 8 bytes big-endian
   kRangeCounts = 0x26,       // inode                        -> see range_counts.h
+  kSnapshotHead = 0x27,      //                              -> SnapshotHead
+  kSnapshot = 0x28,          // number                       -> SnapshotRecord
+  kVersion = 0x29,           // row, NUL, snapshot           -> see versions.h
+  kChanged = 0x2A,           // snapshot, row                -> empty: the index of kVersion
+  kXattr = 0x2B,             // inode, name                  -> an extended attribute
+  kQuota = 0x2C,             // root inode, kind, id         -> the limits of a quota
+  kQuotaUsage = 0x2D,        // root inode, kind, id         -> its usage in this shard
+  kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
   // Cluster-wide: data.
   kBlob = 0x30,            // blob                          -> BlobRecord
   kCollectQueue = 0x31,    // Unix ms when queued, blob     -> empty
@@ -220,6 +228,28 @@ inline std::string DelegationsOfFile(FileSystemId fs, InodeId inode) {
 
 inline std::string PurgeCursor(FileSystemId fs, InodeId directory) {
   return KeyBuilder(fs, KeyTag::kPurgeCursor).U64(directory);
+}
+
+inline std::string SnapshotHead(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kSnapshotHead); }
+inline std::string Snapshot(FileSystemId fs, uint64_t number) {
+  return KeyBuilder(fs, KeyTag::kSnapshot).U64(number);
+}
+inline std::string SnapshotName(FileSystemId fs, absl::string_view name) {
+  return KeyBuilder(fs, KeyTag::kSnapshotName).Bytes(name);
+}
+// `row` is the whole key of a versioned row. It is stored without its file system.
+inline std::string Version(absl::string_view row, uint64_t snapshot) {
+  KeyReader key(row);
+  const FileSystemId fs = key.U64();
+  return KeyBuilder(fs, KeyTag::kVersion).Bytes(key.Rest()).U8(0).U64(snapshot);
+}
+inline std::string Changed(uint64_t snapshot, absl::string_view row) {
+  KeyReader key(row);
+  const FileSystemId fs = key.U64();
+  return KeyBuilder(fs, KeyTag::kChanged).U64(snapshot).Bytes(key.Rest());
+}
+inline std::string ChangedAfter(FileSystemId fs, uint64_t snapshot) {
+  return KeyBuilder(fs, KeyTag::kChanged).U64(snapshot);
 }
 
 inline std::string Lifecycle(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kLifecycle); }

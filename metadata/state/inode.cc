@@ -10,6 +10,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
@@ -216,7 +217,7 @@ void StoreInode(Transaction& txn, Inode* inode) {
   inode->record.set_space_used(MeteredBytes(inode->record));
   Count(txn, UsageOfInode(inode->record), inode);
   SetIdleKey(txn, IdleKeyOf(inode->fs, inode->id, inode->record), inode);
-  txn.PutRecord(keys::Inode(inode->fs, inode->id), inode->record);
+  PutVersioned(txn, keys::Inode(inode->fs, inode->id), inode->record.SerializeAsString());
 }
 
 void DeleteInode(OperationContext& context, Inode* inode) {
@@ -225,7 +226,7 @@ void DeleteInode(OperationContext& context, Inode* inode) {
     FreeAllExtents(data);
     if (context.environment.rules >= kRulesMerges) ForgetMerge(data);
   }
-  context.txn.Delete(keys::Inode(inode->fs, inode->id));
+  DeleteVersioned(context.txn, keys::Inode(inode->fs, inode->id));
   Count(context.txn, {}, inode);
   SetIdleKey(context.txn, "", inode);
 }

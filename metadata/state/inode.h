@@ -2,9 +2,11 @@
 // keeps the file system's usage counters in step.
 #pragma once
 
+#include <memory>
 #include <string>
 #include "common/ids.h"
 #include "metadata/schema/extents.h"
+#include "metadata/schema/view.h"
 #include "metadata/state/context.h"
 #include "proto/records.pb.h"
 
@@ -21,8 +23,15 @@ struct Inode {
   std::string idle_key;
   // Not null: another leg of the operation has lent the inode, and changes go into the loan.
   pb::Loan* loan = nullptr;
+  // Not null: it was read from a snapshot, by its handle or under a pin, and cannot be stored.
+  std::shared_ptr<const View> view;
+  // As in its handle.
+  uint64_t snapshot = 0;
+  InodeId entered_at = 0;
 
   pb::FileRef Ref() const;
+  // Where its entries, extents and extended attributes are read.
+  const Transaction& Rows(const Transaction& live) const { return view ? view->rows() : live; }
   bool IsDirectory() const { return record.type() == pb::DIRECTORY; }
   bool IsRegular() const { return record.type() == pb::REGULAR; }
 };

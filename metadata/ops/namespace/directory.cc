@@ -7,6 +7,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_visit.h"
@@ -136,9 +137,11 @@ void PutEntry(OperationContext& context, Inode* directory, absl::string_view nam
               pb::DirentRecord entry) {
   TouchContents(context.environment, directory);
   if (directory->loan != nullptr) return SetLentName(*directory, name, entry.SerializeAsString());
-  context.txn.PutRecord(keys::DirentByName(directory->fs, directory->id, name), entry);
+  PutVersioned(context.txn, keys::DirentByName(directory->fs, directory->id, name),
+               entry.SerializeAsString());
   entry.set_name(std::string(name));
-  context.txn.PutRecord(keys::DirentByCookie(directory->fs, directory->id, entry.cookie()), entry);
+  PutVersioned(context.txn, keys::DirentByCookie(directory->fs, directory->id, entry.cookie()),
+               entry.SerializeAsString());
   Grow(directory, name, entry);
 }
 
@@ -147,8 +150,8 @@ void RemoveEntry(OperationContext& context, Inode* directory, absl::string_view 
   NoteNameRemoved(context, *directory, name, entry);
   TouchContents(context.environment, directory);
   if (directory->loan != nullptr) return SetLentName(*directory, name, "");
-  context.txn.Delete(keys::DirentByName(directory->fs, directory->id, name));
-  context.txn.Delete(keys::DirentByCookie(directory->fs, directory->id, entry.cookie()));
+  DeleteVersioned(context.txn, keys::DirentByName(directory->fs, directory->id, name));
+  DeleteVersioned(context.txn, keys::DirentByCookie(directory->fs, directory->id, entry.cookie()));
   Shrink(directory, name, entry);
 }
 

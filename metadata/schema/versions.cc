@@ -1,0 +1,154 @@
+#include "metadata/schema/versions.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "common/metering/storage.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/extents.h"
+#include "metadata/schema/snapshots.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr size_t kSnapshotNumberBytes = sizeof(uint64_t);
+
+FileSystemId FileSystemOfRow(absl::string_view key) { return KeyReader(key).U64(); }
+
+// `sign`: 1 for a version that comes, -1 for one that goes.
+void CountVersion(Transaction& txn, FileSystemId fs, uint64_t number,
+                  const pb::ExtentRecord& extent, int64_t sign) {
+  const pb::UsageRecord share = UsageOfVersion(extent);
+  pb::UsageRecord usage;
+  (void)txn.GetRecord(keys::Usage(fs), &usage);  // none: all zero
+  metering::AddUsage(share, sign, &usage);
+  txn.PutRecord(keys::Usage(fs), usage);
+  pb::SnapshotRecord snapshot = FindSnapshot(txn, fs, number).value();
+  snapshot.set_bytes(snapshot.bytes() + sign * share.snapshot_bytes());
+  StoreSnapshot(txn, fs, snapshot);
+}
+
+void AddVersion(Transaction& txn, absl::string_view row, uint64_t snapshot, std::string stored) {
+  std::string key = keys::Version(row, snapshot);
+  if (const auto value = ExtentInRow(key, stored)) {
+    const auto extent = ParseStored<pb::ExtentRecord>(key, *value);
+    if (extent.has_blob()) AddBlobReference(txn, extent.blob());
+    CountVersion(txn, FileSystemOfRow(row), snapshot, extent, 1);
+  }
+  txn.Put(std::move(key), std::move(stored));
+  txn.Put(keys::Changed(snapshot, row), "");
+}
+
+void EraseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot) {
+  txn.Delete(keys::Version(row, snapshot));
+  txn.Delete(keys::Changed(snapshot, row));
+}
+
+bool ExistsAfter(const Transaction& txn, absl::string_view row, uint64_t snapshot) {
+  const std::optional<std::string> later = FindVersion(txn, row, snapshot + 1);
+  return later.has_value() ? !later->empty() : txn.Contains(row);
+}
+
+void SaveVersion(Transaction& txn, absl::string_view row, bool deletes) {
+  const pb::SnapshotHead head = LoadSnapshotHead(txn, FileSystemOfRow(row));
+  if (head.newest() == 0 || !IsBelowWatermark(InodeOfRow(row), head.watermark())) return;
+  const Transaction::Exemption exemption(txn);
+  // A later snapshot that is being deleted may have the version that the newest one reads.
+  if (head.last_stored() > head.newest() && FindVersion(txn, row, head.newest() + 1)) return;
+  std::string value;
+  if (txn.Get(keys::Version(row, head.newest()), &value)) {
+    // A row that came and went between two snapshots leaves no trace.
+    if (deletes && value.empty()) EraseVersion(txn, row, head.newest());
+  } else if (txn.Get(row, &value)) {
+    AddVersion(txn, row, head.newest(), EncodeVersion(value));
+  } else if (!deletes) {
+    AddVersion(txn, row, head.newest(), EncodeVersion(std::nullopt));
+  }
+}
+
+}  // namespace
+
+bool IsVersioned(KeyTag tag) { return std::ranges::count(kVersionedTags, tag) > 0; }
+
+void PutVersioned(Transaction& txn, std::string key, std::string value) {
+  SaveVersion(txn, key, /*deletes=*/false);
+  txn.Put(std::move(key), std::move(value));
+}
+
+void DeleteVersioned(Transaction& txn, std::string key) {
+  SaveVersion(txn, key, /*deletes=*/true);
+  txn.Delete(std::move(key));
+}
+
+void ReleaseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot,
+                    const pb::SnapshotRecord* previous, uint64_t now_ms) {
+  const std::string key = keys::Version(row, snapshot);
+  std::string stored;
+  if (!txn.Get(key, &stored)) CorruptRecord(key);
+  EraseVersion(txn, row, snapshot);
+  if (previous != nullptr && IsBelowWatermark(InodeOfRow(row), previous->watermark())) {
+    std::string earlier;
+    if (!txn.Get(keys::Version(row, previous->number()), &earlier)) {
+      AddVersion(txn, row, previous->number(), stored);
+    } else if (earlier.empty() && !ExistsAfter(txn, row, snapshot)) {
+      EraseVersion(txn, row, previous->number());  // only the deleted snapshot had the row
+    }
+  }
+  if (const auto value = ExtentInRow(key, stored)) {
+    const auto extent = ParseStored<pb::ExtentRecord>(key, *value);
+    if (extent.has_blob()) DropBlobReference(txn, extent.blob(), now_ms);
+    CountVersion(txn, FileSystemOfRow(row), snapshot, extent, -1);
+  }
+}
+
+VersionId ParseVersionKey(absl::string_view key) {
+  const size_t number_at = key.size() - kSnapshotNumberBytes;
+  return {absl::StrCat(key.substr(0, sizeof(FileSystemId)),
+                       key.substr(kKeyPrefixBytes, number_at - 1 - kKeyPrefixBytes)),
+          DecodeU64(key.substr(number_at))};
+}
+
+VersionId ParseChangedKey(absl::string_view key) {
+  KeyReader reader(key.substr(kKeyPrefixBytes));
+  const uint64_t snapshot = reader.U64();
+  return {absl::StrCat(key.substr(0, sizeof(FileSystemId)), reader.Rest()), snapshot};
+}
+
+// The first byte tells an empty value from none.
+std::string EncodeVersion(std::optional<absl::string_view> value) {
+  return value.has_value() ? absl::StrCat("\x01", *value) : "";
+}
+
+std::optional<absl::string_view> DecodeVersion(absl::string_view stored) {
+  if (stored.empty()) return std::nullopt;
+  return stored.substr(1);
+}
+
+std::optional<std::string> FindVersion(const Transaction& txn, absl::string_view row,
+                                       uint64_t snapshot) {
+  const auto it = txn.Scan(keys::Version(row, snapshot), keys::Version(row, UINT64_MAX));
+  if (!it->Valid()) return std::nullopt;
+  return std::string(it->Value());
+}
+
+bool MayHoldExtent(absl::string_view key) {
+  if (key.size() <= kKeyPrefixBytes) return false;
+  const auto versioned = static_cast<KeyTag>(key[kKeyPrefixBytes]);
+  return (TagOf(key) == KeyTag::kVersion ? versioned : TagOf(key)) == KeyTag::kExtent;
+}
+
+std::optional<absl::string_view> ExtentInRow(absl::string_view key, absl::string_view value) {
+  if (!MayHoldExtent(key)) return std::nullopt;
+  return TagOf(key) == KeyTag::kVersion ? DecodeVersion(value) : value;
+}
+
+pb::UsageRecord UsageOfVersion(const pb::ExtentRecord& extent) {
+  const auto bytes = static_cast<int64_t>(extent.length());
+  pb::UsageRecord usage;
+  usage.set_snapshot_bytes(bytes);
+  if (ClassOfExtent(extent) == StorageClass::kInfrequentAccess) usage.set_snapshot_ia_bytes(bytes);
+  if (ClassOfExtent(extent) == StorageClass::kArchive) usage.set_snapshot_archive_bytes(bytes);
+  return usage;
+}
+
+}  // namespace openefs::metadata
