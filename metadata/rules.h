@@ -161,6 +161,8 @@ inline constexpr uint32_t kRulesReplayedDenials = 27;
 
 // Only the client that created a file exclusively can repeat that creation.
 inline constexpr uint32_t kRulesExclusiveCreator = 28;
+// Each TLS tunnel of a host is a client of its own (state/tunnel_clients.h).
+inline constexpr uint32_t kRulesTunnelClients = 28;
 // Partly overwritten blobs are rewritten, also in files that are never idle (schema/merges.h).
 inline constexpr uint32_t kRulesReclaimedSpace = 28;
 // Snapshots of file systems, and the name `.snapshot`.

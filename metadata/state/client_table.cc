@@ -7,6 +7,7 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_id.h"
+#include "metadata/state/client_instance.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/lock_table.h"
@@ -104,6 +105,8 @@ FileSystemId FileSystemOfResults(const Transaction& txn, const std::string& pref
   return 0;
 }
 
+}  // namespace
+
 // With one of these verifiers Linux gives its state away before it makes itself known again: all
 // ones, or no second and one nanosecond too many, in either byte order in old kernels.
 bool IsToPurge(uint64_t verifier) {
@@ -121,13 +124,11 @@ std::optional<pb::NameClash> LookForClash(const pb::ClientRecord& before,
       before.has_replaced_verifier() && client->verifier() == before.replaced_verifier();
   if (!came_back || IsToPurge(before.verifier()) || IsToPurge(client->verifier())) return {};
   pb::NameClash clash;
-  clash.set_owner(client->owner_id());
+  clash.set_owner(std::string(HostOwnerOf(*client)));
   clash.set_address(client->address());
   clash.set_other_address(before.address());
   return clash;
 }
-
-}  // namespace
 
 std::optional<pb::ClientRecord> FindClient(const Transaction& txn, uint64_t client_id) {
   pb::ClientRecord client;

@@ -42,6 +42,12 @@ pb::FsError InsertIncarnation(OperationContext& context, pb::ClientRecord* clien
 std::optional<pb::NameClash> ConfirmIncarnation(OperationContext& context,
                                                 pb::ClientRecord* client);
 
+// Whether Linux sends this verifier to discard its state, rather than after a reboot.
+bool IsToPurge(uint64_t verifier);
+
+// Notes in `client` that it replaces `before`. Returns the clash if they are two hosts.
+std::optional<pb::NameClash> LookForClash(const pb::ClientRecord& before, pb::ClientRecord* client);
+
 // Another principal may have an owner's name once there is nothing to lose (RFC 8881 18.35.4 case
 // 3, RFC 7530 9.1.2).
 bool MayBeTaken(const OperationContext& context, const pb::ClientRecord& client);

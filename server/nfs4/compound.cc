@@ -184,6 +184,7 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
   context.credentials = context.exported->CredentialsFor(std::move(call.credentials));
   context.session = found.session;
   context.client_id = found.session->client_id;
+  if (context.tunnel_client != nullptr) *context.tunnel_client = context.client_id;
   context.slot.emplace();
   context.slot->set_session_id(found.session->id);
   context.slot->set_slot(sequence.slot);
@@ -229,6 +230,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   context.services = &services;
   context.exported = std::move(call.exported);
   context.client = std::move(call.client);
+  context.tunnel_client = call.tunnel_client;
   context.traffic = call.traffic;
   context.exported_now = std::move(call.exported_now);
   context.io.message_bytes = call.record_bytes;

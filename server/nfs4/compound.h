@@ -38,6 +38,7 @@ struct CompoundCall {
   // With `traffic`: what is exported to the connection by now. Null: nothing any more.
   std::function<std::shared_ptr<const Export>()> exported_now = {};
   LegacyMounts* legacy_mounts = nullptr;  // null: the connection has none
+  uint64_t* tunnel_client = nullptr;      // as in CompoundContext
 };
 
 struct CompoundAnswer {

@@ -33,6 +33,8 @@ struct CompoundContext {
   std::shared_ptr<const Export> exported;  // to the connection, when the COMPOUND came
 
   std::weak_ptr<rpc::CallbackPath> client;  // on the connection by which the COMPOUND came
+  // The client that last used this TLS connection, or 0. Null without TLS.
+  uint64_t* tunnel_client = nullptr;
 
   traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
   traffic::Ticket* ticket = nullptr;       // while it runs; null: it passes no gate

@@ -36,6 +36,7 @@ class Mount final : public rpc::ConnectionState {
   traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
 
   LegacyMounts* legacy_mounts() { return &legacy_mounts_; }
+  uint64_t* tunnel_client() { return arrival_.secure ? &tunnel_client_ : nullptr; }
 
   void End() override {
     ConnectionState::End();
@@ -103,6 +104,7 @@ class Mount final : public rpc::ConnectionState {
   LegacyMounts legacy_mounts_{exports_, &arrival_, log_, flows_, this};
   uint64_t version_ = 0;  // of the source, before it was asked last; 0: never
   std::shared_ptr<const Export> exported_;
+  uint64_t tunnel_client_ = 0;
   bool ended_ = false;
 };
 
@@ -163,7 +165,7 @@ boost::asio::awaitable<rpc::Results> NfsProgram::Run(rpc::Call call) {
                         call.record_bytes,         call.xid,
                         mount->arrival()->peer,    std::move(call.client),
                         mount->traffic(),          [mount] { return mount->exported(); },
-                        mount->legacy_mounts()};
+                        mount->legacy_mounts(),    mount->tunnel_client()};
   const int64_t began_ns = services_->clock().MonotonicNs();
   CompoundAnswer answer = co_await RunCompound(*services_, std::move(compound));
   if (answer.undecided) co_return rpc::Results{.undecided = true};

@@ -8,6 +8,7 @@
 #include "metadata/state/client_id.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
+#include "metadata/state/tunnel_clients.h"
 
 namespace openefs::metadata {
 namespace {
@@ -74,7 +75,8 @@ pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& req
       (void)FindOwner(context.txn, client->owner_id());
     }
     // The state of the incarnation before ends here (18.36.4 phase 3).
-    const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
+    std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
+    if (client->has_tunnel_suffix()) RemoveEarlierBoots(context, &*client, &clash);
     if (clash.has_value()) *answer.mutable_name_clash() = *clash;
   }
   MakeSession(context, request, &*client, &answer);

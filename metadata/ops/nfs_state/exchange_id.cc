@@ -1,11 +1,13 @@
 #include "metadata/ops/nfs_state/exchange_id.h"
 
 #include <optional>
+#include <string>
 
 #include "common/check.h"
 #include "metadata/rules.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
+#include "metadata/state/tunnel_clients.h"
 
 namespace openefs::metadata {
 namespace {
@@ -20,9 +22,10 @@ void Answer(const pb::ClientRecord& client, pb::OperationResult* result) {
 
 // An unconfirmed client that takes the place of an older unconfirmed one (18.35.4 cases 1, 4, 5).
 pb::FsError AddUnconfirmed(OperationContext& context, const pb::ExchangeId& request,
-                           pb::OperationResult* result) {
+                           const std::string& owner_id, pb::OperationResult* result) {
   pb::ClientRecord client;
-  client.set_owner_id(request.owner_id());
+  client.set_owner_id(owner_id);
+  client.set_has_tunnel_suffix(owner_id != request.owner_id());
   client.set_verifier(request.verifier());
   client.set_sequence_id(kFirstSequence);
   client.set_uid(context.credentials.uid());
@@ -57,22 +60,23 @@ pb::FsError ExchangeIdOp::Apply(OperationContext& context, const Request& reques
       request.address().size() > kMaxAddressBytes) {
     return pb::FS_INVAL;
   }
-  const pb::ClientOwnerRecord owner = FindOwner(context.txn, request.owner_id());
+  const std::string owner_id = ChooseOwnerId(context, request);
+  const pb::ClientOwnerRecord owner = FindOwner(context.txn, owner_id);
   std::optional<pb::ClientRecord> confirmed;
   if (owner.confirmed() != 0) {
     confirmed = FindClient(context.txn, owner.confirmed());
     OPENEFS_CHECK(confirmed.has_value());
   }
   if (request.update()) return Update(context, request, std::move(confirmed), result);
-  if (!confirmed.has_value()) return AddUnconfirmed(context, request, result);
+  if (!confirmed.has_value()) return AddUnconfirmed(context, request, owner_id, result);
   if (confirmed->uid() != context.credentials.uid()) {
     if (!MayBeTaken(context, *confirmed)) return pb::FS_CLID_INUSE;
     RemoveClient(context, confirmed->client_id());
-    return AddUnconfirmed(context, request, result);
+    return AddUnconfirmed(context, request, owner_id, result);
   }
   if (confirmed->verifier() != request.verifier()) {
     // Case 5, the client restarted: its old state goes when the new incarnation is confirmed.
-    return AddUnconfirmed(context, request, result);
+    return AddUnconfirmed(context, request, owner_id, result);
   }
   Answer(*confirmed, result);  // case 2
   return pb::FS_OK;

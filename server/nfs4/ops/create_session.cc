@@ -96,6 +96,8 @@ class CreateSession final : public SynchronousOperation {
   void Plan(CompoundContext& context, pb::Operation* planned) override {
     pb::CreateSession& arguments = *planned->mutable_create_session();
     arguments.set_client_id(context.exported->ClientIdFromWire(wire_client_id_));
+    // After NFS4ERR_DELAY, Linux sends EXCHANGE_ID again and expects to keep its state.
+    if (context.tunnel_client != nullptr) *context.tunnel_client = arguments.client_id();
     arguments.set_sequence_id(sequence_id_);
     // Nothing that the metadata would have to know is granted: no persistent reply cache in the
     // RFC's sense, which covers reads too, and no RDMA.

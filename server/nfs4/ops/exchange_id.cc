@@ -94,6 +94,7 @@ class ExchangeId final : public SynchronousOperation {
     arguments.set_update((flags_ & EXCHGID4_FLAG_UPD_CONFIRMED_REC_A) != 0);
     arguments.set_implementation(implementation_);
     arguments.set_address(context.exported->client);
+    if (context.tunnel_client != nullptr) arguments.set_tunnel_client(*context.tunnel_client);
   }
 
  protected:
@@ -104,6 +105,7 @@ class ExchangeId final : public SynchronousOperation {
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override {
     const pb::ExchangeIdResult& client = result.exchange_id();
+    if (context.tunnel_client != nullptr) *context.tunnel_client = client.client_id();
     const ExportScope& scope = context.exported->scope;
     const uint32_t confirmed = client.confirmed() ? uint32_t{EXCHGID4_FLAG_CONFIRMED_R} : 0;
     reply.U64(context.exported->ClientIdToWire(client.client_id()));

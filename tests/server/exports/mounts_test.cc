@@ -120,6 +120,27 @@ TEST_CASE("two access points, one client: two people, each in a directory of his
   CHECK(all.Stat("home/two/also mine").owner == "2001");
 }
 
+TEST_CASE("two tunnels of one host are two clients, also after a failover") {
+  SecureZone zone(2);
+  const EfsMount mount = Mount(zone.AddAccessPoint('1', "/volume", 1001, 0750));
+  const NfsClient first = zone.Connect(mount, 0, "node");
+  NfsClient second = zone.Connect(mount, 0, "node");
+  CHECK(first.client_id != second.client_id);
+  const auto exchange_id = [](NfsClient& client) {
+    CompoundReply reply = client.Run(client.ExchangeId("node", 1));
+    REQUIRE(reply.Next(OP_EXCHANGE_ID) == NFS4_OK);
+    return reply.results.U64();
+  };
+  CHECK(exchange_id(second) == second.client_id);
+
+  // Each of these connections shows a new certificate to the other front-end.
+  for (const Compound& request : {second.InSession().PutRootFh(), second.CreateSession()}) {
+    NfsClient reconnected = zone.Arrive(mount, 1);
+    CHECK(reconnected.Run(request).status == NFS4_OK);
+    CHECK(exchange_id(reconnected) == second.client_id);
+  }
+}
+
 TEST_CASE("damaged records let no client in", "[text]") {
   SecureZone zone;
   zone.AddKey("ann");
