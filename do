@@ -8,12 +8,12 @@ packages=(
   libboost1.81-dev libboost-context1.81-dev libtirpc-dev libgssapi-krb5-2 libkrb5-dev librocksdb-dev libgrpc++-dev
   protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev catch2 libisal-dev libssl-dev
   prometheus-cpp-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev libjemalloc-dev
-  libcurl4-openssl-dev libboost-url1.81-dev libmnl-dev libcbor-dev
+  libcurl4-openssl-dev libboost-url1.81-dev libmnl-dev libldns-dev libcbor-dev
 )
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
   user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4 openssl
-  chromium chromium-driver python3-selenium python3-cbor2 systemd procps
+  chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython systemd procps
 )
 lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)
 # Another build of Node.js brings its own npm, and conflicts with Debian's.

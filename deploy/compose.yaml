@@ -63,7 +63,7 @@ x-frontend: &frontend
   command: [frontend]
   tmpfs: *run
   healthcheck: *health
-  # Port 2049 without being root.
+  # Ports 53 and 2049 without being root.
   sysctls: &ports {net.ipv4.ip_unprivileged_port_start: "0"}
   mem_limit: "${FRONTEND_MEMORY}"
   cpus: "${FRONTEND_CPUS}"

@@ -15,6 +15,8 @@
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/contract/features.h"
+#include "server/dns/name_server.h"
+#include "server/dns/name_table.h"
 #include "server/exports/address_keeper.h"
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"
@@ -87,6 +89,7 @@ class FrontEndImpl final : public FrontEnd {
     if (options_.read_delegations) recaller_ = std::make_unique<Recaller>(services(), io_);
     grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);
     meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
+    if (absl::Status status = StartDns(); !status.ok()) return status;
     server_->Serve(program_.get());
     agent_ = MakeAgent();
     Log(LogLevel::kInfo, "server.started", {{"az", options_.az}, {"port", server_->port()}});
@@ -95,6 +98,7 @@ class FrontEndImpl final : public FrontEnd {
 
   void Stop() override {
     if (std::exchange(stopped_, true)) return;
+    name_server_ = nullptr;
     agent_ = nullptr;
     // Others take the addresses now. Clients that are sent away before would come back here.
     const bool holds = keeper_ != nullptr && keeper_->held() > 0;
@@ -140,19 +144,33 @@ class FrontEndImpl final : public FrontEnd {
     const auto tls = std::make_shared<TlsSwitch>(
         metadata::CertificateSource{options_.tls_certificate, options_.tls_key},
         options_.dns_suffix, server_.get(), vault_.get(), stop_);
-    return std::make_unique<ExportTable>(services_.get(), vault_.get(), stop_, options_.outside_kms,
-                                         configured, server_->port(),
-                                         [listeners = listeners_, standby = standby_,
-                                          tls](const std::vector<metadata::Record>& news) {
-                                           tls->Take(news);
-                                           if (standby != nullptr) standby->Update(news);
-                                           if (listeners != nullptr) listeners->Take(news);
-                                         });
+    return std::make_unique<ExportTable>(
+        services_.get(), vault_.get(), stop_, options_.outside_kms, configured, server_->port(),
+        [listeners = listeners_, standby = standby_, names = names_,
+         tls](const std::vector<metadata::Record>& news) {
+          names->Update(news);
+          tls->Take(news);
+          if (standby != nullptr) standby->Update(news);
+          if (listeners != nullptr) listeners->Take(news);
+        });
   }
 
   metadata::VaultPtr MakeVault(metadata::MetadataClient* client) const {
     if (options_.vault_nodes == nullptr) return metadata::MakeVault(client, options_.root_key);
     return metadata::MakeRemoteVault(options_.vault_nodes);
+  }
+
+  absl::Status StartDns() {
+    if (options_.dns.listen.empty()) return absl::OkStatus();
+    const auto resolve = [this](const std::string& name, const std::string& client) {
+      // With outdated records, an address may lead to another file system by now.
+      if (!exports()->IsReady()) return dns::Resolution{dns::Resolution::kUnavailable};
+      return names_->Resolve(name, client);
+    };
+    auto server = dns::StartNameServer(options_.dns, resolve);
+    if (!server.ok()) return server.status();
+    name_server_ = *std::move(server);
+    return absl::OkStatus();
   }
 
   absl::Status MakeKeeper() {
@@ -182,6 +200,7 @@ class FrontEndImpl final : public FrontEnd {
         metadata_, clock_, std::move(self),
         [this](bool with_clients, pb::FrontEnd* now) { Describe(with_clients, now); },
         [this](const pb::FrontEndsResult& answer) {
+          names_->SetLiveZones({answer.live_zones().begin(), answer.live_zones().end()});
           if (keeper_ != nullptr) KeepAddresses(answer);
         });
   }
@@ -249,6 +268,8 @@ class FrontEndImpl final : public FrontEnd {
   const Clock* const clock_;
   const uint64_t id_ = SystemRandom::Get()->Next64();
   const std::shared_ptr<StopSignal> stop_ = std::make_shared<StopSignal>();
+  const std::shared_ptr<dns::NameTable> names_ =
+      std::make_shared<dns::NameTable>(options_.az, options_.dns_suffix, options_.dns.networks);
 
   mutable Mutex mu_;
   std::unique_ptr<Services> services_ ABSL_GUARDED_BY(mu_);
@@ -267,6 +288,7 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<FrontEndAgent> agent_;
   std::unique_ptr<traffic::GrantAgent> grants_;
   std::unique_ptr<traffic::MeterAgent> meters_;
+  std::unique_ptr<dns::NameServer> name_server_;  // null: no DNS
   bool stopped_ = false;
 };
 

@@ -13,6 +13,7 @@
 #include "common/crypto/root_key.h"
 #include "common/ip_range.h"
 #include "metadata/client/key_service.h"
+#include "server/dns/options.h"
 #include "server/rpc/io_pool.h"
 
 namespace openefs::calls {
@@ -45,6 +46,7 @@ struct FrontEndOptions {
   std::string tls_certificate;
   std::string tls_key;
   std::string dns_suffix;
+  dns::Options dns;
   // The metadata nodes, whose vault opens data keys, checks signatures and certifies
   // (metadata/client/vault.h). Null: this process does that itself, by `root_key` if there is one.
   std::function<std::vector<std::shared_ptr<calls::Channel>>()> vault_nodes;

@@ -21,6 +21,8 @@ namespace {
 void ChooseFreePorts(const CLI::App& dev, EmbeddedClusterOptions* options) {
   const auto chosen = [&dev](const char* option) { return dev.count(option) > 0; };
   if (!chosen("--nfs-port") && !chosen("--listen")) options->nfs_port = FreePort(options->nfs_port);
+  options->dns_required = chosen("--dns-port");
+  if (!options->dns_required) options->dns_port = FreePort(options->dns_port);
   const auto move = [](std::string* listen) {
     const size_t port = listen->rfind(':') + 1;
     *listen = listen->substr(0, port) + std::to_string(FreePort(std::stoi(listen->substr(port))));
@@ -87,6 +89,10 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--nfs-port", options->nfs_port, "NFS port")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
+  dev.add_option("--dns-port", options->dns_port, "DNS port on the NFS addresses; 0 for none")
+      ->check(CLI::Range(0, 65535))
+      ->capture_default_str()
+      ->envname("OPENEFS_DNS_PORT");
   dev.add_option("--metrics-listen", options->metrics_listen,
                  "Address of Prometheus metrics; empty for none")
       ->capture_default_str()

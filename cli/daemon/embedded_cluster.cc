@@ -357,6 +357,9 @@ absl::Status EmbeddedClusterImpl::StartFrontEnds() {
     options.az = AzName(az);
     options.serve_mount_targets = ZonesServedBy(az, addresses);
     if (options.listen.empty() && options.serve_mount_targets.empty()) continue;
+    if (options_.dns_port != 0) options.dns.listen = addresses[az];
+    options.dns.port = static_cast<uint16_t>(options_.dns_port);
+    options.dns.required = options_.dns_required;
     options.root_key = root_key_;
     options.outside_kms = kms_;
     options.lease_ms = options_.lease_seconds * 1000;

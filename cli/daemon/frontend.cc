@@ -18,6 +18,23 @@
 namespace openefs::cli {
 namespace {
 
+dns::Options DnsOptionsOf(const RoleConfig& config) {
+  dns::Options options;
+  if (config.dns_port == 0) return options;
+  options.listen = config.dns_listen.empty() ? config.nfs_listen : config.dns_listen;
+  options.port = config.dns_port.value_or(options.port);
+  options.required = config.dns_port.has_value() || !config.dns_listen.empty();
+  // Port 53 of a loopback address is left to the host's own resolver.
+  const auto is_loopback = [](const std::string& address) {
+    return address.starts_with("127.") || address == "::1";
+  };
+  if (!options.required) std::erase_if(options.listen, is_loopback);
+  for (const SubnetConfig& network : config.dns_networks) {
+    options.networks.push_back({*IpRange::Parse(network.cidr), network.az});
+  }
+  return options;
+}
+
 class FrontEndRole final : public RunningRole {
  public:
   ~FrontEndRole() override {
@@ -47,6 +64,7 @@ class FrontEndRole final : public RunningRole {
     options.tls_certificate = config.tls_certificate;
     options.tls_key = config.tls_key;
     options.dns_suffix = config.dns_suffix;
+    options.dns = DnsOptionsOf(config);
     absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
     if (!root_key.ok()) return root_key.status();
     options.root_key = *std::move(root_key);

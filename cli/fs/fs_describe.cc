@@ -66,6 +66,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
              id->c_str(), TextOf(file_system, "Name"), TextOf(file_system, "LifeCycleState"),
              SizeOf(file_system), key.empty() ? "none, it is not encrypted" : key,
              TextOf(file_system, "Tags"));
+  SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());

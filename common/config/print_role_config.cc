@@ -113,6 +113,14 @@ void PrintFrontendKeys(const RoleConfig& config, std::string& text) {
   }
   if (!config.tls_key.empty()) Line(text, "tls_key", Quoted(config.tls_key));
   if (!config.dns_suffix.empty()) Line(text, "dns_suffix", Quoted(config.dns_suffix));
+  if (!config.dns_listen.empty()) Line(text, "dns_listen", QuotedList(config.dns_listen));
+  if (config.dns_port.has_value()) Line(text, "dns_port", absl::StrCat(*config.dns_port));
+  const auto print = [](std::string* out, const SubnetConfig& network) {
+    absl::StrAppend(out, Quoted(network.cidr), ": ", Quoted(network.az));
+  };
+  if (!config.dns_networks.empty()) {
+    Line(text, "dns_networks", "{" + absl::StrJoin(config.dns_networks, ", ", print) + "}");
+  }
 }
 
 void PrintControlKeys(const RoleConfig& config, std::string& text) {

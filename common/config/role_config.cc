@@ -178,6 +178,20 @@ absl::StatusOr<std::vector<SubnetConfig>> ParseSubnets(const YAML::Node& node) {
   return subnets;
 }
 
+// {10.1.0.0/16: az-a, ...}
+absl::StatusOr<std::vector<SubnetConfig>> ParseClientNetworks(const YAML::Node& node) {
+  if (!node.IsMap()) return ConfigError(node, "must be {CIDR block: zone, ...}");
+  std::vector<SubnetConfig> networks;
+  for (const auto& field : node) {
+    const absl::StatusOr<std::string> cidr = ParseRange(field.first);
+    if (!cidr.ok()) return cidr.status();
+    const absl::StatusOr<std::string> zone = ParseUtf8Text(field.second);
+    if (!zone.ok()) return zone.status();
+    networks.push_back({*zone, *cidr});
+  }
+  return networks;
+}
+
 // {file_systems: 10000, ...}; what is left out stays as it is usually.
 absl::StatusOr<ApiLimits> ParseApiLimits(const YAML::Node& node) {
   if (!node.IsMap()) return ConfigError(node, "must be {limit: number, ...}");
@@ -206,8 +220,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 39>& Keys() {
-  static const auto* keys = new std::array<Key, 39>{{
+const std::array<Key, 42>& Keys() {
+  static const auto* keys = new std::array<Key, 42>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -236,6 +250,9 @@ const std::array<Key, 39>& Keys() {
       {"tls_certificate", kOptional, Into(&RoleConfig::tls_certificate, &ParseText)},
       {"tls_key", kOptional, Into(&RoleConfig::tls_key, &ParseText)},
       {"dns_suffix", kOptional, Into(&RoleConfig::dns_suffix, &ParseUtf8Text)},
+      {"dns_listen", kOptional, Into(&RoleConfig::dns_listen, &ParseAddresses)},
+      {"dns_port", kOptional, IntegerInto(&RoleConfig::dns_port, 0, UINT16_MAX)},
+      {"dns_networks", kOptional, Into(&RoleConfig::dns_networks, &ParseClientNetworks)},
       {"api_listen", kOptional, Into(&RoleConfig::api_listen, &ParseHostPort)},
       {"region", kOptional, Into(&RoleConfig::region, &ParseUtf8Text)},
       {"subnets", kOptional, Into(&RoleConfig::subnets, &ParseSubnets)},

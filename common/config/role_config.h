@@ -76,6 +76,9 @@ struct RoleConfig {
   std::string tls_key;
   std::vector<std::string> proxy_protocol_from;  // ranges of addresses that balancers have
   std::string dns_suffix;  // for "*.efs.REGION.SUFFIX", beside the one of "amazonaws.com"
+  std::vector<std::string> dns_listen;     // numeric addresses; empty: nfs_listen
+  std::optional<uint16_t> dns_port;        // 0: no DNS; unset: 53, if it is free
+  std::vector<SubnetConfig> dns_networks;  // the zones of clients; the first match counts
   // control: the API that Amazon EFS's clients call.
   std::string api_listen;             // host:port; empty: none
   std::string region = "us-east-1";   // as clients call it

@@ -1,12 +1,18 @@
 #include "metadata/service/front_end_table.h"
 
 #include <algorithm>
+#include <set>
 
 namespace openefs::metadata {
 namespace {
 
 // Whoever looks at the list asks again every few seconds.
 constexpr int64_t kClientsWantedMs = 10'000;
+
+// Only front-ends with floating addresses stand by, and those hold none without a link.
+bool HasLostLink(const pb::FrontEnd& front_end) {
+  return !front_end.holds_addresses() && !front_end.standby_zones().empty();
+}
 
 }  // namespace
 
@@ -34,9 +40,7 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     entry.told = self;
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);
-    // Only front-ends with floating addresses stand by, and those hold none without a link.
-    const bool lost_link = !self.holds_addresses() && !self.standby_zones().empty();
-    if (!lost_link) zone_heard_ms_[self.az()] = now_ms;
+    if (!HasLostLink(self)) zone_heard_ms_[self.az()] = now_ms;
   }
   pb::OperationResult result = Answer(now_ms);
   for (const auto& [id, other] : front_ends_) {
@@ -44,7 +48,19 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     if (shares && !other.left) result.mutable_front_ends()->add_front_ends()->set_id(id);
   }
   AddOrphanedZones(self, now_ms, result.mutable_front_ends());
+  if (now_ms - reset_ms_ >= kOrphanedMs) AddLiveZones(result.mutable_front_ends());
   return result;
+}
+
+void FrontEndTable::AddLiveZones(pb::FrontEndsResult* answer) const {
+  std::set<std::string> zones;
+  // A mount keeps its address for good, so a zone still counts while it is only briefly silent.
+  for (const auto& [zone, heard_ms] : zone_heard_ms_) zones.insert(zone);
+  for (const auto& [id, entry] : front_ends_) {
+    if (entry.left || HasLostLink(entry.told)) continue;
+    zones.insert(entry.told.zones().begin(), entry.told.zones().end());
+  }
+  for (const std::string& zone : zones) answer->add_live_zones(zone);
 }
 
 void FrontEndTable::AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms,

@@ -52,6 +52,7 @@ class FrontEndTable {
   void ForgetSilent(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms, pb::FrontEndsResult* answer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void AddLiveZones(pb::FrontEndsResult* answer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   pb::OperationResult Answer(int64_t now_ms) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;

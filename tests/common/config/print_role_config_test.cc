@@ -111,6 +111,14 @@ TEST_CASE("the keys of each role are read back") {
   CHECK(Reread(front_end).tls_certificate == front_end.tls_certificate);
   CHECK(Reread(front_end).tls_key == front_end.tls_key);
   CHECK(Reread(front_end).dns_suffix == front_end.dns_suffix);
+  CHECK_FALSE(Reread(front_end).dns_port.has_value());
+  front_end.dns_port = 0;
+  front_end.dns_listen = {"10.0.0.53"};
+  front_end.dns_networks = {{"az-a", "10.1.0.0/16"}, {"az-a", "fd00::/64"}};
+  CHECK(Reread(front_end).dns_port == front_end.dns_port);
+  CHECK(Reread(front_end).dns_listen == front_end.dns_listen);
+  CHECK(Reread(front_end).dns_networks.at(1).cidr == "fd00::/64");
+  CHECK(Reread(front_end).dns_networks.at(1).az == "az-a");
 }
 
 }  // namespace openefs

@@ -118,5 +118,19 @@ TEST_CASE("clients are told while somebody looks, and no more than people read")
   CHECK(clients <= FrontEndTable::kMaxListedClients);
 }
 
+TEST_CASE("a front-end hears which zones are live, once the leader can tell") {
+  constexpr int64_t kSilenceMs = FrontEndTable::kOrphanedMs;
+  FrontEndTable table;
+  table.Reset(0);
+  const auto live_at = [&table](int64_t now_ms) {
+    const auto zones = table.Hear(Heartbeat(1), now_ms).front_ends().live_zones();
+    return std::vector<std::string>(zones.begin(), zones.end());
+  };
+  table.Hear(Heartbeat(2, "az-b"), 100);
+  CHECK(live_at(100).empty());
+  CHECK(live_at(kSilenceMs) == std::vector<std::string>{"az-a", "az-b"});
+  CHECK(live_at(kSilenceMs + 100) == std::vector<std::string>{"az-a"});
+}
+
 }  // namespace
 }  // namespace openefs::metadata
