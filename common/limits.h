@@ -19,6 +19,16 @@ inline constexpr uint32_t kMaxGroups = 16;                     // AUTH_SYS, RFC 
 inline constexpr uint32_t kMaxSlots = 64;                      // per session: Linux asks for 64
 inline constexpr uint32_t kMaxOperations = 64;                 // in one COMPOUND
 
+// Extended attributes. Names and values are as long as Linux allows, whose names begin with
+// "user.". The limits for one file bound the work of removing it.
+inline constexpr uint32_t kMaxXattrNameBytes = 250;
+inline constexpr uint32_t kMaxXattrValueBytes = 64u << 10;
+inline constexpr uint32_t kMaxXattrsPerFile = 128;
+inline constexpr uint32_t kMaxXattrBytesPerFile = 256u << 10;  // names and values
+
+// The alignment of CLONE's ranges, as in local file systems.
+inline constexpr uint32_t kCloneBlockBytes = 4'096;
+
 // NFSv4.0 clients count their requests up. A front-end takes 128 from a connection before it has
 // answered any, so few of those that come again after the connection broke share a slot.
 inline constexpr uint32_t kReplaySlots = 256;  // per address of clients
