@@ -1,0 +1,32 @@
+# Clients in two zones mount one DNS name with EFS's fstab line, and each gets the mount target of its own zone.
+# quick: cluster
+# targets: cluster
+# shellcheck shell=bash
+openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }
+fail() { echo "  FAILED: $*"; exit 1; }
+address() { sed -n "s/^$1 .* \([0-9.]*\):\/ .*/\1/p" <<<"$described"; }
+
+openefs fs create named >/dev/null || fail "no file system"
+described=$(openefs fs describe named)
+name=$(sed -n 's/^dns  *//p' <<<"$described")
+
+# Both clients ask the third zone. They retry, because an overloaded zone can look dead for a moment.
+mount_from() {  # ZONE NETWORK
+  GUEST_NETWORK=$2 GUEST_FIRST_HOST=60 guest_boot "$1" || fail "no guest"
+  guest_exec "$1" -t 120 "echo 'nameserver ${TARGET_ADDRESSES[2]}' >/run/resolv.conf
+resolver=\$(realpath -m /etc/resolv.conf)
+[[ \$resolver != /run/* ]] || install -D /dev/null \$resolver
+must mount --bind /run/resolv.conf \$resolver
+echo '$name:/ /mnt/nfs nfs4 nfsvers=4.1,rsize=1048576,wsize=1048576,hard,timeo=600,retrans=2,noresvport,_netdev 0 0' >/run/fstab
+until mount --fstab /run/fstab /mnt/nfs && grep -qw 'addr=$(address "$1")' /proc/mounts; do umount /mnt/nfs; sleep 1; done
+until getent ahostsv4 az-c.$name | grep -qw '$(address az-c)'; do sleep 1; done
+touch /mnt/nfs/$1" || fail "mounting $name from $1"
+}
+mount_from az-a 10.77.1
+mount_from az-b 10.77.2
+[[ $(guest_exec az-b 'ls /mnt/nfs') == $'az-a\naz-b' ]] || fail "the clients see different file systems"
+echo "  checked: $name is $(address az-a) in az-a and $(address az-b) in az-b"
+
+guest_kill az-a
+guest_kill az-b
+openefs fs delete named --mounted >/dev/null || fail "deleting it"
