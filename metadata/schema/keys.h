@@ -45,6 +45,7 @@ enum class KeyTag : uint8_t {
   kQuota = 0x2C,             // root inode, kind, id         -> the limits of a quota
   kQuotaUsage = 0x2D,        // root inode, kind, id         -> its usage in this shard
   kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
+  kTransferState = 0x2E,     //                              -> TransferState
   // Cluster-wide: data.
   kBlob = 0x30,            // blob                          -> BlobRecord
   kCollectQueue = 0x31,    // Unix ms when queued, blob     -> empty
@@ -251,6 +252,8 @@ inline std::string Changed(uint64_t snapshot, absl::string_view row) {
 inline std::string ChangedAfter(FileSystemId fs, uint64_t snapshot) {
   return KeyBuilder(fs, KeyTag::kChanged).U64(snapshot);
 }
+
+inline std::string TransferState(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kTransferState); }
 
 inline std::string Lifecycle(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kLifecycle); }
 inline std::string IdleFile(FileSystemId fs, uint8_t queue, uint64_t minute, InodeId inode) {

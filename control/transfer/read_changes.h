@@ -1,0 +1,30 @@
+// Reads a change stream (proto/changes.proto): a diff with the bytes of its extents.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "control/transfer/transfer_context.h"
+#include "metadata/contract/change_rows.h"
+
+namespace openefs::control {
+
+struct ChangeRange {
+  uint32_t shard = 0;
+  uint64_t from = metadata::kEmptyState;  // or the number of a snapshot
+  uint64_t to = 0;                        // the number of a snapshot, which may be the older one
+  std::string after = {};                 // the last batch's `next`, or the key of any row
+  uint32_t max_rows = 2'048;
+  uint64_t max_data_bytes = uint64_t{16} << 20;  // the last extent may exceed it
+};
+
+// Returns the next batch. It keeps no state, blocks, and may run on several threads.
+//   NOT_FOUND         The file system or a snapshot does not exist.
+//   INVALID_ARGUMENT  There is no such shard or cursor.
+//   DATA_LOSS         A blob is lost.
+// Anything else is worth another attempt.
+absl::StatusOr<pb::ChangeBatch> ReadChanges(const TransferContext& context,
+                                            const ChangeRange& range);
+
+}  // namespace openefs::control

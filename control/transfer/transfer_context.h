@@ -1,0 +1,22 @@
+// What reading and writing the change streams of one file system needs.
+#pragma once
+
+#include <memory>
+
+#include "common/stop_signal.h"
+#include "datastore/client/blob_client.h"
+#include "metadata/client/data_keys.h"
+#include "metadata/client/metadata_client.h"
+
+namespace openefs::control {
+
+struct TransferContext {
+  metadata::MetadataClient& metadata;
+  datastore::BlobClient& blobs;
+  std::shared_ptr<StopSignal> signal;
+  FileSystemId fs = 0;
+  // Only for calls that move file data. Look it up for each step, because keys change.
+  metadata::DataHome home = {};
+};
+
+}  // namespace openefs::control
