@@ -169,6 +169,8 @@ inline constexpr uint32_t kRulesReclaimedSpace = 28;
 inline constexpr uint32_t kRulesSnapshots = 28;
 // NFSv4.2: extended attributes, holes and shared extents.
 inline constexpr uint32_t kRulesMinorTwo = 28;
+// Quotas on bytes and files.
+inline constexpr uint32_t kRulesQuotas = 28;
 // Meters count the requests that a rate limit delayed.
 inline constexpr uint32_t kRulesThrottledRequests = 28;
 // A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.

@@ -3,6 +3,7 @@ set(protos common.proto cluster.proto raft.proto records.proto metadata.proto da
   enrolment.proto meter.proto relay.proto repository.proto shard.proto snapshot.proto vault.proto)
 list(APPEND protos snapshot_catalog.proto)
 list(APPEND protos changes.proto restore.proto transfer.proto)
+list(APPEND protos quota.proto)
 
 set(generated)
 foreach(name ${protos})

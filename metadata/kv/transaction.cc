@@ -41,14 +41,15 @@ bool Transaction::Get(absl::string_view key, std::string* value) const {
 bool Transaction::Contains(absl::string_view key) const { return Get(key, &scratch_); }
 
 const std::string* Transaction::Peek(absl::string_view key) const {
-  if (key != peeked_.first) {
+  Change& peeked = PeekSlot(key);
+  if (key != peeked.first) {
     std::string value;
     const size_t row = changes_.Find(key);
     const bool found =
         row == ChangeTable::kNone ? base_->Get(key, &value) : CopyValue(changes_.at(row), &value);
-    peeked_ = {std::string(key), found ? std::optional(std::move(value)) : std::nullopt};
+    peeked = {std::string(key), found ? std::optional(std::move(value)) : std::nullopt};
   }
-  return peeked_.second.has_value() ? &*peeked_.second : nullptr;
+  return peeked.second.has_value() ? &*peeked.second : nullptr;
 }
 
 void Transaction::Put(std::string key, std::string value) { Set(std::move(key), std::move(value)); }
@@ -63,7 +64,7 @@ void Transaction::Delete(std::string key) { Set(std::move(key), std::nullopt); }
 
 bool Transaction::Set(std::string key, std::optional<std::string> value) {
   meter_.Touch();
-  if (key == peeked_.first) peeked_.first.clear();
+  if (Change& peeked = PeekSlot(key); key == peeked.first) peeked.first.clear();
   const size_t place = undo_.size();
   if (place == 0) {
     changes_.Reserve(kUsualChanges);
@@ -88,7 +89,7 @@ std::unique_ptr<KvIterator> Transaction::Scan(absl::string_view begin,
 
 void Transaction::RollbackTo(size_t mark) {
   OPENEFS_CHECK(mark <= undo_.size());
-  peeked_.first.clear();
+  for (Change& peeked : peeked_) peeked.first.clear();
   for (; undo_.size() > mark; undo_.pop_back()) {
     Undo& undo = undo_.back();
     if (undo.was_changed) {

@@ -2,6 +2,7 @@
 // KvEngine::Write together. Operations see only this.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -69,7 +70,7 @@ class Transaction {
 
   bool Get(absl::string_view key, std::string* value) const;
   bool Contains(absl::string_view key) const;
-  // For a row that is read very often: it does not count in rows(), and the last one is cached.
+  // For a row that is read very often: it does not count in rows(), and is cached.
   // Null: there is none. The value is valid until the next call.
   const std::string* Peek(absl::string_view key) const;
   void Put(std::string key, std::string value);
@@ -109,6 +110,10 @@ class Transaction {
     std::optional<std::string> value;
     size_t last_change = 0;
   };
+  // The cache of Peek is direct-mapped by a key's last byte, which for head rows is the tag.
+  Change& PeekSlot(absl::string_view key) const {
+    return peeked_[key.empty() ? 0 : static_cast<uint8_t>(key.back()) % peeked_.size()];
+  }
   // True: the first change of that row.
   bool Set(std::string key, std::optional<std::string> value);
 
@@ -117,8 +122,8 @@ class Transaction {
   std::vector<size_t> last_change_;  // of each of them: the place in `undo_`
   std::vector<Undo> undo_;
   mutable RowMeter meter_;
-  mutable Change peeked_;        // without a key: none
-  mutable std::string scratch_;  // a record on its way from the row to the message
+  mutable std::array<Change, 2> peeked_;  // without a key: none
+  mutable std::string scratch_;           // a record on its way from the row to the message
 };
 
 // Up to `limit` keys in [begin, end), for whoever changes their rows: that ends a scan.

@@ -42,8 +42,11 @@ enum class KeyTag : uint8_t {
   kVersion = 0x29,           // row, NUL, snapshot           -> see versions.h
   kChanged = 0x2A,           // snapshot, row                -> empty: the index of kVersion
   kXattr = 0x2B,             // inode, name                  -> an extended attribute
-  kQuota = 0x2C,             // root inode, kind, id         -> the limits of a quota
-  kQuotaUsage = 0x2D,        // root inode, kind, id         -> its usage in this shard
+  kQuota = 0x2C,             // see QuotaKey in quotas.h     -> QuotaRecord
+  kQuotaUsage = 0x2D,        // the same                     -> QuotaAccount
+  kQuotaHead = 0x90,         //                              -> QuotaHead
+  kQuotaLedger = 0x91,       // as kQuota                    -> QuotaLedger
+  kUnlabelled = 0x92,        // label, directory             -> empty: see state/quota_trees.h
   kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
   kTransferState = 0x2E,     //                              -> TransferState
   // Cluster-wide: data.

@@ -51,6 +51,11 @@ void Count(Transaction& txn, const pb::UsageRecord& share, Inode* inode) {
   inode->counted = share;
 }
 
+void SetQuotaShare(Transaction& txn, const QuotaShare& share, Inode* inode) {
+  ChargeQuotas(txn, inode->fs, inode->id, inode->charged, share);
+  inode->charged = share;
+}
+
 void SetIdleKey(Transaction& txn, std::string key, Inode* inode) {
   if (key == inode->idle_key) return;
   if (!inode->idle_key.empty()) txn.Delete(inode->idle_key);
@@ -98,6 +103,7 @@ bool FindInode(const Transaction& txn, FileSystemId fs, InodeId id, Inode* inode
   inode->fs = fs;
   inode->id = id;
   inode->counted = UsageOfInode(inode->record);
+  inode->charged = QuotaShareOf(inode->record);
   inode->idle_key = IdleKeyOf(fs, id, inode->record);
   return true;
 }
@@ -216,6 +222,7 @@ void StoreInode(Transaction& txn, Inode* inode) {
   }
   inode->record.set_space_used(MeteredBytes(inode->record));
   Count(txn, UsageOfInode(inode->record), inode);
+  SetQuotaShare(txn, QuotaShareOf(inode->record), inode);
   SetIdleKey(txn, IdleKeyOf(inode->fs, inode->id, inode->record), inode);
   PutVersioned(txn, keys::Inode(inode->fs, inode->id), inode->record.SerializeAsString());
 }
@@ -228,6 +235,7 @@ void DeleteInode(OperationContext& context, Inode* inode) {
   }
   DeleteVersioned(context.txn, keys::Inode(inode->fs, inode->id));
   Count(context.txn, {}, inode);
+  SetQuotaShare(context.txn, {}, inode);
   SetIdleKey(context.txn, "", inode);
 }
 

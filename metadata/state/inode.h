@@ -6,6 +6,7 @@
 #include <string>
 #include "common/ids.h"
 #include "metadata/schema/extents.h"
+#include "metadata/schema/quotas.h"
 #include "metadata/schema/view.h"
 #include "metadata/state/context.h"
 #include "proto/records.pb.h"
@@ -20,6 +21,7 @@ struct Inode {
   pb::InodeRecord record;
   // As it was loaded or last stored: its share of the usage, and its row in the life cycle's index.
   pb::UsageRecord counted;
+  QuotaShare charged;
   std::string idle_key;
   // Not null: another leg of the operation has lent the inode, and changes go into the loan.
   pb::Loan* loan = nullptr;
