@@ -4,6 +4,11 @@ import { authorization, encodeQuery, timeText } from './signature.js';
 const SERVICE = 'elasticfilesystem';
 const EFS = '/2015-02-01';
 const OWN = '/openefs/2026-12-01';
+const EC2 = { service: 'ec2', fields: { 'content-type': 'application/x-www-form-urlencoded' } };
+const METRIC_DATA = {
+  service: 'monitoring',
+  fields: { 'x-amz-target': 'GraniteServiceVersion20100801.GetMetricData' },
+};
 const TRIES = 4; // of a request that changes something
 const PAGE = 100;
 
@@ -29,12 +34,36 @@ const NO_ANSWER = new ApiError(
 
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
+const isXml = (response) => response.headers.get('content-type')?.startsWith('text/xml');
+
+// EC2's XML as an object. An element whose children are named "item" is a list.
+function fromXml(element) {
+  const children = [...element.children];
+  if (children.length === 0) return element.textContent || undefined;
+  if (children[0].localName === 'item') return children.map(fromXml);
+  return Object.fromEntries(children.map((child) => [child.localName, fromXml(child)]));
+}
+
+async function bodyOf(response) {
+  if (response.status === 204 || response.headers.get('content-length') === '0') return null;
+  if (!isXml(response)) return response.json();
+  const xml = new DOMParser().parseFromString(await response.text(), 'text/xml');
+  return fromXml(xml.documentElement);
+}
+
 async function errorOf(response) {
-  const members = await response.json().catch(() => ({}));
-  const code = members.ErrorCode ?? response.headers.get('x-amzn-errortype') ?? '';
-  const message = MESSAGES[code] ?? members.Message ?? NOT_NOW;
+  const body = (await bodyOf(response).catch(() => null)) ?? {};
+  const members = body.Errors?.Error ?? body;
+  const code = members.ErrorCode ?? members.Code ?? response.headers.get('x-amzn-errortype') ?? '';
+  const message = MESSAGES[code] ?? members.Message ?? members.message ?? NOT_NOW;
   return new ApiError(response.status, code, message, members);
 }
+
+/** For `catch`: an error with this code means that there is nothing. */
+const nullIf = (code) => (error) => {
+  if (error.code !== code) throw error;
+  return null;
+};
 
 export class Api {
   #key;
@@ -45,17 +74,17 @@ export class Api {
     this.#key = key;
   }
 
-  async #send(method, path, query, body) {
-    const headers = {
-      host: location.host,
-      'x-amz-date': timeText(new Date(Date.now() + this.#clockAheadMs)),
-    };
-    const request = { method, path, query, headers, body: body ? JSON.stringify(body) : '' };
-    const signature = authorization(request, this.#key, this.#region, SERVICE);
+  nowMs = () => Date.now() + this.#clockAheadMs;
+
+  async #send(method, path, query, body = '', { service = SERVICE, fields } = {}) {
+    const sent = { ...fields, 'x-amz-date': timeText(new Date(this.nowMs())) };
+    const text = typeof body === 'string' ? body : JSON.stringify(body);
+    const request = { method, path, query, headers: { ...sent, host: location.host }, body: text };
+    const signature = authorization(request, this.#key, this.#region, service);
     const search = encodeQuery(query);
     return fetch(path + (search && '?' + search), {
       method,
-      headers: { 'x-amz-date': headers['x-amz-date'], authorization: signature },
+      headers: { ...sent, authorization: signature },
       body: request.body || undefined,
       cache: 'no-store',
       credentials: 'omit',
@@ -65,23 +94,23 @@ export class Api {
   }
 
   // A request whose time is too far from the server's is signed again with that one.
-  async #ask(method, path, query, body) {
-    const response = await this.#send(method, path, query, body);
-    if (response.ok) return response.status === 204 ? null : response.json();
+  async #ask(...request) {
+    const response = await this.#send(...request);
+    if (response.ok) return bodyOf(response);
     const error = await errorOf(response);
     const aheadMs = Date.parse(response.headers.get('date')) - Date.now();
     const wrongClock =
       error.code === 'InvalidSignatureException' && Math.abs(aheadMs - this.#clockAheadMs) > 60_000;
     if (!wrongClock) throw error;
     this.#clockAheadMs = aheadMs;
-    return this.#ask(method, path, query, body);
+    return this.#ask(...request);
   }
 
   /** Changes may be asked for again: each has a token or names what it changes. */
-  async #change(method, path, body) {
+  async #change(method, path, body, { query = {}, ...options } = {}) {
     for (let attempt = 1; ; ++attempt) {
       try {
-        return await this.#ask(method, path, {}, body);
+        return await this.#ask(method, path, query, body, options);
       } catch (error) {
         const passing = error.status === 0 || error.status >= 500;
         if (!passing || attempt === TRIES) throw error;
@@ -154,4 +183,36 @@ export class Api {
     this.#list('/access-points', 'AccessPoints', { FileSystemId: id }, pages);
   createAccessPoint = (members) => this.#change('POST', `${EFS}/access-points`, members);
   deleteAccessPoint = (id) => this.#change('DELETE', `${EFS}/access-points/${id}`);
+
+  metricData = (members) => this.#ask('POST', '/', {}, members, METRIC_DATA);
+
+  policy = (id) =>
+    this.#ask('GET', `${EFS}/file-systems/${id}/policy`, {}).catch(nullIf('PolicyNotFound'));
+  putPolicy = (id, text) =>
+    this.#change('PUT', `${EFS}/file-systems/${id}/policy`, { Policy: text });
+  deletePolicy = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}/policy`);
+
+  tag = (id, tag) => this.#change('POST', `${EFS}/resource-tags/${id}`, { Tags: [tag] });
+  untag = (id, key) =>
+    this.#change('DELETE', `${EFS}/resource-tags/${id}`, '', { query: { tagKeys: key } });
+
+  ec2 = (action, members) =>
+    this.#ask('POST', '/', {}, encodeQuery({ Action: action, ...members }), EC2);
+  async ec2List(action, items) {
+    const all = [];
+    for (let next = {}; next; ) {
+      const answer = await this.ec2(action, next);
+      all.push(...(answer[items] ?? []));
+      next = answer.nextToken && { NextToken: answer.nextToken };
+    }
+    return all;
+  }
+  groupsOfTarget = async (id) =>
+    (await this.#ask('GET', `${EFS}/mount-targets/${id}/security-groups`, {})).SecurityGroups;
+  setGroupsOfTarget = (id, groups) =>
+    this.#change('PUT', `${EFS}/mount-targets/${id}/security-groups`, { SecurityGroups: groups });
+  groupMembers = async (id) =>
+    (await this.#ask('GET', `${OWN}/security-groups/${id}/members`, {})).Members;
+  setGroupMembers = (id, members) =>
+    this.#change('PUT', `${OWN}/security-groups/${id}/members`, { Members: members });
 }

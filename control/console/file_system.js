@@ -3,11 +3,15 @@ import { AccessPoints } from './access_points.js';
 import { Clients } from './clients.js';
 import { bytes, day, several } from './format.js';
 import { knownClients, nameOf } from './file_systems.js';
+import { History } from './history.js';
 import { useLive } from './live.js';
 import { MountTargets } from './mount_targets.js';
 import { Copyable, Field, FormDialog, LifeCycle, Problem } from './parts.js';
+import { Policy } from './policy.js';
+import { SecurityGroups } from './security_groups.js';
 import { Storage } from './storage.js';
-import { CreditWarning, Throughput } from './throughput.js';
+import { Tags } from './tags.js';
+import { CreditWarning, ThrottlingWarning, Throughput } from './throughput.js';
 import { Top } from './top.js';
 import { html, useState } from './vendor/preact.js';
 
@@ -97,7 +101,36 @@ const isSettled = ({ fileSystem, targets }) =>
   fileSystem.LifeCycleState === 'available' &&
   targets.every((target) => target.LifeCycleState === 'available');
 
-export function FileSystem({ api, caller, id }) {
+function Overview({ seen, meterError, ...common }) {
+  return html`
+    <${MountTargets} ...${common} />
+    <${Problem} error=${meterError} />
+    ${common.meter && html`<${Throughput} ...${common} /><${Storage} ...${common} />`}
+    <${Top} ...${common} />
+    <${Clients} clients=${common.clients} more=${seen.data?.More} error=${seen.error} />
+    <${AccessPoints} ...${common} />
+  `;
+}
+
+const TABS = [
+  { path: '', label: 'Overview', page: Overview },
+  { path: 'history', label: 'History', page: History },
+  { path: 'policy', label: 'Policy', page: Policy },
+  { path: 'security-groups', label: 'Security groups', page: SecurityGroups },
+  { path: 'tags', label: 'Tags', page: Tags },
+];
+
+function Tabs({ id, shown }) {
+  const link = (tab) => html`
+    <a href="#/file-systems/${id}/${tab.path}" aria-current=${tab === shown ? 'page' : undefined}>
+      ${tab.label}
+    </a>
+  `;
+  return html`<nav class="tabs" aria-label="This file system">${TABS.map(link)}</nav>`;
+}
+
+export function FileSystem({ api, caller, id, tab }) {
+  const shown = TABS.find(({ path }) => path === tab) ?? TABS[0];
   const load = async () => {
     const [fileSystem, targets] = await Promise.all([api.fileSystem(id), api.mountTargets(id)]);
     return { fileSystem, targets };
@@ -130,12 +163,9 @@ export function FileSystem({ api, caller, id }) {
         <${Facts} ...${common} />
         <${KeyProblem} ...${common} />
         <${CreditWarning} ...${common} />
-        <${MountTargets} ...${common} />
-        <${Problem} error=${!live.error && metered.error} />
-        ${metered.data && html`<${Throughput} ...${common} /><${Storage} ...${common} />`}
-        <${Top} ...${common} />
-        <${Clients} clients=${clients} more=${seen.data?.More} error=${seen.error} />
-        <${AccessPoints} ...${common} />
+        <${ThrottlingWarning} ...${common} />
+        <${Tabs} id=${id} shown=${shown} />
+        <${shown.page} ...${common} seen=${seen} meterError=${!live.error && metered.error} />
       `
     }
   `;

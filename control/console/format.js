@@ -42,3 +42,8 @@ export function day(seconds) {
     year: 'numeric',
   });
 }
+
+/** Of the API: seconds since 1970. */
+export function dateAndTime(seconds) {
+  return new Date(seconds * 1000).toLocaleString('en', { dateStyle: 'medium', timeStyle: 'short' });
+}

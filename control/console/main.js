@@ -41,9 +41,11 @@ function useHeading(place) {
 }
 
 function Page({ place, ...all }) {
-  const [kind, id] = place;
+  const [kind, id, tab] = place;
   if (kind === 'cluster' && all.caller.Administrator) return html`<${Cluster} ...${all} />`;
-  if (kind === 'file-systems' && id) return html`<${FileSystem} key=${id} id=${id} ...${all} />`;
+  if (kind === 'file-systems' && id) {
+    return html`<${FileSystem} key=${id} id=${id} tab=${tab} ...${all} />`;
+  }
   return html`<${FileSystems} ...${all} />`;
 }
 

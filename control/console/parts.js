@@ -132,11 +132,21 @@ export function Select({ label, hint, id, value, change, options }) {
   `;
 }
 
-/** A button that opens `dialog`, which gets the other properties and `close`. */
-export function DialogButton({ label, dialog, ...properties }) {
+/**
+ * A button that opens `dialog`, which gets the other properties and `close`. In a row, `about` names
+ * the row for screen readers.
+ */
+export function DialogButton({ label, about, dialog, ...properties }) {
   const [open, setOpen] = useState(false);
   return html`
-    <button type="button" onClick=${() => setOpen(true)}>${label}</button>
+    <button
+      type="button"
+      class=${about && 'small'}
+      aria-label=${about && `${label} ${about}`}
+      onClick=${() => setOpen(true)}
+    >
+      ${label}
+    </button>
     ${open && html`<${dialog} ...${properties} close=${() => setOpen(false)} />`}
   `;
 }
@@ -155,6 +165,60 @@ export function NumberTable({ columns: [[title, nameOf], ...numbers], rows }) {
       </thead>
       <tbody>
         ${rows.map((row) => html`<tr><th scope="row">${nameOf(row)}</th>${cells(row)}</tr>`)}
+      </tbody>
+    </table>
+  `;
+}
+
+/** A button for a destructive action. Its children explain the consequences. */
+export function ConfirmButton({ label, about, ...properties }) {
+  const dialog = { dialog: FormDialog, title: `${label} ${about}?`, action: label, dangerous: true };
+  return html`<${DialogButton} label=${label} about=${about} ...${dialog} ...${properties} />`;
+}
+
+export function Checkbox({ label, checked, change }) {
+  const onChange = (event) => change(event.target.checked);
+  return html`
+    <label class="check"><input type="checkbox" ...${{ checked, onChange }} />${label}</label>
+  `;
+}
+
+export function Section({ title, actions, children }) {
+  return html`
+    <section aria-label=${title}>
+      <header class="title">
+        <h2>${title}</h2>
+        <div class="actions">${actions}</div>
+      </header>
+      ${children}
+    </section>
+  `;
+}
+
+/**
+ * `columns` are as in NumberTable, and `actions` gives the buttons of a row. `keyOf` keeps an open
+ * dialog with its row while other rows come and go.
+ */
+export function Table({ columns: [[title, nameOf], ...others], rows, keyOf, actions, empty }) {
+  if (!rows) return null;
+  if (rows.length === 0) return html`<p class="note">${empty}</p>`;
+  const line = (row) => html`
+    <tr key=${keyOf(row)}>
+      <th scope="row">${nameOf(row)}</th>
+      ${others.map(([label, of]) => html`<td data-label=${label}>${of(row)}</td>`)}
+      ${actions && html`<td><div class="actions">${actions(row)}</div></td>`}
+    </tr>
+  `;
+  return html`
+    <table class="items">
+      <thead>
+        <tr>
+          ${[[title], ...others].map(([label]) => html`<th scope="col">${label}</th>`)}
+          ${actions && html`<th scope="col"><span class="unseen">Actions</span></th>`}
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map(line)}
       </tbody>
     </table>
   `;

@@ -72,6 +72,16 @@ export function CreditWarning({ meter }) {
   return html`<${Problem} error=${{ message }} />`;
 }
 
+export function ThrottlingWarning({ id, meter }) {
+  const percent = meter?.Throughput?.PercentThrottled;
+  if (!percent) return null;
+  const lift = html`<code>openefs fs update ${id} --limits off</code> lifts those of the mode.`;
+  return html`<p class="problem">
+    A throughput limit delayed ${percent}% of the requests in the last 5 minutes.${' '}
+    ${meter.Settings.Enforced && lift}
+  </p>`;
+}
+
 const figure = (label, value, note) => html`
   <div class="figure">
     <dt>${label}</dt>

@@ -16,6 +16,7 @@ import urllib.error
 import urllib.request
 
 import dev
+import nfs
 
 try:
     from selenium import webdriver
@@ -107,7 +108,96 @@ class ConsoleTest(unittest.TestCase):
                 return line.find_element(By.TAG_NAME, "code").text
         return ""
 
+    def click(self, path):
+        WebDriverWait(self.browser, dev.PATIENCE_S, ignored_exceptions=[Exception]).until(
+            lambda browser: browser.find_element(By.XPATH, path).click() is None, f"nothing at {path}")
+
+    def tick(self, label):
+        self.click(f"//dialog//label[normalize-space()='{label}']")
+
+    def open_tab(self, label):
+        self.click(f"//nav[@class='tabs']/a[normalize-space()='{label}']")
+
+    def fill_in(self, button, *texts):
+        """Opens a dialog, types into its fields and submits it."""
+        self.press(button)
+        self.see("Cancel", "dialog")
+        self.type(Keys.TAB.join(texts))
+        self.submit()
+
+    def submit(self):
+        self.click("//dialog//button[@type='submit' and not(@disabled)]")
+        WebDriverWait(self.browser, dev.PATIENCE_S).until(
+            lambda browser: not browser.find_elements(By.CSS_SELECTOR, "dialog:not(:has(.problem))"))
+        self.assertEqual([open_one.text for open_one in self.browser.find_elements(By.TAG_NAME, "dialog")], [])
+
+    def open_new(self, name, tab):
+        """Returns the id of a new file system and its first mount target."""
+        made = json.loads(self.dev.run("fs", "create", name, "--json").stdout)
+        self.sign_in()
+        self.click(f"//a[normalize-space()='{name}']")
+        self.open_tab(tab)
+        return made["FileSystemId"], made["MountTargets"][0]
+
+    def mount(self, target):
+        return nfs.mount(target["IpAddress"], self.dev.nfs_port)
+
     # ---- Tests
+
+    def test_history(self):
+        _, target = self.open_new("graphed", "History")
+        with self.mount(target) as client:
+            self.assertEqual(client.write(b"file", bytes(360 << 10)), nfs.OK)
+        self.see("Written", ".graphs")
+        self.choose("range", "Last 6 hours")
+        self.see("peak 1.0 KiB/s", ".graphs .figure:nth-child(2)")  # in a period of 360 s
+        self.see("peak 368 KiB", ".graphs")
+        self.assert_quiet()
+
+    def test_tags(self):
+        made, _ = self.open_new("tagged", "Tags")
+        self.fill_in("Add tag", "cost centre+ä", "a/b")
+        self.assertIn({"Key": "cost centre+ä", "Value": "a/b"}, self.dev.client("efs").describe_tags(FileSystemId=made)["Tags"])
+        self.fill_in("Edit tag Name", Keys.END + "-again")
+        self.see("tagged-again", "h1")
+        self.fill_in("Remove tag cost centre+ä")
+        self.gone("a/b")
+        self.assert_quiet()
+
+    def test_policy(self):
+        _, target = self.open_new("guarded", "Policy")
+        self.press("Edit policy")
+        self.click("//textarea")
+        self.type(Keys.CONTROL + "a" + Keys.NULL + "{,}")
+        self.press("Save", "dialog")
+        self.see("line 1, column 2", "dialog .problem")
+        self.tick("Enforce read-only access by default")
+        self.press("Save", "dialog")
+        self.see("ClientMount", "pre")
+        with self.mount(target) as client:
+            dev.wait(lambda: client.write(b"file", b"x") != nfs.OK)
+            self.fill_in("Delete the policy")
+            self.see("No policy")
+            dev.wait(lambda: client.write(b"file", b"x") == nfs.OK)
+
+    def test_security_groups(self):
+        _, target = self.open_new("fenced", "Security groups")
+        self.fill_in("Create group", "office")
+        self.fill_in("Add rule to office", "10.9.0.0/16")
+        self.see("tcp 2049 from 10.9.0.0/16")
+        self.fill_in("Members of office", "10.9.0.1, 10.9.1.0/24")
+        self.press(f"Change the groups of {target['IpAddress']}")
+        self.tick("office")
+        self.tick("default")
+        self.submit()
+        group, = self.dev.client("efs").describe_mount_target_security_groups(MountTargetId=target["MountTargetId"])["SecurityGroups"]
+        self.assertIn("10.9.1.0/24", self.dev.run("security-group", "members", group).stdout)
+        self.fill_in("Remove the rule for 10.9.0.0/16")
+        self.gone("10.9.0.0/16")
+        self.assert_quiet()
+        self.press("Delete the group office")
+        self.press("Delete", "dialog")
+        self.see(group, "dialog .problem")  # it is in use
 
     def test_life_of_a_file_system(self):
         self.sign_in()
@@ -182,7 +272,8 @@ class ConsoleTest(unittest.TestCase):
         self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 0, "OverdueHours": 2, "UnindexedObjects": 9})
         for text in "used up", "2 hours behind the policy", "up to 9 objects not looked at yet":
             self.see(text)
-        self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 7 * 3600})
+        self.browser.execute_script("numbers = arguments[0]", {"CreditSecondsLeft": 7 * 3600, "PercentThrottled": 40})
+        self.see("A throughput limit delayed 40% of the requests")
         self.gone("Burst credits are")
         self.gone("Burst credits end")
 
