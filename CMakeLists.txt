@@ -21,6 +21,7 @@ openefs_library(control DEPS openefs_metadata openefs_datastore ${OPENEFS_CONTRO
 target_link_libraries(openefs_control PRIVATE Boost::url)
 include(Console)
 add_subdirectory(cli)
+include(Pgo)
 include(Package)
 
 if(OPENEFS_TESTS)

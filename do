@@ -35,7 +35,8 @@ usage() {
 ./do guest [CASE...]   build and run tests of a real Linux client in a guest
 ./do lab-test          build and run the lab's own test: Docker containers, a zone that dies under a real client
 ./do fuzz [SECONDS]    build and run every fuzzer, SECONDS each (60)
-./do package           build the Debian package: program, systemd units, manual page
+./do package [pgo]     build the Debian package: program, systemd units, manual page; pgo builds it with
+                       profile-guided optimization, which takes twice as long and needs root
 ./do format            format the sources; ./do format check only tells
 ./do lint [FILE...]    lint the given files, or all that tests/lint/exempt.txt does not list
 ./do clean             remove build/
@@ -152,8 +153,12 @@ case $command in
   lab-test) long_part lab ;;
   package)
     install_missing "${packages[@]}" "${package_packages[@]}"
-    build release openefs_package_files
-    (cd build/release && cpack >/dev/null && ls "$PWD"/openefs_*.deb)
+    if [[ ${1:-} == pgo ]]; then
+      install_missing llvm-16 lld-16 python3 iproute2
+      deploy/package/train
+    fi
+    build "${1:-release}" openefs_package_files
+    (cd "build/${1:-release}" && cpack >/dev/null && ls "$PWD"/openefs_*.deb)
     ;;
   fuzz) fuzz "$@" ;;
   format)
