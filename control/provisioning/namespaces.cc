@@ -135,7 +135,7 @@ absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, cons
       return removed.ok() ? made : removed.status();
     }
     file_system.set_fs_id(made->fs_id());
-    file_system.set_state(pb::EFS_AVAILABLE);
+    file_system.set_state(file_system.restoring() ? pb::EFS_CREATING : pb::EFS_AVAILABLE);
     metadata::RecordChange change;
     change.Replace(*record, file_system.SerializeAsString());
     const auto changed = records.Change(change);

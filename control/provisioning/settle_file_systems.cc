@@ -136,7 +136,9 @@ void SettleFileSystemsJob::Note(const metadata::Record& record) {
   pb::EfsFileSystem file_system;
   if (record.revision == 0 || !file_system.ParseFromString(record.value)) return;
   known_.insert(id);
-  if (file_system.state() != pb::EFS_AVAILABLE) open_.insert(record.key);
+  const bool awaits_restore = file_system.restoring() && file_system.fs_id() != 0 &&
+                              file_system.state() == pb::EFS_CREATING;
+  if (file_system.state() != pb::EFS_AVAILABLE && !awaits_restore) open_.insert(record.key);
 }
 
 absl::Status SettleFileSystemsJob::Follow(metadata::RecordStore& records) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 #include <vector>
+#include "control/backup/jobs.h"
 #include "control/groups/circuit_breaker.h"
 #include "control/groups/jobs.h"
 #include "control/keys/jobs.h"
@@ -31,6 +32,12 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeSampleMetersJob());
+  const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};
+  jobs.push_back(MakeScheduleBackupsJob());
+  jobs.push_back(MakeRunBackupsJob(backups));
+  jobs.push_back(MakeRunRestoresJob(backups));
+  jobs.push_back(MakeExpireBackupsJob());
+  jobs.push_back(MakePruneBackupsJob(root_key));
   jobs.push_back(MakeMeasureRebalancingJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
   jobs.push_back(MakeRotateMasterKeysJob(root_key));

@@ -45,6 +45,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckWritablePools();
   CheckRepairs();
   AdviseOnStorage();
+  CheckBackups();
   return std::move(findings_);
 }
 

@@ -31,6 +31,9 @@ class HealthChecks {
   void CheckRepairs();
   void AdviseOnStorage();
 
+  // backup_checks.cc
+  void CheckBackups();
+
   // health_checks.cc
   void CheckSetUp();
   void CheckHost(const ClusterHost& host);

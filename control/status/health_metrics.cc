@@ -21,6 +21,13 @@ void ExportVerdict(const ClusterVerdict& verdict) {
       .Set(static_cast<int64_t>(verdict.data));
 }
 
+void ExportBackupHealth(const BackupHealth& backups) {
+  metrics::GetGauge("openefs_backups_failed", "File systems whose last backup failed")
+      .Set(backups.failed.file_systems);
+  metrics::GetGauge("openefs_backups_late", "File systems whose backup has stalled for an hour")
+      .Set(backups.late.file_systems);
+}
+
 }  // namespace
 
 HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes metadata,
@@ -30,6 +37,7 @@ HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes met
   worker_.Start("health", pause_ms, [this, pause_ms, observer = std::move(observer)]() mutable {
     const Observation seen = observer.Observe();
     if (!worker_.signal()->Stopped()) ExportVerdict(JudgeCluster(seen));
+    if (seen.error.ok()) ExportBackupHealth(seen.backups);
     return pause_ms;
   });
 }

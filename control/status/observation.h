@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/pool.h"
+#include "control/backup/backup_health.h"
 #include "control/keys/root_key_state.h"
 #include "control/nodes/hosts.h"
 #include "control/repair/repair_backlog.h"
@@ -34,6 +35,7 @@ struct Observation {
   pb::FrontEndsResult front_ends;
   std::set<std::string> unused_zones;  // their One Zone pools are known to have no file system
   RootKeyState root_key;
+  BackupHealth backups;
   uint64_t held_blobs = 0;     // whose deletion waits for approval
   std::string missing_hosts;   // for which a new cluster waits
   std::string halted_restart;  // why a rolling restart has stopped

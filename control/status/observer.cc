@@ -81,6 +81,9 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto rebalancing = ReadRebalancing(records);
   if (!rebalancing.ok()) return rebalancing.status();
   seen.rebalancing = *rebalancing;
+  const auto backups = ReadBackupHealth(records, seen.state.time_ms());
+  if (!backups.ok()) return backups.status();
+  seen.backups = *backups;
   const auto halted = FindHaltedRestart(records, "");
   if (!halted.ok()) return halted.status();
   seen.halted_restart = *halted;

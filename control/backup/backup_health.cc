@@ -1,0 +1,48 @@
+#include "control/backup/backup_health.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "common/return_if_error.h"
+#include "control/backup/record_keys.h"
+#include "control/backup/recovery_points.h"
+#include "control/backup_engine/stores.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr uint32_t kMaxBackupProblems = 1'000;
+constexpr uint64_t kLateBackupMs = 60 * kBackupMinuteMs;
+
+void CountBackupProblem(Draft& draft, const std::string& job_key, BackupHealth::Problem& problem) {
+  if (++problem.file_systems > 1) return;
+  const auto job = draft.Find<pb::BackupJob>(job_key);
+  if (!job) return;
+  problem.example =
+      absl::StrCat(job->file_system(), " of account ", job->account(),
+                   job->message().empty() ? "" : ": ", absl::StripSuffix(job->message(), "."));
+}
+
+}  // namespace
+
+absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, uint64_t now_ms) {
+  Draft draft(records, /*again=*/false);
+  BackupHealth health;
+  health.lacks_store = draft.FindText(kCurrentBackupStore).empty();
+  for (const auto& failure : draft.List(backup_keys::kFailures, "", kMaxBackupProblems).records) {
+    CountBackupProblem(draft, failure.value, health.failed);
+  }
+  for (const auto& record :
+       draft.List(backup_keys::kBackupQueues, "", kMaxBackupProblems).records) {
+    const auto queue = draft.Parse<pb::BackupQueue>(record);
+    if (queue && !queue->jobs().empty() && now_ms > queue->progress_ms() + kLateBackupMs) {
+      CountBackupProblem(draft, queue->jobs(0), health.late);
+    }
+  }
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  return health;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,20 @@
+// Gives a restored file system the settings and access points of its source.
+#pragma once
+
+#include <string>
+
+#include "control/records/draft.h"
+#include "proto/backup.pb.h"
+
+namespace openefs::control {
+
+// Creates the next few access points and counts them in `job` and `file_system`, which the caller
+// stores. False: there was none left.
+bool RestoreNextAccessPoints(Draft& draft, const pb::BackupManifest& manifest, pb::BackupJob& job,
+                             pb::EfsFileSystem& file_system);
+
+// The policy then names the new file system and its access points, in `region`.
+void RestoreFileSystemSettings(const pb::BackupManifest& manifest, const pb::BackupJob& job,
+                               const std::string& region, pb::EfsFileSystem& file_system);
+
+}  // namespace openefs::control
