@@ -20,7 +20,7 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
     if (!ParseRecord(rows.Value(), &record)) continue;
     const BlobId id = rows.Key().Blob();
     // The extents of such a file system are not counted.
-    const uint32_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
+    const uint64_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
     entries_.push_back({id, record.blob_length(), record.references(), counted});
     ++reporter->report.blobs;
     const bool queued = record.queued_ms() != 0;

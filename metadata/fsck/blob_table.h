@@ -22,8 +22,8 @@ class BlobTable {
   struct Entry {
     BlobId id;
     uint32_t length = 0;
-    uint32_t said = 0;  // references by the record
-    uint32_t counted = 0;
+    uint64_t said = 0;  // references by the record
+    uint64_t counted = 0;
   };
   Entry* Find(BlobId id);
   void CheckCollectQueue(const KvSnapshot& snapshot, Reporter* reporter);

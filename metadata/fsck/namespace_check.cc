@@ -58,6 +58,8 @@ struct Counted {
   uint64_t archive_bytes = 0;
   uint64_t last_extent_end = 0;
   uint64_t delegations = 0;
+  uint64_t xattrs = 0;
+  uint64_t xattr_bytes = 0;
   // Sums over the entries by name and by cookie: equal where the two indices are.
   uint64_t names_sum = 0;
   uint64_t cookies_sum = 0;
@@ -91,6 +93,7 @@ class NamespaceCheck {
         names_(snapshot, fs, KeyTag::kDirentByName),
         cookies_(snapshot, fs, KeyTag::kDirentByCookie),
         extents_(snapshot, fs, KeyTag::kExtent),
+        xattrs_(snapshot, fs, KeyTag::kXattr),
         orphans_(snapshot, fs, KeyTag::kOrphan),
         opens_(snapshot, fs, KeyTag::kStateByFile),
         delegations_(snapshot, fs, KeyTag::kDelegationByFile) {}
@@ -100,7 +103,7 @@ class NamespaceCheck {
     while (!reporter_.ended()) {
       const InodeId next =
           std::min({inode_rows_.inode(), names_.inode(), cookies_.inode(), extents_.inode(),
-                    orphans_.inode(), opens_.inode(), delegations_.inode()});
+                    xattrs_.inode(), orphans_.inode(), opens_.inode(), delegations_.inode()});
       if (next == std::numeric_limits<InodeId>::max()) break;
       CheckOne(next);
     }
@@ -152,7 +155,7 @@ class NamespaceCheck {
   pb::UsageRecord usage_;
   uint64_t idle_files_ = 0;  // rows of the life cycle's index that inodes account for
   // In step, inode by inode.
-  Cursor inode_rows_, names_, cookies_, extents_, orphans_, opens_, delegations_;
+  Cursor inode_rows_, names_, cookies_, extents_, xattrs_, orphans_, opens_, delegations_;
 };
 
 void NamespaceCheck::LoadInodes() {
@@ -180,6 +183,10 @@ void NamespaceCheck::CheckOne(InodeId inode) {
   names_.ForEach(inode, &reporter_, [&] { ReadName(inode, &counted); });
   cookies_.ForEach(inode, &reporter_, [&] { ReadCookie(inode, known, &counted); });
   extents_.ForEach(inode, &reporter_, [&] { ReadExtent(inode, known, &counted); });
+  xattrs_.ForEach(inode, &reporter_, [&] {
+    ++counted.xattrs;
+    counted.xattr_bytes += xattrs_.Key().Rest().size() + xattrs_.Value().size();
+  });
   orphans_.ForEach(inode, &reporter_, [&] { ReadOrphan(&uses); });
   opens_.ForEach(inode, &reporter_, [&] { uses.open = true; });
   delegations_.ForEach(inode, &reporter_, [&] { ++counted.delegations; });
@@ -193,6 +200,10 @@ void NamespaceCheck::CheckOne(InodeId inode) {
     Problem(inode, "has ", counted.delegations, " delegations, its record says ",
             record->delegations());
   }
+  if (record->xattr_count() != counted.xattrs || record->xattr_bytes() != counted.xattr_bytes) {
+    Problem(inode, "has ", counted.xattrs, " extended attributes of ", counted.xattr_bytes,
+            " bytes, its record says ", record->xattr_count(), " of ", record->xattr_bytes());
+  }
   if (record->type() == pb::DIRECTORY) {
     CheckDirectory(inode, *record, counted);
   } else {
@@ -205,6 +216,7 @@ void NamespaceCheck::CheckOne(InodeId inode) {
 // Rows of an inode that is not there.
 void NamespaceCheck::CheckNothing(InodeId inode, const Uses& uses, const Counted& counted) {
   if (counted.names > 0) Problem(inode, counted.names, " names in a directory that does not exist");
+  if (counted.xattrs > 0) Problem(inode, "extended attribute of an inode that does not exist");
   if (counted.cookies > 0) {
     Problem(inode, counted.cookies, " cookies of a directory that does not exist");
   }

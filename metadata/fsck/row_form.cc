@@ -31,6 +31,7 @@ bool IsNumber(absl::string_view value) { return value.size() == 8; }
 bool AreTwoNumbers(absl::string_view value) { return value.size() == 16; }
 bool IsEmptyOrNumber(absl::string_view value) { return IsEmpty(value) || IsNumber(value); }
 bool AreRangeCounts(absl::string_view value) { return RangeCounts::Decode(value).has_value(); }
+bool IsXattrValue(absl::string_view value) { return value.size() <= kMaxXattrValueBytes; }
 bool IsRecordKey(absl::string_view value) {
   const bool text = value.find('\xff') == absl::string_view::npos;  // which UTF-8 never has
   return text && !value.empty() && value.size() <= kMaxRecordKeyBytes;
@@ -43,6 +44,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kDirentByName, false, 9, 8 + kMaxNameBytes, Parses<pb::DirentRecord>},
     {KeyTag::kDirentByCookie, false, 16, 16, Parses<pb::DirentRecord>},
     {KeyTag::kExtent, false, 16, 16, Parses<pb::ExtentRecord>},
+    {KeyTag::kXattr, false, 9, 8 + kMaxXattrNameBytes, IsXattrValue},
     {KeyTag::kOrphan, false, 8, 8, IsEmptyOrNumber},
     {KeyTag::kUsage, false, 0, 0, Parses<pb::UsageRecord>},
     {KeyTag::kInodeCounter, false, 4, 4, IsNumber},

@@ -21,6 +21,13 @@ uint64_t Fingerprint(const pb::Credentials& credentials, const pb::Operation& op
     const pb::WriteCommit& write = operation.write_commit();
     return Crc64(write.inline_data(), OfWrite(user, write.offset(), write.length()));
   }
+  // Front-ends hear of a new data key at different times.
+  if (operation.has_copy_range() || operation.has_clone_range()) {
+    const pb::SharedRange& range = operation.has_copy_range() ? operation.copy_range().range()
+                                                              : operation.clone_range().range();
+    const auto kind = static_cast<uint64_t>(operation.kind_case());
+    return Crc64(range.SerializeAsString(), Crc64(kind, user));
+  }
   // Whether a client can be called back each front-end knows for itself.
   if (operation.open().delegate_for_ms() != 0) {
     pb::Operation as_it_came = operation;

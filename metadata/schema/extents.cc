@@ -14,12 +14,6 @@
 namespace openefs::metadata {
 namespace {
 
-struct Extent {
-  uint64_t begin = 0;
-  uint64_t end = 0;
-  pb::ExtentRecord record;
-};
-
 // An extent stands under the offset where it ends; its record has the length.
 void PlaceAt(uint64_t end, Extent* extent) {
   OPENEFS_CHECK(extent->record.length() <= end);
@@ -299,6 +293,37 @@ uint64_t WriteBlobExtent(FileData data, uint64_t offset, const pb::NewBlob& blob
   return fresh.end - fresh.begin;
 }
 
+Extent ClipExtent(const Extent& whole, uint64_t begin, uint64_t end) {
+  return Part(whole, std::max(begin, whole.begin), std::min(end, whole.end));
+}
+
+void ReplaceExtents(FileData data, uint64_t begin, uint64_t end, std::vector<Extent> extents,
+                    bool staged) {
+  NextGeneration(data);
+  for (const Extent& extent : extents) {
+    if (extent.record.has_blob()) AddBlobReference(data.txn, extent.record.blob());
+  }
+  if (!staged) (void)MakeRoom(data, begin, end, false, UINT64_MAX);
+  for (Extent& extent : extents) {
+    extent.record.set_generation(staged ? 0 : data.record.data_generation());
+    Put(data, extent);
+    Count(data, extent.record, 1);
+  }
+}
+
+bool PunchExtents(FileData data, uint64_t begin, uint64_t end, uint64_t max_extents) {
+  pb::PunchedRange& punched = *data.record.mutable_punched();
+  const bool resumes = punched.data_generation() == data.record.data_generation() &&
+                       punched.begin() <= begin && begin < punched.end() && punched.end() < end;
+  NextGeneration(data);
+  punched.set_end(MakeRoom(data, resumes ? punched.end() : begin, end, false, max_extents).end);
+  punched.set_begin(begin);
+  punched.set_data_generation(data.record.data_generation());
+  if (punched.end() < end) return false;
+  data.record.clear_punched();
+  return true;
+}
+
 bool TruncateExtents(FileData data, uint64_t size) {
   std::vector<Extent> beyond = Collect(data, size, UINT64_MAX, kMaxExtentsPerEntry + 1);
   if (beyond.empty()) return true;
@@ -373,6 +398,7 @@ bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRec
   const std::string key = keys::Purge(fs, inode);
   pb::PurgeRecord purge;
   if (!txn.GetRecord(key, &purge)) return true;
+  purge.clear_clone();  // it loses its extents
   pb::InodeRecord gone;
   gone.set_data_bytes(UINT64_MAX);  // of a file that is gone nobody counts the bytes
   FileData data{txn, fs, inode, record != nullptr ? *record : gone, now_ms};

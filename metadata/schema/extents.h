@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "common/ids.h"
@@ -31,6 +32,12 @@ inline constexpr size_t kExtentPageBytes = 4'096;
 inline constexpr size_t kMaxExtentsPerRead = 1'024;
 // Truncations of one file whose extents are not yet freed. Each READ looks at all of them.
 inline constexpr int kMaxCuts = 8;
+
+struct Extent {
+  uint64_t begin = 0;
+  uint64_t end = 0;
+  pb::ExtentRecord record;
+};
 
 // One file's bytes under change. The record's data_bytes, data_generation and cuts are kept; size
 // and times are the caller's, and so is storing it.
@@ -54,6 +61,17 @@ struct FileData {
 // The same with a blob of which the extent uses all. It must not be doomed.
 [[nodiscard]] uint64_t WriteBlobExtent(FileData data, uint64_t offset, const pb::NewBlob& blob,
                                        uint64_t max_extents);
+
+// The part of an extent that lies in [begin, end), which must overlap it.
+Extent ClipExtent(const Extent& whole, uint64_t begin, uint64_t end);
+
+// Puts `extents`, and holes between them, in place of [begin, end). The caller has bounded the
+// extents that are there. `staged` extents go into an empty range, and any cut covers them.
+void ReplaceExtents(FileData data, uint64_t begin, uint64_t end, std::vector<Extent> extents,
+                    bool staged);
+
+// Makes [begin, end) a hole. False: it stopped after `max_extents`, and the same call goes on.
+[[nodiscard]] bool PunchExtents(FileData data, uint64_t begin, uint64_t end, uint64_t max_extents);
 
 // Everything from `size` on goes. False: too many cuts wait already; nothing was done.
 [[nodiscard]] bool TruncateExtents(FileData data, uint64_t size);

@@ -24,6 +24,12 @@ ScopeKind ReachOf(const pb::Operation& operation) {
   switch (operation.kind_case()) {
     case pb::Operation::kWriteCommit:
     case pb::Operation::kSetAttr:
+    case pb::Operation::kSetXattr:
+    case pb::Operation::kRemoveXattr:
+    case pb::Operation::kAllocate:
+    case pb::Operation::kDeallocate:
+    case pb::Operation::kCopyRange:
+    case pb::Operation::kCloneRange:
     case pb::Operation::kCreate:
     case pb::Operation::kLink:
     case pb::Operation::kCommitMerge:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include "metadata/rules.h"
 
 namespace openefs::metadata {
 namespace {
@@ -25,7 +26,8 @@ void FrontEndTable::Reset(int64_t now_ms) {
   zone_heard_ms_.clear();
 }
 
-pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms) {
+pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms,
+                                        uint32_t rules) {
   MutexLock lock(mu_);
   ForgetSilent(now_ms);
   const pb::FrontEnd& self = heartbeat.self();
@@ -38,9 +40,13 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
   if (!entry.left) {
     entry.left = heartbeat.leaving();
     entry.told = self;
+    // An old build that comes back after an upgrade would fail the NFSv4.2 mounts that it took
+    // over.
+    const bool is_outdated = rules >= kRulesMinorTwo && self.known_rules() < kRulesMinorTwo;
+    if (is_outdated) entry.told.set_holds_addresses(false);
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);
-    if (!HasLostLink(self)) zone_heard_ms_[self.az()] = now_ms;
+    if (!HasLostLink(self) && !is_outdated) zone_heard_ms_[self.az()] = now_ms;
   }
   pb::OperationResult result = Answer(now_ms);
   for (const auto& [id, other] : front_ends_) {

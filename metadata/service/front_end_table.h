@@ -36,7 +36,8 @@ class FrontEndTable {
   void Reset(int64_t now_ms);
 
   // FS_RESOURCE: there are too many.
-  pb::OperationResult Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms);
+  pb::OperationResult Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms,
+                           uint32_t rules = 0);
   pb::OperationResult List(int64_t now_ms, bool with_clients = true);
   // A control node has asked for a job lease. Lists report how long ago that was.
   void NoteControlNode(int64_t now_ms);

@@ -19,6 +19,7 @@
 #include "metadata/state/inode.h"
 #include "metadata/state/meter_table.h"
 #include "metadata/state/replay_key.h"
+#include "metadata/state/shard_choice.h"
 
 namespace openefs::metadata {
 namespace {
@@ -185,7 +186,13 @@ SharedRequest Group::WithoutNews(SharedRequest request) const {
 
 void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
-  if (TooNew(*request)) return done(OneResult(pb::FS_NOTSUPP));
+  if (TooNew(*request)) {
+    // Shard 0 has accepted a mount of NFSv4.2, so the upgrade is on its way to this group.
+    if (ShardNumber(request->fs_id()) != 0 &&
+        std::ranges::any_of(request->operations(), IsOfMinorTwo))
+      return done(absl::UnavailableError("the group has not been upgraded yet"));
+    return done(OneResult(pb::FS_NOTSUPP));
+  }
   if (const std::optional<Topic> topic = PolledTopic(*request)) {
     return LongPoll(*topic, std::move(request), std::move(done));
   }
@@ -326,7 +333,7 @@ void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationRe
   if (parts_.id != kSystemGroup) return result->set_error(pb::FS_NOTSUPP);
   *result = operation.has_list_front_ends()
                 ? front_ends_.List(NowMs(), !operation.list_front_ends().without_clients())
-                : front_ends_.Hear(operation.front_end_heartbeat(), NowMs());
+                : front_ends_.Hear(operation.front_end_heartbeat(), NowMs(), machine_.rules());
 }
 
 void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {

@@ -19,6 +19,10 @@ bool MayAdd(const pb::Operation& operation) {
     case pb::Operation::kCreate:
     case pb::Operation::kLink:
     case pb::Operation::kWriteCommit:
+    case pb::Operation::kSetXattr:
+    case pb::Operation::kAllocate:
+    case pb::Operation::kCopyRange:
+    case pb::Operation::kCloneRange:
     case pb::Operation::kApplyLifecycle:  // a row for every file
     case pb::Operation::kTakeRows:
       return true;

@@ -51,6 +51,7 @@ uint64_t BytesToRead(const pb::Operation& operation) {
     case pb::Operation::kGetAttr:
     case pb::Operation::kAccess:
     case pb::Operation::kReadLink:
+    case pb::Operation::kGetXattr:
     case pb::Operation::kGetSession:
     case pb::Operation::kCheckClient:
     case pb::Operation::kListRecalls:
@@ -89,11 +90,19 @@ bool LooksAtLapsed(const pb::Operation& operation) {
     case pb::Operation::kRename:
     case pb::Operation::kLink:
     case pb::Operation::kSetAttr:
+    case pb::Operation::kSetXattr:
+    case pb::Operation::kRemoveXattr:
+    case pb::Operation::kAllocate:
+    case pb::Operation::kDeallocate:
+    case pb::Operation::kCopyRange:
+    case pb::Operation::kCloneRange:
       return true;
     case pb::Operation::kWriteCommit:
       return StandsForNoOpen(operation.write_commit().stateid());
     case pb::Operation::kReadPlan:
       return StandsForNoOpen(operation.read_plan().stateid());
+    case pb::Operation::kSeek:
+      return StandsForNoOpen(operation.seek().stateid());
     default:
       return false;
   }
@@ -121,8 +130,8 @@ bool IsSmallRead(const pb::SegmentRequest& request) {
 
 bool MayBeShortRead(const pb::SegmentRequest& request) {
   return std::ranges::all_of(request.operations(), [](const pb::Operation& operation) {
-    return operation.has_read_dir() || operation.has_read_plan() || AboutFrontEnds(operation) ||
-           BytesToRead(operation) == 0;
+    return operation.has_read_dir() || operation.has_read_plan() || operation.has_seek() ||
+           operation.has_list_xattrs() || AboutFrontEnds(operation) || BytesToRead(operation) == 0;
   });
 }
 

@@ -11,6 +11,7 @@
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
 #include "metadata/schema/versions.h"
+#include "metadata/schema/xattrs.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
@@ -31,6 +32,7 @@ uint64_t MeteredBytes(const pb::InodeRecord& record) {
   } else if (record.type() == pb::DIRECTORY) {
     bytes = record.size();
   }
+  bytes += record.xattr_bytes();
   return std::max(metering::RoundUp(bytes, metering::kBlockBytes), metering::kBlockBytes);
 }
 
@@ -228,6 +230,7 @@ void StoreInode(Transaction& txn, Inode* inode) {
 }
 
 void DeleteInode(OperationContext& context, Inode* inode) {
+  DeleteXattrs(context.txn, inode->fs, inode->id, inode->record);
   if (inode->IsRegular()) {
     const FileData data = DataOf(context, inode);
     FreeAllExtents(data);

@@ -51,7 +51,8 @@ std::optional<uint16_t> ShardOfOperation(FileSystemId fs, const pb::Operation& o
       if (operation.refuse_write().error() == pb::FS_NOT_SAME) return std::nullopt;
       return ShardOfFile(fs, registers.current());
     default:
-      const bool is_of_sessions = operation.kind_case() >= pb::Operation::kExchangeId;
+      const bool is_of_sessions =
+          operation.kind_case() >= pb::Operation::kExchangeId && !IsOfMinorTwo(operation);
       return is_of_sessions ? 0 : ShardOfFile(fs, registers.current());
   }
 }

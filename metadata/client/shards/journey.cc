@@ -42,7 +42,8 @@ void Count(const pb::Detour& detour) {
 // A client that only looks at names and attributes leaves no trace in a shard.
 bool NeedsSession(const pb::SegmentRequest& request) {
   const auto names_state = [](const pb::Operation& operation) {
-    return operation.has_read_plan() || operation.has_lock_test() || operation.has_test_stateid();
+    return operation.has_read_plan() || operation.has_seek() || operation.has_lock_test() ||
+           operation.has_test_stateid();
   };
   return request.tell_overtaken() || SegmentMutates(request) ||
          std::ranges::any_of(request.operations(), names_state);

@@ -26,9 +26,14 @@
 #include "metadata/ops/cluster/remove_file_system.h"
 #include "metadata/ops/cluster/set_node_status.h"
 #include "metadata/ops/cluster/set_rebuild_time.h"
+#include "metadata/ops/io/allocate.h"
+#include "metadata/ops/io/clone_range.h"
+#include "metadata/ops/io/copy_range.h"
+#include "metadata/ops/io/deallocate.h"
 #include "metadata/ops/io/note_access.h"
 #include "metadata/ops/io/read_plan.h"
 #include "metadata/ops/io/refuse_write.h"
+#include "metadata/ops/io/seek.h"
 #include "metadata/ops/io/write_commit.h"
 #include "metadata/ops/maintenance/apply_lifecycle.h"
 #include "metadata/ops/maintenance/check_blobs.h"
@@ -103,6 +108,10 @@
 #include "metadata/ops/shards/read_shard.h"
 #include "metadata/ops/shards/share_session.h"
 #include "metadata/ops/shards/spread_directory.h"
+#include "metadata/ops/xattrs/get_xattr.h"
+#include "metadata/ops/xattrs/list_xattrs.h"
+#include "metadata/ops/xattrs/remove_xattr.h"
+#include "metadata/ops/xattrs/set_xattr.h"
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
@@ -120,20 +129,24 @@ using AllOperations = OperationList<
     AdmitGuestOp,
     AdvanceMigrationOp,
     AdvanceMovesOp,
+    AllocateOp,
     ApplyLifecycleOp,
     BeginMigrationOp,
     BeginMovesOp,
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
+    CloneRangeOp,
     CloseOp,
     CommitMergeOp,
     CondemnBlobsOp,
     ConfirmClientIdOp,
+    CopyRangeOp,
     CreateOp,
     CreateFileSystemOp,
     CreateSessionOp,
     CreateShardsOp,
+    DeallocateOp,
     DefinePlacementGroupOp,
     DelegReturnOp,
     DestroyClientIdOp,
@@ -157,6 +170,7 @@ using AllOperations = OperationList<
     GetClusterStateOp,
     GetFileOp,
     GetSessionOp,
+    GetXattrOp,
     LinkOp,
     ListCollectableOp,
     ListDueFilesOp,
@@ -167,6 +181,7 @@ using AllOperations = OperationList<
     ListRecallsOp,
     ListRecordChangesOp,
     ListRepairsOp,
+    ListXattrsOp,
     LockOp,
     LockTestOp,
     LookupOp,
@@ -196,15 +211,18 @@ using AllOperations = OperationList<
     ReleaseLockOwnerOp,
     RemoveFileSystemOp,
     RemoveOp,
+    RemoveXattrOp,
     RenameOp,
     RestoreFileOp,
     SaveFileOp,
+    SeekOp,
     SendRowsOp,
     SetAttrOp,
     SetClientIdOp,
     SetNodeStatusOp,
     SetRebuildTimeOp,
     SetResidenceOp,
+    SetXattrOp,
     ShareSessionOp,
     SpreadDirectoryOp,
     TakeRowsOp,

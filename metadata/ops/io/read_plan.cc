@@ -3,36 +3,21 @@
 #include <algorithm>
 
 #include "common/limits.h"
-#include "metadata/ops/namespace/permission.h"
+#include "metadata/ops/io/file_data.h"
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/lifecycle.h"
-#include "metadata/state/access_check.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
-namespace {
-
-// Who may execute a file may have it read to him: that is how a client runs a program of mode 0111.
-pb::FsError CheckRead(const OperationContext& context, const Inode& inode) {
-  const bool allowed = Granted(context.credentials, inode.record, kMayRead | kMayExecute) != 0;
-  return allowed ? pb::FS_OK : pb::FS_ACCESS;
-}
-
-}  // namespace
 
 pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
                               pb::OperationResult* result) {
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
-  if (pb::FsError error = RequireRegular(inode); error != pb::FS_OK) return error;
-  bool checked = false;
-  pb::FsError state = CheckIoState(context, request.stateid(), inode.Ref(), false, &checked);
-  if (state != pb::FS_OK) return state;
-  if (!checked) {
-    if (pb::FsError error = CheckRead(context, inode); error != pb::FS_OK) return error;
-  }
+  const pb::FsError allowed = CheckMayReadData(context, request.stateid(), inode);
+  if (allowed != pb::FS_OK) return allowed;
   const uint64_t size = inode.record.size();
   const uint64_t begin = std::min(request.offset(), size);
   const uint64_t count = std::min<uint64_t>(std::min(request.count(), kMaxIoBytes), size - begin);

@@ -1,14 +1,11 @@
 #include "metadata/ops/io/write_commit.h"
 
-#include <algorithm>
-
 #include "common/limits.h"
+#include "metadata/ops/io/file_data.h"
 #include "metadata/ops/io/new_blob.h"
-#include "metadata/ops/namespace/permission.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
-#include "metadata/state/access_check.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/inode.h"
@@ -25,14 +22,6 @@ pb::FsError CheckRequest(const pb::WriteCommit& request) {
   const bool fits =
       request.offset() <= kMaxFileBytes && request.length() <= kMaxFileBytes - request.offset();
   return fits ? pb::FS_OK : pb::FS_FBIG;
-}
-
-pb::FsError CheckWrite(OperationContext& context, const pb::Stateid& stateid, const Inode& inode) {
-  if (pb::FsError error = RequireRegular(inode); error != pb::FS_OK) return error;
-  bool checked = false;
-  pb::FsError state = CheckIoState(context, stateid, inode.Ref(), true, &checked);
-  if (state != pb::FS_OK || checked) return state;
-  return CheckMode(context.credentials, inode.record, kMayWrite);
 }
 
 // Returns how many bytes are written now.
@@ -58,7 +47,7 @@ pb::FsError WriteCommitOp::Apply(OperationContext& context, const Request& reque
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
   if (pb::FsError error = CheckRequest(request); error != pb::FS_OK) return error;
-  pb::FsError allowed = CheckWrite(context, request.stateid(), inode);
+  pb::FsError allowed = CheckMayWriteData(context, request.stateid(), inode);
   if (allowed == pb::FS_OK && request.length() > 0) allowed = YieldDelegations(context, &inode);
   if (allowed != pb::FS_OK) return allowed;
   pb::WriteResult* write = result->mutable_write();
@@ -70,11 +59,8 @@ pb::FsError WriteCommitOp::Apply(OperationContext& context, const Request& reque
   write->set_count(request.length());
   if (request.length() == 0) return pb::FS_OK;  // POSIX: no bytes, no change
   const uint64_t written = PutData(context, request, &inode);
-  const uint64_t end = request.offset() + written;
-  inode.record.set_size(std::max(inode.record.size(), end));
-  inode.record.set_mode(ModeAfterDataChange(context.credentials, inode.record.mode()));
-  TouchContents(context.environment, &inode);
-  StoreInode(context.txn, &inode);
+  const pb::FsError stored = FinishDataChange(context, request.offset() + written, &inode);
+  if (stored != pb::FS_OK) return stored;
   // Over very many extents it takes several entries. Others may see a part of it meanwhile, as they
   // may of any WRITE that is not answered yet.
   return written < request.length() ? GoOnLater(context) : pb::FS_OK;

@@ -7,6 +7,7 @@
 #include "common/shards.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/xattrs.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/guest_table.h"
 #include "metadata/state/meter_table.h"
@@ -201,6 +202,7 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
   const bool done = (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
                     !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs);
+  if (done) DeleteXattrs(context.txn, fs, kRootInode, root.record);
   if (done) RemoveRoot(context.txn, fs);
   result->mutable_purge()->set_more(!done);
   return pb::FS_OK;

@@ -5,6 +5,8 @@
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
+#include "metadata/schema/staged_clone.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/orphans.h"
@@ -20,15 +22,29 @@ struct Queued {
   InodeId inode;
 };
 
+Queued QueuedAt(absl::string_view row) {
+  KeyReader key(row);
+  key.SkipPrefix();
+  return {key.U64(), key.U64()};
+}
+
+bool IsTargetOfRunningClone(OperationContext& context, const KvIterator& row) {
+  const auto purge = ParseStored<pb::PurgeRecord>(row.Key(), row.Value());
+  const Queued queued = QueuedAt(row.Key());
+  Inode inode;
+  return purge.has_clone() && FindInode(context.txn, queued.fs, queued.inode, &inode) &&
+         IsCloneRunning(DataOf(context, &inode), purge.clone());
+}
+
 // False: the queue has nothing of the file systems that the group serves.
-bool FirstQueued(const OperationContext& context, Queued* first) {
+bool FirstQueued(OperationContext& context, Queued* first) {
   const auto it = ScanServed(context, KeyTag::kPurgeQueue,
                              keys::Prefix(keys::kClusterWide, KeyTag::kPurgeQueue));
+  for (; it->Valid() && IsTargetOfRunningClone(context, *it); it->Next()) {
+    if (MustPause(context)) return false;  // the files behind thousands of clones wait
+  }
   if (!it->Valid()) return false;
-  KeyReader key(it->Key());
-  key.SkipPrefix();
-  first->fs = key.U64();
-  first->inode = key.U64();
+  *first = QueuedAt(it->Key());
   return true;
 }
 

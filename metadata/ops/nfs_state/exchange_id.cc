@@ -14,10 +14,12 @@ namespace {
 
 constexpr uint32_t kFirstSequence = 1;
 
-void Answer(const pb::ClientRecord& client, pb::OperationResult* result) {
+void Answer(const OperationContext& context, const pb::ClientRecord& client,
+            pb::OperationResult* result) {
   result->mutable_exchange_id()->set_client_id(client.client_id());
   result->mutable_exchange_id()->set_sequence_id(client.sequence_id());
   result->mutable_exchange_id()->set_confirmed(client.confirmed());
+  result->mutable_exchange_id()->set_serves_minor_two(context.environment.rules >= kRulesMinorTwo);
 }
 
 // An unconfirmed client that takes the place of an older unconfirmed one (18.35.4 cases 1, 4, 5).
@@ -33,7 +35,7 @@ pb::FsError AddUnconfirmed(OperationContext& context, const pb::ExchangeId& requ
   if (context.environment.rules >= kRulesNameClashes) client.set_address(request.address());
   pb::FsError error = InsertIncarnation(context, &client);
   if (error != pb::FS_OK) return error;
-  Answer(client, result);
+  Answer(context, client, result);
   return pb::FS_OK;
 }
 
@@ -45,7 +47,7 @@ pb::FsError Update(OperationContext& context, const pb::ExchangeId& request,
   if (confirmed->uid() != context.credentials.uid()) return pb::FS_PERM;
   confirmed->set_implementation(request.implementation());
   PutClient(context.txn, *confirmed);
-  Answer(*confirmed, result);
+  Answer(context, *confirmed, result);
   return pb::FS_OK;
 }
 
@@ -78,7 +80,7 @@ pb::FsError ExchangeIdOp::Apply(OperationContext& context, const Request& reques
     // Case 5, the client restarted: its old state goes when the new incarnation is confirmed.
     return AddUnconfirmed(context, request, owner_id, result);
   }
-  Answer(*confirmed, result);  // case 2
+  Answer(context, *confirmed, result);  // case 2
   return pb::FS_OK;
 }
 

@@ -63,8 +63,10 @@ bool AnswerFromVerdict(const OperationContext& context, const pb::Operation& ope
 }
 
 bool HasAdded(const pb::Operation& operation, const pb::OperationResult& result) {
+  if (operation.has_clone_range() && result.error() == pb::FS_DELAY) return true;  // it has staged
   const bool adds = operation.has_create() || operation.has_link() ||
-                    operation.has_write_commit() || result.open().created();
+                    operation.has_write_commit() || operation.has_set_xattr() ||
+                    operation.has_allocate() || result.has_copy() || result.open().created();
   return adds && result.error() == pb::FS_OK;
 }
 

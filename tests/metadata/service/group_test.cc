@@ -479,6 +479,7 @@ TEST_CASE("only a leader that proves it says who holds addresses") {
   pb::FrontEndHeartbeat* heartbeat = request.add_operations()->mutable_front_end_heartbeat();
   heartbeat->mutable_self()->set_id(7);
   heartbeat->mutable_self()->set_holds_addresses(true);
+  heartbeat->mutable_self()->set_known_rules(kNewestRules);
   const pb::FrontEndsResult first = h.One(request.operations(0)).front_ends();
   CHECK_FALSE(first.complete());
   REQUIRE(first.front_ends_size() == 1);

@@ -1,0 +1,20 @@
+// REMOVEXATTR (RFC 8276 8.4.4). FS_NOXATTR, FS_PERM, FS_ACCESS, and those of CheckXattr.
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+#include "metadata/state/delegations.h"
+
+namespace openefs::metadata {
+
+struct RemoveXattrOp {
+  using Request = pb::RemoveXattr;
+  static constexpr bool kMutating = true;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesMinorTwo;
+  static constexpr uint64_t kMaxRows = kRowsOfDelegations + kFewRows;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata
