@@ -1,4 +1,5 @@
-// The constants of NFSv4.1 under the names of RFC 5662, plus those of 4.0 (RFC 7531) that differ.
+// The constants of NFSv4.1 under the names of RFC 5662, plus those of 4.0 (RFC 7531) that differ,
+// and those of 4.2 (RFC 7863, RFC 8276) that are served.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@ namespace openefs::nfs4 {
 
 inline constexpr uint32_t kNfsProgram = 100003;
 inline constexpr uint32_t kNfsVersion = 4;
+inline constexpr uint32_t kMaxMinorVersion = 2;
 inline constexpr uint32_t kProcNull = 0;
 inline constexpr uint32_t kProcCompound = 1;
 
@@ -131,6 +133,9 @@ enum nfsstat4 : uint32_t {
   NFS4ERR_REJECT_DELEG = 10085,
   NFS4ERR_RETURNCONFLICT = 10086,
   NFS4ERR_DELEG_REVOKED = 10087,
+  NFS4ERR_UNION_NOTSUPP = 10090,
+  NFS4ERR_NOXATTR = 10095,
+  NFS4ERR_XATTR2BIG = 10096,
 };
 
 enum nfs_opnum4 : uint32_t {
@@ -190,6 +195,15 @@ enum nfs_opnum4 : uint32_t {
   OP_WANT_DELEGATION = 56,
   OP_DESTROY_CLIENTID = 57,
   OP_RECLAIM_COMPLETE = 58,
+  OP_ALLOCATE = 59,
+  OP_COPY = 60,
+  OP_DEALLOCATE = 62,
+  OP_SEEK = 69,
+  OP_CLONE = 71,
+  OP_GETXATTR = 72,
+  OP_SETXATTR = 73,
+  OP_LISTXATTRS = 74,
+  OP_REMOVEXATTR = 75,
   OP_ILLEGAL = 10044,
 };
 
@@ -283,6 +297,8 @@ enum fattr4_number : uint32_t {
   FATTR4_MODE_SET_MASKED = 74,
   FATTR4_SUPPATTR_EXCLCREAT = 75,
   FATTR4_FS_CHARSET_CAP = 76,
+  FATTR4_CLONE_BLKSIZE = 77,
+  FATTR4_XATTR_SUPPORT = 82,
 };
 
 enum : uint32_t {
@@ -292,6 +308,20 @@ enum : uint32_t {
   ACCESS4_EXTEND = 0x08,
   ACCESS4_DELETE = 0x10,
   ACCESS4_EXECUTE = 0x20,
+  ACCESS4_XAREAD = 0x40,
+  ACCESS4_XAWRITE = 0x80,
+  ACCESS4_XALIST = 0x100,
+};
+
+enum : uint32_t {
+  NFS4_CONTENT_DATA = 0,
+  NFS4_CONTENT_HOLE = 1,
+  NL4_NAME = 1,
+  NL4_URL = 2,
+  NL4_NETADDR = 3,
+  SETXATTR4_EITHER = 0,
+  SETXATTR4_CREATE = 1,
+  SETXATTR4_REPLACE = 2,
 };
 
 enum : uint32_t {
@@ -340,6 +370,7 @@ enum : uint32_t {
 enum : uint32_t {
   EXCHGID4_FLAG_SUPP_MOVED_REFER = 0x00000001,
   EXCHGID4_FLAG_SUPP_MOVED_MIGR = 0x00000002,
+  EXCHGID4_FLAG_SUPP_FENCE_OPS = 0x00000004,
   EXCHGID4_FLAG_BIND_PRINC_STATEID = 0x00000100,
   EXCHGID4_FLAG_USE_NON_PNFS = 0x00010000,
   EXCHGID4_FLAG_USE_PNFS_MDS = 0x00020000,

@@ -97,15 +97,19 @@ void DecimalOf(const AttributeSource& source, xdr::Writer& writer) {
   EncodeDecimal((source.attributes.*getter)(), writer);
 }
 
+// RFC 8881 5.7 ends with fs_charset_cap.
+constexpr uint32_t kMinorOneLastWord = (2u << FATTR4_FS_CHARSET_CAP % 32) - 1;
+
 // RFC 7530 5.6 and 5.7 end with mounted_on_fileid.
 AttributeMask KnownTo(const AttributeSource& source, AttributeMask mask) {
   static_assert(FATTR4_MOUNTED_ON_FILEID < 56 && FATTR4_SUPPATTR_EXCLCREAT >= 64);
   if (source.minor_version == 0) mask.words[2] = 0;
+  if (source.minor_version == 1) mask.words[2] &= kMinorOneLastWord;
   return mask;
 }
 
 void EncodeSupported(const AttributeSource& source, xdr::Writer& writer) {
-  EncodeAttributeMask(KnownTo(source, SupportedAttributes()), writer);
+  EncodeAttributeMask(KnownTo(source, SupportedAttributes(source.minor_version)), writer);
 }
 void EncodeExclusiveCreate(const AttributeSource&, xdr::Writer& writer) {
   EncodeAttributeMask(SettableAttributes(), writer);
@@ -196,6 +200,8 @@ constexpr AttributeEntry kAttributes[] = {
     // Nothing is mounted on a file of ours, and an export's root is what it is everywhere.
     {FATTR4_MOUNTED_ON_FILEID, kReadOnly, EncodeFileId},
     {FATTR4_SUPPATTR_EXCLCREAT, kReadOnly, EncodeExclusiveCreate},
+    {FATTR4_CLONE_BLKSIZE, kReadOnly, Word<kCloneBlockBytes>},
+    {FATTR4_XATTR_SUPPORT, kReadOnly, Word<true>},
 };
 
 // ---- computed from the table
@@ -246,7 +252,11 @@ static_assert(MaskOfNumbers({FATTR4_SUPPORTED_ATTRS, FATTR4_TYPE, FATTR4_FH_EXPI
 
 }  // namespace
 
-const AttributeMask& SupportedAttributes() { return kSupported; }
+const AttributeMask& SupportedAttributes(uint32_t minor_version) {
+  static constexpr AttributeMask kMinorOne =
+      kSupported & AttributeMask{{~0u, ~0u, kMinorOneLastWord}};
+  return minor_version < 2 ? kMinorOne : kSupported;
+}
 const AttributeMask& SettableAttributes() { return kSettable; }
 const AttributeMask& SetOnlyAttributes() { return kSetOnlyMask; }
 const AttributeMask& UsageAttributes() { return kUsage; }

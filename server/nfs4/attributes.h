@@ -13,7 +13,7 @@
 
 namespace openefs::nfs4 {
 
-// A bitmap4 cut to the words that hold attributes known to NFSv4.1.
+// A bitmap4 cut to the words that hold attributes known to NFSv4.2.
 struct AttributeMask {
   static constexpr uint32_t kWords = 3;
   std::array<uint32_t, kWords> words = {};
@@ -44,7 +44,7 @@ struct AttributeMask {
 AttributeMask DecodeAttributeMask(xdr::Reader& reader);
 void EncodeAttributeMask(const AttributeMask& mask, xdr::Writer& writer);
 
-const AttributeMask& SupportedAttributes();
+const AttributeMask& SupportedAttributes(uint32_t minor_version = 1);
 const AttributeMask& SettableAttributes();  // also the list of suppattr_exclcreat
 const AttributeMask& SetOnlyAttributes();   // time_access_set and time_modify_set
 const AttributeMask& UsageAttributes();     // need Attributes.fs_bytes_used
@@ -60,7 +60,7 @@ struct AttributeSource {
   const FileHandleCodec& handles;
   HandleRealm handle_realm;  // of the export
   uint32_t lease_seconds = 0;
-  uint32_t minor_version = 1;  // 0: without the attributes that came with 4.1
+  uint32_t minor_version = 1;  // attributes of later ones are left out
 };
 
 // Writes a fattr4 of those of `wanted` that can be read; others are left out, as GETATTR and

@@ -146,8 +146,10 @@ boost::asio::awaitable<BackChannel::Outcome> BackChannel::Recall(std::string_vie
       MutexLock lock(mu_);
       path = path_;
       call = CallOf(kProcCbCompound);
-      call.arguments = EncodeRecall({session_id, slot_.value_or(0), sequence_id_ + 1},
-                                    recalled.stateid, recalled.handle);
+      const uint32_t minor_version = attributes_.minor_two() ? 2 : 1;
+      call.arguments =
+          EncodeRecall({session_id, slot_.value_or(0), sequence_id_ + 1, minor_version},
+                       recalled.stateid, recalled.handle);
     }
     const std::shared_ptr<rpc::CallbackPath> client = path.lock();
     if (client == nullptr) break;

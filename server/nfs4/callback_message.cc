@@ -11,9 +11,9 @@ std::string EncodeRecall(const CallbackTurn& turn, const pb::Stateid& stateid,
                          std::string_view handle) {
   xdr::Writer writer;
   writer.Opaque("");  // tag
-  writer.U32(1);      // minorversion
-  writer.U32(0);      // callback_ident: of NFSv4.0
-  writer.U32(2);      // operations
+  writer.U32(turn.minor_version);
+  writer.U32(0);  // callback_ident: of NFSv4.0
+  writer.U32(2);  // operations
   writer.U32(OP_CB_SEQUENCE);
   writer.FixedOpaque(turn.session_id);
   writer.U32(turn.sequence_id);

@@ -17,6 +17,7 @@ struct CallbackTurn {
   std::string_view session_id;
   uint32_t slot = 0;
   uint32_t sequence_id = 0;
+  uint32_t minor_version = 1;  // Linux finds a session only under its own
 };
 
 // CB_COMPOUND4args.

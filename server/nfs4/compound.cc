@@ -64,6 +64,9 @@ awaitable<ReplyBody> RunSessionless(CompoundContext& context, DecodedCompound& c
   CompoundRunner runner(context, compound.operations, {kSessionlessReplyBytes, NFS4ERR_REP_TOO_BIG},
                         reply.writer());
   co_await runner.Run(0);
+  if (runner.status() == NFS4ERR_MINOR_VERS_MISMATCH) {  // has no results: RFC 8881 16.2.3
+    co_return CompoundReply(compound.tag).Finish(runner.status(), 0);
+  }
   co_return reply.Finish(runner.status(), runner.results());
 }
 
@@ -219,7 +222,8 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   if (!compound.has_value()) co_return CompoundAnswer{};
   // NFSv4.0 counts an owner's requests over all its files, which no shard could check.
   const bool needs_sessions = IsSharded(call.exported->fs_id());
-  if (compound->minor_version > 1 || (compound->minor_version == 0 && needs_sessions)) {
+  if (compound->minor_version > kMaxMinorVersion ||
+      (compound->minor_version == 0 && needs_sessions)) {
     co_return CompoundAnswer{CompoundReply(compound->tag).Finish(NFS4ERR_MINOR_VERS_MISMATCH, 0)};
   }
   if (compound->operations.empty()) {
@@ -228,6 +232,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
 
   CompoundContext context;
   context.services = &services;
+  context.minor_version = compound->minor_version;
   context.exported = std::move(call.exported);
   context.client = std::move(call.client);
   context.tunnel_client = call.tunnel_client;

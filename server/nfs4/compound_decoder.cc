@@ -38,7 +38,7 @@ std::optional<DecodedCompound> DecodeCompound(Buffer arguments) {
   compound.minor_version = reader.U32();
   compound.declared_operations = reader.U32();
   if (!reader.ok()) return std::nullopt;
-  if (compound.minor_version > 1) return compound;
+  if (compound.minor_version > kMaxMinorVersion) return compound;
   const size_t begin = reader.position();
   const uint32_t count = std::min(compound.declared_operations, kMaxOperations);
   compound.operations.reserve(count);

@@ -43,7 +43,15 @@ bool Counts(const Operation& operation, nfsstat4 status) {
 }
 
 bool MayFailLate(const Operation& operation) {
-  return operation.info().opcode == OP_READ;  // its data may be unreachable
+  const nfs_opnum4 opcode = operation.info().opcode;
+  return opcode == OP_READ || opcode == OP_LISTXATTRS;  // unreachable data; too small a page
+}
+
+// The file systems under "/fs-ID" share a session, so Linux sends a COPY between two of them. It
+// copies by itself after XDEV, but fails if the target's handle is refused as another export's.
+bool CopiesAcrossExports(std::span<const DecodedOperation> rest, nfsstat4 status) {
+  return (status == NFS4ERR_STALE || status == NFS4ERR_BADHANDLE) && rest.size() > 1 &&
+         rest[0].opcode == OP_PUTFH && (rest[1].opcode == OP_COPY || rest[1].opcode == OP_CLONE);
 }
 
 // A client whose slots all wait here cannot renew its lease.
@@ -189,6 +197,7 @@ boost::asio::awaitable<CompoundRunner::Planned> CompoundRunner::PlanNext() {
   }
   if (operation.ChangesFiles() && !context_.exported->may_write) refused_ = NFS4ERR_ROFS;
   if (refused_ == NFS4_OK) refused_ = co_await operation.Prepare(context_);
+  if (CopiesAcrossExports(std::span(operations_).subspan(next_), refused_)) refused_ = NFS4ERR_XDEV;
   const bool in_turn =
       refused_ != NFS4_OK && context_.minor_version == 0 && Counts(operation, refused_);
   if (refused_ != NFS4_OK && !in_turn) co_return Planned::kNotInThisRun;

@@ -30,13 +30,13 @@ OperationMetrics* MakeMetrics(const std::string& name) {
 }
 
 // By opcode; index 0 is for those that are not served.
-using MetricsTable = std::array<OperationMetrics*, OP_RECLAIM_COMPLETE + 1>;
+using MetricsTable = std::array<OperationMetrics*, OP_REMOVEXATTR + 1>;
 
 MetricsTable MakeTable() {
   MetricsTable table{};
   table[0] = MakeMetrics("ILLEGAL");
   for (uint32_t opcode = 1; opcode < table.size(); ++opcode) {
-    const TableEntry* entry = FindOperation(opcode);
+    const TableEntry* entry = FindOperation(opcode, kMaxMinorVersion);
     if (entry == nullptr) entry = FindOperation(opcode, 0);
     table[opcode] = entry == nullptr ? table[0] : MakeMetrics(std::string(entry->info->name));
   }

@@ -50,6 +50,18 @@
   X(DestroyClientId)                        \
   X(ReclaimComplete)
 
+// RFC 7862 15 and RFC 8276 8.4, in addition to those of minor version 1.
+#define OPENEFS_NFS_MINOR_TWO_OPERATIONS(X) \
+  X(Allocate)                               \
+  X(Copy)                                   \
+  X(Deallocate)                             \
+  X(Seek)                                   \
+  X(Clone)                                  \
+  X(GetXattr)                               \
+  X(SetXattr)                               \
+  X(ListXattrs)                             \
+  X(RemoveXattr)
+
 // RFC 7530 16.
 #define OPENEFS_NFS_MINOR_ZERO_OPERATIONS(X) \
   X(OpenConfirm)                             \
@@ -63,18 +75,20 @@ namespace openefs::nfs4 {
 #define X(Name) extern const TableEntry k##Name##Entry;
 OPENEFS_NFS_COMMON_OPERATIONS(X)
 OPENEFS_NFS_MINOR_ONE_OPERATIONS(X)
+OPENEFS_NFS_MINOR_TWO_OPERATIONS(X)
 OPENEFS_NFS_MINOR_ZERO_OPERATIONS(X)
 #undef X
 
 namespace {
 
 constexpr uint32_t kFirstOpcode = OP_ACCESS;
-constexpr uint32_t kLastOpcode = OP_RECLAIM_COMPLETE;            // of minor version 1
-constexpr uint32_t kLastMinorZeroOpcode = OP_RELEASE_LOCKOWNER;  // of minor version 0
+// By minor version.
+constexpr uint32_t kLastOpcodes[] = {OP_RELEASE_LOCKOWNER, OP_RECLAIM_COMPLETE, OP_REMOVEXATTR};
+constexpr uint32_t kLastOpcode = kLastOpcodes[kMaxMinorVersion];
 
 #define X(Name) &k##Name##Entry,
-constexpr const TableEntry* kEntries[] = {OPENEFS_NFS_COMMON_OPERATIONS(X)
-                                              OPENEFS_NFS_MINOR_ONE_OPERATIONS(X)};
+constexpr const TableEntry* kEntries[] = {OPENEFS_NFS_COMMON_OPERATIONS(
+    X) OPENEFS_NFS_MINOR_ONE_OPERATIONS(X) OPENEFS_NFS_MINOR_TWO_OPERATIONS(X)};
 constexpr const TableEntry* kMinorZeroEntries[] = {OPENEFS_NFS_COMMON_OPERATIONS(X)
                                                        OPENEFS_NFS_MINOR_ZERO_OPERATIONS(X)};
 #undef X
@@ -96,12 +110,12 @@ ByOpcode FoldEntries(std::span<const TableEntry* const> entries) {
 
 const TableEntry* FindOperation(uint32_t opcode, uint32_t minor_version) {
   static const ByOpcode tables[] = {FoldEntries(kMinorZeroEntries), FoldEntries(kEntries)};
-  return opcode <= kLastOpcode ? tables[minor_version][opcode] : nullptr;
+  if (opcode > kLastOpcodes[minor_version]) return nullptr;
+  return tables[minor_version == 0 ? 0 : 1][opcode];
 }
 
 nfsstat4 UnservedStatus(uint32_t opcode, uint32_t minor_version) {
-  const uint32_t last = minor_version == 0 ? kLastMinorZeroOpcode : kLastOpcode;
-  const bool known = opcode >= kFirstOpcode && opcode <= last;
+  const bool known = opcode >= kFirstOpcode && opcode <= kLastOpcodes[minor_version];
   return known ? NFS4ERR_NOTSUPP : NFS4ERR_OP_ILLEGAL;
 }
 

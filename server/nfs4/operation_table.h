@@ -28,7 +28,7 @@ constexpr TableEntry TableEntryOf() {
   extern const TableEntry k##Name##Entry; \
   constinit const TableEntry k##Name##Entry = TableEntryOf<Name>()
 
-// Null for an opcode that is not served: see UnservedStatus. `minor_version` is 0 or 1.
+// Null for an opcode that is not served: see UnservedStatus. `minor_version` is 0, 1 or 2.
 const TableEntry* FindOperation(uint32_t opcode, uint32_t minor_version = 1);
 
 // NFS4ERR_NOTSUPP for an opcode of that minor version (those of 4.0 that 4.1 must not use among

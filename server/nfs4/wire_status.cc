@@ -40,6 +40,9 @@ constexpr PlainStatus kPlain[] = {
     {pb::FS_NOTSUPP, NFS4ERR_NOTSUPP},
     {pb::FS_NO_CURRENT_FILE, NFS4ERR_NOFILEHANDLE},
     {pb::FS_NO_SAVED_FILE, NFS4ERR_NOFILEHANDLE},
+    {pb::FS_NOXATTR, NFS4ERR_NOXATTR},
+    {pb::FS_XATTR2BIG, NFS4ERR_XATTR2BIG},
+    {pb::FS_NXIO, NFS4ERR_NXIO},
     {pb::FS_BAD_STATEID, NFS4ERR_BAD_STATEID},
     {pb::FS_OLD_STATEID, NFS4ERR_OLD_STATEID},
     {pb::FS_EXPIRED, NFS4ERR_EXPIRED},
@@ -190,6 +193,24 @@ constexpr nfsstat4 kDestroyClientid[] = {NFS4ERR_STALE_CLIENTID, NFS4ERR_CLIENTI
 constexpr nfsstat4 kReclaimComplete[] = {NFS4ERR_INVAL, NFS4ERR_STALE, NFS4ERR_WRONG_TYPE,
                                          NFS4ERR_NOFILEHANDLE, NFS4ERR_COMPLETE_ALREADY};
 
+// RFC 7862 11.2 and RFC 8276 8.3.2, joined for similar operations. XDEV, NOSPC and NXIO pass also
+// where the RFC lacks them. NOTSUPP never does: Linux would stop using the operation on that mount.
+constexpr nfsstat4 kDataChange[] = {
+    NFS4ERR_IO,           NFS4ERR_ACCESS,        NFS4ERR_INVAL,       NFS4ERR_STALE,
+    NFS4ERR_NOFILEHANDLE, NFS4ERR_WRONG_TYPE,    NFS4ERR_BAD_STATEID, NFS4ERR_OLD_STATEID,
+    NFS4ERR_EXPIRED,      NFS4ERR_DELEG_REVOKED, NFS4ERR_LOCKED,      NFS4ERR_OPENMODE,
+    NFS4ERR_FBIG,         NFS4ERR_NOSPC,         NFS4ERR_DQUOT,       NFS4ERR_ROFS,
+    NFS4ERR_XDEV};
+constexpr nfsstat4 kSeek[] = {
+    NFS4ERR_IO,           NFS4ERR_ACCESS,        NFS4ERR_INVAL,       NFS4ERR_STALE,
+    NFS4ERR_NOFILEHANDLE, NFS4ERR_WRONG_TYPE,    NFS4ERR_BAD_STATEID, NFS4ERR_OLD_STATEID,
+    NFS4ERR_EXPIRED,      NFS4ERR_DELEG_REVOKED, NFS4ERR_LOCKED,      NFS4ERR_OPENMODE,
+    NFS4ERR_ISDIR,        NFS4ERR_SYMLINK,       NFS4ERR_NXIO};
+constexpr nfsstat4 kXattr[] = {
+    NFS4ERR_PERM,         NFS4ERR_IO,      NFS4ERR_ACCESS,      NFS4ERR_EXIST, NFS4ERR_INVAL,
+    NFS4ERR_NOSPC,        NFS4ERR_ROFS,    NFS4ERR_NAMETOOLONG, NFS4ERR_DQUOT, NFS4ERR_STALE,
+    NFS4ERR_NOFILEHANDLE, NFS4ERR_NOXATTR, NFS4ERR_XATTR2BIG};
+
 constexpr ListedStatuses kListed[] = {
     {OP_ACCESS, kAccess},
     {OP_CLOSE, kClose},
@@ -231,6 +252,15 @@ constexpr ListedStatuses kListed[] = {
     {OP_TEST_STATEID, {}},
     {OP_DESTROY_CLIENTID, kDestroyClientid},
     {OP_RECLAIM_COMPLETE, kReclaimComplete},
+    {OP_ALLOCATE, kDataChange},
+    {OP_COPY, kDataChange},
+    {OP_DEALLOCATE, kDataChange},
+    {OP_SEEK, kSeek},
+    {OP_CLONE, kDataChange},
+    {OP_GETXATTR, kXattr},
+    {OP_SETXATTR, kXattr},
+    {OP_LISTXATTRS, kXattr},
+    {OP_REMOVEXATTR, kXattr},
 };
 
 constexpr NearestStatus kNearest[] = {

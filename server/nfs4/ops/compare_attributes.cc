@@ -5,8 +5,8 @@
 namespace openefs::nfs4 {
 namespace {
 
-nfsstat4 CheckMask(const AttributeMask& mask) {
-  if (!mask.Within(SupportedAttributes())) return NFS4ERR_ATTRNOTSUPP;
+nfsstat4 CheckMask(const AttributeMask& mask, uint32_t minor_version) {
+  if (!mask.Within(SupportedAttributes(minor_version))) return NFS4ERR_ATTRNOTSUPP;
   // RFC 8881 18.31.3 p4
   if (mask.Has(FATTR4_RDATTR_ERROR) || mask.Intersects(SetOnlyAttributes())) return NFS4ERR_INVAL;
   return NFS4_OK;
@@ -18,7 +18,10 @@ void CompareAttributes::DecodeInto(xdr::Reader& reader, CompareAttributes* opera
   const AttributeValues given = DecodeAttributeValues(reader);
   operation->mask_ = given.mask;
   operation->values_ = given.values;
-  operation->argument_status_ = CheckMask(given.mask);
+}
+
+nfsstat4 CompareAttributes::Check(CompoundContext& context) {
+  return CheckMask(mask_, context.minor_version);
 }
 
 void CompareAttributes::Plan(CompoundContext&, pb::Operation* operation) {

@@ -16,6 +16,7 @@ class CompareAttributes : public SynchronousOperation {
  protected:
   static void DecodeInto(xdr::Reader& reader, CompareAttributes* operation);
 
+  nfsstat4 Check(CompoundContext& context) final;
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) final;
 

@@ -105,6 +105,7 @@ class CreateSession final : public SynchronousOperation {
     arguments.set_reclaim_first(true);
     *arguments.mutable_fore_channel() = fore_;
     *arguments.mutable_back_channel() = back_;
+    arguments.mutable_back_channel()->set_minor_two(context.minor_version == 2);
   }
 
  protected:

@@ -80,7 +80,7 @@ class ExchangeId final : public SynchronousOperation {
     const bool protection = DecodeStateProtection(reader);
     operation->implementation_ = DecodeImplementation(reader);
     // RFC 8881 18.35.3: bits that are not a request's, and protection that needs RPCSEC_GSS.
-    const bool flags = (operation->flags_ & ~kRequestFlags) == 0;
+    const bool flags = (operation->flags_ & ~(kRequestFlags | EXCHGID4_FLAG_SUPP_FENCE_OPS)) == 0;
     if (!flags || !protection) operation->argument_status_ = NFS4ERR_INVAL;
     return operation;
   }
@@ -99,6 +99,9 @@ class ExchangeId final : public SynchronousOperation {
 
  protected:
   nfsstat4 Check(CompoundContext& context) override {
+    if (context.minor_version < 2 && (flags_ & EXCHGID4_FLAG_SUPP_FENCE_OPS) != 0) {
+      argument_status_ = NFS4ERR_INVAL;  // it came with RFC 7862 14.1
+    }
     return FirstError({CheckMountRight(context), argument_status_});
   }
 
@@ -106,6 +109,9 @@ class ExchangeId final : public SynchronousOperation {
                   xdr::Writer& reply) override {
     const pb::ExchangeIdResult& client = result.exchange_id();
     if (context.tunnel_client != nullptr) *context.tunnel_client = client.client_id();
+    // Until the upgrade is finalized, a mount could fail over to a front-end without NFSv4.2.
+    if (context.minor_version == 2 && !client.serves_minor_two())
+      return NFS4ERR_MINOR_VERS_MISMATCH;
     const ExportScope& scope = context.exported->scope;
     const uint32_t confirmed = client.confirmed() ? uint32_t{EXCHGID4_FLAG_CONFIRMED_R} : 0;
     reply.U64(context.exported->ClientIdToWire(client.client_id()));

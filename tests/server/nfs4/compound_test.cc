@@ -49,7 +49,7 @@ TEST_CASE("headers of a COMPOUND") {
   CHECK(empty.status == NFS4_OK);
   CHECK(empty.tag == "a tag");
   CHECK(empty.count == 0);
-  CompoundReply young = m.client.Run(Compound("t", 2).PutRootFh());
+  CompoundReply young = m.client.Run(Compound("t", 3).PutRootFh());
   CHECK(young.status == NFS4ERR_MINOR_VERS_MISMATCH);
   CHECK(young.tag == "t");
   CHECK(young.count == 0);
