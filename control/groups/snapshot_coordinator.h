@@ -1,6 +1,7 @@
 // Takes and deletes snapshots over all shards of a file system (docs/internals/snapshots.md).
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -35,17 +36,28 @@ class SnapshotCoordinator {
 
   // Makes a snapshot unreadable and frees its name. FAILED_PRECONDITION: it is pinned.
   absl::Status Drop(uint64_t number);
-  // Frees a bounded part of what dropped snapshots and failed attempts hold. True: there is more.
+  // Frees a bounded part of what dropped snapshots hold. True: there may be more.
   absl::StatusOr<bool> Purge();
 
   // Switches `.snapshot` on, which is the default, or off.
   absl::Status SetDirectory(bool enabled);
 
  private:
-  // Sends to shards [begin, end) in parallel. Fails unless all answer FS_OK.
-  absl::StatusOr<std::vector<pb::OperationResult>> Ask(uint32_t begin, uint32_t end,
-                                                       const pb::Operation& operation);
-  absl::StatusOr<bool> PurgeShards(uint32_t begin, uint32_t end, uint64_t number);
+  using Results = absl::StatusOr<std::vector<pb::OperationResult>>;
+
+  // These send in parallel, and fail unless all answer FS_OK.
+  Results Send(std::vector<pb::SegmentRequest> segments);
+  Results Ask(uint32_t begin_shard, uint32_t end_shard, const pb::Operation& operation);
+  absl::StatusOr<pb::SnapshotsResult> AskFirst(const pb::Operation& operation);
+  absl::Status TellOthers(const pb::Operation& operation);
+
+  absl::StatusOr<pb::SnapshotRecord> Attempt(const pb::BeginSnapshot& request);
+  absl::StatusOr<pb::SnapshotsResult> Begin(const pb::BeginSnapshot& request);
+  absl::Status Freeze(uint64_t number);
+  absl::Status EndTransactions(const std::map<uint64_t, pb::Leg>& legs);
+  absl::Status Cut(bool ends_transfer, pb::SnapshotRecord* snapshot);
+  absl::Status Abort(uint64_t number);
+  absl::StatusOr<bool> PurgeShards(uint32_t begin_shard, uint32_t end_shard, uint64_t number);
 
   metadata::MetadataClient& metadata_;
   const std::shared_ptr<StopSignal> signal_;

@@ -101,9 +101,12 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   list.mutable_list_old_data()->set_data_key(change.data_key());
   list.mutable_list_old_data()->set_limit(kRuns);
   list.mutable_list_old_data()->set_after(change.after());
-  auto listed = Execute(context.signal, context.metadata, group, std::move(list));
+  auto listed = ExecuteOne(context.signal, context.metadata, group, std::move(list));
   if (absl::IsUnavailable(listed.status())) silent->insert(group);
   if (!listed.ok()) return listed.status();
+  if (listed->error() == pb::FS_GRACE) return RoundEnd::kDone;  // a transfer runs
+  if (listed->error() != pb::FS_OK)
+    return absl::FailedPreconditionError("refused: " + pb::FsError_Name(listed->error()));
   if (listed->merges().merges().empty()) return absl::InternalError("a list without an end");
   change.set_after(listed->merges().merges().rbegin()->key());
   const absl::Status written =

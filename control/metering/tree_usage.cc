@@ -76,6 +76,7 @@ class Walk {
 
  private:
   void TakePage(const pb::FileRef& directory, const pb::ReadDirResult& page) {
+    if (page.resume_cookie() != 0) AskFor(directory, page.resume_cookie());
     if (!page.end() && !page.entries().empty()) {
       AskFor(directory, page.entries().rbegin()->cookie());
     }

@@ -31,7 +31,7 @@ Result MeaningOf(pb::OperationResult result) {
 Result LastResult(absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
   if (!response.ok()) return response.status();
   if ((*response)->results().empty()) return absl::InternalError("the reply has no result");
-  return MeaningOf(std::move(*(*response)->mutable_results()->rbegin()));
+  return std::move(*(*response)->mutable_results()->rbegin());
 }
 
 }  // namespace
@@ -83,9 +83,9 @@ absl::StatusOr<pb::ClusterState> GetClusterState(metadata::MetadataClient& clien
   return std::move(*result->mutable_cluster_state());
 }
 
-std::vector<Result> ExecuteEachWithin(int64_t patience_ms, metadata::MetadataClient& client,
-                                      std::vector<pb::SegmentRequest> segments,
-                                      std::shared_ptr<StopSignal> signal) {
+std::vector<Result> SendEachWithin(int64_t patience_ms, metadata::MetadataClient& client,
+                                   std::vector<pb::SegmentRequest> segments,
+                                   std::shared_ptr<StopSignal> signal) {
   const auto answers = std::make_shared<Inbox<std::pair<size_t, Result>>>(std::move(signal));
   for (size_t i = 0; i < segments.size(); ++i) {
     client.Execute(std::make_unique<pb::SegmentRequest>(std::move(segments[i])),
@@ -100,6 +100,17 @@ std::vector<Result> ExecuteEachWithin(int64_t patience_ms, metadata::MetadataCli
     auto answer = answers->Take(end_ms - SystemClock::Get()->MonotonicMs());
     if (!answer) break;
     results[answer->first] = std::move(answer->second);
+  }
+  return results;
+}
+
+std::vector<Result> ExecuteEachWithin(int64_t patience_ms, metadata::MetadataClient& client,
+                                      std::vector<pb::SegmentRequest> segments,
+                                      std::shared_ptr<StopSignal> signal) {
+  std::vector<Result> results =
+      SendEachWithin(patience_ms, client, std::move(segments), std::move(signal));
+  for (Result& result : results) {
+    if (result.ok()) result = MeaningOf(*std::move(result));
   }
   return results;
 }

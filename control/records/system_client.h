@@ -48,7 +48,12 @@ std::vector<absl::StatusOr<pb::OperationResult>> ExecuteEachWithin(
     int64_t patience_ms, metadata::MetadataClient& client, std::vector<pb::SegmentRequest> segments,
     std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());
 
-// The same for one operation.
+// As ExecuteEachWithin, but a refused operation is a result too.
+std::vector<absl::StatusOr<pb::OperationResult>> SendEachWithin(
+    int64_t patience_ms, metadata::MetadataClient& client, std::vector<pb::SegmentRequest> segments,
+    std::shared_ptr<StopSignal> signal);
+
+// ExecuteEachWithin for one operation.
 absl::StatusOr<pb::OperationResult> ExecuteWithin(
     int64_t patience_ms, metadata::MetadataClient& client, GroupId group, pb::Operation operation,
     std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());

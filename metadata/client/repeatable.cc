@@ -41,6 +41,13 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kSendRows:  // the number of the batch finds the repeat
     case pb::Operation::kTakeRows:
     case pb::Operation::kDropRows:
+    case pb::Operation::kBeginSnapshot:
+    case pb::Operation::kFreezeShard:
+    case pb::Operation::kCutSnapshot:
+    case pb::Operation::kPublishSnapshot:
+    case pb::Operation::kDropSnapshot:
+    case pb::Operation::kPurgeSnapshot:
+    case pb::Operation::kSetSnapshotDirectory:
     case pb::Operation::kCreateShards:
     case pb::Operation::kFenceLeg:
     case pb::Operation::kEndLeg:

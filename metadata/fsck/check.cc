@@ -6,6 +6,7 @@
 #include "metadata/fsck/namespace_check.h"
 #include "metadata/fsck/reporter.h"
 #include "metadata/fsck/row_form.h"
+#include "metadata/fsck/snapshot_check.h"
 #include "metadata/fsck/state_check.h"
 #include "metadata/state/residence.h"
 #include "proto/cluster.pb.h"
@@ -102,6 +103,7 @@ CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options) 
   BlobTable blobs;
   blobs.Load(snapshot, &reporter);
   for (const FileSystemId fs : file_systems) CheckNamespace(snapshot, fs, &blobs, &reporter);
+  for (const FileSystemId fs : file_systems) CheckSnapshots(snapshot, fs, &blobs, &reporter);
   if (!reporter.ended()) blobs.CompareCounts(&reporter);
   if (reporter.partial.empty()) {
     CheckClients(snapshot, &reporter);

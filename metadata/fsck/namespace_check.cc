@@ -12,6 +12,7 @@
 #include "common/shards.h"
 #include "metadata/fsck/inode_table.h"
 #include "metadata/fsck/row_form.h"
+#include "metadata/fsck/snapshot_check.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/lifecycle.h"
@@ -87,7 +88,7 @@ class NamespaceCheck {
   NamespaceCheck(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blobs, Reporter* reporter)
       : snapshot_(snapshot),
         fs_(fs),
-        blobs_(*blobs),
+        blobs_(blobs),
         reporter_(*reporter),
         inode_rows_(snapshot, fs, KeyTag::kInode),
         names_(snapshot, fs, KeyTag::kDirentByName),
@@ -112,6 +113,7 @@ class NamespaceCheck {
     if (!has_legs_)
       inodes_.VisitLostDirectories(
           [this](InodeId inode) { Problem(inode, "directory is not reachable from the root"); });
+    if (is_view_) return;
     CheckCounters();
     CheckIdleFiles();
   }
@@ -121,7 +123,7 @@ class NamespaceCheck {
   // together.
   template <typename... Parts>
   void Problem(InodeId inode, const Parts&... parts) {
-    if (!is_purged_) reporter_.FileProblem(fs_, inode, parts...);
+    if (!is_purged_ && !is_half_built_) reporter_.FileProblem(fs_, inode, parts...);
   }
 
   void LoadInodes();
@@ -147,9 +149,13 @@ class NamespaceCheck {
 
   const KvSnapshot& snapshot_;
   const FileSystemId fs_;
-  BlobTable& blobs_;
+  BlobTable* const blobs_;  // null for a view
   Reporter& reporter_;
-  const bool has_legs_ = SoundRows(snapshot_, fs_, KeyTag::kLeg).Valid();
+  const bool is_view_ = blobs_ == nullptr;
+  const bool is_half_built_ = !is_view_ && FindSnapshotHead(snapshot_, fs_).transferring();
+  CheckReport view_totals_;
+  CheckReport& totals_ = is_view_ ? view_totals_ : reporter_.report;
+  const bool has_legs_ = !is_view_ && SoundRows(snapshot_, fs_, KeyTag::kLeg).Valid();
   const bool is_purged_ = IsPurged(snapshot_, fs_);
   InodeTable inodes_;
   pb::UsageRecord usage_;
@@ -169,7 +175,7 @@ void NamespaceCheck::LoadInodes() {
       metering::AddUsage(UsageOfInode(record), 1, &usage_);
     });
   }
-  reporter_.report.inodes += inodes_.entries().size();
+  totals_.inodes += inodes_.entries().size();
 }
 
 void NamespaceCheck::CheckOne(InodeId inode) {
@@ -191,6 +197,10 @@ void NamespaceCheck::CheckOne(InodeId inode) {
   opens_.ForEach(inode, &reporter_, [&] { uses.open = true; });
   delegations_.ForEach(inode, &reporter_, [&] { ++counted.delegations; });
   if (reporter_.ended()) return;
+  if (is_view_) {  // it shows today's opens and delegations beside the inodes of then
+    uses = {.open = true, .orphan = known != nullptr && known->nlink() == 0};
+    counted.delegations = known != nullptr ? known->delegations() : 0;
+  }
   if (known == nullptr) return CheckNothing(inode, uses, counted);
   const pb::LegId& intent = record->intent();
   if (record->has_intent() &&
@@ -210,7 +220,7 @@ void NamespaceCheck::CheckOne(InodeId inode) {
     CheckFile(inode, *record, counted, uses);
   }
   CheckData(inode, *record, counted);
-  CheckLifecycle(inode, *record, counted);
+  if (!is_view_) CheckLifecycle(inode, *record, counted);
 }
 
 // Rows of an inode that is not there.
@@ -221,7 +231,9 @@ void NamespaceCheck::CheckNothing(InodeId inode, const Uses& uses, const Counted
     Problem(inode, counted.cookies, " cookies of a directory that does not exist");
   }
   if (uses.orphan) Problem(inode, "orphan row of an inode that does not exist");
-  if (uses.open) Problem(inode, "open of an inode that does not exist");
+  // CheckStates knows the opens in snapshots.
+  if (uses.open && !HasKey(snapshot_, keys::SnapshotHead(fs_)))
+    Problem(inode, "open of an inode that does not exist");
   if (counted.delegations > 0) Problem(inode, "delegation of an inode that does not exist");
 }
 
@@ -231,7 +243,7 @@ void NamespaceCheck::ReadOrphan(Uses* uses) {
 }
 
 void NamespaceCheck::ReadName(InodeId directory, Counted* counted) {
-  ++reporter_.report.entries;
+  ++totals_.entries;
   const absl::string_view name = names_.Key().Rest();
   pb::DirentRecord entry;
   if (!ParseRecord(names_.Value(), &entry)) return;
@@ -281,7 +293,7 @@ void NamespaceCheck::CompareIndices(InodeId directory) {
 }
 
 void NamespaceCheck::ReadExtent(InodeId inode, const pb::InodeRecord* record, Counted* counted) {
-  ++reporter_.report.extents;
+  ++totals_.extents;
   const uint64_t end = extents_.Key().U64();
   pb::ExtentRecord extent;
   if (!ParseRecord(extents_.Value(), &extent)) return;
@@ -289,7 +301,7 @@ void NamespaceCheck::ReadExtent(InodeId inode, const pb::InodeRecord* record, Co
     return Problem(inode, "extent that ends at ", end, " has a wrong length");
   }
   const uint64_t begin = end - extent.length();
-  reporter_.report.data_bytes += extent.length();
+  totals_.data_bytes += extent.length();
   CheckExtent(inode, begin, end, extent);
   if (record == nullptr) {
     if (!ToBeFreed(inode, end)) Problem(inode, "extent at ", begin, " belongs to nothing");
@@ -322,13 +334,14 @@ void NamespaceCheck::CheckExtent(InodeId inode, uint64_t begin, uint64_t end,
   if (blob.blob_offset() + extent.length() > blob.blob_length()) {
     Problem(inode, "extent at ", begin, " reaches beyond its blob");
   }
-  if (!blobs_.Refer(FromProto(blob.id()), blob.blob_length())) {
+  if (!is_view_ && !blobs_->Refer(FromProto(blob.id()), blob.blob_length())) {
     Problem(inode, "extent at ", begin, " has no blob record that fits");
   }
 }
 
 // Whether the purge queue has the file, and has not come past `end`.
 bool NamespaceCheck::ToBeFreed(InodeId inode, uint64_t end) const {
+  if (is_view_) return true;
   pb::PurgeRecord purge;
   return FindRecord(snapshot_, keys::Purge(fs_, inode), &purge) && end > purge.next_offset();
 }
@@ -441,6 +454,9 @@ void NamespaceCheck::CheckLinks() {
 void NamespaceCheck::CheckCounters() {
   pb::UsageRecord said;
   (void)FindRecord(snapshot_, keys::Usage(fs_), &said);  // none: all zero
+  said.clear_snapshot_bytes();                           // CheckSnapshots counts these
+  said.clear_snapshot_ia_bytes();
+  said.clear_snapshot_archive_bytes();
   if (said.bytes() != usage_.bytes() || said.inodes() != usage_.inodes()) {
     reporter_.Problem("fs ", absl::Hex(fs_), ": usage says ", said.bytes(), " bytes and ",
                       said.inodes(), " inodes, counted ", usage_.bytes(), " and ", usage_.inodes());
@@ -471,6 +487,10 @@ void CheckNamespace(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blob
                     Reporter* reporter) {
   if (ShardNumber(fs) == 0) ++reporter->report.file_systems;
   NamespaceCheck(snapshot, fs, blobs, reporter).Run();
+}
+
+void CheckTreeOfSnapshot(const KvSnapshot& view, FileSystemId fs, Reporter* reporter) {
+  NamespaceCheck(view, fs, nullptr, reporter).Run();
 }
 
 }  // namespace openefs::metadata

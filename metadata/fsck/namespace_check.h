@@ -9,4 +9,7 @@ namespace openefs::metadata {
 void CheckNamespace(const KvSnapshot& snapshot, FileSystemId fs, BlobTable* blobs,
                     Reporter* reporter);
 
+// The same for the view of a snapshot, without all that describes only the live tree.
+void CheckTreeOfSnapshot(const KvSnapshot& view, FileSystemId fs, Reporter* reporter);
+
 }  // namespace openefs::metadata

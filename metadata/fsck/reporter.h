@@ -21,7 +21,7 @@ class Reporter {
   }
   template <typename... Parts>
   void FileProblem(FileSystemId fs, InodeId inode, const Parts&... parts) {
-    Problem("fs ", absl::Hex(fs), " inode ", inode, ": ", parts...);
+    Problem("fs ", absl::Hex(fs), in_snapshot, " inode ", inode, ": ", parts...);
   }
 
   // Counts a row that was read. False: the check is to end.
@@ -34,6 +34,7 @@ class Reporter {
   bool ended() const { return ended_; }
 
   CheckReport report;
+  std::string in_snapshot;         // names the snapshot whose tree is being checked
   std::set<FileSystemId> partial;  // see CheckReport::partial_file_systems
   // Ids of clients and states may come from the counters of other groups.
   bool has_migrations = false;

@@ -4,6 +4,7 @@
 #include "common/limits.h"
 #include "metadata/kv/transaction.h"
 #include "metadata/schema/range_counts.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
@@ -37,6 +38,12 @@ bool IsRecordKey(absl::string_view value) {
   return text && !value.empty() && value.size() <= kMaxRecordKeyBytes;
 }
 
+bool IsVersion(absl::string_view value) { return EncodeVersion(DecodeVersion(value)) == value; }
+
+// Of a versioned row without its file system, and what the key of a version adds to that.
+constexpr size_t kMinVersionedBytes = 1 + 8;
+constexpr size_t kMaxVersionedBytes = kMinVersionedBytes + kMaxNameBytes;
+constexpr size_t kVersionSuffixBytes = 1 + 8;
 constexpr size_t kMaxJobBytes = 4096;  // names of jobs are ours; any length would do
 
 constexpr RowForm kForms[] = {
@@ -53,6 +60,12 @@ constexpr RowForm kForms[] = {
     {KeyTag::kDenyByFile, false, 16, 16, IsEmpty},
     {KeyTag::kPurgeCursor, false, 8, 8, IsNumber},
     {KeyTag::kDelegationByFile, false, 16, 16, IsNumber},
+    {KeyTag::kSnapshotHead, false, 0, 0, Parses<pb::SnapshotHead>},
+    {KeyTag::kSnapshot, false, 8, 8, Parses<pb::SnapshotRecord>},
+    {KeyTag::kSnapshotName, false, 1, kMaxNameBytes, IsNumber},
+    {KeyTag::kVersion, false, kMinVersionedBytes + kVersionSuffixBytes,
+     kMaxVersionedBytes + kVersionSuffixBytes, IsVersion},
+    {KeyTag::kChanged, false, 8 + kMinVersionedBytes, 8 + kMaxVersionedBytes, IsEmpty},
     {KeyTag::kLifecycle, false, 0, 0, Parses<pb::LifecycleRecord>},
     {KeyTag::kIdleFile, false, 17, 17, IsEmpty},
     {KeyTag::kMeter, false, 0, 0, Parses<pb::MeterRecord>},
@@ -118,8 +131,8 @@ constexpr RowForm kForms[] = {
     {KeyTag::kResidence, true, 8, 8, Parses<pb::Residence>},
     {KeyTag::kDeparture, true, 0, 0, IsNumber},
     {KeyTag::kTransfer, true, 8, 8, Parses<pb::TransferRecord>},
-    {KeyTag::kChangedRow, true, 8 + kKeyPrefixBytes, 8 + kKeyPrefixBytes + 8 + kMaxNameBytes,
-     IsEmpty},
+    {KeyTag::kChangedRow, true, 8 + kKeyPrefixBytes,
+     8 + kKeyPrefixBytes + kMaxVersionedBytes + kVersionSuffixBytes, IsEmpty},
 };
 
 const RowForm* FormOf(bool cluster_wide, KeyTag tag) {
@@ -141,6 +154,11 @@ std::string FaultOfRow(absl::string_view key, absl::string_view value) {
   if (form == nullptr) return absl::StrCat("a key of an unknown kind, ", name);
   if (reader.Rest().size() < form->min_bytes || reader.Rest().size() > form->max_bytes) {
     return absl::StrCat("a key of a wrong length, ", name);
+  }
+  if (tag == KeyTag::kVersion && form->parses(value)) {
+    const std::string row = ParseVersionKey(key).row;
+    if (!IsVersioned(TagOf(row))) return "a version of a kind of row that has none";
+    if (const auto old = DecodeVersion(value)) return FaultOfRow(row, *old);
   }
   return form->parses(value) ? "" : absl::StrCat("a value that is malformed, ", name);
 }

@@ -31,6 +31,7 @@ class SoundRows {
     reader.SkipPrefix();
     return reader;
   }
+  absl::string_view WholeKey() const { return it_->Key(); }
   absl::string_view Value() const { return it_->Value(); }
 
  private:

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "absl/container/flat_hash_map.h"
+#include "common/snapshots.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/schema/range_counts.h"
 
@@ -54,6 +55,15 @@ class StateCheck : RowCheck {
   // Removed, but for states that are to go in further entries.
   bool IsGone(uint64_t client) const { return HasKey(snapshot_, keys::GoneClient(client)); }
 
+  bool MayHaveState(const pb::FileRef& file) const {
+    if (file.snapshot() != 0)
+      return HasKey(snapshot_, keys::Snapshot(file.fs_id(), file.snapshot()));
+    pb::InodeRecord inode;
+    const bool exists = FindRecord(snapshot_, keys::Inode(file.fs_id(), file.inode()), &inode) &&
+                        inode.generation() == file.generation();
+    // A transfer removes files whether or not they are open.
+    return exists || HasKey(snapshot_, keys::SnapshotHead(file.fs_id()));
+  }
   void CheckRecords();
   void CheckRecord(uint64_t id, const pb::StateRecord& record);
   void CheckOpen(uint64_t id, const pb::StateRecord& record);
@@ -92,14 +102,12 @@ void StateCheck::CheckRecord(uint64_t id, const pb::StateRecord& record) {
   if (!HasKey(snapshot_, keys::Client(client)) && !IsGone(client)) {
     Problem(id, "of a client that does not exist");
   }
-  pb::InodeRecord inode;
-  if (!FindRecord(snapshot_, keys::Inode(file.fs_id(), file.inode()), &inode) ||
-      inode.generation() != file.generation()) {
+  if (!MayHaveState(file)) {
     Problem(id, "of a file that does not exist");
   }
   Expect(id, keys::StateByClient(client, id), "client");
   const std::string by_owner = keys::StateByOwner(client, static_cast<uint8_t>(record.kind()),
-                                                  file.fs_id(), file.inode(), record.owner());
+                                                  file.fs_id(), FileIdOf(file), record.owner());
   if (FindNumber(snapshot_, by_owner) != id) Problem(id, "is not in the index by owner");
   pb::ClientUsageRecord& usage = usage_[client];
   usage.set_states(usage.states() + 1);
@@ -113,9 +121,9 @@ void StateCheck::CheckRecord(uint64_t id, const pb::StateRecord& record) {
 
 void StateCheck::CheckOpen(uint64_t id, const pb::StateRecord& record) {
   const pb::FileRef& file = record.file();
-  Expect(id, keys::StateByFile(file.fs_id(), file.inode(), id), "file");
+  Expect(id, keys::StateByFile(file.fs_id(), FileIdOf(file), id), "file");
   if (record.share_deny() != 0) {
-    Expect(id, keys::DenyByFile(file.fs_id(), file.inode(), id), "denial");
+    Expect(id, keys::DenyByFile(file.fs_id(), FileIdOf(file), id), "denial");
   }
   if (record.share_access() == 0) Problem(id, "an open of nothing");
   if (record.lock_states() > 0) locks_missing_[id] += record.lock_states();
@@ -127,7 +135,7 @@ void StateCheck::CheckLock(uint64_t id, const pb::StateRecord& record) {
   Expect(id, keys::LockStateByOpen(record.open_state(), id), "open");
   pb::StateRecord open;
   if (!Find(record.open_state(), &open) || open.kind() != pb::StateRecord::OPEN ||
-      open.client_id() != record.client_id() || open.file().inode() != record.file().inode() ||
+      open.client_id() != record.client_id() || FileIdOf(open.file()) != FileIdOf(record.file()) ||
       open.file().fs_id() != record.file().fs_id()) {
     Problem(id, "locks without the open that they came from");
   }
@@ -166,7 +174,7 @@ void StateCheck::CheckOwnerIndex() {
             const uint64_t id = DecodeU64(value);
             pb::StateRecord record;
             if (!Find(id, &record) || record.client_id() != client || record.kind() != kind ||
-                record.file().fs_id() != fs || record.file().inode() != inode ||
+                record.file().fs_id() != fs || FileIdOf(record.file()) != inode ||
                 absl::string_view(record.owner()) != key.Rest()) {
               Problem(id, "is indexed under an owner but is missing or belongs to another");
             }
@@ -180,7 +188,7 @@ void StateCheck::CheckOpensOfFiles(FileSystemId fs) {
       const uint64_t id = key.U64();
       pb::StateRecord record;
       const bool found = Find(id, &record) && record.kind() == pb::StateRecord::OPEN &&
-                         record.file().fs_id() == fs && record.file().inode() == inode;
+                         record.file().fs_id() == fs && FileIdOf(record.file()) == inode;
       if (!found || (tag == KeyTag::kDenyByFile && record.share_deny() == 0)) {
         reporter_.FileProblem(fs, inode, "state ", id,
                               " is indexed under this file but is not an open of it");
@@ -220,7 +228,7 @@ void StateCheck::CheckRange(FileSystemId fs, InodeId inode, const Range& range,
   pb::StateRecord state;
   if (range.end < range.start || !Find(range.state, &state) ||
       state.kind() != pb::StateRecord::LOCK || state.file().fs_id() != fs ||
-      state.file().inode() != inode || state.client_id() != record.client_id() ||
+      FileIdOf(state.file()) != inode || state.client_id() != record.client_id() ||
       state.owner() != record.owner()) {
     reporter_.FileProblem(fs, inode, "lock range at ", range.start,
                           " does not belong to its state ", range.state);

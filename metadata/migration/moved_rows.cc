@@ -7,6 +7,7 @@
 #include "metadata/migration/changed_rows.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/residence.h"
@@ -72,9 +73,8 @@ pb::FsError TakeRepair(Transaction& txn, FileSystemId fs, const MovedRow& row) {
 
 // The new reference comes before the old one goes, so that a blob of both keeps its repairs.
 pb::FsError TakeExtent(OperationContext& context, FileSystemId fs, const MovedRow& row) {
-  pb::ExtentRecord extent;
-  if (!ParseRecord(row.value(), &extent)) return pb::FS_INVAL;
-  if (extent.has_blob() && !AdoptBlobReference(context.txn, fs, extent.blob())) return pb::FS_EXIST;
+  const std::optional<pb::BlobExtent> blob = BlobInRow(row.key(), row.value());
+  if (blob && !AdoptBlobReference(context.txn, fs, *blob)) return pb::FS_EXIST;
   DropMovedRow(context, row.key());
   return pb::FS_OK;
 }
@@ -124,6 +124,7 @@ pb::FsError TakeState(OperationContext& context, FileSystemId fs, const MovedRow
 pb::FsError Derive(OperationContext& context, FileSystemId fs, const MovedRow& row) {
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
+    case KeyTag::kVersion:
       return TakeExtent(context, fs, row);
     case KeyTag::kOrphan:
       TakeOrphan(context, row);
@@ -175,8 +176,9 @@ void DropMovedRow(OperationContext& context, const std::string& key) {
     case KeyTag::kRepairQueue:
       return;  // it goes with the blob's last extent
     case KeyTag::kExtent:
-      if (pb::ExtentRecord extent; txn.GetRecord(key, &extent) && extent.has_blob()) {
-        ForgetBlobReference(txn, extent.blob());
+    case KeyTag::kVersion:
+      if (std::string value; txn.Get(key, &value)) {
+        if (const auto blob = BlobInRow(key, value)) ForgetBlobReference(txn, *blob);
       }
       break;
     case KeyTag::kOrphan:

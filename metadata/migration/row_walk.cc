@@ -5,6 +5,7 @@
 
 #include "common/blob_ids.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 
@@ -86,8 +87,9 @@ void RowGatherer::AddDelegation(uint64_t id) {
 void RowGatherer::AddDependents(absl::string_view key, absl::string_view value) {
   switch (TagOf(key)) {
     case KeyTag::kExtent:
-      if (const auto extent = ParseStored<pb::ExtentRecord>(key, value); extent.has_blob()) {
-        AddIfThere(keys::Repair(FromProto(extent.blob().id())));
+    case KeyTag::kVersion:
+      if (const auto blob = BlobInRow(key, value)) {
+        AddIfThere(keys::Repair(FromProto(blob->id())));
       }
       return;
     case KeyTag::kStateByClient:

@@ -8,6 +8,8 @@
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
+#include "metadata/schema/rewrite_in_place.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/schema/wasteful_runs.h"
 
 namespace openefs::metadata {
@@ -114,6 +116,15 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
                                              const pb::InodeRecord& record, uint64_t max_rows,
                                              uint64_t* from, bool only_wasteful) {
   const uint64_t last_row = txn.rows() + max_rows;
+  if (record.moving() && IsInSnapshot(txn, fs, inode)) {
+    const auto is_misplaced = [&](const pb::ExtentRecord& extent) {
+      return ClassOfExtent(extent) != ClassOfMerges(record);
+    };
+    std::optional<ScatteredRun> run;
+    while (!run && *from != UINT64_MAX && txn.rows() < last_row)
+      run = FindWholeExtents(txn, fs, inode, record, is_misplaced, from);
+    return run;
+  }
   while (txn.rows() < last_row) {
     const uint64_t begin = FirstExtentAt(txn, fs, inode, *from);
     if (begin >= record.size()) {

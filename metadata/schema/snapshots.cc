@@ -42,13 +42,25 @@ std::vector<pb::SnapshotRecord> LoadSnapshots(const Transaction& txn, FileSystem
   return snapshots;
 }
 
+void Summarize(const std::vector<pb::SnapshotRecord>& snapshots, pb::SnapshotHead* head) {
+  head->set_last_stored(snapshots.empty() ? 0 : snapshots.back().number());
+  head->clear_newest();
+  head->clear_watermark();
+  for (const pb::SnapshotRecord& snapshot : snapshots) {
+    if (snapshot.state() == pb::SnapshotRecord::DELETING) continue;
+    head->set_newest(snapshot.number());
+    head->set_watermark(snapshot.watermark());
+  }
+}
+
 bool IsInSnapshot(const Transaction& txn, FileSystemId fs, InodeId inode) {
   const pb::SnapshotHead head = LoadSnapshotHead(txn, fs);
   return head.newest() != 0 && IsBelowWatermark(inode, head.watermark());
 }
 
 bool IsPinned(const Transaction& txn, FileSystemId fs) {
-  return LoadSnapshotHead(txn, fs).pin() != 0;
+  const pb::SnapshotHead head = LoadSnapshotHead(txn, fs);
+  return head.pin() != 0 || head.transferring();
 }
 
 }  // namespace openefs::metadata

@@ -20,6 +20,8 @@ std::optional<pb::SnapshotRecord> FindSnapshot(const Transaction& txn, FileSyste
 void StoreSnapshot(Transaction& txn, FileSystemId fs, const pb::SnapshotRecord& snapshot);
 // By number, in any state.
 std::vector<pb::SnapshotRecord> LoadSnapshots(const Transaction& txn, FileSystemId fs);
+// Sets the fields of the head that follow from the records.
+void Summarize(const std::vector<pb::SnapshotRecord>& snapshots, pb::SnapshotHead* head);
 
 // False: the inode is younger than the snapshot. Parts of spread directories are not numbered in
 // order, so they always count as old.
@@ -28,7 +30,7 @@ constexpr bool IsBelowWatermark(InodeId inode, InodeId watermark) {
 }
 // Whether changes of the inode's rows save versions. Costs as LoadSnapshotHead.
 bool IsInSnapshot(const Transaction& txn, FileSystemId fs, InodeId inode);
-// Whether clients see a snapshot in place of the live rows. Costs as LoadSnapshotHead.
+// Whether the live rows belong to a restore or to replication. Costs as LoadSnapshotHead.
 bool IsPinned(const Transaction& txn, FileSystemId fs);
 
 }  // namespace openefs::metadata

@@ -142,6 +142,13 @@ std::optional<absl::string_view> ExtentInRow(absl::string_view key, absl::string
   return TagOf(key) == KeyTag::kVersion ? DecodeVersion(value) : value;
 }
 
+std::optional<pb::BlobExtent> BlobInRow(absl::string_view key, absl::string_view value) {
+  const std::optional<absl::string_view> stored = ExtentInRow(key, value);
+  pb::ExtentRecord extent;
+  if (!stored || !ParseRecord(*stored, &extent) || !extent.has_blob()) return std::nullopt;
+  return extent.blob();
+}
+
 pb::UsageRecord UsageOfVersion(const pb::ExtentRecord& extent) {
   const auto bytes = static_cast<int64_t>(extent.length());
   pb::UsageRecord usage;

@@ -58,6 +58,8 @@ std::optional<std::string> FindVersion(const Transaction& txn, absl::string_view
 bool MayHoldExtent(absl::string_view key);
 // The serialized ExtentRecord in any row of the store, if it has one.
 std::optional<absl::string_view> ExtentInRow(absl::string_view key, absl::string_view value);
+// The same for its blob. Without a value also if the row does not parse.
+std::optional<pb::BlobExtent> BlobInRow(absl::string_view key, absl::string_view value);
 // What the version of an extent adds to the usage row.
 pb::UsageRecord UsageOfVersion(const pb::ExtentRecord& extent);
 

@@ -6,7 +6,9 @@
 #include "metadata/kv/transaction.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/ops/driver/slot_row.h"
+#include "metadata/ops/snapshots/gate.h"
 #include "metadata/schema/keys.h"
+#include "metadata/service/request_check.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/shard_choice.h"
 #include "proto/records.pb.h"
@@ -19,6 +21,7 @@ bool MayAdd(const pb::Operation& operation) {
     case pb::Operation::kCreate:
     case pb::Operation::kLink:
     case pb::Operation::kWriteCommit:
+    case pb::Operation::kBeginSnapshot:
     case pb::Operation::kSetXattr:
     case pb::Operation::kAllocate:
     case pb::Operation::kCopyRange:
@@ -77,14 +80,17 @@ void Refuse(pb::Operation* operation) {
 }  // namespace
 
 bool MayGrow(const pb::SegmentRequest& request) {
-  return std::any_of(request.operations().begin(), request.operations().end(), MayAdd);
+  return std::ranges::any_of(request.operations(), MayAdd) ||
+         std::ranges::any_of(request.operations(), ChangesFiles);
 }
 
 void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
   if (IsShardVisit(*request)) return request->mutable_travel()->set_lacks_room(true);
   Transaction txn(std::move(state));
+  const FileSystemId fs = RequesterOf(*request).file_system;
   for (int i = 0; i < request->operations_size(); ++i) {
-    if (!MayAdd(request->operations(i))) continue;
+    const pb::Operation& operation = request->operations(i);
+    if (!MayAdd(operation) && !SavesVersions(txn, fs, operation)) continue;
     if (request->has_slot() && HasRun(txn, *request, rules, i)) continue;
     if (OpensExisting(txn, *request, i)) continue;
     Refuse(request->mutable_operations(i));

@@ -1,5 +1,6 @@
 // What is refused while the disks of the metadata nodes are full: whatever adds files, names or
 // data. All that removes, closes or frees goes on, and so does what only reads.
+// With snapshots every change of a file adds rows, until they are deleted.
 #pragma once
 
 #include "metadata/kv/kv.h"

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
@@ -60,6 +61,9 @@ bool MayDelegate(const OperationContext& context, const pb::Open& request, const
                      request.delegate_for_ms() != 0 && !context.counts_owners &&
                      context.visit == nullptr;
   if (!asked || request.share_access() != kShareRead || request.share_deny() != 0) return false;
+  const pb::SnapshotHead head = LoadSnapshotHead(context.txn, inode.fs);
+  if (inode.view != nullptr || head.hold() != pb::SnapshotHead::NOBODY || head.read_only())
+    return false;
   const bool recalled = inode.record.delegations() > 0 && inode.record.recall_until_ms() != 0;
   return !recalled && inode.record.nlink() > 0 && IsQuiet(context, request, inode) &&
          HasRoom(context, inode) && IsOnlyRead(context, inode.Ref());

@@ -5,11 +5,13 @@
 #include "common/check.h"
 #include "common/metering/storage.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/rules.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/schema/versions.h"
 #include "metadata/schema/xattrs.h"
 #include "metadata/state/delegations.h"
@@ -17,6 +19,7 @@
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -90,6 +93,32 @@ bool FindLoan(const OperationContext& context, InodeId id, Inode* inode) {
   return false;
 }
 
+// From the tree that `handle` is in: its snapshot, the pinned one, or the live one.
+pb::FsError LoadBeside(const OperationContext& context, const pb::FileRef& handle, FileSystemId fs,
+                       InodeId id, Inode* inode) {
+  inode->snapshot = handle.snapshot();
+  inode->entered_at = handle.entered_at();
+  if (context.visit != nullptr) {
+    if (FindLoan(context, id, inode)) return pb::FS_OK;
+    fs = context.fs_id;
+  }
+  const pb::SnapshotHead head = LoadSnapshotHead(context.txn, fs);
+  const bool is_list = handle.snapshot() == kSnapshotDirectory;
+  if (head.directory_disabled() && (is_list || handle.entered_at() != 0)) return pb::FS_STALE;
+  const uint64_t snapshot = handle.snapshot() == 0 || is_list ? head.pin() : handle.snapshot();
+  inode->view.reset();
+  if (snapshot != 0) {
+    inode->view = OpenView(context.txn, fs, snapshot);
+    if (inode->view == nullptr) return pb::FS_STALE;
+  }
+  if (!FindInode(inode->Rows(context.txn), fs, id, inode)) return pb::FS_STALE;
+  if (snapshot != 0) inode->record.clear_delegations();  // they were of the live file
+  if (context.visit != nullptr && inode->record.has_intent())
+    context.visit->met.push_back(inode->record.intent());
+  if (is_list) inode->record = SnapshotDirectoryOf(inode->record, head);
+  return pb::FS_OK;
+}
+
 }  // namespace
 
 pb::FileRef Inode::Ref() const {
@@ -97,6 +126,8 @@ pb::FileRef Inode::Ref() const {
   file.set_fs_id(fs);
   file.set_inode(id);
   file.set_generation(record.generation());
+  file.set_snapshot(snapshot);
+  if (IsDirectory()) file.set_entered_at(entered_at);
   return file;
 }
 
@@ -117,22 +148,22 @@ pb::FsError LoadFile(const Transaction& txn, const pb::FileRef& file, Inode* ino
 }
 
 pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id, Inode* inode) {
-  if (context.visit == nullptr) {
-    *inode = MustLoad(context.txn, fs, id);
-    return pb::FS_OK;
-  }
-  if (FindLoan(context, id, inode)) return pb::FS_OK;
-  if (!FindInode(context.txn, context.fs_id, id, inode)) return pb::FS_STALE;
-  if (inode->record.has_intent()) context.visit->met.push_back(inode->record.intent());
-  return pb::FS_OK;
+  return LoadBeside(context, context.registers.current(), fs, id, inode);
 }
 
 pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file, Inode* inode) {
-  if (context.visit == nullptr) return LoadFile(context.txn, file, inode);
-  if (LoadLinked(context, file.fs_id(), file.inode(), inode) != pb::FS_OK) return pb::FS_STALE;
+  if (context.visit == nullptr && file.fs_id() == kPseudoFileSystem) return pb::FS_STALE;
+  if (LoadBeside(context, file, file.fs_id(), file.inode(), inode) != pb::FS_OK)
+    return pb::FS_STALE;
   const bool is_meant =
       inode->fs == file.fs_id() && inode->record.generation() == file.generation();
   return is_meant ? pb::FS_OK : pb::FS_STALE;
+}
+
+pb::FsError LoadRoot(const OperationContext& context, FileSystemId fs, Inode* inode) {
+  const uint64_t pin = LoadSnapshotHead(context.txn, fs).pin();
+  if (pin != 0) inode->view = OpenView(context.txn, fs, pin);
+  return FindInode(inode->Rows(context.txn), fs, kRootInode, inode) ? pb::FS_OK : pb::FS_STALE;
 }
 
 pb::FsError LoadCurrent(const OperationContext& context, Inode* inode) {
@@ -218,6 +249,7 @@ void TouchContents(const ApplyEnvironment& environment, Inode* inode) {
 }
 
 void StoreInode(Transaction& txn, Inode* inode) {
+  OPENEFS_CHECK(inode->view == nullptr && inode->snapshot == 0);
   if (inode->loan != nullptr) {
     inode->loan->set_changed(true);
     return inode->loan->set_record(inode->record.SerializeAsString());

@@ -42,6 +42,7 @@ struct Inode {
 // but open is there.
 
 [[nodiscard]] pb::FsError LoadFile(const Transaction& txn, const pb::FileRef& file, Inode* inode);
+[[nodiscard]] pb::FsError LoadRoot(const OperationContext& context, FileSystemId fs, Inode* inode);
 // FS_NO_CURRENT_FILE: not set.
 [[nodiscard]] pb::FsError LoadCurrent(const OperationContext& context, Inode* inode);
 // FS_NO_SAVED_FILE: not set.
@@ -61,8 +62,8 @@ void SetCurrent(OperationContext& context, const pb::FileRef& file);
 [[nodiscard]] pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file,
                                    Inode* inode);
 
-// The same for an inode that a record of the file system `fs` refers to. Outside shards it must be
-// there.
+// The same for an inode that a record of the file system `fs` refers to, in the snapshot of the
+// current file.
 [[nodiscard]] pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id,
                                      Inode* inode);
 

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/range_counts.h"
@@ -75,7 +76,7 @@ std::vector<HeldRange> Around(const std::vector<HeldRange>& ranges, ByteRange ra
 }
 
 std::string KeyOf(const pb::FileRef& file, const HeldRange& held) {
-  return keys::LockRange(file.fs_id(), file.inode(), held.range.start, held.state);
+  return keys::LockRange(file.fs_id(), FileIdOf(file), held.range.start, held.state);
 }
 
 bool SameRange(const HeldRange& a, const HeldRange& b) {
@@ -123,7 +124,7 @@ bool ChangeUsage(Transaction& txn, uint64_t client_id, size_t before, size_t aft
 }
 
 std::string CountsKeyOf(const pb::FileRef& file) {
-  return keys::RangeCountsOfFile(file.fs_id(), file.inode());
+  return keys::RangeCountsOfFile(file.fs_id(), FileIdOf(file));
 }
 
 std::optional<RangeCounts> FindCounts(const OperationContext& context, const pb::FileRef& file) {
@@ -159,7 +160,7 @@ std::vector<HeldRange> ScanRanges(const Transaction& txn, const pb::FileRef& fil
                                   ByteRange wanted) {
   std::vector<HeldRange> ranges;
   pb::LockRecord record;  // outside the loop: it keeps its memory
-  const std::string prefix = keys::LocksOfFile(file.fs_id(), file.inode());
+  const std::string prefix = keys::LocksOfFile(file.fs_id(), FileIdOf(file));
   auto it = txn.Scan(prefix + EncodeU64(starts.start), PrefixEnd(prefix + EncodeU64(starts.end)));
   for (; it->Valid(); it->Next()) {
     KeyReader key(it->Key().substr(prefix.size()));
@@ -264,7 +265,7 @@ pb::FsError ApplyRange(OperationContext& context, const std::vector<HeldRange>& 
 }
 
 RangeRemover::KeysOfStates& RangeRemover::RangesOf(const pb::FileRef& file) {
-  const std::string prefix = keys::LocksOfFile(file.fs_id(), file.inode());
+  const std::string prefix = keys::LocksOfFile(file.fs_id(), FileIdOf(file));
   const auto [found, added] = files_.try_emplace(prefix);
   if (!added) return found->second;
   // The file's next lock counts what is left.

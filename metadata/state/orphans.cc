@@ -5,6 +5,7 @@
 
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/residence.h"
@@ -50,7 +51,14 @@ bool IsServed(const OperationContext& context, absl::string_view row) {
   KeyReader key(row);
   key.SkipPrefix();
   (void)key.U64();  // the time
-  return Serves(context, key.U64());
+  const FileSystemId fs = key.U64();
+  return Serves(context, fs) && !IsPinned(context.txn, fs);
+}
+
+// False also for a file in a snapshot, and for one that a transfer has removed while it was open.
+bool LoadOrphan(const Transaction& txn, const pb::FileRef& file, Inode* inode) {
+  return file.snapshot() == 0 && FindInode(txn, file.fs_id(), file.inode(), inode) &&
+         inode->record.nlink() == 0;
 }
 
 // Of how many orphans the keys are read at once.
@@ -73,17 +81,18 @@ bool FreeAll(OperationContext& context, const std::vector<std::string>& rows, In
 }  // namespace
 
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
-  Inode inode = MustLoad(context.txn, file.fs_id(), file.inode());
-  if (inode.record.nlink() > 0 || FileHasOpens(context.txn, file)) return;
+  Inode inode;
+  if (!LoadOrphan(context.txn, file, &inode) || FileHasOpens(context.txn, file)) return;
   if (KeepsOrphans(context) && KeptUntilMs(context.txn, inode) != 0) return;
-  if (context.environment.step != nullptr) return KeepUntil(context.txn, inode, kLongAgoMs);
+  if (context.environment.step != nullptr || IsPinned(context.txn, inode.fs))
+    return KeepUntil(context.txn, inode, kLongAgoMs);
   FreeOrphan(context, &inode);
 }
 
 void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
   if (!KeepsOrphans(context)) return ReleaseOrphan(context, file);
-  const Inode inode = MustLoad(context.txn, file.fs_id(), file.inode());
-  if (inode.record.nlink() > 0) return;
+  Inode inode;
+  if (!LoadOrphan(context.txn, file, &inode)) return;
   ForgetTime(context.txn, inode);
   KeepUntil(context.txn, inode, context.environment.WallMs() + kKeepOrphansMs);
 }

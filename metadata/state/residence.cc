@@ -4,6 +4,7 @@
 
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/snapshots.h"
 #include "proto/records.pb.h"
 
 namespace openefs::metadata {
@@ -27,10 +28,16 @@ class ServedRows final : public KvIterator {
   }
 
  private:
+  // Between the transfers of a replica its files still change their storage class.
+  bool IsPaused(FileSystemId fs) const {
+    return queue_ == KeyTag::kMergeQueue ? LoadSnapshotHead(context_.txn, fs).transferring()
+                                         : IsPinned(context_.txn, fs);
+  }
+
   void Settle() {
     while (it_->Valid()) {
       const FileSystemId fs = KeyReader(it_->Key().substr(kKeyPrefixBytes)).U64();
-      if (fs == served_ || Serves(context_, fs)) {
+      if (fs == served_ || (Serves(context_, fs) && !IsPaused(fs))) {
         served_ = fs;
         return;
       }

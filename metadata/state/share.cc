@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/snapshots.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
@@ -36,13 +37,13 @@ Opens OpensUnder(const Transaction& txn, const std::string& prefix, uint64_t lim
 // Those that deny something: kMaxOpensBesideDenial and one at most, because whoever denies has
 // looked at all opens of the file.
 Opens Denying(const Transaction& txn, const pb::FileRef& file) {
-  return OpensUnder(txn, keys::DeniesOfFile(file.fs_id(), file.inode()), UINT64_MAX);
+  return OpensUnder(txn, keys::DeniesOfFile(file.fs_id(), FileIdOf(file)), UINT64_MAX);
 }
 
 // Whoever denies nothing is in conflict only with opens that deny something, and those are few.
 Opens Candidates(const OperationContext& context, const pb::FileRef& file, uint32_t share_deny) {
   if (share_deny == 0) return Denying(context.txn, file);
-  return OpensUnder(context.txn, keys::StatesOfFile(file.fs_id(), file.inode()),
+  return OpensUnder(context.txn, keys::StatesOfFile(file.fs_id(), FileIdOf(file)),
                     Bounded(context.environment, kMaxOpensBesideDenial));
 }
 
@@ -80,7 +81,7 @@ pb::FsError CheckShares(OperationContext& context, const pb::FileRef& file, uint
 }
 
 bool IsOnlyRead(const OperationContext& context, const pb::FileRef& file) {
-  const Opens opens = OpensUnder(context.txn, keys::StatesOfFile(file.fs_id(), file.inode()),
+  const Opens opens = OpensUnder(context.txn, keys::StatesOfFile(file.fs_id(), FileIdOf(file)),
                                  kMaxOpensBesideDenial);
   return opens.all &&
          std::all_of(opens.records.begin(), opens.records.end(), [&](const auto& open) {

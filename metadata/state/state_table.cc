@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
@@ -24,7 +25,7 @@ uint32_t ShardTagOf(uint64_t client_id) { return kOnlyShardTag + ShardOfClient(c
 
 std::string OwnersKeyOf(const pb::StateRecord& record) {
   return keys::StateByOwner(record.client_id(), record.kind(), record.file().fs_id(),
-                            record.file().inode(), record.owner());
+                            FileIdOf(record.file()), record.owner());
 }
 
 // The rows without a value that lead to a state, but for that of its denials.
@@ -33,7 +34,7 @@ std::vector<std::string> LinksTo(const HeldState& state) {
   std::vector<std::string> links = {
       keys::StateByClient(record.client_id(), state.id),
       record.kind() == pb::StateRecord::OPEN
-          ? keys::StateByFile(record.file().fs_id(), record.file().inode(), state.id)
+          ? keys::StateByFile(record.file().fs_id(), FileIdOf(record.file()), state.id)
           : keys::LockStateByOpen(record.open_state(), state.id)};
   if (record.counted()) links.push_back(LinkOfOwner(record, state.id));
   return links;
@@ -47,9 +48,9 @@ void PutIndices(Transaction& txn, const HeldState& state) {
   txn.Put(OwnersKeyOf(record), EncodeU64(state.id));
   LinkToOwner(txn, record, state.id);
   if (record.kind() == pb::StateRecord::OPEN) {
-    txn.PutUnused(keys::StateByFile(file.fs_id(), file.inode(), state.id), "");
+    txn.PutUnused(keys::StateByFile(file.fs_id(), FileIdOf(file), state.id), "");
     if (record.share_deny() != 0) {
-      txn.PutUnused(keys::DenyByFile(file.fs_id(), file.inode(), state.id), "");
+      txn.PutUnused(keys::DenyByFile(file.fs_id(), FileIdOf(file), state.id), "");
     }
   } else {
     txn.PutUnused(keys::LockStateByOpen(record.open_state(), state.id), "");
@@ -67,9 +68,9 @@ void DeleteRecordAndIndices(Transaction& txn, const HeldState& state) {
     txn.Delete(keys::LockStateByOpen(record.open_state(), state.id));
     return;
   }
-  txn.Delete(keys::StateByFile(file.fs_id(), file.inode(), state.id));
+  txn.Delete(keys::StateByFile(file.fs_id(), FileIdOf(file), state.id));
   if (record.share_deny() != 0) {
-    txn.Delete(keys::DenyByFile(file.fs_id(), file.inode(), state.id));
+    txn.Delete(keys::DenyByFile(file.fs_id(), FileIdOf(file), state.id));
   }
 }
 
@@ -205,14 +206,14 @@ std::optional<HeldState> FindByOwner(const Transaction& txn, pb::StateRecord::Ki
                                      uint64_t client_id, const std::string& owner,
                                      const pb::FileRef& file) {
   std::string id;
-  if (!txn.Get(keys::StateByOwner(client_id, kind, file.fs_id(), file.inode(), owner), &id)) {
+  if (!txn.Get(keys::StateByOwner(client_id, kind, file.fs_id(), FileIdOf(file), owner), &id)) {
     return std::nullopt;
   }
   return LoadState(txn, DecodeU64(id));
 }
 
 bool SameFile(const pb::FileRef& a, const pb::FileRef& b) {
-  return a.fs_id() == b.fs_id() && a.inode() == b.inode() && a.generation() == b.generation();
+  return a.fs_id() == b.fs_id() && FileIdOf(a) == FileIdOf(b) && a.generation() == b.generation();
 }
 
 pb::Stateid StateidOf(const HeldState& state) {
@@ -247,7 +248,7 @@ void UpdateState(Transaction& txn, const HeldState& state) {
   const pb::StateRecord& record = state.record;
   txn.PutRecord(keys::State(state.id), record);
   if (record.kind() != pb::StateRecord::OPEN) return;
-  std::string deny_key = keys::DenyByFile(record.file().fs_id(), record.file().inode(), state.id);
+  std::string deny_key = keys::DenyByFile(record.file().fs_id(), FileIdOf(record.file()), state.id);
   if (record.share_deny() != 0) {
     txn.Put(std::move(deny_key), "");
   } else if (txn.Contains(deny_key)) {
@@ -304,7 +305,7 @@ bool RemoveStatesOfClient(OperationContext& context, uint64_t client_id, RangeRe
 }
 
 bool FileHasOpens(const Transaction& txn, const pb::FileRef& file) {
-  const std::string prefix = keys::StatesOfFile(file.fs_id(), file.inode());
+  const std::string prefix = keys::StatesOfFile(file.fs_id(), FileIdOf(file));
   return txn.Scan(prefix, PrefixEnd(prefix))->Valid();
 }
 

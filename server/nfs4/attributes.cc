@@ -9,6 +9,7 @@
 #include "common/ids.h"
 #include "common/limits.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "server/nfs4/file_handle.h"
 
 namespace openefs::nfs4 {
@@ -129,7 +130,7 @@ void EncodeFileHandle(const AttributeSource& source, xdr::Writer& writer) {
   writer.Opaque({handle.data(), handle.size()});
 }
 void EncodeFileId(const AttributeSource& source, xdr::Writer& writer) {
-  writer.U64(source.attributes.file().inode());
+  writer.U64(FileIdOf(source.attributes.file()));
 }
 void EncodeRawDevice(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(source.attributes.device().major());

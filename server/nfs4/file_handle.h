@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "absl/container/inlined_vector.h"
 #include "proto/common.pb.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/siphash.h"
@@ -27,7 +28,10 @@ class FileHandleCodec {
   // version and three zero bytes | file system | inode (shard in its top bits) | generation | MAC
   static constexpr size_t kBytes = 4 + 8 + 8 + 4 + 8;
   static constexpr uint8_t kVersion = 1;
-  using Bytes = std::array<char, kBytes>;
+  // In snapshots, FileRef.snapshot and FileRef.entered_at come before the MAC.
+  static constexpr size_t kMaxBytes = kBytes + 8 + 8;
+  static constexpr uint8_t kSnapshotVersion = 2;
+  using Bytes = absl::InlinedVector<char, kMaxBytes>;
 
   // `key`: ClusterSecrets.handle_key, 16 bytes.
   explicit FileHandleCodec(std::string_view key) : key_(MakeSipHashKey(key)) {}

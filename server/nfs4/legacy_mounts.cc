@@ -43,7 +43,7 @@ void LegacyMounts::Route(DecodedCompound* compound, CompoundContext* context) {
       (void)Enter(WholeFileSystem(file.fs_id()), context);  // or else PUTFH refuses the handle
       return;
     }
-    if (file.inode() != kRootInode) return;
+    if (file.inode() != kRootInode || file.snapshot() != 0) return;
   }
   const auto lookup = std::next(put);
   if (lookup == end || lookup->opcode != OP_LOOKUP || lookup->status != NFS4_OK) return;

@@ -62,6 +62,7 @@ Task<absl::Status> CompletePage(ShardClient& client, const pb::SegmentRequest& r
     const absl::Status added =
         co_await AddAttributes(client, request, operation.read_dir().want_usage(), page);
     if (!added.ok() || page->end() || !page->entries().empty()) co_return added;
+    if (page->resume_cookie() != 0) co_return absl::OkStatus();
     if (page->next_part() != 0) operation.mutable_read_dir()->set_cookie(page->next_part());
     const pb::SegmentRequest again = OnBehalfOf(request, SegmentAt(page->directory(), operation));
     const ShardClient::Response response = co_await RunJourney(client, again);

@@ -33,9 +33,9 @@ metrics::Counter* DetoursOfKind(const char* kind) {
 }
 
 void Count(const pb::Detour& detour) {
-  static const std::array<metrics::Counter*, 5> kCounters = {
-      DetoursOfKind("onward"), DetoursOfKind("locked"), DetoursOfKind("aborted"),
-      DetoursOfKind("new_session"), DetoursOfKind("rest")};
+  static const std::array<metrics::Counter*, 6> kCounters = {
+      DetoursOfKind("onward"),      DetoursOfKind("locked"), DetoursOfKind("aborted"),
+      DetoursOfKind("new_session"), DetoursOfKind("rest"),   DetoursOfKind("frozen")};
   kCounters.at(detour.kind_case() - pb::Detour::kOnward)->Add();
 }
 
@@ -72,8 +72,9 @@ const std::string* FirstNameOf(const pb::SegmentRequest& request) {
 const std::string* NameForShortcut(const pb::SegmentRequest& request) {
   const std::string* name = FirstNameOf(request);
   if (name == nullptr) return nullptr;
-  const InodeId directory = request.operations(0).put_file().file().inode();
-  return ShardOfName(request.fs_id(), *name) != ShardOf(directory) ? name : nullptr;
+  const pb::FileRef& directory = request.operations(0).put_file().file();
+  if (directory.snapshot() != 0) return nullptr;  // it may have other old names, or no parts
+  return ShardOfName(request.fs_id(), *name) != ShardOf(directory.inode()) ? name : nullptr;
 }
 
 class Journey {
@@ -275,6 +276,10 @@ Task<absl::Status> Journey::Follow(pb::Detour detour) {
   if (detour.has_dead_end()) co_return co_await TurnBack();
   if (detour.has_rest()) co_return co_await SitOut(detour.rest());
   if (detour.has_dismissals()) co_return co_await Admit(detour.dismissals());
+  if (detour.has_frozen()) {
+    co_await Pause();
+    co_return absl::OkStatus();
+  }
   GoOn(std::move(*detour.mutable_onward()));
   co_return absl::OkStatus();
 }

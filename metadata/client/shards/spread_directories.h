@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -61,7 +62,7 @@ class SpreadDirectories {
   Task<absl::Status> AddParts(uint64_t client, pb::Attributes* attributes);
 
  private:
-  using Key = std::pair<FileSystemId, InodeId>;
+  using Key = std::tuple<FileSystemId, InodeId, uint64_t>;  // with the snapshot
   using Sum = absl::StatusOr<pb::Attributes>;
   struct Waiter {
     uint64_t client = 0;
@@ -74,7 +75,9 @@ class SpreadDirectories {
     std::shared_ptr<Shortcut> shortcut;
   };
 
-  static Key KeyOf(const pb::FileRef& file) { return {file.fs_id(), file.inode()}; }
+  static Key KeyOf(const pb::FileRef& file) {
+    return {file.fs_id(), file.inode(), file.snapshot()};
+  }
   bool CountDetour(const Key& key);
   Background Learn(pb::FileRef directory);
   void Keep(const Key& key, absl::StatusOr<std::vector<uint32_t>> old_names);

@@ -108,6 +108,15 @@
 #include "metadata/ops/shards/read_shard.h"
 #include "metadata/ops/shards/share_session.h"
 #include "metadata/ops/shards/spread_directory.h"
+#include "metadata/ops/snapshots/begin_snapshot.h"
+#include "metadata/ops/snapshots/cut_snapshot.h"
+#include "metadata/ops/snapshots/drop_snapshot.h"
+#include "metadata/ops/snapshots/freeze_shard.h"
+#include "metadata/ops/snapshots/gate.h"
+#include "metadata/ops/snapshots/list_snapshots.h"
+#include "metadata/ops/snapshots/publish_snapshot.h"
+#include "metadata/ops/snapshots/purge_snapshot.h"
+#include "metadata/ops/snapshots/set_snapshot_directory.h"
 #include "metadata/ops/xattrs/get_xattr.h"
 #include "metadata/ops/xattrs/list_xattrs.h"
 #include "metadata/ops/xattrs/remove_xattr.h"
@@ -133,6 +142,7 @@ using AllOperations = OperationList<
     ApplyLifecycleOp,
     BeginMigrationOp,
     BeginMovesOp,
+    BeginSnapshotOp,
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
@@ -146,6 +156,7 @@ using AllOperations = OperationList<
     CreateFileSystemOp,
     CreateSessionOp,
     CreateShardsOp,
+    CutSnapshotOp,
     DeallocateOp,
     DefinePlacementGroupOp,
     DelegReturnOp,
@@ -154,6 +165,7 @@ using AllOperations = OperationList<
     DismissGuestsOp,
     DrainDataNodeOp,
     DropRowsOp,
+    DropSnapshotOp,
     EndLegOp,
     ExchangeIdOp,
     ExpireClientOp,
@@ -166,6 +178,7 @@ using AllOperations = OperationList<
     FormatClusterOp,
     FormatFileSystemOp,
     FreeStateidOp,
+    FreezeShardOp,
     GetAttrOp,
     GetClusterStateOp,
     GetFileOp,
@@ -181,6 +194,7 @@ using AllOperations = OperationList<
     ListRecallsOp,
     ListRecordChangesOp,
     ListRepairsOp,
+    ListSnapshotsOp,
     ListXattrsOp,
     LockOp,
     LockTestOp,
@@ -191,8 +205,10 @@ using AllOperations = OperationList<
     OpenOp,
     OpenConfirmOp,
     OpenDowngradeOp,
+    PublishSnapshotOp,
     PurgeFileSystemOp,
     PurgeOrphansOp,
+    PurgeSnapshotOp,
     PutFileOp,
     PutMetadataGroupOp,
     PutRootOp,
@@ -222,6 +238,7 @@ using AllOperations = OperationList<
     SetNodeStatusOp,
     SetRebuildTimeOp,
     SetResidenceOp,
+    SetSnapshotDirectoryOp,
     SetXattrOp,
     ShareSessionOp,
     SpreadDirectoryOp,
@@ -331,6 +348,10 @@ void ApplyOperation(OperationContext& context, const pb::Operation& operation,
                     pb::OperationResult* result) {
   const OperationRow* row = FindOperation(operation);
   if (row == nullptr) return result->set_error(pb::FS_NOTSUPP);
+  if (context.visit == nullptr) {  // a shard asks before it locks anything
+    const pb::FsError admitted = PassSnapshotGate(context, operation);
+    if (admitted != pb::FS_OK) return result->set_error(admitted);
+  }
   const size_t mark = context.txn.Mark();
   context.pause_at = Bounded(context.environment, context.txn.rows() + kPauseRows);
   context.txn.LimitRows(Bounded(context.environment, row->max_rows));

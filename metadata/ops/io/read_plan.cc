@@ -22,16 +22,17 @@ pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
   const uint64_t begin = std::min(request.offset(), size);
   const uint64_t count = std::min<uint64_t>(std::min(request.count(), kMaxIoBytes), size - begin);
   pb::ReadPlanResult* plan = result->mutable_read_plan();
-  if (context.environment.rules >= kRulesMetering && count > 0 &&
+  if (context.environment.rules >= kRulesMetering && count > 0 && inode.view == nullptr &&
       ReadIsNews(context.txn, inode.fs, inode.record, context.environment.WallMs())) {
     plan->set_note_access(inode.id);
   }
+  const Transaction& rows = inode.Rows(context.txn);
   if (context.environment.rules >= kRulesShortLooks &&
-      PlanOneExtent(context.txn, inode.fs, inode.id, inode.record, begin, count, plan)) {
+      PlanOneExtent(rows, inode.fs, inode.id, inode.record, begin, count, plan)) {
     plan->set_end_of_file(begin + count == size);
     return pb::FS_OK;
   }
-  const uint64_t planned = PlanExtents(context.txn, inode.fs, inode.id, inode.record, begin, count,
+  const uint64_t planned = PlanExtents(rows, inode.fs, inode.id, inode.record, begin, count,
                                        Bounded(context.environment, kMaxExtentsPerRead), plan);
   plan->set_end_of_file(begin + planned == size);
   return pb::FS_OK;

@@ -14,6 +14,8 @@
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/rewrite_in_place.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
@@ -91,6 +93,20 @@ bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                    : std::ranges::equal(now->pieces(), request.source().pieces(), AreSameBytes);
 }
 
+// Returns how many of the blob's bytes the file uses now; 0: it is refused.
+uint64_t TakeMergedBlob(OperationContext& context, const pb::CommitMerge& request, Inode* inode) {
+  if (CheckNewBlob(context, request.blob()) != pb::FS_OK) return 0;
+  if (LoadSnapshotHead(context.txn, inode->fs).transferring()) return 0;
+  const FileData data = DataOf(context, inode);
+  if ((request.old_data() || inode->record.moving()) &&
+      IsInSnapshot(context.txn, inode->fs, inode->id)) {
+    // A run that was listed before the snapshot may cut through extents. It is then merged.
+    if (RewriteInPlace(data, request.offset(), request.blob())) return request.blob().length();
+  }
+  if (IsPinned(context.txn, inode->fs)) return 0;
+  return WriteBlobExtent(data, request.offset(), request.blob(), kMaxExtentsPerEntry);
+}
+
 }  // namespace
 
 pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& request,
@@ -128,7 +144,8 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     return pb::FS_OK;
   }
   const bool fits = unchanged || (is_there && OutlivesWrites(context, inode, request));
-  if (!fits || CheckNewBlob(context, request.blob()) != pb::FS_OK) {
+  const uint64_t written = fits ? TakeMergedBlob(context, request, &inode) : 0;
+  if (written == 0) {
     CollectIfUnknown(txn, request.blob(), context.environment.WallMs());
     if (is_busy) {  // a range that is written all the time must not hold up the rest
       merge.set_next_offset(request.offset() + request.blob().length());
@@ -136,8 +153,6 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     }
     return pb::FS_OK;
   }
-  const uint64_t written = WriteBlobExtent(DataOf(context, &inode), request.offset(),
-                                           request.blob(), kMaxExtentsPerEntry);
   StoreInode(txn, &inode);
   if (HasReachedColderClass(inode.record)) {
     LeaveQueue(txn, request.key(), &inode);

@@ -9,6 +9,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/residence.h"
 
@@ -84,6 +85,7 @@ class Lister {
     const FileSystemId fs = key.U64();
     const Inode inode = MustLoad(txn_, fs, key.U64());
     if (!IsDue(record, inode.record)) return false;
+    if (!inode.record.moving() && IsPinned(txn_, fs)) return false;
     // Its move ends first. Its small pieces are merged once it is quiet.
     const bool is_back = IsOnItsWayBack(inode.record) && IsSettled(inode.record);
     if (is_back) from = UINT64_MAX;

@@ -7,6 +7,8 @@
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/rewrite_in_place.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
@@ -71,8 +73,19 @@ class Lister {
     const bool lives = FindInode(txn_, fs_, id, &inode) && begin < inode.record.size();
     if (!lives) return extent_end;
     pb::MergesResult::Merge run;
-    const uint64_t bytes = std::min<uint64_t>(kMaxIoBytes, inode.record.size() - begin);
-    (void)PlanExtents(txn_, fs_, id, inode.record, begin, bytes, kMaxExtents, run.mutable_plan());
+    if (IsInSnapshot(txn_, fs_, id)) {
+      const auto is_old = [this](const pb::ExtentRecord& extent) {
+        return extent.has_blob() && IsOld(extent.blob().id());
+      };
+      std::optional<ScatteredRun> whole =
+          FindWholeExtents(txn_, fs_, id, inode.record, is_old, &begin);
+      if (!whole.has_value()) return extent_end;
+      begin = whole->offset;
+      *run.mutable_plan() = std::move(whole->plan);
+    } else {
+      const uint64_t bytes = std::min<uint64_t>(kMaxIoBytes, inode.record.size() - begin);
+      (void)PlanExtents(txn_, fs_, id, inode.record, begin, bytes, kMaxExtents, run.mutable_plan());
+    }
     auto* pieces = run.mutable_plan()->mutable_pieces();
     uint64_t end = begin;
     int old = 0;
@@ -104,6 +117,7 @@ class Lister {
 
 pb::FsError ListOldDataOp::Apply(OperationContext& context, const Request& request,
                                  pb::OperationResult* result) {
+  if (LoadSnapshotHead(context.txn, request.fs_id()).transferring()) return pb::FS_GRACE;
   InodeId inode = 0;
   uint64_t offset = 0;
   if (!request.after().empty()) {

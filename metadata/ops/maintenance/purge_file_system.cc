@@ -13,6 +13,7 @@
 #include "metadata/state/meter_table.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
+#include "metadata/state/snapshot_table.h"
 #include "metadata/state/state_table.h"
 
 namespace openefs::metadata {
@@ -129,6 +130,7 @@ bool EndMetering(OperationContext& context, FileSystemId fs) {
 void RemoveRoot(Transaction& txn, FileSystemId fs) {
   txn.Delete(keys::Inode(fs, kRootInode));
   txn.Delete(keys::Usage(fs));
+  RemoveSnapshotHead(txn, fs);
   if (IsSharded(fs)) txn.Delete(keys::Shard(fs));
   txn.Delete(keys::PurgeCursor(fs, kRootInode));
   const std::string prefix = keys::Prefix(fs, KeyTag::kInodeCounter);
@@ -191,6 +193,7 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
                                      pb::OperationResult* result) {
   Inode root;
   const FileSystemId fs = request.fs_id();
+  const bool snapshots_are_gone = PurgeAllSnapshots(context, fs);
   if (!(IsSharded(fs) ? IsFormatted(context.txn, fs)
                       : FindInode(context.txn, fs, kRootInode, &root))) {
     result->mutable_purge()->set_more(false);
@@ -199,7 +202,8 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
   if (context.environment.rules >= kRulesFreePurge) {
     EndMeter(context.txn, fs, context.environment.WallMs());
   }
-  const bool done = (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
+  const bool done = snapshots_are_gone &&
+                    (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
                     !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs);
   if (done) DeleteXattrs(context.txn, fs, kRootInode, root.record);

@@ -4,6 +4,7 @@
 #include "metadata/migration/row_walk.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/residence.h"
 
@@ -111,8 +112,9 @@ bool Label(OperationContext& context, FileSystemId fs, const MovedRow& row) {
   const absl::string_view ids = absl::string_view(row.key()).substr(kKeyPrefixBytes);
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
-      if (pb::ExtentRecord extent; ParseRecord(row.value(), &extent) && extent.has_blob()) {
-        LabelBlob(txn, fs, FromProto(extent.blob().id()));
+    case KeyTag::kVersion:
+      if (const auto blob = BlobInRow(row.key(), row.value())) {
+        LabelBlob(txn, fs, FromProto(blob->id()));
       }
       return true;
     case KeyTag::kClient:

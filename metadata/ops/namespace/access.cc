@@ -2,6 +2,7 @@
 
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
@@ -44,8 +45,9 @@ pb::FsError AccessOp::Apply(OperationContext& context, const Request& request,
                             pb::OperationResult* result) {
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
-  const uint32_t mode =
-      Granted(context.credentials, inode.record, kMayRead | kMayWrite | kMayExecute);
+  uint32_t mode = Granted(context.credentials, inode.record, kMayRead | kMayWrite | kMayExecute);
+  if (inode.snapshot != 0 || LoadSnapshotHead(context.txn, inode.fs).read_only())
+    mode &= ~kMayWrite;
   result->set_access(request.mask() & (inode.IsDirectory() ? ForDirectory(mode) : ForOthers(mode)));
   if (context.environment.rules >= kRulesMinorZero) {
     result->set_known_access(request.mask() & KnownOf(inode));

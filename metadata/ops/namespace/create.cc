@@ -4,6 +4,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -36,6 +37,7 @@ pb::FsError CheckVacant(const OperationContext& context, const Inode& directory,
   if (pb::FsError error = CheckName(name); error != pb::FS_OK) return error;
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayExecute);
   if (allowed != pb::FS_OK) return allowed;
+  if (NamesSnapshotDirectory(context, directory, name)) return pb::FS_EXIST;
   pb::DirentRecord entry;
   return FindEntry(context.txn, directory, name, &entry) ? pb::FS_EXIST : pb::FS_OK;
 }

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
@@ -11,6 +12,7 @@
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_visit.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -102,7 +104,8 @@ bool FindEntry(const Transaction& txn, const Inode& directory, absl::string_view
     const pb::Loan::Name* lent = FindLentName(directory, name);
     return lent != nullptr && !lent->entry().empty() && ParseRecord(lent->entry(), entry);
   }
-  return txn.GetRecord(keys::DirentByName(directory.fs, directory.id, name), entry);
+  if (directory.snapshot == kSnapshotDirectory) return false;
+  return directory.Rows(txn).GetRecord(keys::DirentByName(directory.fs, directory.id, name), entry);
 }
 
 pb::FileRef EntryRef(const Inode& directory, const pb::DirentRecord& entry) {
@@ -110,6 +113,8 @@ pb::FileRef EntryRef(const Inode& directory, const pb::DirentRecord& entry) {
   file.set_fs_id(ShardIdOfInode(directory.fs, entry.inode()));
   file.set_inode(entry.inode());
   file.set_generation(entry.generation());
+  file.set_snapshot(directory.snapshot);
+  if (entry.type() == pb::DIRECTORY) file.set_entered_at(directory.entered_at);
   return file;
 }
 
@@ -118,7 +123,8 @@ pb::FsError FindNamed(const OperationContext& context, const Inode& directory,
   if (pb::FsError error = CheckName(name); error != pb::FS_OK) return error;
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayExecute);
   if (allowed != pb::FS_OK) return allowed;
-  if (!FindEntry(context.txn, directory, name, &found->entry)) return pb::FS_NOENT;
+  if (!FindEntry(context.txn, directory, name, &found->entry))
+    return NamesSnapshotDirectory(context, directory, name) ? pb::FS_ROFS : pb::FS_NOENT;
   return LoadLinked(context, directory.fs, found->entry.inode(), &found->inode);
 }
 

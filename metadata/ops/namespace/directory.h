@@ -22,7 +22,7 @@ struct NamedFile {
   pb::DirentRecord entry;
   Inode inode;
 };
-// FS_NOENT, FS_ACCESS (search permission), and those of CheckName.
+// FS_NOENT, FS_ROFS (`.snapshot`), FS_ACCESS (search permission), and those of CheckName.
 [[nodiscard]] pb::FsError FindNamed(const OperationContext& context, const Inode& directory,
                                     absl::string_view name, NamedFile* found);
 

@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -21,6 +22,7 @@ pb::FsError CheckTarget(const OperationContext& context, const Inode& directory,
   if (pb::FsError error = CheckName(name); error != pb::FS_OK) return error;
   const pb::Credentials& who = context.credentials;
   if (CheckMode(who, directory.record, kMayExecute) != pb::FS_OK) return pb::FS_ACCESS;
+  if (NamesSnapshotDirectory(context, directory, name)) return pb::FS_EXIST;
   pb::DirentRecord entry;
   if (FindEntry(context.txn, directory, name, &entry)) return pb::FS_EXIST;
   return CheckMode(who, directory.record, kMayWrite);

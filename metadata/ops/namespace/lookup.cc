@@ -2,6 +2,7 @@
 
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 
@@ -14,8 +15,11 @@ pb::FsError LookupOp::Apply(OperationContext& context, const Request& request,
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayExecute);
   if (allowed != pb::FS_OK) return allowed;
   pb::DirentRecord entry;
-  if (!FindEntry(context.txn, directory, request.name(), &entry)) return pb::FS_NOENT;
-  SetCurrent(context, EntryRef(directory, entry));
+  const std::optional<pb::FileRef> file = FindEntry(context.txn, directory, request.name(), &entry)
+                                              ? EntryRef(directory, entry)
+                                              : FindVirtualName(context, directory, request.name());
+  if (!file.has_value()) return pb::FS_NOENT;
+  SetCurrent(context, *file);
   return pb::FS_OK;
 }
 

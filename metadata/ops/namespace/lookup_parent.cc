@@ -5,6 +5,7 @@
 #include "metadata/rules.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/shard_visit.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -17,7 +18,9 @@ bool LeadsOut(const OperationContext& context, const Inode& directory, const pb:
   for (int depth = 0; depth <= kMaxDepth; ++depth) {
     if (above == root.inode()) return false;
     if (above == kRootInode) return true;
-    above = MustLoad(context.txn, directory.fs, above).record.parent();
+    Inode next;
+    if (!FindInode(directory.Rows(context.txn), directory.fs, above, &next)) return true;
+    above = next.record.parent();
   }
   return true;
 }
@@ -31,9 +34,14 @@ pb::FsError LookupParentOp::Apply(OperationContext& context, const Request& requ
     return error;
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayExecute);
   if (allowed != pb::FS_OK) return allowed;
+  if (const std::optional<pb::FileRef> parent = FindVirtualParent(directory)) {
+    SetCurrent(context, *parent);
+    return pb::FS_OK;
+  }
   if (directory.id == kRootInode) return pb::FS_NOENT;
+  // In a snapshot the way up ends where the client has entered, which is inside its export.
   const bool bounded = context.environment.rules >= kRulesExports && request.has_root() &&
-                       request.root().inode() != kRootInode;
+                       request.root().inode() != kRootInode && directory.entered_at == 0;
   if (bounded && directory.id == request.root().inode()) return pb::FS_NOENT;
   if (bounded && LeadsOut(context, directory, request.root())) return pb::FS_NOENT;
   Inode parent;

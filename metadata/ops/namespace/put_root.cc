@@ -7,7 +7,8 @@ namespace openefs::metadata {
 pb::FsError PutRootOp::Apply(OperationContext& context, const Request& request,
                              pb::OperationResult*) {
   Inode root;
-  if (!FindInode(context.txn, request.fs_id(), kRootInode, &root)) return pb::FS_STALE;
+  if (pb::FsError error = LoadRoot(context, request.fs_id(), &root); error != pb::FS_OK)
+    return error;
   SetCurrent(context, root.Ref());
   return pb::FS_OK;
 }

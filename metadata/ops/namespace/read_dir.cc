@@ -4,11 +4,14 @@
 
 #include "common/check.h"
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/parts.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -54,9 +57,11 @@ void AddAttributes(const Transaction& txn, const Inode& directory,
                    pb::ReadDirResult::Entry* entry) {
   const pb::FileRef& named = entry->file();
   Inode file;
-  const bool is_here =
-      named.fs_id() == directory.fs && FindInode(txn, directory.fs, named.inode(), &file);
-  OPENEFS_CHECK(is_here || IsSharded(directory.fs));
+  const bool is_here = named.fs_id() == directory.fs &&
+                       FindInode(directory.Rows(txn), directory.fs, named.inode(), &file);
+  file.snapshot = named.snapshot();
+  file.entered_at = named.entered_at();
+  OPENEFS_CHECK(is_here || IsSharded(directory.fs) || directory.view != nullptr);
   entry->set_lacks_attributes(!is_here || file.record.spread() || file.record.has_intent());
   if (!entry->lacks_attributes()) FillAttributes(file, entry->mutable_attributes());
 }
@@ -79,23 +84,93 @@ void AddToPage(const Transaction& txn, const Inode& directory, const pb::ReadDir
   if (request.want_usage()) added->mutable_attributes()->set_fs_bytes_used(fs_bytes_used);
 }
 
-void ReadEntries(const Transaction& txn, const Inode& directory, const pb::ReadDir& request,
-                 pb::ReadDirResult* result) {
-  Page page(request, result);
-  if (IsSharded(directory.fs)) *result->mutable_directory() = WholeRef(directory.Ref());
-  const uint64_t fs_bytes_used =
-      request.want_usage() ? MeteredFileSystemBytes(txn, directory.fs) : 0;
-  const uint64_t after = std::max(request.cookie(), kFirstCookie - 1);
-  auto it = txn.Scan(keys::DirentByCookie(directory.fs, directory.id, after + 1),
-                     PrefixEnd(keys::DirentsByCookie(directory.fs, directory.id)));
-  for (; it->Valid(); it->Next()) {
-    pb::DirentRecord entry;
-    if (!ParseRecord(it->Value(), &entry)) CorruptRecord(it->Key());
-    if (!page.Fits(entry)) return;
-    AddToPage(txn, directory, request, fs_bytes_used, entry, result);
+class Listing {
+ public:
+  Listing(const OperationContext& context, const Inode& directory, const pb::ReadDir& request,
+          pb::ReadDirResult* result)
+      : context_(context), directory_(directory), request_(request), result_(*result) {}
+
+  void Run() {
+    if (IsSharded(directory_.fs) || directory_.view != nullptr)
+      *result_.mutable_directory() = WholeRef(directory_.Ref());
+    if (AddEntries()) EndPage(directory_, &result_);
   }
-  EndPage(directory, result);
-}
+
+ private:
+  // These return false if the page ends before the directory.
+  bool AddEntries() {
+    if (directory_.snapshot == kSnapshotDirectory) return AddSnapshots();
+    if (directory_.view != nullptr) return AddEntriesOfView();
+    const auto it = context_.txn.Scan(
+        KeyOf(first_), PrefixEnd(keys::DirentsByCookie(directory_.fs, directory_.id)));
+    for (; it->Valid(); it->Next()) {
+      if (!Add(it->Key(), it->Value())) return false;
+    }
+    return true;
+  }
+
+  // Entries that only earlier snapshots have lie in between, perhaps millions.
+  bool AddEntriesOfView() {
+    if (directory_.record.entries() == 0) return true;
+    ViewCursor cursor =
+        directory_.view->Walk(KeyOf(first_), KeyOf(directory_.record.next_cookie()));
+    for (; cursor.Valid(); cursor.Next()) {
+      const absl::string_view key = cursor.Key();
+      if (const auto value = cursor.Value(); value && !Add(key, *value)) return false;
+      if (!MustPause(context_)) continue;
+      if (result_.entries().empty())
+        result_.set_resume_cookie(DecodeU64(key.substr(key.size() - sizeof(uint64_t))));
+      return false;
+    }
+    return true;
+  }
+
+  bool AddSnapshots() {
+    const auto it = context_.txn.Scan(keys::Snapshot(directory_.fs, first_ - kFirstCookie),
+                                      keys::Snapshot(directory_.fs, UINT64_MAX));
+    for (; it->Valid(); it->Next()) {
+      const auto snapshot = ParseStored<pb::SnapshotRecord>(it->Key(), it->Value());
+      const std::optional<pb::FileRef> file =
+          FindVirtualName(context_, directory_, snapshot.name());
+      Inode then;
+      if (!file || file->snapshot() != snapshot.number() ||
+          LoadFile(context_, *file, &then) != pb::FS_OK)
+        continue;
+      pb::DirentRecord entry;
+      entry.set_inode(file->inode());
+      entry.set_generation(file->generation());
+      entry.set_type(pb::DIRECTORY);
+      entry.set_cookie(snapshot.number() + kFirstCookie);
+      entry.set_name(snapshot.name());
+      if (!Add(then, entry)) return false;
+    }
+    return true;
+  }
+
+  bool Add(absl::string_view key, absl::string_view value) {
+    return Add(directory_, ParseStored<pb::DirentRecord>(key, value));
+  }
+
+  // The entry's file is in the same snapshot as `beside`.
+  bool Add(const Inode& beside, const pb::DirentRecord& entry) {
+    if (!page_.Fits(entry)) return false;
+    AddToPage(context_.txn, beside, request_, fs_bytes_used_, entry, &result_);
+    return true;
+  }
+
+  std::string KeyOf(uint64_t cookie) const {
+    return keys::DirentByCookie(directory_.fs, directory_.id, cookie);
+  }
+
+  const OperationContext& context_;
+  const Inode& directory_;
+  const pb::ReadDir& request_;
+  pb::ReadDirResult& result_;
+  Page page_{request_, &result_};
+  const uint64_t first_ = std::max(request_.cookie() + 1, kFirstCookie);
+  const uint64_t fs_bytes_used_ =
+      request_.want_usage() ? MeteredFileSystemBytes(context_.txn, directory_.fs) : 0;
+};
 
 }  // namespace
 
@@ -110,12 +185,12 @@ pb::FsError ReadDirOp::Apply(OperationContext& context, const Request& request,
   pb::FsError allowed = CheckMode(context.credentials, directory.record, kMayRead);
   if (allowed != pb::FS_OK) return allowed;
   if (MaySeeFiles(context, directory)) {
-    ReadEntries(context.txn, directory, request, result->mutable_read_dir());
+    Listing(context, directory, request, result->mutable_read_dir()).Run();
   } else {
     pb::ReadDir names = request;
     names.set_want_attributes(false);
     names.set_want_usage(false);
-    ReadEntries(context.txn, directory, names, result->mutable_read_dir());
+    Listing(context, directory, names, result->mutable_read_dir()).Run();
   }
   return pb::FS_OK;
 }

@@ -16,6 +16,7 @@
 #include "metadata/state/limits.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/share.h"
+#include "metadata/state/snapshot_directory.h"
 #include "metadata/state/state_table.h"
 
 namespace openefs::metadata {
@@ -93,6 +94,10 @@ pb::FsError FindOrCreate(OperationContext& context, const pb::Open& request, Tar
   if (FindEntry(context.txn, directory, request.name(), &entry)) {
     error = LoadLinked(context, directory.fs, entry.inode(), &target->file);
     if (error == pb::FS_OK) error = MeetExisting(context, request, target);
+  } else if (FindVirtualName(context, directory, request.name())) {
+    const bool must_create =
+        request.create_mode() == pb::Open::GUARDED || request.create_mode() == pb::Open::EXCLUSIVE;
+    error = must_create ? pb::FS_EXIST : pb::FS_ISDIR;
   } else {
     error = CreateFile(context, request, &directory, target);
   }
@@ -161,7 +166,7 @@ pb::FsError CheckExisting(OperationContext& context, const pb::Open& request, Ta
   const bool writes = Truncates(request) && KnowsOwnDenial(context);
   error = CheckShares(context, file, request.share_access() | (writes ? kShareWrite : 0),
                       request.share_deny(), request.owner().owner());
-  if (error != pb::FS_OK) return error;
+  if (error != pb::FS_OK || target->file.view != nullptr) return error;
   // An unlinked file may have gone just now, with the lapsed client that had it open.
   error = LoadFile(context.txn, file, &target->file);
   if (error != pb::FS_OK || !Disturbs(request)) return error;
@@ -197,6 +202,7 @@ pb::FsError OpenState(OperationContext& context, const pb::Open& request, const 
   }
   if (known.has_value()) {
     *open = *std::move(known);
+    *open->record.mutable_file() = file;  // a transfer may have given its number to another file
     // If the new seqid were lost, the client could no longer close the open that its locks stand
     // on.
     StepEnvironment* const step = context.environment.step;

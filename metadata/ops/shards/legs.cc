@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "common/check.h"
 #include "common/shards.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/rests.h"
@@ -79,7 +80,9 @@ void LockAll(OperationContext& context, const Needs& needs) {
 
 // No operation on names looks at what is left out, which may be long.
 std::string CopyToLend(const OperationContext& context, InodeId id) {
-  pb::InodeRecord record = MustLoad(context.txn, context.fs_id, id).record;
+  Inode inode;
+  OPENEFS_CHECK(LoadLinked(context, context.fs_id, id, &inode) == pb::FS_OK);
+  pb::InodeRecord& record = inode.record;
   record.clear_symlink_target();
   record.clear_cuts();
   return record.SerializeAsString();

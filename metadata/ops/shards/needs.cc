@@ -12,6 +12,7 @@
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
+#include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
 namespace {
@@ -218,8 +219,10 @@ void NeedFinder::WantForReadDir(const pb::ReadDir& read_dir) {
 
 void NeedFinder::WantForLookupParent(const pb::LookupParent& lookup) {
   const Found directory = WantFile(registers_.current());
-  const InodeId root = std::max(lookup.root().inode(), kRootInode);
-  if (!directory || !directory->IsDirectory() || directory->id == root) return;
+  if (!directory || !directory->IsDirectory() || FindVirtualParent(*directory)) return;
+  const InodeId root =
+      directory->entered_at != 0 ? kRootInode : std::max(lookup.root().inode(), kRootInode);
+  if (directory->id == root) return;
   const Found parent = WantLinked(directory->record.parent());
   if (parent && root != kRootInode) Climb(parent->id, root);
 }

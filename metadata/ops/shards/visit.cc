@@ -6,6 +6,7 @@
 #include "metadata/ops/operation.h"
 #include "metadata/ops/shards/legs.h"
 #include "metadata/ops/shards/needs.h"
+#include "metadata/ops/snapshots/gate.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/replay_key.h"
@@ -53,8 +54,8 @@ bool AnswerFromVerdict(const OperationContext& context, const pb::Operation& ope
   const auto& changes = context.visit->response.decided().verdict().changes();
   const auto loan = std::ranges::find(changes, current.inode(), &pb::Loan::inode);
   Inode file;
-  if (loan == changes.end() || loan->unlinked() || !ParseRecord(loan->record(), &file.record) ||
-      file.IsDirectory())
+  if (loan == changes.end() || current.snapshot() != 0 || loan->unlinked() ||
+      !ParseRecord(loan->record(), &file.record) || file.IsDirectory())
     return false;
   file.fs = current.fs_id();
   file.id = current.inode();
@@ -135,7 +136,11 @@ class Attempt {
   // may have passed the others before.
   void Apply() {
     ApplyOperation(context_, operation_, &result_);
-    if (!visit_.request.travel().lacks_room() || !HasAdded(operation_, result_)) return;
+    if (!visit_.request.travel().lacks_room()) return;
+    const bool has_run = result_.error() == pb::FS_OK;
+    if (!HasAdded(operation_, result_) &&
+        !(has_run && SavesVersions(context_.txn, context_.fs_id, operation_)))
+      return;
     (void)TakeBack();
     result_.Clear();
     result_.set_error(pb::FS_NOSPC);
@@ -185,6 +190,9 @@ void ApplyInShard(OperationContext& context, const pb::Operation& operation,
   if (AnswerFromVerdict(context, operation, result)) return;
   if (visit.crossing.transaction() != 0 && !MayBeginLeg(context))
     return Detour(result)->set_dead_end(true);
+  const pb::FsError admitted = PassSnapshotGate(context, operation);
+  if (admitted == pb::FS_DELAY) return Detour(result)->set_frozen(true);
+  if (admitted != pb::FS_OK) return result->set_error(admitted);
   Attempt(context, operation, result).Run();
   if (visit.only_reads) TellPassed(context);
 }

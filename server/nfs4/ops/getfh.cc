@@ -11,7 +11,7 @@ namespace {
 class GetFh final : public SynchronousOperation {
  public:
   static constexpr OperationInfo kInfo = {OP_GETFH, "GETFH", OperationKind::kMetadata, false,
-                                          4 + FileHandleCodec::kBytes};
+                                          4 + FileHandleCodec::kMaxBytes};
   static std::unique_ptr<Operation> Decode(xdr::Reader& reader);
 
   const OperationInfo& info() const override { return kInfo; }

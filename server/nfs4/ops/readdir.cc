@@ -1,10 +1,14 @@
 // READDIR (RFC 8881 18.23).
 #include <algorithm>
 
+#include "metadata/client/routing.h"
 #include "server/nfs4/attributes.h"
+#include "server/nfs4/compound_context.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/directory_list.h"
-#include "server/nfs4/ops/synchronous_operation.h"
+#include "server/nfs4/services.h"
+#include "server/nfs4/wire_status.h"
+#include "server/rpc/await.h"
 
 namespace openefs::nfs4 {
 namespace {
@@ -15,7 +19,7 @@ constexpr uint64_t kCookieVerifier = 0;
 // RFC 8881 18.23.3: 0 begins, 1 and 2 are never handed out.
 constexpr uint64_t kFirstCookie = 3;
 
-class ReadDir final : public SynchronousOperation {
+class ReadDir final : public Operation {
  public:
   static constexpr OperationInfo kInfo = {OP_READDIR, "READDIR", OperationKind::kMetadata, false,
                                           kEmptyListBytes};
@@ -24,13 +28,17 @@ class ReadDir final : public SynchronousOperation {
   const OperationInfo& info() const override { return kInfo; }
   uint32_t ReplyBytes() const override { return std::max(max_count_, kEmptyListBytes); }
   void Plan(CompoundContext& context, pb::Operation* operation) override;
-
- protected:
-  nfsstat4 Check(CompoundContext& context) override;
-  nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
-                  xdr::Writer& reply) override;
+  boost::asio::awaitable<nfsstat4> Prepare(CompoundContext& context) override;
+  boost::asio::awaitable<nfsstat4> Finish(CompoundContext& context,
+                                          const pb::OperationResult& result,
+                                          xdr::Writer& reply) override;
 
  private:
+  std::unique_ptr<pb::SegmentRequest> Resume(CompoundContext& context,
+                                             const pb::ReadDirResult& page);
+  nfsstat4 Encode(CompoundContext& context, const pb::ReadDirResult& page, xdr::Writer& reply);
+
+  nfsstat4 argument_status_ = NFS4_OK;
   uint64_t cookie_ = 0;
   uint32_t dir_count_ = 0;
   uint32_t max_count_ = 0;
@@ -56,9 +64,9 @@ std::unique_ptr<Operation> ReadDir::Decode(xdr::Reader& reader) {
   return operation;
 }
 
-nfsstat4 ReadDir::Check(CompoundContext& context) {
+boost::asio::awaitable<nfsstat4> ReadDir::Prepare(CompoundContext& context) {
   max_count_ = std::min(max_count_, context.max_reply_bytes);
-  return argument_status_;
+  co_return argument_status_;
 }
 
 // Asks for what fits, and little more: entries with attributes are what a reply is made of.
@@ -74,9 +82,40 @@ void ReadDir::Plan(CompoundContext& context, pb::Operation* operation) {
   read->set_want_usage(wanted_.Intersects(UsageAttributes()));
 }
 
-nfsstat4 ReadDir::Encode(CompoundContext& context, const pb::OperationResult& result,
+// In a snapshot a page may be empty without being the last. Clients take that for the end.
+boost::asio::awaitable<nfsstat4> ReadDir::Finish(CompoundContext& context,
+                                                 const pb::OperationResult& result,
+                                                 xdr::Writer& reply) {
+  using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
+  const pb::ReadDirResult* page = &result.read_dir();
+  Response response;
+  while (page->resume_cookie() != 0) {  // ends: the cookie rises, and the directory is immutable
+    response = co_await rpc::Await<Response>([&](auto done) {
+      context.services->metadata().Execute(Resume(context, *page), std::move(done));
+    });
+    if (!response.ok() || (*response)->results().empty()) co_return NFS4ERR_DELAY;
+    const pb::OperationResult& next = (*response)->results(0);
+    if (next.error() != pb::FS_OK)
+      co_return ToWireStatus(next.error(), OP_READDIR, context.minor_version);
+    page = &next.read_dir();
+  }
+  co_return Encode(context, *page, reply);
+}
+
+std::unique_ptr<pb::SegmentRequest> ReadDir::Resume(CompoundContext& context,
+                                                    const pb::ReadDirResult& page) {
+  auto request = std::make_unique<pb::SegmentRequest>();
+  metadata::RouteToFileSystem(page.directory().fs_id(), request.get());
+  request->set_host(context.requester.client);
+  *request->mutable_credentials() = context.credentials;
+  *request->mutable_registers()->mutable_current() = page.directory();
+  cookie_ = page.resume_cookie();
+  Plan(context, request->add_operations());
+  return request;
+}
+
+nfsstat4 ReadDir::Encode(CompoundContext& context, const pb::ReadDirResult& page,
                          xdr::Writer& reply) {
-  const pb::ReadDirResult& page = result.read_dir();
   reply.U64(kCookieVerifier);
   DirectoryList list(context, wanted_, {max_count_, dir_count_}, reply);
   int added = 0;

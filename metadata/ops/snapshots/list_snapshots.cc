@@ -1,0 +1,18 @@
+#include "metadata/ops/snapshots/list_snapshots.h"
+
+#include "metadata/state/snapshot_table.h"
+
+namespace openefs::metadata {
+
+pb::FsError ListSnapshotsOp::Apply(OperationContext& context, const Request&,
+                                   pb::OperationResult* result) {
+  const FileSystemId fs = context.fs_id;
+  if (!MayHaveSnapshots(context.txn, fs)) return pb::FS_STALE;
+  pb::SnapshotsResult* list = result->mutable_snapshots();
+  *list->mutable_head() = LoadSnapshotHead(context.txn, fs);
+  for (pb::SnapshotRecord& snapshot : LoadSnapshots(context.txn, fs))
+    *list->add_snapshots() = std::move(snapshot);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,18 @@
+// The head and all snapshots of a shard.
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+struct ListSnapshotsOp {
+  using Request = pb::ListSnapshots;
+  static constexpr bool kMutating = false;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesSnapshots;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata

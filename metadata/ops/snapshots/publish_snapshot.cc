@@ -1,0 +1,17 @@
+#include "metadata/ops/snapshots/publish_snapshot.h"
+
+#include "metadata/state/snapshot_table.h"
+
+namespace openefs::metadata {
+
+pb::FsError PublishSnapshotOp::Apply(OperationContext& context, const Request& request,
+                                     pb::OperationResult*) {
+  const FileSystemId fs = context.fs_id;
+  if (!MayHaveSnapshots(context.txn, fs)) return pb::FS_STALE;
+  std::optional<pb::SnapshotRecord> snapshot = FindSnapshot(context.txn, fs, request.number());
+  if (!snapshot || snapshot->state() == pb::SnapshotRecord::DELETING) return pb::FS_EXPIRED;
+  PublishSnapshot(context, fs, &*snapshot);
+  return pb::FS_OK;
+}
+
+}  // namespace openefs::metadata

@@ -1,0 +1,18 @@
+// Switches `.snapshot` on or off in a shard.
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+struct SetSnapshotDirectoryOp {
+  using Request = pb::SetSnapshotDirectory;
+  static constexpr bool kMutating = true;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesSnapshots;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata

@@ -1,0 +1,97 @@
+#include "metadata/schema/rewrite_in_place.h"
+
+#include "common/blob_ids.h"
+#include "common/limits.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/keys.h"
+
+namespace openefs::metadata {
+namespace {
+
+constexpr size_t kMostExtentsInPlace = 256;
+
+struct PlacedExtent {
+  uint64_t begin = 0;
+  uint64_t end = 0;
+  pb::ExtentRecord record;
+};
+
+PlacedExtent PlacedExtentAt(const KvIterator& row) {
+  const uint64_t end = DecodeU64(row.Key().substr(kKeyPrefixBytes + sizeof(InodeId)));
+  auto record = ParseStored<pb::ExtentRecord>(row.Key(), row.Value());
+  return {end - record.length(), end, std::move(record)};
+}
+
+// `sign`: 1 for an extent that comes, -1 for one that goes.
+void CountInClass(const pb::ExtentRecord& extent, int64_t sign, pb::InodeRecord* file) {
+  const uint64_t change = extent.length() * static_cast<uint64_t>(sign);
+  const StorageClass in = ClassOfExtent(extent);
+  if (in == StorageClass::kInfrequentAccess) file->set_ia_bytes(file->ia_bytes() + change);
+  if (in == StorageClass::kArchive) file->set_archive_bytes(file->archive_bytes() + change);
+}
+
+// Empty unless live extents cover exactly [begin, end).
+std::vector<PlacedExtent> ExtentsThatTile(const FileData& data, uint64_t begin, uint64_t end) {
+  std::vector<PlacedExtent> extents;
+  const auto it = data.txn.Scan(keys::Extent(data.fs, data.inode, begin + 1),
+                                keys::Extent(data.fs, data.inode, end + 1));
+  for (; it->Valid() && extents.size() < kMostExtentsInPlace; it->Next()) {
+    const PlacedExtent& extent = extents.emplace_back(PlacedExtentAt(*it));
+    if (extent.begin != begin || ExtentIsDead(data.record, extent.begin, extent.record)) return {};
+    begin = extent.end;
+  }
+  if (begin != end) extents.clear();
+  return extents;
+}
+
+}  // namespace
+
+std::optional<ScatteredRun> FindWholeExtents(
+    const Transaction& txn, FileSystemId fs, InodeId inode, const pb::InodeRecord& file,
+    absl::FunctionRef<bool(const pb::ExtentRecord&)> wanted, uint64_t* from) {
+  if (*from == UINT64_MAX) return std::nullopt;
+  std::optional<PlacedExtent> first;
+  const auto it = txn.Scan(keys::Extent(fs, inode, *from + 1), PrefixEnd(keys::Extents(fs, inode)));
+  for (size_t seen = 0; it->Valid() && seen < kMostExtentsInPlace; ++seen, it->Next()) {
+    const PlacedExtent extent = PlacedExtentAt(*it);
+    const bool is_wanted =
+        !ExtentIsDead(file, extent.begin, extent.record) && wanted(extent.record);
+    if (first.has_value()) {
+      const bool joins = extent.begin == *from && extent.end - first->begin <= kMaxIoBytes &&
+                         ClassOfExtent(extent.record) == ClassOfExtent(first->record);
+      if (!is_wanted || !joins) break;
+    } else if (is_wanted) {
+      first = extent;
+    }
+    *from = extent.end;
+  }
+  if (!first.has_value()) {
+    if (!it->Valid()) *from = UINT64_MAX;
+    return std::nullopt;
+  }
+  ScatteredRun run{first->begin, {}};
+  (void)PlanExtents(txn, fs, inode, file, run.offset, *from - run.offset, kMostExtentsInPlace,
+                    &run.plan);
+  return run;
+}
+
+bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob) {
+  const std::vector<PlacedExtent> extents = ExtentsThatTile(data, offset, offset + blob.length());
+  if (extents.empty()) return false;
+  for (const PlacedExtent& old : extents) {
+    pb::ExtentRecord fresh = old.record;
+    *fresh.mutable_blob()->mutable_id() = blob.id();
+    fresh.mutable_blob()->set_blob_length(blob.length());
+    fresh.mutable_blob()->set_blob_offset(static_cast<uint32_t>(old.begin - offset));
+    data.txn.PutRecord(keys::Extent(data.fs, data.inode, old.end), fresh);
+    AddBlobReference(data.txn, fresh.blob());
+    if (old.record.has_blob()) DropBlobReference(data.txn, old.record.blob(), data.now_ms);
+    CountInClass(fresh, 1, &data.record);
+    CountInClass(old.record, -1, &data.record);
+  }
+  data.record.set_data_generation(data.record.data_generation() + 1);
+  QueueRepair(data.txn, FromProto(blob.id()), blob.missing_mask());
+  return true;
+}
+
+}  // namespace openefs::metadata
