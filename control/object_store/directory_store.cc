@@ -1,0 +1,147 @@
+#include "control/object_store/directory_store.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/random.h"
+#include "common/return_if_error.h"
+#include "control/object_store/descriptor.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr char kUploadPrefix[] = ".upload-";
+// A wrong clock can only fail an upload in flight, which is then repeated.
+constexpr std::chrono::hours kAbandonedUploadAge{24};
+// Objects are encrypted. Root creates the first ones, and the control role must read them.
+constexpr mode_t kObjectMode = 0644;
+
+absl::Status WriteSyncedFile(const std::string& path, const std::string& bytes) {
+  const FileDescriptor file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kObjectMode));
+  if (!file.valid()) return SystemCallError(path);
+  (void)::fchmod(file.get(), kObjectMode);  // some file servers have no modes
+  return file.WriteAt(0, bytes) && ::fsync(file.get()) == 0 ? absl::OkStatus()
+                                                            : SystemCallError(path);
+}
+
+absl::Status SyncParentOf(const std::string& path) {
+  const std::string parent = path.substr(0, path.rfind('/') + 1);
+  const FileDescriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return directory.valid() && ::fsync(directory.get()) == 0 ? absl::OkStatus()
+                                                            : SystemCallError(parent);
+}
+
+class DirectoryStore final : public ObjectStore {
+ public:
+  DirectoryStore(std::string path, std::vector<std::string> markers)
+      : root_(std::move(path) + "/"), markers_(std::move(markers)) {}
+
+  absl::Status Put(const std::string& name, std::string bytes) override {
+    OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
+    OPENEFS_RETURN_IF_ERROR(MakeParents(name));
+    const std::string upload = absl::StrCat(root_, kUploadPrefix, SystemRandom::Get()->Next64());
+    const std::string path = root_ + name;
+    absl::Status status = WriteSyncedFile(upload, bytes);
+    if (status.ok() && ::rename(upload.c_str(), path.c_str()) != 0) status = SystemCallError(path);
+    if (!status.ok()) {
+      (void)::unlink(upload.c_str());
+      return status;
+    }
+    OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
+    return CheckMounted(name);
+  }
+
+  absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
+                                  size_t length) override {
+    const std::string path = root_ + name;
+    const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    if (!file.valid() && errno == ENOENT) {
+      OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
+      return absl::NotFoundError(path + " does not exist");
+    }
+    struct stat info {};
+    if (!file.valid() || ::fstat(file.get(), &info) != 0) return SystemCallError(path);
+    if (!S_ISREG(info.st_mode)) return absl::DataLossError(path + " is not a regular file");
+    const auto size = static_cast<uint64_t>(info.st_size);
+    std::string bytes(std::min<uint64_t>(length, size - std::min(size, offset)), '\0');
+    for (size_t done = 0; done < bytes.size();) {
+      const ssize_t count = ::pread(file.get(), bytes.data() + done, bytes.size() - done,
+                                    static_cast<off_t>(offset + done));
+      if (count < 0 && errno != EINTR) return SystemCallError(path);
+      if (count == 0) bytes.resize(done);
+      if (count > 0) done += count;
+    }
+    return bytes;
+  }
+
+  absl::Status List(const std::string& prefix, Visitor visit) override {
+    std::error_code error;
+    std::filesystem::recursive_directory_iterator entry(root_ + prefix, error);
+    if (error == std::errc::no_such_file_or_directory) return CheckMounted(prefix);
+    for (; !error && entry != end(entry); entry.increment(error)) {
+      std::error_code unknown_type;
+      if (entry->is_directory(unknown_type)) continue;
+      OPENEFS_RETURN_IF_ERROR(visit(entry->path().string().substr(root_.size())));
+    }
+    return error ? SystemCallError(root_ + prefix, error.value()) : CheckMounted(prefix);
+  }
+
+  absl::Status Delete(const std::string& name) override {
+    const std::string path = root_ + name;
+    if (::unlink(path.c_str()) == 0) return SyncParentOf(path);
+    return errno == ENOENT ? CheckMounted(name) : SystemCallError(path);
+  }
+
+  absl::Status RemoveAbandonedUploads() override {
+    const auto cutoff = std::filesystem::file_time_type::clock::now() - kAbandonedUploadAge;
+    std::error_code error;
+    std::filesystem::directory_iterator entry(root_, error);
+    for (; !error && entry != end(entry); entry.increment(error)) {
+      if (!entry->path().filename().string().starts_with(kUploadPrefix)) continue;
+      std::error_code gone;
+      if (entry->last_write_time(gone) < cutoff && !gone) (void)::unlink(entry->path().c_str());
+    }
+    return error ? SystemCallError(root_, error.value()) : absl::OkStatus();
+  }
+
+ private:
+  absl::Status CheckMounted(const std::string& name) const {
+    if (std::ranges::count(markers_, name) > 0) return absl::OkStatus();
+    for (const std::string& marker : markers_) {
+      const std::string path = root_ + marker;
+      if (::access(path.c_str(), F_OK) == 0) return absl::OkStatus();
+      if (errno != ENOENT) return SystemCallError(path);
+    }
+    return absl::UnavailableError(root_ + " holds no backup store: is it mounted on this host?");
+  }
+
+  // Syncs existing directories too, because their creator may have crashed before it did.
+  absl::Status MakeParents(const std::string& name) const {
+    for (size_t slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
+      const std::string path = root_ + name.substr(0, slash);
+      if (::mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) return SystemCallError(path);
+      OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
+    }
+    return absl::OkStatus();
+  }
+
+  const std::string root_;  // ends with a slash
+  const std::vector<std::string> markers_;
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> MakeDirectoryStore(std::string path,
+                                                std::vector<std::string> markers) {
+  return std::make_unique<DirectoryStore>(std::move(path), std::move(markers));
+}
+
+}  // namespace openefs::control

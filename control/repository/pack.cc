@@ -1,0 +1,74 @@
+#include "control/repository/pack.h"
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "control/repository/encoding.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr size_t kTableEntryBytes = 4;
+constexpr size_t kMaxPackTableBytes = kMaxPackChunks * kTableEntryBytes;
+
+}  // namespace
+
+std::string PackPrefix(const std::string& file_system) { return "packs/" + file_system + "/"; }
+
+std::string EncodePack(const std::vector<std::string>& sealed_chunks) {
+  std::string table;
+  size_t chunk_bytes = 0;
+  for (const std::string& chunk : sealed_chunks) {
+    table += ToBigEndian(chunk.size(), kTableEntryBytes);
+    chunk_bytes += chunk.size();
+  }
+  std::string pack = EncodeObjectFrame(table);
+  pack.reserve(pack.size() + chunk_bytes);
+  for (const std::string& chunk : sealed_chunks) pack += chunk;
+  return pack;
+}
+
+absl::StatusOr<PackOffsets> DecodePackTable(std::string_view head) {
+  const absl::StatusOr<std::string_view> table = DecodeObjectFrame(head);
+  if (!table.ok()) return table.status();
+  const absl::Status malformed = absl::DataLossError("malformed table");
+  if (table->size() % kTableEntryBytes != 0 || table->size() > kMaxPackTableBytes) return malformed;
+  PackOffsets offsets = {static_cast<uint32_t>(kFrameOverheadBytes + table->size())};
+  for (size_t at = 0; at < table->size(); at += kTableEntryBytes) {
+    const uint64_t length = FromBigEndian(table->substr(at, kTableEntryBytes));
+    if (length > 2 * kMaxChunkBytes || offsets.back() + length > kMaxObjectBytes) return malformed;
+    offsets.push_back(offsets.back() + length);
+  }
+  return offsets;
+}
+
+Pack::Pack(const Repository& repository, const std::string& file_system, const std::string& id)
+    : store_(&repository.store()),
+      id_(id),
+      name_(PackPrefix(file_system) + absl::BytesToHexString(id)),
+      key_(repository.key().Derive(name_, SealingKey::kBytes)) {}
+
+std::string Pack::SealChunk(uint32_t ordinal, std::string_view plaintext) const {
+  return CompressAndSeal(key_, plaintext, ToBigEndian(ordinal, 4));
+}
+
+absl::StatusOr<std::string> Pack::OpenChunk(uint32_t ordinal, std::string_view sealed) const {
+  auto plaintext = OpenAndDecompress(key_, sealed, ToBigEndian(ordinal, 4), kMaxChunkBytes);
+  if (plaintext.ok()) return plaintext;
+  return InObject(absl::StrCat(name_, ", chunk ", ordinal), plaintext.status());
+}
+
+absl::StatusOr<PackOffsets> Pack::ReadTable() const {
+  const absl::StatusOr<std::string> head = Read(0, kFrameOverheadBytes + kMaxPackTableBytes);
+  if (!head.ok()) return head.status();
+  absl::StatusOr<PackOffsets> offsets = DecodePackTable(*head);
+  if (!offsets.ok()) return InObject(name_, offsets.status());
+  return offsets;
+}
+
+absl::StatusOr<std::string> Pack::Read(uint64_t offset, size_t length) const {
+  absl::StatusOr<std::string> bytes = store_->Get(name_, offset, length);
+  if (absl::IsNotFound(bytes.status())) return InObject(name_, absl::DataLossError("missing"));
+  return bytes;
+}
+
+}  // namespace openefs::control

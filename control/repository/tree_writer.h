@@ -1,0 +1,56 @@
+// Applies a sorted batch of changes to a tree. It copies only the paths to changed leaves, so the
+// old tree stays complete and shares all other nodes with the new one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control/repository/pack_writer.h"
+#include "control/repository/tree_node.h"
+
+namespace openefs::control {
+
+// One thread, one batch. Keys must ascend.
+class TreeWriter {
+ public:
+  TreeWriter(const Repository& repository, const std::string& file_system)
+      : old_nodes_(repository, file_system),
+        nodes_(repository, file_system),
+        data_(repository, file_system) {}
+
+  // File data goes to packs at once. Keys and values stay in memory until Commit.
+  absl::Status Put(std::string key, std::string value, std::string_view data = {});
+  absl::Status Delete(std::string key);
+
+  // Returns the new tree, which is durable. DATA_LOSS: the old tree is damaged.
+  absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root);
+
+  size_t buffered_bytes() const { return buffered_bytes_; }
+  uint64_t stored_bytes() const { return nodes_.stored_bytes() + data_.stored_bytes(); }
+
+ private:
+  struct Change {
+    pb::TreeEntry entry;
+    bool deleted = false;
+  };
+  using Entries = std::vector<pb::TreeEntry>;
+
+  absl::Status Append(Change change);
+  // These append the node's new entries to `out`.
+  absl::Status Merge(pb::TreeNode node, std::span<Change> changes, Entries& out);
+  static void MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries& out);
+  absl::Status WriteNodes(uint32_t level, Entries entries, Entries& parents);
+
+  PackReader old_nodes_;
+  // Nodes have packs of their own, so that a walk over the tree reads no file data.
+  PackWriter nodes_;
+  PackWriter data_;
+  std::vector<Change> changes_;
+  size_t buffered_bytes_ = 0;
+};
+
+}  // namespace openefs::control
