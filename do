@@ -8,7 +8,7 @@ packages=(
   libboost1.81-dev libboost-context1.81-dev libtirpc-dev libgssapi-krb5-2 libkrb5-dev librocksdb-dev libgrpc++-dev
   protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev catch2 libisal-dev libssl-dev
   prometheus-cpp-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev libjemalloc-dev
-  libcurl4-openssl-dev libboost-url1.81-dev libmnl-dev libldns-dev libcbor-dev
+  libcurl4-openssl-dev libboost-url1.81-dev libmnl-dev libldns-dev libcbor-dev libexpat1-dev libzstd-dev
 )
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(

@@ -11,7 +11,7 @@ FROM ${BASE_IMAGE} AS openefs
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libisal2 libssl3 libtirpc3 libyaml-cpp0.7 \
-      libspdlog1.10 libprometheus-cpp-pull1.0 libjemalloc2 libcurl4 libmnl0 libldns3 libcbor0.8 ca-certificates tini iproute2 libcap2-bin && \
+      libspdlog1.10 libprometheus-cpp-pull1.0 libjemalloc2 libcurl4 libmnl0 libldns3 libcbor0.8 libexpat1 libzstd1 ca-certificates tini iproute2 libcap2-bin && \
     install -m 755 /usr/bin/setpriv /usr/local/bin/net-admin && setcap cap_net_admin+ep /usr/local/bin/net-admin && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt /var/log/apt /var/log/dpkg.log && \
     useradd --system --uid 2049 --user-group --no-create-home --shell /usr/sbin/nologin openefs && \

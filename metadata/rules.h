@@ -173,6 +173,8 @@ inline constexpr uint32_t kRulesMinorTwo = 28;
 inline constexpr uint32_t kRulesQuotas = 28;
 // Meters count the requests that a rate limit delayed.
 inline constexpr uint32_t kRulesThrottledRequests = 28;
+// Create makes regular files for the restore of a backup.
+inline constexpr uint32_t kRulesRestoredFiles = 28;
 // A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.
 inline constexpr uint32_t kRulesAwaitedRecalls = 28;
 

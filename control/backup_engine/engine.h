@@ -54,6 +54,8 @@ struct RestoreTask {
   // any file system.
   std::string directory = {};
   std::vector<std::string> paths = {};  // with `directory`: absolute paths; none means all
+  std::string account = {};             // of the destination
+  std::string destination = {};         // "fs-..."
 };
 
 // NOT_FOUND: the point or a path does not exist.

@@ -2,20 +2,30 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
+#include "control/http/signature.h"
 #include "control/repository/repository.h"
+#include "metadata/client/backup_store_record.h"
 #include "metadata/client/record_store.h"
 
 namespace openefs::control {
 
-// Record keys. A pb::BackupStore is below kBackupStores, by id.
-inline constexpr char kBackupStores[] = "backup-store/";
-// The id of the store that takes new backups, as text. Absent: none is configured.
+using metadata::kBackupStores;
+// The record with the id of the store that takes new backups, as text. Absent: none is configured.
 inline constexpr char kCurrentBackupStore[] = "current-backup-store";
+
+struct StoreAccess {
+  pb::StoreLocation location;
+  std::optional<Credentials> credentials = {};  // for S3; none: the machine's role
+};
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> ConnectToStore(const StoreAccess& access,
+                                                            std::shared_ptr<StopSignal> signal);
 
 absl::StatusOr<std::vector<pb::BackupStore>> ListBackupStores(metadata::RecordStore& records);
 

@@ -166,8 +166,10 @@ std::string CanonicalRequest(const HttpRequest& request, const std::string& quer
   for (const std::string& name : authorization.signed_headers) {
     absl::StrAppend(&text, name, ":", CanonicalValue(request, name), "\n");
   }
+  // CheckSignature has compared a received hash with the body.
+  const std::string* hash = request.Header("x-amz-content-sha256");
   absl::StrAppend(&text, "\n", absl::StrJoin(authorization.signed_headers, ";"), "\n",
-                  Sha256Hex(request.body));
+                  hash != nullptr ? *hash : Sha256Hex(request.body));
   return text;
 }
 

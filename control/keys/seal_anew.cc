@@ -13,6 +13,7 @@
 #include "control/records/test_scale.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/access_secret.h"
+#include "metadata/client/backup_store_record.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/each_record.h"
 #include "metadata/client/master_key.h"
@@ -88,6 +89,10 @@ absl::StatusOr<RoundEnd> SealAnewJob::RunRound(JobContext& context) {
       SealAllAnew<pb::EfsAccessKey>(context, records, *root_key_, efs_keys::AccessKeys());
   if (!secrets.ok()) return secrets.status();
   if (!*keys || !*secrets) return RoundEnd::kMore;
+  const auto stores =
+      SealAllAnew<pb::BackupStore>(context, records, *root_key_, metadata::kBackupStores);
+  if (!stores.ok()) return stores.status();
+  if (!*stores) return RoundEnd::kMore;
   if (newest == proofs->value) return RoundEnd::kIdle;
   const auto changed = records.Change(metadata::RecordChange().Replace(*proofs, newest));
   if (!changed.ok()) return changed.status();

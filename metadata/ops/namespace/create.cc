@@ -19,6 +19,10 @@ pb::FsError CheckType(const OperationContext& context, const pb::Create& request
     case pb::BLOCK_DEVICE:
     case pb::CHARACTER_DEVICE:
       return context.environment.rules >= kRulesDevices ? pb::FS_OK : pb::FS_BADTYPE;
+    case pb::REGULAR:
+      return request.allow_regular() && context.environment.rules >= kRulesRestoredFiles
+                 ? pb::FS_OK
+                 : pb::FS_BADTYPE;
     case pb::DIRECTORY:
     case pb::FIFO:
     case pb::SOCKET:

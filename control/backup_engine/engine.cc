@@ -1,0 +1,26 @@
+#include "control/backup_engine/engine.h"
+
+#include "common/return_if_error.h"
+#include "control/backup_engine/point_rows.h"
+#include "control/backup_engine/step.h"
+
+namespace openefs::control {
+
+bool IsRetryableBackupError(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsUnknown(status) || absl::IsCancelled(status) ||
+         absl::IsDeadlineExceeded(status) || absl::IsInternal(status);
+}
+
+absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& context,
+                                                     const RestoreTask& task,
+                                                     pb::RestoreCheckpoint checkpoint) {
+  if (checkpoint.done()) return checkpoint;
+  const absl::StatusOr<pb::BackupManifest> manifest = context.repository.ReadManifest(task.point);
+  if (!manifest.ok()) return manifest.status();
+  OPENEFS_RETURN_IF_ERROR(CheckRowFormat(*manifest));
+  const auto step = task.directory.empty() ? RestoreFileSystemStep : RestoreFilesStep;
+  OPENEFS_RETURN_IF_ERROR(step(context, task, *manifest, checkpoint));
+  return checkpoint;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,42 @@
+// Writes files into a new local directory, and never outside it: every name is created
+// exclusively, relative to an open directory, and no symbolic link is followed.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "control/backup_engine/file_walker.h"
+#include "control/object_store/descriptor.h"
+
+namespace openefs::control {
+
+class LocalSink final : public FileSink {
+ public:
+  // Creates `target`, which is closed to other users until Finish.
+  absl::Status Start(const std::string& target);
+  // Gives the target the root's attributes, and syncs everything.
+  absl::Status Finish(const BackedUpFile& root);
+
+  // Removes a file that was begun and not ended, if there is one.
+  void DiscardFile();
+
+  absl::Status EnterDirectory(const std::string& name) override;
+  absl::Status LeaveDirectory(const BackedUpFile& directory) override;
+  absl::StatusOr<bool> BeginFile(const std::string& name, const BackedUpFile& file) override;
+  absl::Status Write(uint64_t offset, std::string data) override;
+  absl::Status EndFile(const BackedUpFile& file) override;
+
+ private:
+  int current() const { return directories_.back().get(); }
+  bool CreateFile(const char* name, const pb::InodeRecord& record);
+  absl::Status RemoveLinkDirectory();
+
+  std::vector<FileDescriptor> directories_;
+  // Has a name, its inode number, for each complete file with hard links. That needs no memory.
+  FileDescriptor links_;
+  std::string links_name_;
+  std::string file_name_;
+  FileDescriptor file_;  // regular files only
+};
+
+}  // namespace openefs::control

@@ -1,0 +1,120 @@
+#include "control/backup_engine/store_admin.h"
+
+#include <memory>
+#include <utility>
+
+#include "common/return_if_error.h"
+#include "common/text.h"
+#include "control/records/draft.h"
+#include "control/repository/config.h"
+#include "control/repository/recovery_key.h"
+
+namespace openefs::control {
+namespace {
+
+absl::Status InitializeStore(const std::string& cluster_id, const StoreAccess& access,
+                             const std::string& recovery_key_file) {
+  const auto store = ConnectToStore(access, std::make_shared<StopSignal>());
+  if (!store.ok()) return store.status();
+  const absl::Status created = CreateRecoveryKey(recovery_key_file);
+  if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
+  const absl::StatusOr<SealingKey> recovery_key = ReadRecoveryKey(recovery_key_file);
+  if (!recovery_key.ok()) return recovery_key.status();
+  return WriteRepositoryConfig(**store, NewRepositoryConfig(cluster_id, *recovery_key));
+}
+
+// Tries every kind of request, so that a missing permission shows now and not in a nightly job.
+// Also repairs a damaged copy of the configuration.
+absl::Status ProbeStore(const UnlockedStore& store) {
+  ObjectStore& objects = store.repository.store();
+  OPENEFS_RETURN_IF_ERROR(WriteRepositoryConfig(objects, store.config));
+  OPENEFS_RETURN_IF_ERROR(store.repository.ListPoints().status());
+  OPENEFS_RETURN_IF_ERROR(objects.Put("probe", "probe"));
+  return objects.Delete("probe");
+}
+
+absl::Status RegisterStore(metadata::RecordStore& records, const SealingKey* root_key,
+                           const UnlockedStore& store, bool read_only) {
+  pb::BackupStore record;
+  record.set_id(store.config.id());
+  *record.mutable_location() = store.access.location;
+  record.set_read_only(read_only);
+  pb::StoreSecrets secrets;
+  secrets.set_repository_key(store.repository_key);
+  if (const auto& credentials = store.access.credentials) {
+    secrets.set_access_key(credentials->access_key);
+    secrets.set_secret_key(credentials->secret);
+  }
+  for (const std::string& text : {record.location().url(), record.location().ca_pem(),
+                                  secrets.access_key(), secrets.secret_key()}) {
+    if (!IsValidUtf8(text))
+      return absl::InvalidArgumentError("the store's path, CA file and keys must be UTF-8");
+  }
+  metadata::SealStoreSecrets(root_key, secrets, &record);
+  bool conflicts = false;
+  const auto write = [&](Draft& draft) {
+    const auto known = draft.Find<pb::BackupStore>(kBackupStores + record.id());
+    conflicts = known.has_value() && known->read_only() != read_only;
+    draft.Put(kBackupStores + record.id(), record);
+    if (!read_only) draft.PutText(kCurrentBackupStore, record.id());
+    return !conflicts;
+  };
+  OPENEFS_RETURN_IF_ERROR(Decide(records, write));
+  if (!conflicts) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "backup store " + record.id() +
+      (read_only ? " is this cluster's own" : " is attached read-only"));
+}
+
+}  // namespace
+
+absl::StatusOr<UnlockedStore> UnlockStore(const StoreAccess& access,
+                                          const std::string& recovery_key_file) {
+  auto store = ConnectToStore(access, std::make_shared<StopSignal>());
+  if (!store.ok()) return store.status();
+  const absl::StatusOr<pb::RepositoryConfig> config = ReadRepositoryConfig(**store);
+  if (absl::IsNotFound(config.status()))
+    return absl::NotFoundError(access.location.url() + " holds no backup store");
+  if (!config.ok()) return config.status();
+  const absl::StatusOr<SealingKey> recovery_key = ReadRecoveryKey(recovery_key_file);
+  if (!recovery_key.ok()) return recovery_key.status();
+  const absl::StatusOr<std::string> key = UnlockRepository(*config, *recovery_key);
+  if (!key.ok()) return key.status();
+  return UnlockedStore{access, *config, *key, Repository(*std::move(store), SealingKey(*key))};
+}
+
+absl::StatusOr<std::string> SetBackupStore(metadata::RecordStore& records,
+                                           const SealingKey* root_key,
+                                           const std::string& cluster_id, const StoreAccess& access,
+                                           const std::string& recovery_key_file) {
+  absl::StatusOr<UnlockedStore> store = UnlockStore(access, recovery_key_file);
+  if (absl::IsNotFound(store.status())) {
+    OPENEFS_RETURN_IF_ERROR(InitializeStore(cluster_id, access, recovery_key_file));
+    store = UnlockStore(access, recovery_key_file);
+  }
+  if (!store.ok()) return store.status();
+  if (store->config.cluster_id() != cluster_id) {
+    return absl::FailedPreconditionError(
+        access.location.url() +
+        " belongs to another cluster: read it with `openefs backup attach`, and choose another "
+        "location for new backups");
+  }
+  OPENEFS_RETURN_IF_ERROR(ProbeStore(*store));
+  OPENEFS_RETURN_IF_ERROR(RegisterStore(records, root_key, *store, /*read_only=*/false));
+  return store->config.id();
+}
+
+absl::Status AttachBackupStore(metadata::RecordStore& records, const SealingKey* root_key,
+                               const UnlockedStore& store) {
+  return RegisterStore(records, root_key, store, /*read_only=*/true);
+}
+
+absl::Status DetachBackupStore(metadata::RecordStore& records, const std::string& id) {
+  return Decide(records, [&id](Draft& draft) {
+    if (draft.FindText(kCurrentBackupStore) == id) draft.Remove(kCurrentBackupStore);
+    draft.Remove(kBackupStores + id);
+    return true;
+  });
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,99 @@
+#include "control/backup_engine/stores.h"
+
+#include <utility>
+
+#include "common/return_if_error.h"
+#include "control/object_store/directory_store.h"
+#include "control/object_store/s3_store.h"
+#include "control/repository/config.h"
+#include "metadata/client/each_record.h"
+
+namespace openefs::control {
+namespace {
+
+class ReadOnlyStore final : public ObjectStore {
+ public:
+  explicit ReadOnlyStore(std::unique_ptr<ObjectStore> store) : store_(std::move(store)) {}
+
+  absl::Status Put(const std::string&, std::string) override { return Refuse(); }
+  absl::Status Delete(const std::string&) override { return Refuse(); }
+  absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
+                                  size_t length) override {
+    return store_->Get(name, offset, length);
+  }
+  absl::Status List(const std::string& prefix, Visitor visit) override {
+    return store_->List(prefix, visit);
+  }
+
+ private:
+  static absl::Status Refuse() {
+    return absl::PermissionDeniedError("the backup store is attached read-only");
+  }
+
+  const std::unique_ptr<ObjectStore> store_;
+};
+
+absl::StatusOr<pb::BackupStore> ParseStoreRecord(const metadata::Record& record) {
+  pb::BackupStore store;
+  if (store.ParseFromString(record.value)) return store;
+  return absl::DataLossError("the record " + record.key + " is malformed");
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> ConnectToStore(const StoreAccess& access,
+                                                            std::shared_ptr<StopSignal> signal) {
+  const pb::StoreLocation& location = access.location;
+  if (location.url().starts_with('/')) {
+    return MakeDirectoryStore(location.url(), {kConfigObjects.begin(), kConfigObjects.end()});
+  }
+  return MakeS3Store({.url = location.url(),
+                      .endpoint = location.endpoint(),
+                      .region = location.region(),
+                      .credentials = access.credentials,
+                      .ca_pem = location.ca_pem()},
+                     std::move(signal));
+}
+
+absl::StatusOr<std::vector<pb::BackupStore>> ListBackupStores(metadata::RecordStore& records) {
+  std::vector<pb::BackupStore> stores;
+  const auto collect = [&stores](const metadata::Record& record) {
+    const absl::StatusOr<pb::BackupStore> store = ParseStoreRecord(record);
+    if (store.ok()) stores.push_back(*store);
+    return store.status();
+  };
+  OPENEFS_RETURN_IF_ERROR(metadata::ForEachRecord(records, kBackupStores, collect));
+  return stores;
+}
+
+absl::StatusOr<pb::BackupStore> FindBackupStore(metadata::RecordStore& records,
+                                                const std::string& id) {
+  const absl::StatusOr<metadata::Record> record = records.Read(kBackupStores + id);
+  if (!record.ok()) return record.status();
+  if (record->revision == 0) return absl::NotFoundError("the cluster has no backup store " + id);
+  return ParseStoreRecord(*record);
+}
+
+absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const std::string& id,
+                                           const SealingKey* root_key,
+                                           std::shared_ptr<StopSignal> signal) {
+  const absl::StatusOr<pb::BackupStore> record = FindBackupStore(records, id);
+  if (!record.ok()) return record.status();
+  const absl::StatusOr<pb::StoreSecrets> secrets = metadata::OpenStoreSecrets(root_key, *record);
+  if (!secrets.ok()) return secrets.status();
+  StoreAccess access{record->location()};
+  if (!secrets->access_key().empty())
+    access.credentials = {secrets->access_key(), secrets->secret_key()};
+  auto store = ConnectToStore(access, std::move(signal));
+  if (!store.ok()) return store.status();
+  const absl::StatusOr<pb::RepositoryConfig> config = ReadRepositoryConfig(**store);
+  if (!config.ok() && !absl::IsNotFound(config.status())) return config.status();
+  if (!config.ok() || config->id() != id) {
+    return absl::UnavailableError(access.location.url() + " does not hold backup store " + id +
+                                  ": it is not mounted, or was moved or deleted");
+  }
+  if (record->read_only()) *store = std::make_unique<ReadOnlyStore>(std::move(*store));
+  return Repository(*std::move(store), SealingKey(secrets->repository_key()));
+}
+
+}  // namespace openefs::control
