@@ -24,18 +24,6 @@ std::string FileBeside(const std::string& data_dir) {
   return (error ? data_dir : real.string()) + ".root-key";
 }
 
-// Two volumes of a container may be of one device, which only kernels from 5.8 on tell apart.
-bool IsMountPoint(const std::string& directory) {
-  struct statx own {};
-  struct statx parent {};
-  if (::statx(AT_FDCWD, directory.c_str(), 0, 0, &own) != 0 ||
-      ::statx(AT_FDCWD, (directory + "/..").c_str(), 0, 0, &parent) != 0) {
-    return false;
-  }
-  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 ||
-         own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
-}
-
 absl::Status MakeUnlessThere(const std::string& path) {
   const absl::Status made = MakeRootKey(path);
   if (made.ok()) Log(LogLevel::kInfo, "cli.root_key_made", {{"file", path}});
@@ -86,6 +74,18 @@ void WarnToSaveKey(const std::string& path, const std::string& data_dir) {
 }
 
 }  // namespace
+
+// Two volumes of a container may be of one device, which only kernels from 5.8 on tell apart.
+bool IsMountPoint(const std::string& directory) {
+  struct statx own {};
+  struct statx parent {};
+  if (::statx(AT_FDCWD, directory.c_str(), 0, 0, &own) != 0 ||
+      ::statx(AT_FDCWD, (directory + "/..").c_str(), 0, 0, &parent) != 0) {
+    return false;
+  }
+  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 ||
+         own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
+}
 
 std::string UsualRootKeyFile(const std::string& data_dir) {
   std::error_code error;

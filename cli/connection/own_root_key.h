@@ -17,4 +17,6 @@ std::string UsualRootKeyFile(const std::string& data_dir);
 // with, or has no place where it would last as long as the data.
 absl::StatusOr<RootKeyPtr> OwnRootKey(const std::string& named, const std::string& data_dir);
 
+bool IsMountPoint(const std::string& directory);
+
 }  // namespace openefs::cli

@@ -155,6 +155,9 @@ void AddDevCommand(CLI::App& app, int* exit_code) {
                   "Size of the metadata cache in MiB")
       ->check(CLI::Range(8, 1 << 20))
       ->capture_default_str();
+  dev->add_flag("--backup-store,!--no-backup-store", options->backup_store,
+                "Keep backups in DIR.backups, with the key DIR.recovery-key, unless a store is set")
+      ->capture_default_str();
   dev->callback([options, exit_code, dev] {
     ChooseFreePorts(*dev, options.get());
     *exit_code = RunDev(*options);

@@ -12,11 +12,13 @@
 #include "cli/connection/role_addresses.h"
 #include "cli/daemon/api_role.h"
 #include "cli/daemon/data_node_agent.h"
+#include "cli/daemon/dev_backup_store.h"
 #include "cli/daemon/front_end_patience.h"
 #include "cli/input/zone_subnets.h"
 #include "cli/output/mount_line.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
+#include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "common/random.h"
 #include "common/store_directory.h"
@@ -61,6 +63,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   absl::Status ServeStatus();
   absl::Status StartDataNodes();
   absl::Status BootstrapCluster();
+  absl::Status SetBackupStore();
   absl::Status StartFrontEnds();
   absl::Status StartControl();
   absl::Status StartApi();
@@ -274,6 +277,15 @@ absl::Status EmbeddedClusterImpl::BootstrapCluster() {
   return absl::OkStatus();
 }
 
+// The cluster serves without a store too.
+absl::Status EmbeddedClusterImpl::SetBackupStore() {
+  if (!options_.backup_store) return absl::OkStatus();
+  metadata::RecordStore records(client_.get());
+  const absl::Status set = SetDevBackupStore(records, *root_key_, cluster_id_, options_.data_dir);
+  if (!set.ok()) Log(LogLevel::kWarning, "cli.no_backup_store", {{"error", set.ToString()}});
+  return absl::OkStatus();
+}
+
 absl::Status EmbeddedClusterImpl::StartControl() {
   control_blobs_ = NewBlobClient();
   control_ = std::make_unique<control::ControlRole>(
@@ -394,8 +406,9 @@ absl::Status EmbeddedClusterImpl::Start() {
       &EmbeddedClusterImpl::PlanSubnets,      &EmbeddedClusterImpl::OpenDirectory,
       &EmbeddedClusterImpl::StartMetrics,     &EmbeddedClusterImpl::StartMetadata,
       &EmbeddedClusterImpl::ServeStatus,      &EmbeddedClusterImpl::StartDataNodes,
-      &EmbeddedClusterImpl::BootstrapCluster, &EmbeddedClusterImpl::StartFrontEnds,
-      &EmbeddedClusterImpl::StartControl,     &EmbeddedClusterImpl::StartApi,
+      &EmbeddedClusterImpl::BootstrapCluster, &EmbeddedClusterImpl::SetBackupStore,
+      &EmbeddedClusterImpl::StartFrontEnds,   &EmbeddedClusterImpl::StartControl,
+      &EmbeddedClusterImpl::StartApi,
   };
   for (const Step step : kSteps) {
     if (absl::Status status = (this->*step)(); !status.ok()) return status;

@@ -1,0 +1,84 @@
+// `openefs backup extract`: copies the files of a recovery point to a local directory.
+#include <unistd.h>
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/backup/progress_meter.h"
+#include "cli/backup/store_options.h"
+#include "cli/input/command.h"
+#include "cli/input/not_empty.h"
+#include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
+#include "common/return_if_error.h"
+#include "control/backup_engine/extract.h"
+#include "control/status/phrases.h"
+
+namespace openefs::cli {
+namespace {
+
+struct ExtractCommandOptions {
+  BackupStoreOptions store;
+  std::string selector;
+  std::string target;
+  std::vector<std::string> paths;
+};
+
+absl::Status RunExtract(const ExtractCommandOptions& options) {
+  const absl::StatusOr<control::UnlockedStore> store = UnlockStore(options.store);
+  if (!store.ok()) return store.status();
+  pb::BackupManifest newest;
+  const auto keep_newest = [&newest](const pb::BackupManifest& manifest) {
+    if (manifest.created_ms() >= newest.created_ms()) newest = manifest;
+    return absl::OkStatus();
+  };
+  OPENEFS_RETURN_IF_ERROR(ForEachManifest(store->repository, options.selector, keep_newest));
+  std::optional<ProgressMeter> meter;
+  control::ExtractOptions extract{.target = options.target, .paths = options.paths};
+  extract.on_progress = [&meter](const pb::BackupProgress& progress) {
+    if (!meter.has_value())
+      meter.emplace("extracting", progress.total_rows(), progress.total_bytes());
+    meter->Set(progress.rows(), progress.bytes());
+  };
+  extract.on_error = [&meter](const absl::Status& error) {
+    if (meter.has_value()) meter->ClearLine();
+    ReportError(error);
+  };
+  const absl::StatusOr<pb::BackupProgress> done =
+      control::ExtractPoint(store->repository, newest, extract);
+  meter.reset();
+  if (!done.ok()) return done.status();
+  SafePrintf("extracted %s (%s) of %s to %s\n", control::Counted(done->rows(), "file"),
+             control::ByteSizeText(done->bytes()), newest.id(), options.target);
+  if (::geteuid() != 0) SafePrintf("Run it as root to restore owners and set-id bits too.\n");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddBackupExtractCommand(CLI::App& backup, int* exit_code) {
+  auto options = std::make_shared<ExtractCommandOptions>();
+  CLI::App* command = backup.add_subcommand(
+      "extract", "Copy the files of a recovery point to a local directory, without a cluster");
+  AddBackupStoreOptions(*command, &options->store);
+  command
+      ->add_option("point", options->selector,
+                   "Id or ARN of a recovery point, or id of a file system for its newest")
+      ->required()
+      ->check(NotEmpty);
+  command->add_option("target", options->target, "Directory to create; it must not exist")
+      ->required()
+      ->check(NotEmpty);
+  command
+      ->add_option("--path", options->paths, "Extract only this file or directory; may be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty);
+  command->callback([options, exit_code] {
+    const absl::Status status = RunExtract(*options);
+    *exit_code = status.ok() ? 0 : ReportError(status);
+  });
+}
+
+}  // namespace openefs::cli

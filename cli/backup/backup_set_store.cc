@@ -1,0 +1,76 @@
+// `openefs backup set-store`: chooses where new backups go.
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <string>
+
+#include "cli/backup/store_cluster.h"
+#include "cli/backup/store_options.h"
+#include "cli/input/command.h"
+#include "cli/output/report.h"
+#include "cli/output/safe_printf.h"
+#include "common/files.h"
+#include "common/paths.h"
+#include "common/return_if_error.h"
+#include "control/object_store/descriptor.h"
+
+namespace openefs::cli {
+namespace {
+
+struct SetStoreOptions {
+  ClusterLocation location;
+  BackupStoreOptions store;
+};
+
+// A new directory goes to the user of the package's services. A missing parent is an error, because
+// it may be a file system that is not mounted.
+absl::Status MakeStoreDirectory(const std::string& path) {
+  if (::mkdir(path.c_str(), 0700) != 0)
+    return errno == EEXIST ? absl::OkStatus() : control::SystemCallError(path);
+  const passwd* user = ::geteuid() == 0 ? ::getpwnam("openefs") : nullptr;
+  if (user != nullptr && ::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
+    return control::SystemCallError(path);
+  return SyncDirectory(path + "/..");
+}
+
+absl::Status RunSetStore(const SetStoreOptions& options) {
+  const absl::StatusOr<control::StoreAccess> access = PermanentStoreAccess(options.store);
+  if (!access.ok()) return access.status();
+  const std::string& url = access->location.url();
+  const std::string& key_file = options.store.recovery_key_file;
+  const bool is_directory = url.starts_with('/');
+  if (is_directory && LiesIn(key_file, url))
+    return absl::InvalidArgumentError("the recovery key must not be inside the store");
+  const absl::StatusOr<StoreCluster> cluster = ConnectForStores(options.location);
+  if (!cluster.ok()) return cluster.status();
+  if (is_directory) OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(url));
+  metadata::RecordStore records(cluster->connection.client.get());
+  const auto id =
+      control::SetBackupStore(records, cluster->root_key.get(), cluster->id, *access, key_file);
+  if (!id.ok()) return id.status();
+  SafePrintf("new backups go to %s (store %s)\n", url, *id);
+  if (is_directory)
+    SafePrintf("Every control node must be able to write to this same directory.\n");
+  SafePrintf("Keep a copy of %s outside the cluster: disaster recovery is impossible without it.\n",
+             key_file);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code) {
+  auto options = std::make_shared<SetStoreOptions>();
+  CLI::App* command = backup.add_subcommand("set-store",
+                                            "Send new backups to a directory or S3 bucket. Creates "
+                                            "the recovery key file if it is missing");
+  AddBackupStoreOptions(*command, &options->store);
+  AddClusterLocationOptions(*command, &options->location);
+  command->callback([options, exit_code] {
+    const absl::Status status = RunSetStore(*options);
+    *exit_code = status.ok() ? 0 : ReportError(status);
+  });
+}
+
+}  // namespace openefs::cli

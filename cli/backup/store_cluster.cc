@@ -1,0 +1,26 @@
+#include "cli/backup/store_cluster.h"
+
+#include <utility>
+
+#include "cli/connection/find_root_key.h"
+#include "control/records/system_client.h"
+#include "metadata/rules.h"
+
+namespace openefs::cli {
+
+absl::StatusOr<StoreCluster> ConnectForStores(const ClusterLocation& location) {
+  absl::StatusOr<ClusterConnection> connection = ConnectToCluster(location);
+  if (!connection.ok()) return connection.status();
+  const absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*connection->client);
+  if (!state.ok()) return state.status();
+  if (state->rules() < metadata::kRulesSnapshots) {
+    return absl::FailedPreconditionError(
+        "backups need a finalized upgrade: run `openefs cluster upgrade`");
+  }
+  metadata::RecordStore records(connection->client.get());
+  const absl::StatusOr<RootKeyPtr> root_key = FindRootKey(location, records);
+  if (!root_key.ok()) return root_key.status();
+  return StoreCluster{*std::move(connection), state->map().cluster_id(), *root_key};
+}
+
+}  // namespace openefs::cli

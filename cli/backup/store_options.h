@@ -1,0 +1,38 @@
+// The arguments that name a backup store and unlock it.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "control/backup_engine/store_admin.h"
+
+namespace CLI {
+class App;
+}  // namespace CLI
+
+namespace openefs::cli {
+
+struct BackupStoreOptions {
+  std::string url;
+  std::string recovery_key_file;
+  std::string endpoint;
+  std::string region = "us-east-1";
+  std::string ca_file;
+  std::string profile;
+  bool machine_role = false;
+};
+
+void AddBackupStoreOptions(CLI::App& command, BackupStoreOptions* options);
+
+// For a store that the cluster will remember. Refuses credentials that expire.
+absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options);
+
+// For this process only.
+absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options);
+
+// `selector` is the id or ARN of a point, the id of a file system, or empty for all. A damaged
+// manifest is reported at once, and fails the call only after all others were visited.
+absl::Status ForEachManifest(const control::Repository& repository, const std::string& selector,
+                             absl::FunctionRef<absl::Status(const pb::BackupManifest&)> visit);
+
+}  // namespace openefs::cli
