@@ -12,7 +12,7 @@ packages=(
 )
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
-  user-mode-linux nfs-common iproute2 tcpdump kmod git make fio sqlite3 python3 python3-boto3 awscli stunnel4 openssl
+  user-mode-linux nfs-common iproute2 tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
   chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython systemd procps
 )
 lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)
@@ -81,11 +81,14 @@ unit() {
 
 # What the program itself logs is not shown; run it again on the file that a failure leaves to see that.
 fuzz() {
-  local seconds=${1:-60} fuzzer
+  local seconds=${1:-60} fuzzer corpus
   build fuzz
+  cp -rT tests/seeds build/fuzz/corpus
   for fuzzer in $(find build/fuzz/tests -maxdepth 1 -name '*_fuzz' -perm -u+x); do
     echo "== $(basename "$fuzzer"), $seconds s"
-    "$fuzzer" -max_total_time="$seconds" -max_len=65536 -len_control=0 -rss_limit_mb=4096 -print_final_stats=1 -close_fd_mask=2 \
+    corpus=build/fuzz/corpus/${fuzzer##*/}
+    mkdir -p "$corpus"
+    "$fuzzer" "$corpus" -max_total_time="$seconds" -max_len=65536 -len_control=0 -rss_limit_mb=4096 -print_final_stats=1 -close_fd_mask=2 \
       -artifact_prefix="build/fuzz/"
   done
 }

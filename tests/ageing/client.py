@@ -1,4 +1,4 @@
-"""An NFSv4.1 client that behaves like a hard mount: it retries until it has an answer."""
+"""An NFSv4.1 and 4.2 client that behaves like a hard mount: it retries until it has an answer."""
 
 import os
 import socket
@@ -8,6 +8,9 @@ import time
 OK, NOSPC, DELAY, BADSESSION = 0, 28, 10008, 10052
 CLOSE, LOOKUP, OPEN, PUTROOTFH, READ, READDIR, REMOVE, SETATTR, WRITE = 4, 15, 18, 24, 25, 26, 28, 34, 38
 EXCHANGE_ID, CREATE_SESSION, SEQUENCE, RECLAIM_COMPLETE = 42, 43, 53, 58
+NXIO, XDEV, INVAL, NOXATTR = 6, 18, 22, 10095
+SAVEFH, ALLOCATE, COPY, DEALLOCATE, SEEK, CLONE = 32, 59, 60, 62, 69, 71
+GETXATTR, SETXATTR, LISTXATTRS, REMOVEXATTR = 72, 73, 74, 75
 FILE_SYNC, SIZE_ATTRIBUTE = 2, 1 << 4
 MAX_IO = 1 << 20
 ANONYMOUS_STATEID, CURRENT_STATEID = bytes(16), struct.pack(">I12x", 1)
@@ -16,7 +19,9 @@ RETRY_S = 0.2
 
 
 class NfsError(Exception):
-    pass
+    def __init__(self, message, status=None):
+        super().__init__(message)
+        self.status = status
 
 
 class NoSpace(NfsError):
@@ -35,10 +40,15 @@ def opaque(data):
     return u32(len(data)) + data + bytes(-len(data) % 4)
 
 
+def read_opaque(data, at=0):
+    return data[at + 4:at + 4 + int.from_bytes(data[at:at + 4], "big")]
+
+
 class Client:
     """One session with one slot, for files in the root directory. One thread."""
 
-    def __init__(self, address):
+    def __init__(self, address, minor_version=1):
+        self.minor_version = minor_version
         self.address, self.stream, self.xid = address, None, 0
         self._open_session()
 
@@ -54,7 +64,8 @@ class Client:
         """The status and the results. After a broken connection, the same request goes again."""
         self.xid += 1
         as_root = u32(1, 20) + bytes(28)
-        call = u32(self.xid, 0, 2, 100003, 4, 1) + as_root + u32(0, 1, len(operations)) + b"".join(operations)
+        call = u32(self.xid, 0, 2, 100003, 4, 1) + as_root + u32(0, self.minor_version, len(operations))
+        call += b"".join(operations)
         while True:
             try:
                 if self.stream is None:
@@ -94,7 +105,7 @@ class Client:
             if status == BADSESSION:  # a long stall may cost the lease
                 self._open_session()
             elif status != DELAY:
-                raise (NoSpace if status == NOSPC else NfsError)(f"status {status} from {self.address}")
+                raise (NoSpace if status == NOSPC else NfsError)(f"status {status} from {self.address}", status)
             time.sleep(RETRY_S)
 
     def _on_file(self, name, operation, cache=True):
@@ -138,3 +149,46 @@ class Client:
                 at += 8 + 4 * int.from_bytes(page[at:at + 4], "big")  # a bitmap and no attributes
             if page[at + 4:at + 8] == u32(1):
                 return names
+
+    # The rest needs minor version 2.
+
+    def allocate(self, name, offset, length):
+        self._on_file(name, u32(ALLOCATE) + ANONYMOUS_STATEID + u64(offset) + u64(length))
+
+    def punch(self, name, offset, length):
+        self._on_file(name, u32(DEALLOCATE) + ANONYMOUS_STATEID + u64(offset) + u64(length))
+
+    def seek(self, name, offset, hole):
+        """The next hole or data. Fails with NXIO if there is none."""
+        result = self._on_file(name, u32(SEEK) + ANONYMOUS_STATEID + u64(offset) + u32(hole))
+        return int.from_bytes(result[4:12], "big")
+
+    def _share(self, opcode, source, target, offsets_and_count, rest=b""):
+        way = [u32(LOOKUP) + opaque(part.encode()) for part in source.split("/")]
+        way += [u32(SAVEFH), u32(PUTROOTFH), u32(LOOKUP) + opaque(target.encode())]
+        share = u32(opcode) + 2 * ANONYMOUS_STATEID + struct.pack(">3Q", *offsets_and_count) + rest
+        return self._call(*way, share)[8 * len(way) + 8:]
+
+    def copy(self, source, target, source_offset=0, target_offset=0, count=0):
+        """Returns how many bytes were copied. `source` may be a path; a count of 0 means to its end."""
+        result = self._share(COPY, source, target, (source_offset, target_offset, count), u32(1, 1, 0))
+        return int.from_bytes(result[4:12], "big")
+
+    def clone(self, source, target, source_offset=0, target_offset=0, count=0):
+        self._share(CLONE, source, target, (source_offset, target_offset, count))
+
+    def set_xattr(self, name, key, value):
+        self._on_file(name, u32(SETXATTR, 0) + opaque(key.encode()) + opaque(value))
+
+    def remove_xattr(self, name, key):
+        self._on_file(name, u32(REMOVEXATTR) + opaque(key.encode()))
+
+    def xattrs(self, name):
+        """The values by key."""
+        page = self._on_file(name, u32(LISTXATTRS) + u64(0) + u32(MAX_IO), cache=False)
+        values, at = {}, 12
+        for _ in range(int.from_bytes(page[8:12], "big")):
+            key = read_opaque(page, at)
+            values[key.decode()] = read_opaque(self._on_file(name, u32(GETXATTR) + opaque(key), cache=False))
+            at += len(opaque(key))
+        return values

@@ -11,6 +11,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/service/request_check.h"
 #include "metadata/state/limits.h"
+#include "tests/metadata/state/minor_two_operations.h"
 #include "tests/metadata/state/test_group.h"
 #include "tests/migration/workload.h"
 
@@ -408,6 +409,21 @@ TEST_CASE_METHOD(Migrating, "the new group takes no row that is not the file sys
     return true;
   };
   CHECK_THAT(Migrate(2), Contains("FS_INVAL"));
+  world.CheckRows();
+}
+
+TEST_CASE_METHOD(Migrating, "4.2: extended attributes and shared blobs migrate") {
+  namespace minor_two = metadata::minor_two;
+  Create("f", Mount("host", fs));
+  pb::Operation write = Write(0, 4096);
+  pb::NewBlob* blob = write.mutable_write_commit()->mutable_blob();
+  blob->set_length(4096);
+  *blob->mutable_id() = ToProto(BlobId::Make(1, world.now_ms(), 42));
+  REQUIRE(Do({ops::Lookup("f"), write, minor_two::Save(), minor_two::Clone(0, 4096),
+              minor_two::SetXattr("large", std::string(64 << 10, 'v')),
+              minor_two::SetXattr("empty", "")})
+              .error() == pb::FS_OK);
+  CHECK(Migrate(2).empty());
   world.CheckRows();
 }
 

@@ -1,8 +1,8 @@
 // Whole COMPOUNDs: decoded, run against a metadata state machine in memory, answered.
 //
-// The first byte of the input chooses: arguments as they are, operations inside a session, or
-// operations of NFSv4.0. The latter two are given as (opcode byte, number of words, words), so that
-// mutations keep hitting operations and not only NFS4ERR_OP_ILLEGAL.
+// The first byte of the input chooses: arguments as they are, operations of NFSv4.0, of 4.1 inside
+// a session, or of 4.2 on two files. The latter three are given as (opcode byte, number of words,
+// words), so that mutations keep hitting operations and not only NFS4ERR_OP_ILLEGAL.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
@@ -35,13 +35,24 @@ class FuzzServer {
     session_ = created.results.FixedOpaque(nfs4::NFS4_SESSIONID_SIZE);
     // Something to trip over.
     Run(InSession().PutRootFh().MakeDirectory("d").Build());
-    Run(InSession().PutRootFh().OpenCreate(client_id_, "o", "f").Build());
+    Run(InSession()
+            .Op(nfs4::OP_RECLAIM_COMPLETE, [](auto& writer) { writer.Bool(false); })
+            .Build());
+    for (const char* name : {"f", "g"}) {
+      Compound fill = InSession().PutRootFh().OpenCreate(client_id_, "o", name);
+      fill.Write(std::string(16, '\0'), 4096, std::string(20'000, 'x'));
+      OPENEFS_CHECK(Run(fill.Build()).status == nfs4::NFS4_OK);
+    }
     MountMinorZero();
   }
 
   void RunArguments(std::string_view arguments) { RunBody(std::string(arguments)); }
 
   void RunInSession(std::string_view script) { RunOperations(InSession().PutRootFh(), script); }
+
+  void RunMinorTwo(std::string_view script) {
+    RunOperations(InSession(2).PutRootFh().Lookup("f").SaveFh().PutRootFh().Lookup("g"), script);
+  }
 
   // By a client that is known, on a file that may be open.
   void RunMinorZero(std::string_view script) {
@@ -52,7 +63,7 @@ class FuzzServer {
  private:
   void RunOperations(Compound compound, std::string_view script) {
     while (script.size() >= 2) {
-      const uint32_t opcode = static_cast<unsigned char>(script[0]) % 64;
+      const uint32_t opcode = static_cast<unsigned char>(script[0]) % 80;
       const size_t bytes = 4 * (static_cast<unsigned char>(script[1]) % 32);
       script.remove_prefix(2);
       std::string arguments(script.substr(0, bytes));
@@ -147,8 +158,8 @@ class FuzzServer {
     });
     return compound;
   }
-  Compound InSession() {
-    Compound compound;
+  Compound InSession(uint32_t minor_version = 1) {
+    Compound compound("", minor_version);
     compound.Sequence(session_, 0, ++sequence_id_, true);
     return compound;
   }
@@ -178,8 +189,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     server->RunArguments(input);
   } else if (data[0] % 4 == 1) {
     server->RunMinorZero(input);
-  } else {
+  } else if (data[0] % 4 == 2) {
     server->RunInSession(input);
+  } else {
+    server->RunMinorTwo(input);
   }
   return 0;
 }

@@ -10,14 +10,14 @@ version() { sed -n 's|.* /run/second nfs4 .*[,]vers=\([0-9.]*\).*|\1|p' /proc/mo
 echo content >file; mkdir -p deep/er; echo below >deep/er/file
 
 must try_mount "$server:$here" proto=tcp,port=2049
-same "version that is negotiated" "$(version)" 4.1
+same "version that is negotiated" "$(version)" 4.2
 same "content" "$(cat /run/second/file)" content
 must umount -i /run/second
 must try_mount "$server:$here/deep/er" vers=4.1,port=2049,ro
 same "content below" "$(cat /run/second/file)" below
 must_fail touch /run/second/x
 must umount -i /run/second
-checked "4.1 is negotiated; a directory mounts, also read-only"
+checked "4.2 is negotiated; a directory mounts, also read-only"
 
 must_fail try_mount "$server:$here/missing" vers=4.1,port=2049
 must_fail try_mount "$server:$here/file" vers=4.1,port=2049

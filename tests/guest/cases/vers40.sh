@@ -3,7 +3,7 @@
 # targets: dev cluster ganesha
 # limit: 180
 readonly BEFORE=$NFS_OPTIONS
-NFS_OPTIONS=${NFS_OPTIONS/vers=4.1/vers=4.0}
+NFS_OPTIONS=${NFS_OPTIONS/vers=4.?/vers=4.0}
 remount_export
 same "version" "$(sed -n "s|.* $EXPORT nfs4 .*[,]vers=\([0-9.]*\).*|\1|p" /proc/mounts)" 4.0
 

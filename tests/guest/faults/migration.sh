@@ -33,7 +33,7 @@ wait_whole "with six metadata nodes"
 LOADS=()
 guest_kill client2  # an earlier case has mounted it by NFSv4.1
 load_begin client 0
-NFS_OPTIONS=${NFS_OPTIONS/vers=4.1/vers=4.0} load_begin client2 1
+NFS_OPTIONS=${NFS_OPTIONS/vers=4.?/vers=4.0} load_begin client2 1
 read -r _ LOAD_DIR LOAD_LOG _ <<<"${LOADS[0]}"
 holder=$(guest_start client "cd $LOAD_DIR && echo kept >unlinked && exec 3<unlinked && rm unlinked &&
   \$TOOLS/lock hold fcntl held -- bash -c 'touch $LOAD_LOG.held; until [[ -e $LOAD_LOG.stop ]]; do sleep 1; done' && dd iflag=nocache <&3 status=none | grep -q kept")

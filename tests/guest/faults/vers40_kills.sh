@@ -6,7 +6,7 @@ LOAD_MIX=names LOAD_PROCESSES=12
 rounds=8
 
 guest_kill client  # an earlier case has mounted it by NFSv4.1
-NFS_OPTIONS=${NFS_OPTIONS/vers=4.1/vers=4.0} load_start 0
+NFS_OPTIONS=${NFS_OPTIONS/vers=4.?/vers=4.0} load_start 0
 for ((round = 0; round < rounds; round++)); do
   leader=$(cluster leader) || fault_fail "no leader before the fault"
   for node in "$leader" frontend-a; do

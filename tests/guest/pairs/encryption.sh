@@ -42,15 +42,14 @@ search_disks() {
 }
 # Linux puts its host name of the time of mounting into the name of the client, which the server keeps with its opens and locks.
 in_guest "mkdir -p /mnt/secret && name=\$(hostname) && hostname nobody-else-is-this-client || exit
-mount -t nfs4 -o vers=4.1,hard $address:/ /mnt/secret; mounted=\$?
+mount -t nfs4 -o vers=4.2,hard $address:/ /mnt/secret; mounted=\$?
 hostname \$name && (( mounted == 0 )) && cd /mnt/secret || exit
 for ((i = 0; i < 1000; i++)); do echo '$text' >nobody-else-has-this-name-\$i || exit; done
 ln -s nobody-else-links-there link && flock nobody-else-has-this-name-7 mv nobody-else-has-this-name-{7,seven} || exit
 yes '$text' | head -c 3M >large && cp large \$EXPORT/in-the-first-file-system && sync && echo 3 >/proc/sys/vm/drop_caches
 cmp large <(yes '$text' | head -c 3M)" || fail "writing and reading"
-# Extended attributes need NFSv4.2, so this fails in the client for now. Once it works, the searches below cover name and value.
 in_guest "python3 -c \"import os; os.setxattr('/mnt/secret/large', 'user.nobody-else-has-this-attribute', b'$text')\"" >/dev/null ||
-  echo "  note: no extended attribute could be set"
+  fail "setting an extended attribute"
 # The lock is held until the new replica is filled, so that the snapshot contains it.
 locking=$(guest_start client "lock hold fcntl /mnt/secret/nobody-else-has-this-name-8 -- sh -c 'touch /run/locked; while [ -e /run/locked ]; do sleep 0.2; done'")
 guest_exec client -t 60 'until [[ -e /run/locked ]]; do sleep 0.1; done' || fail "locking"

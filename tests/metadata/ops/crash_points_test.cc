@@ -6,6 +6,7 @@
 
 #include "metadata/fsck/check.h"
 #include "metadata/schema/keys.h"
+#include "tests/metadata/ops/minor_two_shell.h"
 #include "tests/metadata/ops/shell.h"
 
 namespace openefs::metadata {
@@ -116,6 +117,14 @@ class Workshop {
     request->mutable_slot()->set_sequence_id(1);
     request->set_first_operation_index(1);
     return entry.SerializeAsString();
+  }
+  void AddMinorTwo() {
+    *Add(shell_->At("a/f")) = minor_two::SetXattr("x", "value", pb::SetXattr::CREATE);
+    *Add(shell_->At("a/f")) = minor_two::RemoveXattr("x");
+    *Add(shell_->At("a/f")) = minor_two::Allocate(0, 500);
+    *Add(shell_->At("a/f")) = minor_two::Deallocate(60, 20);
+    operations_.push_back(minor_two::Between(*shell_, "a/f", "a/g", minor_two::Copy(10, 5, 80)));
+    operations_.push_back(minor_two::Between(*shell_, "a/f", "a/g", minor_two::Clone()));
   }
   size_t kinds() const { return operations_.size(); }
 
@@ -243,6 +252,14 @@ TEST_CASE("a crash at any write of up to three operations loses and doubles noth
   path.states.push_back(workshop.rows);
   const size_t kinds = workshop.kinds();
   CHECK(Explore(workshop, &path, 3) == kinds + kinds * kinds + kinds * kinds * kinds);
+}
+
+TEST_CASE("4.2: a crash at any write of any two operations loses and doubles nothing") {
+  Workshop workshop;
+  workshop.AddMinorTwo();
+  Path path;
+  path.states.push_back(workshop.rows);
+  CHECK(Explore(workshop, &path, 2) == workshop.kinds() * (1 + workshop.kinds()));
 }
 
 // The comparison above sees what it is there for: a batch of which only a part was written.

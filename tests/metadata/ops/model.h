@@ -15,6 +15,7 @@ struct ModelNode {
   uint32_t mode = 0;
   uint32_t nlink = 0;
   std::string data;  // of a file; target of a symlink
+  std::map<std::string, std::string> xattrs;
   std::map<std::string, std::shared_ptr<ModelNode>> children;
 };
 

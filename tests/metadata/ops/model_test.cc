@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "metadata/schema/merges.h"
 #include "tests/metadata/engines.h"
+#include "tests/metadata/ops/minor_two_shell.h"
 #include "tests/metadata/ops/model.h"
 #include "tests/metadata/ops/shell.h"
 #include "tests/metadata/store/aged_engine.h"
@@ -22,6 +23,7 @@ class Walk {
   Walk(Shell& shell, uint32_t seed) : shell_(shell), random_(seed) {}
 
   void Step() {
+    if (random_() % 2 == 0) StepOfMinorTwo();
     switch (random_() % 14) {
       case 0:
       case 1:
@@ -103,6 +105,11 @@ class Walk {
   void ReadRange();
   void OpenOrClose();
   void WriteOpen();
+  std::string ExistingFile();
+  void StepOfMinorTwo();
+  void ChangeXattr(const std::string& path, ModelNode* node);
+  void CopyOrClone(const std::string& from, const std::string& to);
+  void CompareHoles(const std::string& path, const std::string& data);
   pb::SegmentRequest OnOpen(const OpenFile& open);
   void CompareOpen(const OpenFile& open, std::map<const ModelNode*, uint64_t>* inodes);
   void CompareNode(const std::string& path, const ModelNode& node,
@@ -231,6 +238,82 @@ void Walk::WriteOpen() {
   data.replace(offset, bytes.size(), bytes);
 }
 
+// Empty: none was found.
+std::string Walk::ExistingFile() {
+  for (int tries = 0; tries < 50; ++tries) {
+    const std::string path = Path();
+    if (model_.File(path) != nullptr) return path;
+  }
+  return "";
+}
+
+void Walk::StepOfMinorTwo() {
+  const std::string path = ExistingFile(), other = ExistingFile();
+  if (path.empty() || other.empty()) return;
+  std::string& data = model_.File(path)->data;
+  const uint64_t offset = random_() % kMaxSize, length = 1 + random_() % 30'000;
+  std::string bytes;
+  switch (random_() % 7) {
+    case 0:
+      return ChangeXattr(path, model_.File(path).get());
+    case 1:
+      data.resize(std::max(data.size(), offset + length), '\0');
+      return Same("allocate",
+                  minor_two::On(shell_, path, minor_two::Allocate(offset, length)).error(),
+                  pb::FS_OK);
+    case 2:
+      for (uint64_t at = offset; at < std::min(offset + length, data.size()); ++at) data[at] = '\0';
+      return Same("punch",
+                  minor_two::On(shell_, path, minor_two::Deallocate(offset, length)).error(),
+                  pb::FS_OK);
+    case 3:  // so that there are blobs to share
+      REQUIRE(shell_.WriteBlob(path, offset, 60'000, &bytes) == pb::FS_OK);
+      return Same("write blob", pb::FS_OK, model_.Write(path, offset, bytes));
+    default:
+      return CopyOrClone(path, other);
+  }
+}
+
+void Walk::ChangeXattr(const std::string& path, ModelNode* node) {
+  const std::string name(1 + random_() % 3, 'x'), value(random_() % 3 * 3'000, 'v');
+  const bool removes = random_() % 3 == 0;
+  const pb::Operation change =
+      removes ? minor_two::RemoveXattr(name) : minor_two::SetXattr(name, value);
+  const bool existed = node->xattrs.erase(name) > 0;
+  if (!removes) node->xattrs[name] = value;
+  Same("xattr", minor_two::On(shell_, path, change).error(),
+       removes && !existed ? pb::FS_NOXATTR : pb::FS_OK);
+}
+
+void Walk::CopyOrClone(const std::string& from, const std::string& to) {
+  const bool clones = random_() % 2 == 0;
+  const uint64_t unit = clones ? kCloneBlockBytes : 1;
+  const std::string& data = model_.File(from)->data;
+  const uint64_t source = random_() % (data.size() + 1) / unit * unit;
+  const uint64_t target = random_() % kMaxSize / unit * unit;
+  const uint64_t count = unit + random_() % 50'000 / unit * unit;
+  const bool overlaps = source < target + count && target < source + count;
+  const bool is_invalid = source + count > data.size() ||
+                          (model_.File(from) == model_.File(to) && (overlaps || !clones));
+  const pb::OperationResult real = minor_two::Share(
+      shell_, from, to, (clones ? minor_two::Clone : minor_two::Copy)(source, target, count));
+  Same("copy", real.error(),
+       is_invalid ? pb::FS_INVAL : model_.Write(to, target, data.substr(source, count)));
+}
+
+// Tests never write zeros. Merges may fill holes of less than a page.
+void Walk::CompareHoles(const std::string& path, const std::string& data) {
+  for (uint64_t hole = 0; hole < data.size();) {
+    const uint64_t begin = minor_two::Find(shell_, path, hole, false);
+    REQUIRE(data.find_first_not_of('\0', hole) >= begin);
+    if (begin == minor_two::kNothingFound) return;
+    hole = minor_two::Find(shell_, path, begin, true);
+    REQUIRE(hole > begin);
+    REQUIRE(data.substr(begin, hole - begin).find(std::string(3 * kExtentPageBytes, '\0')) ==
+            std::string::npos);
+  }
+}
+
 void Walk::CompareOpen(const OpenFile& open, std::map<const ModelNode*, uint64_t>* inodes) {
   pb::SegmentRequest request = OnOpen(open);
   *request.add_operations()->mutable_read_plan()->mutable_stateid() = open.stateid;
@@ -253,6 +336,8 @@ void Walk::CompareNode(const std::string& path, const ModelNode& node,
   REQUIRE(attributes.nlink() == node.nlink);
   const uint64_t inode = attributes.file().inode();
   REQUIRE(inodes->try_emplace(&node, inode).first->second == inode);
+  REQUIRE((minor_two::XattrsOf(shell_, path) == node.xattrs));
+  if (node.type == pb::REGULAR) CompareHoles(path, node.data);
   if (node.type == pb::DIRECTORY) return CompareDirectory(path, node, inodes);
   REQUIRE(attributes.size() == node.data.size());
   std::string bytes;

@@ -32,6 +32,8 @@ class Shell {
 
   // As one entry; `wall_time_ns` moves on by a millisecond for each.
   pb::SegmentResponse Apply(const pb::SegmentRequest& request);
+  // Without results: it needs a further entry.
+  pb::SegmentResponse ApplyEntry(const pb::SegmentRequest& request);
   pb::SegmentResponse Read(const pb::SegmentRequest& request);
   // Starts a segment as the user of now: root directory current, then a look-up for each part.
   pb::SegmentRequest At(const std::string& path) const;
@@ -98,7 +100,6 @@ class Shell {
   bool check_every_entry = false;
 
  private:
-  pb::SegmentResponse ApplyEntry(const pb::SegmentRequest& request);
   pb::FsError Last(const pb::SegmentRequest& request) { return ErrorOf(Apply(request)); }
 
   std::unique_ptr<MetadataStateMachine> machine_;

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 #include <vector>
+#include "metadata/rules.h"
 
 namespace openefs::metadata {
 namespace {
@@ -130,6 +131,18 @@ TEST_CASE("a front-end hears which zones are live, once the leader can tell") {
   CHECK(live_at(100).empty());
   CHECK(live_at(kSilenceMs) == std::vector<std::string>{"az-a", "az-b"});
   CHECK(live_at(kSilenceMs + 100) == std::vector<std::string>{"az-a"});
+}
+
+TEST_CASE("4.2: after the upgrade an old front-end is listed, but gets no address") {
+  FrontEndTable table;
+  table.Reset(0);
+  pb::FrontEndHeartbeat old = Heartbeat(1), current = Heartbeat(2);
+  old.mutable_self()->set_known_rules(kRulesMinorTwo - 1);
+  current.mutable_self()->set_known_rules(kRulesMinorTwo);
+  CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo - 1)) == Ids{1});
+  CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo)).empty());
+  CHECK(IdsOf(table.Hear(current, 0, kRulesMinorTwo)) == Ids{2});
+  CHECK(IdsOf(table.List(0)) == Ids{1, 2});
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "metadata/service/growth.h"
 #include "tests/common/wait.h"
 #include "tests/metadata/service/test_cluster.h"
+#include "tests/metadata/state/minor_two_operations.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {
@@ -120,6 +121,11 @@ TEST_CASE("with too little free on a majority nothing is added, and everything e
   CHECK(client.Run({Open("new", 3, "o", pb::Open::UNCHECKED)}).error() == pb::FS_NOSPC);
   CHECK(client.Run({Lookup("file"), SaveFile(), PutRoot(), Link("more")}).error() == pb::FS_NOSPC);
   CHECK(client.Run({Lookup("file"), WriteInline(stateid, "other")}).error() == pb::FS_NOSPC);
+  for (const pb::Operation& adds : {minor_two::SetXattr("a", "1"), minor_two::Allocate(0, 9),
+                                    minor_two::Copy(), minor_two::Clone(0, 4096)}) {
+    CHECK(client.Run({Lookup("file"), SaveFile(), adds}).error() == pb::FS_NOSPC);
+  }
+  CHECK(client.Run({Lookup("file"), minor_two::Deallocate(0, 5)}).error() == pb::FS_OK);
 
   // `> file` is how people make room.
   pb::Operation truncate = Open("file", 3, "o", pb::Open::UNCHECKED);

@@ -11,6 +11,7 @@
 #include "tests/server/support/file_client.h"
 #include "tests/server/support/local_cluster.h"
 #include "tests/server/support/local_server.h"
+#include "tests/server/support/minor_two_changes.h"
 
 namespace openefs::testing {
 namespace {
@@ -28,7 +29,9 @@ struct Opened {
 
 // A client that can be called back.
 struct Holder {
-  explicit Holder(uint16_t port, const std::string& owner = "holder") : nfs(port) {
+  explicit Holder(uint16_t port, const std::string& owner = "holder", uint32_t minor_version = 1)
+      : nfs(port) {
+    nfs.minor_version = minor_version;
     nfs.session_flags = CREATE_SESSION4_FLAG_CONN_BACK_CHAN;
     nfs.Mount(owner);
   }
@@ -100,10 +103,10 @@ struct Holder {
 
 // What a CB_COMPOUND recalls, and in which turn of which slot.
 struct Recall {
-  explicit Recall(const NfsClient::Callback& call) {
+  explicit Recall(const NfsClient::Callback& call, uint32_t minor_version = 1) {
     xdr::Reader reader(Buffer::Copy(call.arguments));
     reader.Opaque(0);
-    CHECK(reader.U32() == 1);
+    CHECK(reader.U32() == minor_version);
     reader.U32();
     CHECK(reader.U32() == 2);
     CHECK(reader.U32() == OP_CB_SEQUENCE);
@@ -168,6 +171,28 @@ TEST_CASE("delegations: a client is told to give one back, and the other goes on
     CHECK(writer.Open(name).status == NFS4_OK);
   }
   CHECK(holder.StatusFlags() == 0);
+}
+
+TEST_CASE("4.2: every change recalls delegations, in the holder's minor version") {
+  LocalServer server;
+  FileClient writer(server.port(), "writer", 2);
+  Holder holder(server.port(), "holder", 2);
+  MakeFile(writer, "source");
+  for (const auto& [name, change] : MinorTwoChanges()) {
+    INFO(name);
+    MakeFile(writer, name);
+    REQUIRE(writer.nfs().Run(writer.At(name).SetXattr("old", "")).status == NFS4_OK);
+    const Opened opened = holder.MustGet(name);
+    const auto run = [&, &add = change] {
+      return writer.nfs().Run(add(writer.At("source").SaveFh().PutFh(opened.handle))).status;
+    };
+    REQUIRE(run() == NFS4ERR_DELAY);
+    const NfsClient::Callback call = holder.nfs.ReceiveCallback();
+    CHECK(Recall(call, 2).stateid == opened.delegation);
+    holder.nfs.AnswerCallback(call);
+    CHECK(holder.Return(opened) == NFS4_OK);
+    CHECK(run() == NFS4_OK);
+  }
 }
 
 TEST_CASE("delegations: a prompt recall causes no NFS4ERR_DELAY, whichever front-end is asked") {

@@ -27,7 +27,8 @@ namespace openefs::nfs4 {
   X(LockU) X(Lookup) X(LookupP) X(NVerify) X(Open) X(OpenDowngrade) X(PutFh) X(PutPubFh) \
   X(PutRootFh) X(Read) X(ReadDir) X(ReadLink) X(Remove) X(Rename) X(RestoreFh) X(SaveFh) \
   X(SetAttr) X(Verify) X(Write) X(OpenConfirm) X(ReleaseLockOwner) X(Renew) X(SetClientId) \
-  X(SetClientIdConfirm) X(DelegReturn)
+  X(SetClientIdConfirm) X(DelegReturn) X(Allocate) X(Clone) X(Copy) X(Deallocate) X(Seek) \
+  X(GetXattr) X(ListXattrs) X(RemoveXattr) X(SetXattr)
 // clang-format on
 #define X(Name) extern const TableEntry k##Name##Entry;
 OPENEFS_TESTED_OPERATIONS(X)

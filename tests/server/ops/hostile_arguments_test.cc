@@ -13,11 +13,29 @@ struct Sample {
   std::string arguments;
 };
 
+std::vector<Sample> WithMinorTwo(std::vector<Sample> samples) {
+  const std::string range = Wire().Stateid(1, 'a').Stateid(1, 'b').U64(0).U64(1).U64(2);
+  const std::vector<Sample> more = {
+      {&kAllocateEntry, Wire().Stateid(1, 'a').U64(0).U64(1)},
+      {&kCloneEntry, range},
+      {&kCopyEntry, Wire().Raw(range).U32(1).U32(1).U32(0)},
+      {&kCopyEntry, Wire().Raw(range).U64(0).U32(1).U32(NL4_NETADDR).Opaque("tcp").Opaque("x")},
+      {&kDeallocateEntry, Wire().Stateid(1, 'a').U64(0).U64(1)},
+      {&kSeekEntry, Wire().Stateid(1, 'a').U64(0).U32(NFS4_CONTENT_HOLE)},
+      {&kGetXattrEntry, Wire().Opaque("name")},
+      {&kListXattrsEntry, Wire().U64(0).U32(100)},
+      {&kRemoveXattrEntry, Wire().Opaque("name")},
+      {&kSetXattrEntry, Wire().U32(SETXATTR4_CREATE).Opaque("name").Opaque("value")},
+  };
+  samples.insert(samples.end(), more.begin(), more.end());
+  return samples;
+}
+
 const std::vector<Sample>& Samples() {
   static const std::string attributes = Wire().Attributes(
       {0x10, 0x410032},
       Wire().U64(7).U32(0600).Opaque("1").Opaque("2").U32(0).U32(1).U64(5).U32(6).bytes());
-  static const std::vector<Sample> samples = {
+  static const std::vector<Sample> samples = WithMinorTwo({
       {&kAccessEntry, Wire().U32(0x1f)},
       {&kCloseEntry, Wire().U32(0).Stateid(1, 'a')},
       {&kCommitEntry, Wire().U64(0).U32(0)},
@@ -79,7 +97,7 @@ const std::vector<Sample>& Samples() {
       {&kSetClientIdEntry,
        Wire().U64(1).Opaque("client").U32(1).Opaque("tcp").Opaque("127.0.0.1.8.1").U32(1)},
       {&kSetClientIdConfirmEntry, Wire().U64(5).U64(6)},
-  };
+  });
   return samples;
 }
 

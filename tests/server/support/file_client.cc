@@ -59,7 +59,11 @@ uint64_t TakePage(xdr::Reader& reader, Listing* listing, bool* end) {
 
 }  // namespace
 
-FileClient::FileClient(uint16_t port, const std::string& owner) : nfs_(port) { nfs_.Mount(owner); }
+FileClient::FileClient(uint16_t port, const std::string& owner, uint32_t minor_version)
+    : nfs_(port) {
+  nfs_.minor_version = minor_version;
+  nfs_.Mount(owner);
+}
 
 Compound FileClient::At(const std::string& path, bool cache_this) {
   Compound compound = nfs_.InSession(0, cache_this);

@@ -45,7 +45,7 @@ struct Listing {
 class FileClient {
  public:
   // Mounts as that owner.
-  FileClient(uint16_t port, const std::string& owner);
+  FileClient(uint16_t port, const std::string& owner, uint32_t minor_version = 1);
   // Has mounted.
   explicit FileClient(NfsClient nfs) : nfs_(std::move(nfs)) {}
 

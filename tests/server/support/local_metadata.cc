@@ -65,6 +65,7 @@ std::unique_ptr<pb::SegmentResponse> LocalMetadata::Serve(const pb::SegmentReque
   metadata::ApplyEnvironment environment;
   environment.wall_time_ns = SystemClock::Get()->WallNs();
   environment.group = request.group();
+  environment.rules = rules;
   environment.random_state = ++index_ * 0x9e3779b97f4a7c15;
   auto response = std::make_unique<pb::SegmentResponse>();
   if (metadata::SegmentMutates(request)) {

@@ -2,6 +2,7 @@
 // are made to order.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -47,6 +48,8 @@ class LocalMetadata final : public metadata::MetadataClient {
 
   // Runs one operation without a slot, as another front-end might.
   pb::OperationResult RunOne(uint32_t group, pb::Operation operation);
+
+  std::atomic<uint32_t> rules{UINT32_MAX};  // by which requests are applied
 
  private:
   struct Held {

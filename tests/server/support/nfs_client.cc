@@ -10,6 +10,14 @@ using namespace nfs4;  // the wire's names
 
 namespace {
 
+void WriteRange(xdr::Writer& writer, const Compound::Range& range) {
+  writer.FixedOpaque(range.source_stateid);
+  writer.FixedOpaque(range.target_stateid);
+  writer.U64(range.source_offset);
+  writer.U64(range.target_offset);
+  writer.U64(range.count);
+}
+
 void WriteChannel(xdr::Writer& writer, uint32_t max_response_bytes, uint32_t max_cached_bytes,
                   uint32_t max_operations, uint32_t slots) {
   writer.U32(0);
@@ -123,6 +131,66 @@ Compound& Compound::Write(std::string_view stateid, uint64_t offset, std::string
     writer.U32(FILE_SYNC4);
     writer.Opaque(data);
   });
+}
+
+Compound& Compound::GetXattr(std::string_view name) {
+  return Op(OP_GETXATTR, [&](xdr::Writer& writer) { writer.Opaque(name); });
+}
+
+Compound& Compound::SetXattr(std::string_view name, std::string_view value, uint32_t option) {
+  return Op(OP_SETXATTR, [&](xdr::Writer& writer) {
+    writer.U32(option);
+    writer.Opaque(name);
+    writer.Opaque(value);
+  });
+}
+
+Compound& Compound::ListXattrs(uint64_t cookie, uint32_t max_bytes) {
+  return Op(OP_LISTXATTRS, [&](xdr::Writer& writer) {
+    writer.U64(cookie);
+    writer.U32(max_bytes);
+  });
+}
+
+Compound& Compound::RemoveXattr(std::string_view name) {
+  return Op(OP_REMOVEXATTR, [&](xdr::Writer& writer) { writer.Opaque(name); });
+}
+
+Compound& Compound::Seek(std::string_view stateid, uint64_t offset, uint32_t what) {
+  return Op(OP_SEEK, [&](xdr::Writer& writer) {
+    writer.FixedOpaque(stateid);
+    writer.U64(offset);
+    writer.U32(what);
+  });
+}
+
+Compound& Compound::Allocate(std::string_view stateid, uint64_t offset, uint64_t length) {
+  return Op(OP_ALLOCATE, [&](xdr::Writer& writer) {
+    writer.FixedOpaque(stateid);
+    writer.U64(offset);
+    writer.U64(length);
+  });
+}
+
+Compound& Compound::Deallocate(std::string_view stateid, uint64_t offset, uint64_t length) {
+  return Op(OP_DEALLOCATE, [&](xdr::Writer& writer) {
+    writer.FixedOpaque(stateid);
+    writer.U64(offset);
+    writer.U64(length);
+  });
+}
+
+Compound& Compound::Copy(const Range& range) {
+  return Op(OP_COPY, [&](xdr::Writer& writer) {
+    WriteRange(writer, range);
+    writer.Bool(true);   // consecutive
+    writer.Bool(false);  // synchronous
+    writer.U32(0);       // source servers
+  });
+}
+
+Compound& Compound::Clone(const Range& range) {
+  return Op(OP_CLONE, [&](xdr::Writer& writer) { WriteRange(writer, range); });
 }
 
 Compound& Compound::DeclareOperations(uint32_t count) {
@@ -261,7 +329,7 @@ CompoundReply NfsClient::Run(const Compound& compound) {
 }
 
 Compound NfsClient::ExchangeId(const std::string& owner, uint64_t verifier) const {
-  Compound compound;
+  Compound compound("", minor_version);
   compound.Op(OP_EXCHANGE_ID, [&](xdr::Writer& writer) {
     writer.U64(verifier);
     writer.Opaque(owner);
@@ -274,7 +342,7 @@ Compound NfsClient::ExchangeId(const std::string& owner, uint64_t verifier) cons
 
 Compound NfsClient::CreateSession(uint32_t max_response_bytes, uint32_t max_cached_bytes,
                                   uint32_t max_operations, uint32_t slots) const {
-  Compound compound;
+  Compound compound("", minor_version);
   compound.Op(OP_CREATE_SESSION, [&](xdr::Writer& writer) {
     writer.U64(client_id);
     writer.U32(create_sequence_id);
@@ -311,7 +379,7 @@ Compound NfsClient::InSession(uint32_t slot, bool cache_this) {
 }
 
 Compound NfsClient::Again(uint32_t slot, bool cache_this) const {
-  Compound compound;
+  Compound compound("", minor_version);
   compound.Sequence(session_id, slot, sequence_ids.at(slot), cache_this);
   return compound;
 }

@@ -51,6 +51,25 @@ class Compound {
   Compound& Read(std::string_view stateid, uint64_t offset, uint32_t count);
   Compound& Write(std::string_view stateid, uint64_t offset, std::string_view data);
 
+  // NFSv4.2.
+  struct Range {  // of the saved file, and where it goes in the current one
+    std::string source_stateid;
+    std::string target_stateid;
+    uint64_t source_offset = 0;
+    uint64_t target_offset = 0;
+    uint64_t count = 0;
+  };
+  Compound& GetXattr(std::string_view name);
+  Compound& SetXattr(std::string_view name, std::string_view value,
+                     uint32_t option = nfs4::SETXATTR4_EITHER);
+  Compound& ListXattrs(uint64_t cookie, uint32_t max_bytes);
+  Compound& RemoveXattr(std::string_view name);
+  Compound& Seek(std::string_view stateid, uint64_t offset, uint32_t what);
+  Compound& Allocate(std::string_view stateid, uint64_t offset, uint64_t length);
+  Compound& Deallocate(std::string_view stateid, uint64_t offset, uint64_t length);
+  Compound& Copy(const Range& range);
+  Compound& Clone(const Range& range);
+
   // To lie about the number of operations.
   Compound& DeclareOperations(uint32_t count);
 
@@ -109,6 +128,7 @@ class NfsClient {
   void AnswerCallback(const Callback& call, const std::string& results);
   // How the next session is made: CREATE_SESSION4_FLAG_CONN_BACK_CHAN, to be called.
   uint32_t session_flags = 0;
+  uint32_t minor_version = 1;  // or 2; set it before mounting
 
   // EXCHANGE_ID, CREATE_SESSION and RECLAIM_COMPLETE as this owner.
   void Mount(const std::string& owner = "test client");
