@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/schema/versions.h"
 
 namespace openefs::metadata {
@@ -26,6 +27,10 @@ class ExtentScan {
  public:
   ExtentScan(const Transaction& txn, FileSystemId fs, InodeId inode, uint64_t offset)
       : it_(txn.Scan(keys::Extent(fs, inode, offset + 1), PrefixEnd(keys::Extents(fs, inode)))) {}
+  // Ends where no extent can begin before `end`. A view could skip invisible rows for long there.
+  ExtentScan(const Transaction& txn, FileSystemId fs, InodeId inode, uint64_t offset, uint64_t end)
+      : it_(txn.Scan(keys::Extent(fs, inode, offset + 1),
+                     keys::Extent(fs, inode, end + kMaxIoBytes))) {}
 
   // One at a time: who has found all it looks for does not pay for a step to the next.
   bool Next(Extent* extent) {
@@ -174,6 +179,12 @@ Room MakeRoom(const FileData& data, uint64_t begin, uint64_t end, bool with_neig
     }
   }
   return room;
+}
+
+// An extent that a snapshot keeps is written again, as a version.
+size_t FreedPerEntry(const FileData& data) {
+  constexpr size_t kVersionedPerEntry = 256;
+  return IsInSnapshot(data.txn, data.fs, data.inode) ? kVersionedPerEntry : kMaxExtentsPerEntry;
 }
 
 void NextGeneration(const FileData& data) {
@@ -325,10 +336,10 @@ bool PunchExtents(FileData data, uint64_t begin, uint64_t end, uint64_t max_exte
 }
 
 bool TruncateExtents(FileData data, uint64_t size) {
-  std::vector<Extent> beyond = Collect(data, size, UINT64_MAX, kMaxExtentsPerEntry + 1);
+  std::vector<Extent> beyond = Collect(data, size, UINT64_MAX, FreedPerEntry(data) + 1);
   if (beyond.empty()) return true;
   NextGeneration(data);
-  const bool many = beyond.size() > kMaxExtentsPerEntry;
+  const bool many = beyond.size() > FreedPerEntry(data);
   Neighbours left;
   if (many) {
     // What straddles the new end is cut to size now: a cut covers whole extents.
@@ -343,8 +354,8 @@ bool TruncateExtents(FileData data, uint64_t size) {
 
 void FreeAllExtents(FileData data) {
   if (data.record.data_bytes() == 0) return;
-  const std::vector<Extent> all = Collect(data, 0, UINT64_MAX, kMaxExtentsPerEntry + 1);
-  if (all.size() > kMaxExtentsPerEntry) return QueuePurge(data, 0);
+  const std::vector<Extent> all = Collect(data, 0, UINT64_MAX, FreedPerEntry(data) + 1);
+  if (all.size() > FreedPerEntry(data)) return QueuePurge(data, 0);
   for (const Extent& extent : all) Free(data, extent);
   if (data.record.cuts_size() > 0) data.txn.Delete(keys::Purge(data.fs, data.inode));
 }
@@ -369,7 +380,7 @@ uint64_t PlanExtents(const Transaction& txn, FileSystemId fs, InodeId inode,
   const uint64_t end = offset + count;
   uint64_t at = offset;     // where the pieces end
   uint64_t known = offset;  // behind it may be extents that were not looked at
-  ExtentScan scan(txn, fs, inode, offset);
+  ExtentScan scan(txn, fs, inode, offset, end);
   Extent extent;
   for (uint64_t left = max_extents; known < end && scan.Next(&extent) && extent.begin < end;) {
     if (left-- == 0) {
@@ -402,6 +413,7 @@ bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRec
   pb::InodeRecord gone;
   gone.set_data_bytes(UINT64_MAX);  // of a file that is gone nobody counts the bytes
   FileData data{txn, fs, inode, record != nullptr ? *record : gone, now_ms};
+  *budget = std::min(*budget, FreedPerEntry(data));
   const std::vector<Extent> next = Collect(data, purge.next_offset(), UINT64_MAX, *budget);
   for (const Extent& extent : next) {
     if (record == nullptr || ExtentIsDead(*record, extent.begin, extent.record)) Free(data, extent);

@@ -10,13 +10,7 @@ namespace {
 
 constexpr size_t kMostExtentsInPlace = 256;
 
-struct PlacedExtent {
-  uint64_t begin = 0;
-  uint64_t end = 0;
-  pb::ExtentRecord record;
-};
-
-PlacedExtent PlacedExtentAt(const KvIterator& row) {
+Extent PlacedExtentAt(const KvIterator& row) {
   const uint64_t end = DecodeU64(row.Key().substr(kKeyPrefixBytes + sizeof(InodeId)));
   auto record = ParseStored<pb::ExtentRecord>(row.Key(), row.Value());
   return {end - record.length(), end, std::move(record)};
@@ -31,12 +25,12 @@ void CountInClass(const pb::ExtentRecord& extent, int64_t sign, pb::InodeRecord*
 }
 
 // Empty unless live extents cover exactly [begin, end).
-std::vector<PlacedExtent> ExtentsThatTile(const FileData& data, uint64_t begin, uint64_t end) {
-  std::vector<PlacedExtent> extents;
+std::vector<Extent> ExtentsThatTile(const FileData& data, uint64_t begin, uint64_t end) {
+  std::vector<Extent> extents;
   const auto it = data.txn.Scan(keys::Extent(data.fs, data.inode, begin + 1),
                                 keys::Extent(data.fs, data.inode, end + 1));
   for (; it->Valid() && extents.size() < kMostExtentsInPlace; it->Next()) {
-    const PlacedExtent& extent = extents.emplace_back(PlacedExtentAt(*it));
+    const Extent& extent = extents.emplace_back(PlacedExtentAt(*it));
     if (extent.begin != begin || ExtentIsDead(data.record, extent.begin, extent.record)) return {};
     begin = extent.end;
   }
@@ -50,10 +44,10 @@ std::optional<ScatteredRun> FindWholeExtents(
     const Transaction& txn, FileSystemId fs, InodeId inode, const pb::InodeRecord& file,
     absl::FunctionRef<bool(const pb::ExtentRecord&)> wanted, uint64_t* from) {
   if (*from == UINT64_MAX) return std::nullopt;
-  std::optional<PlacedExtent> first;
+  std::optional<Extent> first;
   const auto it = txn.Scan(keys::Extent(fs, inode, *from + 1), PrefixEnd(keys::Extents(fs, inode)));
   for (size_t seen = 0; it->Valid() && seen < kMostExtentsInPlace; ++seen, it->Next()) {
-    const PlacedExtent extent = PlacedExtentAt(*it);
+    const Extent extent = PlacedExtentAt(*it);
     const bool is_wanted =
         !ExtentIsDead(file, extent.begin, extent.record) && wanted(extent.record);
     if (first.has_value()) {
@@ -76,9 +70,9 @@ std::optional<ScatteredRun> FindWholeExtents(
 }
 
 bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob) {
-  const std::vector<PlacedExtent> extents = ExtentsThatTile(data, offset, offset + blob.length());
+  const std::vector<Extent> extents = ExtentsThatTile(data, offset, offset + blob.length());
   if (extents.empty()) return false;
-  for (const PlacedExtent& old : extents) {
+  for (const Extent& old : extents) {
     pb::ExtentRecord fresh = old.record;
     *fresh.mutable_blob()->mutable_id() = blob.id();
     fresh.mutable_blob()->set_blob_length(blob.length());
