@@ -34,6 +34,23 @@ TEST_CASE("file handle: what was encoded is decoded") {
   }
 }
 
+TEST_CASE("file handle: that of a snapshot is authenticated as a whole") {
+  const FileHandleCodec codec(kKey);
+  pb::FileRef file = Ref(1, 9, 3), decoded;
+  file.set_snapshot(5);
+  file.set_entered_at(4);
+  const std::string handle = Encoded(codec, file, 7);
+  REQUIRE(codec.Decode(handle, 7, &decoded) == NFS4_OK);
+  CHECK(decoded.DebugString() == file.DebugString());
+  CHECK(codec.Decode(handle, 9, &decoded) == NFS4ERR_BADHANDLE);
+  for (size_t i = 0; i < handle.size(); ++i) {
+    std::string changed = handle;
+    changed[i] ^= 1;
+    CHECK(codec.Decode(changed, 7, &decoded) == NFS4ERR_BADHANDLE);
+    CHECK(codec.Decode(handle.substr(0, i), 7, &decoded) == NFS4ERR_BADHANDLE);
+  }
+}
+
 TEST_CASE("file handle: it holds in the realm that it was given out for") {
   const FileHandleCodec codec(kKey);
   pb::FileRef file;

@@ -38,6 +38,7 @@ class Cluster {
   void Migrate(uint32_t shard, GroupId to);
   void EndMigrations();
   void Delete();
+  migration::Wire ControlWire();
 
   // At once and past the network.
   pb::OperationResult RunIn(uint32_t shard, const pb::Operation& operation);
@@ -75,7 +76,6 @@ class Cluster {
   int64_t DelayNs();
   void After(int64_t delay_ns, sim::Scheduler::Task task);
   void MoveClock();
-  migration::Wire ControlWire();
 
   migration::World world_;
   sim::Scheduler scheduler_;

@@ -2,6 +2,7 @@
 // groups are away, clocks jump and shards migrate.
 #include <catch2/catch.hpp>
 
+#include "control/groups/snapshot_coordinator.h"
 #include "metadata/state/shard_choice.h"
 #include "tests/common/environment.h"
 #include "tests/shards/rest_check.h"
@@ -24,6 +25,7 @@ enum class Planted {
   kNotesIgnored,       // a retry does not find where its first copy went
   kPartsUnlocked,      // a spread directory changes without its last part
   kLateGuest,          // a session is admitted whatever was dismissed meanwhile
+  kFreezeIgnored,      // files change in a frozen shard
 };
 
 using Counts = std::map<std::string, uint64_t>;
@@ -36,18 +38,28 @@ class Simulation {
     cluster_.after = [this](const pb::SegmentRequest& request, pb::SegmentResponse& response) {
       Count(request, response);
       Plant(response);
+      if (!frozen_head_.empty())
+        StoreOf(request).Set(metadata::keys::SnapshotHead(request.fs_id()),
+                             std::exchange(frozen_head_, ""));
     };
   }
   ~Simulation() { workload_.Stop(); }
 
-  void Run() {
+  void Run(bool with_snapshots) {
     world().batch_entry_rows = uint64_t{256} << world().Below(4);
     for (const GroupId group : migration::kGroups)
       world().ahead_ms[group] = static_cast<int64_t>(world().Below(50));
     cluster_.loss = 0.015 * static_cast<double>(world().Below(4));
     workload_.Start(&cluster_, kRequests);
-    for (int i = 0; i < kMostFaults && !workload_.done(); ++i) Disturb();
+    for (int i = 0; i < kMostFaults && !workload_.done(); ++i) {
+      Disturb();
+      if (with_snapshots) TendSnapshots();
+    }
     Heal();
+    if (asked_ != 0) TendSnapshots();
+    if (asked_ != 0) throw Violation{"a snapshot fails without any fault"};
+    for (const auto& [number, taken] : snapshots_)
+      workload_.ReadSnapshot(std::to_string(taken.first), taken.first, taken.second);
     workload_.ReadAll();
     if (!workload_.failure().empty()) throw Violation{workload_.failure()};
     const auto order = sim::LinearizabilityChecker<TreeModel, Operation>(workload_.history()).Run();
@@ -85,6 +97,30 @@ class Simulation {
     }
   }
 
+  // As the job does, it repeats a snapshot until it has an answer.
+  void TendSnapshots() {
+    migration::Wire wire = cluster_.ControlWire();
+    wire.before = [this, deliver = wire.before](pb::SegmentRequest& request) {
+      if (request.operations(0).has_end_leg()) ++counts_["legs ended for snapshots"];
+      if (world().Chance(cluster_.loss / 2)) cluster_.RunForMs(2'500);  // the freeze expires
+      return deliver(request);
+    };
+    control::SnapshotCoordinator coordinator(&wire, std::make_shared<StopSignal>(), cluster_.fs());
+    if (asked_ == 0) asked_ = workload_.NextMoment();
+    pb::BeginSnapshot begin;
+    begin.set_uuid(std::to_string(asked_));
+    begin.set_name(begin.uuid());
+    const auto snapshot = coordinator.Take(begin);
+    ++counts_[snapshot.ok() ? "snapshots" : "failed snapshots"];
+    if (snapshot.ok())
+      snapshots_[snapshot->number()] = {std::exchange(asked_, 0), workload_.NextMoment()};
+    if (snapshots_.empty() || world().Chance(0.7)) return;
+    const auto victim =
+        std::next(snapshots_.begin(), static_cast<ptrdiff_t>(world().Below(snapshots_.size())));
+    (void)coordinator.Drop(snapshots_.extract(victim).key());
+    (void)coordinator.Purge();
+  }
+
   // Everything has to be resolved a minute after the last fault.
   void Heal() {
     cluster_.loss = 0;
@@ -103,6 +139,7 @@ class Simulation {
         (response.has_decided() && request.travel().crossing().has_move_lock()))
       ++counts_["directory moves"];
     if (detour.has_blocker()) ++counts_["locks met"];
+    if (detour.has_frozen()) ++counts_["freezes met"];
     if (detour.has_rest()) ++counts_["rests"];
     if (detour.has_dead_end()) ++counts_["aborts"];
     if (!response.passed().empty()) ++counts_["reads past locks"];
@@ -119,6 +156,7 @@ class Simulation {
         crossing.locked_parts() + 1 == ShardCount(cluster_.fs()))
       crossing.set_locked_parts(kMaxShards);
     if (planted_ == Planted::kNotesIgnored && request.has_slot()) ForgetNotes(request);
+    if (planted_ == Planted::kFreezeIgnored) HideFreeze(request);
     if (planted_ == Planted::kLateGuest && first.has_admit_guest()) {
       const std::string key = metadata::keys::Shard(request.fs_id());
       first.mutable_admit_guest()->set_dismissals(
@@ -137,6 +175,14 @@ class Simulation {
     return world().store(world().RecordOf(request.fs_id()).groups(0));
   }
 
+  void HideFreeze(const pb::SegmentRequest& request) {
+    const std::string key = metadata::keys::SnapshotHead(request.fs_id());
+    frozen_head_ = StoreOf(request).Get(key).value_or("");
+    auto head = metadata::ParseStored<pb::SnapshotHead>(key, frozen_head_);
+    head.clear_frozen_until_ms();
+    if (!frozen_head_.empty()) StoreOf(request).Set(key, head.SerializeAsString());
+  }
+
   void ForgetNotes(const pb::SegmentRequest& request) {
     const std::string key = metadata::keys::Slot(request.slot().session_id(), 0);
     auto slot = metadata::ParseStored<pb::SlotRecord>(key, StoreOf(request).Get(key).value_or(""));
@@ -148,12 +194,16 @@ class Simulation {
   Cluster cluster_;
   const Planted planted_;
   Counts& counts_;
+  // By number: the moments between which each was taken. The first is its name.
+  std::map<uint64_t, std::pair<uint64_t, uint64_t>> snapshots_;
+  uint64_t asked_ = 0;  // of the one that has no answer yet
+  std::string frozen_head_;
 };
 
 // Returns what went wrong; empty: nothing.
-std::string Simulate(uint64_t seed, Planted planted, Counts* counts) {
+std::string Simulate(uint64_t seed, Planted planted, Counts* counts, bool with_snapshots = false) {
   try {
-    Simulation(seed, planted, counts).Run();
+    Simulation(seed, planted, counts).Run(with_snapshots || planted == Planted::kFreezeIgnored);
   } catch (const Violation& violation) {
     return violation.what;
   }
@@ -175,10 +225,23 @@ TEST_CASE("names are linearizable over shards under faults", "[seeds]") {
   CHECK(counts.size() == 9);  // everything that is counted has happened
 }
 
+TEST_CASE("snapshots: each shows one moment of all shards under faults", "[seeds]") {
+  const uint64_t from = NumberFromEnvironment("OPENEFS_FROM", 1);
+  const uint64_t seeds = NumberFromEnvironment("OPENEFS_SEEDS", 100);
+  Counts counts;
+  for (uint64_t seed = from; seed < from + seeds; ++seed) {
+    const std::string failure = Simulate(seed, Planted::kNothing, &counts, /*with_snapshots=*/true);
+    if (!failure.empty()) FAIL("seed " << seed << ": " << failure);
+  }
+  WARN(seeds << " seeds: " << absl::StrJoin(counts, ", ", absl::PairFormatter(" ")));
+  CHECK(counts.size() == 13);
+}
+
 TEST_CASE("mistakes that are planted between shards are found out", "[seeds]") {
-  const Planted planted = GENERATE(
-      Planted::kLocksReadPast, Planted::kAbortWithoutFence, Planted::kVerdictLost,
-      Planted::kNoMoveLock, Planted::kNotesIgnored, Planted::kPartsUnlocked, Planted::kLateGuest);
+  const Planted planted =
+      GENERATE(Planted::kLocksReadPast, Planted::kAbortWithoutFence, Planted::kVerdictLost,
+               Planted::kNoMoveLock, Planted::kNotesIgnored, Planted::kPartsUnlocked,
+               Planted::kLateGuest, Planted::kFreezeIgnored);
   Counts counts;
   std::string failure;
   uint64_t seed = 0;

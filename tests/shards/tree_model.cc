@@ -6,8 +6,9 @@
 namespace openefs::shards {
 
 std::string ToString(const Operation& operation) {
-  constexpr const char* kNames[] = {"mkdir", "create", "open",   "remove",  "rename",  "link",
-                                    "chmod", "spread", "lookup", "lookupp", "getattr", "list"};
+  constexpr const char* kNames[] = {"mkdir",   "create", "open",    "remove", "rename",
+                                    "link",    "chmod",  "spread",  "lookup", "lookupp",
+                                    "getattr", "list",   "snapshot"};
   const auto& [op, outcome, asked, answered] = operation;
   return absl::StrFormat(
       "[%d, %d] %s %x/%c from %x/%c mode %o: %s inode %x mode %o nlink %d, %d names", asked,
@@ -22,12 +23,18 @@ bool TreeModel::Step(const Op& op, const Outcome& outcome) {
   return errors.empty() && Apply(op, outcome);
 }
 
+using sim::Mix;
+
+uint64_t TreeModel::HashOfNode(InodeId inode, uint32_t mode) { return Mix(Mix(inode) + mode); }
+
+uint64_t TreeModel::HashOfName(InodeId directory, char name, InodeId inode) {
+  return Mix(Mix(Mix(~directory) + name) + inode);
+}
+
 uint64_t TreeModel::Hash() const {
-  using sim::Mix;
   uint64_t sum = 0;
-  for (const auto& [inode, node] : nodes_) sum += Mix(Mix(inode) + node.mode);
-  for (const auto& [place, inode] : names_)
-    sum += Mix(Mix(Mix(~place.first) + place.second) + inode);
+  for (const auto& [inode, node] : nodes_) sum += HashOfNode(inode, node.mode);
+  for (const auto& [place, inode] : names_) sum += HashOfName(place.first, place.second, inode);
   return sum;
 }
 
@@ -91,6 +98,8 @@ bool TreeModel::Apply(const Op& op, const Outcome& outcome) {
       return outcome.inode == at.parent;
     case Kind::kGetAttr:
       return outcome.mode == at.mode && (IsDirectory(op.at) || outcome.nlink == at.nlink);
+    case Kind::kSnapshot:
+      return outcome.inode == Hash();
     case Kind::kList:
       return outcome.names == NamesIn(op.at);
   }

@@ -26,7 +26,8 @@ enum class Kind {
   kLookup,
   kLookupParent,
   kGetAttr,
-  kList
+  kList,
+  kSnapshot
 };
 
 struct Op {
@@ -40,7 +41,7 @@ struct Op {
 
 struct Outcome {
   pb::FsError error = pb::FS_OK;
-  InodeId inode = 0;  // that was made or found
+  InodeId inode = 0;  // that was made or found; of a snapshot the hash of its tree
   uint32_t mode = 0;
   uint32_t nlink = 0;  // of a file
   std::map<char, InodeId> names = {};
@@ -63,6 +64,9 @@ class TreeModel {
   // Whether `op` may have this outcome now; if so, it takes effect.
   bool Step(const Op& op, const Outcome& outcome);
   uint64_t Hash() const;
+  // It is the sum of these.
+  static uint64_t HashOfNode(InodeId inode, uint32_t mode);
+  static uint64_t HashOfName(InodeId directory, char name, InodeId inode);
 
  private:
   struct Node {

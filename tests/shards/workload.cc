@@ -128,6 +128,8 @@ Compound Workload::CompoundOf(const Op& op) {
       return GetAttr(at);
     case Kind::kList:
       return List(at);
+    case Kind::kSnapshot:
+      break;
   }
   return {};
 }
@@ -196,6 +198,38 @@ void Workload::ReadAll() {
   };
   for (const InodeId directory : directories_) read({Kind::kList, directory});
   for (const auto& [inode, handle] : handles_) read({Kind::kGetAttr, inode});
+}
+
+void Workload::ReadSnapshot(const std::string& name, uint64_t asked, uint64_t answered) {
+  const pb::FileRef all = ReadInSnapshot(Lookup(cluster_->root(), ".snapshot")).attributes().file();
+  std::set<InodeId> seen;
+  const uint64_t hash = HashOfTree(ReadInSnapshot(Lookup(all, name)).attributes(), &seen);
+  history_.push_back({{Kind::kSnapshot, kRootInode}, {pb::FS_OK, hash}, asked, answered});
+}
+
+pb::OperationResult Workload::ReadInSnapshot(Compound compound) {
+  const auto response = cluster_->Await(front_ends_[0], clients_[0].slot.Next(std::move(compound)));
+  if (!response.ok() || Last(*response).error() != pb::FS_OK)
+    throw Violation{"a snapshot cannot be read"};
+  return Last(*response);
+}
+
+uint64_t Workload::HashOfTree(const pb::Attributes& top, std::set<InodeId>* seen) {
+  const InodeId inode = top.file().inode();
+  if (!seen->insert(inode).second) return 0;
+  uint64_t sum = TreeModel::HashOfNode(inode, top.mode());
+  pb::ReadDirResult page;
+  for (uint64_t cookie = 0; top.type() == pb::DIRECTORY && !page.end();) {
+    page = ReadInSnapshot(List(top.file(), cookie)).read_dir();
+    for (const auto& entry : page.entries()) {
+      const bool is_file = entry.attributes().type() == pb::REGULAR;
+      ReadInSnapshot(is_file ? Open(top.file(), entry.name()) : Lookup(top.file(), entry.name()));
+      sum += TreeModel::HashOfName(inode, entry.name()[0], entry.file().inode()) +
+             HashOfTree(entry.attributes(), seen);
+      cookie = entry.cookie();
+    }
+  }
+  return sum;
 }
 
 Outcome Workload::ReadWhole(const Op& op) {

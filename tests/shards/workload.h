@@ -20,6 +20,9 @@ class Workload {
   void ReplaceFrontEnd();
   // Looks at every file that was ever made, when nothing else is under way.
   void ReadAll();
+  uint64_t NextMoment() { return ++moments_; }
+  // Reads the tree of a snapshot that was taken between the two moments into the history.
+  void ReadSnapshot(const std::string& name, uint64_t asked, uint64_t answered);
 
   const std::vector<Operation>& history() const { return history_; }
   // Not empty: two copies of a request were answered differently.
@@ -52,6 +55,8 @@ class Workload {
   void Record(const Request& request, const pb::SegmentResponse& response);
   void Learn(const Op& op, const Outcome& outcome, const pb::FileRef& current);
   Outcome ReadWhole(const Op& op);
+  pb::OperationResult ReadInSnapshot(Compound compound);
+  uint64_t HashOfTree(const pb::Attributes& top, std::set<InodeId>* seen);
   uint64_t Below(uint64_t limit) { return cluster_->world().Below(limit); }
 
   Cluster* cluster_ = nullptr;

@@ -8,6 +8,7 @@
 #include "metadata/schema/keys.h"
 #include "tests/metadata/ops/minor_two_shell.h"
 #include "tests/metadata/ops/shell.h"
+#include "tests/metadata/snapshots/support.h"
 
 namespace openefs::metadata {
 namespace {
@@ -92,7 +93,7 @@ class Life {
 // What a workload is made of, over a file system with a bit of everything.
 class Workshop {
  public:
-  Workshop() {
+  explicit Workshop(bool with_snapshots = false) {
     auto engine = MakeMemoryKv();
     KvEngine* const kv = engine.get();
     shell_ = std::make_unique<Shell>(std::move(engine));
@@ -102,6 +103,7 @@ class Workshop {
     REQUIRE(shell_->OpenFile("a/f", 3, &open_, &file_) == pb::FS_OK);
     session_ = shell_->SessionId();
     MakeOperations();
+    if (with_snapshots) AddSnapshots();
     rows = AllRows(*kv);
   }
 
@@ -161,6 +163,21 @@ class Workshop {
     *operation->mutable_put_file()->mutable_file() = file_;
     *operations_.back().add_operations()->mutable_close()->mutable_stateid() = open_;
   }
+  // One that stays and one that is dropped, in the place of half of the other operations.
+  void AddSnapshots() {
+    operations_ = {operations_[0], operations_[1], operations_[5], operations_[7]};
+    const uint64_t kept = TakeSnapshot(*shell_, "kept");
+    const uint64_t dropped = TakeSnapshot(*shell_, "dropped");
+    REQUIRE(shell_->WriteBlob("a/f", 100, 100, &bytes_) == pb::FS_OK);
+    DropSnapshot(*shell_, dropped);
+    pb::SegmentRequest request = shell_->At("");
+    request.set_fs_id(kTestFs);
+    Add(request)->mutable_begin_snapshot()->set_uuid("new");
+    Add(request)->mutable_drop_snapshot()->set_number(kept);
+    for (const uint64_t number : {kept, dropped})
+      Add(request)->mutable_purge_snapshot()->set_number(number);
+  }
+
   void WriteCommit(pb::WriteCommit* write) {
     std::string bytes;
     write->set_offset(50);
@@ -247,7 +264,7 @@ size_t Explore(const Workshop& workshop, Path* path, uint32_t depth) {
 }
 
 TEST_CASE("a crash at any write of up to three operations loses and doubles nothing") {
-  const Workshop workshop;
+  const Workshop workshop(GENERATE(false, true));
   Path path;
   path.states.push_back(workshop.rows);
   const size_t kinds = workshop.kinds();

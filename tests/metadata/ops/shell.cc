@@ -206,8 +206,10 @@ pb::FsError Shell::WriteInline(const std::string& path, uint64_t offset, const s
   return Last(request);
 }
 
-pb::BlobId Shell::StoreBlob(std::string bytes) {
-  const BlobId id = BlobId::Make(1, static_cast<uint64_t>(wall_time_ns / 1'000'000), next_blob_++);
+pb::BlobId Shell::StoreBlob(std::string bytes, StorageClass storage_class) {
+  const BlobId id =
+      BlobId::Make(MakePlacementGroupId(storage_class, false, 1),
+                   static_cast<uint64_t>(wall_time_ns / 1'000'000), next_blob_++, data_key);
   blobs_[id] = std::move(bytes);
   return ToProto(id);
 }
@@ -315,7 +317,8 @@ DirectoryListing Shell::List(const std::string& path, uint32_t max_entries) {
     listing.error = ErrorOf(response);
     if (listing.error != pb::FS_OK) return listing;
     const pb::ReadDirResult& page = response.results(response.results_size() - 1).read_dir();
-    REQUIRE((page.end() || page.entries_size() > 0));
+    REQUIRE((page.end() || page.entries_size() > 0 || page.resume_cookie() > cookie));
+    cookie = std::max(cookie, page.resume_cookie());
     for (const auto& entry : page.entries()) {
       REQUIRE(entry.cookie() > cookie);
       cookie = entry.cookie();
@@ -398,10 +401,11 @@ pb::MergesResult Shell::ListMerges(const std::string& after) {
   return result.merges();
 }
 
-pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge) {
+pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge, bool old_data) {
   pb::Operation operation;
   pb::CommitMerge* commit = operation.mutable_commit_merge();
   commit->set_key(merge.key());
+  commit->set_old_data(old_data);
   commit->set_offset(merge.offset());
   commit->set_data_generation(merge.data_generation());
   if (merge.plan().pieces_size() > 0) {
@@ -409,7 +413,8 @@ pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge) {
     commit->set_listed_ms(merge.listed_ms());
     std::string bytes = Bytes(merge.plan());
     commit->mutable_blob()->set_length(static_cast<uint32_t>(bytes.size()));
-    *commit->mutable_blob()->mutable_id() = StoreBlob(std::move(bytes));
+    *commit->mutable_blob()->mutable_id() =
+        StoreBlob(std::move(bytes), static_cast<StorageClass>(merge.storage_class()));
   }
   const pb::OperationResult result = Background(operation);
   REQUIRE(result.error() == pb::FS_OK);
@@ -436,6 +441,13 @@ void Shell::PurgeAll() {
     REQUIRE(result.error() == pb::FS_OK);
     more = result.purge().more();
   }
+}
+
+void Shell::SwapStores(Shell& other) {
+  std::swap(machine_, other.machine_);
+  std::swap(next_index, other.next_index);
+  // A client that has never opened a file of kTestFs stays behind.
+  if (!Transaction(machine_->Snapshot()).Contains(keys::Session(session_id_))) session_id_.clear();
 }
 
 CheckReport Shell::Check() { return CheckStore(*machine_->Snapshot()); }

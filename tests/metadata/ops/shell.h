@@ -85,19 +85,23 @@ class Shell {
   // What is worth merging now, and merging one of it as the background job does; then the blob that
   // the file uses, if it does.
   pb::MergesResult ListMerges(const std::string& after = "");
-  pb::OperationResult CommitMerge(const pb::MergesResult::Merge& merge);
+  pb::OperationResult CommitMerge(const pb::MergesResult::Merge& merge, bool old_data = false);
   // Until nothing is left; gives how many runs became blobs. Files have to be quiet.
   int MergeAll();
 
   pb::BlobId MakeBlob(uint32_t length, std::string* bytes);
-  pb::BlobId StoreBlob(std::string bytes);
+  pb::BlobId StoreBlob(std::string bytes, StorageClass storage_class = StorageClass::kStandard);
   std::string Bytes(const pb::ReadPlanResult& plan) const;
   CheckReport Check();
+
+  // After kTestFs has migrated to the store of `other`.
+  void SwapStores(Shell& other);
 
   MetadataStateMachine& machine() { return *machine_; }
   int64_t wall_time_ns = 1'700'000'000'000'000'000;
   uint64_t next_index = 1;
   bool check_every_entry = false;
+  uint8_t data_key = 0;  // of new blobs
 
  private:
   pb::FsError Last(const pb::SegmentRequest& request) { return ErrorOf(Apply(request)); }

@@ -66,6 +66,27 @@ TEST_CASE("READDIR: an empty directory, and the end of one") {
   CHECK(outcome.planned->read_dir().cookie() == 9);
 }
 
+TEST_CASE("READDIR: the client never gets the empty pages of a snapshot") {
+  Fixture fixture;
+  const auto empty_up_to = [](uint64_t cookie) {
+    pb::OperationResult result;
+    result.mutable_read_dir()->set_resume_cookie(cookie);
+    return result;
+  };
+  fixture.metadata.handler = [&](const pb::SegmentRequest& request) {
+    const uint64_t cookie = request.operations(0).read_dir().cookie();
+    pb::SegmentResponse response;
+    *response.add_results() = cookie == 300 ? Page({"a"}, true, true) : empty_up_to(cookie + 100);
+    return response;
+  };
+  const Outcome outcome =
+      fixture.Run(kReadDirEntry, Arguments(0, 0, 8192, {kSizeBit}), empty_up_to(100));
+  Wire expected;
+  expected.U64(0);
+  AddEntry(expected, 3, "a").U32(0).U32(1);
+  CHECK(ToHex(outcome.reply) == ToHex(expected.bytes()));
+}
+
 TEST_CASE("READDIR: maxcount is honoured to the byte") {
   Fixture fixture;
   const std::vector<std::string> names = {"one", "two", "three", "four"};
