@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/text.h"
+#include "control/api/backup/actions.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
@@ -46,6 +47,8 @@ const control::ApiAction& FindAction(const std::string& name) {
   const auto has_name = [&](const control::ApiAction& action) { return action.name == name; };
   const auto of_efs = absl::c_find_if(control::EfsActions(), has_name);
   if (of_efs != control::EfsActions().end()) return *of_efs;
+  const auto of_backup = absl::c_find_if(control::backup::AllActions(), has_name);
+  if (of_backup != control::backup::AllActions().end()) return *of_backup;
   return *absl::c_find_if(control::OpenefsActions(), has_name);
 }
 

@@ -12,6 +12,7 @@
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "control/api/backup/actions.h"
 #include "control/api/query.h"
 #include "control/resources/added_subnets.h"
 #include "control/resources/network.h"
@@ -29,6 +30,8 @@ std::vector<control::ApiAction> AllActions() {
   std::vector<control::ApiAction> actions = control::EfsActions();
   const auto& own = control::OpenefsActions();
   actions.insert(actions.end(), own.begin(), own.end());
+  const auto& backup = control::backup::AllActions();
+  actions.insert(actions.end(), backup.begin(), backup.end());
   return actions;
 }
 

@@ -64,7 +64,8 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "UpdateFileSystemLimits"};
 
 // STS is missing because its one action needs no permission.
-constexpr const char* kOwnServices[] = {"cloudwatch", "ec2", "elasticfilesystem", "kms", "openefs"};
+constexpr const char* kOwnServices[] = {"backup", "cloudwatch", "ec2", "elasticfilesystem",
+                                        "kms",    "openefs"};
 
 }  // namespace
 

@@ -12,6 +12,8 @@
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "control/api/auth/permission.h"
+#include "control/api/backup/access_checks.h"
+#include "control/api/backup/actions.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/ec2/access_checks.h"
 #include "control/api/efs/access_checks.h"
@@ -63,6 +65,7 @@ ApiError UnknownOperation(const HttpRequest& request) {
 }
 
 std::optional<ApiError> CheckService(Protocol protocol, const std::string& service) {
+  if (protocol == Protocol::kRestJson && service == backup::kService) return std::nullopt;
   // The protocol is told by more than the signature covers; the policy is asked about the service.
   const bool fits =
       (protocol == Protocol::kEc2) == (service == "ec2") &&
@@ -230,7 +233,9 @@ ApiResult Dispatcher::RunAction(Call& call) {
   auto body = ParseBody(call.request.body);
   if (const auto* error = std::get_if<ApiError>(&body)) return *error;
   request.body = std::move(std::get<boost::json::object>(body));
-  const auto checks = efs::AccessChecksOf(request, *match->action);
+  const auto checks = std::string_view(match->action->service) == backup::kService
+                          ? backup::AccessChecksOf(request, *match->action)
+                          : efs::AccessChecksOf(request, *match->action);
   if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
     return *error;
   }

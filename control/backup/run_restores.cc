@@ -25,10 +25,9 @@ absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& f
   const auto engine = job.EngineFor(file_system, repository);
   if (!engine.ok()) return engine.status();
   const pb::BackupJob::Restore& restore = job.record().restore();
-  const RestoreTask task{job.record().id(),
-                         PointToRestore(job.record()),
-                         restore.directory(),
-                         {restore.paths().begin(), restore.paths().end()}};
+  const RestoreTask task{job.record().id(),     PointToRestore(job.record()),
+                         restore.directory(),   {restore.paths().begin(), restore.paths().end()},
+                         file_system.account(), file_system.id()};
   const auto checkpoint = RunRestoreStep(*engine, task, restore.checkpoint());
   if (!checkpoint.ok()) return checkpoint.status();
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {

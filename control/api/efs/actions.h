@@ -2,6 +2,7 @@
 #pragma once
 
 #include "control/api/efs/call.h"
+#include "proto/efs.pb.h"
 
 namespace openefs::control::efs {
 
@@ -36,5 +37,8 @@ ApiResult TagResource(const Call& call);
 ApiResult UntagResource(const Call& call);
 ApiResult UpdateFileSystem(const Call& call);
 ApiResult UpdateFileSystemProtection(const Call& call);
+
+// CreateFileSystem as a part of another action. Fields that the caller has set are stored too.
+std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_system);
 
 }  // namespace openefs::control::efs

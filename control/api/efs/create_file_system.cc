@@ -8,6 +8,7 @@
 #include "common/config/api_limits.h"
 #include "common/shards.h"
 #include "control/api/efs/actions.h"
+#include "control/api/efs/backup_policy.h"
 #include "control/api/efs/describe.h"
 #include "control/api/efs/encryption.h"
 #include "control/api/efs/errors.h"
@@ -25,11 +26,12 @@
 namespace openefs::control::efs {
 namespace {
 
-std::optional<ApiError> CheckOffered(const Input& input) {
-  if (input.Flag("Backup")) {
-    return BadRequest("Automatic backups are not supported; set Backup to false.");
-  }
-  return std::nullopt;
+// As in EFS, One Zone file systems are backed up by default.
+std::optional<ApiError> SetBackupPolicy(const Call& call, pb::EfsFileSystem* file_system) {
+  const bool enabled = call.input.Has("Backup")
+                           ? call.input.Flag("Backup")
+                           : !file_system->zone().empty() && HasBackupStore(call);
+  return enabled ? EnableAutomaticBackups(call, file_system) : std::nullopt;
 }
 
 ApiError UnsupportedZone(const std::string& zone, absl::string_view why) {
@@ -132,28 +134,34 @@ pb::EfsFileSystem WithWarning(pb::EfsFileSystem file_system) {
 
 }  // namespace
 
-ApiResult CreateFileSystem(const Call& call) {
-  if (auto error = CheckOffered(call.input)) return *error;
+// A background job makes its namespace.
+std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_system) {
   const std::string& account = call.caller.account;
   const std::string token = call.input.Text("CreationToken");
   const std::string token_key = efs_keys::CreationToken(account, token);
-  if (auto error = CheckNew(call, token_key)) return *error;
+  if (auto error = CheckNew(call, token_key)) return error;
 
-  pb::EfsFileSystem file_system;  // a background job makes its namespace
-  file_system.set_id("fs-" + call.fresh_id);
-  file_system.set_account(account);
-  file_system.set_creation_token(token);
-  file_system.set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
-  if (auto error = SetZone(call, &file_system)) return *error;
-  if (auto error = AddTags(call, file_system.mutable_tags())) return *error;
-  if (auto error = SetShards(call, &file_system)) return *error;
-  if (auto error = SetThroughput(call.input, &file_system)) return *error;
-  if (auto error = SetReplicas(call, &file_system)) return *error;
-  if (auto error = AddEncryption(call, &file_system)) return *error;
+  file_system->set_id("fs-" + call.fresh_id);
+  file_system->set_account(account);
+  file_system->set_creation_token(token);
+  file_system->set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
+  if (auto error = SetZone(call, file_system)) return error;
+  if (auto error = AddTags(call, file_system->mutable_tags())) return error;
+  if (auto error = SetShards(call, file_system)) return error;
+  if (auto error = SetThroughput(call.input, file_system)) return error;
+  if (auto error = SetReplicas(call, file_system)) return error;
+  if (auto error = SetBackupPolicy(call, file_system)) return error;
+  if (auto error = AddEncryption(call, file_system)) return error;
 
-  call.records.Create(efs_keys::FileSystem(account, file_system.id()), file_system);
-  call.records.PutText(token_key, file_system.id());
-  ChangeFileSystemCount(call.records, account, 1, file_system.shards());
+  call.records.Create(efs_keys::FileSystem(account, file_system->id()), *file_system);
+  call.records.PutText(token_key, file_system->id());
+  ChangeFileSystemCount(call.records, account, 1, file_system->shards());
+  return std::nullopt;
+}
+
+ApiResult CreateFileSystem(const Call& call) {
+  pb::EfsFileSystem file_system;
+  if (auto error = AddFileSystem(call, &file_system)) return *error;
   return Reply(201, Describe(call, WithWarning(file_system)));
 }
 

@@ -1,4 +1,5 @@
 #include "control/api/efs/actions.h"
+#include "control/api/efs/backup_policy.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 
@@ -6,8 +7,9 @@ namespace openefs::control::efs {
 
 ApiResult DescribeBackupPolicy(const Call& call) {
   const std::string id = call.input.Text("FileSystemId");
-  if (!FindFileSystem(call, id)) return FileSystemNotFound(id);
-  return Reply(200, {{"BackupPolicy", {{"Status", "DISABLED"}}}});
+  const auto file_system = FindFileSystem(call, id);
+  if (!file_system) return FileSystemNotFound(id);
+  return BackupPolicyReply(*file_system);
 }
 
 }  // namespace openefs::control::efs

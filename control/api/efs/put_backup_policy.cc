@@ -1,4 +1,5 @@
 #include "control/api/efs/actions.h"
+#include "control/api/efs/backup_policy.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
 
@@ -7,13 +8,19 @@ namespace openefs::control::efs {
 // Terraform sends DISABLED when it removes a policy.
 ApiResult PutBackupPolicy(const Call& call) {
   const std::string id = call.input.Text("FileSystemId");
-  const auto file_system = FindFileSystem(call, id);
+  auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
-  if (call.input.Part("BackupPolicy").Text("Status") != "DISABLED") {
-    return BadRequest("Automatic backups are not supported; BackupPolicy.Status must be DISABLED.");
+  const std::string status = call.input.Part("BackupPolicy").Text("Status");
+  if (status != "ENABLED" && status != "DISABLED") {
+    return BadRequest("BackupPolicy.Status must be ENABLED or DISABLED.");
   }
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
-  return Reply(200, {{"BackupPolicy", {{"Status", "DISABLED"}}}});
+  file_system->set_automatic_backups(false);
+  if (status == "ENABLED") {
+    if (auto error = EnableAutomaticBackups(call, &*file_system)) return *error;
+  }
+  Store(call, *file_system);
+  return BackupPolicyReply(*file_system);
 }
 
 }  // namespace openefs::control::efs

@@ -11,9 +11,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/policy/policy.h"
+#include "control/api/backup/actions.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/dispatcher.h"
+#include "control/backup/record_keys.h"
 #include "control/resources/security_groups.h"
+#include "proto/backup.pb.h"
 #include "proto/efs_keys.h"
 #include "tests/control/api/ec2/query_fixture.h"
 #include "tests/control/api/kms/kms_fixture.h"
@@ -25,11 +28,15 @@ namespace {
 std::vector<ApiAction> RestActions() {
   std::vector<ApiAction> actions = EfsActions();
   actions.insert(actions.end(), OpenefsActions().begin(), OpenefsActions().end());
+  actions.insert(actions.end(), backup::AllActions().begin(), backup::AllActions().end());
   return actions;
 }
 
 std::string FullArn(const std::string& resource) {
   if (resource == "*") return resource;
+  if (resource.starts_with("backup-") || resource.starts_with("recovery-point:")) {
+    return "arn:aws:backup:us-east-1:123456789012:" + resource;
+  }
   const bool of_kms = resource.starts_with("key/") || resource.starts_with("alias/");
   const bool of_ec2 = resource.starts_with("security-group") || resource.starts_with("vpc/");
   const char* other = of_ec2 ? "ec2" : "elasticfilesystem";
@@ -52,6 +59,10 @@ struct TaggedAccount : KmsFixture {
     ids["$AP"] = CreateAccessPoint(ids["$FS"], "one");
     ids["$MT"] = CreateMountTarget(ids["$FS"], network.subnets[0].id);
     ids["$KEY"] = CreateKey();
+    ids["$BACKUP"] = "arn:aws:backup:us-east-1:123456789012";
+    AddBackupResource<pb::BackupVault>(backup_keys::kVaults, "$VAULT", "vault");
+    AddBackupResource<pb::BackupPlan>(backup_keys::kPlans, "$PLAN", "plan");
+    AddBackupResource<pb::RecoveryPoint>(backup_keys::kPoints, "$POINT", "point");
     Send("kms:CreateAlias", "AliasName=alias/a&TargetKeyId=$KEY");
     ids["$BLOB"] =
         TextOf(Kms("Encrypt", {{"KeyId", "alias/a"}, {"Plaintext", "AAAA"}}), "CiphertextBlob");
@@ -66,6 +77,17 @@ struct TaggedAccount : KmsFixture {
       Send("elasticfilesystem:TagResource",
            absl::StrCat(R"(Tags=[{"Key":"team","Value":"red"}]&ResourceId=)", id));
     }
+  }
+
+  template <typename Resource>
+  void AddBackupResource(const char* kind, const char* variable, const std::string& name) {
+    Resource resource;
+    (*resource.mutable_tags())["team"] = "red";
+    REQUIRE(records
+                .Change(metadata::RecordChange().Put(backup_keys::Key(kind, kAccount, name),
+                                                     resource.SerializeAsString()))
+                .value());
+    ids[variable] = name;
   }
 
   std::string Expand(const std::string& text) const { return absl::StrReplaceAll(text, ids); }
@@ -99,7 +121,7 @@ struct TaggedAccount : KmsFixture {
       const std::pair<std::string, std::string> pair =
           absl::StrSplit(member, absl::MaxSplits('=', 1));
       head = absl::StrReplaceAll(head, {{"{" + pair.first + "}", pair.second}});
-      const bool is_json = pair.second.starts_with('[') || pair.second == "true";
+      const bool is_json = pair.second.find_first_of("[{") == 0 || pair.second == "true";
       body[pair.first] =
           is_json ? boost::json::parse(pair.second) : boost::json::value(pair.second);
     }
@@ -214,6 +236,30 @@ TEST_CASE("a key can be limited to the access points that it has tagged", "[api]
   CHECK(account.Succeeds(remove, "AccessPointId=" + KmsFixture::TextOf(made, "AccessPointId")));
 }
 
+TEST_CASE("backups and restores need permissions on their file systems", "[api]") {
+  const std::string restore = "RecoveryPointArn=$BACKUP:recovery-point:$POINT&Metadata=";
+  const std::string select =
+      R"(BackupPlanId=$PLAN&BackupSelection={"SelectionName":"all","IamRoleArn":"","Resources":["*"]})";
+  const std::array<std::string, 4> cases[] = {
+      {"StartBackupJob", "BackupVaultName=$VAULT&ResourceArn=$FS", "Backup", "$FS"},
+      {"CreateBackupSelection", select, "Backup", "$FS"},
+      {"CreateBackupSelection", select, "Backup", "*"},
+      {"StartRestoreJob", restore + R"({"file-system-id":"$FS"})", "Restore", "$FS"},
+      {"StartRestoreJob", restore + R"({"newFileSystem":"true"})", "Restore", "*"},
+      {"StartRestoreJob", restore + R"({"newfilesystem":"True"})", "CreateFileSystem", "*"}};
+  TaggedAccount account;
+  for (const auto& [name, members, needed, id] : cases) {
+    const std::string action = "backup:" + name;
+    const std::string resource = "file-system/" + id;
+    account.SetPolicy({Says("Allow", "*"), Says("Deny", "elasticfilesystem:" + needed, resource)});
+    CHECK(account.DeniedOn(action, members) == account.Expand(FullArn(resource)));
+    account.SetPolicy({Says("Allow", "backup:*")});
+    CHECK_FALSE(account.DeniedOn(action, members).empty());
+    account.SetPolicy({Says("Allow", "backup:*"), Says("Allow", "elasticfilesystem:*")});
+    CHECK(account.DeniedOn(action, members).empty());
+  }
+}
+
 TEST_CASE("a policy can demand encryption", "[api]") {
   TaggedAccount account;
   const std::string create = "elasticfilesystem:CreateFileSystem";
@@ -245,6 +291,8 @@ TEST_CASE("a Deny also stops what a request does on the side", "[api]") {
       {Says("Deny", "*", "file-system/$FS"), efs + "DescribeMountTargets", "AccessPointId=$AP"},
       {group, efs + "ModifyMountTargetSecurityGroups",
        R"(MountTargetId=$MT&SecurityGroups=["$SG"])"},
+      {Says("Deny", "backup:TagResource", "*", team), "backup:CreateBackupVault",
+       R"(BackupVaultName=new&BackupVaultTags={"team":""})"},
       {group, "openefs:PutSecurityGroupMembers", "SecurityGroup=$SG&Members=[]"}};
   for (const auto& one : cases) {
     INFO(one[1]);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "control/api/backup/actions.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -31,6 +32,7 @@ void AddToQuery(std::string name, const json::value& value, ApiRequest* request)
 ApiResult EfsFixture::Run(const std::string& name, const json::object& members) {
   std::vector<ApiAction> actions = EfsActions();
   actions.insert(actions.end(), OpenefsActions().begin(), OpenefsActions().end());
+  actions.insert(actions.end(), backup::AllActions().begin(), backup::AllActions().end());
   const auto action = std::find_if(actions.begin(), actions.end(),
                                    [&](const ApiAction& one) { return one.name == name; });
   REQUIRE(action != actions.end());

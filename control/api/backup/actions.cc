@@ -1,0 +1,121 @@
+#include "control/api/backup/actions.h"
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "control/api/backup/model.h"
+#include "control/backup/job_records.h"
+
+namespace openefs::control::backup {
+namespace {
+
+struct Action {
+  const char* name;
+  const char* method;
+  const char* uri;
+  const char* members;
+  efs::Meaning meaning;
+};
+
+constexpr Action kActions[] = {
+    {"CreateBackupPlan", "PUT", "/backup/plans", "BackupPlan! BackupPlanTags CreatorRequestId",
+     CreateBackupPlan},
+    {"CreateBackupSelection", "PUT", "/backup/plans/{BackupPlanId}/selections",
+     "BackupPlanId! BackupSelection! CreatorRequestId", CreateBackupSelection},
+    {"CreateBackupVault", "PUT", "/backup-vaults/{BackupVaultName}",
+     "BackupVaultName! BackupVaultTags EncryptionKeyArn CreatorRequestId", CreateBackupVault},
+    {"DeleteBackupPlan", "DELETE", "/backup/plans/{BackupPlanId}", "BackupPlanId!",
+     DeleteBackupPlan},
+    {"DeleteBackupSelection", "DELETE", "/backup/plans/{BackupPlanId}/selections/{SelectionId}",
+     "BackupPlanId! SelectionId!", DeleteBackupSelection},
+    {"DeleteBackupVault", "DELETE", "/backup-vaults/{BackupVaultName}", "BackupVaultName!",
+     DeleteBackupVault},
+    {"DeleteRecoveryPoint", "DELETE",
+     "/backup-vaults/{BackupVaultName}/recovery-points/{RecoveryPointArn}",
+     "BackupVaultName RecoveryPointArn!", DeleteRecoveryPoint},
+    {"DescribeBackupJob", "GET", "/backup-jobs/{BackupJobId}", "BackupJobId!", DescribeBackupJob},
+    {"DescribeBackupVault", "GET", "/backup-vaults/{BackupVaultName}", "BackupVaultName!",
+     DescribeBackupVault},
+    {"DescribeProtectedResource", "GET", "/resources/{ResourceArn}", "ResourceArn!",
+     DescribeProtectedResource},
+    {"DescribeRecoveryPoint", "GET",
+     "/backup-vaults/{BackupVaultName}/recovery-points/{RecoveryPointArn}",
+     "BackupVaultName! RecoveryPointArn!", DescribeRecoveryPoint},
+    {"DescribeRestoreJob", "GET", "/restore-jobs/{RestoreJobId}", "RestoreJobId!",
+     DescribeRestoreJob},
+    {"GetBackupPlan", "GET", "/backup/plans/{BackupPlanId}", "BackupPlanId! VersionId",
+     GetBackupPlan},
+    {"GetBackupSelection", "GET", "/backup/plans/{BackupPlanId}/selections/{SelectionId}",
+     "BackupPlanId! SelectionId!", GetBackupSelection},
+    {"GetRecoveryPointRestoreMetadata", "GET",
+     "/backup-vaults/{BackupVaultName}/recovery-points/{RecoveryPointArn}/restore-metadata",
+     "BackupVaultName! RecoveryPointArn!", GetRecoveryPointRestoreMetadata},
+    {"ListBackupJobs", "GET", "/backup-jobs",
+     "NextToken MaxResults AccountId ResourceType CreatedBefore CreatedAfter CompleteBefore "
+     "CompleteAfter State ResourceArn BackupVaultName",
+     ListBackupJobs},
+    {"ListBackupPlans", "GET", "/backup/plans", "NextToken MaxResults", ListBackupPlans},
+    {"ListBackupSelections", "GET", "/backup/plans/{BackupPlanId}/selections",
+     "BackupPlanId! NextToken MaxResults", ListBackupSelections},
+    {"ListBackupVaults", "GET", "/backup-vaults", "NextToken MaxResults VaultType Shared",
+     ListBackupVaults},
+    {"ListProtectedResources", "GET", "/resources", "NextToken MaxResults", ListProtectedResources},
+    {"ListRecoveryPointsByBackupVault", "GET", "/backup-vaults/{BackupVaultName}/recovery-points",
+     "BackupVaultName! NextToken MaxResults ResourceArn ResourceType BackupPlanId CreatedBefore "
+     "CreatedAfter",
+     ListRecoveryPointsByBackupVault},
+    {"ListRecoveryPointsByResource", "GET", "/resources/{ResourceArn}/recovery-points",
+     "ResourceArn! NextToken MaxResults", ListRecoveryPointsByResource},
+    {"ListRestoreJobs", "GET", "/restore-jobs",
+     "NextToken MaxResults AccountId ResourceType CreatedBefore CreatedAfter CompleteBefore "
+     "CompleteAfter Status",
+     ListRestoreJobs},
+    {"ListTags", "GET", "/tags/{ResourceArn}", "ResourceArn!", ListTags},
+    {"StartBackupJob", "PUT", "/backup-jobs",
+     "BackupVaultName! ResourceArn! IamRoleArn IdempotencyToken StartWindowMinutes "
+     "CompleteWindowMinutes Lifecycle RecoveryPointTags",
+     StartBackupJob},
+    {"StartRestoreJob", "PUT", "/restore-jobs",
+     "RecoveryPointArn! Metadata! IamRoleArn IdempotencyToken ResourceType "
+     "CopySourceTagsToRestoredResource",
+     StartRestoreJob},
+    {"StopBackupJob", "POST", "/backup-jobs/{BackupJobId}", "BackupJobId!", StopBackupJob},
+    {"TagResource", "POST", "/tags/{ResourceArn}", "ResourceArn! Tags!", TagResource},
+    {"UntagResource", "POST", "/untag/{ResourceArn}", "ResourceArn! TagKeyList!", UntagResource},
+    {"UpdateBackupPlan", "POST", "/backup/plans/{BackupPlanId}", "BackupPlanId! BackupPlan!",
+     UpdateBackupPlan},
+    {"UpdateRecoveryPointLifecycle", "POST",
+     "/backup-vaults/{BackupVaultName}/recovery-points/{RecoveryPointArn}",
+     "BackupVaultName! RecoveryPointArn! Lifecycle", UpdateRecoveryPointLifecycle},
+};
+
+ApiResult ValidateAndRun(const ApiRequest& request, const Action& action) {
+  const auto members = BackupModel().Read(request, action.members);
+  if (const auto* error = std::get_if<ApiError>(&members)) return *error;
+  const efs::Input input(&std::get<boost::json::object>(members));
+  const std::string fresh_id =
+      MakeBackupJobId(request.services.clock.WallMs(), request.services.random.Bytes(16));
+  return efs::RunAction(request, input, fresh_id, action.meaning);
+}
+
+template <size_t kIndex>
+ApiResult Run(const ApiRequest& request) {
+  return ValidateAndRun(request, kActions[kIndex]);
+}
+
+template <size_t... kIndex>
+std::vector<ApiAction> ListActions(std::index_sequence<kIndex...>) {
+  return {{kActions[kIndex].name, kActions[kIndex].method, kActions[kIndex].uri, Run<kIndex>,
+           kActions[kIndex].members, kService}...};
+}
+
+}  // namespace
+
+const std::vector<ApiAction>& AllActions() {
+  static const auto* actions =
+      new std::vector<ApiAction>(ListActions(std::make_index_sequence<std::size(kActions)>()));
+  return *actions;
+}
+
+}  // namespace openefs::control::backup

@@ -1,0 +1,18 @@
+#include <string>
+
+#include "control/api/backup/actions.h"
+#include "control/api/backup/describe.h"
+#include "control/api/backup/errors.h"
+#include "control/api/backup/resources.h"
+#include "control/backup/record_keys.h"
+
+namespace openefs::control::backup {
+
+ApiResult DescribeRestoreJob(const Call& call) {
+  const std::string id = call.input.Text("RestoreJobId");
+  const auto job = call.records.Find<pb::BackupJob>(KeyOf(call, backup_keys::kRestoreJobs, id));
+  if (!job) return NotFound("Restore job", id);
+  return Reply(200, Describe(call, *job));
+}
+
+}  // namespace openefs::control::backup

@@ -1,0 +1,12 @@
+#include "control/api/backup/actions.h"
+#include "control/api/backup/listing.h"
+#include "control/api/backup/resources.h"
+#include "control/backup/record_keys.h"
+
+namespace openefs::control::backup {
+
+ApiResult ListBackupVaults(const Call& call) {
+  return ListPage<pb::BackupVault>(call, KeyOf(call, backup_keys::kVaults, ""), "BackupVaultList");
+}
+
+}  // namespace openefs::control::backup

@@ -1,0 +1,30 @@
+#include "control/api/efs/backup_policy.h"
+
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "control/api/efs/errors.h"
+#include "control/backup/plans.h"
+#include "control/backup/recovery_points.h"
+#include "control/backup_engine/stores.h"
+
+namespace openefs::control::efs {
+
+bool HasBackupStore(const Call& call) {
+  return !call.records.FindText(kCurrentBackupStore).empty();
+}
+
+std::optional<ApiError> EnableAutomaticBackups(const Call& call, pb::EfsFileSystem* file_system) {
+  if (!HasBackupStore(call))
+    return BadRequest(absl::StrCat("Backups cannot be enabled. ", kNoBackupStore));
+  EnsureAutomaticBackupPlan(call.records, file_system->account(), call.services.clock.WallMs());
+  file_system->set_automatic_backups(true);
+  return std::nullopt;
+}
+
+ApiReply BackupPolicyReply(const pb::EfsFileSystem& file_system) {
+  const char* status = file_system.automatic_backups() ? "ENABLED" : "DISABLED";
+  return Reply(200, {{"BackupPolicy", {{"Status", status}}}});
+}
+
+}  // namespace openefs::control::efs

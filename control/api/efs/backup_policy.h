@@ -1,0 +1,18 @@
+// Automatic backups of a file system.
+#pragma once
+
+#include <optional>
+
+#include "control/api/efs/call.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control::efs {
+
+bool HasBackupStore(const Call& call);
+
+// BadRequest: the cluster has no backup store.
+std::optional<ApiError> EnableAutomaticBackups(const Call& call, pb::EfsFileSystem* file_system);
+
+ApiReply BackupPolicyReply(const pb::EfsFileSystem& file_system);
+
+}  // namespace openefs::control::efs
