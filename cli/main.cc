@@ -69,6 +69,18 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterTokenRevokeCommand(*token, exit_code);
 }
 
+void AddBackupCommands(CLI::App& app, int* exit_code) {
+  CLI::App* backup =
+      app.add_subcommand("backup", "Back up file systems outside the cluster, and restore them");
+  backup->require_subcommand(1);
+  AddBackupCreateCommand(*backup, exit_code);
+  AddBackupListCommand(*backup, exit_code);
+  AddBackupRestoreCommand(*backup, exit_code);
+  AddBackupDeleteCommand(*backup, exit_code);
+  AddBackupJobsCommand(*backup, exit_code);
+  AddBackupPolicyCommand(*backup, exit_code);
+}
+
 // What users of file systems need; the API does the same for programs.
 void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   CLI::App* fs = app.add_subcommand("fs", "Manage file systems");
@@ -149,6 +161,7 @@ int main(int argc, char** argv) {
   openefs::cli::AddFsckCommand(app, &exit_code);
 
   AddClusterCommands(app, &exit_code);
+  AddBackupCommands(app, &exit_code);
   AddFileSystemCommands(app, &exit_code);
   AddExamples(app);
 

@@ -68,6 +68,13 @@ void AddAccessPointDeleteCommand(CLI::App& access_point, int* exit_code);
 
 void AddSecurityGroupMembersCommand(CLI::App& security_group, int* exit_code);
 
+void AddBackupCreateCommand(CLI::App& backup, int* exit_code);
+void AddBackupListCommand(CLI::App& backup, int* exit_code);
+void AddBackupRestoreCommand(CLI::App& backup, int* exit_code);
+void AddBackupDeleteCommand(CLI::App& backup, int* exit_code);
+void AddBackupJobsCommand(CLI::App& backup, int* exit_code);
+void AddBackupPolicyCommand(CLI::App& backup, int* exit_code);
+
 void AddAccessCreateCommand(CLI::App& access, int* exit_code);
 void AddAccessListCommand(CLI::App& access, int* exit_code);
 void AddAccessDeleteCommand(CLI::App& access, int* exit_code);

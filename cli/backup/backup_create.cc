@@ -1,0 +1,60 @@
+// `openefs backup create`: backs up a file system now.
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "cli/backup/backup_calls.h"
+#include "cli/input/command.h"
+#include "cli/output/safe_printf.h"
+
+namespace openefs::cli {
+namespace {
+
+struct BackupCreateOptions : EfsOptions {
+  std::string file_system;
+  std::string vault = "Default";
+  int64_t keep_days = 0;
+  bool no_wait = false;
+};
+
+absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options) {
+  const auto id = calls.FindFileSystem(options.file_system);
+  if (!id.ok()) return id.status();
+  boost::json::object request = {{"ResourceArn", *id}, {"BackupVaultName", options.vault}};
+  if (options.keep_days != 0)
+    request["Lifecycle"].emplace_object()["DeleteAfterDays"] = options.keep_days;
+  auto job = calls.Call("StartBackupJob", request);
+  if (job.ok() && !options.no_wait) job = AwaitBackupJob(calls, *job);
+  if (!job.ok()) return job.status();
+  if (options.json) {
+    PrintJson(*job);
+  } else if (options.no_wait) {
+    SafePrintf("job %s is queued; see `openefs backup jobs`\n", TextOf(*job, "BackupJobId"));
+  } else {
+    SafePrintf("recovery point %s: %s of file data, %s copied\n", IdInArn(*job, "RecoveryPointArn"),
+               BackupBytesOf(*job, "BackupSizeInBytes"), BackupBytesOf(*job, "BytesTransferred"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddBackupCreateCommand(CLI::App& backup, int* exit_code) {
+  auto options = std::make_shared<BackupCreateOptions>();
+  CLI::App* command = backup.add_subcommand("create", "Back up a file system now");
+  command->add_option("file-system", options->file_system, "Id or name")->required();
+  command->add_option("--vault", options->vault, "Backup vault")->capture_default_str();
+  command
+      ->add_option("--keep-days", options->keep_days,
+                   "Delete it after so many days (default: never)")
+      ->check(CLI::Range(1, 36'500));
+  command->add_flag("--no-wait", options->no_wait, "Return as soon as the job is queued");
+  AddEfsOptions(*command, options.get());
+  command->callback([options, exit_code] {
+    *exit_code =
+        RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupCreate(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,71 @@
+// `openefs backup list`: recovery points, also of file systems that no longer exist.
+#include <CLI/CLI.hpp>
+#include <boost/json/array.hpp>
+#include <memory>
+#include <string>
+
+#include "cli/backup/backup_calls.h"
+#include "cli/input/command.h"
+#include "cli/output/table.h"
+
+namespace openefs::cli {
+namespace {
+
+struct BackupListOptions : EfsOptions {
+  std::string file_system;
+};
+
+absl::StatusOr<boost::json::array> ListPointsOfFileSystem(EfsCalls& calls,
+                                                          const std::string& wanted) {
+  auto sources = calls.List("ListProtectedResources", "Results", {});
+  if (!sources.ok()) return sources;
+  // It may have been renamed or deleted since its last backup.
+  const auto current =
+      wanted.empty() ? absl::StatusOr<std::string>(wanted) : calls.FindFileSystem(wanted);
+  boost::json::array all;
+  for (const boost::json::value& source : *sources) {
+    if (!wanted.empty() && TextOf(source, "ResourceName") != wanted &&
+        IdInArn(source, "ResourceArn") != current.value_or(""))
+      continue;
+    auto points = calls.List("ListRecoveryPointsByResource", "RecoveryPoints",
+                             {{"ResourceArn", source.at("ResourceArn")}});
+    if (!points.ok()) return points;
+    all.insert(all.end(), points->begin(), points->end());
+  }
+  if (all.empty() && !current.ok()) return current.status();
+  return all;
+}
+
+absl::Status RunBackupList(EfsCalls& calls, const BackupListOptions& options) {
+  const auto points = ListPointsOfFileSystem(calls, options.file_system);
+  if (!points.ok()) return points.status();
+  if (options.json) {
+    PrintJson(*points);
+    return absl::OkStatus();
+  }
+  Table table({"RECOVERY POINT", "FILE SYSTEM", "NAME", "TAKEN (UTC)", "SIZE", "EXPIRES", "VAULT"});
+  for (const boost::json::value& point : *points) {
+    table.Add({IdInArn(point, "RecoveryPointArn"), IdInArn(point, "ResourceArn"),
+               TextOf(point, "ResourceName"), BackupTimeOf(point, "CreationDate"),
+               BackupBytesOf(point, "BackupSizeInBytes"),
+               BackupTimeOf(point.at("CalculatedLifecycle"), "DeleteAt"),
+               TextOf(point, "BackupVaultName")});
+  }
+  table.Print();
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddBackupListCommand(CLI::App& backup, int* exit_code) {
+  auto options = std::make_shared<BackupListOptions>();
+  CLI::App* command = backup.add_subcommand("list", "List recovery points");
+  command->add_option("file-system", options->file_system, "Id or name (default: all)");
+  AddEfsOptions(*command, options.get());
+  command->callback([options, exit_code] {
+    *exit_code =
+        RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupList(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli
