@@ -48,6 +48,11 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kDropSnapshot:
     case pb::Operation::kPurgeSnapshot:
     case pb::Operation::kSetSnapshotDirectory:
+    case pb::Operation::kBeginTransfer:
+    case pb::Operation::kPinSnapshot:
+    case pb::Operation::kRevertRows:
+    case pb::Operation::kApplyRows:
+    case pb::Operation::kEndTransfer:
     case pb::Operation::kCreateShards:
     case pb::Operation::kFenceLeg:
     case pb::Operation::kEndLeg:

@@ -48,6 +48,12 @@ std::string MakeChangeKey(ChangeTag tag, InodeId inode, absl::string_view suffix
 // The fields that a stream carries. All others belong to the file system that stores the inode.
 pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record);
 
+// Any bytes can be a cursor, but not more than a key has.
+bool IsChangeCursor(absl::string_view cursor);
+
+// The INVALID_ARGUMENT for a row.
+absl::Status InvalidChange(absl::string_view key, absl::string_view fault);
+
 // What can be checked without other rows; INVALID_ARGUMENT names the row and the fault. Of `shard`
 // only the shard number and count matter. An extent's data has `data_bytes`, wherever it is.
 absl::Status CheckChangeRow(FileSystemId shard, const pb::ChangeRow& row, uint64_t data_bytes);

@@ -60,6 +60,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kDenyByFile, false, 16, 16, IsEmpty},
     {KeyTag::kPurgeCursor, false, 8, 8, IsNumber},
     {KeyTag::kDelegationByFile, false, 16, 16, IsNumber},
+    {KeyTag::kTransferState, false, 0, 0, Parses<pb::TransferState>},
     {KeyTag::kSnapshotHead, false, 0, 0, Parses<pb::SnapshotHead>},
     {KeyTag::kSnapshot, false, 8, 8, Parses<pb::SnapshotRecord>},
     {KeyTag::kSnapshotName, false, 1, kMaxNameBytes, IsNumber},

@@ -59,6 +59,8 @@ ScopeKind ReachOf(const pb::Operation& operation) {
       return ScopeKind::kClient;
     case pb::Operation::kOpen:
       return LooksAtOthers(operation.open()) ? ScopeKind::kFileSystem : ScopeKind::kClient;
+    case pb::Operation::kApplyRows:
+    case pb::Operation::kRevertRows:
     // Which file loses a name is known only when they are applied.
     case pb::Operation::kRemove:
     case pb::Operation::kRename:
@@ -101,6 +103,10 @@ Scope SlotScopeOf(const pb::SlotRef& slot) {
   return {ScopeKind::kSlot, absl::HashOf(slot.session_id(), slot.slot())};
 }
 
+bool TransfersRows(const pb::Operation& operation) {
+  return operation.has_apply_rows() || operation.has_revert_rows();
+}
+
 Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
   if (reach == ScopeKind::kSlot) {
     // Steps of NFSv4.0 have a row of their own in a slot (metadata/ops/driver/slot_row.h).
@@ -109,6 +115,8 @@ Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
   }
   if (reach == ScopeKind::kFileSystem && IsSharded(request.fs_id()))
     return {*FileSystemScopeOf(request)};
+  if (reach == ScopeKind::kFileSystem && std::ranges::all_of(request.operations(), TransfersRows))
+    return {Scope{ScopeKind::kFileSystem, request.fs_id()}};
   if (reach == ScopeKind::kGroup || !request.has_slot()) return {kWholeGroup};
   if (reach == ScopeKind::kClient) return {ClientScopeOf(request)};
   return {ClientScopeOf(request), FileSystemScopeOf(request).value_or(kWholeGroup)};

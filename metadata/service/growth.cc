@@ -27,8 +27,11 @@ bool MayAdd(const pb::Operation& operation) {
     case pb::Operation::kCopyRange:
     case pb::Operation::kCloneRange:
     case pb::Operation::kApplyLifecycle:  // a row for every file
+    case pb::Operation::kApplyRows:
     case pb::Operation::kTakeRows:
       return true;
+    case pb::Operation::kRevertRows:
+      return !operation.revert_rows().undoes();
     case pb::Operation::kOpen:
       return operation.open().create_mode() != pb::Open::NO_CREATE;
     default:

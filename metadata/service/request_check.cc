@@ -86,6 +86,7 @@ bool LooksAtLapsed(const pb::Operation& operation) {
     case pb::Operation::kExchangeId:
     case pb::Operation::kSetClientId:
     // They may find delegations in their way.
+    case pb::Operation::kBeginTransfer:
     case pb::Operation::kRemove:
     case pb::Operation::kRename:
     case pb::Operation::kLink:

@@ -268,10 +268,14 @@ void DeleteInode(OperationContext& context, Inode* inode) {
     FreeAllExtents(data);
     if (context.environment.rules >= kRulesMerges) ForgetMerge(data);
   }
-  DeleteVersioned(context.txn, keys::Inode(inode->fs, inode->id));
-  Count(context.txn, {}, inode);
-  SetQuotaShare(context.txn, {}, inode);
-  SetIdleKey(context.txn, "", inode);
+  EraseInode(context.txn, inode);
+}
+
+void EraseInode(Transaction& txn, Inode* inode) {
+  DeleteVersioned(txn, keys::Inode(inode->fs, inode->id));
+  Count(txn, {}, inode);
+  SetQuotaShare(txn, {}, inode);
+  SetIdleKey(txn, "", inode);
 }
 
 void DropLink(OperationContext& context, Inode* inode) {

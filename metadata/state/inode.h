@@ -95,6 +95,8 @@ void DropLink(OperationContext& context, Inode* inode);
 // Removes a file that has neither names nor opens any more. Bounded: the extents of a big file are
 // left to PurgeOrphans.
 void DeleteInode(OperationContext& context, Inode* inode);
+// The opposite of StoreInode. Extents and extended attributes are left to the caller.
+void EraseInode(Transaction& txn, Inode* inode);
 
 // The file's bytes, for the functions of metadata/schema that change them.
 FileData DataOf(OperationContext& context, Inode* inode);

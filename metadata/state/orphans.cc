@@ -61,6 +61,15 @@ bool LoadOrphan(const Transaction& txn, const pb::FileRef& file, Inode* inode) {
          inode->record.nlink() == 0;
 }
 
+// Where a scan of kKeptOrphan goes on. A replica may have any number that are due and stay.
+std::string BehindOrphans(const Transaction& txn, const std::string& row) {
+  KeyReader key(row);
+  key.SkipPrefix();
+  const uint64_t until_ms = key.U64();
+  const FileSystemId fs = key.U64();
+  return IsPinned(txn, fs) ? keys::KeptOrphan(until_ms, fs, UINT64_MAX) : row + '\0';
+}
+
 // Of how many orphans the keys are read at once.
 constexpr size_t kOrphansRead = 256;
 
@@ -110,6 +119,13 @@ void ReopenOrphan(OperationContext& context, const Inode& inode) {
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
 }
 
+void AdoptOrphan(Transaction& txn, const Inode& inode) { KeepUntil(txn, inode, kLongAgoMs); }
+
+void ForgetOrphan(Transaction& txn, const Inode& inode) {
+  ForgetTime(txn, inode);
+  txn.Delete(keys::Orphan(inode.fs, inode.id));
+}
+
 bool FreeKeptOrphans(OperationContext& context) {
   if (!KeepsOrphans(context)) return true;
   const std::string end = keys::KeptOrphan(context.environment.WallMs() + 1, 0, 0);
@@ -118,7 +134,7 @@ bool FreeKeptOrphans(OperationContext& context) {
   while (true) {  // ends: every turn passes rows
     std::vector<std::string> due = FirstKeys(context.txn, from, end, kOrphansRead);
     if (due.empty()) return true;
-    from = due.back() + '\0';
+    from = BehindOrphans(context.txn, due.back());
     std::erase_if(due, [&](const std::string& row) { return !IsServed(context, row); });
     // The orphans behind so many wait until that migration has ended, and nothing else does.
     if (due.empty() && MustPause(context)) return true;

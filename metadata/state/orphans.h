@@ -24,6 +24,11 @@ bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode);
 // Before an open is added to a file. Under rules before kRulesWholeDay it ends an orphan's day.
 void ReopenOrphan(OperationContext& context, const Inode& inode);
 
+// For a transfer that brings a file without a name. It is freed once nobody has it open.
+void AdoptOrphan(Transaction& txn, const Inode& inode);
+// For a transfer that removes an orphan, or gives it a name again.
+void ForgetOrphan(Transaction& txn, const Inode& inode);
+
 // Frees orphans that were kept long enough, but for those that others have open: their last CLOSE
 // frees them. False: there are more.
 [[nodiscard]] bool FreeKeptOrphans(OperationContext& context);

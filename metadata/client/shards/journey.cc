@@ -112,7 +112,7 @@ class Journey {
   const bool mutates_ = SegmentMutates(request_);
   const std::string* const first_name_ = NameForShortcut(request_);
   // Not null: the first handle is of a spread directory that was known before the first hop.
-  const std::shared_ptr<Shortcut> shortcut_ =
+  std::shared_ptr<Shortcut> shortcut_ =
       first_name_ != nullptr ? client_.spread().Find(first_file()) : nullptr;
 
   pb::SegmentResponse response_;  // so far
@@ -165,6 +165,7 @@ void Journey::BeginInPart() {
   *response_.mutable_registers()->mutable_current() = first_file();
   stop_.set_shard(ShardOfName(fs_, *first_name_));
   stop_.mutable_crossing()->set_current_in_part(true);
+  if (shortcut_ != nullptr) stop_.mutable_crossing()->set_epoch(shortcut_->epoch());
 }
 
 // FS_STALE is not always the last word.
@@ -285,10 +286,15 @@ Task<absl::Status> Journey::Follow(pb::Detour detour) {
 }
 
 void Journey::GoOn(pb::Onward onward) {
+  if (shortcut_ != nullptr && onward.crossing().epoch() > shortcut_->epoch()) {
+    client_.spread().Forget(first_file());
+    shortcut_ = nullptr;
+    if (began_in_part_ && response_.results_size() == 1) return Begin();
+  }
   const bool enters_part =
       onward.crossing().current_in_part() && !stop_.crossing().current_in_part();
   if (enters_part && first_name_ != nullptr && response_.results_size() == 1) {
-    if (shortcut_ == nullptr) client_.spread().NoteDetour(first_file());
+    if (shortcut_ == nullptr) client_.spread().NoteDetour(first_file(), onward.crossing().epoch());
     if (shortcut_ != nullptr && mutates_) shortcut_->Permit(request_.slot());
   }
   if (stop_.crossing().loans().empty()) {

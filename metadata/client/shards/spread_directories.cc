@@ -99,8 +99,13 @@ std::shared_ptr<Shortcut> SpreadDirectories::Find(const pb::FileRef& directory) 
   return known == known_.end() ? nullptr : known->second.shortcut;
 }
 
-void SpreadDirectories::NoteDetour(const pb::FileRef& directory) {
-  if (CountDetour(KeyOf(directory))) Learn(directory);
+void SpreadDirectories::NoteDetour(const pb::FileRef& directory, uint64_t epoch) {
+  if (CountDetour(KeyOf(directory))) Learn(directory, epoch);
+}
+
+void SpreadDirectories::Forget(const pb::FileRef& directory) {
+  MutexLock lock(mu_);
+  known_.erase(KeyOf(directory));
 }
 
 // True: it is time for a shortcut.
@@ -110,19 +115,20 @@ bool SpreadDirectories::CountDetour(const Key& key) {
   return ++known_[key].detours == detours_to_learn_;
 }
 
-Background SpreadDirectories::Learn(pb::FileRef directory) {
+Background SpreadDirectories::Learn(pb::FileRef directory, uint64_t epoch) {
   const auto alive = client_.shared_from_this();
   auto old_names = co_await ListOldNames(client_, directory);
-  Keep(KeyOf(directory), std::move(old_names));
+  Keep(KeyOf(directory), epoch, std::move(old_names));
 }
 
-void SpreadDirectories::Keep(const Key& key, absl::StatusOr<std::vector<uint32_t>> old_names) {
+void SpreadDirectories::Keep(const Key& key, uint64_t epoch,
+                             absl::StatusOr<std::vector<uint32_t>> old_names) {
   if (old_names.ok()) std::ranges::sort(*old_names);
   MutexLock lock(mu_);
   const auto known = known_.find(key);
   if (known == known_.end() || absl::IsOutOfRange(old_names.status())) return;
   if (!old_names.ok()) return (void)known_.erase(known);  // further detours try it again
-  known->second.shortcut = std::make_shared<Shortcut>(*std::move(old_names));
+  known->second.shortcut = std::make_shared<Shortcut>(*std::move(old_names), epoch);
 }
 
 Task<absl::Status> SpreadDirectories::AddParts(uint64_t client, pb::Attributes* attributes) {

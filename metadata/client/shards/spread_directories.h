@@ -24,7 +24,11 @@ class ShardClient;
 class Shortcut {
  public:
   // Sorted hashes of the names that the directory itself had at some time after it was spread.
-  explicit Shortcut(std::vector<uint32_t> old_names) : old_names_(std::move(old_names)) {}
+  Shortcut(std::vector<uint32_t> old_names, uint64_t epoch)
+      : old_names_(std::move(old_names)), epoch_(epoch) {}
+
+  // As in a Crossing. In a later one shards send the request back to the directory.
+  uint64_t epoch() const { return epoch_; }
 
   // `slot` is null for a request that only reads.
   bool Allows(const std::string& name, const pb::SlotRef* slot) const;
@@ -35,6 +39,7 @@ class Shortcut {
 
  private:
   const std::vector<uint32_t> old_names_;
+  const uint64_t epoch_;
   mutable Mutex mu_;
   absl::flat_hash_map<std::pair<std::string, uint32_t>, uint32_t> passed_
       ABSL_GUARDED_BY(mu_);  // sequence ids by session and slot
@@ -55,7 +60,8 @@ class SpreadDirectories {
   // Null: there is none, or not yet.
   std::shared_ptr<Shortcut> Find(const pb::FileRef& directory) const;
   // A request went to a part by way of the directory. After some of them a shortcut is made.
-  void NoteDetour(const pb::FileRef& directory);
+  void NoteDetour(const pb::FileRef& directory, uint64_t epoch);
+  void Forget(const pb::FileRef& directory);
 
   // Asks every part. Callers that come meanwhile share the next round of questions, which waits in
   // the turn of the first of them (SegmentRequest.host).
@@ -79,8 +85,8 @@ class SpreadDirectories {
     return {file.fs_id(), file.inode(), file.snapshot()};
   }
   bool CountDetour(const Key& key);
-  Background Learn(pb::FileRef directory);
-  void Keep(const Key& key, absl::StatusOr<std::vector<uint32_t>> old_names);
+  Background Learn(pb::FileRef directory, uint64_t epoch);
+  void Keep(const Key& key, uint64_t epoch, absl::StatusOr<std::vector<uint32_t>> old_names);
   bool Enqueue(const Key& key, Waiter waiter);
   Waiters TakeWaiters(const Key& key);
   Background SumForWaiters(pb::FileRef directory);

@@ -117,6 +117,13 @@
 #include "metadata/ops/snapshots/publish_snapshot.h"
 #include "metadata/ops/snapshots/purge_snapshot.h"
 #include "metadata/ops/snapshots/set_snapshot_directory.h"
+#include "metadata/ops/transfer/apply_rows.h"
+#include "metadata/ops/transfer/begin_transfer.h"
+#include "metadata/ops/transfer/end_transfer.h"
+#include "metadata/ops/transfer/pin_snapshot.h"
+#include "metadata/ops/transfer/read_diff.h"
+#include "metadata/ops/transfer/read_transfer.h"
+#include "metadata/ops/transfer/revert_rows.h"
 #include "metadata/ops/xattrs/get_xattr.h"
 #include "metadata/ops/xattrs/list_xattrs.h"
 #include "metadata/ops/xattrs/remove_xattr.h"
@@ -140,9 +147,11 @@ using AllOperations = OperationList<
     AdvanceMovesOp,
     AllocateOp,
     ApplyLifecycleOp,
+    ApplyRowsOp,
     BeginMigrationOp,
     BeginMovesOp,
     BeginSnapshotOp,
+    BeginTransferOp,
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
@@ -167,6 +176,7 @@ using AllOperations = OperationList<
     DropRowsOp,
     DropSnapshotOp,
     EndLegOp,
+    EndTransferOp,
     ExchangeIdOp,
     ExpireClientOp,
     FenceLegOp,
@@ -206,6 +216,7 @@ using AllOperations = OperationList<
     OpenConfirmOp,
     OpenDowngradeOp,
     PublishSnapshotOp,
+    PinSnapshotOp,
     PurgeFileSystemOp,
     PurgeOrphansOp,
     PurgeSnapshotOp,
@@ -214,12 +225,14 @@ using AllOperations = OperationList<
     PutRootOp,
     QueueRepairsOp,
     RaiseRulesOp,
+    ReadDiffOp,
     ReadDirOp,
     ReadLinkOp,
     ReadMeterOp,
     ReadPlanOp,
     ReadRecordsOp,
     ReadShardOp,
+    ReadTransferOp,
     ReclaimCompleteOp,
     RecordIoOp,
     RefuseWriteOp,
@@ -230,6 +243,7 @@ using AllOperations = OperationList<
     RemoveXattrOp,
     RenameOp,
     RestoreFileOp,
+    RevertRowsOp,
     SaveFileOp,
     SeekOp,
     SendRowsOp,

@@ -15,6 +15,7 @@
 #include "metadata/state/shard_table.h"
 #include "metadata/state/snapshot_table.h"
 #include "metadata/state/state_table.h"
+#include "metadata/transfer/revert.h"
 
 namespace openefs::metadata {
 namespace {
@@ -131,6 +132,7 @@ void RemoveRoot(Transaction& txn, FileSystemId fs) {
   txn.Delete(keys::Inode(fs, kRootInode));
   txn.Delete(keys::Usage(fs));
   RemoveSnapshotHead(txn, fs);
+  if (txn.Peek(keys::TransferState(fs)) != nullptr) txn.Delete(keys::TransferState(fs));
   if (IsSharded(fs)) txn.Delete(keys::Shard(fs));
   txn.Delete(keys::PurgeCursor(fs, kRootInode));
   const std::string prefix = keys::Prefix(fs, KeyTag::kInodeCounter);
@@ -202,7 +204,7 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
   if (context.environment.rules >= kRulesFreePurge) {
     EndMeter(context.txn, fs, context.environment.WallMs());
   }
-  const bool done = snapshots_are_gone &&
+  const bool done = snapshots_are_gone && DiscardTransferredRows(context, fs) &&
                     (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
                     !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs);

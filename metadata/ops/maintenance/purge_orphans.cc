@@ -72,7 +72,9 @@ pb::FsError PurgeOrphansOp::Apply(OperationContext& context, const Request& requ
   size_t budget = std::min<size_t>(request.max_extents(), kMaxExtentsPerEntry);
   Queued queued;
   while (FirstQueued(context, &queued)) {
-    if (budget == 0 || !PurgeFile(context, queued, &budget)) {
+    // Files that a transfer has queued may have no extents, and so use none of the budget.
+    const bool pauses = context.environment.rules >= kRulesSnapshots && MustPause(context);
+    if (budget == 0 || pauses || !PurgeFile(context, queued, &budget)) {
       result->mutable_purge()->set_more(true);
       return pb::FS_OK;
     }

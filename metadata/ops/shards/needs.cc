@@ -7,6 +7,7 @@
 #include "metadata/ops/namespace/attributes.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/snapshots.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/shard_choice.h"
@@ -50,6 +51,17 @@ uint16_t ShardOfNewDirectory(const OperationContext& context, const Inode& paren
   if (!scatters || IsPart(parent.id)) return ShardNumber(parent.fs);
   const std::vector<uint16_t> shards = ShardsForDirectories(context);
   return shards[(parent.record.generation() + parent.record.nlink()) % shards.size()];
+}
+
+// A transfer may give a spread directory old names back, or take its parts away. So an operation
+// that was sent to a part on older knowledge asks the directory again.
+void RenewCrossing(const OperationContext& context) {
+  pb::Crossing& crossing = context.visit->crossing;
+  const uint64_t epoch = LoadSnapshotHead(context.txn, context.fs_id).epoch();
+  if (crossing.epoch() == epoch || !crossing.loans().empty()) return;
+  crossing.set_epoch(epoch);
+  crossing.clear_current_in_part();
+  crossing.clear_saved_in_part();
 }
 
 class NeedFinder {
@@ -372,6 +384,7 @@ void NeedFinder::Lose() {
 }  // namespace
 
 Needs FindNeeds(OperationContext& context, const pb::Operation& operation) {
+  RenewCrossing(context);
   return NeedFinder(context).Find(operation);
 }
 

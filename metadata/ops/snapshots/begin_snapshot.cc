@@ -5,6 +5,7 @@
 #include "common/snapshots.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/state/snapshot_table.h"
+#include "metadata/transfer/transfer_state.h"
 
 namespace openefs::metadata {
 namespace {
@@ -57,6 +58,8 @@ pb::FsError BeginSnapshotOp::Apply(OperationContext& context, const Request& req
   if (pb::FsError error = CheckRoomFor(request.name(), all); error != pb::FS_OK) return error;
   pb::SnapshotHead head = LoadSnapshotHead(context.txn, fs);
   if (head.transferring() && !request.ends_transfer()) return pb::FS_GRACE;
+  if (request.transfer() != 0 && request.transfer() != LoadTransferState(context.txn, fs).number())
+    return pb::FS_GRACE;
   const bool is_frozen = context.environment.WallMs() < head.frozen_until_ms();
   if (is_frozen && head.frozen_for() != request.uuid()) return pb::FS_DELAY;
   snapshot->set_number(is_frozen ? head.last_number() : NextSnapshotNumber(head, all));

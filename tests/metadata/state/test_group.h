@@ -23,6 +23,7 @@ class TestGroup {
  public:
   // A namespace group comes with file system kFs, whose root everybody may write.
   explicit TestGroup(GroupId group = kFirstNamespaceGroup, uint32_t rules = kNewestRules);
+  TestGroup(GroupId group, uint32_t rules, std::unique_ptr<KvEngine> engine);
 
   // One segment, in an entry of its own, or in several, as the proposal queue does it.
   pb::SegmentResponse Apply(pb::SegmentRequest request);
@@ -57,7 +58,6 @@ class TestGroup {
   uint64_t applied_index() const { return index_; }
 
  private:
-  TestGroup(GroupId group, uint32_t rules, std::unique_ptr<KvEngine> engine);
   // On what there is now; nothing is kept.
   template <typename Run>
   Work Try(pb::SegmentRequest request, Run run);

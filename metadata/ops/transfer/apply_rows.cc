@@ -1,0 +1,86 @@
+#include "metadata/ops/transfer/apply_rows.h"
+
+#include "common/limits.h"
+#include "common/return_if_error.h"
+#include "metadata/ops/io/new_blob.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/state/budget.h"
+#include "metadata/transfer/row_applier.h"
+#include "metadata/transfer/transfer_state.h"
+
+namespace openefs::metadata {
+namespace {
+
+// The sizes that a stream claims are verified only at its end, and must not overflow the usage.
+constexpr int64_t kMaxClaimedBytes = int64_t{1} << 60;
+
+absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRows& request,
+                              const pb::TransferState& state) {
+  if (request.after() > state.cursor())
+    return absl::InvalidArgumentError("a batch of the change stream is missing");
+  if (request.rows_size() > kMaxAppliedRows || !IsChangeCursor(request.next()) ||
+      UsageOf(context.txn, context.fs_id).bytes() > kMaxClaimedBytes)
+    return absl::InvalidArgumentError("the change stream is too large");
+  for (const pb::ApplyRows::Row& row : request.rows()) {
+    const pb::ChangeRow& change = row.change();
+    if (change.data().size() > (row.has_blob() ? 0 : kInlineBytes))
+      return InvalidChange(change.key(), "too much inline data");
+    OPENEFS_RETURN_IF_ERROR(
+        CheckChangeRow(context.fs_id, change, change.data().size() + row.blob().length()));
+  }
+  return absl::OkStatus();
+}
+
+// ABORTED: the blob cannot be committed.
+absl::Status ApplyStreamedRow(OperationContext& context, const pb::ApplyRows::Row& row,
+                              RowApplier& applier) {
+  const pb::ChangeRow& change = row.change();
+  if (change.deleted()) return applier.Apply(change.key(), nullptr);
+  if (static_cast<ChangeTag>(change.key()[0]) != ChangeTag::kExtent)
+    return applier.Apply(change.key(), &change.value());
+  auto extent = ParseStored<pb::ExtentRecord>(change.key(), change.value());
+  const BlobId blob = FromProto(row.blob().id());
+  if (row.has_blob()) {
+    if (BlobIsKnown(context.txn, blob) || CheckNewBlob(context, row.blob()) != pb::FS_OK)
+      return absl::AbortedError("the blob is not new");
+    *extent.mutable_blob()->mutable_id() = ToProto(blob);
+    extent.mutable_blob()->set_blob_length(row.blob().length());
+  } else {
+    extent.set_inline_data(change.data());
+  }
+  const std::string value = extent.SerializeAsString();
+  OPENEFS_RETURN_IF_ERROR(applier.Apply(change.key(), &value));
+  QueueRepair(context.txn, blob, row.blob().missing_mask());
+  return absl::OkStatus();
+}
+
+absl::Status ApplyStreamedRows(OperationContext& context, const pb::ApplyRows& request,
+                               pb::TransferState* state) {
+  OPENEFS_RETURN_IF_ERROR(CheckAppliedRows(context, request, *state));
+  RowApplier applier(context, context.fs_id, state);
+  for (const pb::ApplyRows::Row& row : request.rows()) {
+    if (row.change().key() <= state->cursor()) continue;
+    if (MustPause(context)) return absl::OkStatus();
+    const absl::Status applied = ApplyStreamedRow(context, row, applier);
+    if (!applied.ok()) return absl::IsUnavailable(applied) ? absl::OkStatus() : applied;
+  }
+  if (request.next() > state->cursor()) state->set_cursor(request.next());
+  if (request.last()) EnterPhase(pb::TransferState::APPLIED, state);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+pb::FsError ApplyRowsOp::Apply(OperationContext& context, const Request& request,
+                               pb::OperationResult* result) {
+  return StepTransfer(context, request.number(), /*begins=*/false, result, [&](auto& state) {
+    if (state.phase() < pb::TransferState::RECEIVING) return pb::FS_DELAY;
+    if (state.phase() > pb::TransferState::RECEIVING) return pb::FS_OK;
+    const absl::Status applied = ApplyStreamedRows(context, request, &state);
+    if (applied.ok()) return pb::FS_OK;
+    result->mutable_transfer()->set_problem(std::string(applied.message()));
+    return absl::IsAborted(applied) ? pb::FS_DELAY : pb::FS_INVAL;
+  });
+}
+
+}  // namespace openefs::metadata
