@@ -11,6 +11,7 @@
 #include "control/provisioning/jobs.h"
 #include "control/repair/jobs.h"
 #include "control/status/rebalancing.h"
+#include "control/transfer/jobs.h"
 
 namespace openefs::control {
 namespace {
@@ -31,6 +32,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());
+  jobs.push_back(MakeRestoreSnapshotsJob());
   jobs.push_back(MakeSampleMetersJob());
   const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};
   jobs.push_back(MakeScheduleBackupsJob());

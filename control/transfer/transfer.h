@@ -87,6 +87,8 @@ class Transfer {
   const uint64_t number_;
 };
 
+// As shard 0 has it.
+absl::StatusOr<pb::TransferResult> LastTransfer(const TransferContext& context);
 // The number of the snapshot that clients read; 0: they read the live rows.
 absl::StatusOr<uint64_t> PinnedSnapshot(const TransferContext& context);
 

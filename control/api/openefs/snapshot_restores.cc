@@ -1,0 +1,23 @@
+#include "control/api/openefs/snapshot_restores.h"
+
+#include "control/transfer/restore.h"
+
+namespace openefs::control::api {
+
+boost::json::object SnapshotRestoreDescription(const pb::SnapshotRestore& restore) {
+  const bool runs = restore.state() != pb::SnapshotRestore::PENDING && !HasRestoreEnded(restore);
+  boost::json::object description = {
+      {"FileSystemId", restore.file_system()},
+      {"SnapshotId", restore.snapshot()},
+      {"SafetySnapshotId", restore.safety_snapshot()},
+      {"SafetySnapshotName", restore.safety_name()},
+      {"Status", runs ? "RUNNING" : pb::SnapshotRestore::State_Name(restore.state())},
+      {"PercentDone", RestorePercentDone(restore)},
+      {"CreationTime", restore.created_ms() / 1'000}};
+  if (const auto seconds = RestoreSecondsLeft(restore)) description["SecondsLeft"] = *seconds;
+  if (HasRestoreEnded(restore)) description["CompletionTime"] = restore.updated_ms() / 1'000;
+  if (!restore.failure().empty()) description["StatusMessage"] = restore.failure();
+  return description;
+}
+
+}  // namespace openefs::control::api

@@ -1,0 +1,195 @@
+// Each step of a restore can be repeated, and its record changes only if nobody else has changed
+// it. So of two processes that both take the job for theirs, one decides between commit and abort.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "common/log.h"
+#include "common/shards.h"
+#include "control/records/typed_records.h"
+#include "control/scheduler/job_failures.h"
+#include "control/transfer/jobs.h"
+#include "control/transfer/restore.h"
+#include "control/transfer/shard_calls.h"
+#include "control/transfer/transfer.h"
+
+namespace openefs::control {
+namespace {
+
+// A hold that a stalled process adds after the release must not stay for ever.
+constexpr uint64_t kRestoreHoldMs = uint64_t{30} * 24 * 3'600'000;
+constexpr int kCountCallsPerStep = 128;
+
+class RestoreInPlace {
+ public:
+  RestoreInPlace(JobContext& job, pb::SnapshotRestore* restore)
+      : restore_(*restore),
+        context_{job.metadata, job.blobs, job.signal, restore->fs_id()},
+        catalog_(&job.metadata, job.signal, restore->account(), restore->file_system()),
+        transfer_(context_, &catalog_, restore->transfer()),
+        hold_{"restore/" + restore->safety_name(), kRestoreHoldMs} {}
+
+  // Changes the record, which the caller stores unless this fails.
+  absl::Status Step() {
+    OPENEFS_RETURN_IF_ERROR(Advance());
+    return HasRestoreEnded(restore_) ? catalog_.ReleaseAll(hold_.holder) : absl::OkStatus();
+  }
+
+ private:
+  absl::Status Advance() {
+    switch (restore_.state()) {
+      case pb::SnapshotRestore::PENDING:
+        return GiveUpIfFinal(CountWork());
+      case pb::SnapshotRestore::RESTORING:
+        return GiveUpIfFinal(Revert());
+      case pb::SnapshotRestore::COMMITTING:
+        return Commit();
+      case pb::SnapshotRestore::ABORTING:
+        return Abort();
+      default:
+        return absl::OkStatus();
+    }
+  }
+
+  absl::Status CountWork() {
+    OPENEFS_RETURN_IF_ERROR(catalog_.Hold(restore_.snapshot(), hold_).status());
+    pb::Operation operation;
+    pb::ReadDiff& count = *operation.mutable_read_diff();
+    count.set_from(metadata::kLiveState);
+    count.set_to(restore_.snapshot_number());
+    count.set_max_keys(metadata::kMaxChangeRows);
+    count.set_count_only(true);
+    for (int calls = 0; restore_.count_shard() < ShardCount(context_.fs); ++calls) {
+      if (calls == kCountCallsPerStep) return absl::OkStatus();
+      count.set_after(restore_.count_after());
+      const auto result = CallShard(context_.metadata, context_.signal,
+                                    ShardId(context_.fs, restore_.count_shard()), operation);
+      if (!result.ok()) return result.status();
+      const pb::DiffResult& page = result->diff();
+      restore_.set_total_keys(restore_.total_keys() + page.examined_keys());
+      restore_.set_count_after(page.last() ? "" : page.next());
+      if (page.last()) restore_.set_count_shard(restore_.count_shard() + 1);
+    }
+    return EnterWithNewTransfer(pb::SnapshotRestore::RESTORING);
+  }
+
+  absl::Status EnterWithNewTransfer(pb::SnapshotRestore::State state) {
+    const auto number = NextTransferNumber(context_);
+    if (!number.ok()) return number.status();
+    restore_.set_transfer(*number);
+    restore_.set_state(state);
+    return absl::OkStatus();
+  }
+
+  absl::Status Revert() {
+    const NewSnapshot safety{.id = restore_.safety_snapshot(),
+                             .name = restore_.safety_name(),
+                             .origin = pb::EfsSnapshot::RESTORE,
+                             .hold = hold_,
+                             .retain_ms = restore_.safety_retain_ms()};
+    const auto prepared = transfer_.Prepare(
+        {.before = safety, .base = restore_.snapshot_number(), .has_stream = false});
+    if (!prepared.ok()) return prepared.status();
+    const auto positions = transfer_.Positions();
+    if (!positions.ok()) return positions.status();
+    uint64_t done = 0;
+    for (const ShardPosition& position : *positions) done += position.reverted_keys;
+    restore_.set_done_keys(done);
+    if (*prepared) restore_.set_state(pb::SnapshotRestore::COMMITTING);
+    return absl::OkStatus();
+  }
+
+  absl::Status GiveUpIfFinal(const absl::Status& status) {
+    const bool lacks_room = absl::IsResourceExhausted(status);
+    if (!lacks_room && !absl::IsNotFound(status) && !absl::IsInvalidArgument(status) &&
+        !absl::IsAlreadyExists(status) && !absl::IsAborted(status))
+      return status;
+    const auto last = LastTransfer(context_);
+    if (!last.ok()) return last.status();
+    if (lacks_room && last->pin() != 0) return status;  // once rows have changed it waits for room
+    restore_.set_failure(std::string(status.message()));
+    if (restore_.transfer() != 0 && last->state().number() == restore_.transfer())
+      return EnterWithNewTransfer(pb::SnapshotRestore::ABORTING);
+    restore_.set_state(pb::SnapshotRestore::FAILED);
+    return absl::OkStatus();
+  }
+
+  // Only replication preempts a transfer, and that does not start during a restore. So a later
+  // transfer proves that this one was committed.
+  absl::Status Commit() {
+    absl::Status committed = transfer_.Commit();
+    if (!committed.ok() && !absl::IsAborted(committed)) return committed;
+    restore_.set_state(pb::SnapshotRestore::COMPLETED);
+    return absl::OkStatus();
+  }
+
+  absl::Status Abort() {
+    const auto undone = transfer_.Abort();
+    if (!undone.ok() && !absl::IsAborted(undone.status())) return undone.status();
+    if (undone.value_or(true)) restore_.set_state(pb::SnapshotRestore::FAILED);
+    return absl::OkStatus();
+  }
+
+  pb::SnapshotRestore& restore_;
+  const TransferContext context_;
+  SnapshotCatalog catalog_;
+  Transfer transfer_;
+  const SnapshotHold hold_;
+};
+
+absl::Status AdvanceRestore(JobContext& context, metadata::RecordStore& records,
+                            const metadata::Record& running) {
+  Draft draft(records, /*again=*/false);
+  auto restore = draft.Find<pb::SnapshotRestore>(running.value);
+  if (!restore.has_value()) {  // it has gone with its file system
+    draft.Remove(running.key);
+    return draft.Commit().status();
+  }
+  if (HasRestoreEnded(*restore)) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(RestoreInPlace(context, &*restore).Step());
+  const auto now_ms = ClusterTimeMs(context.metadata, context.signal);
+  if (!now_ms.ok()) return now_ms.status();
+  restore->set_updated_ms(*now_ms);
+  if (restore->done_keys() == 0) restore->set_started_ms(*now_ms);
+  if (restore->state() == pb::SnapshotRestore::COMPLETED)
+    ReopenKeyChange(draft, restore->file_system());
+  StoreSnapshotRestore(draft, *restore);
+  const auto stored = draft.Commit();
+  if (!stored.value_or(false) || !HasRestoreEnded(*restore)) return stored.status();
+  context.items.Add();
+  Log(LogLevel::kInfo, "control.snapshot_restore.ended",
+      {{"file_system", restore->file_system()},
+       {"snapshot", restore->snapshot()},
+       {"state", pb::SnapshotRestore::State_Name(restore->state())}});
+  return absl::OkStatus();
+}
+
+class RestoreSnapshotsJob final : public Job {
+ public:
+  const char* name() const override { return "restore_snapshots"; }
+  int64_t interval_ms() const override { return 1'000; }
+  int64_t longest_pause_ms() const override { return 1; }  // writers wait
+
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override {
+    metadata::RecordStore records(&context.metadata, context.signal);
+    RoundEnd end = RoundEnd::kIdle;
+    const absl::Status listed =
+        metadata::ForEachRecord(records, kRunningRestores, [&](const metadata::Record& running) {
+          absl::Status status = AdvanceRestore(context, records, running);
+          end = std::max(end, status.ok() ? RoundEnd::kMore : RoundEnd::kDone);
+          if (status.ok() || absl::IsCancelled(status)) return status;
+          FailuresOf(*this).Add();
+          Log(LogLevel::kWarning, "control.snapshot_restore.delayed",
+              {{"record", running.value}, {"error", status.ToString()}});
+          return absl::OkStatus();
+        });
+    if (listed.ok() || absl::IsFailedPrecondition(listed)) return end;  // version 1 has no records
+    return listed;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Job> MakeRestoreSnapshotsJob() { return std::make_unique<RestoreSnapshotsJob>(); }
+
+}  // namespace openefs::control
