@@ -13,7 +13,9 @@ absl::StatusOr<StoreCluster> ConnectForStores(const ClusterLocation& location) {
   if (!connection.ok()) return connection.status();
   const absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*connection->client);
   if (!state.ok()) return state.status();
-  if (state->rules() < metadata::kRulesSnapshots) {
+  const absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location);
+  if (!replicas.ok()) return replicas.status();
+  if (replicas->LeadersViews()[kSystemGroup].rules() < metadata::kRulesSnapshots) {
     return absl::FailedPreconditionError(
         "backups need a finalized upgrade: run `openefs cluster upgrade`");
   }

@@ -30,7 +30,6 @@ absl::Status StatusOfFileError(pb::FsError error) {
       return absl::FailedPreconditionError("the destination was deleted during the restore");
     case pb::FS_DELAY:
     case pb::FS_MOVED:
-    case pb::FS_IO:
       return absl::UnavailableError(message);
     default:
       return absl::FailedPreconditionError(message);

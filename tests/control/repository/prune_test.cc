@@ -1,0 +1,107 @@
+#include "tests/control/repository/test_repository.h"
+
+namespace openefs::control::repository_testing {
+namespace {
+
+// One point, which uses a tenth of a deleted point's data. A failed backup has left packs too.
+struct PrunableRepository : TestRepository {
+  PrunableRepository() {
+    for (int i = 0; i < 10; ++i) rows[std::to_string(i)] = random.Bytes(50'000);
+    root = Apply({}, rows);
+    DataByKey changes;
+    for (int i = 0; i < 9; ++i)
+      changes[std::to_string(i)] = rows[std::to_string(i)] = random.Bytes(200);
+    root = Publish("kept", Apply(root, changes)).root();
+    Apply(root, {{"abandoned", random.Bytes(50'000)}});
+  }
+
+  bool IsIntact(const std::string& id = "kept") const { return Must(ReadPoint(id)) == rows; }
+
+  DataByKey rows;
+  pb::TreeEntry root;
+};
+
+}  // namespace
+
+TEST_CASE("prune: a crash at any store call loses nothing, and the next prune finishes") {
+  const bool after_effect = GENERATE(false, true);
+  int call = 1;
+  for (bool crashed = true; crashed; ++call) {
+    PrunableRepository test;
+    test.store->CrashAt(call, after_effect);
+    const bool succeeded = test.RunPrune().ok();
+    crashed = test.store->Recover();
+    CHECK(succeeded == !crashed);
+    CHECK(test.IsIntact());
+    Must(test.RunPrune());
+    CHECK(test.IsIntact());
+    CHECK(test.PackBytes() < 55'000);
+  }
+  CHECK(call > 10);
+}
+
+TEST_CASE("prune: a backup that starts at any store call survives the deletion of its base") {
+  const bool completes_meanwhile = GENERATE(false, true);
+  for (int call = 1;; ++call) {
+    PrunableRepository test;
+    pb::TreeEntry next;
+    test.store->calls = 0;
+    test.store->before_call = [&](int now) {
+      if (now != call) return;
+      test.rows["new"] = test.random.Bytes(500);
+      next = test.Apply(test.root, {{"new", test.rows["new"]}});
+      test.activity.running = !completes_meanwhile;
+      if (completes_meanwhile) test.Publish("next", next);
+      test.DeletePoint("kept");
+    };
+    const absl::Status status = test.RunPrune().status();
+    CHECK((status.ok() || absl::IsAborted(status)));
+    if (!next.has_chunk()) break;
+    test.Publish("next", next);
+    CHECK(test.IsIntact("next"));
+  }
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: nothing is deleted while a point is unreadable") {
+  const std::string manifest = *Objects("points/").begin();
+  SECTION("missing manifest") { Must(store->Delete(manifest)); }
+  SECTION("damaged manifest") { Must(store->Put(manifest, "damaged")); }
+  SECTION("missing tree") {
+    Must(store->Delete(Pack(repository, kSourceId, root.chunk().pack()).name()));
+  }
+  const uint64_t bytes = PackBytes();
+  CHECK(absl::IsDataLoss(RunPrune().status()));
+  CHECK(PackBytes() == bytes);
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: unknown points and foreign objects stay") {
+  const std::string foreign = PackPrefix(kSourceId) + "notes";
+  Must(store->Put(foreign, "text"));
+  activity.points.clear();
+  Must(RunPrune());
+  CHECK(IsIntact());
+  DeletePoint("kept");
+  Must(RunPrune());
+  CHECK(Objects() == std::set{foreign});
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: it frees space in a full store") {
+  store->full = true;
+  CHECK(absl::IsResourceExhausted(RunPrune().status()));
+  CHECK(Objects().size() == 3);
+  CHECK(IsIntact());
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: a reader follows a pack that was rewritten") {
+  TreeReader tree(repository, kSourceId, root);
+  const pb::ChunkRef live = Must(tree.Seek("9"))->chunk();
+  pb::ChunkRef dead = live;
+  dead.set_ordinal(0);
+  PackReader packs(repository, kSourceId);
+  Must(packs.Read(dead));
+  CHECK(Must(RunPrune()).rewritten_packs == 1);
+  CHECK((Must(packs.Read(live)) == rows["9"]));
+  CHECK(absl::IsDataLoss(packs.Read(dead).status()));
+}
+
+}  // namespace openefs::control::repository_testing
