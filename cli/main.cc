@@ -79,6 +79,13 @@ void AddBackupCommands(CLI::App& app, int* exit_code) {
   AddBackupDeleteCommand(*backup, exit_code);
   AddBackupJobsCommand(*backup, exit_code);
   AddBackupPolicyCommand(*backup, exit_code);
+  AddBackupSetStoreCommand(*backup, exit_code);
+  AddBackupStoresCommand(*backup, exit_code);
+  AddBackupAttachCommand(*backup, exit_code);
+  AddBackupDetachCommand(*backup, exit_code);
+  AddBackupInspectCommand(*backup, exit_code);
+  AddBackupVerifyCommand(*backup, exit_code);
+  AddBackupExtractCommand(*backup, exit_code);
 }
 
 // What users of file systems need; the API does the same for programs.

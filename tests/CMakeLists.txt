@@ -138,6 +138,7 @@ long_test("simulators: migration" env OPENEFS_SEEDS=2000 $<TARGET_FILE:migration
 long_test("simulators: shards" env OPENEFS_SEEDS=20000 $<TARGET_FILE:shards_test> [seeds])
 long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_FILE:control_test> --warn NoTests
   "life cycle: every file is in the right class*")
+long_test("s3: disaster recovery" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs>)
 long_test("upgrade: rolling" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade $<TARGET_FILE:openefs>)
 
 # The program itself, from outside. With -v, unittest names the cases that it skips.
@@ -151,6 +152,8 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(classes_test 600)
   openefs_cli_test(console_test 600)
   openefs_cli_test(dev_test 600)
+  system_test("cli: disaster recovery" ${waiting_slots} 600
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/directory_test.py $<TARGET_FILE:openefs> -v)
   openefs_cli_test(dns_test 600)
   openefs_cli_test(efs_actions_test 600)
   openefs_cli_test(efs_errors_test 600)

@@ -74,6 +74,13 @@ void AddBackupRestoreCommand(CLI::App& backup, int* exit_code);
 void AddBackupDeleteCommand(CLI::App& backup, int* exit_code);
 void AddBackupJobsCommand(CLI::App& backup, int* exit_code);
 void AddBackupPolicyCommand(CLI::App& backup, int* exit_code);
+void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code);
+void AddBackupStoresCommand(CLI::App& backup, int* exit_code);
+void AddBackupAttachCommand(CLI::App& backup, int* exit_code);
+void AddBackupDetachCommand(CLI::App& backup, int* exit_code);
+void AddBackupInspectCommand(CLI::App& backup, int* exit_code);
+void AddBackupVerifyCommand(CLI::App& backup, int* exit_code);
+void AddBackupExtractCommand(CLI::App& backup, int* exit_code);
 
 void AddAccessCreateCommand(CLI::App& access, int* exit_code);
 void AddAccessListCommand(CLI::App& access, int* exit_code);

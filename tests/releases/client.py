@@ -42,6 +42,8 @@ def mode_attribute(mode):
 
 
 class Client:
+    minor_version = 1
+
     def __init__(self, server):
         self.server, self.connection, self.sequence = server, None, 0
         client = self.outside_session(u32(42) + bytes(8) + opaque(uuid.uuid4().hex.encode()) + u32(0, 0, 0))[:12]
@@ -60,7 +62,7 @@ class Client:
 
     def send(self, *operations):
         """The status and the results. A lost connection counts as DELAY."""
-        call = u32(7, 0, 2, 100003, 4, 1, 1, 20, *[0] * 8, 1, len(operations)) + b"".join(operations)
+        call = u32(7, 0, 2, 100003, 4, 1, 1, 20, *[0] * 8, self.minor_version, len(operations)) + b"".join(operations)
         try:
             self.connection = self.connection or socket.create_connection(self.server, timeout=60)
             self.connection.sendall(u32(1 << 31 | len(call)) + call)

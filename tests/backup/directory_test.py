@@ -1,0 +1,53 @@
+#!/usr/bin/python3
+"""Disaster recovery from a store in a directory, and from the stored sample of format 1.
+
+usage: directory_test.py OPENEFS_BINARY
+"""
+
+import json
+import pathlib
+import re
+
+import disaster
+
+SAMPLE = pathlib.Path(__file__).resolve().parent / "format-1"
+
+
+class DirectoryStore(disaster.DisasterCase):
+    def test_a_store_and_its_key_survive_the_cluster(self):
+        directory = self.scratch / "store"
+        store = [directory, *self.key]
+        points = self.lose_a_cluster(store, random_blocks=20)
+        self.check_without_cluster(store, points)
+        cluster = self.start_cluster()
+        self.assertIn("belongs to another cluster", cluster.run("backup", "set-store", *store).stderr)
+        self.assertIn("wrong recovery key", cluster.run("backup", "attach", directory, "--recovery-key", SAMPLE / "recovery-key").stderr)
+        self.check_on_new_cluster(cluster, store, points)
+
+        largest = max(directory.glob("packs/*/*"), key=lambda pack: pack.stat().st_size)
+        largest.write_bytes(largest.read_bytes()[:500_000])
+        verified = self.offline("verify", *store, status=1)
+        damaged = re.findall(rf"(\S+) of \S+ DAMAGED: .*{largest.name}: truncated", verified)
+        self.assertEqual((len(damaged), verified.count(": ok")), (2, 2), verified)
+        self.assertIn("/work/large: ", self.offline("extract", *store, damaged[0], self.scratch / "partial", status=1))
+        failed = cluster.run("backup", "restore", damaged[0])
+        self.assertEqual(failed.returncode, 1)
+        self.assertIn(largest.name, failed.stderr)
+
+        stores = cluster.must("backup", "stores")
+        self.assertRegex(stores, r"current +\S+/data\.backups/")
+        cluster.must("backup", "detach", re.search(r"(\w+) +attached", stores)[1])
+        self.assertNotIn(damaged[0], cluster.must("backup", "list"))
+
+    def test_format_1_stays_readable(self):
+        """The sample is what Cluster.make_points wrote in the first release with backups. Never regenerate it."""
+        store = [SAMPLE / "store", "--recovery-key", SAMPLE / "recovery-key"]
+        points = json.loads((SAMPLE / "trees.json").read_text())
+        self.check_without_cluster(store, points)
+        self.check_on_new_cluster(self.start_cluster(), store, points)
+        self.assertIn("no recovery point for none", self.offline("extract", *store, "none", self.scratch / "none", status=1))
+        self.assertIn("holds no backup store", self.offline("verify", self.scratch, *store[1:], status=1))
+
+
+if __name__ == "__main__":
+    disaster.dev.run_tests()
