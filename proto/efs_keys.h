@@ -72,6 +72,41 @@ inline std::string ClientToken(const std::string& account, const std::string& to
   return "client-token/" + account + "/" + token;
 }
 
+// ---- EfsSnapshot, whose id follows, and EfsSnapshotPolicy (proto/snapshot_catalog.proto)
+
+inline std::string AllSnapshotRecords() { return "snapshot/"; }
+inline std::string SnapshotRecordsOf(const std::string& account, const std::string& file_system) {
+  return AllSnapshotRecords() + account + "/" + file_system + "/";
+}
+inline std::string SnapshotPolicy(const std::string& account, const std::string& file_system) {
+  return SnapshotRecordsOf(account, file_system) + "policy";
+}
+
+// ---- EfsReplication, SyncHistory, EfsPeer and its EfsAccessKey (proto/replication.proto)
+
+inline std::string AllReplications() { return "replication/"; }
+inline std::string Replications(const std::string& account) {
+  return AllReplications() + account + "/";
+}
+inline std::string Replication(const std::string& account, const std::string& file_system) {
+  return Replications(account) + file_system;
+}
+// The id of the local destination of a source in another cluster.
+inline std::string ReplicaOf(const std::string& account, const std::string& source) {
+  return "replica-of/" + account + "/" + source;
+}
+inline std::string SyncHistoryOf(const std::string& file_system) {
+  return "sync-history/" + file_system + "/";
+}
+inline std::string AllPeers() { return "peer/"; }
+inline std::string Peer(const std::string& account, const std::string& region) {
+  return AllPeers() + account + "/" + region;
+}
+inline std::string AllPeerKeys() { return "peer-key/"; }
+inline std::string PeerKey(const std::string& account, const std::string& region) {
+  return AllPeerKeys() + account + "/" + region;
+}
+
 // ---- others
 
 inline std::string SecurityGroups(const std::string& account) {

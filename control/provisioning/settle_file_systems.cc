@@ -16,6 +16,7 @@
 #include "control/records/draft.h"
 #include "control/records/follow_records.h"
 #include "control/records/system_client.h"
+#include "control/records/typed_records.h"
 #include "control/resources/file_system_count.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/record_store.h"
@@ -106,6 +107,9 @@ absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
                             const std::string& key, const pb::EfsFileSystem& file_system) {
   const auto gone = Namespaces(&context.metadata, context.signal).Remove(file_system.id());
   if (!gone.ok() || !*gone) return gone;
+  OPENEFS_RETURN_IF_ERROR(RemoveRecordsUnder(
+      records, efs_keys::SnapshotRecordsOf(file_system.account(), file_system.id())));
+  OPENEFS_RETURN_IF_ERROR(RemoveRecordsUnder(records, efs_keys::SyncHistoryOf(file_system.id())));
   absl::Status removed = RemoveAccessPoints(records, file_system.id());
   if (!removed.ok()) return removed;
   removed = Decide(records, [&](Draft& draft) {

@@ -32,10 +32,14 @@ struct NewSnapshot {
   SnapshotHold hold = {};
   uint64_t retain_ms = 0;  // of a named one; 0: until it is deleted
   std::string schedule = {};
+  uint64_t created_ms = 0;  // a replica's has its source's time; 0: now
 };
 
 // Equal seeds give equal ids, so a job that derives the seed from its record can repeat a step.
 std::string SnapshotIdFor(std::string_view seed);
+bool IsSnapshotId(std::string_view text);
+// "PREFIX-2026-12-31-235900", in UTC.
+std::string DatedSnapshotName(const std::string& prefix, uint64_t time_ms);
 
 // Calls block, and all of them can be repeated. Cheap to construct.
 class SnapshotCatalog {
@@ -73,6 +77,9 @@ class SnapshotCatalog {
   absl::Status Delete(const std::string& id);
 
  private:
+  std::string KeyOf(const std::string& id) const;
+  absl::StatusOr<pb::EfsSnapshot> RecordIntent(const NewSnapshot& snapshot);
+
   metadata::MetadataClient* const client_;
   const std::shared_ptr<StopSignal> signal_;
   const std::string account_;

@@ -1,0 +1,48 @@
+// Reads and changes of records that hold a message. Calls block; errors are those of Decide.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/return_if_error.h"
+#include "control/records/draft.h"
+#include "metadata/client/each_record.h"
+
+namespace openefs::control {
+
+// NOT_FOUND: there is no such record.
+template <typename Message>
+absl::StatusOr<Message> ReadTyped(metadata::RecordStore& records, const std::string& key) {
+  Draft draft(records, /*again=*/false);
+  auto message = draft.Find<Message>(key);
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  if (!message) return absl::NotFoundError(key + " does not exist");
+  return *std::move(message);
+}
+
+template <typename Message>
+absl::StatusOr<std::vector<Message>> ListTyped(metadata::RecordStore& records,
+                                               const std::string& prefix) {
+  std::vector<Message> all;
+  const auto parse = [&all](const metadata::Record& record) {
+    if (all.emplace_back().ParseFromString(record.value)) return absl::OkStatus();
+    return absl::DataLossError("the record " + record.key + " is malformed");
+  };
+  OPENEFS_RETURN_IF_ERROR(metadata::ForEachRecord(records, prefix, parse));
+  return all;
+}
+
+// As Decide, for an action that can fail. Its error changes nothing.
+absl::Status DecideOrFail(metadata::RecordStore& records,
+                          absl::FunctionRef<absl::Status(Draft&)> action);
+
+absl::Status RemoveRecordsUnder(metadata::RecordStore& records, const std::string& prefix);
+
+// The system group's Unix time, which no single host's clock can move ahead.
+absl::StatusOr<uint64_t> ClusterTimeMs(
+    metadata::MetadataClient& client,
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
+
+}  // namespace openefs::control
