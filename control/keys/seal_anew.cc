@@ -88,7 +88,10 @@ absl::StatusOr<RoundEnd> SealAnewJob::RunRound(JobContext& context) {
   const auto secrets =
       SealAllAnew<pb::EfsAccessKey>(context, records, *root_key_, efs_keys::AccessKeys());
   if (!secrets.ok()) return secrets.status();
-  if (!*keys || !*secrets) return RoundEnd::kMore;
+  const auto peers =
+      SealAllAnew<pb::EfsAccessKey>(context, records, *root_key_, efs_keys::AllPeerKeys());
+  if (!peers.ok()) return peers.status();
+  if (!*keys || !*secrets || !*peers) return RoundEnd::kMore;
   const auto stores =
       SealAllAnew<pb::BackupStore>(context, records, *root_key_, metadata::kBackupStores);
   if (!stores.ok()) return stores.status();

@@ -31,8 +31,7 @@ std::vector<metrics::GaugeTable::Column> MeterColumns() {
       Storage("Archive"),
       Storage("ArchiveSizeOverhead"),
       {"openefs_efs_moving_files", "Files in transition to another storage class"},
-      {"openefs_efs_time_since_last_sync_seconds",
-       "TimeSinceLastSync: unused, because file system replication is not supported"},
+      {"openefs_snapshot_bytes", "File data that only snapshots hold"},
   };
 }
 
@@ -54,7 +53,7 @@ metrics::GaugeTable::Row MeterRow(const pb::MeterResult& meter, const pb::Throug
       of_lifecycle(usage.archive_bytes()),
       of_lifecycle(usage.archive_overhead_bytes()),
       of_lifecycle(usage.moving_files()),
-      std::nullopt};
+      usage.snapshot_bytes() > 0 ? std::optional<double>(usage.snapshot_bytes()) : std::nullopt};
 }
 
 }  // namespace openefs::control

@@ -10,6 +10,8 @@
 #include "control/metering/jobs.h"
 #include "control/provisioning/jobs.h"
 #include "control/repair/jobs.h"
+#include "control/replication/jobs.h"
+#include "control/snapshots/jobs.h"
 #include "control/status/rebalancing.h"
 #include "control/transfer/jobs.h"
 
@@ -46,6 +48,8 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeRewrapDataKeysJob(root_key));
   jobs.push_back(MakeMigrateFileSystemsJob());
   jobs.push_back(MakeTendShardsJob());
+  jobs.push_back(MakeTendSnapshotsJob());
+  jobs.push_back(MakeReplicateJob([keys](FileSystemId id) { return keys->Find(id); }, root_key));
   jobs.push_back(MakeBalanceShardsJob());
   jobs.push_back(MakeSettleFileSystemsJob());
   jobs.push_back(MakeReleaseAddressesJob());

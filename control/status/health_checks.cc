@@ -136,6 +136,12 @@ void HealthChecks::CheckAdministration() {
                      " that no file refers to: metadata may have been lost."),
         {"openefs cluster approve-deletion", "only if no file is missing"});
   }
+  if (!seen_.late_replicas.empty()) {
+    Advise(absl::StrCat("Replication is more than 15 minutes behind for ",
+                        Counted(seen_.late_replicas.size(), "file system"), " (",
+                        seen_.late_replicas.front(), ")."),
+           {"openefs replication list", "it names the cause"});
+  }
   if (!seen_.halted_restart.empty()) {
     Advise(absl::StrCat("A rolling restart has halted: ", seen_.halted_restart, "."),
            {"openefs cluster restart", "on that host"});

@@ -33,7 +33,8 @@ struct Observation {
   std::map<NodeId, pb::DataNodeStatus> data_nodes;  // those that answered
   std::set<NodeId> unreconciled;
   pb::FrontEndsResult front_ends;
-  std::set<std::string> unused_zones;  // their One Zone pools are known to have no file system
+  std::set<std::string> unused_zones;      // their One Zone pools are known to have no file system
+  std::vector<std::string> late_replicas;  // the ids of their sources
   RootKeyState root_key;
   BackupHealth backups;
   uint64_t held_blobs = 0;     // whose deletion waits for approval

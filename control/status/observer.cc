@@ -8,10 +8,14 @@
 #include "control/placement/fragment_places.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/records/system_client.h"
+#include "control/records/typed_records.h"
 #include "control/repair/deletion_guard.h"
 #include "control/repair/reconciled_nodes.h"
+#include "control/replication/configuration.h"
+#include "control/replication/lag.h"
 #include "control/status/front_end_list.h"
 #include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
@@ -65,6 +69,17 @@ absl::Status FindUnusedZones(metadata::RecordStore& records, Observation& seen) 
   return absl::OkStatus();
 }
 
+absl::Status FindLateReplicas(metadata::RecordStore& records, Observation& seen) {
+  const auto all = ListTyped<pb::EfsReplication>(records, efs_keys::AllReplications());
+  if (!all.ok()) return all.status();
+  for (const pb::EfsReplication& each : *all) {
+    const bool is_second_record = each.peer().empty() && each.has_source();
+    if (!is_second_record && IsReplicaLate(each, seen.state.time_ms()))
+      seen.late_replicas.push_back(SourceIdOf(each));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen) {
   const auto reconciled = ReadReconciledMarks(records);
   seen.needs_upgrade = absl::IsFailedPrecondition(reconciled.status());
@@ -90,6 +105,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto awaited = AwaitedHosts(records);
   if (!awaited.ok()) return awaited.status();
   if (*awaited > 0) seen.missing_hosts = MissingHosts(seen.state.map(), *awaited);
+  OPENEFS_RETURN_IF_ERROR(FindLateReplicas(records, seen));
   return FindUnusedZones(records, seen);
 }
 

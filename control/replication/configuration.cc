@@ -1,0 +1,93 @@
+#include "control/replication/configuration.h"
+
+#include "common/return_if_error.h"
+#include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+void RemoveSide(Draft& draft, const std::string& account, const std::string& id) {
+  draft.Remove(efs_keys::Replication(account, id));
+  auto file_system = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account, id));
+  if (!file_system) return;
+  if (file_system->replication_destination()) file_system->set_overwrite_allowed(false);
+  file_system->set_replication_source(false);
+  file_system->set_replication_destination(false);
+  draft.Put(efs_keys::FileSystem(account, id), *file_system);
+}
+
+}  // namespace
+
+const std::string& SourceIdOf(const pb::EfsReplication& replication) {
+  return replication.has_source() ? replication.file_system() : replication.other_file_system();
+}
+
+const std::string& DestinationIdOf(const pb::EfsReplication& replication) {
+  return replication.has_source() ? replication.other_file_system() : replication.file_system();
+}
+
+std::optional<pb::EfsReplication> FindReplication(Draft& draft, const std::string& account,
+                                                  const std::string& file_system) {
+  if (auto own = draft.Find<pb::EfsReplication>(efs_keys::Replication(account, file_system)))
+    return own;
+  const std::string destination = draft.FindText(efs_keys::ReplicaOf(account, file_system));
+  if (destination.empty()) return std::nullopt;
+  return draft.Find<pb::EfsReplication>(efs_keys::Replication(account, destination));
+}
+
+std::optional<pb::EfsReplication> RefreshReplication(Draft& draft,
+                                                     const pb::EfsReplication& known) {
+  auto current =
+      draft.Find<pb::EfsReplication>(efs_keys::Replication(known.account(), known.file_system()));
+  if (!current || current->id() != known.id() || current->side_case() != known.side_case())
+    return std::nullopt;
+  return current;
+}
+
+void StoreReplication(Draft& draft, const pb::EfsReplication& replication) {
+  draft.Put(efs_keys::Replication(replication.account(), replication.file_system()), replication);
+}
+
+void EndReplication(Draft& draft, pb::EfsReplication replication) {
+  const bool is_local = replication.peer().empty();
+  if (!is_local && replication.has_source()) return RemoveReplication(draft, replication);
+  replication.set_deleting(true);
+  StoreReplication(draft, replication);
+  if (!is_local) return;
+  if (auto other = FindReplication(draft, replication.account(), replication.other_file_system())) {
+    other->set_deleting(true);
+    StoreReplication(draft, *other);
+  }
+}
+
+void RemoveReplication(Draft& draft, const pb::EfsReplication& replication) {
+  RemoveSide(draft, replication.account(), replication.file_system());
+  if (replication.peer().empty()) {
+    RemoveSide(draft, replication.account(), replication.other_file_system());
+  } else if (replication.has_destination()) {
+    draft.Remove(efs_keys::ReplicaOf(replication.account(), replication.other_file_system()));
+  }
+}
+
+SnapshotHold ReplicationHold(const pb::EfsReplication& replication) {
+  return {.holder = "replication/" + replication.other_file_system(),
+          .for_ms = kFailbackWindowMs,
+          .weak = true};
+}
+
+absl::Status ReleaseSnapshotsBefore(SnapshotCatalog& catalog, const pb::EfsReplication& replication,
+                                    uint64_t number, uint64_t except) {
+  const std::string holder = ReplicationHold(replication).holder;
+  const auto all = catalog.List();
+  if (!all.ok()) return all.status();
+  for (const pb::EfsSnapshot& snapshot : *all) {
+    if (snapshot.state() != pb::EfsSnapshot::AVAILABLE || !snapshot.holds().contains(holder))
+      continue;
+    if (snapshot.number() >= number || snapshot.number() == except) continue;
+    OPENEFS_RETURN_IF_ERROR(catalog.Release(snapshot.id(), holder));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace openefs::control

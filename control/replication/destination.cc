@@ -1,0 +1,328 @@
+#include "control/replication/destination.h"
+
+#include <algorithm>
+#include <future>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "common/text.h"
+#include "control/records/test_scale.h"
+#include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
+#include "control/replication/lag.h"
+#include "control/replication/peer_messages.h"
+#include "control/transfer/transfer.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kSyncIntervalMs = 60'000;
+// After so long a step stores its progress and lets other replications run.
+constexpr int64_t kSyncStepMs = 5'000;
+// Between calls of Transfer that may be waiting for clients to return delegations.
+constexpr int64_t kTransferPollMs = 2;
+
+bool EndsSync(const absl::Status& status) {
+  return absl::IsNotFound(status) || absl::IsInvalidArgument(status) || absl::IsAborted(status);
+}
+
+class DestinationStep {
+ public:
+  DestinationStep(const ReplicationServices& services, const CallSource& call_source,
+                  pb::EfsReplication replication, const pb::EfsFileSystem& owner, uint64_t now_ms)
+      : services_(services),
+        call_source_(call_source),
+        replication_(std::move(replication)),
+        owner_(owner),
+        context_{services.metadata, services.blobs, services.signal, owner.fs_id()},
+        start_ms_(now_ms),
+        start_monotonic_ms_(services.clock.MonotonicMs()),
+        records_(&services.metadata, services.signal),
+        catalog_(&services.metadata, services.signal, replication_.account(),
+                 replication_.file_system()) {}
+
+  absl::Status Run() {
+    if (replication_.deleting()) return FailOver();
+    absl::Status outcome = state().has_sync() ? absl::OkStatus() : BeginSync();
+    if (outcome.ok()) outcome = ContinueSync();
+    OPENEFS_RETURN_IF_ERROR(Update([&](Draft& draft) { StoreOutcome(draft, outcome); }));
+    pb::PeerRequest request;
+    *request.mutable_report() = replication_.status();
+    request.mutable_report()->set_synced_ms(state().source_synced_ms());
+    Call(std::move(request)).IgnoreError();  // every step reports
+    // Only now that the sync is recorded will nobody repeat it, and so need its base.
+    return committed_ == 0 ? outcome : ReleaseSnapshotsBefore(catalog_, replication_, committed_);
+  }
+
+ private:
+  const pb::EfsReplication::Destination& state() const { return replication_.destination(); }
+  pb::EfsReplication::Destination& mutable_state() { return *replication_.mutable_destination(); }
+  int64_t ElapsedMs() const { return services_.clock.MonotonicMs() - start_monotonic_ms_; }
+
+  absl::StatusOr<std::string> Call(pb::PeerRequest request) const {
+    request.set_replication(replication_.id());
+    return call_source_(request);
+  }
+
+  // Changes `replication_` and stores it. CANCELLED: a user or another step has gone on meanwhile.
+  absl::Status Update(absl::FunctionRef<void(Draft&)> change) {
+    const pb::EfsReplication known = replication_;
+    absl::Status updated = DecideOrFail(records_, [&](Draft& draft) {
+      replication_ = RefreshReplication(draft, known).value_or(pb::EfsReplication());
+      if (!replication_.has_destination() || replication_.deleting() != known.deleting() ||
+          state().sequence() != known.destination().sequence() ||
+          state().transfer() != known.destination().transfer() ||
+          state().has_sync() != known.destination().has_sync()) {
+        return absl::CancelledError("the replication has changed");
+      }
+      change(draft);
+      StoreReplication(draft, replication_);
+      return absl::OkStatus();
+    });
+    if (!updated.ok()) replication_ = known;
+    return updated;
+  }
+
+  // False: the step's time is up.
+  absl::StatusOr<bool> Repeat(absl::FunctionRef<absl::StatusOr<bool>()> until_true) const {
+    absl::StatusOr<bool> done = until_true();
+    while (done.ok() && !*done && ElapsedMs() < kSyncStepMs &&
+           services_.signal->Sleep(kTransferPollMs))
+      done = until_true();
+    return done;
+  }
+
+  // Also above a number that is stored but has not reached the shards yet.
+  absl::StatusOr<uint64_t> NewTransferNumber() const {
+    const auto next = NextTransferNumber(context_);
+    if (!next.ok()) return next.status();
+    return std::max(*next, state().transfer() + 1);
+  }
+
+  absl::StatusOr<pb::SyncOffer> RequestOffer() {
+    const auto own = catalog_.List();
+    if (!own.ok()) return own.status();
+    pb::PeerRequest request;
+    pb::PeerRequest::BeginSync& begin = *request.mutable_begin_sync();
+    begin.set_sequence(state().sequence() + 1);
+    for (auto it = own->rbegin(); it != own->rend() && begin.bases_size() < kMaxSyncBases; ++it) {
+      if (state().needs_full_sync() || it->origin() != pb::EfsSnapshot::REPLICATION ||
+          it->state() != pb::EfsSnapshot::AVAILABLE)
+        continue;
+      pb::SharedSnapshot& base = *begin.add_bases();
+      base.set_id(it->id());
+      base.set_created_ms(it->created_ms());
+    }
+    const auto response = Call(request);
+    if (!response.ok()) return response.status();
+    auto offer = ParseSyncOffer(*response);
+    if (!offer.ok()) return offer;
+    // A peer must not make clients see a snapshot of its choice.
+    if (std::ranges::count(*own, offer->snapshot().id(), &pb::EfsSnapshot::id) > 0 ||
+        (!offer->base().empty() &&
+         std::ranges::count(begin.bases(), offer->base(), &pb::SharedSnapshot::id) == 0)) {
+      return absl::InvalidArgumentError(
+          "The source offered a sync that does not fit this replica.");
+    }
+    return offer;
+  }
+
+  absl::Status BeginSync() {
+    const auto offer = RequestOffer();
+    if (!offer.ok()) return offer.status();
+    absl::StatusOr<pb::EfsSnapshot> base = pb::EfsSnapshot();
+    if (!offer->base().empty()) base = catalog_.Hold(offer->base(), ReplicationHold(replication_));
+    if (!base.ok()) return base.status();
+    const auto transfer = NewTransferNumber();
+    if (!transfer.ok()) return transfer.status();
+    return Update([&](Draft&) {
+      mutable_state().set_sequence(state().sequence() + 1);
+      mutable_state().set_transfer(*transfer);
+      auto& sync = *mutable_state().mutable_sync();
+      *sync.mutable_snapshot() = offer->snapshot();
+      sync.set_snapshot_ms(start_ms_ - offer->age_ms());
+      sync.set_base(base->number());
+      replication_.mutable_status()->set_syncing(true);
+      auto& progress = *replication_.mutable_status()->mutable_progress();
+      progress.Clear();
+      progress.set_estimated_bytes(offer->estimated_bytes());
+      progress.set_incremental(base->number() != 0);
+    });
+  }
+
+  TransferPlan Plan() const {
+    NewSnapshot before{
+        .id = SnapshotIdFor(absl::StrCat("before/", replication_.id(), state().transfer())),
+        .origin = pb::EfsSnapshot::REPLICATION,
+        .hold = ReplicationHold(replication_)};
+    if (state().existed()) {
+      before.name = absl::StrCat(DatedSnapshotName("before-replication", replication_.created_ms()),
+                                 "-", state().transfer());
+      before.retain_ms = kFailbackWindowMs;
+    }
+    return {.before = before, .base = state().sync().base(), .replica = true};
+  }
+
+  absl::Status ContinueSync() {
+    Transfer transfer(context_, &catalog_, state().transfer());
+    const auto prepared = Repeat([&] { return transfer.Prepare(Plan()); });
+    if (prepared.ok()) is_read_only_ = true;
+    if (!prepared.ok() || !*prepared) return prepared.status();
+    auto positions = transfer.Positions();
+    if (!positions.ok()) return positions.status();
+    const auto pulled = Pull(*std::move(positions));
+    if (!pulled.ok() || !*pulled) return pulled.status();
+
+    const pb::SharedSnapshot& snapshot = state().sync().snapshot();
+    const absl::Status committed = transfer.CommitAsReplica({.id = snapshot.id(),
+                                                             .origin = pb::EfsSnapshot::REPLICATION,
+                                                             .hold = ReplicationHold(replication_),
+                                                             .created_ms = snapshot.created_ms()});
+    is_base_suspect_ = absl::IsInvalidArgument(committed);
+    OPENEFS_RETURN_IF_ERROR(committed);
+    const auto own = catalog_.Find(snapshot.id());
+    if (own.ok()) committed_ = own->number();
+    return own.status();
+  }
+
+  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after) const {
+    pb::PeerRequest request;
+    request.mutable_read()->set_sequence(state().sequence());
+    request.mutable_read()->set_shard(shard);
+    request.mutable_read()->set_after(after);
+    const auto response = Call(std::move(request));
+    if (!response.ok()) return response.status();
+    auto batch = ParseSyncBatch(*response, after);
+    // What a proxy has answered instead of the peer is no reason to discard a long transfer.
+    if (!batch.ok()) return absl::UnavailableError(batch.status().message());
+    return batch;
+  }
+
+  absl::Status Apply(uint32_t shard, pb::ChangeBatch batch) {
+    const auto context = services_.WithDataOf(owner_);
+    if (!context.ok()) return context.status();
+    const int rows = batch.rows_size();
+    uint64_t bytes = 0;
+    for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();
+    OPENEFS_RETURN_IF_ERROR(
+        Transfer(*context, &catalog_, state().transfer()).Write(shard, std::move(batch)));
+    applied_rows_ += rows;
+    applied_bytes_ += bytes;
+    return absl::OkStatus();
+  }
+
+  // Fetches each batch while another thread applies the one before. True: all shards are complete.
+  absl::StatusOr<bool> Pull(std::vector<ShardPosition> positions) {
+    std::future<absl::Status> applying;
+    for (uint32_t shard = 0; shard < positions.size(); ++shard) {
+      ShardPosition& position = positions[shard];
+      while (!position.complete && (!applying.valid() || ElapsedMs() < kSyncStepMs)) {
+        auto batch = Fetch(shard, position.after);
+        if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
+        if (!batch.ok()) return batch.status();
+        position = {batch->next(), batch->last()};
+        applying =
+            std::async(std::launch::async, &DestinationStep::Apply, this, shard, *std::move(batch));
+      }
+    }
+    if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
+    return std::ranges::all_of(positions, &ShardPosition::complete);
+  }
+
+  void StoreOutcome(Draft& draft, const absl::Status& outcome) {
+    const uint64_t now_ms = start_ms_ + ElapsedMs();
+    pb::SyncStatus& status = *replication_.mutable_status();
+    if (is_read_only_) status.set_enabled(true);
+    status.set_error(ToValidUtf8(std::string(outcome.message()), kMaxPeerTextBytes));
+    if (outcome.ok() || applied_rows_ > 0) {
+      status.set_working_ms(now_ms);
+      auto& progress = *status.mutable_progress();
+      progress.set_rows(progress.rows() + applied_rows_);
+      progress.set_bytes(progress.bytes() + applied_bytes_);
+      progress.set_elapsed_ms(progress.elapsed_ms() + ElapsedMs());
+    }
+    if (committed_ != 0) {
+      RecordSync(draft, state().sync().snapshot_ms(), now_ms, &replication_);
+      mutable_state().set_source_synced_ms(state().sync().snapshot().created_ms());
+      mutable_state().set_needs_full_sync(false);
+      mutable_state().clear_sync();
+    } else if (EndsSync(outcome)) {
+      mutable_state().set_sequence(state().sequence() + 1);  // past an offer that was refused
+      if (is_base_suspect_) mutable_state().set_needs_full_sync(true);
+      mutable_state().clear_sync();
+    }
+    status.set_syncing(state().has_sync());
+  }
+
+  absl::Status FailOver() {
+    if (state().transfer() != 0) {
+      const auto unpinned = Unpin();
+      if (!unpinned.ok() || !*unpinned) return unpinned.status();
+    }
+    return Decide(records_, [this](Draft& draft) {
+      const auto current = RefreshReplication(draft, replication_);
+      if (current) RemoveReplication(draft, *current);
+      return current.has_value();
+    });
+  }
+
+  // The new transfer number fences any step that is still writing.
+  absl::StatusOr<bool> Unpin() {
+    if (!state().aborting()) {
+      const auto number = NewTransferNumber();
+      if (!number.ok()) return number.status();
+      const auto store = [&](Draft&) {
+        mutable_state().set_transfer(*number);
+        mutable_state().set_aborting(true);
+      };
+      OPENEFS_RETURN_IF_ERROR(Update(store));
+    }
+    Transfer transfer(context_, &catalog_, state().transfer());
+    return Repeat([&] { return transfer.Abort(); });
+  }
+
+  const ReplicationServices& services_;
+  const CallSource& call_source_;
+  pb::EfsReplication replication_;
+  const pb::EfsFileSystem& owner_;
+  const TransferContext context_;
+  const uint64_t start_ms_;
+  const int64_t start_monotonic_ms_;
+  metadata::RecordStore records_;
+  SnapshotCatalog catalog_;
+
+  // What this step has achieved or found.
+  bool is_read_only_ = false;
+  bool is_base_suspect_ = false;
+  uint64_t applied_rows_ = 0;
+  uint64_t applied_bytes_ = 0;
+  uint64_t committed_ = 0;  // the number of the new snapshot
+};
+
+}  // namespace
+
+bool IsDestinationDue(const pb::EfsReplication& replication, uint64_t now_ms) {
+  if (!replication.has_destination()) return false;
+  const uint64_t synced_ms = replication.status().synced_ms();
+  return replication.deleting() || replication.destination().has_sync() ||
+         synced_ms <= replication.destination().requested_ms() ||
+         synced_ms + ScaledWaitMs(kSyncIntervalMs) <= now_ms;
+}
+
+absl::Status RunDestinationStep(const ReplicationServices& services, const std::string& account,
+                                const std::string& file_system, const CallSource& call_source) {
+  metadata::RecordStore records(&services.metadata, services.signal);
+  Draft draft(records, /*again=*/false);
+  auto replication = draft.Find<pb::EfsReplication>(efs_keys::Replication(account, file_system));
+  const auto owner = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(account, file_system));
+  if (!replication || !owner) return draft.status();
+  if (owner->fs_id() == 0 && !replication->deleting())
+    return absl::CancelledError("the destination is being created");
+  const auto now_ms = ClusterTimeMs(services.metadata, services.signal);
+  if (!now_ms.ok() || !IsDestinationDue(*replication, *now_ms)) return now_ms.status();
+  return DestinationStep(services, call_source, *std::move(replication), *owner, *now_ms).Run();
+}
+
+}  // namespace openefs::control
