@@ -53,6 +53,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterSetCommand(*cluster, exit_code);
   AddClusterBackupKeysCommand(*cluster, exit_code);
   AddClusterRestoreKeysCommand(*cluster, exit_code);
+  AddClusterPeerCommands(*cluster, exit_code);
 
   CLI::App* certificates =
       cluster->add_subcommand("certificates", "Manage the TLS certificates of the cluster's nodes");
@@ -86,6 +87,26 @@ void AddBackupCommands(CLI::App& app, int* exit_code) {
   AddBackupInspectCommand(*backup, exit_code);
   AddBackupVerifyCommand(*backup, exit_code);
   AddBackupExtractCommand(*backup, exit_code);
+}
+
+void AddSnapshotCommands(CLI::App& app, int* exit_code) {
+  CLI::App* snapshot = app.add_subcommand("snapshot", "Manage snapshots of file systems");
+  snapshot->require_subcommand(1);
+  AddSnapshotCreateCommand(*snapshot, exit_code);
+  AddSnapshotListCommand(*snapshot, exit_code);
+  AddSnapshotDeleteCommand(*snapshot, exit_code);
+  AddSnapshotPolicyCommand(*snapshot, exit_code);
+}
+
+void AddReplicationCommands(CLI::App& app, int* exit_code) {
+  CLI::App* replication =
+      app.add_subcommand("replication", "Manage read-only replicas of file systems");
+  replication->require_subcommand(1);
+  AddReplicationCreateCommand(*replication, exit_code);
+  AddReplicationListCommand(*replication, exit_code);
+  AddReplicationSyncCommand(*replication, exit_code);
+  AddReplicationDeleteCommand(*replication, exit_code);
+  AddReplicationProtectionCommand(*replication, exit_code);
 }
 
 // What users of file systems need; the API does the same for programs.
@@ -170,6 +191,8 @@ int main(int argc, char** argv) {
   AddClusterCommands(app, &exit_code);
   AddBackupCommands(app, &exit_code);
   AddFileSystemCommands(app, &exit_code);
+  AddSnapshotCommands(app, &exit_code);
+  AddReplicationCommands(app, &exit_code);
   AddExamples(app);
 
   try {

@@ -30,6 +30,11 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   if (options.mounted) {
+    const auto record = calls.ReadFileSystem(*id);
+    if (record.ok() && (record->replication_source() || record->replication_destination())) {
+      return absl::FailedPreconditionError(*id +
+                                           " replicates: run `openefs replication delete` first");
+    }
     if (absl::Status deleted = DeleteMountTargets(calls, *id); !deleted.ok()) return deleted;
   }
   const auto deleted = calls.Call("DeleteFileSystem", {{"FileSystemId", *id}});

@@ -132,6 +132,9 @@ void PrintStorageClasses(const json::array& classes) {
 void PrintMeter(const json::value& file_system, const json::object& meter) {
   PrintSettings(file_system, meter.at("Settings"));
   if (!meter.contains("Storage")) return PrintLine("meter", "cannot be read at the moment");
+  if (NumberOf(meter.at("Storage"), "SnapshotBytes") > 0) {
+    PrintLine("held", BytesOf(meter.at("Storage"), "SnapshotBytes") + " more, only by snapshots");
+  }
   PrintLine("moving", ProgressText(meter.at("Storage")));
   PrintLine("load", LoadText(meter.at("Throughput")));
   PrintLine("SLOWED", ThrottlingText(file_system, meter));

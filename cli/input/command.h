@@ -57,6 +57,18 @@ void AddFsUsageCommand(CLI::App& fs, int* exit_code);
 void AddFsDuCommand(CLI::App& fs, int* exit_code);
 void AddFsDeleteCommand(CLI::App& fs, int* exit_code);
 
+void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotListCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotDeleteCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotPolicyCommand(CLI::App& snapshot, int* exit_code);
+
+void AddReplicationCreateCommand(CLI::App& replication, int* exit_code);
+void AddReplicationListCommand(CLI::App& replication, int* exit_code);
+void AddReplicationSyncCommand(CLI::App& replication, int* exit_code);
+void AddReplicationDeleteCommand(CLI::App& replication, int* exit_code);
+void AddReplicationProtectionCommand(CLI::App& replication, int* exit_code);
+void AddClusterPeerCommands(CLI::App& cluster, int* exit_code);
+
 void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code);
 void AddMountTargetListCommand(CLI::App& mount_target, int* exit_code);
 void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code);

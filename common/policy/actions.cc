@@ -60,6 +60,12 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "DescribeSecurityGroupMembers",
                                            "GetCaller",
                                            "PutSecurityGroupMembers",
+                                           "CreateSnapshot",
+                                           "DeleteSnapshot",
+                                           "DescribeSnapshotPolicy",
+                                           "DescribeSnapshots",
+                                           "PutSnapshotPolicy",
+                                           "SyncReplication",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};
 

@@ -95,6 +95,7 @@ struct ApiError {
 struct ApiReply {
   int status = 200;
   std::optional<boost::json::value> body;
+  std::string binary = {};  // instead of `body`, for peers
 };
 
 using ApiResult = std::variant<ApiReply, ApiError>;

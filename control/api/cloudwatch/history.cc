@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <utility>
+#include "control/api/cloudwatch/sync_metric.h"
 #include "control/api/efs/resources.h"
 #include "control/records/system_client.h"
 #include "metadata/client/routing.h"
@@ -48,6 +49,10 @@ const Metric* FindMetric(const efs::Input& name) {
   const std::string storage_class = DimensionOf(name, "StorageClass");
   const size_t dimensions = storage_class.empty() ? 1 : 2;
   if (name.Text("Namespace") != kNamespace) return nullptr;
+  if (name.Text("MetricName") == TimeSinceLastSync().name) {
+    const size_t expected = DimensionOf(name, kDestinationDimension).empty() ? 1 : 2;
+    return name.Parts("Dimensions").size() == expected ? &TimeSinceLastSync() : nullptr;
+  }
   if (name.Parts("Dimensions").size() != dimensions) return nullptr;
   const std::string wanted = name.Text("MetricName");
   for (const Metric& metric : AllMetrics()) {
@@ -69,6 +74,10 @@ History::History(const efs::Call& call)
 absl::StatusOr<Periods> History::Read(const efs::Input& name, const efs::Input& options) {
   const Metric* metric = FindMetric(name);
   if (metric != nullptr && !HasUnit(*metric, options)) metric = nullptr;
+  const std::string destination = DimensionOf(name, kDestinationDimension);
+  if (!destination.empty() &&
+      destination != DestinationDimensionOf(call_, DimensionOf(name, "FileSystemId")))
+    metric = nullptr;
   return Read(metric, DimensionOf(name, "FileSystemId"), options.Number("Period"));
 }
 
@@ -76,6 +85,8 @@ absl::StatusOr<Periods> History::Read(const Metric* metric, const std::string& f
                                       int64_t period_s) {
   if (absl::Status checked = Check(period_s); !checked.ok()) return checked;
   if (metric == nullptr) return Periods();
+  if (metric == &TimeSinceLastSync())
+    return ReadTimeSinceLastSync(call_, file_system, range_, period_s, &rows_read_);
   if (absl::Status loaded = Load(file_system); !loaded.ok()) return loaded;
   rows_read_ += meter_.minutes_size() / kKeptRowsPerRow;
   return Aggregate(meter_, *metric, range_, period_s);

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "control/api/cloudwatch/actions.h"
 #include "control/api/cloudwatch/history.h"
+#include "control/api/cloudwatch/sync_metric.h"
 #include "control/api/efs/listing.h"
 #include "control/api/protocol/page_marker.h"
 #include "proto/efs_keys.h"
@@ -18,6 +19,7 @@ bool Passes(const efs::Input& filter, const Metric& metric, const std::string& f
   const std::string name = filter.Text("Name");
   const std::string value = filter.Text("Value");
   if (name == "FileSystemId") return value.empty() || value == file_system;
+  if (name == kDestinationDimension) return &metric == &TimeSinceLastSync();
   if (name != "StorageClass" || metric.storage_class.empty()) return false;
   return value.empty() || value == metric.storage_class;
 }
@@ -43,7 +45,20 @@ json::object Describe(const Metric& metric, const std::string& file_system) {
           {"Dimensions", std::move(dimensions)}};
 }
 
-ApiReply ReplyWith(const std::vector<Metric>& metrics,
+void AddSyncMetric(const efs::Call& call, const pb::EfsFileSystem& file_system,
+                   json::array& listed) {
+  const bool replicates = file_system.replication_source() || file_system.replication_destination();
+  if (!replicates || !IsWanted(call.input, TimeSinceLastSync())) return;
+  const std::string destination = DestinationDimensionOf(call, file_system.id());
+  const std::string wanted = DimensionOf(call.input, kDestinationDimension);
+  if (!wanted.empty() && wanted != destination) return;
+  json::object metric = Describe(TimeSinceLastSync(), file_system.id());
+  metric["Dimensions"].as_array().push_back(
+      {{"Name", kDestinationDimension}, {"Value", destination}});
+  listed.push_back(std::move(metric));
+}
+
+ApiReply ReplyWith(const efs::Call& call, const std::vector<Metric>& metrics,
                    const std::vector<pb::EfsFileSystem>& file_systems,
                    const std::string& next = "") {
   json::object body;
@@ -51,6 +66,7 @@ ApiReply ReplyWith(const std::vector<Metric>& metrics,
   json::array& listed = body["Metrics"].emplace_array();
   for (const pb::EfsFileSystem& file_system : file_systems) {
     for (const Metric& metric : metrics) listed.push_back(Describe(metric, file_system.id()));
+    AddSyncMetric(call, file_system, listed);
   }
   return efs::Reply(200, std::move(body));
 }
@@ -62,15 +78,16 @@ ApiResult ListMetrics(const efs::Call& call) {
   if (!IsIdMarker(token, "fs-")) return InvalidValue("NextToken is not valid.");
   std::vector<Metric> metrics(AllMetrics().begin(), AllMetrics().end());
   std::erase_if(metrics, [&](const Metric& metric) { return !IsWanted(call.input, metric); });
-  if (metrics.empty()) return ReplyWith({}, {});
+  const size_t most = metrics.size() + (IsWanted(call.input, TimeSinceLastSync()) ? 1 : 0);
+  if (most == 0) return ReplyWith(call, {}, {});
   if (const std::string id = DimensionOf(call.input, "FileSystemId"); !id.empty()) {
     const auto file_system = FindByDimension(call, id);
-    return file_system ? ReplyWith(metrics, {*file_system}) : ReplyWith({}, {});
+    return file_system ? ReplyWith(call, metrics, {*file_system}) : ReplyWith(call, {}, {});
   }
-  const efs::PageWanted page = {token, static_cast<uint32_t>(kMetricsPerPage / metrics.size())};
+  const efs::PageWanted page = {token, static_cast<uint32_t>(kMetricsPerPage / most)};
   const efs::Listing listing =
       efs::ListRecords(call, efs_keys::FileSystems(call.caller.account), page);
-  return ReplyWith(metrics, efs::ParseAll<pb::EfsFileSystem>(call, listing), listing.next);
+  return ReplyWith(call, metrics, efs::ParseAll<pb::EfsFileSystem>(call, listing), listing.next);
 }
 
 }  // namespace openefs::control::cloudwatch

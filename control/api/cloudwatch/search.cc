@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "control/api/cloudwatch/search_term.h"
+#include "control/api/cloudwatch/sync_metric.h"
 #include "control/api/efs/listing.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
@@ -22,6 +23,18 @@ void AddMatches(const Sought& sought, const std::string& file_system,
     if (found->size() < sought.most && sought.matches(properties))
       found->push_back({&metric, file_system});
   }
+}
+
+void AddSyncMatch(const efs::Call& call, const Sought& sought, const pb::EfsFileSystem& file_system,
+                  std::vector<FoundMetric>* found) {
+  if (!file_system.replication_source() && !file_system.replication_destination()) return;
+  const Properties properties = {
+      {"Namespace", kNamespace},
+      {"MetricName", TimeSinceLastSync().name},
+      {"FileSystemId", file_system.id()},
+      {kDestinationDimension, DestinationDimensionOf(call, file_system.id())}};
+  if (found->size() < sought.most && sought.matches(properties))
+    found->push_back({&TimeSinceLastSync(), file_system.id()});
 }
 
 void Label(std::vector<FoundMetric>& all) {
@@ -46,8 +59,10 @@ absl::StatusOr<std::vector<FoundMetric>> SearchMetrics(const efs::Call& call, co
     const absl::Status spent = source.Spend(
         page.records.size() * (AllMetrics().size() * (1 + sought.length / kCharactersOfPoint)));
     if (!spent.ok()) return spent;
-    for (const auto& record : efs::ParseAll<pb::EfsFileSystem>(call, page))
+    for (const auto& record : efs::ParseAll<pb::EfsFileSystem>(call, page)) {
       AddMatches(sought, record.id(), &found);
+      AddSyncMatch(call, sought, record, &found);
+    }
   } while (!page.next.empty() && found.size() < sought.most);
   Label(found);
   return found;

@@ -9,6 +9,7 @@
 #include "control/api/ec2/access_checks.h"
 #include "control/api/efs/model.h"
 #include "control/http/json_text.h"
+#include "control/replication/configuration.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
@@ -36,15 +37,16 @@ class CheckFinder {
     AddRequestContext();
     AddRelatedResource();
     AddSecurityGroups();
-    AddKmsKey();
+    AddKmsKey(TextIn(members_, "KmsKeyId"));
+    AddReplicationSides();
     if (!records_.status().ok()) return records_.status();
     return std::move(checks_);
   }
 
  private:
   // A member may be an id or an ARN. However it is written, a policy must meet the same name.
-  std::string IdIn(const char* member) const {
-    const std::string text = TextIn(members_, member);
+  std::string IdIn(const char* member) const { return PlainId(TextIn(members_, member)); }
+  static std::string PlainId(const std::string& text) {
     const std::string id = text.substr(text.rfind('/') + 1);
     return MayNameResource(id) ? id : "";
   }
@@ -66,7 +68,8 @@ class CheckFinder {
   void AddRequestContext();
   void AddRelatedResource();
   void AddSecurityGroups();
-  void AddKmsKey();
+  void AddKmsKey(const std::string& name);
+  void AddReplicationSides();
 
   const Network& network_;
   const std::string& account_;
@@ -167,8 +170,7 @@ void CheckFinder::AddSecurityGroups() {
     AddImplied(ec2::CheckOnGroup(records_, network_, account_, action, id));
 }
 
-void CheckFinder::AddKmsKey() {
-  const std::string name = TextIn(members_, "KmsKeyId");
+void CheckFinder::AddKmsKey(const std::string& name) {
   AccessCheck check{"", name};  // a key of an external KMS is known only by the ARN that was sent
   if (const auto key = FindMasterKey(records_, network_, account_, name)) {
     check.resource = KeyArn(network_, account_, key->id());
@@ -179,6 +181,28 @@ void CheckFinder::AddKmsKey() {
     check.action = action;
     AddImplied(check);
   }
+}
+
+// A request names one side of a replication, but changes both. A peer judges its own side.
+void CheckFinder::AddReplicationSides() {
+  if (name_ == "DeleteReplicationConfiguration") {
+    const auto replication = FindReplication(records_, account_, IdIn("SourceFileSystemId"));
+    if (!replication) return;
+    AddImplied(OnFileSystem(SourceIdOf(*replication)));
+    AddImplied(OnFileSystem(DestinationIdOf(*replication)));
+  }
+  const boost::json::value* list = members_.if_contains("Destinations");
+  if (list == nullptr || !list->is_array() || list->get_array().empty()) return;
+  const boost::json::object* destination = list->get_array().front().if_object();
+  if (destination == nullptr) return;
+  const std::string region = TextIn(*destination, "Region");
+  if (!region.empty() && region != network_.region) return;
+  const std::string id = PlainId(TextIn(*destination, "FileSystemId"));
+  if (!id.empty()) return checks_.push_back(OnFileSystem(id));
+  AccessCheck creation = OnFileSystem("");
+  creation.action = "elasticfilesystem:CreateFileSystem";
+  AddImplied(std::move(creation));
+  AddKmsKey(TextIn(*destination, "KmsKeyId"));
 }
 
 }  // namespace

@@ -12,6 +12,12 @@ ApiResult DeleteFileSystem(const Call& call) {
   auto file_system = FindFileSystem(call, id);
   if (!file_system && call.records.again()) return Reply(204);
   if (!file_system) return FileSystemNotFound(id);
+  if (file_system->replication_source() || file_system->replication_destination()) {
+    return ApiError{409,
+                    "FileSystemInUse",
+                    "File system '" + id + "' has a replication configuration; delete that first.",
+                    {}};
+  }
   if (file_system->mount_targets() > 0) {
     return ApiError{409,
                     "FileSystemInUse",

@@ -183,6 +183,8 @@ json::object Describe(const Call& call, const pb::EfsFileSystem& file_system) {
 }
 
 json::object DescribeProtection(const pb::EfsFileSystem& file_system) {
+  if (file_system.replication_destination())
+    return {{"ReplicationOverwriteProtection", "REPLICATING"}};
   return {
       {"ReplicationOverwriteProtection", file_system.overwrite_allowed() ? "DISABLED" : "ENABLED"}};
 }

@@ -14,6 +14,12 @@ ApiResult UpdateFileSystemProtection(const Call& call) {
     return BadRequest("ReplicationOverwriteProtection must be ENABLED or DISABLED.");
   }
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
+  if (file_system->replication_destination()) {
+    return ApiError{409,
+                    "ReplicationAlreadyExists",
+                    "File system '" + id + "' is the destination of a replication.",
+                    {}};
+  }
   file_system->set_overwrite_allowed(protection == "DISABLED");
   Store(call, *file_system);
   return Reply(200, DescribeProtection(*file_system));

@@ -1,6 +1,7 @@
 #include "control/api/openefs/actions.h"
 
 #include "absl/strings/str_cat.h"
+#include "control/replication/peer_client.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -18,12 +19,24 @@ constexpr char kGroupMembers[] = "SecurityGroup! Members!";
 constexpr char kGroupMembersUri[] = "/openefs/2026-12-01/security-groups/{SecurityGroup}/members";
 
 template <efs::Meaning kMeaning, const char* kMembers = kNothing>
-ApiAction Action(const char* name, const char* method, const char* uri) {
+ApiAction Action(const char* name, const char* method, const char* uri,
+                 const char* service = "openefs") {
   const auto run = [](const ApiRequest& request) {
     return efs::RunAction(request, kMembers, kMeaning);
   };
-  return {name, method, uri, run, kMembers, "openefs"};
+  return {name, method, uri, run, kMembers, service};
 }
+
+constexpr char kNewSnapshot[] = "FileSystemId! Name RetainMinutes ClientToken";
+constexpr char kAnySnapshot[] = "FileSystemId! SnapshotId";
+constexpr char kNamedSnapshot[] = "FileSystemId! SnapshotId!";
+constexpr char kSnapshotPolicy[] = "FileSystemId! Schedules SnapshotDirectory";
+constexpr char kToSource[] = "PeerRequest! FileSystemId!";
+constexpr char kToDestination[] = "PeerRequest! FileSystemId AvailabilityZoneName KmsKeyId";
+
+constexpr char kSnapshotsUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots";
+constexpr char kSnapshotPolicyUri[] =
+    "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshot-policy";
 
 }  // namespace
 
@@ -57,6 +70,21 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",
                                                           kGroupMembersUri),
+      Action<api::CreateSnapshot, kNewSnapshot>("CreateSnapshot", "POST", kSnapshotsUri),
+      Action<api::DescribeSnapshots, kAnySnapshot>("DescribeSnapshots", "GET", kSnapshotsUri),
+      Action<api::DeleteSnapshot, kNamedSnapshot>(
+          "DeleteSnapshot", "DELETE",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}"),
+      Action<api::DescribeSnapshotPolicy, kOneFileSystem>("DescribeSnapshotPolicy", "GET",
+                                                          kSnapshotPolicyUri),
+      Action<api::PutSnapshotPolicy, kSnapshotPolicy>("PutSnapshotPolicy", "PUT",
+                                                      kSnapshotPolicyUri),
+      Action<api::ReplicationRead, kToSource>("ReplicationRead", "POST", kReplicationReadUri,
+                                              "elasticfilesystem"),
+      Action<api::ReplicationWrite, kToDestination>("ReplicationWrite", "POST",
+                                                    kReplicationWriteUri, "elasticfilesystem"),
+      Action<api::SyncReplication, kOneFileSystem>(
+          "SyncReplication", "POST", "/openefs/2026-12-01/file-systems/{FileSystemId}/sync"),
       Action<api::UpdateAccessPointLimits, kAccessPointLimits>(
           "UpdateAccessPointLimits", "PUT",
           "/openefs/2026-12-01/access-points/{AccessPointId}/limits"),

@@ -19,6 +19,15 @@ ApiResult PutSecurityGroupMembers(const efs::Call& call);
 ApiResult UpdateAccessPointLimits(const efs::Call& call);
 ApiResult UpdateFileSystemLimits(const efs::Call& call);
 
+ApiResult CreateSnapshot(const efs::Call& call);
+ApiResult DeleteSnapshot(const efs::Call& call);
+ApiResult DescribeSnapshotPolicy(const efs::Call& call);
+ApiResult DescribeSnapshots(const efs::Call& call);
+ApiResult PutSnapshotPolicy(const efs::Call& call);
+ApiResult SyncReplication(const efs::Call& call);
+ApiResult ReplicationRead(const efs::Call& call);
+ApiResult ReplicationWrite(const efs::Call& call);
+
 // Hosts, disks and the load of all accounts together are shown to the account of the cluster's
 // administrators only: the one whose keys `openefs access` makes unless it is told another.
 bool IsAdministrator(const Caller& caller);

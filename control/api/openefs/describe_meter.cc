@@ -51,6 +51,7 @@ json::object DescribeThroughput(const ThroughputOutlook& outlook) {
 
 json::object DescribeStorage(const pb::MeterResult& meter) {
   return {{"Classes", DescribeStorageClasses(meter.usage())},
+          {"SnapshotBytes", meter.usage().snapshot_bytes()},
           {"MovingFiles", meter.usage().moving_files()},
           {"OverdueHours", meter.overdue_minutes() / 60},
           {"UnindexedObjects", meter.unindexed_inodes()}};

@@ -19,6 +19,7 @@ ApiResult GetCaller(const efs::Call& call) {
       {"CanEncrypt", call.services.root_key != nullptr},
       {"Administrator", IsAdministrator(call.caller)},
       {"Region", network.region},
+      {"VpcId", network.vpc},
       {"NfsPort", network.nfs_port},
       {"AvailabilityZones", std::move(zones)}};
   // It can't be deleted, and has addresses besides its mount targets.

@@ -167,6 +167,9 @@ Protocol ProtocolOf(const HttpRequest& request) {
 }
 
 HttpResponse RenderReply(Protocol protocol, const ApiReply& reply) {
+  if (!reply.binary.empty()) {
+    return {reply.status, {{"Content-Type", "application/octet-stream"}}, reply.binary};
+  }
   if (!reply.body || reply.status == 204) return {reply.status, {}, ""};
   if (protocol == Protocol::kCbor) {
     return {reply.status,

@@ -1,0 +1,58 @@
+// `openefs snapshot create`: takes a snapshot of a file system.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "cli/connection/efs_command.h"
+#include "cli/input/command.h"
+#include "cli/input/minutes.h"
+#include "cli/input/not_empty.h"
+#include "cli/output/safe_printf.h"
+
+namespace openefs::cli {
+namespace {
+
+struct SnapshotCreateOptions : EfsOptions {
+  std::string file_system;
+  std::string name;
+  std::string keep;
+};
+
+absl::Status RunSnapshotCreate(EfsCalls& calls, const SnapshotCreateOptions& options) {
+  const auto id = calls.FindFileSystem(options.file_system);
+  if (!id.ok()) return id.status();
+  boost::json::object members = {{"FileSystemId", *id}};
+  if (!options.name.empty()) members["Name"] = options.name;
+  if (!options.keep.empty()) {
+    const auto minutes = ParseMinutes(options.keep);
+    if (!minutes.ok()) return minutes.status();
+    members["RetainMinutes"] = *minutes;
+  }
+  const auto snapshot = calls.Call("CreateSnapshot", members);
+  if (!snapshot.ok()) return snapshot.status();
+  if (options.json) {
+    PrintJson(*snapshot);
+  } else {
+    SafePrintf("%s is available as .snapshot/%s\n", TextOf(*snapshot, "SnapshotId"),
+               TextOf(*snapshot, "Name"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code) {
+  auto options = std::make_shared<SnapshotCreateOptions>();
+  CLI::App* create = snapshot.add_subcommand("create", "Take a snapshot of a file system");
+  create->add_option("file-system", options->file_system, "Id or name")->required();
+  create->add_option("name", options->name, "Its name under .snapshot; default: manual-TIME")
+      ->check(NotEmpty);
+  create->add_option("--keep", options->keep, "Delete it after this time, such as 12h or 30d")
+      ->check(NotEmpty);
+  AddEfsOptions(*create, options.get());
+  create->callback([options, exit_code] {
+    *exit_code = RunEfsCommand(*options,
+                               [&](EfsCalls& calls) { return RunSnapshotCreate(calls, *options); });
+  });
+}
+
+}  // namespace openefs::cli

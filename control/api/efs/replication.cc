@@ -1,0 +1,197 @@
+#include "control/api/efs/replication.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/policy/arn.h"
+#include "common/text.h"
+#include "control/api/efs/actions.h"
+#include "control/api/efs/errors.h"
+#include "control/api/efs/resources.h"
+#include "control/groups/group_choice.h"
+#include "control/groups/snapshot_coordinator.h"
+#include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
+#include "control/replication/lag.h"
+#include "control/replication/peer_client.h"
+#include "control/resources/metadata_error.h"
+#include "control/transfer/restore.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control::efs {
+namespace {
+
+// Terraform gives up at the first ERROR, so a passing fault only shows in StatusMessage.
+constexpr uint64_t kErrorStatusAfterMs = 300'000;
+
+std::optional<ApiError> ClaimDestination(const Call& call, const Input& asked, uint32_t shards) {
+  const std::string id = asked.Text("FileSystemId");
+  auto file_system = FindFileSystem(call, id);
+  if (!file_system) return FileSystemNotFound(id);
+  if (auto error = CheckReplicable(call, *file_system)) return error;
+  if (!file_system->overwrite_allowed()) {
+    return InvalidReplication("Replication would overwrite '" + id +
+                              "': disable its overwrite protection first.");
+  }
+  if (file_system->shards() != shards) {
+    return InvalidReplication(
+        absl::StrCat("The source has ", std::max(shards, 1u), " shards and the destination ",
+                     std::max(file_system->shards(), 1u), "; they must match."));
+  }
+  if (!call.records.FindText(RunningRestoreKey(file_system->account(), file_system->id()))
+           .empty()) {
+    return ApiError{409, "ConflictException", "'" + id + "' is being restored.", {}};
+  }
+  file_system->set_replication_destination(true);
+  Store(call, *file_system);
+  return std::nullopt;
+}
+
+std::optional<ApiError> CreateDestination(const Call& call, const Input& asked, uint32_t shards) {
+  boost::json::object members = {
+      {"CreationToken", "replica-" + call.fresh_id},
+      {"Encrypted", call.services.root_key != nullptr || !asked.Text("KmsKeyId").empty()},
+      {"KmsKeyId", asked.Text("KmsKeyId")},
+      {"AvailabilityZoneName", asked.Text("AvailabilityZoneName")},
+      {"Backup", false}};
+  if (shards != 0) {
+    members["PerformanceMode"] = "maxIO";
+    members["Tags"].emplace_array().push_back(
+        {{"Key", kShardsTag}, {"Value", std::to_string(shards)}});
+  }
+  const Input input(&members);
+  pb::EfsFileSystem file_system;
+  file_system.set_replication_destination(true);
+  return AddFileSystem({call.services, call.caller, input, call.records, call.fresh_id},
+                       &file_system);
+}
+
+boost::json::object DescribeSyncProgress(const pb::SyncStatus& status) {
+  const pb::SyncStatus::Progress& progress = status.progress();
+  boost::json::object description = {{"Running", status.syncing()},
+                                     {"Incremental", progress.incremental()},
+                                     {"Bytes", progress.bytes()},
+                                     {"Rows", progress.rows()}};
+  if (!status.syncing() || progress.estimated_bytes() <= progress.bytes()) return description;
+  description["EstimatedBytes"] = progress.estimated_bytes();
+  const uint64_t bytes_per_second = progress.bytes() / (progress.elapsed_ms() / 1'000 + 1);
+  if (bytes_per_second > 0)
+    description["SecondsLeft"] =
+        (progress.estimated_bytes() - progress.bytes()) / bytes_per_second + 1;
+  return description;
+}
+
+boost::json::object DescribeSyncStatus(const pb::EfsReplication& replication, uint64_t now_ms) {
+  const pb::SyncStatus& status = replication.status();
+  boost::json::object description;
+  description["Status"] = status.enabled() ? "ENABLED" : "ENABLING";
+  if (ElapsedSinceMs(status.working_ms(), now_ms) > kErrorStatusAfterMs) {
+    description["Status"] = "ERROR";
+    description["StatusMessage"] = "The destination has reported no progress for over 5 minutes.";
+  }
+  if (replication.deleting()) description["Status"] = "DELETING";
+  if (!status.error().empty()) description["StatusMessage"] = status.error();
+  if (!replication.role_arn().empty()) description["RoleArn"] = replication.role_arn();
+  if (const auto lag_ms = ReplicaLagMs(replication, now_ms)) {
+    description["LastReplicatedTimestamp"] = status.synced_ms() / 1'000;
+    // The remaining members are beyond EFS.
+    description["LastReplicatedMs"] = status.synced_ms();
+    description["TimeSinceLastSync"] = *lag_ms / 1'000;
+  }
+  description["Late"] = IsReplicaLate(replication, now_ms);
+  description["Sync"] = DescribeSyncProgress(status);
+  return description;
+}
+
+}  // namespace
+
+ApiError InvalidReplication(std::string message) {
+  return {400, "ValidationException", std::move(message), {}};
+}
+
+ApiError PeerError(const absl::Status& status, const std::string& advice) {
+  return BadRequest(ToValidUtf8(absl::StrCat(status.message(), advice)));
+}
+
+std::optional<ApiError> CheckReplicable(const Call& call, const pb::EfsFileSystem& file_system) {
+  if (file_system.state() != pb::EFS_AVAILABLE) return NotAvailable(file_system);
+  if (file_system.replication_source() || file_system.replication_destination()) {
+    return ApiError{
+        409,
+        "ConflictException",
+        "File system '" + file_system.id() + "' already has a replication configuration.",
+        {}};
+  }
+  const auto snapshots = SnapshotCoordinator(&call.services.metadata,
+                                             std::make_shared<StopSignal>(), file_system.fs_id())
+                             .List();
+  if (!snapshots.ok()) return ErrorOf(snapshots.status());
+  return std::nullopt;
+}
+
+std::variant<pb::EfsReplication, ApiError> ReplicationNamed(const Call& call,
+                                                            const std::string& id) {
+  auto replication = FindReplication(call.records, call.caller.account, IdOf(call, id));
+  if (replication) return *std::move(replication);
+  return FindFileSystem(call, id) ? ReplicationNotFound(id) : FileSystemNotFound(id);
+}
+
+std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, const Input& asked,
+                                                          const std::string& peer,
+                                                          const pb::PeerRequest::Prepare& source) {
+  const bool exists = asked.Has("FileSystemId");
+  if (auto error = exists ? ClaimDestination(call, asked, source.shards())
+                          : CreateDestination(call, asked, source.shards()))
+    return *error;
+  const auto now_ms = ClusterTimeMs(call.services.metadata);
+  if (!now_ms.ok()) return ErrorOf(now_ms.status());
+  pb::EfsReplication replication;
+  replication.set_id(call.services.random.Bytes(kReplicationIdBytes));
+  replication.set_account(call.caller.account);
+  replication.set_file_system(exists ? IdOf(call, asked.Text("FileSystemId"))
+                                     : "fs-" + call.fresh_id);
+  replication.set_peer(peer);
+  replication.set_other_account(source.from().account());
+  replication.set_other_file_system(source.source());
+  replication.set_created_ms(*now_ms);
+  replication.mutable_status()->set_working_ms(*now_ms);
+  replication.mutable_destination()->set_existed(exists);
+  StoreReplication(call.records, replication);
+  return replication;
+}
+
+absl::Status TellPeer(const Call& call, const pb::EfsReplication& replication,
+                      const pb::PeerRequest& request) {
+  const auto peer = PeerClient::Open(call.services.records, call.services.root_key,
+                                     replication.account(), replication.peer());
+  return peer.ok() ? (*peer)->Call(replication, request).status() : peer.status();
+}
+
+boost::json::object DescribeReplication(const Call& call, const pb::EfsReplication& replication,
+                                        uint64_t now_ms) {
+  struct Location {
+    std::string region;
+    std::string account;
+  };
+  Location from{call.services.network.region, replication.account()};
+  Location to{replication.peer().empty() ? from.region : replication.peer(),
+              replication.other_account()};
+  if (replication.has_destination()) std::swap(from, to);
+
+  boost::json::object destination = DescribeSyncStatus(replication, now_ms);
+  destination["FileSystemId"] = DestinationIdOf(replication);
+  destination["Region"] = to.region;
+  destination["OwnerId"] = to.account;
+  const std::string arn = policy::FileSystemArn(from.region, from.account, SourceIdOf(replication));
+  boost::json::object description = {{"SourceFileSystemId", SourceIdOf(replication)},
+                                     {"SourceFileSystemRegion", from.region},
+                                     {"SourceFileSystemOwnerId", from.account},
+                                     {"SourceFileSystemArn", arn},
+                                     {"OriginalSourceFileSystemArn", arn},
+                                     {"CreationTime", replication.created_ms() / 1'000}};
+  description["Destinations"].emplace_array().emplace_back(std::move(destination));
+  return description;
+}
+
+}  // namespace openefs::control::efs

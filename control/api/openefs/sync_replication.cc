@@ -1,0 +1,34 @@
+#include "control/api/efs/errors.h"
+#include "control/api/efs/replication.h"
+#include "control/api/openefs/actions.h"
+#include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
+#include "control/resources/metadata_error.h"
+
+namespace openefs::control::api {
+
+// Starts a sync ahead of the interval. The destination has all earlier writes once
+// LastReplicatedMs exceeds RequestedMs.
+ApiResult SyncReplication(const efs::Call& call) {
+  const auto found = efs::ReplicationNamed(call, call.input.Text("FileSystemId"));
+  if (const auto* error = std::get_if<ApiError>(&found)) return *error;
+  const auto& replication = std::get<pb::EfsReplication>(found);
+  const auto now_ms = ClusterTimeMs(call.services.metadata);
+  if (!now_ms.ok()) return ErrorOf(now_ms.status());
+  if (replication.has_source() && !replication.peer().empty()) {
+    pb::PeerRequest request;
+    request.set_sync_now(true);
+    if (const absl::Status told = efs::TellPeer(call, replication, request); !told.ok())
+      return efs::PeerError(told);
+  } else {
+    auto destination =
+        FindReplication(call.records, call.caller.account, DestinationIdOf(replication));
+    if (!destination || !destination->has_destination())
+      return efs::ReplicationNotFound(replication.file_system());
+    destination->mutable_destination()->set_requested_ms(*now_ms);
+    StoreReplication(call.records, *destination);
+  }
+  return efs::Reply(202, {{"RequestedMs", *now_ms}});
+}
+
+}  // namespace openefs::control::api
