@@ -121,8 +121,8 @@ class S3Store final : public ObjectStore {
   HttpRequest ListRequest(const std::string& prefix, const std::string& token) const {
     HttpRequest request;
     request.method = "GET";
-    request.target = absl::StrCat("/", bucket_, "?list-type=2&max-keys=", options_.page_size,
-                                  "&prefix=", PercentEncode(prefix_ + prefix));
+    request.target =
+        absl::StrCat("/", bucket_, "?list-type=2&prefix=", PercentEncode(prefix_ + prefix));
     if (!token.empty()) request.target += "&continuation-token=" + PercentEncode(token);
     return request;
   }

@@ -21,7 +21,6 @@ struct S3Options {
   std::optional<Credentials> credentials;  // none: the role of this machine or container
   std::string ca_pem = {};
   int64_t first_backoff_ms = 200;  // doubles with each retry
-  int page_size = 1'000;
 };
 
 // INVALID_ARGUMENT names a malformed option. Sends no request.
