@@ -46,7 +46,7 @@ absl::Status BackupQueueRunner::Serve(JobContext& context, Draft& draft,
     // The first error after a long shutdown is no reason to give up.
     const bool is_stuck =
         !job.record().message().empty() && *now_ms > queue->progress_ms() + kBackupDayMs;
-    const bool retry = IsRetryableBackupError(step) && !is_stuck;
+    const bool retry = (IsRetryableBackupError(step) || absl::IsAborted(step)) && !is_stuck;
     OPENEFS_RETURN_IF_ERROR(job.SaveOutcome(retry ? job.record().state() : pb::BackupJob::FAILED,
                                             std::string(step.message())));
   }

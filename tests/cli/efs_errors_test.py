@@ -96,7 +96,8 @@ class ErrorsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # 32 addresses: three for the mount targets of each zone.
-        cls.dev = dev.Dev("--api-limits", f"file_systems={MOST_FILE_SYSTEMS},access_points=1", "--subnet", "127.201.0.0/27")
+        cls.dev = dev.Dev("--api-limits", f"file_systems={MOST_FILE_SYSTEMS},access_points=1", "--subnet", "127.201.0.0/27",
+                          "--no-backup-store")
         cls.efs = cls.dev.client("efs")
         cls.ec2 = cls.dev.client("ec2")
         cls.model = cls.efs.meta.service_model

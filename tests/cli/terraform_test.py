@@ -56,7 +56,7 @@ class TerraformTest(unittest.TestCase):
         for address in addresses:
             self.assertEqual(dev.nfs_null(address, self.dev.nfs_port), 0)
         changed = self.terraform("apply", "-auto-approve", "-input=false")
-        self.assertIn("0 added, 3 changed, 0 destroyed", changed.stdout, changed.stderr)
+        self.assertIn("0 added, 5 changed, 0 destroyed", changed.stdout, changed.stderr)
         # 0: nothing to change, 2: something.
         planned = self.terraform("plan", "-detailed-exitcode", "-input=false")
         self.assertEqual(planned.returncode, 0, planned.stdout + planned.stderr)

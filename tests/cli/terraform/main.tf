@@ -17,6 +17,8 @@ provider "aws" {
     kms = var.endpoint
     ec2 = var.endpoint
     sts = var.endpoint
+
+    backup = var.endpoint
   }
 }
 
@@ -131,7 +133,52 @@ resource "aws_efs_access_point" "app" {
 
 resource "aws_efs_backup_policy" "web" {
   file_system_id = aws_efs_file_system.web.id
-  backup_policy { status = "DISABLED" }
+  backup_policy { status = "ENABLED" }
+}
+
+resource "aws_backup_vault" "web" {
+  name          = "web"
+  kms_key_arn   = aws_kms_key.web.arn
+  force_destroy = true
+  tags          = { "Revision${var.revision}" = "yes" }
+}
+
+resource "aws_backup_plan" "web" {
+  name = "web"
+  rule {
+    rule_name         = "defaults"
+    target_vault_name = aws_backup_vault.web.name
+  }
+  rule {
+    rule_name                    = "monthly"
+    target_vault_name            = aws_backup_vault.web.name
+    schedule                     = "cron(0 ${var.revision} L * ? *)"
+    schedule_expression_timezone = "Europe/Berlin"
+    recovery_point_tags          = { Kind = "monthly" }
+    lifecycle {
+      cold_storage_after = 30
+      delete_after       = 365
+    }
+  }
+}
+
+# Its condition matches nothing, so that no backup runs during the test.
+resource "aws_backup_selection" "web" {
+  name         = "web"
+  plan_id      = aws_backup_plan.web.id
+  iam_role_arn = "arn:aws:iam::000000000000:role/backup"
+  resources    = [aws_efs_file_system.web.arn]
+  selection_tag {
+    type  = "STRINGEQUALS"
+    key   = "Backup"
+    value = "yes"
+  }
+  condition {
+    string_like {
+      key   = "aws:ResourceTag/Stage"
+      value = "prod*"
+    }
+  }
 }
 
 resource "aws_efs_file_system_policy" "web" {

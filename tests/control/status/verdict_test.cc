@@ -115,6 +115,12 @@ struct VerdictCase {
 constexpr VerdictCase kVerdictCases[] = {
     {"full redundancy", "healthy, safe", "", [](Scene&) {}},
     {"full redundancy", "healthy, safe", "", [](Scene& s) { s.backlog.blobs = 9; }},
+    {"no backup store", "healthy, safe", "set-store",
+     [](Scene& s) { s.backups.lacks_store = true; }},
+    {"failed backup", "healthy, safe", "backup jobs",
+     [](Scene& s) { s.backups.failed.file_systems = 1; }},
+    {"late backup", "healthy, safe", "backup jobs",
+     [](Scene& s) { s.backups.late.file_systems = 1; }},
     {"no backup", "healthy, safe", "backup-keys", [](Scene& s) { s.root_key.encrypts = true; }},
     {"on one host", "healthy, at risk", "", [](Scene& s) { s.MoveToOneHost(); }},
     {"needs 2 more hosts", "unavailable, safe", "token create",

@@ -79,7 +79,7 @@ TEST_CASE("a policy that would not do what it says is refused") {
   efs.Ok("PutFileSystemPolicy", put(nobody, /*bypass=*/true));
 }
 
-TEST_CASE("backups are off") {
+TEST_CASE("backups are off without a store") {
   EfsFixture efs;
   const std::string id = efs.CreateFileSystem("one");
   const json::object off = {{"BackupPolicy", {{"Status", "DISABLED"}}}};
