@@ -28,6 +28,22 @@ groups:
           summary: "Cluster: degraded. Data: at risk, one more failure can lose it"
           what_to_do: "Run openefs cluster status: it names the cause and the next command"
 
+      - alert: OpenefsBackupFailed
+        expr: max(openefs_backups_failed) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last backup of {{ $value }} file systems failed"
+          what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
+
+      - alert: OpenefsBackupLate
+        expr: max(openefs_backups_late) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Backups of {{ $value }} file systems have made no progress for an hour"
+          what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
+
       - alert: OpenefsHealthUnknown
         expr: absent(openefs_cluster_health)
         for: 5m

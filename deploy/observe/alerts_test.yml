@@ -3,6 +3,29 @@ rule_files: [alerts.yml]
 evaluation_interval: 15s
 
 tests:
+  - name: backups fail or stall
+    interval: 1m
+    input_series:
+      - {series: 'openefs_backups_failed{instance="c1"}', values: '0x9 2x19'}
+      - {series: 'openefs_backups_late{instance="c1"}', values: '0x9 2x19'}
+    alert_rule_test:
+      - {alertname: OpenefsBackupFailed, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsBackupFailed
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "The last backup of 2 file systems failed"
+              what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
+      - {alertname: OpenefsBackupLate, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsBackupLate
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Backups of 2 file systems have made no progress for an hour"
+              what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
+
   - name: a quiet cluster is silent
     interval: 15s
     input_series:
