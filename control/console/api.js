@@ -1,9 +1,10 @@
 // The API as this page calls it: signed like the requests of any other client.
-import { authorization, encodeQuery, timeText } from './signature.js';
+import { authorization, encode, encodeQuery, timeText } from './signature.js';
 
 const SERVICE = 'elasticfilesystem';
 const EFS = '/2015-02-01';
 const OWN = '/openefs/2026-12-01';
+const BACKUP = { service: 'backup' };
 const EC2 = { service: 'ec2', fields: { 'content-type': 'application/x-www-form-urlencoded' } };
 const METRIC_DATA = {
   service: 'monitoring',
@@ -215,4 +216,71 @@ export class Api {
     (await this.#ask('GET', `${OWN}/security-groups/${id}/members`, {})).Members;
   setGroupMembers = (id, members) =>
     this.#change('PUT', `${OWN}/security-groups/${id}/members`, { Members: members });
+
+  snapshots = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/snapshots`, {});
+  createSnapshot = (id, members) =>
+    this.#change('POST', `${OWN}/file-systems/${id}/snapshots`, members);
+  deleteSnapshot = (id, snapshot) =>
+    this.#change('DELETE', `${OWN}/file-systems/${id}/snapshots/${snapshot}`);
+  snapshotPolicy = (id) => this.#ask('GET', `${OWN}/file-systems/${id}/snapshot-policy`, {});
+  putSnapshotPolicy = (id, members) =>
+    this.#change('PUT', `${OWN}/file-systems/${id}/snapshot-policy`, members);
+  snapshotRestore = (id) =>
+    this.#ask('GET', `${OWN}/file-systems/${id}/restore`, {}).catch(nullIf('RestoreNotFound'));
+  restoreSnapshot = (id, members) =>
+    this.#change('POST', `${OWN}/file-systems/${id}/restore`, members);
+
+  async #backupList(path, items) {
+    const all = [];
+    for (let next = {}; next; ) {
+      const answer = await this.#ask('GET', path, next, '', BACKUP);
+      all.push(...answer[items]);
+      next = answer.NextToken && { nextToken: answer.NextToken };
+    }
+    return all;
+  }
+  protectedResources = () => this.#backupList('/resources', 'Results');
+  recoveryPoints = (id) => this.#backupList(`/resources/${id}/recovery-points`, 'RecoveryPoints');
+  // The newest of the account.
+  backupJobs = async () => (await this.#ask('GET', '/backup-jobs', {}, '', BACKUP)).BackupJobs;
+  restoreJobs = async () => (await this.#ask('GET', '/restore-jobs', {}, '', BACKUP)).RestoreJobs;
+  startBackup = (members) => this.#change('PUT', '/backup-jobs', members, BACKUP);
+  startRestore = (members) => this.#change('PUT', '/restore-jobs', members, BACKUP);
+  deleteRecoveryPoint({ BackupVaultName: vault, RecoveryPointArn: arn }) {
+    const path = `/backup-vaults/${encode(vault)}/recovery-points/${encode(arn)}`;
+    return this.#change('DELETE', path, '', BACKUP);
+  }
+  async hasDailyBackups(id) {
+    const path = `${EFS}/file-systems/${id}/backup-policy`;
+    const answer = await this.#ask('GET', path, {}).catch(nullIf('PolicyNotFound'));
+    return answer?.BackupPolicy.Status === 'ENABLED';
+  }
+  setDailyBackups = (id, on) =>
+    this.#change('PUT', `${EFS}/file-systems/${id}/backup-policy`, {
+      BackupPolicy: { Status: on ? 'ENABLED' : 'DISABLED' },
+    });
+
+  replication = (id) =>
+    this.#ask('GET', `${EFS}/file-systems/replication-configurations`, { FileSystemId: id }).then(
+      (answer) => answer.Replications[0],
+      nullIf('ReplicationNotFound'),
+    );
+  createReplication = (id, destination) =>
+    this.#change('POST', `${EFS}/file-systems/${id}/replication-configuration`, {
+      Destinations: [destination],
+    });
+  deleteReplication = (id, localOnly) =>
+    this.#change('DELETE', `${EFS}/file-systems/${id}/replication-configuration`, '', {
+      query: localOnly ? { deletionMode: 'LOCAL_CONFIGURATION_ONLY' } : {},
+    });
+  setOverwriteProtection = (id, on) =>
+    this.#change('PUT', `${EFS}/file-systems/${id}/protection`, {
+      ReplicationOverwriteProtection: on ? 'ENABLED' : 'DISABLED',
+    });
+
+  quotas = (id, token) =>
+    this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, token ? { NextToken: token } : {});
+  putQuota = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/quotas`, members);
+  deleteQuota = (id, quota) =>
+    this.#change('DELETE', `${OWN}/file-systems/${id}/quotas`, '', { query: { QuotaId: quota } });
 }

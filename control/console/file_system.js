@@ -1,5 +1,6 @@
 // One file system: how to mount it, its throughput, storage and access points, and its clients.
 import { AccessPoints } from './access_points.js';
+import { Backups } from './backups.js';
 import { Clients } from './clients.js';
 import { bytes, day, several } from './format.js';
 import { knownClients, nameOf } from './file_systems.js';
@@ -8,7 +9,10 @@ import { useLive } from './live.js';
 import { MountTargets } from './mount_targets.js';
 import { Copyable, Field, FormDialog, LifeCycle, Problem } from './parts.js';
 import { Policy } from './policy.js';
+import { Quotas } from './quotas.js';
+import { Replication } from './replication.js';
 import { SecurityGroups } from './security_groups.js';
+import { Snapshots } from './snapshots.js';
 import { Storage } from './storage.js';
 import { Tags } from './tags.js';
 import { CreditWarning, ThrottlingWarning, Throughput } from './throughput.js';
@@ -40,7 +44,7 @@ function DeleteDialog({ api, fileSystem, clients, close }) {
       close=${close}
     >
       <p>
-        All its files go, with its addresses and access points. This can't be undone.
+        All its files go, with its snapshots, addresses and access points. This can't be undone.
         ${' '}${losers && html`<strong>${losers} mounted it and will lose it.</strong>`}
       </p>
       <${Field}
@@ -58,6 +62,7 @@ function DeleteDialog({ api, fileSystem, clients, close }) {
 function Facts({ fileSystem }) {
   const { SizeInBytes: size, AvailabilityZoneName: zone } = fileSystem;
   const key = fileSystem.KmsKeyId ?? fileSystem.DefaultKmsKeyId;
+  const isReplica = fileSystem.FileSystemProtection.ReplicationOverwriteProtection === 'REPLICATING';
   return html`
     <div class="facts">
       <${LifeCycle} state=${fileSystem.LifeCycleState} />
@@ -65,6 +70,7 @@ function Facts({ fileSystem }) {
       ${size.Timestamp && html`<span>${bytes(size.Value)}</span>`}
       <span>${zone ? `One Zone, in ${zone}` : 'Regional'}</span>
       ${fileSystem.PerformanceMode === 'maxIO' && html`<span>Max I/O</span>`}
+      ${isReplica && html`<span>read-only replica</span>`}
       <span>created ${day(fileSystem.CreationTime)}</span>
       <span title=${key}>${key ? 'encrypted' : 'in clear'}</span>
     </div>
@@ -115,6 +121,10 @@ function Overview({ seen, meterError, ...common }) {
 const TABS = [
   { path: '', label: 'Overview', page: Overview },
   { path: 'history', label: 'History', page: History },
+  { path: 'snapshots', label: 'Snapshots', page: Snapshots },
+  { path: 'backups', label: 'Backups', page: Backups },
+  { path: 'replication', label: 'Replication', page: Replication },
+  { path: 'quotas', label: 'Quotas', page: Quotas },
   { path: 'policy', label: 'Policy', page: Policy },
   { path: 'security-groups', label: 'Security groups', page: SecurityGroups },
   { path: 'tags', label: 'Tags', page: Tags },

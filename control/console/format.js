@@ -47,3 +47,8 @@ export function day(seconds) {
 export function dateAndTime(seconds) {
   return new Date(seconds * 1000).toLocaleString('en', { dateStyle: 'medium', timeStyle: 'short' });
 }
+
+/** Of a running job: "40%, 3 min left". */
+export function progress({ PercentDone: percent, SecondsLeft: seconds }) {
+  return `${Math.floor(percent)}%${seconds ? `, ${duration(seconds)} left` : ''}`;
+}

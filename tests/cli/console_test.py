@@ -154,6 +154,64 @@ class ConsoleTest(unittest.TestCase):
         self.see("peak 368 KiB", ".graphs")
         self.assert_quiet()
 
+    def test_snapshots(self):
+        _, target = self.open_new("rewound", "Snapshots")
+        with self.mount(target) as client:
+            self.assertEqual(client.write(b"file", b"old"), nfs.OK)
+            self.fill_in("Take snapshot", "first")
+            self.assertEqual(client.write(b"file", b"new"), nfs.OK)
+            self.fill_in("Restore first")
+            self.see("To undo that, restore before-restore")
+            self.assertEqual(client.read(b"file", 3), b"old")
+        self.fill_in("Delete first")
+        self.gone("first")
+        self.fill_in("Set schedule")
+        self.see("24 snapshots")
+        self.fill_in("Remove the schedule hourly")
+        self.see("No schedules")
+
+    def test_backups_outlive_their_file_system(self):
+        _, target = self.open_new("archived", "Backups")
+        with self.mount(target) as client:
+            self.assertEqual(client.write(b"file", bytes(2048)), nfs.OK)
+        self.fill_in("Back up now")
+        self.see("2.0 KiB", "[aria-label='Recovery points']")
+        self.assertEqual(self.dev.run("fs", "delete", "archived", "--mounted").returncode, 0)
+        self.click("//nav[@aria-label='Pages']/a[.='Backups']")
+        self.click("//a[.='archived']")
+        self.fill_in("Restore")
+        self.see(":/", "[aria-label='Recent jobs'] a")
+        self.fill_in("Delete")
+        self.see("No recovery points")
+        self.click("//section[@aria-label='Recent jobs']//a")
+        self.open_tab("Backups")
+        self.fill_in("Turn on daily backups")
+        self.see("Daily backups are on")
+
+    def test_replication(self):
+        self.open_new("mirrored", "Replication")
+        self.fill_in("Replicate")
+        self.see("ago)", "[data-label='Last sync']")
+        self.click("//td[@data-label='Destination']/a")
+        self.see("read-only replica")
+        self.fill_in("End or fail over")
+        self.gone("read-only replica")
+        self.see("Not replicated")
+
+    def test_quotas(self):
+        _, target = self.open_new("rationed", "Quotas")
+        self.fill_in("Set quota", "", "/", "1.5", "2")
+        self.see("of 1.5 GiB")
+        self.see("active")
+        with self.mount(target) as client:
+            self.assertEqual([client.write(name, b"x") for name in (b"a", b"b")], [nfs.OK, 69])  # NFS4ERR_DQUOT
+        self.see("2 of 2")
+        self.fill_in("Edit the quota of the file system", "", "5")
+        self.see("2 of 5")
+        self.fill_in("Delete the quota of the file system")
+        self.see("No quotas")
+        self.assert_quiet()
+
     def test_tags(self):
         made, _ = self.open_new("tagged", "Tags")
         self.fill_in("Add tag", "cost centre+ä", "a/b")

@@ -1,0 +1,115 @@
+// The replication that a file system is the source or the destination of.
+import { bytes, dateAndTime, duration } from './format.js';
+import { useLive } from './live.js';
+import {
+  Checkbox,
+  ConfirmButton,
+  DialogButton,
+  Field,
+  FormDialog,
+  Problem,
+  Section,
+  State,
+  Table,
+} from './parts.js';
+import { html, useState } from './vendor/preact.js';
+
+const REFRESH_MS = 3000;
+const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'bad' };
+
+function CreateDialog({ api, caller, id, reload, close }) {
+  const [region, setRegion] = useState(caller.Region);
+  const [existing, setExisting] = useState('');
+  const destination = { Region: region.trim(), FileSystemId: existing.trim() || undefined };
+  const submit = () => api.createReplication(id, destination).then(reload);
+  return html`
+    <${FormDialog} title="Replicate this file system" action="Start" ...${{ submit, close }}>
+      <${Field}
+        label="Region"
+        id="region"
+        value=${region}
+        change=${setRegion}
+        hint="That of this cluster, or of a peer from openefs cluster peer add."
+      />
+      <${Field}
+        label="Destination id"
+        id="destination"
+        value=${existing}
+        change=${setExisting}
+        hint="Empty: a new file system. The files of an existing one are replaced."
+      />
+    <//>
+  `;
+}
+
+function FailoverDialog({ api, replication, reload, close }) {
+  const [localOnly, setLocalOnly] = useState(false);
+  const { SourceFileSystemId: source, Destinations: destinations } = replication;
+  const submit = () => api.deleteReplication(source, localOnly).then(reload);
+  const hasPeer = destinations[0].Region !== replication.SourceFileSystemRegion;
+  const label = 'The other cluster is unreachable: end it here only';
+  return html`
+    <${FormDialog} title="End the replication?" action="End" dangerous ...${{ submit, close }}>
+      <p>The destination becomes writable, without what was written after its last sync.</p>
+      ${hasPeer && html`<${Checkbox} label=${label} checked=${localOnly} change=${setLocalOnly} />`}
+    <//>
+  `;
+}
+
+function stateOf({ Status: status, Late: late, Sync: sync }) {
+  const left = sync.SecondsLeft ? `, ${duration(sync.SecondsLeft)} left` : '';
+  return html`
+    <${State} tone=${late ? 'bad' : TONES[status]}>${status.toLowerCase()}${late && ', late'}<//>
+    ${sync.Running && html`<div class="note">${bytes(sync.Bytes)} copied${left}</div>`}
+  `;
+}
+
+const syncedText = ({ LastReplicatedTimestamp: time, TimeSinceLastSync: lag }) =>
+  time ? `${dateAndTime(time)} (${duration(lag)} ago)` : 'not yet';
+
+function Configuration({ caller, replication }) {
+  const link = (id, region) =>
+    region === caller.Region
+      ? html`<a href="#/file-systems/${id}/replication">${id}</a>`
+      : `${id} in ${region}`;
+  const columns = [
+    ['Source', () => link(replication.SourceFileSystemId, replication.SourceFileSystemRegion)],
+    ['Destination', (destination) => link(destination.FileSystemId, destination.Region)],
+    ['State', stateOf],
+    ['Last sync', syncedText],
+  ];
+  const [{ StatusMessage: message }] = replication.Destinations;
+  return html`
+    <${Problem} error=${message && { message }} />
+    <${Table} ...${{ columns, rows: replication.Destinations, keyOf: (one) => one.FileSystemId }} />
+  `;
+}
+
+function Protection({ api, id, fileSystem, reload }) {
+  const on = fileSystem.FileSystemProtection.ReplicationOverwriteProtection !== 'DISABLED';
+  const submit = () => api.setOverwriteProtection(id, !on).then(reload);
+  const label = on ? 'Turn off' : 'Turn on';
+  return html`<div class="facts">
+    Not replicated. Overwrite protection is ${on ? 'on' : 'off'}.
+    <${ConfirmButton} about="overwrite protection" dangerous=${on} ...${{ label, submit }}>
+      <p>Without it, a replication such as a failback can replace this file system's files.</p>
+    <//>
+  </div>`;
+}
+
+export function Replication(properties) {
+  const { api, id } = properties;
+  const load = () => api.replication(id);
+  const { data: replication, error, reload } = useLive(load, () => REFRESH_MS, [api, id]);
+  if (replication === undefined) return html`<${Problem} error=${error} />`;
+  const common = { ...properties, replication, reload };
+  const action = replication
+    ? { key: 'end', label: 'End or fail over', dialog: FailoverDialog }
+    : { key: 'start', label: 'Replicate', dialog: CreateDialog };
+  return html`
+    <${Section} title="Replication" actions=${html`<${DialogButton} ...${common} ...${action} />`}>
+      <${Problem} error=${error} />
+      <${replication ? Configuration : Protection} ...${properties} replication=${replication} />
+    <//>
+  `;
+}
