@@ -34,6 +34,11 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kPurgeFileSystem:
     case pb::Operation::kRecordIo:  // its sequence number finds the repeat
     case pb::Operation::kNoteAccess:
+    case pb::Operation::kPutQuota:  // FS_NOT_SAME
+    case pb::Operation::kSyncQuota:
+    case pb::Operation::kLendQuota:
+    case pb::Operation::kCountOwners:
+    case pb::Operation::kLabelTree:
     case pb::Operation::kApplyLifecycle:
     case pb::Operation::kBeginMigration:  // FS_EXIST or FS_NOT_SAME
     case pb::Operation::kAdvanceMigration:

@@ -4,6 +4,7 @@
 
 #include "metadata/fsck/blob_table.h"
 #include "metadata/fsck/namespace_check.h"
+#include "metadata/fsck/quota_check.h"
 #include "metadata/fsck/reporter.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/fsck/snapshot_check.h"
@@ -111,6 +112,7 @@ CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options) 
     CheckStateOwners(snapshot, &reporter);
     CheckDelegations(snapshot, file_systems, &reporter);
   }
+  for (const FileSystemId fs : file_systems) CheckQuotaRows(snapshot, fs, &reporter);
   CheckMergeQueue(snapshot, &reporter);
   CheckKeptOrphans(snapshot, &reporter);
   CheckCluster(snapshot, &reporter);

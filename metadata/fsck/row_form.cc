@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "metadata/kv/transaction.h"
+#include "metadata/schema/quotas.h"
 #include "metadata/schema/range_counts.h"
 #include "metadata/schema/versions.h"
 #include "metadata/state/cluster_table.h"
@@ -67,6 +68,11 @@ constexpr RowForm kForms[] = {
     {KeyTag::kVersion, false, kMinVersionedBytes + kVersionSuffixBytes,
      kMaxVersionedBytes + kVersionSuffixBytes, IsVersion},
     {KeyTag::kChanged, false, 8 + kMinVersionedBytes, 8 + kMaxVersionedBytes, IsEmpty},
+    {KeyTag::kQuota, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaRecord>},
+    {KeyTag::kQuotaUsage, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaAccount>},
+    {KeyTag::kQuotaLedger, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaLedger>},
+    {KeyTag::kQuotaHead, false, 0, 0, Parses<pb::QuotaHead>},
+    {KeyTag::kUnlabelled, false, 16, 16, IsEmpty},
     {KeyTag::kLifecycle, false, 0, 0, Parses<pb::LifecycleRecord>},
     {KeyTag::kIdleFile, false, 17, 17, IsEmpty},
     {KeyTag::kMeter, false, 0, 0, Parses<pb::MeterRecord>},

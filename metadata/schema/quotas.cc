@@ -83,6 +83,7 @@ pb::QuotaRecord LoadQuota(const Transaction& txn, FileSystemId fs, const pb::Quo
 void StoreQuota(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
                 const pb::QuotaRecord& record) {
   const bool exists = record.version() != 0;
+  const bool existed = txn.Contains(QuotaKey(fs, KeyTag::kQuota, id));
   if (exists) {
     PutVersioned(txn, QuotaKey(fs, KeyTag::kQuota, id), record.SerializeAsString());
   } else {
@@ -92,7 +93,8 @@ void StoreQuota(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
   }
   pb::QuotaHead head = LoadQuotaHead(txn, fs);
   head.set_revision(std::max(head.revision(), record.version()));
-  if (id.kind() == pb::QuotaId::FILE_SYSTEM && head.has_file_system_quota() != exists) {
+  if (exists != existed) head.set_quotas(exists ? head.quotas() + 1 : head.quotas() - 1);
+  if (exists != existed && id.kind() == pb::QuotaId::FILE_SYSTEM) {
     head.set_has_file_system_quota(exists);
     SetFileSystemAccount(txn, fs, exists);
   }

@@ -37,6 +37,12 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kDelegReturn:
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
+    case pb::Operation::kPutQuota:
+    case pb::Operation::kSyncQuota:
+    case pb::Operation::kLendQuota:
+    case pb::Operation::kCountOwners:
+    case pb::Operation::kLabelTree:
+    case pb::Operation::kLabelInode:
     case pb::Operation::kApplyLifecycle:
     case pb::Operation::kFenceLeg:
     case pb::Operation::kAdmitGuest:

@@ -84,6 +84,9 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kShareThroughput:
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
+    case pb::Operation::kReadQuotas:
+    case pb::Operation::kSyncQuota:
+    case pb::Operation::kLendQuota:
     case pb::Operation::kFindLeg:
     case pb::Operation::kFenceLeg:
     case pb::Operation::kEndLeg:

@@ -49,7 +49,7 @@ pb::QuotaShortfall ShortfallOf(const OperationContext& context) {
 }
 
 void AcceptQuotaGrant(OperationContext& context, const pb::QuotaGrant& grant) {
-  if (LoadQuotaHead(context.txn, context.fs_id).revision() == 0) return;
+  if (grant.shard() != ShardNumber(context.fs_id)) return;
   const pb::QuotaRecord record = LoadQuota(context.txn, context.fs_id, grant.id());
   if (record.version() != grant.version()) return;
   // An unlogged update could overwrite what the entries in flight charge to the account.

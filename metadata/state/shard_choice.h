@@ -17,7 +17,8 @@ inline bool IsOfMinorTwo(const pb::Operation& operation) {
 
 // Whether it is about files, opens, clients or sessions, and not the cluster's own work.
 inline bool IsOfClients(const pb::Operation& operation) {
-  return operation.kind_case() < pb::Operation::kCreateFileSystem || IsOfMinorTwo(operation);
+  return operation.kind_case() < pb::Operation::kCreateFileSystem || operation.has_label_inode() ||
+         IsOfMinorTwo(operation);
 }
 
 // Whether the segment is addressed to a shard, and may lead on to others.

@@ -10,6 +10,7 @@
 #include "common/limits.h"
 #include "common/shards.h"
 #include "common/snapshots.h"
+#include "server/nfs4/capacity.h"
 #include "server/nfs4/file_handle.h"
 
 namespace openefs::nfs4 {
@@ -65,8 +66,15 @@ uint32_t WireType(pb::FileType type) {
   }
 }
 
-uint64_t UsedSpace(const pb::Attributes& attributes) {
-  return std::min(attributes.fs_bytes_used(), kTotalSpaceBytes);
+Capacity SpaceOf(const pb::Attributes& attributes) {
+  const uint64_t left = kTotalSpaceBytes - std::min(attributes.fs_bytes_used(), kTotalSpaceBytes);
+  return QuotaCapacity(attributes, &pb::QuotaAmount::bytes)
+      .value_or(Capacity{kTotalSpaceBytes, left, left});
+}
+
+// Without a quota `df -i` shows zeros, as on EFS.
+Capacity FilesOf(const pb::Attributes& attributes) {
+  return QuotaCapacity(attributes, &pb::QuotaAmount::files).value_or(Capacity());
 }
 
 // ---- the table
@@ -136,8 +144,9 @@ void EncodeRawDevice(const AttributeSource& source, xdr::Writer& writer) {
   writer.U32(source.attributes.device().major());
   writer.U32(source.attributes.device().minor());
 }
-void EncodeSpaceLeft(const AttributeSource& source, xdr::Writer& writer) {
-  writer.U64(kTotalSpaceBytes - UsedSpace(source.attributes));
+template <auto capacity_of, auto member>
+void EncodeCapacity(const AttributeSource& source, xdr::Writer& writer) {
+  writer.U64(capacity_of(source.attributes).*member);
 }
 void EncodeTimeDelta(const AttributeSource&, xdr::Writer& writer) {
   writer.I64(0);
@@ -154,7 +163,7 @@ struct AttributeEntry {
 
 using A = pb::Attributes;
 
-// Left out, as EFS leaves them out: ACLs, archive, files_*, fs_locations, hidden, mimetype,
+// Left out, as EFS leaves them out: ACLs, archive, fs_locations, hidden, mimetype,
 // quota_*, system, time_backup, layouts, retention. A client must not be told of what is not there.
 constexpr AttributeEntry kAttributes[] = {
     {FATTR4_SUPPORTED_ATTRS, kReadOnly, EncodeSupported},
@@ -175,6 +184,9 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_CHOWN_RESTRICTED, kReadOnly, Word<true>},
     {FATTR4_FILEHANDLE, kReadOnly, EncodeFileHandle},
     {FATTR4_FILEID, kReadOnly, EncodeFileId},
+    {FATTR4_FILES_AVAIL, kReadOnly, EncodeCapacity<FilesOf, &Capacity::available>},
+    {FATTR4_FILES_FREE, kReadOnly, EncodeCapacity<FilesOf, &Capacity::free>},
+    {FATTR4_FILES_TOTAL, kReadOnly, EncodeCapacity<FilesOf, &Capacity::total>},
     {FATTR4_HOMOGENEOUS, kReadOnly, Word<true>},
     {FATTR4_MAXFILESIZE, kReadOnly, Hyper<kMaxFileBytes>},
     {FATTR4_MAXLINK, kReadOnly, Word<kMaxLinks>},
@@ -187,9 +199,9 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_OWNER, kReadWrite, DecimalOf<&A::uid>},
     {FATTR4_OWNER_GROUP, kReadWrite, DecimalOf<&A::gid>},
     {FATTR4_RAWDEV, kReadOnly, EncodeRawDevice},
-    {FATTR4_SPACE_AVAIL, kReadOnly, EncodeSpaceLeft},
-    {FATTR4_SPACE_FREE, kReadOnly, EncodeSpaceLeft},
-    {FATTR4_SPACE_TOTAL, kReadOnly, Hyper<kTotalSpaceBytes>},
+    {FATTR4_SPACE_AVAIL, kReadOnly, EncodeCapacity<SpaceOf, &Capacity::available>},
+    {FATTR4_SPACE_FREE, kReadOnly, EncodeCapacity<SpaceOf, &Capacity::free>},
+    {FATTR4_SPACE_TOTAL, kReadOnly, EncodeCapacity<SpaceOf, &Capacity::total>},
     {FATTR4_SPACE_USED, kReadOnly, HyperOf<&A::space_used>},
     {FATTR4_TIME_ACCESS, kReadOnly, TimeOf<&A::atime>},
     {FATTR4_TIME_ACCESS_SET, kSetOnly, nullptr},
@@ -237,7 +249,9 @@ constexpr AttributeMask MaskOfNumbers(std::initializer_list<uint32_t> numbers) {
   for (uint32_t number : numbers) mask.Add(number);
   return mask;
 }
-constexpr AttributeMask kUsage = MaskOfNumbers({FATTR4_SPACE_AVAIL, FATTR4_SPACE_FREE});
+constexpr AttributeMask kUsage =
+    MaskOfNumbers({FATTR4_SPACE_AVAIL, FATTR4_SPACE_FREE, FATTR4_SPACE_TOTAL, FATTR4_FILES_AVAIL,
+                   FATTR4_FILES_FREE, FATTR4_FILES_TOTAL});
 constexpr AttributeMask kDirectoryEntry = MaskOfNumbers(
     {FATTR4_SUPPORTED_ATTRS, FATTR4_FH_EXPIRE_TYPE, FATTR4_LINK_SUPPORT, FATTR4_SYMLINK_SUPPORT,
      FATTR4_NAMED_ATTR, FATTR4_FSID, FATTR4_UNIQUE_HANDLES, FATTR4_LEASE_TIME, FATTR4_RDATTR_ERROR,

@@ -4,6 +4,7 @@
 
 #include "common/shards.h"
 #include "metadata/client/shards/journey.h"
+#include "metadata/client/shards/quota_lending.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/shard_choice.h"
 
@@ -114,6 +115,8 @@ Task<absl::Status> Complete(ShardClient& client, const pb::SegmentRequest& reque
       status = co_await CompleteTests(client, request, request.operations(i).test_stateid(),
                                       result->mutable_test_stateid());
     }
+    if (status.ok() && !result->attributes().quotas().empty())
+      status = co_await SumQuotaUsage(client, result->mutable_attributes());
   }
   co_return status;
 }

@@ -5,6 +5,7 @@
 #include "common/metrics/metrics.h"
 #include "common/shards.h"
 #include "metadata/client/routing.h"
+#include "metadata/client/shards/quota_lending.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
@@ -36,6 +37,8 @@ void Count(const pb::Detour& detour) {
   static const std::array<metrics::Counter*, 6> kCounters = {
       DetoursOfKind("onward"),      DetoursOfKind("locked"), DetoursOfKind("aborted"),
       DetoursOfKind("new_session"), DetoursOfKind("rest"),   DetoursOfKind("frozen")};
+  static metrics::Counter* const kShortfalls = DetoursOfKind("quota");
+  if (detour.has_shortfall()) return kShortfalls->Add();
   kCounters.at(detour.kind_case() - pb::Detour::kOnward)->Add();
 }
 
@@ -101,6 +104,7 @@ class Journey {
   void NoteHolder(uint64_t client);
   bool MayAbort(const pb::Leg& blocker) const;
   Task<absl::Status> SitOut(pb::Rest rest);
+  Task<absl::Status> Borrow(pb::QuotaShortfall shortfall);
   Task<absl::Status> Admit(uint64_t dismissals);
   Task<bool> Pause();
 
@@ -276,6 +280,7 @@ Task<absl::Status> Journey::Follow(pb::Detour detour) {
   if (detour.has_blocker()) co_return co_await WaitFor(detour.blocker());
   if (detour.has_dead_end()) co_return co_await TurnBack();
   if (detour.has_rest()) co_return co_await SitOut(detour.rest());
+  if (detour.has_shortfall()) co_return co_await Borrow(detour.shortfall());
   if (detour.has_dismissals()) co_return co_await Admit(detour.dismissals());
   if (detour.has_frozen()) {
     co_await Pause();
@@ -362,6 +367,13 @@ Task<absl::Status> Journey::SitOut(pb::Rest rest) {
   travel_.set_rested_until_ms(rest.until_ms());
   co_await client_.Sleep(rest.left_ms());
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> Journey::Borrow(pb::QuotaShortfall shortfall) {
+  const absl::StatusOr<bool> is_decided =
+      co_await BorrowQuota(client_, ShardId(fs_, stop_.shard()), std::move(shortfall), &travel_);
+  if (is_decided.ok() && !*is_decided) co_await Pause();
+  co_return is_decided.status();
 }
 
 // Whatever the shard answers, the next hop finds out whether it knows the session.

@@ -10,7 +10,21 @@ namespace {
 
 absl::StatusOr<pb::OperationResult> LastResultOf(ShardClient::Response response) {
   if (!response.ok()) return response.status();
+  if ((*response)->results().empty()) return absl::InternalError("the reply has no result");
   return std::move(*(*response)->mutable_results()->rbegin());
+}
+
+Task<absl::StatusOr<std::vector<pb::OperationResult>>> LastResultsOf(
+    std::deque<Awaited<ShardClient::Response>>& answers) {
+  std::vector<pb::OperationResult> results;
+  absl::Status failure;
+  for (Awaited<ShardClient::Response>& answer : answers) {
+    auto result = LastResultOf(co_await answer);
+    failure.Update(result.status());
+    if (result.ok()) results.push_back(*std::move(result));
+  }
+  if (!failure.ok()) co_return failure;
+  co_return results;
 }
 
 }  // namespace
@@ -42,15 +56,17 @@ Task<absl::StatusOr<std::vector<pb::OperationResult>>> ShardClient::ExecuteAll(
   std::deque<Awaited<Response>> answers;
   for (pb::SegmentRequest& request : requests)
     Execute(std::move(request), answers.emplace_back().Callback());
-  std::vector<pb::OperationResult> results;
-  absl::Status failure;
-  for (Awaited<Response>& answer : answers) {
-    auto result = LastResultOf(co_await answer);
-    failure.Update(result.status());
-    if (result.ok()) results.push_back(*std::move(result));
+  co_return co_await LastResultsOf(answers);
+}
+
+Task<absl::StatusOr<std::vector<pb::OperationResult>>> ShardClient::AskAll(
+    std::vector<pb::SegmentRequest> requests) {
+  std::deque<Awaited<Response>> answers;
+  for (pb::SegmentRequest& request : requests) {
+    transport_.send(std::make_unique<pb::SegmentRequest>(std::move(request)),
+                    answers.emplace_back().Callback());
   }
-  if (!failure.ok()) co_return failure;
-  co_return results;
+  co_return co_await LastResultsOf(answers);
 }
 
 Task<ShardClient::Response> ShardClient::Send(pb::SegmentRequest request) {

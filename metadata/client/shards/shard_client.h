@@ -47,6 +47,9 @@ class ShardClient : public std::enable_shared_from_this<ShardClient> {
   // To one shard.
   Task<Response> Send(pb::SegmentRequest request);
   Task<absl::StatusOr<pb::OperationResult>> Ask(pb::SegmentRequest request);
+  // Each to its own shard, all at once.
+  Task<absl::StatusOr<std::vector<pb::OperationResult>>> AskAll(
+      std::vector<pb::SegmentRequest> requests);
 
   // True: the transaction is undecided. Otherwise it is worth trying again what its leg was in
   // the way of. All who wait for one transaction share the work of ending it.

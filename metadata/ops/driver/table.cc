@@ -98,6 +98,13 @@
 #include "metadata/ops/nfs_state/set_client_id.h"
 #include "metadata/ops/nfs_state/test_stateid.h"
 #include "metadata/ops/nfs_state/unlock.h"
+#include "metadata/ops/quotas/count_owners.h"
+#include "metadata/ops/quotas/label_inode.h"
+#include "metadata/ops/quotas/label_tree.h"
+#include "metadata/ops/quotas/lend_quota.h"
+#include "metadata/ops/quotas/put_quota.h"
+#include "metadata/ops/quotas/read_quotas.h"
+#include "metadata/ops/quotas/sync_quota.h"
 #include "metadata/ops/shards/admit_guest.h"
 #include "metadata/ops/shards/dismiss_guests.h"
 #include "metadata/ops/shards/end_leg.h"
@@ -161,6 +168,7 @@ using AllOperations = OperationList<
     CondemnBlobsOp,
     ConfirmClientIdOp,
     CopyRangeOp,
+    CountOwnersOp,
     CreateOp,
     CreateFileSystemOp,
     CreateSessionOp,
@@ -194,6 +202,9 @@ using AllOperations = OperationList<
     GetFileOp,
     GetSessionOp,
     GetXattrOp,
+    LabelInodeOp,
+    LabelTreeOp,
+    LendQuotaOp,
     LinkOp,
     ListCollectableOp,
     ListDueFilesOp,
@@ -222,6 +233,7 @@ using AllOperations = OperationList<
     PurgeSnapshotOp,
     PutFileOp,
     PutMetadataGroupOp,
+    PutQuotaOp,
     PutRootOp,
     QueueRepairsOp,
     RaiseRulesOp,
@@ -230,6 +242,7 @@ using AllOperations = OperationList<
     ReadLinkOp,
     ReadMeterOp,
     ReadPlanOp,
+    ReadQuotasOp,
     ReadRecordsOp,
     ReadShardOp,
     ReadTransferOp,
@@ -256,6 +269,7 @@ using AllOperations = OperationList<
     SetXattrOp,
     ShareSessionOp,
     SpreadDirectoryOp,
+    SyncQuotaOp,
     TakeRowsOp,
     TestStateidOp,
     UnlockOp,
@@ -373,7 +387,7 @@ void ApplyOperation(OperationContext& context, const pb::Operation& operation,
   bool keeps_changes = false;
   try {
     error = row->apply(context, operation, result);
-    keeps_changes = row->keeps_changes_on_error || context.unfinished;
+    keeps_changes = (row->keeps_changes_on_error && error != pb::FS_DQUOT) || context.unfinished;
   } catch (const TooManyRows&) {
     Log(LogLevel::kError, "metadata.operation_too_long", {{"operation", std::string(row->name)}});
     result->Clear();

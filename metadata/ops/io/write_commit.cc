@@ -9,6 +9,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/inode.h"
+#include "metadata/state/quota_limits.h"
 
 namespace openefs::metadata {
 namespace {

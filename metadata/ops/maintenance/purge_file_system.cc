@@ -7,6 +7,7 @@
 #include "common/shards.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/quotas.h"
 #include "metadata/schema/xattrs.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/guest_table.h"
@@ -127,6 +128,21 @@ bool EndMetering(OperationContext& context, FileSystemId fs) {
   return RemoveMeter(context.txn, fs, context.environment.WallMs());
 }
 
+// True: all rows of quotas are gone. The root's accounts go last, in the entry that removes it.
+bool RemoveQuotas(OperationContext& context, FileSystemId fs) {
+  constexpr size_t kQuotasPerEntry = 256;
+  if (context.environment.rules < kRulesQuotas) return true;
+  const auto quotas = KeysUnder(context.txn, keys::Prefix(fs, KeyTag::kQuota), kQuotasPerEntry);
+  for (const absl::string_view key : quotas)
+    StoreQuota(context.txn, fs, ReadQuotaId(KeyReader(key.substr(kKeyPrefixBytes))), {});
+  if (quotas.size() == kQuotasPerEntry) return false;
+  for (const KeyTag tag : {KeyTag::kQuotaUsage, KeyTag::kUnlabelled, KeyTag::kQuotaHead}) {
+    for (std::string& key : KeysUnder(context.txn, keys::Prefix(fs, tag)))
+      context.txn.Delete(std::move(key));
+  }
+  return true;
+}
+
 // What is left of a file system without files: the root directory and the counters.
 void RemoveRoot(Transaction& txn, FileSystemId fs) {
   txn.Delete(keys::Inode(fs, kRootInode));
@@ -207,7 +223,8 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
   const bool done = snapshots_are_gone && DiscardTransferredRows(context, fs) &&
                     (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
-                    !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs);
+                    !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs) &&
+                    RemoveQuotas(context, fs);
   if (done) DeleteXattrs(context.txn, fs, kRootInode, root.record);
   if (done) RemoveRoot(context.txn, fs);
   result->mutable_purge()->set_more(!done);

@@ -11,6 +11,7 @@
 #include "metadata/schema/versions.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
+#include "metadata/state/quota_limits.h"
 #include "metadata/state/shard_visit.h"
 #include "metadata/state/snapshot_directory.h"
 
@@ -186,6 +187,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   }
   *child = NewInode(context, directory->loan != nullptr ? context.fs_id : directory->fs, type);
   child->record.set_nlink(1);
+  child->record.set_tree(directory->record.tree());
   if (type == pb::DIRECTORY) {
     PlaceDirectory(*directory, name, child);
   } else if (context.environment.rules >= kRulesMetering) {
@@ -199,7 +201,7 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   AddEntry(context, directory, name, *child);
   if (context.visit != nullptr) WatchGrowth(context, directory);
   StoreInode(context.txn, directory);
-  return pb::FS_OK;
+  return CheckQuotasOfNewInode(context, *child);
 }
 
 }  // namespace openefs::metadata

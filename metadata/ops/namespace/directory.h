@@ -58,7 +58,7 @@ inline constexpr int kMaxDepthBefore = 16'384;
 // and write permission, stores both inodes. The name must not be there. A symlink's target is the
 // caller's to set.
 //   FS_ACCESS, FS_INVAL, FS_NAMETOOLONG (also of too deep a directory), FS_BADNAME, FS_PERM
-//   (attributes), FS_STALE (the directory is gone)
+//   (attributes), FS_STALE (the directory is gone), FS_DQUOT
 [[nodiscard]] pb::FsError CreateEntry(OperationContext& context, Inode* directory,
                                       absl::string_view name, pb::FileType type,
                                       const pb::AttributeChange& attributes, Inode* child);

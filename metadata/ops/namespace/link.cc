@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/quota_trees.h"
 #include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
@@ -38,9 +39,11 @@ pb::FsError LinkOp::Apply(OperationContext& context, const Request& request,
     return error;
   if (pb::FsError error = CheckSource(file, directory); error != pb::FS_OK) return error;
   pb::FsError error = CheckTarget(context, directory, request.new_name());
+  if (error == pb::FS_OK) error = CheckSameTree(context, file, directory);
   if (error == pb::FS_OK) error = YieldDelegations(context, &file);
   if (error != pb::FS_OK) return error;
   const uint64_t before = directory.record.change();
+  LabelMovedEntry(0, &directory, &file);
   AddEntry(context, &directory, request.new_name(), file);
   file.record.set_nlink(file.record.nlink() + 1);
   TouchStatus(context.environment, &file);

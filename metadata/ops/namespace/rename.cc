@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/quota_trees.h"
 
 namespace openefs::metadata {
 namespace {
@@ -73,7 +74,8 @@ pb::FsError Renaming::Check() const {
   error = CheckMode(who, target_->record, kMayWrite | kMayExecute);
   if (error != pb::FS_OK) return error;
   if (error = ChangesParent() ? CheckNewParent() : pb::FS_OK; error != pb::FS_OK) return error;
-  return replaces_ ? CheckReplace() : pb::FS_OK;
+  if (error = replaces_ ? CheckReplace() : pb::FS_OK; error != pb::FS_OK) return error;
+  return CheckSameTree(context_, source_, *target_);
 }
 
 // RFC 8881 18.26.3: what is replaced must be of the same kind, and empty.
@@ -107,6 +109,7 @@ void Renaming::Move() {
     DropLink(context_, &old_.inode);
   }
   RemoveEntry(context_, &source_, request_.old_name(), moved_.entry);
+  LabelMovedEntry(cookie, target_, &moved_.inode);
   AddEntry(context_, target_, request_.new_name(), moved_.inode, cookie);
   if (moved_.inode.IsDirectory()) {
     SetParent(*target_, request_.new_name(), &moved_.inode);

@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/foreign_names.h"
+#include "metadata/state/quota_trees.h"
 #include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
 
@@ -42,6 +43,7 @@ bool TakeDirectory(OperationContext& context, const pb::Loan& loan, const pb::In
   record.set_depth(lent.depth());
   record.set_next_cookie(lent.next_cookie());
   record.set_spread(lent.spread());
+  record.set_unlabelled_from(lent.unlabelled_from());
   return std::ranges::all_of(loan.names(),
                              [&](const auto& name) { return TakeName(context, name, directory); });
 }
@@ -51,6 +53,7 @@ bool TakeChanges(OperationContext& context, const pb::Loan& loan, Inode* inode) 
   pb::InodeRecord lent;
   if (!ParseRecord(loan.record(), &lent)) return false;
   TouchStatus(context.environment, inode);
+  inode->record.set_tree(lent.tree());
   if (inode->IsDirectory()) {
     if (!TakeDirectory(context, loan, lent, inode)) return false;
     inode->record.set_change(lent.change());  // as the client was told
@@ -92,6 +95,7 @@ bool ReleasePart(OperationContext& context, const pb::Leg& leg, const pb::Verdic
   const bool commits = !verdict.parts_follow().empty();
   if (commits ? verdict.removes_parts() : leg.made_part()) return Unlink(context, &part);
   if (commits) TakeOwnerAndMode(whole, &part.record);
+  if (commits) SetLabel(whole.tree(), &part);
   if (verdict.sets_mtime()) *part.record.mutable_mtime() = whole.mtime();
   part.record.clear_intent();
   StoreInode(context.txn, &part);

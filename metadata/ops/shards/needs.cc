@@ -10,6 +10,7 @@
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
+#include "metadata/state/quota_trees.h"
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
@@ -96,6 +97,7 @@ class NeedFinder {
   void WantForRename(const pb::Rename& rename);
   void WantForSetAttr(const pb::SetAttr& set_attr);
   void WantForSpreading();
+  void WantForLabel(const pb::LabelInode& label);
   void WantForReadDir(const pb::ReadDir& read_dir);
   void WantForLookupParent(const pb::LookupParent& lookup);
 
@@ -146,6 +148,8 @@ bool NeedFinder::WantAllOf(const pb::Operation& operation) {
     WantForRename(operation.rename());
   } else if (operation.has_set_attr()) {
     WantForSetAttr(operation.set_attr());
+  } else if (operation.has_label_inode()) {
+    WantForLabel(operation.label_inode());
   } else if (operation.has_spread_directory()) {
     WantForSpreading();
   } else {
@@ -215,6 +219,21 @@ void NeedFinder::WantForSpreading() {
   const Found file = WantFile(registers_.current());
   if (file && file->IsDirectory() && !file->record.spread() && MayHaveParts(file->id))
     WantParts(*file);
+}
+
+// The parts of a spread directory get its label in the same transaction.
+void NeedFinder::WantForLabel(const pb::LabelInode& label) {
+  needs_.locks = true;
+  Found labelled;
+  if (label.name().empty()) {
+    labelled = WantFile(registers_.current());
+    if (labelled) (void)WantLinked(labelled->record.parent());
+  } else {
+    const Name name = WantCurrentName(label.name());
+    labelled = WantLinked(name.file);
+    if (labelled && !NeedsLabel(*name.directory, *labelled)) return;
+  }
+  if (IsComplete() && labelled && labelled->record.spread()) WantParts(*labelled);
 }
 
 // Only a directory that is spread has given out a part's cookie.

@@ -9,6 +9,7 @@
 #include "metadata/ops/snapshots/gate.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/parts.h"
+#include "metadata/state/quota_limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/rests.h"
 #include "metadata/state/shard_table.h"
@@ -91,6 +92,7 @@ class Attempt {
     if (needs.next && needs.error == pb::FS_OK) return Leave(std::move(needs));
     needs.error == pb::FS_OK ? Apply() : result_.set_error(needs.error);
     if (IsBlocked()) return Block();
+    if (MustBorrow()) return Borrow();
     HideParts();
     if (visit_.crossing.transaction() != 0)
       Decide(context_, operation_, std::move(needs), result_.error());
@@ -117,6 +119,16 @@ class Attempt {
     pb::Detour* detour = TakeBack();
     *detour->mutable_blocker() = HolderOf(context_, visit_.met.front());
     NoteWaiter(context_, detour->blocker());
+  }
+
+  bool MustBorrow() const {
+    const bool is_refused = visit_.position == 0 && visit_.request.travel().quota_exhausted();
+    return visit_.exceeded_quota.has_value() && !is_refused;
+  }
+
+  void Borrow() {
+    pb::Detour* detour = TakeBack();
+    *detour->mutable_shortfall() = ShortfallOf(context_);
   }
 
   pb::FsError CheckDeparture() const {
@@ -193,6 +205,8 @@ void ApplyInShard(OperationContext& context, const pb::Operation& operation,
   const pb::FsError admitted = PassSnapshotGate(context, operation);
   if (admitted == pb::FS_DELAY) return Detour(result)->set_frozen(true);
   if (admitted != pb::FS_OK) return result->set_error(admitted);
+  if (visit.position == 0 && !visit.only_reads && visit.request.travel().has_quota_grant())
+    AcceptQuotaGrant(context, visit.request.travel().quota_grant());
   Attempt(context, operation, result).Run();
   if (visit.only_reads) TellPassed(context);
 }

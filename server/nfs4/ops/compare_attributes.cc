@@ -26,6 +26,7 @@ nfsstat4 CompareAttributes::Check(CompoundContext& context) {
 
 void CompareAttributes::Plan(CompoundContext&, pb::Operation* operation) {
   operation->mutable_get_attr()->set_want_usage(mask_.Intersects(UsageAttributes()));
+  operation->mutable_get_attr()->set_want_quotas(operation->get_attr().want_usage());
 }
 
 nfsstat4 CompareAttributes::Encode(CompoundContext& context, const pb::OperationResult& result,

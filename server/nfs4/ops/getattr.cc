@@ -35,6 +35,7 @@ std::unique_ptr<Operation> GetAttr::Decode(xdr::Reader& reader) {
 
 void GetAttr::Plan(CompoundContext&, pb::Operation* operation) {
   operation->mutable_get_attr()->set_want_usage(wanted_.Intersects(UsageAttributes()));
+  operation->mutable_get_attr()->set_want_quotas(operation->get_attr().want_usage());
 }
 
 nfsstat4 GetAttr::Encode(CompoundContext& context, const pb::OperationResult& result,

@@ -1,0 +1,12 @@
+// Recomputes the quota accounts and the queue of unlabelled directories from a shard's inodes.
+#pragma once
+
+#include "metadata/fsck/reporter.h"
+#include "metadata/kv/kv.h"
+
+namespace openefs::metadata {
+
+// Needs memory for each account, and none for each file.
+void CheckQuotaRows(const KvSnapshot& snapshot, FileSystemId fs, Reporter* reporter);
+
+}  // namespace openefs::metadata
