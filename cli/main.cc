@@ -109,6 +109,15 @@ void AddReplicationCommands(CLI::App& app, int* exit_code) {
   AddReplicationProtectionCommand(*replication, exit_code);
 }
 
+void AddQuotaCommands(CLI::App& app, int* exit_code) {
+  CLI::App* quota = app.add_subcommand(
+      "quota", "Limit the bytes and files of a file system, directory, user or group");
+  quota->require_subcommand(1);
+  AddQuotaSetCommand(*quota, exit_code);
+  AddQuotaListCommand(*quota, exit_code);
+  AddQuotaDeleteCommand(*quota, exit_code);
+}
+
 // What users of file systems need; the API does the same for programs.
 void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   CLI::App* fs = app.add_subcommand("fs", "Manage file systems");
@@ -193,6 +202,7 @@ int main(int argc, char** argv) {
   AddFileSystemCommands(app, &exit_code);
   AddSnapshotCommands(app, &exit_code);
   AddReplicationCommands(app, &exit_code);
+  AddQuotaCommands(app, &exit_code);
   AddExamples(app);
 
   try {

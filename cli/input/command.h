@@ -73,6 +73,10 @@ void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code);
 void AddMountTargetListCommand(CLI::App& mount_target, int* exit_code);
 void AddMountTargetDeleteCommand(CLI::App& mount_target, int* exit_code);
 
+void AddQuotaSetCommand(CLI::App& quota, int* exit_code);
+void AddQuotaListCommand(CLI::App& quota, int* exit_code);
+void AddQuotaDeleteCommand(CLI::App& quota, int* exit_code);
+
 void AddAccessPointCreateCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointListCommand(CLI::App& access_point, int* exit_code);
 void AddAccessPointUpdateCommand(CLI::App& access_point, int* exit_code);

@@ -141,4 +141,15 @@ std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
   return ranking.Busiest();
 }
 
+std::map<InodeId, std::string> FindDirectoryPaths(metadata::MetadataClient& client, FileSystemId fs,
+                                                  const std::vector<InodeId>& directories) {
+  constexpr int kMostShardChanges = 32;
+  std::set<Paths::key_type> keys;
+  for (const InodeId directory : directories) keys.insert(KeyOf(fs, directory));
+  Paths found = FindPaths(client, keys, kMostShardChanges);
+  std::map<InodeId, std::string> paths;
+  for (const auto& key : keys) paths[key.second] = found[key];
+  return paths;
+}
+
 }  // namespace openefs::control

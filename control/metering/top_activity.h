@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,5 +34,9 @@ struct TopRow {
 std::vector<TopRow> TopClients(const std::vector<pb::Activity>& activities);
 std::vector<TopRow> TopDirectories(metadata::MetadataClient& client,
                                    const std::vector<pb::Activity>& activities);
+
+// Blocks. An unknown path is empty.
+std::map<InodeId, std::string> FindDirectoryPaths(metadata::MetadataClient& client, FileSystemId fs,
+                                                  const std::vector<InodeId>& directories);
 
 }  // namespace openefs::control

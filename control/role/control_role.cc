@@ -9,6 +9,7 @@
 #include "control/lifecycle/jobs.h"
 #include "control/metering/jobs.h"
 #include "control/provisioning/jobs.h"
+#include "control/quotas/jobs.h"
 #include "control/repair/jobs.h"
 #include "control/replication/jobs.h"
 #include "control/snapshots/jobs.h"
@@ -36,6 +37,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeRestoreSnapshotsJob());
   jobs.push_back(MakeSampleMetersJob());
+  jobs.push_back(MakeTendQuotasJob());
   const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};
   jobs.push_back(MakeScheduleBackupsJob());
   jobs.push_back(MakeRunBackupsJob(backups));

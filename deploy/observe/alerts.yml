@@ -229,6 +229,16 @@ groups:
           summary: "The burst credits of {{ $labels.file_system }} run out in {{ $value | humanizeDuration }}"
           what_to_do: "Provision more, or give it another mode: openefs fs update --throughput-mode elastic"
 
+      - alert: OpenefsQuotaAlmostFull
+        expr: >-
+          max by (file_system, quota) (openefs_quota_used_bytes / openefs_quota_limit_bytes) > 0.9
+          or max by (file_system, quota) (openefs_quota_used_files / openefs_quota_limit_files) > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The quota {{ $labels.quota }} of {{ $labels.file_system }} is {{ $value | humanizePercentage }} full"
+          what_to_do: "Remove files, or raise the limit: openefs quota set"
+
       - alert: OpenefsThroughputAtLimit
         expr: >-
           sum by (file_system) (rate(openefs_efs_metered_io_bytes_total[5m]))

@@ -90,6 +90,8 @@ QuotaAdmin::Results QuotaAdmin::Run(std::vector<pb::SegmentRequest> segments,
     auto answer = answers->Take(kQuotaTimeoutMs);
     if (!answer) return absl::UnavailableError("the metadata service does not answer");
     const auto& [place, response] = *answer;
+    // A node of an earlier release does not know the operation.
+    if (absl::IsInvalidArgument(response.status())) return StatusOfQuotaError(pb::FS_NOTSUPP);
     if (!response.ok()) return response.status();
     if ((*response)->results().empty()) return absl::InternalError("the reply has no result");
     results[place] = std::move(*(*response)->mutable_results()->rbegin());

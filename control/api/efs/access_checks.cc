@@ -9,6 +9,7 @@
 #include "control/api/ec2/access_checks.h"
 #include "control/api/efs/model.h"
 #include "control/http/json_text.h"
+#include "control/quotas/quota_tags.h"
 #include "control/replication/configuration.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/security_groups.h"
@@ -35,6 +36,7 @@ class CheckFinder {
   absl::StatusOr<AccessChecks> Find() {
     checks_.push_back(OnMainResource());
     AddRequestContext();
+    AddQuotaTags();
     AddRelatedResource();
     AddSecurityGroups();
     AddKmsKey(TextIn(members_, "KmsKeyId"));
@@ -66,6 +68,7 @@ class CheckFinder {
   AccessCheck OnAccessPoint(const std::string& id);
   AccessCheck OnMainResource();
   void AddRequestContext();
+  void AddQuotaTags();
   void AddRelatedResource();
   void AddSecurityGroups();
   void AddKmsKey(const std::string& name);
@@ -139,6 +142,18 @@ void CheckFinder::AddRequestContext() {
   tagging.action = "elasticfilesystem:TagResource";
   tagging.context.emplace(policy::kEfsCreateActionKey, name_);
   AddImplied(std::move(tagging));
+}
+
+// A quota tag does what PutQuota does, so it needs that permission on the file system.
+void CheckFinder::AddQuotaTags() {
+  const policy::Context tags = RequestTagsOf(members_, "Key", "Value");
+  const auto [first, last] = tags.equal_range(policy::kTagKeysKey);
+  if (std::none_of(first, last, [](const auto& key) { return IsQuotaTag(key.second); })) return;
+  std::string id = IdIn("FileSystemId") + IdIn("ResourceId");
+  if (id.starts_with("fsap-"))
+    id = Read<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id)).file_system();
+  checks_.push_back(OnFileSystem(id));
+  checks_.back().action = "openefs:PutQuota";
 }
 
 // Mount targets can be reached by way of an access point.

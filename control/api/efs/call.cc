@@ -18,10 +18,13 @@ ApiResult RunAction(const ApiRequest& request, const char* members, Meaning acti
 ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,
                     Meaning action) {
   ApiResult result;
+  std::function<void()> after_commit;
   const absl::Status status = Decide(request.services.records, [&](Draft& records) {
-    result = action({request.services, request.caller, input, records, fresh_id});
+    after_commit = nullptr;
+    result = action({request.services, request.caller, input, records, fresh_id, &after_commit});
     return std::holds_alternative<ApiReply>(result);
   });
+  if (status.ok() && std::holds_alternative<ApiReply>(result) && after_commit) after_commit();
   return status.ok() ? std::move(result) : ErrorOf(status);
 }
 

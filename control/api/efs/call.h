@@ -1,6 +1,7 @@
 // One request on its way through an action of EFS.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,6 +19,8 @@ struct Call {
   Draft& records;
   // For whatever the request creates, the same when it is decided anew. In EFS 17 hex digits.
   const std::string& fresh_id;
+  // The action may leave work here that must not begin before its records are stored.
+  std::function<void()>* after_commit = nullptr;
 };
 
 // What an action means: it reads records, decides, and writes down what shall change. An error

@@ -5,6 +5,7 @@
 #include "control/api/efs/describe.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/permissions.h"
+#include "control/api/efs/quota_tags.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/tags.h"
 #include "proto/efs_keys.h"
@@ -80,6 +81,7 @@ ApiResult CreateAccessPoint(const Call& call) {
   call.records.PutText(token_key, access_point.id());
   file_system->set_access_points(file_system->access_points() + 1);
   Store(call, *file_system);
+  ApplyQuotaTagsAfterCommit(call, access_point);
   return Reply(200, Describe(call, access_point));
 }
 

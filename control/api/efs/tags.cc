@@ -11,6 +11,7 @@
 #include "control/api/efs/describe.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/listing.h"
+#include "control/api/efs/quota_tags.h"
 #include "control/api/efs/resources.h"
 #include "control/api/protocol/page_marker.h"
 
@@ -23,6 +24,8 @@ template <typename Resource>
 std::optional<ApiError> ChangeTagsOf(const Call& call, Resource resource, TagChange change) {
   if (auto error = change(call, resource.mutable_tags())) return error;
   Store(call, resource);
+  if constexpr (std::is_same_v<Resource, pb::EfsAccessPoint>)
+    ApplyQuotaTagsAfterCommit(call, resource);
   return std::nullopt;
 }
 
@@ -57,6 +60,7 @@ std::optional<ApiError> AddTags(const Call& call, Tags* tags) {
   for (const Input& input : added) {
     const std::string key = input.Text("Key");
     if (!keys.insert(key).second) return BadRequest("Tags has the key '" + key + "' twice.");
+    if (auto error = CheckQuotaTag(call, key, input.Text("Value"))) return error;
     PutTag(tags, key, input.Text("Value"));
   }
   if (static_cast<uint32_t>(tags->size()) > most) return too_many;

@@ -13,9 +13,15 @@ constexpr char kAnyFileSystem[] = "FileSystemId";
 constexpr char kOneFileSystem[] = "FileSystemId!";
 constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
+constexpr char kOneQuota[] = "FileSystemId! Directory AccessPointId Uid Gid QuotaId";
+constexpr char kQuotaLimits[] =
+    "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxBytes MaxFiles";
+constexpr char kQuotaPage[] =
+    "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxResults NextToken";
 constexpr char kOneSecurityGroup[] = "SecurityGroup!";
 constexpr char kGroupMembers[] = "SecurityGroup! Members!";
 
+constexpr char kQuotasUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/quotas";
 constexpr char kGroupMembersUri[] = "/openefs/2026-12-01/security-groups/{SecurityGroup}/members";
 
 template <efs::Meaning kMeaning, const char* kMembers = kNothing>
@@ -67,6 +73,9 @@ const std::vector<ApiAction>& OpenefsActions() {
           "DescribeMeter", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/meter"),
       Action<api::DescribeSecurityGroupMembers, kOneSecurityGroup>("DescribeSecurityGroupMembers",
                                                                    "GET", kGroupMembersUri),
+      Action<api::DescribeQuotas, kQuotaPage>("DescribeQuotas", "GET", kQuotasUri),
+      Action<api::DeleteQuota, kOneQuota>("DeleteQuota", "DELETE", kQuotasUri),
+      Action<api::PutQuota, kQuotaLimits>("PutQuota", "PUT", kQuotasUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",
                                                           kGroupMembersUri),

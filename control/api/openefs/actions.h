@@ -8,13 +8,16 @@
 
 namespace openefs::control::api {
 
+ApiResult DeleteQuota(const efs::Call& call);
 ApiResult DescribeActivity(const efs::Call& call);
 ApiResult DescribeClients(const efs::Call& call);
 ApiResult DescribeCluster(const efs::Call& call);
 ApiResult DescribeFrontEnds(const efs::Call& call);
 ApiResult DescribeMeter(const efs::Call& call);
+ApiResult DescribeQuotas(const efs::Call& call);
 ApiResult DescribeSecurityGroupMembers(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
+ApiResult PutQuota(const efs::Call& call);
 ApiResult PutSecurityGroupMembers(const efs::Call& call);
 ApiResult UpdateAccessPointLimits(const efs::Call& call);
 ApiResult UpdateFileSystemLimits(const efs::Call& call);

@@ -9,7 +9,6 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
 #include "metadata/state/inode.h"
-#include "metadata/state/quota_limits.h"
 
 namespace openefs::metadata {
 namespace {
@@ -61,7 +60,10 @@ pb::FsError WriteCommitOp::Apply(OperationContext& context, const Request& reque
   if (request.length() == 0) return pb::FS_OK;  // POSIX: no bytes, no change
   const uint64_t written = PutData(context, request, &inode);
   const pb::FsError stored = FinishDataChange(context, request.offset() + written, &inode);
-  if (stored != pb::FS_OK) return stored;
+  if (stored != pb::FS_OK) {
+    write->Clear();
+    return stored;
+  }
   // Over very many extents it takes several entries. Others may see a part of it meanwhile, as they
   // may of any WRITE that is not answered yet.
   return written < request.length() ? GoOnLater(context) : pb::FS_OK;

@@ -73,7 +73,7 @@ AttributesToSet Decoded(const std::string& bytes, bool* ok) {
 // The value of every attribute that can be read, of Sample(), by hand.
 const std::map<uint32_t, std::string>& ExpectedValues() {
   static const std::map<uint32_t, std::string> values = {
-      {FATTR4_SUPPORTED_ATTRS, "00000003 fc1f8fff 00fdbe3e 00000800"},
+      {FATTR4_SUPPORTED_ATTRS, "00000003 fcff8fff 00fdbe3e 00000800"},
       {FATTR4_TYPE, "00000001"},
       {FATTR4_FH_EXPIRE_TYPE, "00000000"},
       {FATTR4_CHANGE, "11223344 55667788"},
@@ -90,6 +90,9 @@ const std::map<uint32_t, std::string>& ExpectedValues() {
       {FATTR4_CASE_PRESERVING, "00000001"},
       {FATTR4_CHOWN_RESTRICTED, "00000001"},
       {FATTR4_FILEID, "00010000 00000042"},
+      {FATTR4_FILES_AVAIL, "00000000 00000000"},
+      {FATTR4_FILES_FREE, "00000000 00000000"},
+      {FATTR4_FILES_TOTAL, "00000000 00000000"},
       {FATTR4_HOMOGENEOUS, "00000001"},
       {FATTR4_MAXFILESIZE, "00002fe8 08000000"},
       {FATTR4_MAXLINK, "0000fde8"},
@@ -117,7 +120,7 @@ const std::map<uint32_t, std::string>& ExpectedValues() {
   return values;
 }
 
-TEST_CASE("attributes: the supported list is what EFS supports, and no more") {
+TEST_CASE("attributes: the supported list is what EFS supports, with the file counts") {
   const AttributeMask& supported = SupportedAttributes();
   for (uint32_t absent :
        {FATTR4_ACL, FATTR4_ACLSUPPORT, FATTR4_ARCHIVE, FATTR4_FS_LOCATIONS, FATTR4_HIDDEN,

@@ -1,0 +1,34 @@
+#include "control/api/efs/quota_tags.h"
+
+#include "absl/strings/str_cat.h"
+#include "control/api/efs/errors.h"
+#include "control/api/efs/resources.h"
+#include "control/quotas/quota_tags.h"
+#include "control/quotas/quota_text.h"
+#include "control/resources/metadata_error.h"
+
+namespace openefs::control::efs {
+
+std::optional<ApiError> CheckQuotaTag(const Call& call, const std::string& key,
+                                      const std::string& value) {
+  if (!IsQuotaTag(key)) return std::nullopt;
+  const auto limit = key == kQuotaBytesTag ? ParseByteLimit(value) : ParseFileLimit(value);
+  if (!limit.ok())
+    return BadRequest(
+        absl::StrCat("The tag ", key, " is invalid: ", limit.status().message(), "."));
+  // The first group answers for no file system, and tells whether the cluster has quotas yet.
+  const absl::Status probed = metadata::QuotaAdmin(&call.services.metadata, 0).Find({}).status();
+  return absl::IsUnimplemented(probed) ? std::optional(ErrorOf(probed)) : std::nullopt;
+}
+
+void ApplyQuotaTagsAfterCommit(const Call& call, const pb::EfsAccessPoint& access_point) {
+  if (call.after_commit == nullptr || !metadata::AnyPositive(LimitOfTags(access_point.tags())))
+    return;
+  const auto file_system = FindFileSystem(call, access_point.file_system());
+  if (!file_system) return;
+  *call.after_commit = [client = &call.services.metadata, fs = file_system->fs_id(), access_point] {
+    ApplyQuotaTags(*client, fs, access_point).IgnoreError();  // the job tries again
+  };
+}
+
+}  // namespace openefs::control::efs

@@ -1,0 +1,36 @@
+// What the actions on quotas share.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <variant>
+#include <vector>
+
+#include "control/api/efs/call.h"
+#include "metadata/client/quota_admin.h"
+#include "proto/efs.pb.h"
+
+namespace openefs::control::api {
+
+// The request's, if it has a namespace.
+std::variant<pb::EfsFileSystem, ApiError> FindQuotaFileSystem(const efs::Call& call);
+
+// Whether the request has Directory, AccessPointId, Uid, Gid or QuotaId.
+bool NamesQuota(const efs::Call& call);
+// The quota that it names, which need not exist; by default that of the file system.
+std::variant<metadata::QuotaSummary, ApiError> FindNamedQuota(const efs::Call& call,
+                                                              const pb::EfsFileSystem& file_system);
+
+ApiError QuotaNotFound(const pb::QuotaId& id);
+// Of a status of QuotaAdmin.
+ApiError QuotaError(const absl::Status& status);
+// Nothing: no tag defines the quota.
+std::optional<ApiError> RefuseTaggedQuota(const pb::EfsFileSystem& file_system,
+                                          const metadata::QuotaSummary& quota);
+
+// Has the job look at the file system's quotas soon.
+void WakeQuotaJob(const efs::Call& call, pb::EfsFileSystem file_system);
+
+boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSystem& file_system,
+                                     const std::vector<metadata::QuotaSummary>& quotas);
+
+}  // namespace openefs::control::api

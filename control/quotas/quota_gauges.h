@@ -1,0 +1,29 @@
+// The limits and the usage of quotas, for Prometheus.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/metrics/gauge_table.h"
+#include "metadata/client/quota_admin.h"
+
+namespace openefs::control {
+
+class QuotaGauges {
+ public:
+  explicit QuotaGauges(const std::string& file_system);
+
+  // Replaces all series. `paths` is from FindPathsOfQuotas.
+  void Set(const std::vector<metadata::QuotaSummary>& quotas,
+           const std::map<InodeId, std::string>& paths);
+  // The series disappear unless this is called again soon: another process may have the job then.
+  void KeepShown();
+
+ private:
+  metrics::GaugeTable table_;
+  std::set<std::string> names_;
+};
+
+}  // namespace openefs::control

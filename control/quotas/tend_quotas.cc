@@ -1,0 +1,210 @@
+// Tending quotas: follows their tags, counts existing files, completes deletions and exports usage.
+// Limits are enforced without this job.
+#include <algorithm>
+#include <map>
+
+#include "common/log.h"
+#include "common/return_if_error.h"
+#include "control/quotas/jobs.h"
+#include "control/quotas/quota_gauges.h"
+#include "control/quotas/quota_paths.h"
+#include "control/quotas/quota_tags.h"
+#include "control/records/follow_records.h"
+#include "control/records/test_scale.h"
+#include "control/scheduler/job_failures.h"
+#include "proto/efs_keys.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kQuotaRoundMs = 1'000;
+// After a change, the pause between two visits of a file system doubles up to the first of these.
+// One without quotas is still visited, because a restore may bring some.
+constexpr int64_t kQuotaSurveyMs = 10'000;
+constexpr int64_t kNoQuotaSurveyMs = 300'000;
+// Thousands of quotas on many shards are read less often: for a tenth of the time at most.
+constexpr int64_t kQuotaSurveyRest = 10;
+
+absl::StatusOr<metadata::QuotaPage> ListAllQuotas(metadata::QuotaAdmin& admin) {
+  absl::StatusOr<metadata::QuotaPage> all = admin.List(std::nullopt, metadata::kMaxQuotasRead);
+  if (!all.ok()) return all;
+  for (size_t last = all->quotas.size(); last == metadata::kMaxQuotasRead;) {
+    const auto page = admin.List(all->quotas.back().id, metadata::kMaxQuotasRead);
+    if (!page.ok()) return page.status();
+    all->quotas.insert(all->quotas.end(), page->quotas.begin(), page->quotas.end());
+    last = page->quotas.size();
+  }
+  return all;
+}
+
+// Quotas take turns, so that a large tree does not hold up a small one. False: there was no work.
+absl::StatusOr<bool> AdvanceQuotas(const Clock& clock, metadata::QuotaAdmin& admin,
+                                   const metadata::QuotaPage& all) {
+  std::vector<pb::QuotaId> unsettled;
+  for (const metadata::QuotaSummary& quota : all.quotas) {
+    if (!quota.IsSettled()) unsettled.push_back(quota.id);
+  }
+  bool has_worked = !all.is_pinned && !all.unlabelled_shards.empty();
+  if (has_worked) OPENEFS_RETURN_IF_ERROR(admin.Label(all.unlabelled_shards, std::nullopt));
+  const int64_t end_ms = clock.MonotonicMs() + kQuotaRoundMs;
+  while (!unsettled.empty() && clock.MonotonicMs() < end_ms) {
+    for (const pb::QuotaId& id : std::exchange(unsettled, {})) {
+      const absl::StatusOr<bool> stepped = admin.Advance(id);
+      if (!stepped.ok()) return stepped.status();
+      if (*stepped) unsettled.push_back(id);
+      has_worked |= *stepped;
+    }
+  }
+  return has_worked;
+}
+
+class TendQuotasJob final : public Job {
+ public:
+  const char* name() const override { return "tend_quotas"; }
+  int64_t interval_ms() const override { return kQuotaRoundMs; }
+  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
+
+ private:
+  struct Tended {
+    pb::EfsFileSystem file_system;
+    int64_t due_ms = 0;  // monotonic
+    int64_t pause_ms = 0;
+    std::optional<QuotaGauges> gauges;
+  };
+
+  absl::Status FollowFileSystems(JobContext& context);
+  absl::Status FollowAccessPoints(JobContext& context);
+  void Wake(const std::string& file_system);
+  TaggedQuotas TagsOf(const pb::EfsFileSystem& file_system) const;
+  // Returns the longest pause before the next visit.
+  absl::StatusOr<int64_t> Visit(JobContext& context, Tended* tended);
+  void VisitAndSchedule(JobContext& context, Tended* tended);
+
+  std::map<std::string, Tended> file_systems_;               // by id
+  std::map<std::string, pb::EfsAccessPoint> access_points_;  // with quota tags, by record key
+  uint64_t file_systems_revision_ = UINT64_MAX;
+  uint64_t access_points_revision_ = UINT64_MAX;
+  QuotaGauges described_{""};  // /metrics names the gauges also while there is no quota
+};
+
+void TendQuotasJob::Wake(const std::string& file_system) {
+  const auto found = file_systems_.find(file_system);
+  if (found != file_systems_.end()) found->second.due_ms = found->second.pause_ms = 0;
+}
+
+absl::Status TendQuotasJob::FollowFileSystems(JobContext& context) {
+  const auto note = [this](const metadata::Record& record) {
+    const std::string id = record.key.substr(record.key.rfind('/') + 1);
+    pb::EfsFileSystem now;
+    if (!now.ParseFromString(record.value) || now.fs_id() == 0 || now.state() == pb::EFS_DELETING) {
+      file_systems_.erase(id);
+      return;
+    }
+    now.clear_policy();
+    file_systems_[id].file_system = now;
+    Wake(id);
+  };
+  metadata::RecordStore records(&context.metadata, context.signal);
+  return FollowRecords(
+      records, efs_keys::AllFileSystems(), &file_systems_revision_,
+      [this] { file_systems_.clear(); }, note);
+}
+
+absl::Status TendQuotasJob::FollowAccessPoints(JobContext& context) {
+  const auto note = [this](const metadata::Record& record) {
+    if (const auto old = access_points_.extract(record.key)) Wake(old.mapped().file_system());
+    pb::EfsAccessPoint now;
+    if (!now.ParseFromString(record.value) || !metadata::AnyPositive(LimitOfTags(now.tags())))
+      return;
+    Wake(now.file_system());
+    access_points_[record.key] = std::move(now);
+  };
+  metadata::RecordStore records(&context.metadata, context.signal);
+  return FollowRecords(
+      records, efs_keys::AllAccessPoints(), &access_points_revision_,
+      [this] { access_points_.clear(); }, note);
+}
+
+TaggedQuotas TendQuotasJob::TagsOf(const pb::EfsFileSystem& file_system) const {
+  TaggedQuotas tagged;
+  const pb::QuotaAmount limit = LimitOfTags(file_system.tags());
+  if (metadata::AnyPositive(limit)) tagged[file_system.id()] = {"/", limit};
+  for (const auto& [key, point] : access_points_) {
+    if (point.file_system() == file_system.id())
+      tagged[point.id()] = {point.root_path(), LimitOfTags(point.tags())};
+  }
+  return tagged;
+}
+
+absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, Tended* tended) {
+  const pb::EfsFileSystem& fs = tended->file_system;
+  metadata::QuotaAdmin admin(&context.metadata, fs.fs_id(), context.signal);
+  const absl::StatusOr<metadata::QuotaPage> all = ListAllQuotas(admin);
+  if (!all.ok()) return all.status();
+  if (all->quotas.empty()) {
+    tended->gauges.reset();
+  } else {
+    if (!tended->gauges.has_value()) tended->gauges.emplace(fs.id());
+    tended->gauges->Set(all->quotas, FindPathsOfQuotas(context.metadata, fs.fs_id(), all->quotas));
+    OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
+  }
+  const absl::StatusOr<bool> has_worked = AdvanceQuotas(context.clock, admin, *all);
+  if (!has_worked.ok()) return has_worked.status();
+  const TaggedQuotas tagged = TagsOf(fs);
+  absl::StatusOr<bool> has_changed = false;
+  if (!all->is_pinned && !fs.replication_destination())
+    has_changed = ReconcileQuotaTags(context.metadata, context.signal, fs, tagged, all->quotas);
+  if (!has_changed.ok()) return has_changed.status();
+  if (*has_worked || *has_changed) return 0;
+  const bool is_idle = all->quotas.empty() && tagged.empty() && !all->is_pinned;
+  return is_idle ? kNoQuotaSurveyMs : ScaledWaitMs(kQuotaSurveyMs);
+}
+
+// A failure is no error of the round, after which the runner's pause would hold up all others.
+void TendQuotasJob::VisitAndSchedule(JobContext& context, Tended* tended) {
+  const int64_t begun_ms = context.clock.MonotonicMs();
+  const absl::StatusOr<int64_t> visit = Visit(context, tended);
+  const int64_t now_ms = context.clock.MonotonicMs();
+  tended->pause_ms =
+      std::min(visit.value_or(kQuotaSurveyMs), std::max(2 * tended->pause_ms, kQuotaRoundMs));
+  const bool rests = visit.ok() && *visit != 0;
+  tended->due_ms =
+      now_ms + std::max(tended->pause_ms, rests ? kQuotaSurveyRest * (now_ms - begun_ms) : 0);
+  if (tended->pause_ms == 0) context.items.Add();
+  // Other checks report silent groups, and file systems come and go.
+  const absl::Status& status = visit.status();
+  if (status.ok() || absl::IsUnavailable(status) || absl::IsNotFound(status) ||
+      absl::IsUnimplemented(status) || context.signal->Stopped())
+    return;
+  Log(LogLevel::kWarning, "control.quotas_not_tended",
+      {{"file_system", tended->file_system.id()}, {"error", status.ToString()}});
+  FailuresOf(*this).Add();
+}
+
+absl::StatusOr<RoundEnd> TendQuotasJob::RunRound(JobContext& context) {
+  const absl::Status followed = FollowFileSystems(context);
+  if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // the rules have no records
+  OPENEFS_RETURN_IF_ERROR(followed);
+  if (access_points_revision_ != file_systems_revision_)
+    OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
+  const int64_t now_ms = context.clock.MonotonicMs();
+  std::vector<Tended*> due;
+  for (auto& [id, tended] : file_systems_) {
+    if (tended.gauges.has_value()) tended.gauges->KeepShown();
+    if (tended.due_ms <= now_ms) due.push_back(&tended);
+  }
+  std::ranges::sort(due, {}, &Tended::due_ms);
+  RoundEnd end = RoundEnd::kIdle;
+  for (Tended* tended : due) {
+    if (context.clock.MonotonicMs() > now_ms + kQuotaRoundMs) return RoundEnd::kMore;
+    VisitAndSchedule(context, tended);
+    if (tended->pause_ms == 0) end = RoundEnd::kMore;
+  }
+  return end;
+}
+
+}  // namespace
+
+std::unique_ptr<Job> MakeTendQuotasJob() { return std::make_unique<TendQuotasJob>(); }
+
+}  // namespace openefs::control
