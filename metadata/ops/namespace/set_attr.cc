@@ -4,6 +4,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/access_check.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/quota_limits.h"
 
 namespace openefs::metadata {
 namespace {
@@ -34,8 +35,8 @@ pb::FsError SetAttrOp::Apply(OperationContext& context, const Request& request,
   }
   pb::FsError error = ChangeAttributes(context, request.change(), &inode);
   if (error == pb::FS_OK) error = YieldDelegations(context, &inode);
-  if (error == pb::FS_OK) StoreInode(context.txn, &inode);
-  return error;
+  // A larger size counts dead extents again, in whose place the client could then write unchecked.
+  return error == pb::FS_OK ? StoreWithinQuotas(context, &inode) : error;
 }
 
 }  // namespace openefs::metadata

@@ -4,6 +4,7 @@
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/shard_table.h"
+#include "metadata/state/snapshot_table.h"
 
 namespace openefs::metadata {
 
@@ -16,11 +17,11 @@ pb::FsError CheckQuotasWritable(OperationContext& context) {
   if (!HasLiveShard(context)) return pb::FS_STALE;
   pb::SnapshotHead head = LoadSnapshotHead(context.txn, context.fs_id);
   if (head.read_only()) return pb::FS_ROFS;
-  if (head.pin() != 0 || head.hold() != pb::SnapshotHead::NOBODY ||
+  if (head.pin() != 0 || head.transferring() || head.hold() != pb::SnapshotHead::NOBODY ||
       head.frozen_until_ms() > context.environment.WallMs())
     return pb::FS_DELAY;
   if (head.frozen_until_ms() != 0) {  // the freeze has expired, so its snapshot must fail
-    head.clear_frozen_until_ms();
+    Thaw(&head);
     StoreSnapshotHead(context.txn, context.fs_id, head);
   }
   return pb::FS_OK;
