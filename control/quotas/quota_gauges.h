@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/metrics/gauge_table.h"
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 
 namespace openefs::control {
 

@@ -51,7 +51,7 @@ absl::StatusOr<pb::QuotaId> FindQuotaOfPath(metadata::MetadataClient& client, Fi
     walk.clear_operations();
     *walk.add_operations()->mutable_put_file()->mutable_file() = directory;
   }
-  return metadata::MakeQuotaId(pb::QuotaId::DIRECTORY, directory.inode());
+  return MakeQuotaId(pb::QuotaId::DIRECTORY, directory.inode());
 }
 
 absl::Status CreateAccessPointRoot(metadata::MetadataClient& client, FileSystemId fs,

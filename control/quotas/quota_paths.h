@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control {

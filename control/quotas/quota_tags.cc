@@ -24,7 +24,7 @@ std::string QuotaSourceOf(const std::string& file_system, const std::string& res
 
 pb::QuotaAmount LowerLimit(const pb::QuotaAmount& a, const pb::QuotaAmount& b) {
   const auto lower = [](int64_t x, int64_t y) { return x == 0 || y == 0 ? x + y : std::min(x, y); };
-  return metadata::MakeAmount(lower(a.bytes(), b.bytes()), lower(a.files(), b.files()));
+  return MakeAmount(lower(a.bytes(), b.bytes()), lower(a.files(), b.files()));
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ absl::StatusOr<bool> ReconcileQuotaTags(metadata::MetadataClient& client,
     const std::string resource = TaggedResourceOf(file_system.id(), quota.record);
     if (const auto one = wanted.find(QuotaIdText(quota.id)); one != wanted.end()) {
       if (one->second.source == quota.record.source() &&
-          metadata::IsSameAmount(one->second.limit, quota.record.limit()))
+          IsSameAmount(one->second.limit, quota.record.limit()))
         wanted.erase(one);
     } else if (!resource.empty() && !unresolved.contains(resource)) {
       OPENEFS_RETURN_IF_ERROR(admin.Delete(quota.id));
@@ -81,7 +81,7 @@ absl::StatusOr<bool> ReconcileQuotaTags(metadata::MetadataClient& client,
 absl::Status ApplyQuotaTags(metadata::MetadataClient& client, FileSystemId fs,
                             const pb::EfsAccessPoint& access_point) {
   const pb::QuotaAmount limit = LimitOfTags(access_point.tags());
-  if (!metadata::AnyPositive(limit)) return absl::OkStatus();
+  if (!AnyPositive(limit)) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(CreateAccessPointRoot(client, fs, access_point));
   const auto id = FindQuotaOfPath(client, fs, access_point.root_path());
   if (!id.ok()) return id.status();

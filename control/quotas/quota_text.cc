@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 
 namespace openefs::control {
 namespace {
@@ -45,7 +45,7 @@ absl::StatusOr<int64_t> ParseQuotaLimit(absl::string_view text, bool is_bytes) {
                             : "is not a count such as 5000 or 1M");
   absl::uint128 limit = absl::uint128(digits) * factor;
   for (size_t i = 0; i < parts.second.size(); ++i) limit /= 10;
-  if (limit > absl::uint128(metadata::kMaxQuotaLimit)) return invalid("is more than 2^60");
+  if (limit > absl::uint128(kMaxQuotaLimit)) return invalid("is more than 2^60");
   if (limit == 0 && digits != 0) return invalid("is less than 1");
   return static_cast<int64_t>(limit);
 }
@@ -72,7 +72,7 @@ std::optional<pb::QuotaId> ParseQuotaId(absl::string_view text) {
     if (!absl::ConsumePrefix(&text, kQuotaIdPrefixes.at(kind))) continue;
     uint64_t number = 0;
     if (!absl::SimpleAtoi(text, &number)) break;
-    return metadata::MakeQuotaId(kind, number);
+    return MakeQuotaId(kind, number);
   }
   return std::nullopt;
 }

@@ -26,10 +26,10 @@ constexpr int64_t kNoQuotaSurveyMs = 300'000;
 constexpr int64_t kQuotaSurveyRest = 10;
 
 absl::StatusOr<metadata::QuotaPage> ListAllQuotas(metadata::QuotaAdmin& admin) {
-  absl::StatusOr<metadata::QuotaPage> all = admin.List(std::nullopt, metadata::kMaxQuotasRead);
+  absl::StatusOr<metadata::QuotaPage> all = admin.List(std::nullopt, kMaxQuotasRead);
   if (!all.ok()) return all;
-  for (size_t last = all->quotas.size(); last == metadata::kMaxQuotasRead;) {
-    const auto page = admin.List(all->quotas.back().id, metadata::kMaxQuotasRead);
+  for (size_t last = all->quotas.size(); last == kMaxQuotasRead;) {
+    const auto page = admin.List(all->quotas.back().id, kMaxQuotasRead);
     if (!page.ok()) return page.status();
     all->quotas.insert(all->quotas.end(), page->quotas.begin(), page->quotas.end());
     last = page->quotas.size();
@@ -114,8 +114,7 @@ absl::Status TendQuotasJob::FollowAccessPoints(JobContext& context) {
   const auto note = [this](const metadata::Record& record) {
     if (const auto old = access_points_.extract(record.key)) Wake(old.mapped().file_system());
     pb::EfsAccessPoint now;
-    if (!now.ParseFromString(record.value) || !metadata::AnyPositive(LimitOfTags(now.tags())))
-      return;
+    if (!now.ParseFromString(record.value) || !AnyPositive(LimitOfTags(now.tags()))) return;
     Wake(now.file_system());
     access_points_[record.key] = std::move(now);
   };
@@ -128,7 +127,7 @@ absl::Status TendQuotasJob::FollowAccessPoints(JobContext& context) {
 TaggedQuotas TendQuotasJob::TagsOf(const pb::EfsFileSystem& file_system) const {
   TaggedQuotas tagged;
   const pb::QuotaAmount limit = LimitOfTags(file_system.tags());
-  if (metadata::AnyPositive(limit)) tagged[file_system.id()] = {"/", limit};
+  if (AnyPositive(limit)) tagged[file_system.id()] = {"/", limit};
   for (const auto& [key, point] : access_points_) {
     if (point.file_system() == file_system.id())
       tagged[point.id()] = {point.root_path(), LimitOfTags(point.tags())};

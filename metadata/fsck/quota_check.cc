@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/schema/quotas.h"
 

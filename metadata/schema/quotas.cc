@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 #include "metadata/schema/versions.h"
 
 namespace openefs::metadata {

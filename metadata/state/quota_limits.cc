@@ -1,6 +1,6 @@
 #include "metadata/state/quota_limits.h"
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 #include "metadata/schema/quotas.h"
 #include "metadata/state/shard_visit.h"
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 
 namespace openefs::metadata {
 namespace {

@@ -2,16 +2,13 @@
 // and shards migrate.
 #include <catch2/catch.hpp>
 
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 #include "metadata/state/shard_choice.h"
 #include "tests/common/environment.h"
 #include "tests/shards/tree.h"
 
 namespace openefs::shards {
 namespace {
-
-using metadata::MakeAmount;
-using metadata::MakeQuotaId;
 
 constexpr int64_t kQuotaBlock = 4'096;
 
@@ -65,7 +62,7 @@ class QuotaTree final : public metadata::MetadataClient {
     for (const auto& [key, value] : cluster.RowsOf(metadata::KeyTag::kInode)) {
       const auto inode = metadata::ParseStored<pb::InodeRecord>(key, value);
       if (inode.tree() == tree.value_or(inode.tree()))
-        sum = metadata::Plus(sum, MakeAmount(static_cast<int64_t>(inode.space_used()), 1));
+        sum = Plus(sum, MakeAmount(static_cast<int64_t>(inode.space_used()), 1));
     }
     return sum;
   }
@@ -169,11 +166,11 @@ pb::QuotaAmount SimulateLending(uint64_t seed, bool forgets_recalls, int* refusa
   pb::QuotaAmount excess;
   tree.cluster.after = [&](const pb::SegmentRequest& request, pb::SegmentResponse& response) {
     if (metadata::IsShardVisit(request) && Last(response).error() == pb::FS_OK)
-      excess = metadata::MaxAmount(excess, metadata::Minus(tree.Sum(), limit));
+      excess = MaxAmount(excess, Minus(tree.Sum(), limit));
     if (!forgets_recalls || !request.operations(0).has_read_quotas()) return;
     for (auto& quota : *response.mutable_results(0)->mutable_quotas()->mutable_quotas())
       *quota.mutable_account()->mutable_returned() =
-          metadata::Minus(quota.account().granted(), quota.account().used());
+          Minus(quota.account().granted(), quota.account().used());
   };
   QuotaLoad load(&tree);
   int round = 0;
@@ -185,7 +182,7 @@ pb::QuotaAmount SimulateLending(uint64_t seed, bool forgets_recalls, int* refusa
   // No grant is lost: one shard can use all that is left.
   for (int i = 0; tree.Error(Create(tree.top, "last" + std::to_string(i))) == pb::FS_OK;)
     REQUIRE(++i < 100);
-  const pb::QuotaAmount left = metadata::Minus(limit, tree.Sum());
+  const pb::QuotaAmount left = Minus(limit, tree.Sum());
   REQUIRE(std::min(left.bytes(), left.files()) <= 0);
   for (int i = 0; i < 4; ++i) (void)tree.Error(Create(tree.directories[i], "beyond"));
   return excess;
@@ -203,8 +200,8 @@ TEST_CASE("quotas: shards never use more than the limit together, and can use al
 
 TEST_CASE("quotas: the simulation finds a recall that does not reach its shard", "[seeds]") {
   int refusals = 0;
-  for (uint64_t seed = 1;
-       !metadata::AnyPositive(SimulateLending(seed, /*forgets_recalls=*/true, &refusals)); ++seed)
+  for (uint64_t seed = 1; !AnyPositive(SimulateLending(seed, /*forgets_recalls=*/true, &refusals));
+       ++seed)
     REQUIRE(seed < 200);
 }
 

@@ -22,8 +22,7 @@ std::optional<ApiError> CheckQuotaTag(const Call& call, const std::string& key,
 }
 
 void ApplyQuotaTagsAfterCommit(const Call& call, const pb::EfsAccessPoint& access_point) {
-  if (call.after_commit == nullptr || !metadata::AnyPositive(LimitOfTags(access_point.tags())))
-    return;
+  if (call.after_commit == nullptr || !AnyPositive(LimitOfTags(access_point.tags()))) return;
   const auto file_system = FindFileSystem(call, access_point.file_system());
   if (!file_system) return;
   *call.after_commit = [client = &call.services.metadata, fs = file_system->fs_id(), access_point] {

@@ -32,10 +32,10 @@ ApiResult PutQuota(const efs::Call& call) {
   pb::QuotaAmount limit = quota.record.limit();
   if (call.input.Has("MaxBytes")) limit.set_bytes(call.input.Number("MaxBytes"));
   if (call.input.Has("MaxFiles")) limit.set_files(call.input.Number("MaxFiles"));
-  if (!metadata::AnyPositive(limit))
+  if (!AnyPositive(limit))
     return efs::BadRequest("A quota needs a limit on bytes or files. Delete it to lift both.");
   // The model compares in floating point, which lets a few larger numbers pass.
-  if (std::max(limit.bytes(), limit.files()) > metadata::kMaxQuotaLimit)
+  if (std::max(limit.bytes(), limit.files()) > kMaxQuotaLimit)
     return efs::BadRequest("MaxBytes and MaxFiles must be at most 2^60.");
   metadata::QuotaAdmin admin(&call.services.metadata, file_system.fs_id());
   if (const absl::Status put = admin.Put(quota.id, limit); !put.ok()) return QuotaError(put);

@@ -23,8 +23,8 @@ std::variant<pb::QuotaId, ApiError> NamedQuotaId(const efs::Call& call,
   const efs::Input& input = call.input;
   if (CountQuotaNames(call) > 1)
     return efs::BadRequest("Give at most one of Directory, AccessPointId, Uid, Gid and QuotaId.");
-  if (input.Has("Uid")) return metadata::MakeQuotaId(pb::QuotaId::USER, input.Number("Uid"));
-  if (input.Has("Gid")) return metadata::MakeQuotaId(pb::QuotaId::GROUP, input.Number("Gid"));
+  if (input.Has("Uid")) return MakeQuotaId(pb::QuotaId::USER, input.Number("Uid"));
+  if (input.Has("Gid")) return MakeQuotaId(pb::QuotaId::GROUP, input.Number("Gid"));
   if (input.Has("QuotaId")) {
     if (const auto id = ParseQuotaId(input.Text("QuotaId"))) return *id;
     return efs::BadRequest("QuotaId must be one that DescribeQuotas has returned.");

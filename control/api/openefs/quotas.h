@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "control/api/efs/call.h"
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control::api {

@@ -1,7 +1,7 @@
 #include "metadata/client/shards/quota_lending.h"
 
+#include "common/quota_amount.h"
 #include "common/shards.h"
-#include "metadata/contract/quota_amount.h"
 
 namespace openefs::metadata {
 namespace {

@@ -1,6 +1,6 @@
 #include "metadata/ops/quotas/label_inode.h"
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/state/quota_trees.h"
 

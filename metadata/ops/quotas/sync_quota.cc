@@ -1,6 +1,6 @@
 #include "metadata/ops/quotas/sync_quota.h"
 
-#include "metadata/contract/quota_amount.h"
+#include "common/quota_amount.h"
 #include "metadata/ops/quotas/quota_records.h"
 #include "metadata/schema/quotas.h"
 

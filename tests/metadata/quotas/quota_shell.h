@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <functional>
 
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 #include "metadata/ops/driver/segment.h"
 #include "tests/metadata/ops/shell.h"
 #include "tests/metadata/snapshots/support.h"

@@ -1,4 +1,4 @@
-#include "metadata/client/quota_admin.h"
+#include "metadata/client/shards/quota_admin.h"
 
 #include <numeric>
 

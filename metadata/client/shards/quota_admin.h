@@ -10,9 +10,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "common/quota_amount.h"
 #include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
-#include "metadata/contract/quota_amount.h"
 
 namespace openefs::metadata {
 

@@ -6,7 +6,7 @@
 
 #include "proto/quota.pb.h"
 
-namespace openefs::metadata {
+namespace openefs {
 
 // 1 EiB, so that sums of grants cannot overflow.
 inline constexpr int64_t kMaxQuotaLimit = int64_t{1} << 60;
@@ -58,4 +58,4 @@ inline pb::QuotaAmount OverdraftOf(const pb::QuotaAccount& account) {
   return Minus(SpentBy(account), account.granted());
 }
 
-}  // namespace openefs::metadata
+}  // namespace openefs
