@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view kObjectMagic = "OEFSBKUP";
 constexpr size_t kFrameBodyOffset = 16;
 // Backups share their processors with the cluster, so speed matters more than size.
+// Before zstd 1.5.5, levels from 13 up can also corrupt data (its pull request 3517).
 constexpr int kZstdLevel = 1;
 
 }  // namespace

@@ -160,6 +160,25 @@ TEST_CASE_METHOD(BackupScenario, "backup engine: a restore resumes after a failu
   CHECK(call > 10);
 }
 
+TEST_CASE_METHOD(BackupScenario, "backup engine: a truncation that changes only the inode holds") {
+  step_rows = 1'000;
+  const pb::FileRef file = MakeFile(root, "truncated", pb::REGULAR);
+  for (uint64_t i = 0; i < 1'010; ++i)
+    Must(files.Write(file, 100 * i, "too many extents to free at once"));
+  const BackupTask whole{kSourceId, TakeSnapshot("whole")};
+  pb::BackupCheckpoint full, incremental;
+  Must(BackUp("whole", whole, full));
+  for (const uint64_t size : {110, 5'000}) {
+    pb::Operation resize;
+    resize.mutable_set_attr()->mutable_change()->set_size(size);
+    RunAt(file, resize);
+  }
+  Must(files.Write(file, 1'010, "new"));
+  Must(BackUp("cut", {kSourceId, TakeSnapshot("cut"), "whole", whole.snapshot}, incremental));
+  CHECK(incremental.progress().rows() < 10);
+  for (const char* into : {"", "restored"}) CHECK(Must(Restore("cut", into)) == DescribeTree(root));
+}
+
 TEST_CASE_METHOD(BackupScenario, "backup engine: an unusable base makes the backup full") {
   SECTION("no manifest") { DeletePoint("first"); }
   SECTION("no snapshot") { second.base_snapshot = 999; }

@@ -1,6 +1,8 @@
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include <chrono>
+#include <csignal>
 #include <vector>
 
 #include "common/mutex.h"
@@ -163,6 +165,21 @@ TEST_CASE_METHOD(TestRepository, "directory store: ranges, special files and aba
     std::filesystem::last_write_time(directory / name, two_days_ago);
   Must(MakeDirectoryStore(directory.path(), {"config"})->RemoveAbandonedUploads());
   CHECK(Objects("") == std::set<std::string>{".upload-new", "config", "fifo", "old"});
+}
+
+TEST_CASE_METHOD(TestRepository, "directory store: a write that runs out of room changes nothing") {
+  Must(store->Put("packs/a", "old"));
+  rlimit usual{};
+  REQUIRE(::getrlimit(RLIMIT_FSIZE, &usual) == 0);
+  const rlimit small{10, usual.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ::setrlimit(RLIMIT_FSIZE, &small);
+  const absl::Status status = store->Put("packs/a", "more than ten bytes");
+  ::setrlimit(RLIMIT_FSIZE, &usual);
+  std::signal(SIGXFSZ, handler);
+  CHECK(absl::IsResourceExhausted(status));
+  CHECK(Must(store->Get("packs/a", 0, 99)) == "old");
+  CHECK(Objects("") == std::set<std::string>{"config", "packs/a"});
 }
 
 }  // namespace openefs::control::repository_testing
