@@ -94,6 +94,8 @@ void AddSnapshotCommands(CLI::App& app, int* exit_code) {
   snapshot->require_subcommand(1);
   AddSnapshotCreateCommand(*snapshot, exit_code);
   AddSnapshotListCommand(*snapshot, exit_code);
+  AddSnapshotDiffCommand(*snapshot, exit_code);
+  AddSnapshotRestoreCommand(*snapshot, exit_code);
   AddSnapshotDeleteCommand(*snapshot, exit_code);
   AddSnapshotPolicyCommand(*snapshot, exit_code);
 }

@@ -59,6 +59,8 @@ void AddFsDeleteCommand(CLI::App& fs, int* exit_code);
 
 void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotListCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotDiffCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotRestoreCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotDeleteCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotPolicyCommand(CLI::App& snapshot, int* exit_code);
 

@@ -64,6 +64,8 @@ constexpr HelpExample kHelpExamples[] = {
     {"snapshot", "create web"},
     {"snapshot create", "web before-upgrade --keep 7d"},
     {"snapshot list", "web"},
+    {"snapshot diff", "web before-upgrade"},
+    {"snapshot restore", "web before-upgrade"},
     {"snapshot delete", "web before-upgrade"},
     {"snapshot policy", "web --schedule hourly:1h:24 --schedule daily:1d:30"},
     {"replication", "list"},

@@ -109,6 +109,7 @@ inline constexpr Shape kShapes[] = {
     List("Schedules", "Schedule", 0, 8),
     Flag("SnapshotDirectory"),
     Text("SnapshotId", 1, 255),
+    Text("ToSnapshotId", 1, 255),
     Flag("WithAccessPoints"),
     Flag("WithEmptySourceGroups"),
 };

@@ -36,11 +36,15 @@ ApiAction Action(const char* name, const char* method, const char* uri,
 constexpr char kNewSnapshot[] = "FileSystemId! Name RetainMinutes ClientToken";
 constexpr char kAnySnapshot[] = "FileSystemId! SnapshotId";
 constexpr char kNamedSnapshot[] = "FileSystemId! SnapshotId!";
+constexpr char kRestoredSnapshot[] = "FileSystemId! SnapshotId! RetainMinutes ClientToken";
+constexpr char kSnapshotChanges[] = "FileSystemId! SnapshotId! ToSnapshotId MaxResults NextToken";
 constexpr char kSnapshotPolicy[] = "FileSystemId! Schedules SnapshotDirectory";
 constexpr char kToSource[] = "PeerRequest! FileSystemId!";
 constexpr char kToDestination[] = "PeerRequest! FileSystemId AvailabilityZoneName KmsKeyId";
 
 constexpr char kSnapshotsUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots";
+constexpr char kSnapshotRestoreUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/restore";
+constexpr char kSnapshotChangesUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/changes";
 constexpr char kSnapshotPolicyUri[] =
     "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshot-policy";
 
@@ -84,6 +88,12 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::DeleteSnapshot, kNamedSnapshot>(
           "DeleteSnapshot", "DELETE",
           "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}"),
+      Action<api::ListSnapshotChanges, kSnapshotChanges>("ListSnapshotChanges", "GET",
+                                                         kSnapshotChangesUri),
+      Action<api::RestoreSnapshot, kRestoredSnapshot>("RestoreSnapshot", "POST",
+                                                      kSnapshotRestoreUri),
+      Action<api::DescribeSnapshotRestore, kOneFileSystem>("DescribeSnapshotRestore", "GET",
+                                                           kSnapshotRestoreUri),
       Action<api::DescribeSnapshotPolicy, kOneFileSystem>("DescribeSnapshotPolicy", "GET",
                                                           kSnapshotPolicyUri),
       Action<api::PutSnapshotPolicy, kSnapshotPolicy>("PutSnapshotPolicy", "PUT",
