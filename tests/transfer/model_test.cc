@@ -1,0 +1,203 @@
+// Random histories: a state plus the diff to another one reads as that other one did when it was
+// live, in the same file system and in a second one, forwards and backwards.
+#include <cstdlib>
+#include <random>
+
+#include "absl/strings/str_cat.h"
+#include "common/shards.h"
+#include "metadata/contract/quota_amount.h"
+#include "tests/metadata/store/aged_engine.h"
+#include "tests/transfer/volume.h"
+
+namespace openefs::transfer_test {
+namespace {
+
+class History {
+ public:
+  History(World* world, uint32_t shards, uint32_t seed)
+      : world_(*world), source_(world, shards), replica_(world, shards), random_(seed) {}
+
+  void Run() {
+    for (int round = 0; round < 6; ++round) {
+      CAPTURE(round);
+      for (int i = 0; i < 60; ++i) Below(2) == 0 ? ChangeNames() : ChangeFile();
+      ChangeRarely();
+      Remember(source_.Snapshot());
+      Replicate(Below(3) == 0 ? Any(states_) : states_.back());
+      const uint64_t passing = source_.Snapshot().number();
+      for (int i = 0; i < 10; ++i) ChangeFile();
+      source_.DropSnapshot(passing);
+      if (round % 2 == 1) RestoreAny();
+      world_.Purge(Below(300));
+    }
+    world_.RequireClean();
+    FailOverAndBack();
+    source_.DeleteAndRequireNoRows();
+    replica_.DeleteAndRequireNoRows();
+  }
+
+ private:
+  struct State {
+    pb::EfsSnapshot snapshot;
+    Tree tree;
+    Tree quotas;
+  };
+
+  uint32_t Below(size_t bound) { return random_() % bound; }
+  template <typename T>
+  T Any(const std::vector<T>& all) {
+    return all[Below(all.size())];
+  }
+  std::string NewPath() {
+    const std::string directory = Any(directories_);
+    return absl::StrCat(directory, "/n", Below(8));
+  }
+
+  // Many of these fail, because the lists of paths are out of date.
+  void ChangeNames() {
+    const std::string file = Any(files_), directory = Any(directories_), path = NewPath();
+    const uint32_t kind = Below(14);
+    if (kind < 4 && source_.MakeFile(path) == pb::FS_OK) files_.push_back(path);
+    if (kind == 4 && source_.Mkdir(path) == pb::FS_OK) directories_.push_back(path);
+    if (kind == 5 && source_.Link(file, path) == pb::FS_OK) files_.push_back(path);
+    if (kind == 6 && source_.Rename(file, path) == pb::FS_OK) files_.push_back(path);
+    if (kind == 7 && source_.Rename(directory, path) == pb::FS_OK) directories_.push_back(path);
+    if (kind == 8 || kind == 9) opens_.emplace_back(source_.Handle(file), source_.Open(file));
+    if (kind == 9 || kind == 10) source_.Remove(file);
+    if (kind == 11) source_.Remove(directory);
+    if (kind == 12)
+      source_.At(directory, "create { type: SYMLINK name: 'n0' symlink_target: 't' }");
+    if (kind == 13 && !opens_.empty()) {
+      const auto [handle, stateid] = Any(opens_);
+      source_.Run({ops::PutFile(handle), ops::Close(stateid)});
+    }
+  }
+
+  void ChangeFile() {
+    const std::string file = Any(files_);
+    const uint32_t offset = Below(60'000), small = Below(3), kind = Below(11);
+    const auto change = [&](const auto&... text) { source_.At(file, absl::StrCat(text...)); };
+    if (kind < 5) {
+      const std::string bytes = SeededRandom(offset).Bytes(kind < 2 ? 1 + offset % 500 : 30'000);
+      source_.Write(file, offset, bytes,
+                    kind == 4 ? StorageClass::kInfrequentAccess : StorageClass::kStandard);
+    }
+    if (kind == 5) change("set_attr { change { size: ", offset, " uid: ", small, " } }");
+    if (kind == 6) change("deallocate { offset: ", offset, " length: 9000 }");
+    if (kind == 7) change("set_xattr { name: 'x", small, "' value: '", offset, "' }");
+    if (kind == 8) change("remove_xattr { name: 'x", small, "' }");
+    if (kind == 9) source_.At(Any(directories_), "set_xattr { name: 'empty' }");
+    if (kind == 10) source_.Between(Any(files_), file, "clone_range {}");
+  }
+
+  void ChangeRarely() {
+    const std::string directory = Any(directories_);
+    const pb::Attributes found = source_.At(directory, "get_attr {}").attributes();
+    if (IsSharded(source_.fs) && Below(2) == 0) source_.At(directory, "spread_directory {}");
+    const uint32_t kind = Below(4), limit = 100'000 + Below(100);
+    if (kind == 0) source_.SetQuota(metadata::MakeQuotaId(pb::QuotaId::USER, 1), limit);
+    if (kind == 1 && !directory.empty() && found.type() == pb::DIRECTORY)
+      source_.SetQuota(metadata::MakeQuotaId(pb::QuotaId::DIRECTORY, found.file().inode()), limit);
+    // Cuts, and extents that outlive their inode.
+    if (states_.size() == 1) {
+      REQUIRE(source_.MakeFile("/big") == pb::FS_OK);
+      source_.Fragment("/big");
+    } else if (Below(3) == 0) {
+      source_.Remove("/big");
+    } else {
+      source_.At("/big", "set_attr { change { size: 10 } }");
+      source_.Write("/big", Below(2'000), "beyond the cut");
+    }
+  }
+
+  void Remember(const pb::EfsSnapshot& snapshot) {
+    states_.push_back({snapshot, source_.Dump(), source_.Quotas()});
+    directories_.clear();
+    files_ = {"/n1"};
+    for (const auto& [path, text] : states_.back().tree) {
+      if (path != "/big")
+        (text.starts_with("type: DIRECTORY") ? directories_ : files_).push_back(path);
+    }
+  }
+
+  static void RequireState(Volume& volume, const State& state) {
+    RequireSame(volume.Dump(), state.tree);
+    RequireSame(volume.Quotas(), state.quotas);
+  }
+
+  void RestoreAny() {
+    const State target = Any(states_);
+    const size_t blobs = world_.blobs.count();
+    Remember({});
+    states_.back().snapshot = source_.Restore(target.snapshot);
+    RequireState(source_, target);
+    CHECK(world_.blobs.count() == blobs);
+  }
+
+  void Replicate(const State& target) {
+    const bool is_full = replicated_ == 0 || Below(8) == 0;
+    const uint64_t base = is_full ? 0 : control::PinnedSnapshot(replica_.context).value();
+    const Stream stream =
+        source_.Send(is_full ? 0 : replicated_, target.snapshot.number(), 5 << Below(8));
+    const Stream part(stream.begin(), stream.begin() + Below(stream.size()));
+    const Tree before = replica_.Dump();
+    if (Below(3) == 0) RequireOk(WriteStream(replica_.Receive(base, true), part));  // given up
+    control::Transfer transfer = replica_.Receive(base, true);
+    RequireOk(WriteStream(transfer, part));
+    if (Below(3) == 0) world_.RequireClean();
+    RequireOk(WriteStream(transfer, stream));
+    RequireSame(replica_.Dump(), before);
+    RequireOk(transfer.CommitAsReplica(replica_.Fresh()));
+    RequireState(replica_, target);
+    if (base != 0) replica_.DropSnapshot(base);
+    replica_.Open(Any(files_));
+    replicated_ = target.snapshot.number();
+  }
+
+  // Both sides hand out the same inode numbers meanwhile.
+  void FailOverAndBack() {
+    const uint64_t common = control::PinnedSnapshot(replica_.context).value();
+    CHECK(replica_.Mkdir("/new") == pb::FS_ROFS);
+    replica_.Abort();
+    REQUIRE(source_.MakeFile("/lost") == pb::FS_OK);
+    REQUIRE(replica_.Mkdir("/new") == pb::FS_OK);
+    for (const std::string& file : files_) replica_.Write(file, 100, "after the failover");
+    while (world_.Purge()) continue;
+    const State last{replica_.Snapshot(), replica_.Dump(), replica_.Quotas()};
+    control::Transfer back = source_.Receive(replicated_, false);
+    RequireOk(WriteStream(back, replica_.Send(common, last.snapshot.number())));
+    RequireOk(back.Commit());
+    RequireState(source_, last);
+    RestoreAny();
+    world_.RequireClean();
+  }
+
+  World& world_;
+  Volume source_;
+  Volume replica_;
+  std::mt19937 random_;
+  std::vector<std::string> directories_ = {""};
+  std::vector<std::string> files_ = {"/n1"};
+  std::vector<std::pair<pb::FileRef, pb::Stateid>> opens_;
+  std::vector<State> states_;
+  uint64_t replicated_ = 0;  // the source's snapshot that the replica shows
+};
+
+TEST_CASE("a state plus the diff is the other state", "[model]") {
+  const char* seeds = std::getenv("OPENEFS_SEEDS");
+  for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 4); ++seed) {
+    CAPTURE(seed);
+    World world;
+    History(&world, seed % 2 == 0 ? 1 : 4, seed).Run();
+  }
+}
+
+TEST_CASE("a state plus the diff is the other state on cold RocksDB") {
+  metadata::AgedEngine engine;
+  World world(engine.Open(1));
+  History(&world, 2, 1'000).Run();
+  engine.RequireCoverage();
+}
+
+}  // namespace
+}  // namespace openefs::transfer_test

@@ -1,0 +1,189 @@
+#include <cstdlib>
+
+#include "absl/strings/str_cat.h"
+#include "metadata/schema/keys.h"
+#include "tests/metadata/mutated_stream.h"
+#include "tests/transfer/volume.h"
+
+namespace openefs::transfer_test {
+namespace {
+
+struct TwoVolumes {
+  explicit TwoVolumes(uint32_t shards) : source(&world, shards), sink(&world, shards) {
+    source.Mkdir("/a");
+    source.Mkdir("/b");
+    source.MakeFile("/a/f");
+    source.Link("/a/f", "/b/f");
+    source.Write("/a/f", 10, "inline");
+    source.Write("/a/f", 100, std::string(20'000, 'b'));
+    REQUIRE(source.At("/b/f", "set_xattr { name: 'x' }").error() == pb::FS_OK);
+    first = source.Snapshot().number();
+    full = source.Send(metadata::kEmptyState, first);
+    REQUIRE(sink.MakeFile("/own") == pb::FS_OK);
+  }
+
+  void RequireRefused(const Stream& stream, const std::string& why) {
+    const Tree before = sink.Dump();
+    control::Transfer transfer = sink.Receive(metadata::kEmptyState, false);
+    absl::Status status = WriteStream(transfer, stream);
+    status.Update(transfer.Commit());
+    REQUIRE(absl::IsInvalidArgument(status));
+    CHECK_THAT(status.ToString(), Catch::Contains(why));
+    sink.Abort();
+    RequireSame(sink.Dump(), before);
+  }
+
+  World world;
+  Volume source;
+  Volume sink;
+  uint64_t first = 0;
+  Stream full;
+};
+
+TEST_CASE("a stream that lacks any one row is refused, also across shards") {
+  TwoVolumes test(GENERATE(1, 2));
+  for (size_t batch = 0; batch < test.full.size(); ++batch) {
+    for (int row = 0; row < test.full[batch].second.rows_size(); ++row) {
+      CAPTURE(batch, row);
+      Stream stream = test.full;
+      stream[batch].second.mutable_rows()->DeleteSubrange(row, 1);
+      test.RequireRefused(stream, "change stream");
+    }
+  }
+  test.world.RequireClean();
+}
+
+TEST_CASE("a malformed stream is refused with its cause") {
+  TwoVolumes test(1);
+  const auto refuse = [&](const std::string& why, const auto& damage) {
+    Stream stream = test.full;
+    damage(stream[0].second);
+    test.RequireRefused(stream, why);
+  };
+  refuse("format 2", [](auto& batch) { batch.set_format(2); });
+  refuse("incomplete", [](auto& batch) { batch.set_last(false); });
+  refuse("is missing", [](auto& batch) { batch.set_after("\x01"); });
+  refuse("out of order", [](auto& batch) { batch.mutable_rows()->SwapElements(0, 1); });
+  refuse("unknown", [](auto& batch) { batch.add_rows()->set_key(std::string(17, '\x30')); });
+  const auto change_extent = [](pb::ChangeBatch& batch, const pb::ExtentRecord& fields) {
+    pb::ChangeRow& row = *batch.mutable_rows(batch.rows_size() - 2);
+    pb::ExtentRecord extent;
+    REQUIRE(extent.ParseFromString(row.value() + fields.SerializeAsString()));
+    row.set_value(extent.SerializeAsString());
+    row.mutable_data()->resize(extent.length());
+  };
+  pb::ExtentRecord longer, foreign;
+  longer.set_length(20'090);
+  *foreign.mutable_blob()->mutable_id() =
+      test.source.At("/a/f", "read_plan { offset: 100 count: 1 }")
+          .read_plan()
+          .pieces(0)
+          .blob()
+          .id();
+  refuse("overlap", [&](auto& batch) { change_extent(batch, longer); });
+  refuse("malformed extent", [&](auto& batch) { change_extent(batch, foreign); });
+  test.world.RequireClean();
+}
+
+TEST_CASE("a transfer that was replaced can neither write nor commit") {
+  TwoVolumes test(GENERATE(1, 2));
+  const Tree before = test.sink.Dump();
+  control::Transfer stalled = test.sink.Receive(metadata::kEmptyState, true);
+  RequireOk(WriteStream(stalled, test.full));
+  CHECK(absl::IsAborted(test.sink.NewTransfer().Prepare({test.sink.Fresh()}).status()));
+  test.sink.Abort();
+  CHECK(absl::IsAborted(stalled.Prepare({.before = test.sink.Fresh(), .replica = true}).status()));
+  CHECK(absl::IsAborted(WriteStream(stalled, test.full)));
+  CHECK(absl::IsAborted(stalled.CommitAsReplica(test.sink.Fresh())));
+  RequireSame(test.sink.Dump(), before);
+  CHECK(test.sink.Mkdir("/writable") == pb::FS_OK);
+}
+
+TEST_CASE("wherever a transfer dies, it can be resumed or aborted, or its file system deleted") {
+  const std::string then = GENERATE("resume", "abort", "delete");
+  for (int calls = 0, died = 1; died != 0; ++calls) {
+    CAPTURE(then, calls);
+    TwoVolumes test(2);
+    const Tree before = test.sink.Dump();
+    control::Transfer transfer = test.sink.NewTransfer();
+    const control::TransferPlan plan{.before = test.sink.Fresh(), .replica = true};
+    const control::NewSnapshot after = test.sink.Fresh();
+    const auto run = [&] {
+      return transfer.Prepare(plan).value_or(false) && WriteStream(transfer, test.full).ok() &&
+             transfer.CommitAsReplica(after).ok();
+    };
+    test.world.calls_left = calls;
+    died = !run();
+    test.world.calls_left = INT64_MAX;
+    REQUIRE(calls < 200);
+    if (then == "delete") {
+      test.sink.DeleteAndRequireNoRows();
+      continue;
+    }
+    if (then == "resume") REQUIRE(run());
+    const auto phase = control::LastTransfer(test.sink.context).value().state().phase();
+    test.sink.Abort();
+    RequireSame(test.sink.Dump(),
+                phase >= pb::TransferState::COMMITTED ? test.source.Dump() : before);
+    test.world.RequireClean();
+  }
+}
+
+TEST_CASE("an inode that returns takes over the extents that its purge has left") {
+  TwoVolumes test(1);
+  test.source.MakeFile("/big");
+  test.source.Fragment("/big");
+  const pb::EfsSnapshot whole = test.source.Snapshot();
+  const Tree expected = test.source.Dump();
+  test.source.Remove("/big");
+  REQUIRE(test.world.Purge(10));
+  const uint64_t removed = test.source.Restore(whole).number();
+  for (const auto& [from, to] :
+       {std::pair(metadata::kEmptyState, removed), {removed, whole.number()}}) {
+    auto transfer = test.sink.Receive(control::PinnedSnapshot(test.sink.context).value(), true);
+    RequireOk(WriteStream(transfer, test.source.Send(from, to)));
+    RequireOk(transfer.CommitAsReplica(test.sink.Fresh()));
+    CHECK_FALSE(test.world.Purge());
+    test.world.RequireClean();
+  }
+  RequireSame(test.source.Dump(), expected);
+  RequireSame(test.sink.Dump(), expected);
+}
+
+TEST_CASE("the work of a diff does not depend on the size of the file system") {
+  TwoVolumes test(1);
+  const auto rows_of_diff = [&] {
+    const uint64_t from = test.source.Snapshot().number();
+    test.source.Write("/a/f", 10, "change");
+    pb::SegmentRequest request;
+    request.set_fs_id(test.source.fs);
+    *request.add_operations() = ParseOperation(absl::StrCat(
+        "read_diff { max_keys: 100 from: ", from, " to: ", test.source.Snapshot().number(), "}"));
+    const auto work = test.world.names.Measure(request);
+    CHECK(work.response.results(0).diff().rows_size() == 2);
+    return work.rows;
+  };
+  const uint64_t small = rows_of_diff();
+  for (int i = 0; i < 200; ++i) test.source.MakeFile("/a/" + std::to_string(i));
+  CHECK(rows_of_diff() == small);
+}
+
+// A field that is not decided on would silently be missing from every backup.
+TEST_CASE("every field of an inode is either in the stream or known to be local") {
+  constexpr int kPortable = 27, kLocal = 17;
+  CHECK(pb::InodeRecord::descriptor()->field_count() == kPortable + kLocal);
+}
+
+TEST_CASE("mutated streams never crash the receiver or its later clients", "[model]") {
+  REQUIRE(metadata::ReceiveMutatedStream(""));
+  const char* seeds = std::getenv("OPENEFS_SEEDS");
+  const int count = 250 * (seeds != nullptr ? std::stoi(seeds) : 4);
+  int accepted = 0;
+  for (int seed = 0; seed < count; ++seed)
+    accepted += metadata::ReceiveMutatedStream(SeededRandom(seed).Bytes(size_t{4} << seed % 3));
+  CHECK(accepted > count / 20);
+  CHECK(accepted < count / 2);
+}
+
+}  // namespace
+}  // namespace openefs::transfer_test

@@ -1,0 +1,79 @@
+#include "tests/transfer/world.h"
+
+#include <functional>
+#include <utility>
+
+#include "metadata/fsck/check.h"
+#include "metadata/ops/driver/segment.h"
+#include "metadata/state/shard_choice.h"
+
+namespace openefs::transfer_test {
+
+BlobId MemoryBlobs::Store(std::string bytes, DataKey key, StorageClass in) {
+  stored_.emplace_back(std::move(bytes), std::move(key));
+  return BlobId::Make(MakePlacementGroupId(in, false, 1), ManualClock().WallMs(), count() - 1);
+}
+
+const std::string& MemoryBlobs::Load(BlobId id, const DataKey& key) const {
+  REQUIRE(stored_.at(id.low).second == key);
+  return stored_[id.low].first;
+}
+
+void MemoryBlobs::Write(BufferList bytes, datastore::BlobTarget target,
+                        absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) {
+  const std::string data(bytes.at(0).view());
+  done(datastore::WrittenBlob{Store(data, target.key), static_cast<uint32_t>(data.size())});
+}
+
+void MemoryBlobs::Read(datastore::BlobRange range,
+                       absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) {
+  done(BufferList{Buffer::Copy(Load(range.id, range.key).substr(range.offset, range.length))});
+}
+
+World::World(std::unique_ptr<metadata::KvEngine> engine)
+    : names(kFirstNamespaceGroup, metadata::kNewestRules, std::move(engine)) {
+  const auto after = [this](int64_t ms, absl::AnyInvocable<void()> wake) {
+    clock_.AdvanceMs(ms + 500);  // a client that is held gives up soon
+    wake();
+  };
+  const auto none = [](FileSystemId) { return std::vector<uint32_t>(); };
+  shards_ = std::make_shared<metadata::ShardClient>(
+      metadata::ShardClient::Transport{std::bind_front(&World::Deliver, this), after, none,
+                                       &clock_},
+      /*detours_to_learn=*/2);
+}
+
+void World::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) {
+  if (--calls_left < 0) return done(absl::CancelledError("the process has died"));
+  if (metadata::IsShardVisit(*request)) return shards_->Execute(*request, std::move(done));
+  Deliver(std::move(request), std::move(done));
+}
+
+void World::Deliver(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) {
+  control::TestGroup& group = request->group() == kSystemGroup ? groups_.system : names;
+  const bool mutates = metadata::SegmentMutates(*request);
+  if (mutates) group.AdvanceMs(1);
+  done(std::make_unique<pb::SegmentResponse>(mutates ? group.Apply(*request)
+                                                     : group.Read(*request)));
+}
+
+absl::StatusOr<control::RoundEnd> World::RunRound(control::Job& job) {
+  const control::ConnectDataNode connect;
+  metrics::Counter items;
+  control::JobContext context{*this, blobs, connect, clock_, signal, groups_.State(), items};
+  return job.RunRound(context);
+}
+
+bool World::Purge(uint32_t max_extents) {
+  pb::Operation purge;
+  purge.mutable_purge_orphans()->set_max_extents(max_extents);
+  const pb::OperationResult result = names.Run({purge});
+  REQUIRE(result.error() == pb::FS_OK);
+  return result.purge().more();
+}
+
+void World::RequireClean() {
+  REQUIRE(metadata::CheckStore(*names.Snapshot()).problems == std::vector<std::string>());
+}
+
+}  // namespace openefs::transfer_test
