@@ -87,10 +87,12 @@ absl::Status ApplyQuotaTags(metadata::MetadataClient& client, FileSystemId fs,
   if (!id.ok()) return id.status();
   metadata::QuotaAdmin admin(&client, fs);
   const auto quota = admin.Find(*id);
+  if (!quota.ok()) return quota.status();
   // Only the job knows the tags of the other resources with this directory.
-  if (!quota.ok() || quota->Exists()) return quota.status();
-  OPENEFS_RETURN_IF_ERROR(
-      admin.Put(*id, limit, QuotaSourceOf(access_point.file_system(), access_point.id())));
+  if (!quota->Exists() || quota->IsDeleting()) {
+    OPENEFS_RETURN_IF_ERROR(
+        admin.Put(*id, limit, QuotaSourceOf(access_point.file_system(), access_point.id())));
+  }
   AdvanceQuotaBriefly(admin, *id);
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 
 #include "common/log.h"
 #include "common/return_if_error.h"
+#include "common/shards.h"
 #include "control/quotas/jobs.h"
 #include "control/quotas/quota_gauges.h"
 #include "control/quotas/quota_paths.h"
@@ -22,8 +23,9 @@ constexpr int64_t kQuotaRoundMs = 1'000;
 // One without quotas is still visited, because a restore may bring some.
 constexpr int64_t kQuotaSurveyMs = 10'000;
 constexpr int64_t kNoQuotaSurveyMs = 300'000;
-// Thousands of quotas on many shards are read less often: for a tenth of the time at most.
-constexpr int64_t kQuotaSurveyRest = 10;
+// With thousands of quotas the pause is longer, which bounds the rate of reads.
+constexpr int64_t kPauseMsPerQuotaTag = 5;
+constexpr int64_t kQuotaAccountsPerMs = 5;
 
 absl::StatusOr<metadata::QuotaPage> ListAllQuotas(metadata::QuotaAdmin& admin) {
   absl::StatusOr<metadata::QuotaPage> all = admin.List(std::nullopt, kMaxQuotasRead);
@@ -156,19 +158,17 @@ absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, Tended* tended
   if (!has_changed.ok()) return has_changed.status();
   if (*has_worked || *has_changed) return 0;
   const bool is_idle = all->quotas.empty() && tagged.empty() && !all->is_pinned;
-  return is_idle ? kNoQuotaSurveyMs : ScaledWaitMs(kQuotaSurveyMs);
+  if (is_idle) return kNoQuotaSurveyMs;
+  return ScaledWaitMs(kQuotaSurveyMs) + std::ssize(tagged) * kPauseMsPerQuotaTag +
+         std::ssize(all->quotas) * ShardCount(fs.fs_id()) / kQuotaAccountsPerMs;
 }
 
 // A failure is no error of the round, after which the runner's pause would hold up all others.
 void TendQuotasJob::VisitAndSchedule(JobContext& context, Tended* tended) {
-  const int64_t begun_ms = context.clock.MonotonicMs();
   const absl::StatusOr<int64_t> visit = Visit(context, tended);
-  const int64_t now_ms = context.clock.MonotonicMs();
   tended->pause_ms =
       std::min(visit.value_or(kQuotaSurveyMs), std::max(2 * tended->pause_ms, kQuotaRoundMs));
-  const bool rests = visit.ok() && *visit != 0;
-  tended->due_ms =
-      now_ms + std::max(tended->pause_ms, rests ? kQuotaSurveyRest * (now_ms - begun_ms) : 0);
+  tended->due_ms = context.clock.MonotonicMs() + tended->pause_ms;
   if (tended->pause_ms == 0) context.items.Add();
   // Other checks report silent groups, and file systems come and go.
   const absl::Status& status = visit.status();

@@ -157,7 +157,7 @@ class Quotas(unittest.TestCase):
                 self.command("quota", "set", fs, "--user", "0", "--files", "1M")
                 self.command("quota", "set", fs, "--bytes", "1G")
                 self.assertEqual(served(client.write, b"q/large", bytes(20 * BLOCK)), nfs.OK)
-                self.command("snapshot", "restore", fs, "limited", "--yes")
+                self.command("snapshot", "restore", fs, "limited")
                 self.check_restored(fs, client)
                 for copy in copies:
                     self.check_restored(copy, self.mount(copy))
