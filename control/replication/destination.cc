@@ -159,7 +159,7 @@ class DestinationStep {
         .hold = ReplicationHold(replication_)};
     if (state().existed()) {
       before.name = absl::StrCat(DatedSnapshotName("before-replication", replication_.created_ms()),
-                                 "-", state().transfer());
+                                 "-", state().sequence());
       before.retain_ms = kFailbackWindowMs;
     }
     return {.before = before, .base = state().sync().base(), .replica = true};

@@ -27,7 +27,7 @@ constexpr uint64_t kAbandonedAfterMs = 120'000;
 constexpr uint64_t kVisitAgainMs = 5'000;  // after a failure
 constexpr uint64_t kInUseRecheckMs = 3'600'000;
 // These two keep a round well within the job's lease.
-constexpr int kPurgesPerVisit = 16;
+constexpr int kPurgesPerVisit = 4;
 constexpr int64_t kVisitsPerRoundMs = 3'000;
 
 class SnapshotUpkeep {

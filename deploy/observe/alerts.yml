@@ -221,6 +221,14 @@ groups:
           summary: "The time of metadata group {{ $labels.group }} is ahead of its hosts' clocks"
           what_to_do: "Check the clocks of the metadata hosts; cluster time corrects itself, at half speed (docs/operators/recovery.md)"
 
+      - alert: OpenefsReplicationLate
+        expr: max by (file_system) (openefs_replication_late) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The replication of {{ $labels.file_system }} is more than 15 minutes behind"
+          what_to_do: "openefs replication list names the cause (docs/operators/failover.md)"
+
       - alert: OpenefsBurstCreditsEnd
         expr: min by (file_system) (openefs_efs_burst_credit_left_seconds) < 6 * 3600
         for: 10m

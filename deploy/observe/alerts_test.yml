@@ -5,6 +5,19 @@ evaluation_interval: 15s
 tests:
   - interval: 1m
     input_series:
+      - {series: 'openefs_replication_late{file_system="fs-1"}', values: "0x5 1x5"}
+    alert_rule_test:
+      - {alertname: OpenefsReplicationLate, eval_time: 6m, exp_alerts: []}
+      - eval_time: 10m
+        alertname: OpenefsReplicationLate
+        exp_alerts:
+          - exp_labels: {severity: ticket, file_system: fs-1}
+            exp_annotations:
+              summary: "The replication of fs-1 is more than 15 minutes behind"
+              what_to_do: "openefs replication list names the cause (docs/operators/failover.md)"
+
+  - interval: 1m
+    input_series:
       - {series: 'openefs_quota_used_bytes{file_system="fs-1", quota="/home"}', values: 50x9 95x10}
       - {series: 'openefs_quota_limit_bytes{file_system="fs-1", quota="/home"}', values: 100x20}
       - {series: 'openefs_quota_used_files{file_system="fs-1", quota="/home"}', values: 900x20}

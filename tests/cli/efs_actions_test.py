@@ -14,11 +14,6 @@ try:
 except ImportError:
     dev.skip("python3-boto3 is not installed")
 
-# They are answered by name, but never with success.
-REFUSED = {
-    "CreateReplicationConfiguration": "every file system is in all zones already",
-    "DeleteReplicationConfiguration": "so there is no replication to delete",
-}
 POLICY = json.dumps({"Version": "2012-10-17", "Statement": [
     {"Effect": "Allow", "Principal": "*", "Action": ["elasticfilesystem:ClientMount", "elasticfilesystem:ClientWrite"]}]})
 
@@ -73,8 +68,7 @@ class ActionsTest(unittest.TestCase):
         with self.subTest("account"):
             self.account_preferences()
         self.delete_file_system(fs)
-        self.assertEqual(self.succeeded | set(REFUSED), self.known)
-        self.assertEqual(self.succeeded & set(REFUSED), set())
+        self.assertEqual(self.succeeded, self.known)
 
     # ---- Themes
 
@@ -125,6 +119,13 @@ class ActionsTest(unittest.TestCase):
         self.refused("ValidationException", self.efs.create_replication_configuration,
                      SourceFileSystemId=fs, Destinations=[{"Region": "eu-west-1"}])
         self.refused("ReplicationNotFound", self.efs.delete_replication_configuration, SourceFileSystemId=fs)
+        made = self.efs.create_replication_configuration(SourceFileSystemId=fs, Destinations=[{"Region": "us-east-1"}])
+        replica = made["Destinations"][0]["FileSystemId"]
+        dev.wait(lambda: "LastReplicatedTimestamp" in self.efs.describe_replication_configurations(
+            FileSystemId=replica)["Replications"][0]["Destinations"][0])
+        self.efs.delete_replication_configuration(SourceFileSystemId=fs)
+        dev.wait(lambda: self.efs.describe_replication_configurations()["Replications"] == [])
+        self.efs.delete_file_system(FileSystemId=replica)
 
     def access_points(self, fs):
         user = {"Uid": 1000, "Gid": 1001, "SecondaryGids": [1002]}

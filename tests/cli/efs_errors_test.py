@@ -75,17 +75,16 @@ CONFLICTS = [
 
 # Those with a test of their own below.
 OTHERS = {"AccessPointNotFound", "FileSystemLimitExceeded", "FileSystemNotFound", "IncorrectFileSystemLifeCycleState",
-          "MountTargetNotFound", "NoFreeAddressesInSubnet", "AvailabilityZonesMismatch", "TooManyRequests"}
+          "MountTargetNotFound", "NoFreeAddressesInSubnet", "AvailabilityZonesMismatch", "TooManyRequests",
+          "ConflictException", "ReplicationAlreadyExists"}
 
 # The rest of the API's errors, and why nobody meets them here.
 NEVER = {
-    "ConflictException": "there is no replication that a change could get in the way of",
     "DependencyTimeout": "deleting a mount target waits for nothing",
     "IncorrectMountTargetState": "security groups can be read and changed in every state",
     "InsufficientThroughputCapacity": "provisioned throughput is not checked against the hardware",
     "InternalServerError": "it would be a fault of the cluster itself",
     "NetworkInterfaceLimitExceeded": "an account may have as many mount targets as there are addresses",
-    "ReplicationAlreadyExists": "there is no replication",
     "ThrottlingException": "requests are not counted",
 }
 
@@ -185,6 +184,17 @@ class ErrorsTest(unittest.TestCase):
         fs = self.made["OTHER"]
         self.efs.update_file_system(FileSystemId=fs, ThroughputMode="provisioned", ProvisionedThroughputInMibps=10)
         self.refused("TooManyRequests", "UpdateFileSystem", FileSystemId=fs, ThroughputMode="bursting")
+
+    def test_a_file_system_that_replicates(self):
+        request = {"SourceFileSystemId": self.made["OTHER"], "Destinations": [{"Region": "us-east-1"}]}
+        replica = self.efs.create_replication_configuration(**request)["Destinations"][0]["FileSystemId"]
+        dev.wait(lambda: self.state(replica) == "available")
+        with self.assertRaisesRegex(ClientError, "ConflictException"):  # older models lack it
+            self.efs.create_replication_configuration(**request)
+        self.assertIn("ReplicationAlreadyExists", self.dev.run("replication", "protection", replica, "off").stderr)
+        self.refused("FileSystemInUse", "DeleteFileSystem", FileSystemId=replica)
+        self.assertIn("is writable", self.dev.run("replication", "delete", replica).stdout)
+        self.delete(replica)
 
     def test_conflicts(self):
         for code, operation, arguments in CONFLICTS:

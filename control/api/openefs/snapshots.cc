@@ -30,6 +30,8 @@ ApiError SnapshotError(const absl::Status& status) {
       return {409, "SnapshotAlreadyExists", message, {}};
     case absl::StatusCode::kFailedPrecondition:
       return {409, "SnapshotInUse", message, {}};
+    case absl::StatusCode::kUnavailable:
+      return {503, "ServiceUnavailable", message, {}};
     default:
       return ErrorOf(status);
   }

@@ -194,4 +194,17 @@ resource "aws_efs_file_system_policy" "web" {
   })
 }
 
+resource "aws_efs_file_system" "replica" {
+  protection { replication_overwrite = "DISABLED" }
+  lifecycle { ignore_changes = [protection] }
+}
+
+resource "aws_efs_replication_configuration" "web" {
+  source_file_system_id = aws_efs_file_system.web.id
+  destination {
+    region         = "us-east-1"
+    file_system_id = aws_efs_file_system.replica.id
+  }
+}
+
 output "addresses" { value = aws_efs_mount_target.web[*].ip_address }

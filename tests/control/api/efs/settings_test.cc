@@ -91,7 +91,7 @@ TEST_CASE("backups are off without a store") {
             .status == 400);
 }
 
-TEST_CASE("no file system is replicated") {
+TEST_CASE("a region that is no peer gets no replica") {
   EfsFixture efs;
   const std::string id = efs.CreateFileSystem("one");
   const json::array destinations = {json::object{{"Region", "eu-west-1"}}};
