@@ -18,6 +18,7 @@ import time
 from checks import CHECKS, space_ratio
 from cluster import Cluster
 from faults import FAULTS
+from snapshots import Snapshots
 from supervisor import WAIT_LIMIT_S, Supervisor
 from workload import FILL_BELOW, Loop, Workload
 
@@ -125,11 +126,17 @@ def age(options, directory):
     for fullness in FILL_BELOW / 3, FILL_BELOW * 2 / 3, FILL_BELOW:
         run.wait_for(lambda: workload.fullness() >= fullness, "the disks fill")
     sampler, stalls = Sampler(run, workload), collections.defaultdict(list)
+    snapshots = Snapshots(workload)
+    snapshot_loop = Loop(snapshots.step, run.fail)
     with run.recording_failure("faults"):
         apply_faults(run, workload, options, stalls)
     for name in filter(stalls.get, FAULTS):
         run.say(f"{name:24} {len(stalls[name]):2} times, longest stall {max(stalls[name]):5.1f} s")
-    run.stop_loops(sampler.loop, *workload.worker_loops)
+    run.stop_loops(sampler.loop, snapshot_loop, *workload.worker_loops)
+    with run.recording_failure("snapshots"):
+        run.say(f"snapshots: {snapshots.verified} of {snapshots.tried} were taken and read as they were")
+        assert snapshots.verified > 0
+        run.wait_for(snapshots.delete_all, "all snapshots are gone")
     with run.recording_failure("disk fullness"):
         sampler.report()
     for check in CHECKS:

@@ -44,6 +44,10 @@ def read_opaque(data, at=0):
     return data[at + 4:at + 4 + int.from_bytes(data[at:at + 4], "big")]
 
 
+def lookups(path):
+    return [u32(LOOKUP) + opaque(name.encode()) for name in path.split("/")]
+
+
 class Client:
     """One session with one slot, for files in the root directory. One thread."""
 
@@ -109,7 +113,8 @@ class Client:
             time.sleep(RETRY_S)
 
     def _on_file(self, name, operation, cache=True):
-        return self._call(u32(LOOKUP) + opaque(name.encode()), operation, cache=cache)[16:]
+        way = lookups(name)
+        return self._call(*way, operation, cache=cache)[8 * len(way) + 8:]
 
     def create(self, name):
         owner = self.client_id + opaque(b"owner")
@@ -164,8 +169,7 @@ class Client:
         return int.from_bytes(result[4:12], "big")
 
     def _share(self, opcode, source, target, offsets_and_count, rest=b""):
-        way = [u32(LOOKUP) + opaque(part.encode()) for part in source.split("/")]
-        way += [u32(SAVEFH), u32(PUTROOTFH), u32(LOOKUP) + opaque(target.encode())]
+        way = [*lookups(source), u32(SAVEFH), u32(PUTROOTFH), *lookups(target)]
         share = u32(opcode) + 2 * ANONYMOUS_STATEID + struct.pack(">3Q", *offsets_and_count) + rest
         return self._call(*way, share)[8 * len(way) + 8:]
 

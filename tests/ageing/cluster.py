@@ -75,6 +75,11 @@ class Cluster:
         command = [self.openefs, *words, "--config", self.directory / "nodes/control-a.yaml"]
         return subprocess.run(command, capture_output=True, text=True, timeout=COMMAND_LIMIT_S)
 
+    def ask(self, *words):
+        """What the command prints as JSON, or None if it fails."""
+        result = self.admin(*words, "--json")
+        return json.loads(result.stdout) if result.returncode == 0 else None
+
     def network(self, node):
         return next(PRIVATE.glob("netns/*-" + node))
 

@@ -1,6 +1,7 @@
 """Clients that change shared files, and compare every read with a copy in memory."""
 
 import collections
+import contextlib
 import dataclasses
 import itertools
 import random
@@ -28,6 +29,7 @@ class File:
     def __init__(self, client, name):
         client.create(name)
         self.name, self.content, self.exists = name, bytearray(), True
+        self.xattrs = {}
         self.history = collections.deque(maxlen=20)
 
     def _note(self, client, change):
@@ -50,12 +52,34 @@ class File:
         self._extend(size)
         del self.content[size:]
 
+    def punch(self, client, offset, length):
+        self._note(client, f"punch {offset}+{length}")
+        client.punch(self.name, offset, length)
+        self.content[offset:offset + length] = bytes(len(self.content[offset:offset + length]))
+
+    def allocate(self, client, size):
+        self._note(client, f"allocate {size}")
+        client.allocate(self.name, 0, size)
+        self._extend(size)
+
+    def copy(self, client, source, source_offset, offset):
+        self._note(client, f"copy {source.name} from {source_offset} to {offset}")
+        count = client.copy(source.name, self.name, source_offset, offset)
+        self.content[offset:offset + count] = source.content[source_offset:source_offset + count]
+
+    def clone(self, client, source):
+        self.truncate(client, 0)
+        self._note(client, f"clone {source.name}")
+        client.clone(source.name, self.name)
+        self.content = source.content.copy()
+
     def remove(self, client):
         client.remove(self.name)
         self.content, self.exists = bytearray(), False
 
     def verify(self, client, offset=0, count=1 << 40):
         found, wanted = client.read(self.name, offset, count), self.content[offset:offset + count]
+        assert client.xattrs(self.name) == self.xattrs, f"wrong attributes of {self.name}"
         if found != wanted:
             pairs = enumerate(itertools.zip_longest(found, wanted), offset)
             wrong = [at for at, (one, other) in pairs if one != other]
@@ -73,6 +97,35 @@ def overwrite(worker, file):
 
 def truncate(worker, file):
     file.truncate(worker.client, int(len(file.content) * worker.random.uniform(0.4, 1.05)))
+
+
+def punch(worker, file):
+    file.punch(worker.client, worker.offset_in(file), worker.random.randint(1, 64 * KIB))
+
+
+def allocate(worker, file):
+    file.allocate(worker.client, len(file.content) + worker.random.randint(1, 4 * KIB))
+
+
+def copy(worker, file):
+    with worker.workload.borrowed_file() as source:
+        file.copy(worker.client, source, worker.offset_in(source), worker.offset_in(file))
+
+
+def clone(worker, file):
+    with worker.workload.borrowed_file() as source:
+        file.clone(worker.client, source)
+
+
+def toggle_xattr(worker, file):
+    key = worker.random.choice("ab")
+    if key in file.xattrs:
+        worker.client.remove_xattr(file.name, key)
+        del file.xattrs[key]
+    else:
+        value = worker.random.randbytes(worker.random.randint(0, 4 * KIB))
+        worker.client.set_xattr(file.name, key, value)
+        file.xattrs[key] = value
 
 
 def delete(worker, file):
@@ -100,6 +153,11 @@ OPERATIONS = [
     Operation(append, 24),
     Operation(truncate, 4),
     Operation(delete, 2),
+    Operation(toggle_xattr, 4),
+    Operation(punch, 2),
+    Operation(allocate, 1),
+    Operation(copy, 1),
+    Operation(clone, 1),
 ]
 # The longest write of each class, and its weight.
 WRITE_SIZES = {MAX_INLINE: 8, 128 * KIB: 11, MAX_IO: 1}
@@ -109,7 +167,7 @@ class Worker:
     """The client of one zone."""
 
     def __init__(self, workload, front_end, seed):
-        self.workload, self.client = workload, Client(workload.cluster.address(front_end))
+        self.workload, self.client = workload, Client(workload.cluster.address(front_end), minor_version=2)
         self.random = random.Random(f"{seed} {front_end}")
         self.counts = collections.Counter()
         self.longest_s = 0
@@ -171,6 +229,9 @@ class Workload:
         self.cluster, self.random = cluster, random.Random(seed)
         self.lock, self.numbers = threading.Lock(), itertools.count()
         self.all_files, self.idle_files = [], []
+        self.file_system = cluster.ask("fs", "list")[0]["FileSystemId"]
+        for subject in [], ["--user", "0"]:  # never reached, but fsck checks their sums
+            assert cluster.ask("quota", "set", self.file_system, *subject, "--bytes", "1T")
         self.log_client = Client(cluster.address(FRONT_ENDS[0]))
         self.sliding = self.new_file(self.log_client)
         for number in range(97):
@@ -186,6 +247,15 @@ class Workload:
         file = File(client, f"file-{next(self.numbers)}")
         self.all_files.append(file)
         return file
+
+    @contextlib.contextmanager
+    def borrowed_file(self):
+        with self.lock:
+            file = self.idle_files.pop(self.random.randrange(len(self.idle_files)))
+        try:
+            yield file
+        finally:
+            self.idle_files.append(file)
 
     def append_to_log(self):
         self.log.write(self.log_client, len(self.log.content), self.random.randbytes(LOG_LINE_BYTES))
