@@ -6,6 +6,7 @@
 #include <string>
 
 #include "control/backup/active_job.h"
+#include "proto/snapshot_catalog.pb.h"
 
 namespace openefs::control {
 

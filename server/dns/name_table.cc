@@ -96,11 +96,10 @@ std::string NameTable::InZone(const Targets& targets, std::string zone) const {
 
 std::string NameTable::Nearest(const Targets& targets, const std::string& client) const {
   const std::string zone = ZoneOf(client);
-  const std::set<std::string>& live = live_zones_;
   // The hash spreads the clients of a dead zone over the other zones.
-  const auto rank = [&](const Targets::value_type& entry) {
+  const auto rank = [&](const Targets::value_type& entry) ABSL_SHARED_LOCKS_REQUIRED(mu_) {
     const pb::EfsMountTarget& target = entry.second;
-    return std::tuple(live.contains(target.zone()), target.zone() == zone,
+    return std::tuple(live_zones_.contains(target.zone()), target.zone() == zone,
                       Crc64(client + target.address()));
   };
   return std::ranges::max_element(targets, {}, rank)->second.address();
