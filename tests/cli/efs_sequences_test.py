@@ -184,6 +184,20 @@ class CsiDriverTest(SequenceTest):
             self.assertEqual(list(pool.map(self.delete_volume, volumes)), 40 * [True])
         self.assertEqual(self.access_points(), [])
 
+    def test_the_shipped_policy(self):
+        other = self.efs.create_access_point(FileSystemId=self.fs)["AccessPointId"]
+        path = os.path.join(os.path.dirname(__file__), "../../deploy/kubernetes/policy.json")
+        made = self.dev.run("access", "create", "kubernetes", "--policy", path)
+        self.assertEqual(made.returncode, 0, made.stderr)
+        key = dict(word.split("=", 1) for word in made.stdout.split() if "=" in word)
+        self.efs = self.dev.client("efs", aws_access_key_id=key["AWS_ACCESS_KEY_ID"],
+                                   aws_secret_access_key=key["AWS_SECRET_ACCESS_KEY"])
+        self.assertTrue(self.delete_volume(self.create_volume("pvc-own", 50000)))
+        self.assertFalse(self.delete_volume("fsap-0123456789abcdef0"))
+        tags = [{"Key": "efs.csi.aws.com/cluster", "Value": "true"}]
+        self.assertEqual(self.code_of(self.efs.tag_resource, ResourceId=other, Tags=tags), "AccessDeniedException")
+        self.assertEqual(self.code_of(self.efs.delete_access_point, AccessPointId=other), "AccessDeniedException")
+
     def test_what_it_may_not_do(self):
         path = os.path.join(self.dev.directory, "policy.json")
         with open(path, "w") as policy:
