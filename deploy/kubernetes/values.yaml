@@ -17,6 +17,8 @@ controller:
     - {name: openefs, mountPath: /etc/amazon/efs-static-files/efs-utils.crt, subPath: ca.pem, readOnly: true}
   # Deleting a volume's directory needs a mount with efs-proxy, which is untested.
   deleteAccessPointRootDir: false
+  # A quota for every new volume. The key's policy must then also allow openefs:PutQuota.
+  # tags: {'openefs\:quota-bytes': 10Gi}
 
 node:
   env: *env
