@@ -24,15 +24,16 @@ class DirectoryStore(disaster.DisasterCase):
         self.assertIn("wrong recovery key", cluster.run("backup", "attach", directory, "--recovery-key", SAMPLE / "recovery-key").stderr)
         self.check_on_new_cluster(cluster, store, points)
 
-        largest = max(directory.glob("packs/*/*"), key=lambda pack: pack.stat().st_size)
-        largest.write_bytes(largest.read_bytes()[:500_000])
+        packs = min(directory.glob("packs/*"))  # of one file system
+        for pack in packs.iterdir():
+            pack.write_bytes(pack.read_bytes()[:100_000])
         verified = self.offline("verify", *store, status=1)
-        damaged = re.findall(rf"(\S+) of \S+ DAMAGED: .*{largest.name}: truncated", verified)
+        damaged = re.findall(rf"(\S+) of \S+ DAMAGED: .*{packs.name}/\w+: truncated", verified)
         self.assertEqual((len(damaged), verified.count(": ok")), (2, 2), verified)
         self.assertIn("/work/large: ", self.offline("extract", *store, damaged[0], self.scratch / "partial", status=1))
         failed = cluster.run("backup", "restore", damaged[0])
         self.assertEqual(failed.returncode, 1)
-        self.assertIn(largest.name, failed.stderr)
+        self.assertRegex(failed.stderr, rf"{packs.name}/\w+: truncated")
 
         stores = cluster.must("backup", "stores")
         self.assertRegex(stores, r"current +\S+/data\.backups/")
@@ -40,7 +41,7 @@ class DirectoryStore(disaster.DisasterCase):
         self.assertNotIn(damaged[0], cluster.must("backup", "list"))
 
     def test_format_1_stays_readable(self):
-        """The sample is what Cluster.make_points wrote in the first release with backups. Never regenerate it."""
+        # Cluster.make_points wrote the sample. Never regenerate it: add one for each new format.
         store = [SAMPLE / "store", "--recovery-key", SAMPLE / "recovery-key"]
         points = json.loads((SAMPLE / "trees.json").read_text())
         self.check_without_cluster(store, points)
