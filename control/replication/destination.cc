@@ -12,6 +12,7 @@
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
 #include "control/replication/peer_messages.h"
+#include "control/transfer/restore.h"
 #include "control/transfer/transfer.h"
 #include "proto/efs_keys.h"
 
@@ -244,6 +245,7 @@ class DestinationStep {
       progress.set_elapsed_ms(progress.elapsed_ms() + ElapsedMs());
     }
     if (committed_ != 0) {
+      if (status.synced_ms() == 0) ReopenKeyChange(draft, owner_.id());  // it may be a failback
       RecordSync(draft, state().sync().snapshot_ms(), now_ms, &replication_);
       mutable_state().set_source_synced_ms(state().sync().snapshot().created_ms());
       mutable_state().set_needs_full_sync(false);
@@ -264,6 +266,7 @@ class DestinationStep {
     return Decide(records_, [this](Draft& draft) {
       const auto current = RefreshReplication(draft, replication_);
       if (current) RemoveReplication(draft, *current);
+      ReopenKeyChange(draft, owner_.id());
       return current.has_value();
     });
   }
