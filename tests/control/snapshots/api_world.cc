@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/shards.h"
 #include "metadata/client/routing.h"
 
 namespace openefs::control::api_world {
