@@ -40,6 +40,8 @@ class Quotas(unittest.TestCase):
         cls.dev = dev.Dev(metrics=f"127.0.0.1:{free_port()}")
         cls.addClassCleanup(cls.dev.stop)
         cls.efs = cls.dev.client("efs")
+        cls.http = URLLib3Session()
+        cls.addClassCleanup(cls.http.close)
 
     def command(self, *words):
         done = self.dev.run(*words)
@@ -59,7 +61,7 @@ class Quotas(unittest.TestCase):
         request = AWSRequest(method, url, data=json.dumps(members) if members else "")
         key = Credentials(given["AWS_ACCESS_KEY_ID"], given["AWS_SECRET_ACCESS_KEY"])
         SigV4Auth(key, "elasticfilesystem", given["AWS_DEFAULT_REGION"]).add_auth(request)
-        reply = URLLib3Session().send(request.prepare())
+        reply = self.http.send(request.prepare())
         return reply.status_code, json.loads(reply.content or "{}")
 
     def await_quotas(self, fs, wanted, member="MaxBytes"):
@@ -77,7 +79,7 @@ class Quotas(unittest.TestCase):
         fs = self.create()
         client = self.mount(fs)
         self.assertEqual(served(client.mkdir, "é x".encode()), nfs.OK)
-        self.assertRegex(self.command("quota", "set", fs, "--path", "/é x/", "--bytes", "1.5TiB"), r"/é x +4 KiB +1.5 TiB +1 +none")
+        self.assertRegex(self.command("quota", "set", fs, "--path", "/é x/", "--bytes", "1.5TiB"), r"/é x +4.0 KiB +1.5 TiB +1 +none")
         self.command("quota", "set", fs, "--path", "é x", "--files", "1")
         self.command("quota", "set", fs, "--group", "7", "--bytes", "10G")
         self.await_quotas(fs, {"/é x": 3 << 39, "group-7": 10 << 30})

@@ -31,6 +31,8 @@ class QuotaTree final : public metadata::MetadataClient {
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
+    if (!metadata::IsShardVisit(*request))
+      return cluster.ControlWire().Execute(std::move(request), std::move(done));
     const auto response = cluster.Await(control_, *request);
     if (!response.ok()) return done(response.status());
     done(std::make_unique<pb::SegmentResponse>(*response));
