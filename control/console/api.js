@@ -240,7 +240,8 @@ export class Api {
     return all;
   }
   protectedResources = () => this.#backupList('/resources', 'Results');
-  recoveryPoints = (id) => this.#backupList(`/resources/${id}/recovery-points`, 'RecoveryPoints');
+  recoveryPoints = (arn) =>
+    this.#backupList(`/resources/${encode(arn)}/recovery-points`, 'RecoveryPoints');
   // The newest of the account.
   backupJobs = async () => (await this.#ask('GET', '/backup-jobs', {}, '', BACKUP)).BackupJobs;
   restoreJobs = async () => (await this.#ask('GET', '/restore-jobs', {}, '', BACKUP)).RestoreJobs;

@@ -45,11 +45,12 @@ const JOB_COLUMNS = [
   ['Result', resultOf],
 ];
 
-function useBackups(api, id) {
+function useBackups(api, { Region: region, Account: account }, id) {
+  const arn = `arn:aws:elasticfilesystem:${region}:${account}:file-system/${id}`;
   const load = async () => {
-    const lists = [api.recoveryPoints(id), api.backupJobs(), api.restoreJobs()];
+    const lists = [api.recoveryPoints(arn), api.backupJobs(), api.restoreJobs()];
     const [points, ...jobs] = await Promise.all(lists);
-    const own = jobs.flat().filter((job) => idIn(job.SourceResourceArn ?? job.ResourceArn) === id);
+    const own = jobs.flat().filter((job) => (job.SourceResourceArn ?? job.ResourceArn) === arn);
     own.sort((one, other) => other.CreationDate - one.CreationDate);
     return { points, jobs: own.slice(0, SHOWN_JOBS) };
   };
@@ -150,8 +151,8 @@ function DailyBackups({ api, id }) {
 }
 
 /** A tab of a file system. */
-export function Backups({ api, id }) {
-  const backups = useBackups(api, id);
+export function Backups({ api, caller, id }) {
+  const backups = useBackups(api, caller, id);
   const starting = { api, id, reload: backups.reload, dialog: BackupDialog };
   const actions = html`<${DialogButton} label="Back up now" ...${starting} />`;
   return html`
@@ -160,11 +161,11 @@ export function Backups({ api, id }) {
   `;
 }
 
-function BackupsOfOne({ api, id }) {
+function BackupsOfOne({ api, caller, id }) {
   return html`
     <a class="back" href="#/backups">Backups</a>
     <h1 tabindex="-1">Backups of ${id}</h1>
-    <${PointsAndJobs} api=${api} id=${id} backups=${useBackups(api, id)} />
+    <${PointsAndJobs} api=${api} id=${id} backups=${useBackups(api, caller, id)} />
   `;
 }
 
@@ -190,6 +191,6 @@ function ProtectedFileSystems({ api }) {
 }
 
 /** A page that also reaches the backups of deleted file systems. */
-export function AllBackups({ api, id }) {
-  return html`<${id ? BackupsOfOne : ProtectedFileSystems} api=${api} id=${id} />`;
+export function AllBackups({ api, caller, id }) {
+  return html`<${id ? BackupsOfOne : ProtectedFileSystems} ...${{ api, caller, id }} />`;
 }

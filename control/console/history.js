@@ -26,7 +26,7 @@ const GRAPHS = [
   { label: 'Requests', metric: 'TotalIOBytes', stat: 'SampleCount', show: perSecond, idle: 0 },
   { label: 'Metered throughput', metric: 'MeteredIOBytes', stat: 'Sum', show: rate, idle: 0 },
   { label: 'Permitted throughput', metric: 'PermittedThroughput', stat: 'Minimum', show: rate },
-  { label: 'Share of the I/O limit', metric: 'PercentIOLimit', stat: 'Maximum', show: percent },
+  { label: 'I/O limit used', metric: 'PercentIOLimit', stat: 'Maximum', show: percent, top: 100 },
   { label: 'Connections', metric: 'ClientConnections', stat: 'Maximum', show: count, idle: 0 },
   { label: 'Storage', metric: 'StorageBytes', stat: 'Maximum', show: bytes, dimensions: [TOTAL] },
   { label: 'Burst credits', metric: 'BurstCreditBalance', stat: 'Minimum', show: bytes },
@@ -63,10 +63,10 @@ async function loadHistory(api, id, hours) {
 }
 
 // A step for each period. The figure is that under the pointer, or else of the last whole period.
-function Graph({ label, show, points }) {
+function Graph({ label, show, top, points }) {
   const [pointed, setPointed] = useState();
   const peak = Math.max(...points.map(({ value }) => value ?? 0));
-  const yOf = (value) => (HEIGHT - (value / (peak || 1)) * (HEIGHT - 3)).toFixed(1);
+  const yOf = (value) => (HEIGHT - (value / (top ?? (peak || 1))) * (HEIGHT - 3)).toFixed(1);
   const path = (step) =>
     points.map(({ value }, x) => (value === undefined ? '' : step(x, yOf(value)))).join('');
   const line = (x, y) => `${points[x - 1]?.value === undefined ? 'M' : 'L'}${x},${y}h1`;
@@ -74,7 +74,8 @@ function Graph({ label, show, points }) {
     const { left, width } = currentTarget.getBoundingClientRect();
     setPointed(Math.floor(((clientX - left) / width) * POINTS));
   };
-  const { time, value } = points[pointed] ?? points.at(-2);
+  const latest = points.at(-2).value === undefined ? points.at(-1) : points.at(-2);
+  const { time, value } = points[pointed] ?? latest;
   return html`
     <div class="figure panel">
       <dt>${label}</dt>

@@ -147,22 +147,22 @@ class ConsoleTest(unittest.TestCase):
     def test_history(self):
         _, target = self.open_new("graphed", "History")
         with self.mount(target) as client:
-            self.assertEqual(client.write(b"file", bytes(360 << 10)), nfs.OK)
+            self.assertEqual(client.write(b"file", bytes(36_000)), nfs.OK)
         self.see("Written", ".graphs")
         self.choose("range", "Last 6 hours")
-        self.see("peak 1.0 KiB/s", ".graphs .figure:nth-child(2)")  # in a period of 360 s
-        self.see("peak 368 KiB", ".graphs")
+        self.see("peak 100 B/s", ".graphs .figure:nth-child(2)")  # in a period of 360 s
+        self.see("peak 44.0 KiB", ".graphs")
         self.assert_quiet()
 
     def test_snapshots(self):
         _, target = self.open_new("rewound", "Snapshots")
         with self.mount(target) as client:
-            self.assertEqual(client.write(b"file", b"old"), nfs.OK)
+            self.assertEqual(client.write(b"file", b"past"), nfs.OK)
             self.fill_in("Take snapshot", "first")
-            self.assertEqual(client.write(b"file", b"new"), nfs.OK)
+            self.assertEqual(client.write(b"file", b"next"), nfs.OK)
             self.fill_in("Restore first")
             self.see("To undo that, restore before-restore")
-            self.assertEqual(client.read(b"file", 3), b"old")
+            self.assertEqual(client.read(b"file", 4), b"past")
         self.fill_in("Delete first")
         self.gone("first")
         self.fill_in("Set schedule")

@@ -107,8 +107,8 @@ class MeteringTest(Cluster):
         made = self.ask("fs create throttled --highest-mibps 1")
         with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
             def slowed():
-                for _ in range(4):
-                    self.assertEqual(client.write(b"file", bytes(512 << 10)), nfs.OK)
+                for _ in range(20):
+                    self.assertEqual(client.write(b"file", bytes(FILE_BYTES)), nfs.OK)
                 return "SLOWED  a limit delayed" in self.say("fs describe throttled")
             dev.wait(slowed)
         self.assertNotIn("SLOWED", self.say("fs describe filled"))
