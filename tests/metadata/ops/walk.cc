@@ -123,7 +123,7 @@ pb::SegmentRequest Walk::OnOpen(const OpenFile& open) {
   request.set_group(kTestGroup);
   request.mutable_slot()->set_session_id(shell_.SessionId());
   request.mutable_slot()->set_slot(7);
-  request.mutable_slot()->set_sequence_id(static_cast<uint32_t>(shell_.next_index));
+  request.mutable_slot()->set_sequence_id(++sequence_id_);
   *request.add_operations()->mutable_put_file()->mutable_file() = open.file;
   return request;
 }

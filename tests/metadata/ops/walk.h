@@ -119,6 +119,7 @@ class Walk {
   Model model_;
   std::vector<OpenFile> opens_;  // one per file; many of them lose their names
   std::mt19937 random_;
+  uint32_t sequence_id_ = 0;
 };
 
 }  // namespace openefs::metadata
