@@ -45,6 +45,7 @@ PYTHON
 in_client 'attach 1; attach 2; grep -q port=21002 /proc/mounts' || fail "the second mount does not use its own tunnel"
 first=$(hold_lock 1) second=$(hold_lock 2)
 in_client 'until [[ -e /run/held-1 && -e /run/held-2 ]]; do sleep 0.1; done' || fail "locking"
+in_client 'must_fail flock -n /mnt/tls/1/2 true' || fail "two mounts hold one lock"
 in_client 'stop 1; stop 2; start 1 renewed; start 2 renewed; mkdir /mnt/tls/1/a /mnt/tls/2/b' || fail "renewing"
 trap 'cluster start frontend-a' EXIT
 cluster kill frontend-a 2>/dev/null
@@ -57,12 +58,11 @@ guest_wait client "$second" 240 || fail "the second mount lost its lock or its t
 echo "  checked: both keep their locks with a new certificate and front-end, and the second outlives the first"
 
 hold_lock 2 >/dev/null
-in_client 'until [[ -e /run/held-2 ]]; do sleep 0.1; done; attach 1; must_fail flock -n /mnt/tls/1/2 true' ||
-  fail "two mounts hold one lock"
+in_client 'until [[ -e /run/held-2 ]]; do sleep 0.1; done' || fail "locking again"
 guest_kill client
 cluster start frontend-a
 until [[ $(cluster holders "$ADDRESS") == frontend-a ]]; do lab_pause 0.5; done
 need_guest client 0 || exit
 in_client 'attach 1; must flock -n /mnt/tls/1/2 true; detach 1' || fail "a lock outlived the reboot"
-echo "  checked: the mounts exclude each other, and a rebooted client is not blocked by its old lock"
+echo "  checked: a rebooted client is not blocked by its old lock"
 tls_end
