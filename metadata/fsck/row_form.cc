@@ -67,7 +67,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kSnapshotName, false, 1, kMaxNameBytes, IsNumber},
     {KeyTag::kVersion, false, kMinVersionedBytes + kVersionSuffixBytes,
      kMaxVersionedBytes + kVersionSuffixBytes, IsVersion},
-    {KeyTag::kChanged, false, 8 + kMinVersionedBytes, 8 + kMaxVersionedBytes, IsEmpty},
+    {KeyTag::kChanged, false, 8 + kMinVersionedBytes, 8 + kMaxVersionedBytes, IsVersion},
     {KeyTag::kQuota, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaRecord>},
     {KeyTag::kQuotaUsage, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaAccount>},
     {KeyTag::kQuotaLedger, false, kQuotaKeyBytes, kQuotaKeyBytes, Parses<pb::QuotaLedger>},

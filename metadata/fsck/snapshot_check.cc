@@ -83,7 +83,7 @@ class SnapshotCheck {
     if (record == nullptr || !IsBelowWatermark(inode, record->watermark()) ||
         changed <= record->purged_to())
       Problem(id.snapshot, "a version of inode ", inode, " is left over");
-    if (!HasKey(store_, changed))
+    if (std::string first; !store_.Get(changed, &first) || row.Value().substr(0, 1) != first)
       Problem(id.snapshot, "a version of inode ", inode, " is not indexed");
     const std::optional<absl::string_view> value = ExtentInRow(row.WholeKey(), row.Value());
     if (!value.has_value()) return;

@@ -35,8 +35,9 @@ void AddVersion(Transaction& txn, absl::string_view row, uint64_t snapshot, std:
     if (extent.has_blob()) AddBlobReference(txn, extent.blob());
     CountVersion(txn, FileSystemOfRow(row), snapshot, extent, 1);
   }
+  // The index has the version's first byte, so that later changes need not read inline data.
+  txn.Put(keys::Changed(snapshot, row), stored.substr(0, 1));
   txn.Put(std::move(key), std::move(stored));
-  txn.Put(keys::Changed(snapshot, row), "");
 }
 
 void EraseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot) {
@@ -56,7 +57,7 @@ void SaveVersion(Transaction& txn, absl::string_view row, bool deletes) {
   // A later snapshot that is being deleted may have the version that the newest one reads.
   if (head.last_stored() > head.newest() && FindVersion(txn, row, head.newest() + 1)) return;
   std::string value;
-  if (txn.Get(keys::Version(row, head.newest()), &value)) {
+  if (txn.Get(keys::Changed(head.newest(), row), &value)) {
     // A row that came and went between two snapshots leaves no trace.
     if (deletes && value.empty()) EraseVersion(txn, row, head.newest());
   } else if (txn.Get(row, &value)) {
@@ -88,7 +89,7 @@ void ReleaseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot,
   EraseVersion(txn, row, snapshot);
   if (previous != nullptr && IsBelowWatermark(InodeOfRow(row), previous->watermark())) {
     std::string earlier;
-    if (!txn.Get(keys::Version(row, previous->number()), &earlier)) {
+    if (!txn.Get(keys::Changed(previous->number(), row), &earlier)) {
       AddVersion(txn, row, previous->number(), stored);
     } else if (earlier.empty() && !ExistsAfter(txn, row, snapshot)) {
       EraseVersion(txn, row, previous->number());  // only the deleted snapshot had the row
