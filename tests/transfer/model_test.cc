@@ -4,8 +4,8 @@
 #include <random>
 
 #include "absl/strings/str_cat.h"
+#include "common/quota_amount.h"
 #include "common/shards.h"
-#include "metadata/contract/quota_amount.h"
 #include "tests/metadata/store/aged_engine.h"
 #include "tests/transfer/volume.h"
 
@@ -95,9 +95,9 @@ class History {
     const pb::Attributes found = source_.At(directory, "get_attr {}").attributes();
     if (IsSharded(source_.fs) && Below(2) == 0) source_.At(directory, "spread_directory {}");
     const uint32_t kind = Below(4), limit = 100'000 + Below(100);
-    if (kind == 0) source_.SetQuota(metadata::MakeQuotaId(pb::QuotaId::USER, 1), limit);
+    if (kind == 0) source_.SetQuota(MakeQuotaId(pb::QuotaId::USER, 1), limit);
     if (kind == 1 && !directory.empty() && found.type() == pb::DIRECTORY)
-      source_.SetQuota(metadata::MakeQuotaId(pb::QuotaId::DIRECTORY, found.file().inode()), limit);
+      source_.SetQuota(MakeQuotaId(pb::QuotaId::DIRECTORY, found.file().inode()), limit);
     // Cuts, and extents that outlive their inode.
     if (states_.size() == 1) {
       REQUIRE(source_.MakeFile("/big") == pb::FS_OK);

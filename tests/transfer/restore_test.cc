@@ -2,10 +2,11 @@
 
 #include <set>
 
+#include "common/quota_amount.h"
 #include "control/records/typed_records.h"
 #include "control/transfer/jobs.h"
 #include "control/transfer/list_changes.h"
-#include "metadata/contract/quota_amount.h"
+#include "metadata/kv/transaction.h"
 #include "metadata/schema/keys.h"
 #include "tests/transfer/volume.h"
 
@@ -116,6 +117,26 @@ TEST_CASE("a restore waits until delegations are returned or revoked") {
   test.world.RequireClean();
 }
 
+TEST_CASE(
+    "a merge that was listed before a restore is refused, also if the file was gone between") {
+  Changed test(1);
+  Volume& volume = test.volume;
+  const InodeId inode = volume.Handle("/a/f").inode();
+  pb::InodeRecord listed;
+  REQUIRE(metadata::Transaction(test.world.names.Snapshot())
+              .GetRecord(metadata::keys::Inode(volume.fs, inode), &listed));
+  if (GENERATE(false, true)) volume.Remove("/a/f");
+  volume.Restore(test.target);
+  pb::Operation merge = ParseOperation("commit_merge { old_data: true blob { length: 20000 } }");
+  pb::CommitMerge& commit = *merge.mutable_commit_merge();
+  commit.set_key(metadata::keys::Merge(volume.fs, inode));
+  commit.set_data_generation(listed.data_generation());
+  *commit.mutable_blob()->mutable_id() =
+      ToProto(test.world.blobs.Store(std::string(20'000, 'n'), volume.context.home.key));
+  REQUIRE(test.world.names.Run({merge}).error() == pb::FS_OK);
+  RequireSame(volume.Dump(), test.old_tree);
+}
+
 TEST_CASE("front-ends find the names that a restore gives back to a striped directory") {
   Changed test(4);
   Volume& volume = test.volume;
@@ -135,7 +156,7 @@ TEST_CASE("front-ends find the names that a restore gives back to a striped dire
 TEST_CASE("a restore brings back the old quotas and reopens a key rotation") {
   Changed test(GENERATE(1, 2));
   Volume& volume = test.volume;
-  const pb::QuotaId quota = metadata::MakeQuotaId(pb::QuotaId::FILE_SYSTEM);
+  const pb::QuotaId quota = MakeQuotaId(pb::QuotaId::FILE_SYSTEM);
   volume.SetQuota(quota, 6);
   const pb::EfsSnapshot target = volume.Snapshot();
   volume.SetQuota(quota, 1'000);

@@ -33,6 +33,14 @@ struct TwoVolumes {
     RequireSame(sink.Dump(), before);
   }
 
+  void Sync(uint64_t from, uint64_t to) {
+    auto transfer = sink.Receive(control::PinnedSnapshot(sink.context).value(), true);
+    RequireOk(WriteStream(transfer, source.Send(from, to)));
+    RequireOk(transfer.CommitAsReplica(sink.Fresh()));
+    CHECK_FALSE(world.Purge());
+    world.RequireClean();
+  }
+
   World world;
   Volume source;
   Volume sink;
@@ -138,16 +146,32 @@ TEST_CASE("an inode that returns takes over the extents that its purge has left"
   test.source.Remove("/big");
   REQUIRE(test.world.Purge(10));
   const uint64_t removed = test.source.Restore(whole).number();
-  for (const auto& [from, to] :
-       {std::pair(metadata::kEmptyState, removed), {removed, whole.number()}}) {
-    auto transfer = test.sink.Receive(control::PinnedSnapshot(test.sink.context).value(), true);
-    RequireOk(WriteStream(transfer, test.source.Send(from, to)));
-    RequireOk(transfer.CommitAsReplica(test.sink.Fresh()));
-    CHECK_FALSE(test.world.Purge());
-    test.world.RequireClean();
-  }
+  test.Sync(metadata::kEmptyState, removed);
+  test.Sync(removed, whole.number());
   RequireSame(test.source.Dump(), expected);
   RequireSame(test.sink.Dump(), expected);
+}
+
+TEST_CASE("the extents of a clone that was half done come alive in the next stream") {
+  TwoVolumes test(1);
+  test.source.Fragment("/a/f");
+  test.source.MakeFile("/clone");
+  pb::SegmentRequest clone;
+  *clone.mutable_registers()->mutable_saved() = test.source.Handle("/a/f");
+  *clone.mutable_registers()->mutable_current() = test.source.Handle("/clone");
+  *clone.add_operations() = ParseOperation("clone_range {}");
+  REQUIRE(test.world.names.ApplyEntry(clone).results().empty());
+  const pb::EfsSnapshot half = test.source.Snapshot();
+  REQUIRE(test.world.names.Apply(clone).results(0).error() == pb::FS_OK);
+  test.Sync(metadata::kEmptyState, half.number());
+  const Tree without_clone = test.sink.Dump();
+  CHECK(test.sink.Read(test.sink.Handle("/clone")).empty());
+  test.Sync(half.number(), test.source.Snapshot().number());
+  RequireSame(test.sink.Dump(), test.source.Dump());
+  test.source.Restore(half);
+  CHECK_FALSE(test.world.Purge());
+  RequireSame(test.source.Dump(), without_clone);
+  test.world.RequireClean();
 }
 
 TEST_CASE("the work of a diff does not depend on the size of the file system") {

@@ -11,8 +11,8 @@
 #include "control/records/typed_records.h"
 #include "control/transfer/jobs.h"
 #include "control/transfer/restore.h"
-#include "metadata/client/quota_admin.h"
 #include "metadata/client/routing.h"
+#include "metadata/client/shards/quota_admin.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
 
@@ -48,7 +48,7 @@ FileSystemId NewVolumeId(World* world, uint32_t shards) {
 void RequireOk(const absl::Status& status) { REQUIRE(status.ToString() == "OK"); }
 
 void RequireSame(const Tree& actual, const Tree& expected) {
-  if (actual == expected) return SUCCEED();
+  if (actual == expected) return;
   const auto [a, b] = std::ranges::mismatch(actual, expected);
   FAIL("found " << (a == actual.end() ? "nothing" : a->first + " " + a->second) << "\nexpected "
                 << (b == expected.end() ? "nothing" : b->first + " " + b->second));
@@ -256,7 +256,7 @@ Tree Volume::Quotas() {
 
 void Volume::SetQuota(const pb::QuotaId& quota, int64_t files) {
   metadata::QuotaAdmin admin(&world, fs);
-  RequireOk(admin.Put(quota, metadata::MakeAmount(0, files)));
+  RequireOk(admin.Put(quota, MakeAmount(0, files)));
   for (int steps = 0; admin.Advance(quota).value(); ++steps) REQUIRE(steps < 1'000);
 }
 
