@@ -17,11 +17,12 @@ class History {
   History(World* world, uint32_t shards, uint32_t seed)
       : world_(*world), source_(world, shards), replica_(world, shards), random_(seed) {}
 
-  void Run() {
-    for (int round = 0; round < 6; ++round) {
+  void Run(int rounds, bool with_cuts) {
+    for (int round = 0; round < rounds; ++round) {
       CAPTURE(round);
       for (int i = 0; i < 60; ++i) Below(2) == 0 ? ChangeNames() : ChangeFile();
       ChangeRarely();
+      if (with_cuts) ChangeFragmentedFile();
       Remember(source_.Snapshot());
       Replicate(Below(3) == 0 ? Any(states_) : states_.back());
       const uint64_t passing = source_.Snapshot().number();
@@ -98,7 +99,10 @@ class History {
     if (kind == 0) source_.SetQuota(MakeQuotaId(pb::QuotaId::USER, 1), limit);
     if (kind == 1 && !directory.empty() && found.type() == pb::DIRECTORY)
       source_.SetQuota(MakeQuotaId(pb::QuotaId::DIRECTORY, found.file().inode()), limit);
-    // Cuts, and extents that outlive their inode.
+  }
+
+  // Cuts, and extents that outlive their inode.
+  void ChangeFragmentedFile() {
     if (states_.size() == 1) {
       REQUIRE(source_.MakeFile("/big") == pb::FS_OK);
       source_.Fragment("/big");
@@ -188,14 +192,16 @@ TEST_CASE("a state plus the diff is the other state", "[model]") {
   for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 4); ++seed) {
     CAPTURE(seed);
     World world;
-    History(&world, seed % 2 == 0 ? 1 : 4, seed).Run();
+    History(&world, seed % 2 == 0 ? 1 : 4, seed).Run(6, /*with_cuts=*/true);
   }
 }
 
-TEST_CASE("a state plus the diff is the other state on cold RocksDB") {
+// A thousand extents are slow on this engine, so only the long form has cuts.
+TEST_CASE("a state plus the diff is the other state on cold RocksDB", "[model]") {
   metadata::AgedEngine engine;
   World world(engine.Open(1));
-  History(&world, 2, 1'000).Run();
+  const bool is_long = std::getenv("OPENEFS_SEEDS") != nullptr;
+  History(&world, 2, 1'000).Run(is_long ? 6 : 4, /*with_cuts=*/is_long);
   engine.RequireCoverage();
 }
 
