@@ -261,7 +261,11 @@ TEST_CASE("a damaged stream never shows, and the next sync succeeds", "[replica]
       [](auto& batch) { batch.set_after("elsewhere"); },
       [](auto& batch) { batch.mutable_rows(0)->set_value("\xff"); },
       [](auto& batch) { batch.mutable_rows()->SwapElements(0, 1); },
-      [](auto& batch) { batch.mutable_rows()->DeleteSubrange(1, batch.rows_size() - 2); },
+      [](auto& batch) {
+        const auto is_name = [](const pb::ChangeRow& row) { return row.key().starts_with('\x11'); };
+        batch.mutable_rows()->erase(
+            std::find_if(batch.rows().begin(), batch.rows().end(), is_name));
+      },
       [](auto& batch) {
         for (uint32_t i = 0; i < 2 * kSyncBatchRows; ++i) batch.add_rows();
       }};
