@@ -294,8 +294,8 @@ TEST_CASE_METHOD(Watched, "CloudWatch lists at most 500 metrics at a time") {
   for (int i = 1; i < 40; ++i) CreateFileSystem(absl::StrCat(i));
   const json::object first = Ask("ListMetrics", {});
   const json::object second = Ask("ListMetrics", {{"NextToken", first.at("NextToken")}});
-  CHECK(first.at("Metrics").as_array().size() == 29 * 17);
-  CHECK(second.at("Metrics").as_array().size() == 11 * 17);
+  CHECK(first.at("Metrics").as_array().size() == 27 * 17);  // with room for TimeSinceLastSync
+  CHECK(second.at("Metrics").as_array().size() == 13 * 17);
   CHECK_FALSE(second.contains("NextToken"));
 }
 
