@@ -102,7 +102,9 @@ class NamesTest(unittest.TestCase):
         self.assertEqual(self.ask("example.org").rcode(), dns.rcode.REFUSED)
         self.assertEqual(self.ask(self.name, rdclass="CH").rcode(), dns.rcode.REFUSED)
         self.assertEqual(self.ask(DOMAIN, "AXFR", transport=dns.query.tcp).rcode(), dns.rcode.REFUSED)
-        self.assertEqual(self.ask(self.name, use_edns=1, ednsflags=1 << 16).rcode(), dns.rcode.BADVERS)
+        newer = dns.message.make_query(self.name, "A")
+        newer.use_edns(1)
+        self.assertEqual(dns.query.udp(newer, "127.0.0.1", dev.PATIENCE_S, self.port).rcode(), dns.rcode.BADVERS)
         self.assertEqual(self.ask(self.name, flags=dns.opcode.to_flags(dns.opcode.NOTIFY)).rcode(), dns.rcode.NOTIMP)
         for subnet in b"", b"\0\1\x18\0\x0a", b"\0\1\x28\0abcde", b"\0\7\x08\0\x0a":
             self.assertEqual(self.ask(self.name, options=[dns.edns.GenericOption(8, subnet)]).rcode(), dns.rcode.FORMERR)
