@@ -69,6 +69,9 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "RestoreSnapshot",
                                            "PutSnapshotPolicy",
                                            "SyncReplication",
+                                           "DeleteQuota",
+                                           "DescribeQuotas",
+                                           "PutQuota",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};
 
