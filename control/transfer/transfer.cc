@@ -15,8 +15,9 @@
 namespace openefs::control {
 namespace {
 
-// Entries in one call of Prepare or Abort: some seconds of work.
-constexpr size_t kRevertEntriesPerCall = 128;
+// Entries in one call of Prepare or Abort, besides one for each shard. Callers report progress
+// between calls.
+constexpr size_t kRevertEntriesPerCall = 16;
 // Between two passes over the delegations that clients have not returned yet.
 constexpr int64_t kRecallPollMs = 100;
 
@@ -152,7 +153,7 @@ absl::StatusOr<bool> Transfer::PinAndRevert(pb::TransferSetup setup) {
   revert.mutable_revert_rows()->set_number(number_);
   revert.mutable_revert_rows()->set_undoes(setup.base() == setup.pin());
   return DriveShards(context_, ShardIdsFrom(context_.fs, 0), revert, pb::TransferState::RECEIVING,
-                     kRevertEntriesPerCall);
+                     kRevertEntriesPerCall + ShardCount(context_.fs));
 }
 
 absl::StatusOr<uint64_t> Transfer::TakeSnapshot(const NewSnapshot& snapshot) {
