@@ -53,6 +53,13 @@ void AddShardToPage(uint32_t shard, const pb::QuotasResult& read, QuotaPage* pag
   }
 }
 
+// Of a quota on Max I/O whose labelling may be about to end.
+std::optional<pb::FileRef> RootInTransition(const QuotaSummary& quota) {
+  if (!quota.directory.has_value() || !IsSharded(quota.directory->file().fs_id())) return {};
+  if (quota.record.state() == pb::QuotaRecord::ACTIVE || !quota.uncounted_shards.empty()) return {};
+  return quota.directory->file();
+}
+
 pb::QuotaRecord DeletedQuota() {
   pb::QuotaRecord record;
   record.set_state(pb::QuotaRecord::DELETING);
@@ -134,7 +141,7 @@ absl::StatusOr<QuotaPage> QuotaAdmin::Read(const pb::ReadQuotas& request) {
     *operation.mutable_read_quotas()->add_ids() = status.id();
   }
   AddShardToPage(0, original, &page);
-  if (page.quotas.empty()) return page;
+  if (page.quotas.empty() && original.revision() == 0) return page;  // it never had one
   const Results others = RunIn(OtherShards(), operation);
   if (!others.ok()) return others.status();
   for (uint32_t i = 0; i < others->size(); ++i) AddShardToPage(i + 1, (*others)[i].quotas(), &page);
@@ -217,7 +224,15 @@ absl::Status QuotaAdmin::Sync(const QuotaSummary& quota, const std::vector<uint3
 // ---- counting
 
 absl::StatusOr<bool> QuotaAdmin::Advance(const pb::QuotaId& id) {
-  const absl::StatusOr<QuotaPage> page = Read(ReadOfOneQuota(id));
+  absl::StatusOr<QuotaPage> page = Read(ReadOfOneQuota(id));
+  // The stripes of a root enter the queues only when its transaction has ended everywhere, which a
+  // process that died has not waited for. Reading the root completes it.
+  if (const auto root = page.ok() ? RootInTransition(page->quotas.at(0)) : std::nullopt) {
+    pb::Operation read;
+    read.mutable_get_attr();
+    OPENEFS_RETURN_IF_ERROR(Run({SegmentAt(*root, read)}, /*ignores_missing=*/true).status());
+    page = Read(ReadOfOneQuota(id));
+  }
   if (!page.ok()) return page.status();
   const QuotaSummary& quota = page->quotas.at(0);
   if (quota.IsSettled()) return false;
