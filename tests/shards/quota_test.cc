@@ -31,6 +31,7 @@ class QuotaTree final : public metadata::MetadataClient {
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override {
+    before_call(*request);
     if (!metadata::IsShardVisit(*request))
       return cluster.ControlWire().Execute(std::move(request), std::move(done));
     const auto response = cluster.Await(control_, *request);
@@ -70,6 +71,7 @@ class QuotaTree final : public metadata::MetadataClient {
   }
 
   Cluster cluster;
+  std::function<void(const pb::SegmentRequest&)> before_call = [](auto&) {};  // of the control node
 
  private:
   const size_t control_ = cluster.AddFrontEnd();
@@ -225,6 +227,20 @@ TEST_CASE("quotas: a tree over shards is labelled and unlabelled while its files
     }
     REQUIRE(load.outcomes[pb::FS_XDEV] + load.outcomes[pb::FS_DQUOT] == 0);
   }
+}
+
+TEST_CASE("quotas: a directory that is renamed just before its transaction still gets its label") {
+  QuotaTree tree(1);
+  REQUIRE(tree.Admin().Put(tree.of_top, MakeAmount(0, 1'000)).ok());
+  bool has_renamed = false;
+  tree.before_call = [&](const pb::SegmentRequest& request) {
+    const std::string& name = request.operations(0).label_inode().name();
+    if (!name.empty() && !std::exchange(has_renamed, true))
+      tree.Must(Rename(tree.top, name, tree.top, "renamed"));
+  };
+  tree.Settle(tree.of_top);
+  CHECK(has_renamed);
+  CHECK(tree.Sum(tree.top.inode()).files() == 5);
 }
 
 TEST_CASE("quotas: space that one shard frees serves another, but not above a lowered limit") {

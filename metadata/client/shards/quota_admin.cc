@@ -246,7 +246,7 @@ absl::StatusOr<bool> QuotaAdmin::Advance(const pb::QuotaId& id) {
 absl::Status QuotaAdmin::Step(const QuotaSummary& quota, const QuotaPage& page) {
   if (!quota.outdated_shards.empty()) return Sync(quota, quota.outdated_shards, quota.record);
   if (quota.directory.has_value() && quota.HasLabelledRoot() == quota.IsDeleting())
-    return LabelInodes({{quota.directory->file(), ""}});
+    return LabelInodes({{quota.directory->file(), ""}}).status();
   if (quota.IsDeleting()) {
     if (quota.IsDirectory() && quota.used.files() > 0 && !page.unlabelled_shards.empty())
       return Label(page.unlabelled_shards, std::nullopt);
@@ -270,12 +270,12 @@ absl::Status QuotaAdmin::CountOwners(const QuotaSummary& quota) {
 }
 
 absl::Status QuotaAdmin::Label(const std::vector<uint32_t>& shards, std::optional<InodeId> tree) {
-  const auto next_step = [&](uint32_t shard, const pb::LabelTreeResult& last) {
+  const auto next_step = [&](uint32_t shard, const std::vector<InodeId>& labelled) {
     pb::Operation operation;
     pb::LabelTree& label = *operation.mutable_label_tree();
     if (tree.has_value()) label.set_tree(*tree);
     label.set_position(positions_[shard]);
-    for (const auto& entry : last.deferred()) label.add_labelled(entry.inode());
+    for (const InodeId inode : labelled) label.add_labelled(inode);
     return SegmentFor(ShardId(fs_, shard), std::move(operation));
   };
   std::vector<pb::SegmentRequest> segments;
@@ -283,33 +283,42 @@ absl::Status QuotaAdmin::Label(const std::vector<uint32_t>& shards, std::optiona
   for (const uint32_t shard : shards) segments.push_back(next_step(shard, {}));
   const Results steps = Run(std::move(segments));
   if (!steps.ok()) return steps.status();
-  OPENEFS_RETURN_IF_ERROR(LabelDeferred(*steps));
+  auto labelled = LabelDeferred(*steps);
+  if (!labelled.ok()) return labelled.status();
   std::vector<pb::SegmentRequest> confirmations;
   for (size_t i = 0; i < shards.size(); ++i) {
     const pb::LabelTreeResult& step = (*steps)[i].label_tree();
     positions_[shards[i]] = step.position();
-    if (!step.deferred().empty()) confirmations.push_back(next_step(shards[i], step));
+    if (!step.deferred().empty())
+      confirmations.push_back(next_step(shards[i], (*labelled)[step.directory().inode()]));
   }
   return Run(std::move(confirmations)).status();
 }
 
 // Transactions lock their directory, so each round takes one entry of each.
-absl::Status QuotaAdmin::LabelDeferred(const std::vector<pb::OperationResult>& steps) {
+absl::StatusOr<std::map<InodeId, std::vector<InodeId>>> QuotaAdmin::LabelDeferred(
+    const std::vector<pb::OperationResult>& steps) {
+  std::map<InodeId, std::vector<InodeId>> labelled;
   for (int round = 0;; ++round) {
     std::vector<std::pair<pb::FileRef, std::string>> names;
     for (const pb::OperationResult& result : steps) {
       const pb::LabelTreeResult& step = result.label_tree();
       if (round < step.deferred_size())
-        names.emplace_back(WholeRef(step.directory()), step.deferred(round).name());
+        names.emplace_back(step.directory(), step.deferred(round).name());
     }
-    if (names.empty()) return absl::OkStatus();
-    OPENEFS_RETURN_IF_ERROR(LabelInodes(names));
+    if (names.empty()) return labelled;
+    const Results files = LabelInodes(names);
+    if (!files.ok()) return files.status();
+    for (size_t i = 0; i < names.size(); ++i) {
+      if ((*files)[i].has_file())
+        labelled[names[i].first.inode()].push_back((*files)[i].file().inode());
+    }
   }
 }
 
 // A transaction is answered before all its shards have applied it. Reading its inodes waits for
 // that.
-absl::Status QuotaAdmin::LabelInodes(
+QuotaAdmin::Results QuotaAdmin::LabelInodes(
     const std::vector<std::pair<pb::FileRef, std::string>>& names) {
   std::vector<pb::SegmentRequest> labels;
   std::vector<pb::SegmentRequest> reads;
@@ -317,13 +326,15 @@ absl::Status QuotaAdmin::LabelInodes(
     pb::Operation operation;
     operation.mutable_label_inode()->set_name(name);
     pb::SegmentRequest& read =
-        reads.emplace_back(labels.emplace_back(SegmentAt(directory, operation)));
+        reads.emplace_back(labels.emplace_back(SegmentAt(WholeRef(directory), operation)));
     read.clear_operations();
     if (!name.empty()) read.add_operations()->mutable_lookup()->set_name(name);
     read.add_operations()->mutable_get_attr();
   }
-  OPENEFS_RETURN_IF_ERROR(Run(std::move(labels), /*ignores_missing=*/true).status());
-  return Run(std::move(reads), /*ignores_missing=*/true).status();
+  Results files = Run(std::move(labels), /*ignores_missing=*/true);
+  if (!files.ok()) return files;
+  OPENEFS_RETURN_IF_ERROR(Run(std::move(reads), /*ignores_missing=*/true).status());
+  return files;
 }
 
 }  // namespace openefs::metadata

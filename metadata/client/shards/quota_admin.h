@@ -86,8 +86,10 @@ class QuotaAdmin {
 
   absl::Status Step(const QuotaSummary& quota, const QuotaPage& page);
   absl::Status CountOwners(const QuotaSummary& quota);
-  absl::Status LabelInodes(const std::vector<std::pair<pb::FileRef, std::string>>& names);
-  absl::Status LabelDeferred(const std::vector<pb::OperationResult>& steps);
+  Results LabelInodes(const std::vector<std::pair<pb::FileRef, std::string>>& names);
+  // Returns, by directory, the inodes that were labelled. Others may have the listed names by now.
+  absl::StatusOr<std::map<InodeId, std::vector<InodeId>>> LabelDeferred(
+      const std::vector<pb::OperationResult>& steps);
 
   MetadataClient& client_;
   const FileSystemId fs_;

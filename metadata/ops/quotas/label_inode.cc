@@ -23,14 +23,16 @@ pb::FsError LabelRoot(OperationContext& context, Inode* directory) {
 }  // namespace
 
 pb::FsError LabelInodeOp::Apply(OperationContext& context, const Request& request,
-                                pb::OperationResult*) {
+                                pb::OperationResult* result) {
   Inode directory;
   if (pb::FsError error = LoadCurrentDirectory(context, &directory); error != pb::FS_OK)
     return error;
   if (request.name().empty()) return LabelRoot(context, &directory);
   NamedFile entry;
   const pb::FsError error = FindNamed(context, directory, request.name(), &entry);
-  if (error != pb::FS_OK || !NeedsLabel(directory, entry.inode)) return error;
+  if (error != pb::FS_OK) return error;
+  *result->mutable_file() = entry.inode.Ref();
+  if (!NeedsLabel(directory, entry.inode)) return pb::FS_OK;
   SetLabel(directory.record.tree(), &entry.inode);
   StoreInode(context.txn, &entry.inode);
   return pb::FS_OK;

@@ -1,5 +1,6 @@
 // Labels one inode while it and its directory are locked. The label follows from the rows alone, so
 // a late or repeated request does no harm. FS_NOENT, FS_STALE, FS_NOTDIR.
+// The result is the file that had the name.
 #pragma once
 
 #include "metadata/ops/operation.h"
