@@ -10,7 +10,7 @@ namespace {
 constexpr uint64_t kLabelRowsPerEntry = 4'096;
 constexpr size_t kEntriesPerScan = 64;
 // Each takes a transaction, and those of one directory run one after the other.
-constexpr int kMaxDeferred = 16;
+constexpr int kMaxDeferredLabels = 16;
 
 class TreeLabeller {
  public:
@@ -74,7 +74,7 @@ class TreeLabeller {
   }
 
   void Defer(const Inode& directory, const pb::DirentRecord& entry) {
-    if (result_.deferred_size() == kMaxDeferred) return;
+    if (result_.deferred_size() == kMaxDeferredLabels) return;
     *result_.mutable_directory() = directory.Ref();
     pb::LabelTreeResult::Entry* deferred = result_.add_deferred();
     deferred->set_name(entry.name());
