@@ -315,8 +315,10 @@ void ReplaceExtents(FileData data, uint64_t begin, uint64_t end, std::vector<Ext
     if (extent.record.has_blob()) AddBlobReference(data.txn, extent.record.blob());
   }
   if (!staged) (void)MakeRoom(data, begin, end, false, UINT64_MAX);
+  const uint64_t generation =
+      staged ? data.record.cuts(0).generation() - 1 : data.record.data_generation();
   for (Extent& extent : extents) {
-    extent.record.set_generation(staged ? 0 : data.record.data_generation());
+    extent.record.set_generation(generation);
     Put(data, extent);
     Count(data, extent.record, 1);
   }

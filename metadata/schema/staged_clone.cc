@@ -31,7 +31,8 @@ bool IsCloneRunning(const FileData& target, const pb::StagedClone& clone) {
 void BeginStagedClone(const FileData& target, uint64_t offset) {
   pb::InodeRecord& file = target.record;
   OPENEFS_CHECK(file.cuts().empty() && offset >= file.size());
-  file.set_data_generation(file.data_generation() + 1);
+  // One generation for the staged extents, and one for the cut that covers them.
+  file.set_data_generation(file.data_generation() + 2);
   pb::Cut* cut = file.add_cuts();
   cut->set_offset(offset);
   cut->set_generation(file.data_generation());
