@@ -60,6 +60,10 @@ inside 'echo new >note && must rm -r base repository
 
   must_fail cmp -s note .snapshot/s1/note
   must cp .snapshot/s1/note note
+  if [[ $NFS_OPTIONS == *vers=4.2* ]]; then
+    must cp --reflink=always .snapshot/last/base base
+    must cmp .snapshot/last/base base
+  fi
   same "a file that was copied back" "$(cat note ../.snapshot/s1/snapshots/note | xargs)" "old old"
   same "the path" "$(cd .snapshot/s1/repository && ls "$EXPORT/.snapshot/s1/snapshots" >/dev/null && /bin/pwd)" "$PWD/.snapshot/s1/repository"
   must find .snapshot/s1 >/dev/null
