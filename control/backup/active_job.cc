@@ -11,6 +11,7 @@
 #include "common/text.h"
 #include "control/backup/job_records.h"
 #include "control/backup_engine/stores.h"
+#include "control/records/typed_records.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -21,19 +22,18 @@ uint64_t ActiveBackupJob::NowMs() const {
 
 absl::Status ActiveBackupJob::Save(Change change) {
   pb::BackupJob next;
-  absl::Status outcome;
   const auto attempt = [&](Draft& draft) {
     const auto stored = draft.Find<pb::BackupJob>(BackupJobKey(record_));
+    if (!stored || stored->version() != record_.version()) {
+      return absl::AbortedError("another process has changed the job");
+    }
     next = record_;
-    outcome = stored && stored->version() == record_.version()
-                  ? change(draft, next)
-                  : absl::AbortedError("another process has changed the job");
+    OPENEFS_RETURN_IF_ERROR(change(draft, next));
     if (HasBackupJobEnded(next) && next.ended_ms() == 0) next.set_ended_ms(NowMs());
     StoreBackupJob(draft, next);
-    return outcome.ok();
+    return absl::OkStatus();
   };
-  OPENEFS_RETURN_IF_ERROR(Decide(records_, attempt));
-  OPENEFS_RETURN_IF_ERROR(outcome);
+  OPENEFS_RETURN_IF_ERROR(DecideOrFail(records_, attempt));
   record_ = std::move(next);
   record_.set_version(record_.version() + 1);
   return absl::OkStatus();

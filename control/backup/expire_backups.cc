@@ -8,9 +8,9 @@
 #include "common/return_if_error.h"
 #include "control/backup/job_records.h"
 #include "control/backup/jobs.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/records/typed_records.h"
 #include "metadata/client/each_record.h"
 #include "proto/efs_keys.h"
 

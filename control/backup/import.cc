@@ -5,9 +5,9 @@
 
 #include "absl/strings/ascii.h"
 #include "control/backup/plans.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/records/typed_records.h"
 
 namespace openefs::control {
 namespace {

@@ -11,10 +11,10 @@
 #include "common/return_if_error.h"
 #include "control/backup/backup_snapshots.h"
 #include "control/backup/jobs.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
 #include "control/backup_engine/stores.h"
 #include "control/records/test_scale.h"
+#include "control/records/typed_records.h"
 #include "control/repository/prune.h"
 #include "control/snapshots/catalog.h"
 
@@ -86,6 +86,8 @@ class PruneBackupsJob final : public Job {
  private:
   absl::Status Reclaim(JobContext& context, metadata::RecordStore& records,
                        const PruneTarget& target) {
+    const auto activity = ReadBackupActivity(records, target);
+    if (!activity.ok() || activity->running) return activity.status();
     const auto tombstones = records.List(target.Tombstones(), "", kTombstonesPerRound);
     if (!tombstones.ok()) return tombstones.status();
     SnapshotCatalog snapshots(&context.metadata, context.signal, target.account,

@@ -9,14 +9,16 @@
 #include "absl/strings/str_cat.h"
 #include "common/metering/storage.h"
 #include "common/return_if_error.h"
+#include "common/text.h"
 #include "control/backup/backup_snapshots.h"
 #include "control/backup/job_records.h"
 #include "control/backup/queue_runner.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup_engine/stores.h"
 #include "control/metering/meters.h"
+#include "control/records/typed_records.h"
+#include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -110,10 +112,10 @@ pb::RecoveryPoint RecoveryPointOfJob(const pb::BackupJob& job,
 
 absl::Status CompleteBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
                                const Repository& repository) {
-  const auto region = ReadBackupRegion(job.records());
-  if (!region.ok()) return region.status();
+  const auto network = ReadNetwork(job.records());
+  if (!network.ok()) return network.status();
   pb::RecoveryPoint point = RecoveryPointOfJob(job.record(), file_system);
-  point.set_source_region(*region);
+  point.set_source_region(ToValidUtf8(network->region));
   point.set_completed_ms(job.NowMs());
 
   pb::BackupManifest manifest;

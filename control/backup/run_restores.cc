@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "common/return_if_error.h"
+#include "common/text.h"
 #include "control/backup/plans.h"
 #include "control/backup/queue_runner.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup/restore_settings.h"
+#include "control/records/typed_records.h"
+#include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -41,13 +43,13 @@ absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& f
 absl::Status ConfigureRestoredFileSystem(ActiveBackupJob& job, const Repository& repository) {
   const auto manifest = repository.ReadManifest(PointToRestore(job.record()));
   if (!manifest.ok()) return manifest.status();
-  const auto region = ReadBackupRegion(job.records());
-  if (!region.ok()) return region.status();
+  const auto network = ReadNetwork(job.records());
+  if (!network.ok()) return network.status();
   return job.SaveProgress([&](Draft& draft, pb::BackupJob& record) {
     auto file_system = job.FindFileSystem(draft);
     if (!file_system.ok()) return file_system.status();
     if (!RestoreNextAccessPoints(draft, *manifest, record, *file_system)) {
-      RestoreFileSystemSettings(*manifest, record, *region, *file_system);
+      RestoreFileSystemSettings(*manifest, record, ToValidUtf8(network->region), *file_system);
       if (file_system->automatic_backups())
         EnsureAutomaticBackupPlan(draft, record.account(), job.NowMs());
       file_system->set_restoring(false);

@@ -10,8 +10,9 @@
 #include "control/backup/job_records.h"
 #include "control/backup/jobs.h"
 #include "control/backup/plans.h"
-#include "control/backup/read_records.h"
 #include "control/backup/record_keys.h"
+#include "control/records/typed_records.h"
+#include "control/resources/network.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -24,12 +25,14 @@ class DueBackupRule {
       : records_(records), plan_(plan), rule_(rule), now_ms_(now_ms) {}
 
   absl::Status Run() {
-    const auto region = ReadBackupRegion(records_);
-    if (!region.ok()) return region.status();
+    const auto network = ReadNetwork(records_);
+    if (!network.ok()) return network.status();
     OPENEFS_RETURN_IF_ERROR(ReadSelections());
-    OPENEFS_RETURN_IF_ERROR(ForEachParsedRecord<pb::EfsFileSystem>(
-        records_, efs_keys::FileSystems(plan_.account()),
-        [&](const pb::EfsFileSystem& file_system) { return Consider(*region, file_system); }));
+    OPENEFS_RETURN_IF_ERROR(
+        ForEachParsedRecord<pb::EfsFileSystem>(records_, efs_keys::FileSystems(plan_.account()),
+                                               [&](const pb::EfsFileSystem& file_system) {
+                                                 return Consider(network->region, file_system);
+                                               }));
     return Reschedule();
   }
 

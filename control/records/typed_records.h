@@ -34,6 +34,28 @@ absl::StatusOr<std::vector<Message>> ListTyped(metadata::RecordStore& records,
   return all;
 }
 
+// As metadata::ForEachRecord. DATA_LOSS: a record is malformed.
+template <typename Message>
+absl::Status ForEachParsedRecord(metadata::RecordStore& records, const std::string& prefix,
+                                 absl::FunctionRef<absl::Status(const Message&)> visit) {
+  return metadata::ForEachRecord(records, prefix, [&](const metadata::Record& record) {
+    Draft draft(records, /*again=*/false);
+    const auto message = draft.Parse<Message>(record);
+    return message ? visit(*message) : draft.status();
+  });
+}
+
+// The same for the records whose keys are stored below `index`.
+template <typename Message>
+absl::Status ForEachIndexedRecord(metadata::RecordStore& records, const std::string& index,
+                                  absl::FunctionRef<void(const Message&)> visit) {
+  return metadata::ForEachRecord(records, index, [&](const metadata::Record& entry) {
+    Draft draft(records, /*again=*/false);
+    if (const auto message = draft.Find<Message>(entry.value)) visit(*message);
+    return draft.status();
+  });
+}
+
 // As Decide, for an action that can fail. Its error changes nothing.
 absl::Status DecideOrFail(metadata::RecordStore& records,
                           absl::FunctionRef<absl::Status(Draft&)> action);

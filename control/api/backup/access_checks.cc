@@ -16,8 +16,8 @@
 #include "control/api/efs/access_checks.h"
 #include "control/api/efs/resources.h"
 #include "control/backup/plans.h"
-#include "control/backup/read_records.h"
 #include "control/http/json_text.h"
+#include "control/records/typed_records.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::backup {
