@@ -64,7 +64,10 @@ bool IsTaken(const Call& call, const std::string& address) {
 std::variant<std::string, ApiError> TakeAddress(const Call& call, const AddressPool& pool) {
   const std::string address = call.input.Text("IpAddress");
   if (!pool.Contains(address)) {
-    return BadRequest("IpAddress must be an address of the subnet that is not reserved.");
+    if (pool.size() == 0) return BadRequest("The subnet has only reserved addresses.");
+    return BadRequest(absl::StrCat("IpAddress must be from ", pool.At(0), " to ",
+                                   pool.At(pool.size() - 1),
+                                   "; the subnet's other addresses are reserved."));
   }
   if (!IsTaken(call, address)) return address;
   return ApiError{409, "IpAddressInUse", "IpAddress " + address + " is in use.", {}};

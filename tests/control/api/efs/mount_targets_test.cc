@@ -87,6 +87,9 @@ TEST_CASE("an address can be asked for if it is free and nobody else's") {
   for (const char* address : {"127.2.7.9", "127.1.0.1", "127.1.255.255", "127.1.900.1"}) {
     CHECK(efs.ErrorCode("CreateMountTarget", At(two, kZone1, address)) == "BadRequest");
   }
+  // AWS would accept it, so the error says which addresses are usable here.
+  CHECK_THAT(efs.Error("CreateMountTarget", At(two, kZone1, "127.1.0.200")).message,
+             Catch::Contains("from 127.1.1.0 to 127.1.255.254"));
 }
 
 TEST_CASE("two who take the last address at once do not share it") {
