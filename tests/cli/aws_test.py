@@ -41,6 +41,16 @@ class AwsTest(unittest.TestCase):
     def state(self, what, option, name):
         return lambda: self.aws("efs", "describe-" + what, option, name, "--query", "*[0].LifeCycleState") == ["available"]
 
+    def test_backup_and_restore(self):
+        arn = self.dev.client("efs").describe_file_systems()["FileSystems"][0]["FileSystemArn"]
+        backup = self.dev.client("backup")
+        role = ("--iam-role-arn", "arn:aws:iam::000000000000:role/backup")
+        job = self.aws("backup", "start-backup-job", "--backup-vault-name", "Default", "--resource-arn", arn, *role)
+        dev.wait(lambda: backup.describe_backup_job(BackupJobId=job["BackupJobId"])["State"] == "COMPLETED")
+        job = self.aws("backup", "start-restore-job", "--recovery-point-arn", job["RecoveryPointArn"], *role, "--metadata",
+                       "newFileSystem=true,Encrypted=false,PerformanceMode=generalPurpose,CreationToken=copy")
+        dev.wait(lambda: backup.describe_restore_job(**job)["Status"] == "COMPLETED")
+
     def test_life_of_a_file_system(self):
         fs = self.aws("efs", "create-file-system", "--creation-token", "home", "--tags", "Key=Name,Value=home")["FileSystemId"]
         dev.wait(self.state("file-systems", "--file-system-id", fs))

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/backup/record_keys.h"
+#include "control/snapshots/jobs.h"
 #include "control/status/record_check.h"
 #include "tests/control/backup/world.h"
 
@@ -40,6 +41,7 @@ TEST_CASE_METHOD(World, "a backup survives a crash at every step", "[backup]") {
     REQUIRE((Has(copy, "a") && Has(copy, name) && !Has(copy, absl::StrCat("d", calls - 1))));
     Ok("DeleteFileSystem", {{"FileSystemId", copy}}, 204);
     RemoveDirectory(name);
+    RunJob(MakeTendSnapshotsJob());
     previous = job;
   }
   CHECK(calls > 20);
