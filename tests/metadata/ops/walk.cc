@@ -3,6 +3,7 @@
 #include <set>
 
 #include "common/limits.h"
+#include "tests/metadata/ops/minor_two_shell.h"
 
 namespace openefs::metadata {
 namespace {
