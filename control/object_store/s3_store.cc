@@ -53,7 +53,9 @@ absl::Status S3Error(const HttpResponse& response) {
   const XmlFields error(response.body);
   const std::string code = error.First("/Error/Code");
   std::string message = absl::StrCat("HTTP status ", response.status);
-  if (!code.empty()) absl::StrAppend(&message, ", ", code, ": ", error.First("/Error/Message"));
+  for (const std::string& detail : {code, error.First("/Error/Message")}) {
+    if (!detail.empty()) absl::StrAppend(&message, ": ", detail);
+  }
   return {CodeOfS3Error(response.status, code), ToValidUtf8(message, kMaxS3MessageBytes)};
 }
 
