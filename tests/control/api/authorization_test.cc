@@ -238,8 +238,8 @@ TEST_CASE("a key can be limited to the access points that it has tagged", "[api]
 
 TEST_CASE("backups and restores need permissions on their file systems", "[api]") {
   const std::string restore = "RecoveryPointArn=$BACKUP:recovery-point:$POINT&Metadata=";
-  const std::string select =
-      R"(BackupPlanId=$PLAN&BackupSelection={"SelectionName":"all","IamRoleArn":"","Resources":["*"]})";
+  const std::string select = R"(BackupPlanId=$PLAN&BackupSelection=)"
+                             R"({"SelectionName":"all","IamRoleArn":"","Resources":["*"]})";
   const std::array<std::string, 4> cases[] = {
       {"StartBackupJob", "BackupVaultName=$VAULT&ResourceArn=$FS", "Backup", "$FS"},
       {"CreateBackupSelection", select, "Backup", "$FS"},
