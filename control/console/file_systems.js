@@ -29,7 +29,8 @@ function PerformanceField({ value, change }) {
     ['generalPurpose', 'General Purpose'],
     ['maxIO', 'Max I/O'],
   ];
-  const hint = 'Max I/O grows with the metadata nodes, at a little more latency. It needs NFSv4.1.';
+  const hint =
+    'Max I/O grows with the metadata nodes, at a little more latency. It needs NFSv4.1 or 4.2.';
   return html`<${Select} label="Performance" id="performance" ...${{ value, change, options, hint }} />`;
 }
 
