@@ -1,4 +1,4 @@
-# Messages between roles and persisted records. Bytes of files never travel inside protobuf: see common/calls.
+# Messages between roles and persisted records. Blobs travel beside the messages: see common/calls.
 set(protos backup.proto common.proto cluster.proto raft.proto records.proto metadata.proto datastore.proto efs.proto calls.proto health.proto reflection.proto
   enrolment.proto meter.proto relay.proto repository.proto shard.proto snapshot.proto vault.proto)
 list(APPEND protos snapshot_catalog.proto replication.proto)
