@@ -111,7 +111,7 @@ void SampleMetersJob::NoteSettings(metadata::Record settings) {
   if (settings.revision == settings_.revision) return;
   settings_ = std::move(settings);
   for (auto& [id, one] : followed_) {
-    if (one.file_system.throughput().limits() == pb::Throughput::CLUSTER_DEFAULT) one.due_ms = 0;
+    if (one.file_system.throughput().limits() != pb::Throughput::NOT_ENFORCED) one.due_ms = 0;
   }
 }
 

@@ -69,6 +69,20 @@ TEST_CASE_METHOD(Sampled, "a meter is sampled at first, with new settings, and e
   CHECK(Permitted() == kMiB);
 }
 
+TEST_CASE_METHOD(Sampled, "a meter with its own limits is sampled when the cluster lifts all") {
+  file_system.mutable_throughput()->set_limits(pb::Throughput::ENFORCED);
+  Store();
+  CHECK(SamplesAfter(0) == 1);
+  for (const bool lifted : {true, false}) {
+    pb::EfsSettings settings;
+    settings.set_throughput_limits(!lifted);
+    settings.set_no_mode_limits(lifted);
+    Put(efs_keys::Settings(), settings);
+    CHECK(SamplesAfter(0) == 1);
+    CHECK(Permitted() == (lifted ? 0 : 100 * kMiB));
+  }
+}
+
 TEST_CASE_METHOD(Sampled, "meters are read in bounded rounds, and a deleted one has no gauges") {
   for (int i = 0; i < 300; ++i) Store(absl::StrCat("fs-", i));
   CHECK(SamplesAfter(0) == 64);
