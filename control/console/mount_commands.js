@@ -9,7 +9,7 @@ export function nfsCommand(address, port) {
 
 /** With amazon-efs-utils, encrypted. Naming the address spares it a search in DNS. */
 export function efsCommand(id, address, accessPoint) {
-  const options = ['tls', `mounttargetip=${address}`];
+  const options = ['tls', 'stunnel', `mounttargetip=${address}`];
   if (accessPoint) options.push(`accesspoint=${accessPoint}`);
   return `mount -t efs -o ${options.join(',')} ${id}:/ /mnt`;
 }

@@ -65,6 +65,14 @@ function Hint({ caller, id, efs }) {
   </p>`;
 }
 
+function DnsName({ caller, id, targets }) {
+  if (targets.every((target) => target.AccessPointId)) return null;
+  return html`<p class="note">
+    The name <code>${id}.efs.${caller.Region}.amazonaws.com</code> works in every zone, if your
+    resolver forwards it as in docs/operators/dns.md.
+  </p>`;
+}
+
 function EmptySourceGroups({ targets }) {
   const ids = new Set(targets.flatMap((target) => target.EmptySourceGroups ?? []));
   return [...ids].map(
@@ -125,6 +133,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
             </ul>`
           : html`<p class="note">The commands appear here when the file system is available.</p>`
       }
+      <${DnsName} caller=${caller} id=${id} targets=${targets} />
       <${Hint} caller=${caller} id=${id} efs=${efs} />
     </section>
   `;

@@ -17,6 +17,7 @@ import { newToken } from './token.js';
 import { html, useState } from './vendor/preact.js';
 
 const REFRESH_MS = 3000;
+const USUAL_RETAIN_COUNT = 24;
 const DAY_MINUTES = 24 * 60;
 const INTERVALS = { hourly: 60, daily: DAY_MINUTES, weekly: 7 * DAY_MINUTES };
 
@@ -79,16 +80,20 @@ function LastRestore({ restore }) {
   </p>`;
 }
 
-function ScheduleDialog({ replace, close }) {
+function ScheduleDialog({ policy, replace, close }) {
   const [name, setName] = useState('hourly');
-  const [kept, setKept] = useState('24');
+  const [typed, setKept] = useState();
+  const current = policy.Schedules.find((schedule) => schedule.ScheduleName === name)?.RetainCount;
+  const kept = typed ?? current ?? USUAL_RETAIN_COUNT;
+  const dangerous = Number(kept) < current;
   const options = Object.keys(INTERVALS).map((interval) => [interval, interval]);
   const submit = () =>
     replace(name, { ScheduleName: name, IntervalMinutes: INTERVALS[name], RetainCount: +kept });
   return html`
-    <${FormDialog} title="Set a schedule" action="Save" ...${{ submit, close }}>
+    <${FormDialog} title="Set a schedule" action="Save" ...${{ dangerous, submit, close }}>
       <${Select} label="Interval" id="interval" value=${name} change=${setName} ...${{ options }} />
       <${Field} label="Snapshots to keep" id="kept" value=${kept} change=${setKept} type="number" />
+      ${dangerous && html`<p>It keeps ${current} now. Its oldest snapshots will be deleted.</p>`}
     <//>
   `;
 }
@@ -99,7 +104,7 @@ function Schedules({ api, id, policy, reload }) {
     return api.putSnapshotPolicy(id, { Schedules: [...others, ...added] }).then(reload);
   };
   const set = html`
-    <${DialogButton} label="Set schedule" dialog=${ScheduleDialog} replace=${replace} />
+    <${DialogButton} label="Set schedule" dialog=${ScheduleDialog} ...${{ policy, replace }} />
   `;
   const actions = ({ ScheduleName: name }) => html`
     <${ConfirmButton} label="Remove" about="the schedule ${name}" submit=${() => replace(name)} />
