@@ -47,11 +47,15 @@ bool MayFailLate(const Operation& operation) {
   return opcode == OP_READ || opcode == OP_LISTXATTRS;  // unreachable data; too small a page
 }
 
-// The file systems under "/fs-ID" share a session, so Linux sends a COPY between two of them. It
-// copies by itself after XDEV, but fails if the target's handle is refused as another export's.
+// Linux sends PUTFH, SAVEFH, PUTFH and COPY also if the source is on another server, or in another
+// file system under "/fs-ID". It copies by itself after XDEV, but fails if a handle is refused.
 bool CopiesAcrossExports(std::span<const DecodedOperation> rest, nfsstat4 status) {
-  return (status == NFS4ERR_STALE || status == NFS4ERR_BADHANDLE) && rest.size() > 1 &&
-         rest[0].opcode == OP_PUTFH && (rest[1].opcode == OP_COPY || rest[1].opcode == OP_CLONE);
+  if (status != NFS4ERR_STALE && status != NFS4ERR_BADHANDLE) return false;
+  const auto is_at = [rest](size_t index, nfs_opnum4 opcode) {
+    return index < rest.size() && rest[index].opcode == opcode;
+  };
+  const size_t copy = is_at(1, OP_SAVEFH) && is_at(2, OP_PUTFH) ? 3 : 1;
+  return is_at(0, OP_PUTFH) && (is_at(copy, OP_COPY) || is_at(copy, OP_CLONE));
 }
 
 // A client whose slots all wait here cannot renew its lease.

@@ -78,6 +78,16 @@ TEST_CASE("4.2: a COPY between two mounts is left to the client") {
   CHECK(m.Run(across.Copy({m.source.stateid, m.target.stateid})).status == NFS4ERR_XDEV);
 }
 
+TEST_CASE("4.2: a COPY from another server is left to the client") {
+  LocalServer server;
+  MinorTwoMount m(server.port());
+  OpenedFile foreign = m.source;
+  foreign.handle = "a handle of another server";
+  const auto at_both = [&]() -> Compound { return m.At(foreign).SaveFh().PutFh(m.target.handle); };
+  CHECK(m.Run(at_both().Copy({foreign.stateid, m.target.stateid})).status == NFS4ERR_XDEV);
+  CHECK(m.Run(at_both()).status == NFS4ERR_BADHANDLE);
+}
+
 TEST_CASE("4.2: a change that is retried through another front-end happens once") {
   LocalServer server(2);
   MinorTwoMount m(server.port(0));
