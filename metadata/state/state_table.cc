@@ -229,7 +229,8 @@ pb::FsError InsertState(OperationContext& context, HeldState* state) {
   const uint64_t client_id = state->record.client_id();
   pb::ClientUsageRecord usage;
   (void)context.txn.GetRecord(keys::ClientUsage(client_id), &usage);  // none yet: all zero
-  if (usage.states() >= kMaxStatesPerClient) return pb::FS_DQUOT;
+  if (usage.states() >= kMaxStatesPerClient)
+    return context.counts_owners ? pb::FS_RESOURCE : pb::FS_DQUOT;
   usage.set_states(usage.states() + 1);
   context.txn.PutRecord(keys::ClientUsage(client_id), usage);
   state->id = NextStateId(context);

@@ -273,8 +273,9 @@ void Run(OperationContext& context, const pb::Operation& operation, pb::Operatio
     return result->set_error(operation.sequence().refused());
   }
   ApplyOperation(context, operation, result);
-  // A full table of opens or locks: the client may send the same seqid again (RFC 7530 13.1.3.4).
-  const bool is_counted = operation.has_sequence();
+  // A full table of locks: the client may send the same seqid again (RFC 7530 13.1.3.4). From OPEN,
+  // FS_DQUOT means that a quota has refused the new file.
+  const bool is_counted = operation.has_sequence() && !operation.has_open();
   if (is_counted && result->error() == pb::FS_DQUOT) result->set_error(pb::FS_RESOURCE);
 }
 

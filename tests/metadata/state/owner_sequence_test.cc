@@ -274,6 +274,22 @@ TEST_CASE("open-owners that have nothing open make room for others") {
   CHECK(client.Run(client.OpenBy("newer", 1, "h")).error() == pb::FS_RESOURCE);
 }
 
+TEST_CASE("an OPEN of NFSv4.0 tells an exceeded quota from a full table of opens") {
+  TestGroup group;
+  OldClient client(&group, "c");
+  pb::SegmentRequest limit;
+  limit.set_group(group.group());
+  limit.set_fs_id(kFs);
+  limit.add_operations()->mutable_put_quota()->mutable_record()->mutable_limit()->set_files(2);
+  REQUIRE(group.Apply(limit).results(0).error() == pb::FS_OK);
+  REQUIRE(client.Run(client.OpenBy("first", 1, "f")).error() == pb::FS_OK);
+  CHECK(client.Run(client.OpenBy("second", 1, "g")).error() == pb::FS_DQUOT);
+  CheckSound(group);
+
+  group.SetUsage(client.id, kMaxStatesPerClient, 0);
+  CHECK(client.Run(client.OpenBy("third", 1, "f")).error() == pb::FS_RESOURCE);
+}
+
 TEST_CASE("a client with thousands of owners is removed in several entries") {
   TestGroup group;
   OldClient client(&group, "c");
