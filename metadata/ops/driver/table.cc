@@ -387,7 +387,7 @@ void ApplyOperation(OperationContext& context, const pb::Operation& operation,
   bool keeps_changes = false;
   try {
     error = row->apply(context, operation, result);
-    keeps_changes = (row->keeps_changes_on_error && error != pb::FS_DQUOT) || context.unfinished;
+    keeps_changes = row->keeps_changes_on_error || context.unfinished;
   } catch (const TooManyRows&) {
     Log(LogLevel::kError, "metadata.operation_too_long", {{"operation", std::string(row->name)}});
     result->Clear();

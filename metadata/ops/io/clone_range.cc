@@ -137,6 +137,7 @@ class Cloner {
 
 pb::FsError CloneRangeOp::Apply(OperationContext& context, const Request& request,
                                 pb::OperationResult* result) {
+  const size_t mark = context.txn.Mark();
   Sharing sharing;
   pb::FsError error = LoadSharing(context, request.range(), &sharing);
   if (error != pb::FS_OK) return error;
@@ -144,7 +145,15 @@ pb::FsError CloneRangeOp::Apply(OperationContext& context, const Request& reques
   if (sharing.range.count == 0) return pb::FS_OK;
   error = YieldDelegations(context, &sharing.target);
   if (error != pb::FS_OK) return error;
-  return Cloner(context, request, &sharing, result).Run();
+  error = Cloner(context, request, &sharing, result).Run();
+  if (error != pb::FS_DQUOT) return error;
+  // What earlier steps have staged must neither hold space nor delay the next clone. A shard that
+  // can still borrow rolls this back too, and then resumes.
+  context.txn.RollbackTo(mark);
+  Inode stored = MustLoad(context.txn, sharing.target.fs, sharing.target.id);
+  const FileData target = DataOf(context, &stored);
+  if (FindStagedClone(target).has_value()) AbandonStagedClone(target);
+  return error;
 }
 
 }  // namespace openefs::metadata

@@ -58,7 +58,7 @@ TEST_CASE("quotas: extended attributes, copies and clones count") {
   RequireCleanStore(fs.shell);
 }
 
-TEST_CASE("quotas: a refused long clone leaves no room to write into") {
+TEST_CASE("quotas: a refused long clone leaves nothing behind") {
   QuotaShell fs;
   const pb::QuotaId id = MakeNearlyFullQuota(fs);
   std::string bytes;
@@ -68,8 +68,18 @@ TEST_CASE("quotas: a refused long clone leaves no room to write into") {
   REQUIRE(fs.shell.MakeFile("q/g") == pb::FS_OK);
   CHECK(minor_two::Share(fs.shell, "long", "q/g", minor_two::Clone(0, 0, 0)).error() ==
         pb::FS_DQUOT);
-  (void)fs.shell.Truncate("q/g", 300 * kQuotaBlock);
-  CHECK(fs.shell.WriteBlob("q/g", 0, 8 * kQuotaBlock, &bytes) == pb::FS_DQUOT);
+  SECTION("no room to write into") {
+    (void)fs.shell.Truncate("q/g", 300 * kQuotaBlock);
+    CHECK(fs.shell.WriteBlob("q/g", 0, 8 * kQuotaBlock, &bytes) == pb::FS_DQUOT);
+  }
+  SECTION("no delay for the next clone") {
+    CHECK(minor_two::Share(fs.shell, "long", "q/g", minor_two::Clone(0, 0, kQuotaBlock)).error() ==
+          pb::FS_OK);
+  }
+  SECTION("no extents") {
+    fs.shell.PurgeAll();
+    CHECK(fs.shell.Check().extents == 301);
+  }
   CHECK(fs.Used(id).bytes() == 10 * kQuotaBlock);
   RequireCleanStore(fs.shell);
 }
