@@ -53,8 +53,10 @@ class DestinationStep {
     *request.mutable_report() = replication_.status();
     request.mutable_report()->set_synced_ms(state().source_synced_ms());
     Call(std::move(request)).IgnoreError();  // every step reports
+    if (committed_ == 0) return outcome;
     // Only now that the sync is recorded will nobody repeat it, and so need its base.
-    return committed_ == 0 ? outcome : ReleaseSnapshotsBefore(catalog_, replication_, committed_);
+    OPENEFS_RETURN_IF_ERROR(ReleaseSnapshotsBefore(catalog_, replication_, committed_));
+    return ReleaseExpiredHolds();
   }
 
  private:
@@ -256,6 +258,21 @@ class DestinationStep {
       mutable_state().clear_sync();
     }
     status.set_syncing(state().has_sync());
+  }
+
+  // Those of earlier replications. tend_snapshots keeps them, since it does not know the pin.
+  absl::Status ReleaseExpiredHolds() {
+    const auto own = catalog_.List();
+    if (!own.ok()) return own.status();
+    for (const pb::EfsSnapshot& snapshot : *own) {
+      if (snapshot.origin() != pb::EfsSnapshot::REPLICATION || snapshot.number() >= committed_)
+        continue;
+      for (const auto& [holder, hold] : snapshot.holds()) {
+        if (hold.expires_ms() != 0 && hold.expires_ms() <= start_ms_)
+          OPENEFS_RETURN_IF_ERROR(catalog_.Release(snapshot.id(), holder));
+      }
+    }
+    return absl::OkStatus();
   }
 
   absl::Status FailOver() {

@@ -234,6 +234,26 @@ TEST_CASE("failback keeps unreplicated writes, and is full after 35 days", "[rep
         unreplicated);
 }
 
+TEST_CASE("a replica frees the snapshots of an earlier source after 35 days", "[replica]") {
+  ReplicaWorld world;
+  world.Sync();
+  world.FailOver();
+  world.source = world.MakeFileSystem("successor", 1);
+  REQUIRE(world.Unprotect(world.replica) == "OK");
+  REQUIRE(world.Configure({{"FileSystemId", world.replica}}) == "OK");
+  const auto snapshots_after = [&](int64_t days) {
+    world.Pass(days * 86'400'000);
+    world.Change();
+    world.Sync();
+    world.Tend();
+    return world.Snapshots(world.replica).size();
+  };
+  CHECK(snapshots_after(0) == 3);
+  CHECK(snapshots_after(34) == 3);
+  CHECK(snapshots_after(2) == 1);
+  world.CheckStore();
+}
+
 TEST_CASE("a replica outlives the snapshots of its source", "[replica]") {
   ReplicaWorld world;
   world.Sync();
