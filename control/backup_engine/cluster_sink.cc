@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/return_if_error.h"
+#include "common/snapshots.h"
 
 namespace openefs::control {
 namespace {
@@ -11,6 +12,13 @@ namespace {
 // Of attributes that wait for Flush.
 constexpr size_t kMaxDeferredFiles = 1'024;
 constexpr size_t kMaxDeferredXattrBytes = size_t{16} << 20;
+
+// A backup may have a real entry with the name that the destination reserves. The generation of
+// `links` is random, and the same in each step of a restore.
+std::string UnreservedName(const std::string& name, const pb::FileRef& links) {
+  if (name != kSnapshotDirectoryName) return name;
+  return absl::StrCat(name, "-restored-", links.generation());
+}
 
 }  // namespace
 
@@ -24,10 +32,10 @@ ClusterSink::Handle ClusterSink::Existing(const pb::FileRef& file) {
 
 absl::StatusOr<ClusterSink::Handle> ClusterSink::Create(const std::string& name,
                                                         const pb::InodeRecord& record) {
-  Handle file =
-      std::async(std::launch::deferred, [this, parent = directories_.back(), name, record] {
-        return parent.get().ok() ? operations_.Create(*parent.get(), name, record) : parent.get();
-      });
+  Handle file = std::async(std::launch::deferred, [this, parent = directories_.back(),
+                                                   entry = UnreservedName(name, links_), record] {
+    return parent.get().ok() ? operations_.Create(*parent.get(), entry, record) : parent.get();
+  });
   OPENEFS_RETURN_IF_ERROR(tasks_.Run([file] { return file.get().status(); }));
   return file;
 }
@@ -66,13 +74,14 @@ absl::StatusOr<bool> ClusterSink::BeginFile(const std::string& name, const Backe
 }
 
 absl::Status ClusterSink::AddLink(const Handle& file, InodeId inode, const std::string& name) {
-  return tasks_.Run([this, file, inode, name, parent = directories_.back()]() -> absl::Status {
+  return tasks_.Run([this, file, inode, entry = UnreservedName(name, links_),
+                     parent = directories_.back()]() -> absl::Status {
     OPENEFS_RETURN_IF_ERROR(file.get().status());
     OPENEFS_RETURN_IF_ERROR(parent.get().status());
-    absl::Status linked = operations_.Link(*file.get(), *parent.get(), name);
+    absl::Status linked = operations_.Link(*file.get(), *parent.get(), entry);
     if (!absl::IsOutOfRange(linked)) return linked;
     // At the limit of links, the temporary one becomes the last.
-    return operations_.Rename(links_, absl::StrCat(inode), *parent.get(), name);
+    return operations_.Rename(links_, absl::StrCat(inode), *parent.get(), entry);
   });
 }
 
