@@ -20,6 +20,12 @@ struct AttachOptions {
   BackupStoreOptions store;
 };
 
+// A copy has the same id, but may have other points.
+bool IsOwnStore(const pb::BackupStore& known, const pb::StoreLocation& location) {
+  return !known.read_only() && known.location().url() == location.url() &&
+         known.location().endpoint() == location.endpoint();
+}
+
 absl::Status RunAttach(const AttachOptions& options) {
   const absl::StatusOr<control::StoreAccess> access = PermanentStoreAccess(options.store);
   if (!access.ok()) return access.status();
@@ -28,15 +34,21 @@ absl::Status RunAttach(const AttachOptions& options) {
   const absl::StatusOr<StoreCluster> cluster = ConnectForStores(options.location);
   if (!cluster.ok()) return cluster.status();
   metadata::RecordStore records(cluster->connection.client.get());
-  OPENEFS_RETURN_IF_ERROR(control::AttachBackupStore(records, cluster->root_key.get(), *store));
+  const auto known = control::FindBackupStore(records, store->config.id());
+  if (!known.ok() && !absl::IsNotFound(known.status())) return known.status();
+  const bool is_own = known.ok() && IsOwnStore(*known, access->location);
+  if (!is_own)
+    OPENEFS_RETURN_IF_ERROR(control::AttachBackupStore(records, cluster->root_key.get(), *store));
   uint64_t imported = 0;
   const absl::Status status =
       ForEachManifest(store->repository, "", [&](const pb::BackupManifest& manifest) {
-        absl::Status result = control::ImportRecoveryPoint(records, store->config.id(), manifest);
+        absl::Status result = control::ImportRecoveryPoint(records, store->config.id(), manifest,
+                                                           /*attached=*/!is_own);
         if (result.ok()) ++imported;
         return result;
       });
-  SafePrintf("attached store %s read-only, with %s\n", store->config.id(),
+  SafePrintf("attached store %s %s, with %s\n", store->config.id(),
+             std::string(is_own ? "as this cluster's own" : "read-only"),
              control::Counted(imported, "recovery point"));
   return status;
 }

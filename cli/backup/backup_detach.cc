@@ -29,6 +29,7 @@ absl::Status RunDetach(const DetachOptions& options) {
   OPENEFS_RETURN_IF_ERROR(control::ForgetRecoveryPoints(records, options.id));
   OPENEFS_RETURN_IF_ERROR(control::DetachBackupStore(records, options.id));
   SafePrintf("detached store %s; its backups remain in %s\n", options.id, store->location().url());
+  SafePrintf("`openefs backup attach` makes them restorable again.\n");
   return absl::OkStatus();
 }
 

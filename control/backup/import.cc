@@ -20,10 +20,20 @@ bool IsImportableName(const std::string& name) {
   });
 }
 
+// A manifest is written before its job completes, and deleted after its record.
+bool IsUnfinishedOrDiscarded(Draft& draft, const pb::RecoveryPoint& point) {
+  const std::string& account = point.source().account();
+  const auto job =
+      draft.Find<pb::BackupJob>(backup_keys::Key(backup_keys::kBackupJobs, account, point.id()));
+  const std::string tombstone = backup_keys::Key(backup_keys::kTombstones, account,
+                                                 point.source().id(), point.store(), point.id());
+  return (job && job->state() != pb::BackupJob::COMPLETED) || !draft.FindText(tombstone).empty();
+}
+
 }  // namespace
 
 absl::Status ImportRecoveryPoint(metadata::RecordStore& records, const std::string& store_id,
-                                 const pb::BackupManifest& manifest) {
+                                 const pb::BackupManifest& manifest, bool attached) {
   const pb::EfsFileSystem& source = manifest.file_system();
   pb::RecoveryPoint point;
   if (!point.ParseFromString(manifest.catalog_record()) || !IsImportableName(manifest.id()) ||
@@ -36,11 +46,12 @@ absl::Status ImportRecoveryPoint(metadata::RecordStore& records, const std::stri
   point.mutable_source()->set_account(source.account());
   point.mutable_source()->set_id(source.id());
   point.set_store(store_id);
-  point.set_attached(true);
+  point.set_attached(attached);
   point.clear_lifecycle();
   point.clear_restores();
   return Decide(records, [&](Draft& draft) {
     if (FindRecoveryPoint(draft, source.account(), point.id())) return false;
+    if (!attached && IsUnfinishedOrDiscarded(draft, point)) return false;
     StoreRecoveryPoint(draft, point);
     return true;
   });

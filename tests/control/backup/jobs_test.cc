@@ -156,4 +156,17 @@ TEST_CASE_METHOD(World, "an attached recovery point is never deleted", "[backup]
   CHECK(absl::IsDataLoss(ImportRecoveryPoint(records, store, manifest)));
 }
 
+TEST_CASE_METHOD(World, "importing the own store revives no deleted point", "[backup]") {
+  const json::object backup = Backup();
+  const auto manifest = OpenBackupStore(records, store, nullptr, client.signal)
+                            .value()
+                            .ReadManifest({source, TextOf(backup, "BackupJobId")})
+                            .value();
+  REQUIRE(ForgetRecoveryPoints(records, store).ok());
+  REQUIRE(ImportRecoveryPoint(records, store, manifest, /*attached=*/false).ok());
+  Ok("DeleteRecoveryPoint", backup);
+  REQUIRE(ImportRecoveryPoint(records, store, manifest, /*attached=*/false).ok());
+  CHECK(Ok("DescribeBackupVault", backup).at("NumberOfRecoveryPoints") == 0);
+}
+
 }  // namespace openefs::control::backup_test
