@@ -11,7 +11,6 @@
 #include "absl/time/time.h"
 #include "common/text.h"
 #include "control/status/phrases.h"
-#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -44,7 +43,7 @@ std::string BackupBytesOf(const boost::json::value& item, const char* member) {
 
 std::string RecoveryPointArn(const EfsCalls& calls, const std::string& point) {
   if (point.starts_with("arn:")) return point;
-  return absl::StrCat("arn:aws:backup:", calls.network().region, ":", efs_keys::kUsualAccount,
+  return absl::StrCat("arn:aws:backup:", calls.network().region, ":", calls.account(),
                       ":recovery-point:", point);
 }
 

@@ -51,6 +51,7 @@ void AddBackupCreateCommand(CLI::App& backup, int* exit_code) {
       ->check(CLI::Range(1, 36'500));
   command->add_flag("--no-wait", options->no_wait, "Return as soon as the job is queued");
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupCreate(calls, *options); });

@@ -31,6 +31,7 @@ void AddBackupDeleteCommand(CLI::App& backup, int* exit_code) {
   command->add_option("recovery-point", options->point, "Id or ARN, from `openefs backup list`")
       ->required();
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupDelete(calls, *options); });

@@ -46,6 +46,7 @@ void AddBackupJobsCommand(CLI::App& backup, int* exit_code) {
       "jobs", "Show the progress of backup and restore jobs, or stop a backup");
   command->add_option("--stop", options->stop, "Stop the backup job with this id");
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupJobs(calls, *options); });

@@ -62,6 +62,7 @@ void AddBackupListCommand(CLI::App& backup, int* exit_code) {
   CLI::App* command = backup.add_subcommand("list", "List recovery points");
   command->add_option("file-system", options->file_system, "Id or name (default: all)");
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupList(calls, *options); });

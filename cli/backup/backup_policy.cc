@@ -58,6 +58,7 @@ void AddBackupPolicyCommand(CLI::App& backup, int* exit_code) {
   command->add_option("setting", options->setting, "Turn them on or off")
       ->check(CLI::IsMember({"on", "off"}));
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupPolicy(calls, *options); });

@@ -47,7 +47,9 @@ absl::Status RunBackupRestore(EfsCalls& calls, const BackupRestoreOptions& optio
     const std::string id = IdInArn(*job, "CreatedResourceArn");
     SafePrintf("restored %s to %s:%s\n", BackupBytesOf(*job, "BytesTransferred"), id,
                TextOf(*job, "Directory"));
-    if (options.into.empty()) SafePrintf("Next: openefs mount-target create %s\n", id);
+    const std::string account =
+        options.account == efs_keys::kUsualAccount ? "" : " --account " + options.account;
+    if (options.into.empty()) SafePrintf("Next: openefs mount-target create %s%s\n", id, account);
   }
   return absl::OkStatus();
 }
@@ -68,6 +70,7 @@ void AddBackupRestoreCommand(CLI::App& backup, int* exit_code) {
       ->allow_extra_args(false);
   command->add_flag("--no-wait", options->no_wait, "Return as soon as the job is queued");
   AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
   command->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunBackupRestore(calls, *options); });

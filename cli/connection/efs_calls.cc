@@ -58,16 +58,20 @@ std::string ToText(const json::value& value) {
   return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
 }
 
-EfsCalls::EfsCalls(ClusterConnection cluster, control::Network network)
-    : cluster_(std::move(cluster)), records_(cluster_.client.get()), network_(std::move(network)) {}
+EfsCalls::EfsCalls(ClusterConnection cluster, control::Network network, std::string account)
+    : cluster_(std::move(cluster)),
+      records_(cluster_.client.get()),
+      network_(std::move(network)),
+      account_(std::move(account)) {}
 
-absl::StatusOr<std::unique_ptr<EfsCalls>> EfsCalls::Connect(const ClusterLocation& location) {
+absl::StatusOr<std::unique_ptr<EfsCalls>> EfsCalls::Connect(const ClusterLocation& location,
+                                                            const std::string& account) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(location);
   if (!cluster.ok()) return cluster.status();
   metadata::RecordStore records(cluster->client.get());
   absl::StatusOr<control::Network> network = control::ReadNetwork(records);
   if (!network.ok()) return network.status();
-  return std::unique_ptr<EfsCalls>(new EfsCalls(*std::move(cluster), *std::move(network)));
+  return std::unique_ptr<EfsCalls>(new EfsCalls(*std::move(cluster), *std::move(network), account));
 }
 
 absl::Status EfsCalls::FindKeys(const ClusterLocation& location) {
@@ -88,7 +92,7 @@ absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json:
   const control::ApiServices services{
       records_,         network_, limits_,         *SystemClock::Get(), *SystemRandom::Get(),
       *cluster_.client, nullptr,  root_key_.get(), outside_kms_.get()};
-  control::ApiRequest request{services, {efs_keys::kUsualAccount, "admin", ""}, {}, {}, {}};
+  control::ApiRequest request{services, {account_, "admin", ""}, {}, {}, {}};
   const control::ApiAction& action = FindAction(name);
   Place(action, members, &request);
   control::ApiResult result = action.run(request);
@@ -136,7 +140,7 @@ absl::StatusOr<std::string> EfsCalls::FindFileSystem(const std::string& id_or_na
 }
 
 absl::StatusOr<pb::EfsFileSystem> EfsCalls::ReadFileSystem(const std::string& id) {
-  const auto record = records_.Read(efs_keys::FileSystem(efs_keys::kUsualAccount, id));
+  const auto record = records_.Read(efs_keys::FileSystem(account_, id));
   if (!record.ok()) return record.status();
   pb::EfsFileSystem file_system;
   if (record->revision != 0 && file_system.ParseFromString(record->value)) return file_system;

@@ -13,6 +13,7 @@
 #include "common/crypto/root_key.h"
 #include "control/resources/action.h"
 #include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 
@@ -26,7 +27,8 @@ std::string ToText(const boost::json::value& value);
 
 class EfsCalls {
  public:
-  static absl::StatusOr<std::unique_ptr<EfsCalls>> Connect(const ClusterLocation& location);
+  static absl::StatusOr<std::unique_ptr<EfsCalls>> Connect(
+      const ClusterLocation& location, const std::string& account = efs_keys::kUsualAccount);
 
   // `members` have the names of the API's model. The status of an error has the API's message.
   absl::StatusOr<boost::json::object> Call(const std::string& action,
@@ -48,16 +50,18 @@ class EfsCalls {
   absl::Status FindKeys(const ClusterLocation& location);
   bool can_encrypt() const { return root_key_ != nullptr; }
 
+  const std::string& account() const { return account_; }
   const control::Network& network() const { return network_; }
   metadata::RecordStore& records() { return records_; }
   metadata::MetadataClient& metadata() { return *cluster_.client; }
 
  private:
-  EfsCalls(ClusterConnection cluster, control::Network network);
+  EfsCalls(ClusterConnection cluster, control::Network network, std::string account);
 
   ClusterConnection cluster_;
   metadata::RecordStore records_;
   const control::Network network_;
+  const std::string account_;
   RootKeyPtr root_key_;
   metadata::KeyServicePtr outside_kms_;
   // Those of the cluster are for its users; an administrator has none but what a record can hold.

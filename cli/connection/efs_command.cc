@@ -5,11 +5,12 @@
 
 #include "cli/output/report.h"
 #include "common/text.h"
+#include "control/replication/peer_client.h"
 
 namespace openefs::cli {
 
 int RunEfsCommand(const EfsOptions& options, const std::function<absl::Status(EfsCalls&)>& body) {
-  const auto calls = EfsCalls::Connect(options.location);
+  const auto calls = EfsCalls::Connect(options.location, options.account);
   if (!calls.ok()) return ReportError(calls.status());
   const absl::Status done = body(**calls);
   return done.ok() ? 0 : ReportError(done);
@@ -18,6 +19,14 @@ int RunEfsCommand(const EfsOptions& options, const std::function<absl::Status(Ef
 void AddEfsOptions(CLI::App& command, EfsOptions* options) {
   AddClusterLocationOptions(command, &options->location);
   command.add_flag("--json", options->json, "Print the API response as JSON");
+}
+
+void AddAccountOption(CLI::App& command, EfsOptions* options) {
+  command.add_option("--account", options->account, "Account that owns the file system")
+      ->capture_default_str()
+      ->check([](const std::string& value) -> std::string {
+        return control::IsAccountNumber(value) ? "" : "an account has 12 digits";
+      });
 }
 
 std::string TextOf(const boost::json::value& item, const std::string& member) {

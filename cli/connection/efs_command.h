@@ -8,12 +8,14 @@
 #include <string>
 
 #include "cli/connection/efs_calls.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 
 struct EfsOptions {
   ClusterLocation location;
   bool json = false;  // for programs: what the API answers
+  std::string account = efs_keys::kUsualAccount;
 };
 
 // Connects, runs `body`, and says in one line what went wrong. The exit code.
@@ -21,6 +23,8 @@ int RunEfsCommand(const EfsOptions& options, const std::function<absl::Status(Ef
 
 // Adds `--config`, `--data-dir` and `--json`.
 void AddEfsOptions(CLI::App& command, EfsOptions* options);
+// Adds `--account`, with which an administrator recovers the file systems of other accounts.
+void AddAccountOption(CLI::App& command, EfsOptions* options);
 
 // "" for a member that is not there.
 std::string TextOf(const boost::json::value& item, const std::string& member);

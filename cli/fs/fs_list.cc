@@ -37,6 +37,7 @@ void AddFsListCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<EfsOptions>();
   CLI::App* list = fs.add_subcommand("list", "List file systems");
   AddEfsOptions(*list, options.get());
+  AddAccountOption(*list, options.get());
   auto quiet = std::make_shared<bool>(false);
   list->add_flag("-q,--quiet", *quiet, "Print only the ids")->excludes("--json");
   list->callback([options, quiet, exit_code] {

@@ -75,6 +75,7 @@ void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
                    "Serve only this access point (fsap-...) at the address, even without TLS")
       ->check(NotEmpty);
   AddEfsOptions(*create, options.get());
+  AddAccountOption(*create, options.get());
   create->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Create(calls, *options); });
   });

@@ -60,7 +60,7 @@ boost::json::object IdAsJson(const pb::FileSystem& file_system) {
 int RunWithOrWithoutApi(const EfsOptions& options,
                         const std::function<absl::Status(EfsCalls&)>& with_api,
                         const std::function<absl::Status(metadata::MetadataClient&)>& without_api) {
-  const auto calls = EfsCalls::Connect(options.location);
+  const auto calls = EfsCalls::Connect(options.location, options.account);
   absl::Status status = calls.ok() ? with_api(**calls) : calls.status();
   if (MeansNoApi(calls.status())) {
     // A bad configuration has the same codes, and fails here once more.

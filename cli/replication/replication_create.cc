@@ -76,6 +76,7 @@ void AddReplicationCreateCommand(CLI::App& replication, int* exit_code) {
       ->excludes(to);
   create->add_flag("--no-wait", options->no_wait, "Return before the first sync has finished");
   AddEfsOptions(*create, options.get());
+  AddAccountOption(*create, options.get());
   create->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunReplicationCreate(calls, *options); });

@@ -65,6 +65,7 @@ void AddReplicationDeleteCommand(CLI::App& replication, int* exit_code) {
   remove->add_flag("--local-only", options->local_only,
                    "End only this cluster's side, without calling the peer");
   AddEfsOptions(*remove, options.get());
+  AddAccountOption(*remove, options.get());
   remove->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunReplicationDelete(calls, *options); });

@@ -37,6 +37,7 @@ void AddReplicationListCommand(CLI::App& replication, int* exit_code) {
   CLI::App* list =
       replication.add_subcommand("list", "List replications with their lag and progress");
   AddEfsOptions(*list, options.get());
+  AddAccountOption(*list, options.get());
   list->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunReplicationList(calls, *options); });

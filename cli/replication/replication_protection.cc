@@ -41,6 +41,7 @@ void AddReplicationProtectionCommand(CLI::App& replication, int* exit_code) {
       ->required()
       ->check(CLI::IsMember({"on", "off"}));
   AddEfsOptions(*protection, options.get());
+  AddAccountOption(*protection, options.get());
   protection->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunReplicationProtection(calls, *options); });

@@ -41,6 +41,7 @@ void AddReplicationSyncCommand(CLI::App& replication, int* exit_code) {
       replication.add_subcommand("sync", "Sync now, and wait until the destination has caught up");
   sync->add_option("file-system", options->file_system, "Id or name of either side")->required();
   AddEfsOptions(*sync, options.get());
+  AddAccountOption(*sync, options.get());
   sync->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunReplicationSync(calls, *options); });

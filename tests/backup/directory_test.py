@@ -40,6 +40,50 @@ class DirectoryStore(disaster.DisasterCase):
         cluster.must("backup", "detach", re.search(r"(\w+) +attached", stores)[1])
         self.assertNotIn(damaged[0], cluster.must("backup", "list"))
 
+    def test_another_account_is_recovered(self):
+        store, account = [self.scratch / "store", *self.key], ["--account", "111111111111"]
+        old = self.start_cluster()
+        old.must("backup", "set-store", *store)
+        key = re.findall(r"(AWS_\w*ACCESS_KEY\w*)=(\S+)", old.must("access", "create", "tenant", *account))
+        efs = old.client("efs", **{name.lower(): value for name, value in key})
+        source = efs.create_file_system(Encrypted=True)["FileSystemId"]
+        disaster.dev.wait(lambda: "available" in old.must("fs", "list", *account))
+        mount = old.mount(source, *account)
+        mount.fill(1)
+        tree, point = mount.describe(mount.root), old.back_up(source, *account)
+        old.must("replication", "create", source, *account)
+        self.assertIn("is writable", old.must("replication", "delete", source, *account))
+        old.stop()
+
+        new = self.start_cluster()
+        new.must("backup", "attach", *store)
+        self.assertNotIn(point, new.must("backup", "list"))
+        self.assertIn(point, new.must("backup", "list", *account))
+        self.assertIn("12 digits", new.run("backup", "list", "--account", "1/2").stderr)
+        self.assertIn(" ".join(account), new.must("backup", "restore", point, "--name", "web", *account))
+        mount = new.mount("web", *account)
+        self.assertEqual(mount.describe(mount.root), tree)
+
+    def test_the_own_store_returns_and_a_reserved_name_is_restored(self):
+        store = [self.scratch / "store", *self.key]
+        cluster = self.start_cluster()
+        store_id = re.search(r"\(store (\w+)\)", cluster.must("backup", "set-store", *store))[1]
+        cluster.must("fs", "create", "web", "--no-mount-targets")
+        cluster.must("snapshot", "policy", "web", "--directory", "off")
+        mount = cluster.mount("web")
+        disaster.dev.wait(lambda: "is off" in cluster.must("snapshot", "policy", "web"))
+        reserved = mount.mkdir(mount.root, ".snapshot")
+        mount.link(mount.put(reserved, "file", b"data"), reserved, ".snapshot")
+        point = cluster.back_up("web")
+
+        cluster.must("backup", "detach", store_id)
+        cluster.must("backup", "set-store", *store)
+        self.assertIn("own, with 1 recovery point", cluster.must("backup", "attach", *store))
+        job = cluster.json("backup", "restore", point, "--path", "/", "--name", "copy")
+        copy = cluster.mount("copy")
+        tree = copy.describe(copy.mount(job["Directory"]))
+        self.assertEqual({re.sub(r"-restored-\d+", "", path): entry for path, entry in tree.items()}, mount.describe(mount.root))
+
     def test_format_1_stays_readable(self):
         # Cluster.make_points wrote the sample. Never regenerate it: add one for each new format.
         store = [SAMPLE / "store", "--recovery-key", SAMPLE / "recovery-key"]

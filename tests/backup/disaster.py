@@ -24,12 +24,12 @@ class Cluster(dev.Dev):
     def json(self, *command):
         return json.loads(self.must(*command, "--json"))
 
-    def mount(self, name):
-        created = self.must("mount-target", "create", name)
+    def mount(self, name, *options):
+        created = self.must("mount-target", "create", name, *options)
         return trees.Mount((re.search(r"(\S+):/ ", created)[1], self.nfs_port))
 
-    def back_up(self, name):
-        return self.json("backup", "create", name)["RecoveryPointArn"].split(":")[-1]
+    def back_up(self, name, *options):
+        return self.json("backup", "create", name, *options)["RecoveryPointArn"].split(":")[-1]
 
     def make_points(self, name, random_blocks):
         """A full and an incremental recovery point of a new file system. Returns their trees by id."""
