@@ -17,6 +17,7 @@
 #include "control/api/protocol/fresh_id.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/transfer/restore.h"
 
 namespace openefs::control::backup {
 namespace {
@@ -50,6 +51,8 @@ std::optional<ApiError> FindDestination(const Call& call, const std::string& id,
   if (found->state() != pb::EFS_AVAILABLE) return InvalidRequest(efs::NotAvailable(*found).message);
   if (found->replication_destination())
     return InvalidRequest("File system '" + id + "' is a read-only replica.");
+  if (!call.records.FindText(RunningRestoreKey(found->account(), found->id())).empty())
+    return InvalidRequest("File system '" + id + "' is being restored to a snapshot.");
   file_system = *found;
   return std::nullopt;
 }

@@ -9,6 +9,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/backup/running_restores.h"
 #include "control/groups/group_choice.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/records/typed_records.h"
@@ -39,8 +40,8 @@ std::optional<ApiError> ClaimDestination(const Call& call, const Input& asked, u
         absl::StrCat("The source has ", std::max(shards, 1u), " shards and the destination ",
                      std::max(file_system->shards(), 1u), "; they must match."));
   }
-  if (!call.records.FindText(RunningRestoreKey(file_system->account(), file_system->id()))
-           .empty()) {
+  const std::string in_place = RunningRestoreKey(file_system->account(), file_system->id());
+  if (!call.records.FindText(in_place).empty() || HasActiveRestoreJob(call.records, *file_system)) {
     return ApiError{409, "ConflictException", "'" + id + "' is being restored.", {}};
   }
   file_system->set_replication_destination(true);

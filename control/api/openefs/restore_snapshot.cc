@@ -3,6 +3,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshot_restores.h"
 #include "control/api/openefs/snapshots.h"
+#include "control/backup/running_restores.h"
 #include "control/transfer/restore.h"
 
 namespace openefs::control::api {
@@ -45,7 +46,7 @@ ApiResult RestoreSnapshot(const efs::Call& call) {
     if (last->snapshot() == target->id()) return efs::Reply(202, SnapshotRestoreDescription(*last));
     return efs::BadRequest("ClientToken was used to restore another snapshot.");
   }
-  if (last && !HasRestoreEnded(*last))
+  if ((last && !HasRestoreEnded(*last)) || HasActiveRestoreJob(call.records, *file_system))
     return ApiError{409, "RestoreInProgress", "The file system is already being restored.", {}};
   pb::SnapshotRestore restore = NewSnapshotRestore(call, *file_system, *target);
   restore.set_token(token);

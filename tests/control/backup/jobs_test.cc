@@ -63,6 +63,19 @@ TEST_CASE_METHOD(World, "a partial restore fails and leaves no file system", "[b
   CHECK(FileSystem(DestinationOf(job)).state() == pb::EFS_DELETING);
 }
 
+TEST_CASE_METHOD(World, "nothing rolls back a restore into an existing file system", "[backup]") {
+  const json::object backup = Backup();
+  Ok("CreateSnapshot", {{"FileSystemId", source}, {"Name", "earlier"}});
+  const json::object in_place = {{"FileSystemId", source}, {"SnapshotId", "earlier"}};
+  const json::object where = {{"file-system-id", source}};
+  StartRestore(backup, where);
+  CHECK(ErrorCode("RestoreSnapshot", in_place) == "RestoreInProgress");
+  RunRestores();
+  Ok("RestoreSnapshot", in_place);
+  CHECK(ErrorCode("StartRestoreJob", {{"RecoveryPointArn", backup.at("RecoveryPointArn")},
+                                      {"Metadata", where}}) == "InvalidRequestException");
+}
+
 TEST_CASE_METHOD(World, "a restore waits until the new file system's key is known", "[backup]") {
   const json::object backup = Backup();
   services.root_key = &root;
