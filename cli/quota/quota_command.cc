@@ -42,6 +42,7 @@ void AddQuotaOptions(CLI::App& command, QuotaOptions* options) {
   AddQuotaOwnerOption(*which, "--group", "Gid", "The files of a group", options);
   which->require_option(0, 1);
   AddEfsOptions(command, options);
+  AddAccountOption(command, options);
 }
 
 absl::StatusOr<boost::json::object> QuotaRequest(EfsCalls& calls, const QuotaOptions& options) {

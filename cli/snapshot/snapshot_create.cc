@@ -49,6 +49,7 @@ void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code) {
   create->add_option("--keep", options->keep, "Delete it after this time, such as 12h or 30d")
       ->check(NotEmpty);
   AddEfsOptions(*create, options.get());
+  AddAccountOption(*create, options.get());
   create->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options,
                                [&](EfsCalls& calls) { return RunSnapshotCreate(calls, *options); });

@@ -32,6 +32,7 @@ void AddSnapshotDeleteCommand(CLI::App& snapshot, int* exit_code) {
   remove->add_option("file-system", options->file_system, "Id or name")->required();
   remove->add_option("snapshot", options->snapshot, "Id or name")->required();
   AddEfsOptions(*remove, options.get());
+  AddAccountOption(*remove, options.get());
   remove->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options,
                                [&](EfsCalls& calls) { return RunSnapshotDelete(calls, *options); });

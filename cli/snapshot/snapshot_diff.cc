@@ -53,6 +53,7 @@ void AddSnapshotDiffCommand(CLI::App& snapshot, int* exit_code) {
   diff->add_option("other", options->to, "The snapshot to compare it with; default: the live files")
       ->check(NotEmpty);
   AddEfsOptions(*diff, options.get());
+  AddAccountOption(*diff, options.get());
   diff->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options,
                                [&](EfsCalls& calls) { return PrintSnapshotDiff(calls, *options); });

@@ -55,6 +55,7 @@ void AddSnapshotListCommand(CLI::App& snapshot, int* exit_code) {
       snapshot.add_subcommand("list", "List the snapshots of a file system and their sizes");
   list->add_option("file-system", options->file_system, "Id or name")->required();
   AddEfsOptions(*list, options.get());
+  AddAccountOption(*list, options.get());
   list->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return RunSnapshotList(calls, *options); });

@@ -86,6 +86,7 @@ void AddSnapshotPolicyCommand(CLI::App& snapshot, int* exit_code) {
   policy->add_option("--directory", options->directory, "Whether clients can enter .snapshot")
       ->check(CLI::IsMember({"on", "off"}));
   AddEfsOptions(*policy, options.get());
+  AddAccountOption(*policy, options.get());
   policy->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options,
                                [&](EfsCalls& calls) { return RunSnapshotPolicy(calls, *options); });

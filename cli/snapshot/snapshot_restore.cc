@@ -69,9 +69,11 @@ absl::Status RunSnapshotRestore(EfsCalls& calls, const SnapshotRestoreOptions& o
     PrintJson(*restore);
     return absl::OkStatus();
   }
-  SafePrintf("%s %s restored to %s. To undo that:\n  openefs snapshot restore %s %s\n", *id,
+  const std::string account =
+      options.account == EfsOptions().account ? "" : " --account " + options.account;
+  SafePrintf("%s %s restored to %s. To undo that:\n  openefs snapshot restore %s %s%s\n", *id,
              std::string(options.no_wait ? "is being" : "is"), options.snapshot, *id,
-             TextOf(*restore, "SafetySnapshotName"));
+             TextOf(*restore, "SafetySnapshotName"), account);
   return absl::OkStatus();
 }
 
@@ -86,6 +88,7 @@ void AddSnapshotRestoreCommand(CLI::App& snapshot, int* exit_code) {
   restore->add_option("snapshot", options->snapshot, "Id or name")->required();
   restore->add_flag("--no-wait", options->no_wait, "Return once the restore is requested");
   AddEfsOptions(*restore, options.get());
+  AddAccountOption(*restore, options.get());
   restore->callback([options, exit_code] {
     *exit_code = RunEfsCommand(
         *options, [&](EfsCalls& calls) { return RunSnapshotRestore(calls, *options); });
