@@ -57,7 +57,7 @@ function ModeDialog({ api, id, fileSystem, meter, reload, close }) {
   return html`
     <${FormDialog} title="Change the throughput mode" action="Save" submit=${submit} close=${close}>
       <${ModeFields} choice=${choice} change=${setChoice} />
-      ${turnsLimitsOn && html`<p>Saving turns the limits of the mode on.</p>`}
+      ${turnsLimitsOn && html`<p>Saving turns the mode's limits on, if the cluster permits any.</p>`}
     <//>
   `;
 }

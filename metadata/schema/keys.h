@@ -40,7 +40,7 @@ enum class KeyTag : uint8_t {
   kSnapshotHead = 0x27,      //                              -> SnapshotHead
   kSnapshot = 0x28,          // number                       -> SnapshotRecord
   kVersion = 0x29,           // row, NUL, snapshot           -> see versions.h
-  kChanged = 0x2A,           // snapshot, row                -> empty: the index of kVersion
+  kChanged = 0x2A,           // snapshot, row                -> the first byte of its kVersion
   kXattr = 0x2B,             // inode, name                  -> an extended attribute
   kQuota = 0x2C,             // see QuotaKey in quotas.h     -> QuotaRecord
   kQuotaUsage = 0x2D,        // the same                     -> QuotaAccount

@@ -38,7 +38,8 @@ bool SameFile(const pb::FileRef& a, const pb::FileRef& b);
 // The stateid of a state as it stands, in this context's group.
 pb::Stateid StateidOf(const HeldState& state);
 
-// Adds a state with all its indices and sets its id. FS_DQUOT: the client has kMaxStatesPerClient.
+// Adds a state with all its indices and sets its id. FS_DQUOT, or FS_RESOURCE for NFSv4.0: the
+// client has kMaxStatesPerClient.
 pb::FsError InsertState(OperationContext& context, HeldState* state);
 
 // Writes a state back whose seqid, shares or lock count changed.

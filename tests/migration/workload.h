@@ -1,4 +1,4 @@
-// NFS clients of both minor versions and the groups' background work, at random, on one file
+// NFS clients of each minor version and the groups' background work, at random, on one file
 // system. The twin judges the answers (world.h), so nothing here knows what is right.
 #pragma once
 
