@@ -4,6 +4,7 @@
 
 #include "metadata/client/shards/quota_admin.h"
 #include "metadata/state/shard_choice.h"
+#include "proto/records.pb.h"
 #include "tests/common/environment.h"
 #include "tests/shards/tree.h"
 
