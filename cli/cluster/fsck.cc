@@ -15,6 +15,7 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/calls/channel.h"
+#include "common/clock.h"
 #include "common/config/role_config.h"
 #include "common/crypto/root_key.h"
 #include "common/limits.h"
@@ -209,6 +210,17 @@ void CheckApiRecords(metadata::MetadataClient* client, Outcome* outcome) {
   std::printf("%s: %zu problems in %zu records\n", kWhat, check->problems.size(), check->records);
 }
 
+// Calls fail at once until a channel is up, and a busy host can need seconds for the handshake.
+void AwaitConnections(control::MetadataNodes& nodes) {
+  const Clock& clock = *SystemClock::Get();
+  const int64_t end_ms = clock.MonotonicMs() + kCallTimeoutMs;
+  nodes.Refresh();
+  while (nodes.nodes().size() < nodes.addresses().size() && clock.MonotonicMs() < end_ms) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(kPollMs));
+    nodes.Refresh();
+  }
+}
+
 int CheckLive(const FsckOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) {
@@ -220,7 +232,7 @@ int CheckLive(const FsckOptions& options) {
   std::map<NodeId, std::string> configured;
   for (const RoleAddress& node : cluster->metadata_nodes) configured[node.node_id] = node.address;
   control::MetadataNodes nodes(configured, cluster->security);
-  nodes.Refresh();
+  AwaitConnections(nodes);
   for (const auto& [node, address] : nodes.addresses()) {
     if (options.node != 0 && options.node != node) continue;
     found = true;
