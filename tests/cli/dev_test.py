@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 
 from dev import nfs_null
@@ -93,6 +94,8 @@ class DevTest(unittest.TestCase):
             self.assertEqual(status.returncode, 0, status.stderr)
             return status.stdout.startswith("Cluster: HEALTHY\nData:    at risk. All copies are on one host.\n")
         wait_for(healthy, "status begins with the verdict")
+        dev.process.send_signal(signal.SIGSTOP)  # fsck waits for a slow handshake
+        threading.Timer(1.5, dev.process.send_signal, [signal.SIGCONT]).start()
         code, said, errors = self.fsck("--data-dir", self.data_dir)
         self.assertEqual(code, 0, errors)
         self.assertEqual(said.count(": 0 problems in "), 7)  # three replicas of two groups, and the records
