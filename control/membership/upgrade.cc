@@ -27,13 +27,13 @@ absl::StatusOr<uint32_t> CommonRules(const MetadataNodes& nodes,
 }
 
 // An older one would fail the requests for a file system that is in a placed group, or migrates.
-absl::Status CheckFrontEnds(metadata::MetadataClient& client) {
+absl::Status CheckFrontEnds(metadata::MetadataClient& client, uint32_t rules) {
   pb::Operation list;
   list.mutable_list_front_ends();
   const auto listed = ExecuteOne(client, kSystemGroup, std::move(list));
   if (!listed.ok()) return listed.status();
   for (const pb::FrontEnd& front_end : listed->front_ends().front_ends()) {
-    if (metadata::FindsFileSystems(front_end.known_rules(), metadata::kKnownRules)) continue;
+    if (metadata::FindsFileSystems(front_end.known_rules(), rules)) continue;
     return absl::FailedPreconditionError(absl::StrCat("the front-end on ", front_end.host(), " in ",
                                                       front_end.az(),
                                                       " runs an older build: upgrade it first"));
@@ -45,7 +45,6 @@ absl::Status CheckFrontEnds(metadata::MetadataClient& client) {
 
 absl::Status UpgradeRules(metadata::MetadataClient& client, const MetadataNodes& nodes,
                           absl::FunctionRef<void(GroupId, uint32_t, uint32_t)> tell) {
-  if (absl::Status are_new = CheckFrontEnds(client); !are_new.ok()) return are_new;
   const auto views = nodes.LeadersViews();
   for (const GroupId id : nodes.Groups()) {
     if (!views.contains(id)) {
@@ -56,6 +55,7 @@ absl::Status UpgradeRules(metadata::MetadataClient& client, const MetadataNodes&
     if (!common.ok()) return common.status();
     const uint32_t before = views.at(id).rules();
     if (*common > before) {
+      if (absl::Status are_new = CheckFrontEnds(client, *common); !are_new.ok()) return are_new;
       if (absl::Status raised = RaiseRules(client, id, *common); !raised.ok()) return raised;
     }
     tell(id, before, std::max(before, *common));
