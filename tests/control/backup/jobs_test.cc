@@ -11,6 +11,7 @@
 #include "control/backup/record_keys.h"
 #include "control/backup_engine/stores.h"
 #include "control/resources/network.h"
+#include "control/snapshots/catalog.h"
 #include "proto/efs_keys.h"
 #include "tests/control/backup/world.h"
 
@@ -65,7 +66,8 @@ TEST_CASE_METHOD(World, "a partial restore fails and leaves no file system", "[b
 
 TEST_CASE_METHOD(World, "nothing rolls back a restore into an existing file system", "[backup]") {
   const json::object backup = Backup();
-  Ok("CreateSnapshot", {{"FileSystemId", source}, {"Name", "earlier"}});
+  SnapshotCatalog catalog(&client, client.signal, kAccount, source);
+  REQUIRE(catalog.Take({.id = SnapshotIdFor("earlier"), .name = "earlier"}).ok());
   const json::object in_place = {{"FileSystemId", source}, {"SnapshotId", "earlier"}};
   const json::object where = {{"file-system-id", source}};
   StartRestore(backup, where);
