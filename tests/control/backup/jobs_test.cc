@@ -73,7 +73,7 @@ TEST_CASE_METHOD(World, "nothing rolls back a restore into an existing file syst
   StartRestore(backup, where);
   CHECK(ErrorCode("RestoreSnapshot", in_place) == "RestoreInProgress");
   RunRestores();
-  Ok("RestoreSnapshot", in_place);
+  Ok("RestoreSnapshot", in_place, 202);
   CHECK(ErrorCode("StartRestoreJob", {{"RecoveryPointArn", backup.at("RecoveryPointArn")},
                                       {"Metadata", where}}) == "InvalidRequestException");
 }
