@@ -60,7 +60,7 @@ async function errorOf(response) {
   return new ApiError(response.status, code, message, members);
 }
 
-/** For `catch`: an error with this code means that there is nothing. */
+/** For `catch`: an error with this code is an expected outcome, and becomes null. */
 const nullIf = (code) => (error) => {
   if (error.code !== code) throw error;
   return null;
@@ -170,14 +170,10 @@ export class Api {
   };
   createMountTarget = (id, subnet) =>
     this.#change('POST', `${EFS}/mount-targets`, { FileSystemId: id, SubnetId: subnet }).catch(
-      (error) => {
-        if (error.code !== 'MountTargetConflict') throw error;
-      },
+      nullIf('MountTargetConflict'),
     );
   deleteMountTarget = (id) =>
-    this.#change('DELETE', `${EFS}/mount-targets/${id}`).catch((error) => {
-      if (error.code !== 'MountTargetNotFound') throw error;
-    });
+    this.#change('DELETE', `${EFS}/mount-targets/${id}`).catch(nullIf('MountTargetNotFound'));
 
   /** A file system may have 10,000: as many pages as somebody wants to see. */
   accessPoints = (id, pages) =>
