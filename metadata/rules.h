@@ -6,7 +6,7 @@
 //
 // A group's version stands in its state. It begins with the newest that its first leader knows, and
 // `openefs cluster upgrade` raises it once every replica runs a build that can.
-// docs/internals/metadata.md says how to add one. Releases stored versions 1, 10 and 27 only.
+// docs/internals/metadata.md says how to add one. Releases stored versions 1, 10, 27 and 28 only.
 #pragma once
 
 #include <cstdint>
@@ -178,7 +178,12 @@ inline constexpr uint32_t kRulesRestoredFiles = 28;
 // A mutation may wait for the recall of a delegation, instead of ending with FS_DELAY.
 inline constexpr uint32_t kRulesAwaitedRecalls = 28;
 
+// Background jobs keep blobs shared between clones and snapshots.
+inline constexpr uint32_t kRulesKeptSharing = 29;
+// Copies are identified by UUID and fenced, so that a cluster that went back in time harms none.
+inline constexpr uint32_t kRulesFencedCopies = 29;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesExclusiveCreator;
+inline constexpr uint32_t kNewestRules = kRulesKeptSharing;
 
 }  // namespace openefs::metadata
