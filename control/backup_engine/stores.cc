@@ -16,13 +16,14 @@ class ReadOnlyStore final : public ObjectStore {
   explicit ReadOnlyStore(std::unique_ptr<ObjectStore> store) : store_(std::move(store)) {}
 
   absl::Status Put(const std::string&, std::string) override { return Refuse(); }
+  absl::Status Create(const std::string&, const std::string&) override { return Refuse(); }
   absl::Status Delete(const std::string&) override { return Refuse(); }
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
                                   size_t length) override {
     return store_->Get(name, offset, length);
   }
-  absl::Status List(const std::string& prefix, Visitor visit) override {
-    return store_->List(prefix, visit);
+  absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
+    return store_->ListWithSizes(prefix, visit);
   }
 
  private:

@@ -39,24 +39,34 @@ absl::Status SyncParentOf(const std::string& path) {
                                                             : SystemCallError(parent);
 }
 
+// Leaves an existing `path` as it is, and returns 0 then too. NFS lacks RENAME_NOREPLACE, and some
+// FUSE file systems also lack links. The kernel reports an existing name before either lack.
+int PublishIfAbsent(const char* upload, const char* path) {
+  const auto is_unsupported = [](int result) {
+    return result != 0 &&
+           (errno == EINVAL || errno == ENOSYS || errno == EPERM || errno == ENOTSUP);
+  };
+  int result = ::renameat2(AT_FDCWD, upload, AT_FDCWD, path, RENAME_NOREPLACE);
+  if (is_unsupported(result)) result = ::link(upload, path);
+  if (is_unsupported(result)) result = ::rename(upload, path);
+  if (result != 0 && errno != EEXIST) return result;
+  (void)::unlink(upload);
+  return 0;
+}
+
 class DirectoryStore final : public ObjectStore {
  public:
   DirectoryStore(std::string path, std::vector<std::string> markers)
       : root_(std::move(path) + "/"), markers_(std::move(markers)) {}
 
   absl::Status Put(const std::string& name, std::string bytes) override {
-    OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
-    OPENEFS_RETURN_IF_ERROR(MakeParents(name));
-    const std::string upload = absl::StrCat(root_, kUploadPrefix, SystemRandom::Get()->Next64());
-    const std::string path = root_ + name;
-    absl::Status status = WriteSyncedFile(upload, bytes);
-    if (status.ok() && ::rename(upload.c_str(), path.c_str()) != 0) status = SystemCallError(path);
-    if (!status.ok()) {
-      (void)::unlink(upload.c_str());
-      return status;
-    }
-    OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
-    return CheckMounted(name);
+    return Upload(name, bytes, &::rename);
+  }
+
+  // The contents decide, because a retransmitted NFS request can collide with its own result.
+  absl::Status Create(const std::string& name, const std::string& bytes) override {
+    OPENEFS_RETURN_IF_ERROR(Upload(name, bytes, &PublishIfAbsent));
+    return ConfirmCreation(name, bytes);
   }
 
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
@@ -82,14 +92,19 @@ class DirectoryStore final : public ObjectStore {
     return bytes;
   }
 
-  absl::Status List(const std::string& prefix, Visitor visit) override {
+  absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
     std::error_code error;
     std::filesystem::recursive_directory_iterator entry(root_ + prefix, error);
     if (error == std::errc::no_such_file_or_directory) return CheckMounted(prefix);
     for (; !error && entry != end(entry); entry.increment(error)) {
-      std::error_code unknown_type;
-      if (entry->is_directory(unknown_type)) continue;
-      OPENEFS_RETURN_IF_ERROR(visit(entry->path().string().substr(root_.size())));
+      const std::string path = entry->path().string();
+      struct stat info {};
+      if (::stat(path.c_str(), &info) != 0) {
+        if (errno == ENOENT) continue;  // deleted meanwhile
+        return SystemCallError(path);
+      }
+      if (S_ISDIR(info.st_mode)) continue;
+      OPENEFS_RETURN_IF_ERROR(visit(path.substr(root_.size()), info.st_size));
     }
     return error ? SystemCallError(root_ + prefix, error.value()) : CheckMounted(prefix);
   }
@@ -113,6 +128,22 @@ class DirectoryStore final : public ObjectStore {
   }
 
  private:
+  absl::Status Upload(const std::string& name, const std::string& bytes,
+                      int (*publish)(const char* upload, const char* path)) const {
+    OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
+    OPENEFS_RETURN_IF_ERROR(MakeParents(name));
+    const std::string upload = absl::StrCat(root_, kUploadPrefix, SystemRandom::Get()->Next64());
+    const std::string path = root_ + name;
+    absl::Status status = WriteSyncedFile(upload, bytes);
+    if (status.ok() && publish(upload.c_str(), path.c_str()) != 0) status = SystemCallError(path);
+    if (!status.ok()) {
+      (void)::unlink(upload.c_str());
+      return status;
+    }
+    OPENEFS_RETURN_IF_ERROR(SyncParentOf(path));
+    return CheckMounted(name);
+  }
+
   absl::Status CheckMounted(const std::string& name) const {
     if (std::ranges::count(markers_, name) > 0) return absl::OkStatus();
     for (const std::string& marker : markers_) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/mutex.h"
@@ -39,10 +40,13 @@ bool IsAlphanumericOr(const std::string& text, std::string_view others) {
 // UNAVAILABLE means that a retry may help.
 absl::StatusCode CodeOfS3Error(int status, const std::string& code) {
   if (status == 404 && code == "NoSuchKey") return absl::StatusCode::kNotFound;
+  if (status == 412) return absl::StatusCode::kAlreadyExists;
+  if (status == 501 || code == "NotImplemented") return absl::StatusCode::kUnimplemented;
   if (status == 507 || absl::StrContains(code, "QuotaExceeded"))
     return absl::StatusCode::kResourceExhausted;
   if (status >= 500 || status == 408 || status == 429 || code == "RequestTimeout" ||
-      code == "OperationAborted" || code == "XAmzContentSHA256Mismatch") {
+      code == "OperationAborted" || code == "ConditionalRequestConflict" ||
+      code == "XAmzContentSHA256Mismatch") {
     return absl::StatusCode::kUnavailable;
   }
   return status == 401 || status == 403 ? absl::StatusCode::kPermissionDenied
@@ -70,10 +74,19 @@ class S3Store final : public ObjectStore {
         machine_role_(signal_) {}
 
   absl::Status Put(const std::string& name, std::string bytes) override {
-    HttpRequest request = ObjectRequest("PUT", name);
-    request.headers.emplace_back("content-type", "application/octet-stream");
-    request.body = std::move(bytes);
-    return Send(std::move(request)).status();
+    return Send(PutRequest(name, std::move(bytes))).status();
+  }
+
+  // The two reads stand in for the condition on a server that ignores or refuses it. The second
+  // also recognizes this call's own write after a lost response.
+  absl::Status Create(const std::string& name, const std::string& bytes) override {
+    absl::Status status = CheckContents(name, bytes);
+    if (!absl::IsNotFound(status)) return status;
+    HttpRequest request = PutRequest(name, bytes);
+    request.headers.emplace_back("if-none-match", "*");
+    status = Send(std::move(request)).status();
+    if (absl::IsUnimplemented(status)) status = Put(name, bytes);
+    return status.ok() || absl::IsAlreadyExists(status) ? ConfirmCreation(name, bytes) : status;
   }
 
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
@@ -88,15 +101,20 @@ class S3Store final : public ObjectStore {
     return std::move(response->body);
   }
 
-  absl::Status List(const std::string& prefix, Visitor visit) override {
+  absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
     std::string token;
     for (int pages = 0; pages < kMaxListPages; ++pages) {
       const absl::StatusOr<HttpResponse> response = Send(ListRequest(prefix, token));
       if (!response.ok()) return response.status();
       const XmlFields page(response->body);
-      for (const std::string& key : page.All("/ListBucketResult/Contents/Key")) {
-        if (key.starts_with(prefix_ + prefix))
-          OPENEFS_RETURN_IF_ERROR(visit(key.substr(prefix_.size())));
+      const std::vector<std::string> keys = page.All("/ListBucketResult/Contents/Key");
+      const std::vector<std::string> sizes = page.All("/ListBucketResult/Contents/Size");
+      for (size_t i = 0; i < keys.size(); ++i) {
+        uint64_t bytes = 0;
+        if (sizes.size() != keys.size() || !absl::SimpleAtoi(sizes[i], &bytes))
+          return absl::UnavailableError(options_.endpoint + " listed an object without its size");
+        if (keys[i].starts_with(prefix_ + prefix))
+          OPENEFS_RETURN_IF_ERROR(visit(keys[i].substr(prefix_.size()), bytes));
       }
       if (page.First("/ListBucketResult/IsTruncated") == "false") return absl::OkStatus();
       const std::string next = page.First("/ListBucketResult/NextContinuationToken");
@@ -117,6 +135,13 @@ class S3Store final : public ObjectStore {
     HttpRequest request;
     request.method = method;
     request.target = absl::StrCat("/", bucket_, "/", prefix_, name);
+    return request;
+  }
+
+  HttpRequest PutRequest(const std::string& name, std::string bytes) const {
+    HttpRequest request = ObjectRequest("PUT", name);
+    request.headers.emplace_back("content-type", "application/octet-stream");
+    request.body = std::move(bytes);
     return request;
   }
 

@@ -23,6 +23,11 @@ class MemoryStore final : public ObjectStore {
     objects_[name] = std::move(bytes);
     return absl::OkStatus();
   }
+  absl::Status Create(const std::string& name, const std::string& bytes) override {
+    MutexLock lock(mu_);
+    return objects_.emplace(name, bytes).first->second == bytes ? absl::OkStatus()
+                                                                : absl::AlreadyExistsError(name);
+  }
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
                                   size_t length) override {
     OPENEFS_CHECK(length > 0 && length <= kMaxObjectBytes);
@@ -30,7 +35,9 @@ class MemoryStore final : public ObjectStore {
     const std::string& bytes = objects_[name];
     return bytes.substr(std::min(offset, bytes.size()), length);
   }
-  absl::Status List(const std::string&, Visitor) override { return absl::UnimplementedError(""); }
+  absl::Status ListWithSizes(const std::string&, SizeVisitor) override {
+    return absl::UnimplementedError("");
+  }
   absl::Status Delete(const std::string&) override { return absl::UnimplementedError(""); }
 
  private:

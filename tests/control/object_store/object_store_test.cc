@@ -19,11 +19,12 @@ HttpResponse S3Failure(int status, const char* code) {
 }
 
 HttpResponse S3Page(const char* key, const std::string& token) {
-  return {200,
-          {},
-          XmlTree("ListBucketResult", XmlTree("Contents", XmlText("Key", key)) +
-                                          XmlText("IsTruncated", token.empty() ? "false" : "true") +
-                                          XmlText("NextContinuationToken", token))};
+  return {
+      200,
+      {},
+      XmlTree("ListBucketResult", XmlTree("Contents", XmlText("Key", key) + XmlText("Size", "7")) +
+                                      XmlText("IsTruncated", token.empty() ? "false" : "true") +
+                                      XmlText("NextContinuationToken", token))};
 }
 
 absl::StatusOr<std::vector<std::string>> ListPacks(ObjectStore& store) {

@@ -41,12 +41,16 @@ class FaultyStore final : public ObjectStore {
     if (full) return absl::ResourceExhaustedError("full");
     return Call([&] { return real_->Put(name, std::move(bytes)); });
   }
+  absl::Status Create(const std::string& name, const std::string& bytes) override {
+    if (full) return absl::ResourceExhaustedError("full");
+    return Call([&] { return real_->Create(name, bytes); });
+  }
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
                                   size_t length) override {
     return Call([&] { return real_->Get(name, offset, length); });
   }
-  absl::Status List(const std::string& prefix, Visitor visit) override {
-    return Call([&] { return real_->List(prefix, visit); });
+  absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
+    return Call([&] { return real_->ListWithSizes(prefix, visit); });
   }
   absl::Status Delete(const std::string& name) override {
     return Call([&] { return real_->Delete(name); });
