@@ -47,6 +47,7 @@ struct JobContext {
   // For one answer of a data node. A busy disk answers sooner.
   int64_t data_node_patience_ms = 5'000;
   JobPartition partition = {};
+  bool concurrent = false;  // work may outlast the round, on other threads
 };
 
 enum class RoundEnd {
@@ -77,6 +78,8 @@ class Job {
   // A bounded round. What failed is logged, and tried again in a later round; an error says that
   // the round got nowhere. The job's thread only.
   virtual absl::StatusOr<RoundEnd> RunRound(JobContext& context) = 0;
+  // Waits for work that has outlasted its round. The signal has been stopped.
+  virtual void Join() {}
 };
 
 // Replaces `context.cluster` if the system group has a newer state, and returns that group's time.

@@ -54,6 +54,7 @@ JobRunner::Scheduled JobRunner::Schedule(std::unique_ptr<Job> job) const {
       JobLease::Options{job->name(), holder_, scheduled.lease_ms,
                         job->is_partitioned() && !options_.is_only_runner},
       metadata_, signal_);
+  scheduled.backoff = {options_.retry_ms, options_.max_retry_ms};
   scheduled.job = std::move(job);
   return scheduled;
 }
@@ -70,6 +71,7 @@ void JobRunner::Loop(Scheduled& scheduled) {
       RunRound(scheduled, cluster);
     }
   } while (signal_->Sleep(scheduled.due_ms - clock_->MonotonicMs()));
+  scheduled.job->Join();
   scheduled.leading->Set(0);
 }
 
@@ -81,6 +83,7 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
     return;
   }
   JobContext context{*metadata_, *blobs_, connect_, *clock_, signal_, cluster, *scheduled.items};
+  context.concurrent = true;
   if (held.ok()) context.partition = **held;
   const absl::StatusOr<RoundEnd> round =
       held.ok() ? scheduled.job->RunRound(context) : absl::StatusOr<RoundEnd>(held.status());
@@ -94,13 +97,8 @@ void JobRunner::RunRound(Scheduled& scheduled, const metadata::ClusterStatePtr& 
 }
 
 int64_t JobRunner::DelayAfter(Scheduled& scheduled, const absl::StatusOr<RoundEnd>& round) const {
-  if (!round.ok()) {
-    scheduled.retry_ms = scheduled.retry_ms == 0
-                             ? options_.retry_ms
-                             : std::min(scheduled.retry_ms * 2, options_.max_retry_ms);
-    return scheduled.retry_ms;
-  }
-  scheduled.retry_ms = 0;
+  if (!round.ok()) return scheduled.backoff.NextMs();
+  scheduled.backoff.Reset();
   switch (*round) {
     case RoundEnd::kIdle:
       return scheduled.job->idle_interval_ms();

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/backoff.h"
 #include "common/clock.h"
 #include "control/scheduler/job.h"
 #include "control/scheduler/job_lease.h"
@@ -49,8 +50,8 @@ class JobRunner {
     metrics::Counter* failures;
     metrics::Counter* items;
     metrics::Gauge* leading;
-    int64_t due_ms = 0;    // monotonic
-    int64_t retry_ms = 0;  // 0: the last round did not fail
+    int64_t due_ms = 0;  // monotonic
+    Backoff backoff = {0, 0};
   };
 
   Scheduled Schedule(std::unique_ptr<Job> job) const;
