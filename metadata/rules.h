@@ -182,6 +182,12 @@ inline constexpr uint32_t kRulesAwaitedRecalls = 28;
 inline constexpr uint32_t kRulesKeptSharing = 29;
 // Copies are identified by UUID and fenced, so that a cluster that went back in time harms none.
 inline constexpr uint32_t kRulesFencedCopies = 29;
+// A directory that a restore or a replication brings back gets a new file handle.
+inline constexpr uint32_t kRulesIncarnations = 29;
+// A restore in place leaves the limits of quotas as they are.
+inline constexpr uint32_t kRulesKeptQuotas = 29;
+// `.snapshot` omits snapshots in which the directory was out of reach (state/snapshot_ancestry.h).
+inline constexpr uint32_t kRulesSnapshotAncestry = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;
