@@ -188,6 +188,8 @@ inline constexpr uint32_t kRulesIncarnations = 29;
 inline constexpr uint32_t kRulesKeptQuotas = 29;
 // `.snapshot` omits snapshots in which the directory was out of reach (state/snapshot_ancestry.h).
 inline constexpr uint32_t kRulesSnapshotAncestry = 29;
+// No entry is applied differently, but front-ends honour EfsSettings.first_file_system_closed.
+inline constexpr uint32_t kRulesClosedFirstFileSystem = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

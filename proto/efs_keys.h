@@ -177,6 +177,8 @@ inline constexpr char kRestartLease[] = "restart_host";
 
 // Whose the file systems are that were made without the API.
 inline constexpr char kUsualAccount[] = "000000000000";
+// The creation token of the first file system, in that account.
+inline constexpr char kFirstFileSystemToken[] = "first-file-system";
 
 inline std::string AllFileSystems() { return "file-system/"; }
 inline std::string AllMountTargets() { return "mount-target/"; }
