@@ -39,6 +39,10 @@ std::string SnapshotIdFor(std::string_view seed) {
   return std::string(kSnapshotIdPrefix) + Sha256Hex(seed).substr(0, kSnapshotIdDigits);
 }
 
+std::string SnapshotUuid(const pb::EfsSnapshot& snapshot) {
+  return absl::StrCat(snapshot.id(), "/", snapshot.number(), "/", snapshot.created_ms());
+}
+
 bool IsSnapshotId(std::string_view text) {
   return text.starts_with(kSnapshotIdPrefix) &&
          text.size() == kSnapshotIdPrefix.size() + kSnapshotIdDigits &&

@@ -37,6 +37,9 @@ struct NewSnapshot {
 
 // Equal seeds give equal ids, so a job that derives the seed from its record can repeat a step.
 std::string SnapshotIdFor(std::string_view seed);
+// Names the content of an AVAILABLE snapshot, for use outside the cluster. Its id does not: a
+// cluster that went back in time can take a snapshot with the same id again.
+std::string SnapshotUuid(const pb::EfsSnapshot& snapshot);
 bool IsSnapshotId(std::string_view text);
 // "PREFIX-2026-12-31-235900", in UTC.
 std::string DatedSnapshotName(const std::string& prefix, uint64_t time_ms);

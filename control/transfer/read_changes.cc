@@ -1,9 +1,11 @@
 #include "control/transfer/read_changes.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/blob_ids.h"
 #include "common/shards.h"
 #include "control/transfer/shard_calls.h"
@@ -14,26 +16,38 @@ namespace {
 
 struct ExtentFetch {
   datastore::BlobRange range;
-  std::string* data = nullptr;
+  pb::ExtentRecord extent;  // as in the stream
+  pb::ChangeRow* row = nullptr;
 };
 
-absl::Status FetchExtents(const TransferContext& context, const std::vector<ExtentFetch>& fetches) {
+absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetch> fetches,
+                          bool allow_lost) {
+  using Bytes = std::optional<BufferList>;  // without a value: lost
   const auto start = [&](size_t i, auto done) {
-    context.blobs.Read(fetches[i].range, std::move(done));
+    context.blobs.Read(fetches[i].range, [done, allow_lost](absl::StatusOr<BufferList> read) {
+      if (read.ok()) return done(Bytes(*std::move(read)));
+      if (allow_lost && absl::IsDataLoss(read.status())) return done(Bytes());
+      done(read.status());
+    });
   };
-  const auto finish = [&](size_t i, const BufferList& buffers) {
-    const auto& [range, data] = fetches[i];
-    data->reserve(range.length);
-    for (const Buffer& buffer : buffers) data->append(buffer.view());
-    return data->size() == range.length ? absl::OkStatus()
-                                        : absl::InternalError("a blob gave fewer bytes than asked");
+  const auto finish = [&](size_t i, const Bytes& buffers) {
+    auto& [range, extent, row] = fetches[i];
+    if (!buffers.has_value()) {
+      extent.set_lost(true);
+      row->set_value(extent.SerializeAsString());
+      return absl::OkStatus();
+    }
+    std::string& data = *row->mutable_data();
+    data.reserve(range.length);
+    for (const Buffer& buffer : *buffers) data.append(buffer.view());
+    return data.size() == range.length ? absl::OkStatus()
+                                       : absl::InternalError("a blob gave fewer bytes than asked");
   };
-  return RunWindowed<BufferList>(context.signal, fetches.size(), kTransferBlobWindow, start,
-                                 finish);
+  return RunWindowed<Bytes>(context.signal, fetches.size(), kTransferBlobWindow, start, finish);
 }
 
 // Puts the bytes of extents in place of where they are stored.
-absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff,
+absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff, bool allow_lost,
                              pb::ChangeBatch* batch) {
   std::vector<ExtentFetch> fetches;
   for (pb::DiffResult::Row& found : *diff.mutable_rows()) {
@@ -43,41 +57,89 @@ absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff
     row.set_value(std::move(*found.mutable_value()));
     if (row.deleted() || !row.key().starts_with(static_cast<char>(metadata::ChangeTag::kExtent)))
       continue;
+    pb::ExtentRecord stored;
+    if (!stored.ParseFromString(row.value())) return absl::InternalError("a malformed extent");
     pb::ExtentRecord extent;
-    if (!extent.ParseFromString(row.value())) return absl::InternalError("a malformed extent");
-    if (extent.has_blob()) {
-      const pb::BlobExtent& blob = extent.blob();
+    extent.set_length(stored.length());
+    extent.set_generation(stored.generation());
+    if (stored.lost()) {
+      if (!allow_lost) return absl::DataLossError("a file lacks data that an earlier copy lost");
+      extent.set_lost(true);
+    } else if (stored.has_blob()) {
+      const pb::BlobExtent& blob = stored.blob();
       fetches.push_back({{FromProto(blob.id()), blob.blob_length(), blob.blob_offset(),
                           static_cast<uint32_t>(extent.length()), context.home.key, kMoveRequester},
-                         row.mutable_data()});
+                         extent,
+                         &row});
     } else {
-      row.set_data(std::move(*extent.mutable_inline_data()));
+      row.set_data(std::move(*stored.mutable_inline_data()));
     }
-    extent.clear_kind();
     row.set_value(extent.SerializeAsString());
   }
   batch->set_next(diff.next());
   batch->set_last(diff.last());
-  return FetchExtents(context, fetches);
+  return FetchExtents(context, std::move(fetches), allow_lost);
 }
 
-absl::StatusOr<pb::ChangeBatch> ReadChangesOnce(const TransferContext& context,
-                                                const ChangeRange& range) {
+// Up to and including the key `last`, unless that is empty.
+absl::StatusOr<pb::DiffResult> ReadDiffPage(const TransferContext& context,
+                                            const ChangeRange& range,
+                                            const std::string& last = "") {
+  const uint32_t pages = range.retry.empty() ? 1 : 2;  // that share the limits of a batch
   pb::Operation operation;
   pb::ReadDiff& read = *operation.mutable_read_diff();
   read.set_from(range.from);
+  read.set_from_uuid(range.from_id);
   read.set_to(range.to);
+  read.set_to_uuid(range.to_id);
   read.set_after(range.after);
-  read.set_max_keys(std::min<uint32_t>(range.max_rows, metadata::kMaxChangeRows));
+  if (!last.empty()) read.set_end(last + '\0');
+  read.set_max_keys(std::min<uint32_t>(range.max_rows, metadata::kMaxChangeRows) / pages);
   read.set_max_data_bytes(
-      std::clamp<uint64_t>(range.max_data_bytes, 1, metadata::kMaxChangeBatchBytes / 2));
-  auto result =
-      CallShard(context.metadata, context.signal, ShardId(context.fs, range.shard), operation);
-  if (!result.ok()) return result.status();
+      std::clamp<uint64_t>(range.max_data_bytes, pages, metadata::kMaxChangeBatchBytes / 2) /
+      pages);
+  OPENEFS_ASSIGN_OR_RETURN(
+      pb::OperationResult result,
+      CallShard(context.metadata, context.signal, ShardId(context.fs, range.shard), operation));
+  return std::move(*result.mutable_diff());
+}
+
+// If the page reaches a range to retry, it gets that range's rows and ends no later than they do.
+absl::StatusOr<pb::DiffResult> AddRetriedRows(const TransferContext& context, ChangeRange range,
+                                              pb::DiffResult page) {
+  const auto first_extent_of = [](uint32_t shard) {
+    return metadata::MakeChangeKey(metadata::ChangeTag::kExtent, MakeInodeId(shard, 0));
+  };
+  range.after = std::max(range.after, first_extent_of(range.shard));
+  const auto retry = std::ranges::find_if(
+      range.retry, [&](const pb::KeyRange& each) { return each.last() > range.after; });
+  if (retry == range.retry.end() || range.from == metadata::kEmptyState) return page;
+  range.after = std::max(range.after, retry->after());
+  std::string last = std::min(retry->last(), first_extent_of(range.shard + 1));
+  if (!page.last()) last = std::min(last, page.next());
+  if (range.after >= last) return page;
+
+  range.from = metadata::kEmptyState;
+  OPENEFS_ASSIGN_OR_RETURN(const pb::DiffResult retried, ReadDiffPage(context, range, last));
+  pb::DiffResult merged;
+  merged.set_next(retried.last() ? last : retried.next());
+  std::set_union(page.rows().begin(), page.rows().end(), retried.rows().begin(),
+                 retried.rows().end(),
+                 google::protobuf::RepeatedPtrFieldBackInserter(merged.mutable_rows()),
+                 [](const auto& a, const auto& b) { return a.key() < b.key(); });
+  while (!merged.rows().empty() && merged.rows().rbegin()->key() > merged.next())
+    merged.mutable_rows()->RemoveLast();
+  return merged;
+}
+
+absl::StatusOr<pb::ChangeBatch> ReadChangesOnce(const TransferContext& context,
+                                                const ChangeRange& range, bool allow_lost) {
+  OPENEFS_ASSIGN_OR_RETURN(pb::DiffResult page, ReadDiffPage(context, range));
+  OPENEFS_ASSIGN_OR_RETURN(page, AddRetriedRows(context, range, std::move(page)));
   pb::ChangeBatch batch;
   batch.set_format(metadata::kChangeFormat);
   batch.set_after(range.after);
-  OPENEFS_RETURN_IF_ERROR(FillChangeBatch(context, std::move(*result->mutable_diff()), &batch));
+  OPENEFS_RETURN_IF_ERROR(FillChangeBatch(context, std::move(page), allow_lost, &batch));
   return batch;
 }
 
@@ -87,9 +149,9 @@ absl::StatusOr<pb::ChangeBatch> ReadChanges(const TransferContext& context,
                                             const ChangeRange& range) {
   if (range.shard >= ShardCount(context.fs))
     return absl::InvalidArgumentError("the file system has no such shard");
-  auto batch = ReadChangesOnce(context, range);
+  auto batch = ReadChangesOnce(context, range, /*allow_lost=*/false);
   // The data may have moved to another class or key since the diff, and its old blob be collected.
-  if (absl::IsDataLoss(batch.status())) return ReadChangesOnce(context, range);
+  if (absl::IsDataLoss(batch.status())) return ReadChangesOnce(context, range, range.allow_lost);
   return batch;
 }
 

@@ -17,13 +17,20 @@ struct ChangeRange {
   std::string after = {};                 // the last batch's `next`, or the key of any row
   uint32_t max_rows = 2'048;
   uint64_t max_data_bytes = uint64_t{16} << 20;  // the last extent may exceed it
+  // EfsSnapshot.id of the two. A snapshot with that number and another id counts as missing.
+  std::string from_id = {};
+  std::string to_id = {};
+  // Unreadable data comes as lost extents (metadata/contract/lost_data.h) instead of DATA_LOSS.
+  bool allow_lost = false;
+  // LostData.ranges of the receiver's copy of `from`. These rows come even if they are unchanged.
+  google::protobuf::RepeatedPtrField<pb::KeyRange> retry = {};
 };
 
 // Returns the next batch. It keeps no state, blocks, and may run on several threads.
 //   NOT_FOUND         The file system or a snapshot does not exist.
 //   INVALID_ARGUMENT  There is no such shard or cursor.
-//   DATA_LOSS         A blob is lost.
-// Anything else is worth another attempt.
+//   DATA_LOSS         A blob is lost: its data nodes have answered, or were removed.
+// Anything else, such as data nodes that are down, is worth another attempt.
 absl::StatusOr<pb::ChangeBatch> ReadChanges(const TransferContext& context,
                                             const ChangeRange& range);
 

@@ -11,6 +11,7 @@
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/write_changes.h"
 #include "metadata/contract/checksum_sum.h"
+#include "metadata/contract/lost_data.h"
 
 namespace openefs::control {
 namespace {
@@ -222,6 +223,14 @@ absl::Status Transfer::Write(uint32_t shard, pb::ChangeBatch batch) const {
     return absl::UnavailableError("the transfer is not prepared");
   if (state.phase() > pb::TransferState::RECEIVING) return absl::OkStatus();
   return WriteChanges(context_, ShardId(context_.fs, shard), state, std::move(batch));
+}
+
+absl::StatusOr<pb::LostData> Transfer::Lost() const {
+  const auto states = ReadStates();
+  if (!states.ok()) return states.status();
+  pb::LostData lost;
+  for (const pb::TransferState& state : *states) metadata::AppendLostData(state.lost(), &lost);
+  return lost;
 }
 
 absl::Status Transfer::Verify() const {

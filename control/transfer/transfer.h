@@ -64,6 +64,9 @@ class Transfer {
   // not begin behind the shard's position; rows up to there are skipped.
   absl::Status Write(uint32_t shard, pb::ChangeBatch batch) const;
 
+  // The lost extents that were written so far.
+  absl::StatusOr<pb::LostData> Lost() const;
+
   // Clients see the new state and may write.
   absl::Status Commit();
   // Takes `snapshot` of the new state and moves the pin to it. Writers get EROFS.

@@ -130,11 +130,13 @@ RowFault FaultOfStreamedEntry(FileSystemId shard, const ChangeKey& key, const st
 
 RowFault FaultOfStreamedExtent(uint64_t end, const std::string& value, uint64_t data_bytes) {
   pb::ExtentRecord extent;
-  if (!ParseCanonical(value, &extent) || extent.kind_case() != pb::ExtentRecord::KIND_NOT_SET ||
+  if (!ParseCanonical(value, &extent) ||
+      (extent.kind_case() != pb::ExtentRecord::KIND_NOT_SET && !extent.lost()) ||
       extent.generation() >= kMaxStreamedGeneration)
     return "a malformed extent";
   if (extent.length() == 0 || extent.length() > kMaxIoBytes || extent.length() > end)
     return "an extent of an impossible length";
+  if (extent.lost()) return data_bytes == 0 ? nullptr : "a lost extent with data";
   return extent.length() == data_bytes ? nullptr : "an extent of another length than its data";
 }
 

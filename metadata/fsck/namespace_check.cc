@@ -324,6 +324,7 @@ void NamespaceCheck::ReadExtent(InodeId inode, const pb::InodeRecord* record, Co
 
 void NamespaceCheck::CheckExtent(InodeId inode, uint64_t begin, uint64_t end,
                                  const pb::ExtentRecord& extent) {
+  if (extent.lost()) return;
   if (!extent.has_blob()) {
     if (extent.inline_data().size() != end - begin || extent.length() > kInlineBytes) {
       Problem(inode, "inline extent at ", begin, " has another length than its bytes");

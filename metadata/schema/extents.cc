@@ -105,6 +105,8 @@ Extent Part(const Extent& whole, uint64_t begin, uint64_t end) {
   if (whole.record.has_inline_data()) {
     part.record.set_inline_data(
         whole.record.inline_data().substr(begin - whole.begin, end - begin));
+  } else if (whole.record.lost()) {
+    part.record.set_lost(true);
   } else {
     *part.record.mutable_blob() = whole.record.blob();
     part.record.mutable_blob()->set_blob_offset(
@@ -256,6 +258,7 @@ void AddPiece(Extent part, pb::ReadPlanResult* plan) {
     piece->set_allocated_inline_data(part.record.release_inline_data());
     return;
   }
+  if (part.record.lost()) return piece->set_lost(true);
   const pb::BlobExtent& blob = part.record.blob();
   *piece->mutable_blob()->mutable_id() = blob.id();
   piece->mutable_blob()->set_blob_length(blob.blob_length());

@@ -27,6 +27,7 @@ bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& p
 // What is in Standard already stays out of a run that goes back there, because a client may be
 // writing it all the time.
 bool EndsRun(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece, bool is_first) {
+  if (piece.lost()) return true;
   if (piece.hole()) return piece.length() >= kExtentPageBytes || is_first;
   return IsOnItsWayBack(file) && !IsMisplaced(file, piece);
 }
@@ -118,7 +119,7 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
   const uint64_t last_row = txn.rows() + max_rows;
   if (record.moving() && IsInSnapshot(txn, fs, inode)) {
     const auto is_misplaced = [&](const pb::ExtentRecord& extent) {
-      return ClassOfExtent(extent) != ClassOfMerges(record);
+      return !extent.lost() && ClassOfExtent(extent) != ClassOfMerges(record);
     };
     std::optional<ScatteredRun> run;
     while (!run && *from != UINT64_MAX && txn.rows() < last_row)

@@ -11,6 +11,14 @@
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
+namespace {
+
+pb::FsError CheckNothingLost(const pb::ReadPlanResult& plan) {
+  return std::ranges::any_of(plan.pieces(), &pb::ReadPlanResult::Piece::lost) ? pb::FS_IO
+                                                                              : pb::FS_OK;
+}
+
+}  // namespace
 
 pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
                               pb::OperationResult* result) {
@@ -30,12 +38,12 @@ pb::FsError ReadPlanOp::Apply(OperationContext& context, const Request& request,
   if (context.environment.rules >= kRulesShortLooks &&
       PlanOneExtent(rows, inode.fs, inode.id, inode.record, begin, count, plan)) {
     plan->set_end_of_file(begin + count == size);
-    return pb::FS_OK;
+    return CheckNothingLost(*plan);
   }
   const uint64_t planned = PlanExtents(rows, inode.fs, inode.id, inode.record, begin, count,
                                        Bounded(context.environment, kMaxExtentsPerRead), plan);
   plan->set_end_of_file(begin + planned == size);
-  return pb::FS_OK;
+  return CheckNothingLost(*plan);
 }
 
 }  // namespace openefs::metadata

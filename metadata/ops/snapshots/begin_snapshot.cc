@@ -1,9 +1,11 @@
 #include "metadata/ops/snapshots/begin_snapshot.h"
 
+#include <algorithm>
 #include <bitset>
 
 #include "common/snapshots.h"
 #include "metadata/ops/namespace/directory.h"
+#include "metadata/rules.h"
 #include "metadata/state/snapshot_table.h"
 #include "metadata/transfer/transfer_state.h"
 
@@ -31,11 +33,24 @@ pb::FsError CheckRoomFor(const std::string& name, const std::vector<pb::Snapshot
   return all.size() < kMaxStoredSnapshots ? pb::FS_OK : pb::FS_DELAY;
 }
 
-uint64_t NextSnapshotNumber(const pb::SnapshotHead& head,
-                            const std::vector<pb::SnapshotRecord>& all) {
+// Seconds since 2020 and 16 random bits. Numbers are directory cookies too, so they stay below the
+// bits that name a shard, whatever the clock says.
+uint64_t LeastSnapshotNumber(const OperationContext& context, const pb::BeginSnapshot& request,
+                             const pb::SnapshotHead& head) {
+  constexpr uint64_t kYear2020 = 1'577'836'800;
+  constexpr uint64_t kLastSecond = kYear2020 + (uint64_t{1} << 31);
+  constexpr uint64_t kNumbersPerSecond = 1 << 16;
+  const uint64_t next = head.last_number() + 1;
+  if (context.environment.rules < kRulesFencedCopies || !request.has_nonce()) return next;
+  const uint64_t second =
+      std::clamp<uint64_t>(context.environment.WallMs() / 1'000, kYear2020, kLastSecond);
+  return std::max(next, (second - kYear2020) * kNumbersPerSecond) +
+         request.nonce() % kNumbersPerSecond;
+}
+
+uint64_t NextSnapshotNumber(uint64_t number, const std::vector<pb::SnapshotRecord>& all) {
   std::bitset<kSnapshotSlots> taken;
   for (const pb::SnapshotRecord& other : all) taken.set(SlotOfSnapshot(other.number()));
-  uint64_t number = head.last_number() + 1;
   while (taken[SlotOfSnapshot(number)]) ++number;
   return number;
 }
@@ -62,7 +77,9 @@ pb::FsError BeginSnapshotOp::Apply(OperationContext& context, const Request& req
     return pb::FS_GRACE;
   const bool is_frozen = context.environment.WallMs() < head.frozen_until_ms();
   if (is_frozen && head.frozen_for() != request.uuid()) return pb::FS_DELAY;
-  snapshot->set_number(is_frozen ? head.last_number() : NextSnapshotNumber(head, all));
+  snapshot->set_number(is_frozen
+                           ? head.last_number()
+                           : NextSnapshotNumber(LeastSnapshotNumber(context, request, head), all));
   snapshot->set_uuid(request.uuid());
   snapshot->set_name(request.name());
   snapshot->set_created_ms(request.created_ms());

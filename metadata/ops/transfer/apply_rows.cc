@@ -2,7 +2,9 @@
 
 #include "common/limits.h"
 #include "common/return_if_error.h"
+#include "metadata/contract/lost_data.h"
 #include "metadata/ops/io/new_blob.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/state/budget.h"
 #include "metadata/transfer/row_applier.h"
@@ -25,6 +27,8 @@ absl::Status CheckAppliedRows(const OperationContext& context, const pb::ApplyRo
     const pb::ChangeRow& change = row.change();
     if (change.data().size() > (row.has_blob() ? 0 : kInlineBytes))
       return InvalidChange(change.key(), "too much inline data");
+    if (context.environment.rules < kRulesFencedCopies && IsLostExtent(change))
+      return InvalidChange(change.key(), "a malformed extent");
     OPENEFS_RETURN_IF_ERROR(
         CheckChangeRow(context.fs_id, change, change.data().size() + row.blob().length()));
   }
@@ -36,7 +40,7 @@ absl::Status ApplyStreamedRow(OperationContext& context, const pb::ApplyRows::Ro
                               RowApplier& applier) {
   const pb::ChangeRow& change = row.change();
   if (change.deleted()) return applier.Apply(change.key(), nullptr);
-  if (static_cast<ChangeTag>(change.key()[0]) != ChangeTag::kExtent)
+  if (static_cast<ChangeTag>(change.key()[0]) != ChangeTag::kExtent || IsLostExtent(change))
     return applier.Apply(change.key(), &change.value());
   auto extent = ParseStored<pb::ExtentRecord>(change.key(), change.value());
   const BlobId blob = FromProto(row.blob().id());
@@ -63,6 +67,7 @@ absl::Status ApplyStreamedRows(OperationContext& context, const pb::ApplyRows& r
     if (MustPause(context)) return absl::OkStatus();
     const absl::Status applied = ApplyStreamedRow(context, row, applier);
     if (!applied.ok()) return absl::IsUnavailable(applied) ? absl::OkStatus() : applied;
+    if (IsLostExtent(row.change())) NoteLostExtent(row.change(), state->mutable_lost());
   }
   if (request.next() > state->cursor()) state->set_cursor(request.next());
   if (request.last()) EnterPhase(pb::TransferState::APPLIED, state);
