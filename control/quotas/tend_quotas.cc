@@ -2,8 +2,10 @@
 // Limits are enforced without this job.
 #include <algorithm>
 #include <map>
+#include <set>
 
-#include "common/log.h"
+#include "absl/strings/str_cat.h"
+#include "common/mutex.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/quotas/jobs.h"
@@ -12,7 +14,7 @@
 #include "control/quotas/quota_tags.h"
 #include "control/records/follow_records.h"
 #include "control/records/test_scale.h"
-#include "control/scheduler/job_failures.h"
+#include "control/scheduler/queued_job.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -60,39 +62,35 @@ absl::StatusOr<bool> AdvanceQuotas(const Clock& clock, metadata::QuotaAdmin& adm
   return has_worked;
 }
 
-class TendQuotasJob final : public Job {
+class TendQuotasJob final : public QueuedJob {
  public:
+  TendQuotasJob()
+      : QueuedJob({.max_running_per_lane = 2, .backoff = {kQuotaRoundMs, kQuotaSurveyMs}}) {}
+
   const char* name() const override { return "tend_quotas"; }
   int64_t interval_ms() const override { return kQuotaRoundMs; }
-  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
-  struct Tended {
-    pb::EfsFileSystem file_system;
-    int64_t due_ms = 0;  // monotonic
-    int64_t pause_ms = 0;
-    std::optional<QuotaGauges> gauges;
-  };
-
-  absl::Status FollowFileSystems(JobContext& context);
-  absl::Status FollowAccessPoints(JobContext& context);
-  void Wake(const std::string& file_system);
+  absl::Status Discover(JobContext& context) override;
+  absl::Status FollowFileSystems(JobContext& context) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status FollowAccessPoints(JobContext& context) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   TaggedQuotas TagsOf(const pb::EfsFileSystem& file_system) const;
   // Returns the longest pause before the next visit.
-  absl::StatusOr<int64_t> Visit(JobContext& context, Tended* tended);
-  void VisitAndSchedule(JobContext& context, Tended* tended);
+  absl::StatusOr<int64_t> Visit(JobContext& context, const pb::EfsFileSystem& fs);
+  absl::StatusOr<Requeue> VisitAndSchedule(JobContext& context, const pb::EfsFileSystem& fs,
+                                           Backoff& pause);
 
-  std::map<std::string, Tended> file_systems_;               // by id
+  QuotaGauges described_{""};  // /metrics names the gauges also while there is no quota
+
+  // Guarded by mu_, which is held during calls to the system group only.
+  mutable Mutex mu_;
+  std::map<std::string, pb::EfsFileSystem> file_systems_;    // by id
   std::map<std::string, pb::EfsAccessPoint> access_points_;  // with quota tags, by record key
+  std::map<std::string, QuotaGauges> gauges_;                // by file system
+  std::set<std::string> changed_;                            // file systems
   uint64_t file_systems_revision_ = UINT64_MAX;
   uint64_t access_points_revision_ = UINT64_MAX;
-  QuotaGauges described_{""};  // /metrics names the gauges also while there is no quota
 };
-
-void TendQuotasJob::Wake(const std::string& file_system) {
-  const auto found = file_systems_.find(file_system);
-  if (found != file_systems_.end()) found->second.due_ms = found->second.pause_ms = 0;
-}
 
 absl::Status TendQuotasJob::FollowFileSystems(JobContext& context) {
   const auto note = [this](const metadata::Record& record) {
@@ -100,24 +98,30 @@ absl::Status TendQuotasJob::FollowFileSystems(JobContext& context) {
     pb::EfsFileSystem now;
     if (!now.ParseFromString(record.value) || now.fs_id() == 0 || now.state() == pb::EFS_DELETING) {
       file_systems_.erase(id);
+      Remove(id);
       return;
     }
     now.clear_policy();
-    file_systems_[id].file_system = now;
-    Wake(id);
+    file_systems_[id] = now;
+    changed_.insert(id);
   };
   metadata::RecordStore records(&context.metadata, context.signal);
   return FollowRecords(
       records, efs_keys::AllFileSystems(), &file_systems_revision_,
-      [this] { file_systems_.clear(); }, note);
+      [this] {
+        file_systems_.clear();
+        RemoveAll();
+      },
+      note);
 }
 
 absl::Status TendQuotasJob::FollowAccessPoints(JobContext& context) {
   const auto note = [this](const metadata::Record& record) {
-    if (const auto old = access_points_.extract(record.key)) Wake(old.mapped().file_system());
+    if (const auto old = access_points_.extract(record.key))
+      changed_.insert(old.mapped().file_system());
     pb::EfsAccessPoint now;
     if (!now.ParseFromString(record.value) || !AnyPositive(LimitOfTags(now.tags()))) return;
-    Wake(now.file_system());
+    changed_.insert(now.file_system());
     access_points_[record.key] = std::move(now);
   };
   metadata::RecordStore records(&context.metadata, context.signal);
@@ -127,6 +131,7 @@ absl::Status TendQuotasJob::FollowAccessPoints(JobContext& context) {
 }
 
 TaggedQuotas TendQuotasJob::TagsOf(const pb::EfsFileSystem& file_system) const {
+  MutexLock lock(mu_);
   TaggedQuotas tagged;
   const pb::QuotaAmount limit = LimitOfTags(file_system.tags());
   if (AnyPositive(limit)) tagged[file_system.id()] = {"/", limit};
@@ -137,16 +142,18 @@ TaggedQuotas TendQuotasJob::TagsOf(const pb::EfsFileSystem& file_system) const {
   return tagged;
 }
 
-absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, Tended* tended) {
-  const pb::EfsFileSystem& fs = tended->file_system;
+absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, const pb::EfsFileSystem& fs) {
   metadata::QuotaAdmin admin(&context.metadata, fs.fs_id(), context.signal);
   const absl::StatusOr<metadata::QuotaPage> all = ListAllQuotas(admin);
   if (!all.ok()) return all.status();
   if (all->quotas.empty()) {
-    tended->gauges.reset();
+    MutexLock lock(mu_);
+    gauges_.erase(fs.id());
   } else {
-    if (!tended->gauges.has_value()) tended->gauges.emplace(fs.id());
-    tended->gauges->Set(all->quotas, FindPathsOfQuotas(context.metadata, fs.fs_id(), all->quotas));
+    const auto paths = FindPathsOfQuotas(context.metadata, fs.fs_id(), all->quotas);
+    MutexLock lock(mu_);
+    gauges_.try_emplace(fs.id(), fs.id()).first->second.Set(all->quotas, paths);
+    // The quota of an access point that was just created must not look abandoned.
     OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
   }
   const absl::StatusOr<bool> has_worked = AdvanceQuotas(context.clock, admin, *all);
@@ -163,43 +170,36 @@ absl::StatusOr<int64_t> TendQuotasJob::Visit(JobContext& context, Tended* tended
          std::ssize(all->quotas) * ShardCount(fs.fs_id()) / kQuotaAccountsPerMs;
 }
 
-// A failure is no error of the round, after which the runner's pause would hold up all others.
-void TendQuotasJob::VisitAndSchedule(JobContext& context, Tended* tended) {
-  const absl::StatusOr<int64_t> visit = Visit(context, tended);
-  tended->pause_ms =
-      std::min(visit.value_or(kQuotaSurveyMs), std::max(2 * tended->pause_ms, kQuotaRoundMs));
-  tended->due_ms = context.clock.MonotonicMs() + tended->pause_ms;
-  if (tended->pause_ms == 0) context.items.Add();
+absl::StatusOr<Requeue> TendQuotasJob::VisitAndSchedule(JobContext& context,
+                                                        const pb::EfsFileSystem& fs,
+                                                        Backoff& pause) {
+  const absl::StatusOr<int64_t> visit = Visit(context, fs);
   // Other checks report silent groups, and file systems come and go.
   const absl::Status& status = visit.status();
-  if (status.ok() || absl::IsUnavailable(status) || absl::IsNotFound(status) ||
-      absl::IsUnimplemented(status) || context.signal->Stopped())
-    return;
-  Log(LogLevel::kWarning, "control.quotas_not_tended",
-      {{"file_system", tended->file_system.id()}, {"error", status.ToString()}});
-  FailuresOf(*this).Add();
+  if (!absl::IsUnavailable(status) && !absl::IsNotFound(status) && !absl::IsUnimplemented(status))
+    OPENEFS_RETURN_IF_ERROR(status);
+  const int64_t longest_ms = visit.value_or(kQuotaSurveyMs);
+  if (longest_ms > 0) return Requeue::After(std::min(longest_ms, pause.NextMs()));
+  pause.Reset();
+  context.items.Add();
+  return Requeue::Now();
 }
 
-absl::StatusOr<RoundEnd> TendQuotasJob::RunRound(JobContext& context) {
-  const absl::Status followed = FollowFileSystems(context);
-  if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // the rules have no records
-  OPENEFS_RETURN_IF_ERROR(followed);
+absl::Status TendQuotasJob::Discover(JobContext& context) {
+  MutexLock lock(mu_);
+  OPENEFS_RETURN_IF_ERROR(FollowFileSystems(context));
   if (access_points_revision_ != file_systems_revision_)
     OPENEFS_RETURN_IF_ERROR(FollowAccessPoints(context));
-  const int64_t now_ms = context.clock.MonotonicMs();
-  std::vector<Tended*> due;
-  for (auto& [id, tended] : file_systems_) {
-    if (tended.gauges.has_value()) tended.gauges->KeepShown();
-    if (tended.due_ms <= now_ms) due.push_back(&tended);
+  for (const std::string& id : std::exchange(changed_, {})) {
+    if (!file_systems_.contains(id)) continue;
+    const pb::EfsFileSystem& fs = file_systems_.at(id);
+    auto step = [this, fs, pause = Backoff(kQuotaRoundMs, kNoQuotaSurveyMs)](
+                    JobContext& own) mutable { return VisitAndSchedule(own, fs, pause); };
+    Add(id, step, absl::StrCat(context.metadata.GroupOf(fs.fs_id())));
   }
-  std::ranges::sort(due, {}, &Tended::due_ms);
-  RoundEnd end = RoundEnd::kIdle;
-  for (Tended* tended : due) {
-    if (context.clock.MonotonicMs() > now_ms + kQuotaRoundMs) return RoundEnd::kMore;
-    VisitAndSchedule(context, tended);
-    if (tended->pause_ms == 0) end = RoundEnd::kMore;
-  }
-  return end;
+  std::erase_if(gauges_, [this](const auto& each) { return !Contains(each.first); });
+  for (auto& [id, gauges] : gauges_) gauges.KeepShown();
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -213,8 +213,32 @@ TEST_CASE("control role: keeps the map of its blob client and runs its jobs") {
 
 TEST_CASE("control role: every background job has its turn") {
   FakeBlobs blobs;
-  std::set<std::string> wanted = {"collect", "compare",     "merge_extents",
-                                  "repair",  "move_places", "purge_orphans"};
+  // All but the jobs that need shards, a migration, rebalancing or a client of the replicas.
+  std::set<std::string> wanted = {"begin_cluster",
+                                  "collect",
+                                  "compare",
+                                  "expire_backups",
+                                  "lifecycle",
+                                  "merge_extents",
+                                  "move_places",
+                                  "prune_backups",
+                                  "purge_orphans",
+                                  "release_addresses",
+                                  "remove_master_keys",
+                                  "repair",
+                                  "replicate",
+                                  "restore_snapshots",
+                                  "rewrap_data_keys",
+                                  "rewrite_old_data",
+                                  "rotate_master_keys",
+                                  "run_backups",
+                                  "run_restores",
+                                  "sample_meters",
+                                  "schedule_backups",
+                                  "seal_anew",
+                                  "settle_file_systems",
+                                  "tend_quotas",
+                                  "tend_snapshots"};
   Notification all;
   FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
     if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *Cluster({pb::NODE_UP});

@@ -407,6 +407,7 @@ TEST_CASE("life cycle: a changed policy does not wait for the next pass over man
     world.on.groups.away = version == 2;
     REQUIRE(world.on.RunWith(cluster).ok());
     world.on.groups.away = false;
+    if (version == 2) world.on.clock.AdvanceMs(world.on.job->idle_interval_ms());
     while (world.on.RunWith(cluster).value() != RoundEnd::kIdle) {
     }
     const metadata::Transaction state(world.names.Snapshot());
@@ -447,13 +448,14 @@ TEST_CASE("life cycle: many shards are asked at a pace") {
   cluster->add_file_systems()->set_fs_id(fs.fs_id());
   IdleShards shards(&on.groups);
   JobContext context{shards, on.blobs, on.connect, on.clock, on.signal, cluster, on.items};
-  CHECK(on.job->RunRound(context).value() == RoundEnd::kMore);
   CHECK(on.job->RunRound(context).value() == RoundEnd::kDone);
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kDone);
+  CHECK(shards.lists == 128);
   shards.busy = false;
-  CHECK(on.job->RunRound(context).value() == RoundEnd::kMore);
+  on.clock.AdvanceMs(1'000);
   CHECK(on.job->RunRound(context).value() == RoundEnd::kIdle);
   on.clock.AdvanceMs(10'000);
-  CHECK(on.job->RunRound(context).value() == RoundEnd::kIdle);
+  CHECK(on.job->RunRound(context).value() == RoundEnd::kDone);
   CHECK(shards.lists == 2 * 128);
 }
 

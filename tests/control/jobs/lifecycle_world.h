@@ -95,7 +95,9 @@ struct World {
       cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
       change_map(*cluster->mutable_map());
       JobContext context{on.groups, blobs, on.connect, on.clock, on.signal, cluster, on.items};
-      more = lifecycle->RunRound(context).value() != RoundEnd::kIdle;
+      const RoundEnd end = lifecycle->RunRound(context).value();
+      if (end == RoundEnd::kDone) on.clock.AdvanceMs(lifecycle->interval_ms());
+      more = end != RoundEnd::kIdle;
       change_node_for_moves(*cluster->mutable_map()->mutable_data_nodes(0));
       while (merge->RunRound(context).value() == RoundEnd::kMore) {
       }
