@@ -37,6 +37,7 @@ bool DataNodeAgent::Register() {
   pb::DataNode* node = operation.mutable_register_data_node()->mutable_node();
   *node = self_;
   node->set_full(status.full());
+  node->set_low_space(status.low_space());
   node->set_capacity_bytes(status.capacity_bytes());
   const absl::Status registered =
       control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();
@@ -60,6 +61,7 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_failing(status.failing());
   heartbeat->set_disk_latency_ms(status.disk_latency_ms());
   heartbeat->set_full(status.full());
+  heartbeat->set_low_space(status.low_space());
   heartbeat->set_capacity_bytes(status.capacity_bytes());
   const absl::Status heard =
       control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();

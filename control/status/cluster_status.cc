@@ -92,6 +92,7 @@ json::array DescribeDataNodes(const pb::ClusterMap& map) {
                      {"places", PlacesOn(map, node.node_id())},
                      {"classes", json::array(classes.begin(), classes.end())},
                      {"draining", node.draining()},
+                     {"low_space", node.low_space()},
                      {"full", node.full()}});
   }
   return nodes;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/placement/fragment_places.h"
+#include "control/placement/headroom.h"
 #include "control/placement/placement_plan.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
@@ -73,7 +74,14 @@ void HealthChecks::CheckWritablePools() {
   std::set<Pool> pools;
   for (const pb::PlacementGroup& group : map_.placement_groups()) pools.insert(Pool::Of(group));
   for (const Pool& pool : pools) {
-    if (placement.TakesAnywhere(pool) || seen_.unused_zones.contains(pool.zone)) continue;
+    if (seen_.unused_zones.contains(pool.zone)) continue;
+    if (!CheckHeadroom(map_, pool).ok()) {
+      Advise(PoolTitle(pool) +
+                 " is low on space. To keep the rest for clients, class transitions, key rotation, "
+                 "restores and replication into it are paused.",
+             AddHosts("hosts with new disks; or delete files or snapshots"));
+    }
+    if (placement.TakesAnywhere(pool)) continue;
     // Only lifecycle transitions write to the other classes.
     Add(pool.storage_class == StorageClass::kStandard ? Health::kUnavailable : Health::kDegraded,
         DataSafety::kSafe,

@@ -73,6 +73,7 @@ class LocalDataNode final : public DataNode {
   std::unique_ptr<StoreDirectory> directory_;
   std::string store_id_;
   uint64_t restart_id_ = 0;  // as in DataNodeStatus
+  mutable std::atomic<bool> low_space_ = false;
   uint64_t volume_id_ = 0;
   std::unique_ptr<AdoptedPlaces> adopted_;
   DiskHealth health_;

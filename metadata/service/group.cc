@@ -384,7 +384,9 @@ pb::FsError Group::OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat) {
     return pb::FS_OK;
   }
   monitor_.Heard(heartbeat.node_id(), NowMs(), heartbeat.disk_latency_ms());
-  return node->full() == heartbeat.full() ? pb::FS_OK : pb::FS_NOT_SAME;
+  const bool is_current =
+      node->full() == heartbeat.full() && node->low_space() == heartbeat.low_space();
+  return is_current ? pb::FS_OK : pb::FS_NOT_SAME;
 }
 
 std::map<NodeId, std::string> Group::SickDataDisks() {
