@@ -59,6 +59,8 @@ enum class KeyTag : uint8_t {
   kKeptOrphan = 0x36,      // Unix ms when it goes, file system, inode -> empty: see state/orphans.h
   kMeterMonth = 0x37,      // month, file system            -> MeterMonth
   kRepairOrder = 0x39,     // missing mask, blob            -> empty: the queue as it is listed
+  kBackReference = 0xA0,   // blob, key of an extent or its version -> count, 8 bytes big-endian
+  kRelocationQueue = 0xA1,   // file system, blob -> Unix ms when it is due, 8 bytes big-endian
   kUnloggedPosition = 0x3B,  //                             -> term and number, 8 bytes each
   kRules = 0x3C,             //                               -> RulesRecord
   kStateHash = 0x3D,         //                               -> 8 bytes big-endian
@@ -306,6 +308,12 @@ inline std::string KeptOrphan(uint64_t until_ms, FileSystemId fs, InodeId inode)
 }
 inline std::string Merge(FileSystemId fs, InodeId inode) {
   return KeyBuilder(kClusterWide, KeyTag::kMergeQueue).U64(fs).U64(inode);
+}
+inline std::string BackReference(BlobId id, absl::string_view row) {
+  return KeyBuilder(kClusterWide, KeyTag::kBackReference).Blob(id).Bytes(row);
+}
+inline std::string Relocation(FileSystemId fs, BlobId id) {
+  return KeyBuilder(kClusterWide, KeyTag::kRelocationQueue).U64(fs).Blob(id);
 }
 inline std::string MeterMonth(uint32_t month, FileSystemId fs) {
   return KeyBuilder(kClusterWide, KeyTag::kMeterMonth).U32(month).U64(fs);
