@@ -28,6 +28,10 @@ inline constexpr uint32_t kMaxXattrBytesPerFile = 256u << 10;  // names and valu
 
 // The alignment of CLONE's ranges, as in local file systems.
 inline constexpr uint32_t kCloneBlockBytes = 4'096;
+// SEEK reports data and holes in these units. tar and qemu-img assume whole sectors.
+inline constexpr uint32_t kSeekBlockBytes = 4'096;
+// A local copy_file_range returns less than 2 GiB, and programs keep its result in an int.
+inline constexpr uint64_t kMaxCopyBytes = (uint64_t{2} << 30) - kMaxIoBytes;
 
 // NFSv4.0 clients count their requests up. A front-end takes 128 from a connection before it has
 // answered any, so few of those that come again after the connection broke share a slot.

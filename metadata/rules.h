@@ -180,6 +180,12 @@ inline constexpr uint32_t kRulesAwaitedRecalls = 28;
 
 // Background jobs keep blobs shared between clones and snapshots.
 inline constexpr uint32_t kRulesKeptSharing = 29;
+// SEEK reports whole blocks also inside a log entry, and one COPY stays below 2 GiB.
+inline constexpr uint32_t kRulesSeekAndCopyBounds = 29;
+// A change by a user outside a file's group clears its setgid bit, as in Linux 6.2.
+inline constexpr uint32_t kRulesNonMemberSetGid = 29;
+// Clients can set a file's creation time.
+inline constexpr uint32_t kRulesSettableBirthTime = 29;
 // Copies are identified by UUID and fenced, so that a cluster that went back in time harms none.
 inline constexpr uint32_t kRulesFencedCopies = 29;
 // A directory that a restore or a replication brings back gets a new file handle.
