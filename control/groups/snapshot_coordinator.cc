@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/snapshots.h"
 #include "control/records/system_client.h"
@@ -54,10 +55,18 @@ absl::Status StatusOfShard(pb::FsError error) {
   }
 }
 
-pb::Operation DropOperation(uint64_t number) {
+pb::Operation DropOperation(uint64_t number, uint64_t bookmark = 0) {
   pb::Operation drop;
   drop.mutable_drop_snapshot()->set_number(number);
+  drop.mutable_drop_snapshot()->set_bookmark(bookmark);
   return drop;
+}
+
+// With 0 it reads only the head.
+pb::Operation FindOperation(uint64_t number) {
+  pb::Operation list;
+  list.mutable_list_snapshots()->set_number(number);
+  return list;
 }
 
 }  // namespace
@@ -222,10 +231,49 @@ absl::StatusOr<pb::SnapshotsResult> SnapshotCoordinator::ListWithBytes() {
   return listed;
 }
 
-absl::Status SnapshotCoordinator::Drop(uint64_t number) {
-  const absl::StatusOr<pb::SnapshotsResult> first = AskFirst(DropOperation(number));
+absl::StatusOr<bool> SnapshotCoordinator::Has(uint64_t number, const std::string& uuid,
+                                              uint32_t shards) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto results,
+                           Ask(0, std::min(shards, ShardCount(fs_)), FindOperation(number)));
+  return std::ranges::all_of(results, [&](const pb::OperationResult& shard) {
+    return std::ranges::any_of(shard.snapshots().snapshots(), [&](const pb::SnapshotRecord& each) {
+      return each.number() == number && each.uuid() == uuid &&
+             each.state() != pb::SnapshotRecord::DELETING;
+    });
+  });
+}
+
+absl::StatusOr<bool> SnapshotCoordinator::HasBookmark(uint64_t bookmark) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto results, Ask(0, ShardCount(fs_), FindOperation(0)));
+  return std::ranges::all_of(results, [&](const pb::OperationResult& shard) {
+    return std::ranges::count(shard.snapshots().head().bookmarks(), bookmark) > 0;
+  });
+}
+
+absl::StatusOr<uint32_t> SnapshotCoordinator::FeatureVersion() {
+  OPENEFS_ASSIGN_OR_RETURN(const pb::SnapshotsResult first, AskFirst(FindOperation(0)));
+  return first.rules();
+}
+
+absl::Status SnapshotCoordinator::Name(uint64_t number, const std::string& name) {
+  pb::Operation publish;
+  publish.mutable_publish_snapshot()->set_number(number);
+  publish.mutable_publish_snapshot()->set_name(name);
+  OPENEFS_RETURN_IF_ERROR(TellOthers(publish));
+  return AskFirst(publish).status();  // last, so that List shows it once all shards have it
+}
+
+absl::StatusOr<uint32_t> SnapshotCoordinator::NoteDataKey(uint32_t version) {
+  pb::Operation note;
+  note.mutable_note_data_key()->set_version(version);
+  OPENEFS_ASSIGN_OR_RETURN(const pb::SnapshotsResult first, AskFirst(note));
+  return first.head().newest_data_key();
+}
+
+absl::Status SnapshotCoordinator::Drop(uint64_t number, uint64_t bookmark) {
+  const absl::StatusOr<pb::SnapshotsResult> first = AskFirst(DropOperation(number, bookmark));
   if (!first.ok() || first->snapshots().empty()) return first.status();
-  return TellOthers(DropOperation(number));
+  return TellOthers(DropOperation(number, bookmark));
 }
 
 absl::StatusOr<bool> SnapshotCoordinator::Purge() {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -34,13 +35,25 @@ class SnapshotCoordinator {
   // The same, with the bytes of all shards.
   absl::StatusOr<pb::SnapshotsResult> ListWithBytes();
 
+  // Whether the first `shards` all have this snapshot, and have not dropped it.
+  absl::StatusOr<bool> Has(uint64_t number, const std::string& uuid, uint32_t shards = UINT32_MAX);
+  // Whether all shards have dropped a snapshot with this bookmark.
+  absl::StatusOr<bool> HasBookmark(uint64_t bookmark);
+  // Of the group of shard 0; 0: below 29.
+  absl::StatusOr<uint32_t> FeatureVersion();
+  // Shows a hidden snapshot in `.snapshot`. Below feature version 29 it stays hidden.
+  absl::Status Name(uint64_t number, const std::string& name);
+
   // Makes a snapshot unreadable and frees its name. FAILED_PRECONDITION: it is pinned.
-  absl::Status Drop(uint64_t number);
+  absl::Status Drop(uint64_t number, uint64_t bookmark = 0);
   // Frees a bounded part of what dropped snapshots hold. True: there may be more.
   absl::StatusOr<bool> Purge();
 
   // Switches `.snapshot` on, which is the default, or off.
   absl::Status SetDirectory(bool enabled);
+
+  // Returns the highest version that was ever noted.
+  absl::StatusOr<uint32_t> NoteDataKey(uint32_t version);
 
  private:
   using Results = absl::StatusOr<std::vector<pb::OperationResult>>;

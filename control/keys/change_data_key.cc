@@ -3,6 +3,8 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "common/return_if_error.h"
+#include "control/groups/snapshot_coordinator.h"
 #include "control/records/draft.h"
 #include "metadata/client/cluster_time.h"
 #include "metadata/client/own_kms.h"
@@ -33,6 +35,22 @@ absl::Status AddVersion(Draft& draft, const SealingKey& root_key, metadata::KeyS
   return (*kms)->AddDataKey(file_system->master_key(), file_system);
 }
 
+// A system group that went back in time forgets keys. If a new key got such a version, the blobs
+// that name it would decrypt to garbage, and backups and replicas would copy that.
+absl::Status NoteNewestVersion(metadata::MetadataClient& metadata,
+                               const pb::EfsFileSystem& file_system) {
+  if (file_system.fs_id() == 0 || file_system.data_keys().empty()) return absl::OkStatus();
+  const auto known = static_cast<uint32_t>(file_system.data_keys_size() - 1);
+  const auto newest =
+      SnapshotCoordinator(&metadata, std::make_shared<StopSignal>(), file_system.fs_id())
+          .NoteDataKey(known);
+  if (absl::IsUnimplemented(newest.status())) return absl::OkStatus();
+  if (!newest.ok() || *newest == known) return newest.status();
+  return absl::FailedPreconditionError(
+      absl::StrCat("a recovery has lost the newest data key of ", file_system.id(),
+                   "; restore a backup or fail over to a replica (docs/operators/recovery.md)"));
+}
+
 }  // namespace
 
 absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataClient& metadata,
@@ -42,12 +60,15 @@ absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataCli
       metadata::ReadClusterTime(std::make_shared<StopSignal>(), metadata, kPatienceMs);
   if (!now_ms.ok()) return now_ms.status();
   absl::Status refused;
+  pb::EfsFileSystem changed;
   const std::string key = efs_keys::FileSystem(account, file_system);
   const absl::Status decided = Decide(records, [&](Draft& draft) {
     auto found = draft.Find<pb::EfsFileSystem>(key);
-    refused = found ? AddVersion(draft, root_key, outside_kms, &*found)
+    refused = found ? NoteNewestVersion(metadata, *found)
                     : absl::NotFoundError(absl::StrCat("there is no file system ", file_system));
+    if (refused.ok()) refused = AddVersion(draft, root_key, outside_kms, &*found);
     if (!refused.ok()) return false;
+    changed = *found;
     pb::EfsKeyChange change;
     change.set_data_key(static_cast<uint32_t>(found->data_keys_size() - 1));
     change.set_begun_ms(static_cast<uint64_t>(*now_ms));
@@ -55,7 +76,10 @@ absl::Status ChangeDataKey(metadata::RecordStore& records, metadata::MetadataCli
     draft.Put(efs_keys::KeyChange(file_system), change);
     return true;
   });
-  return decided.ok() ? refused : decided;
+  OPENEFS_RETURN_IF_ERROR(decided);
+  OPENEFS_RETURN_IF_ERROR(refused);
+  NoteNewestVersion(metadata, changed).IgnoreError();  // the rotation has begun in any case
+  return absl::OkStatus();
 }
 
 }  // namespace openefs::control

@@ -46,6 +46,7 @@ void NoteLostExtent(const pb::ChangeRow& row, pb::LostData* lost) {
     lost->set_files(lost->files() + 1);
     ListLostInode(key->inode, lost);
   }
+  lost->set_bytes(lost->bytes() + length);
   AddLostRange(file + EncodeU64(key->number - length), row.key(), lost);
 }
 
@@ -53,6 +54,7 @@ void AppendLostData(const pb::LostData& later, pb::LostData* lost) {
   for (const pb::KeyRange& range : later.ranges()) AddLostRange(range.after(), range.last(), lost);
   for (const InodeId inode : later.inodes()) ListLostInode(inode, lost);
   lost->set_files(lost->files() + later.files());
+  lost->set_bytes(lost->bytes() + later.bytes());
 }
 
 }  // namespace openefs::metadata

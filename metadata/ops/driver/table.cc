@@ -121,6 +121,7 @@
 #include "metadata/ops/snapshots/freeze_shard.h"
 #include "metadata/ops/snapshots/gate.h"
 #include "metadata/ops/snapshots/list_snapshots.h"
+#include "metadata/ops/snapshots/note_data_key.h"
 #include "metadata/ops/snapshots/publish_snapshot.h"
 #include "metadata/ops/snapshots/purge_snapshot.h"
 #include "metadata/ops/snapshots/set_snapshot_directory.h"
@@ -266,6 +267,7 @@ using AllOperations = OperationList<
     SetRebuildTimeOp,
     SetResidenceOp,
     SetSnapshotDirectoryOp,
+    NoteDataKeyOp,
     SetXattrOp,
     ShareSessionOp,
     SpreadDirectoryOp,

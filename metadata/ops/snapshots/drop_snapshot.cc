@@ -3,6 +3,20 @@
 #include "metadata/state/snapshot_table.h"
 
 namespace openefs::metadata {
+namespace {
+
+// A replication needs two. Every operation parses the head, so it stays small.
+constexpr int kMaxBookmarks = 8;
+
+void AddBookmark(OperationContext& context, uint64_t bookmark, pb::SnapshotHead head) {
+  if (context.environment.rules < kRulesFencedCopies || bookmark == 0) return;
+  if (head.bookmarks_size() == kMaxBookmarks)
+    head.mutable_bookmarks()->erase(head.bookmarks().begin());
+  head.add_bookmarks(bookmark);
+  StoreSnapshotHead(context.txn, context.fs_id, head);
+}
+
+}  // namespace
 
 pb::FsError DropSnapshotOp::Apply(OperationContext& context, const Request& request,
                                   pb::OperationResult* result) {
@@ -12,6 +26,8 @@ pb::FsError DropSnapshotOp::Apply(OperationContext& context, const Request& requ
   if (auto snapshot = FindSnapshot(context.txn, fs, request.number())) {
     if (!request.unless_published() || snapshot->state() != pb::SnapshotRecord::PUBLISHED) {
       if (head.pin() == request.number()) return pb::FS_LOCKS_HELD;
+      if (snapshot->state() == pb::SnapshotRecord::PUBLISHED)
+        AddBookmark(context, request.bookmark(), head);
       DropSnapshot(context, fs, &*snapshot);
     }
     *result->mutable_snapshots()->add_snapshots() = *snapshot;

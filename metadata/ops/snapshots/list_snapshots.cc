@@ -4,12 +4,20 @@
 
 namespace openefs::metadata {
 
-pb::FsError ListSnapshotsOp::Apply(OperationContext& context, const Request&,
+pb::FsError ListSnapshotsOp::Apply(OperationContext& context, const Request& request,
                                    pb::OperationResult* result) {
   const FileSystemId fs = context.fs_id;
   if (!MayHaveSnapshots(context.txn, fs)) return pb::FS_STALE;
   pb::SnapshotsResult* list = result->mutable_snapshots();
   *list->mutable_head() = LoadSnapshotHead(context.txn, fs);
+  if (context.environment.rules >= kRulesFencedCopies) {
+    list->set_rules(context.environment.rules);
+    if (request.has_number()) {
+      if (const auto snapshot = FindSnapshot(context.txn, fs, request.number()))
+        *list->add_snapshots() = *snapshot;
+      return pb::FS_OK;
+    }
+  }
   for (pb::SnapshotRecord& snapshot : LoadSnapshots(context.txn, fs))
     *list->add_snapshots() = std::move(snapshot);
   return pb::FS_OK;
