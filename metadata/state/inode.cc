@@ -127,6 +127,7 @@ pb::FileRef Inode::Ref() const {
   file.set_inode(id);
   file.set_generation(record.generation());
   file.set_snapshot(snapshot);
+  if (snapshot == 0) file.set_incarnation(record.incarnation());
   if (IsDirectory()) file.set_entered_at(entered_at);
   return file;
 }
@@ -149,6 +150,13 @@ pb::FsError LoadFile(const Transaction& txn, const pb::FileRef& file, Inode* ino
 
 pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id, Inode* inode) {
   return LoadBeside(context, context.registers.current(), fs, id, inode);
+}
+
+pb::FsError LoadInSnapshot(const OperationContext& context, uint64_t snapshot, InodeId id,
+                           Inode* inode) {
+  pb::FileRef handle;
+  handle.set_snapshot(snapshot);
+  return LoadBeside(context, handle, context.registers.current().fs_id(), id, inode);
 }
 
 pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file, Inode* inode) {

@@ -67,6 +67,10 @@ void SetCurrent(OperationContext& context, const pb::FileRef& file);
 [[nodiscard]] pb::FsError LoadLinked(const OperationContext& context, FileSystemId fs, InodeId id,
                                      Inode* inode);
 
+// The same in any snapshot of the current file's file system. 0: in the tree that clients see.
+[[nodiscard]] pb::FsError LoadInSnapshot(const OperationContext& context, uint64_t snapshot,
+                                         InodeId id, Inode* inode);
+
 // Without a generation to compare. False: not there.
 bool FindInode(const Transaction& txn, FileSystemId fs, InodeId id, Inode* inode);
 // An inode that must be there because a directory entry names it; the store is corrupt otherwise.

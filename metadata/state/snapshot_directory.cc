@@ -10,6 +10,7 @@ namespace {
 
 pb::FileRef InTree(const Inode& directory, uint64_t snapshot, InodeId entered_at) {
   pb::FileRef file = WholeRef(directory.Ref());
+  file.clear_incarnation();
   file.set_snapshot(snapshot);
   file.set_entered_at(entered_at);
   return file;

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
@@ -193,6 +194,7 @@ void RowApplier::ReplaceInode(pb::InodeRecord record, Inode* inode) {
   const bool is_same_file = old.type() == record.type() && old.generation() == record.generation();
   if (is_same_file) KeepFileHistory(old, &record);
   if (!is_same_file && inode->IsRegular()) ForgetMerge(DataOf(context_, inode));
+  record.set_incarnation(is_same_file ? old.incarnation() : IncarnationOf(id, record));
   record.set_indexed(record.type() == pb::REGULAR && id < indexed_below_);
   record.set_change(old.change());
   record.set_data_generation(old.data_generation());
@@ -212,6 +214,22 @@ void RowApplier::ReplaceInode(pb::InodeRecord record, Inode* inode) {
   }
   RaiseInodeCounter(id);
   StoreChanged(inode);
+}
+
+// Linux marks a directory that it removes as dead, and finds that inode again by its handle for as
+// long as a process holds it. So a directory that returns needs another handle. One that is in the
+// pinned snapshot has never left the clients' view, and keeps its handle.
+uint32_t RowApplier::IncarnationOf(InodeId id, const pb::InodeRecord& record) {
+  constexpr uint32_t kMaxIncarnation = (1 << 24) - 1;
+  if (context_.environment.rules < kRulesIncarnations || record.type() != pb::DIRECTORY ||
+      id == kRootInode || IsPart(id))
+    return 0;
+  const std::unique_ptr<const View> pin = OpenView(txn_, fs_, state_.setup().pin());
+  pb::InodeRecord seen;
+  if (pin != nullptr && pin->rows().GetRecord(keys::Inode(fs_, id), &seen) &&
+      seen.generation() == record.generation())
+    return seen.incarnation();
+  return 1 + static_cast<uint32_t>(context_.environment.NextRandom() % kMaxIncarnation);
 }
 
 // An inode that returns has lost its counters, so both continue from the time. No cache of a client

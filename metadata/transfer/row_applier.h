@@ -41,6 +41,7 @@ class RowApplier {
   bool RecountExtents(Inode* inode);
   void RemoveInode(Inode* inode);
   void ReplaceInode(pb::InodeRecord record, Inode* inode);
+  uint32_t IncarnationOf(InodeId id, const pb::InodeRecord& record);
   void StoreChanged(Inode* inode);
   // `inode` is null for the extents of a file that is gone.
   absl::Status PutExtent(const Row& row, Inode* inode);

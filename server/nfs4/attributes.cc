@@ -175,7 +175,7 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_SYMLINK_SUPPORT, kReadOnly, Word<true>},
     {FATTR4_NAMED_ATTR, kReadOnly, Word<false>},
     {FATTR4_FSID, kReadOnly, EncodeFsid},
-    {FATTR4_UNIQUE_HANDLES, kReadOnly, Word<true>},
+    {FATTR4_UNIQUE_HANDLES, kReadOnly, Word<false>},  // a restored directory has several
     {FATTR4_LEASE_TIME, kReadOnly, EncodeLeaseTime},
     {FATTR4_RDATTR_ERROR, kReadOnly, Word<NFS4_OK>},
     {FATTR4_CANSETTIME, kReadOnly, Word<true>},

@@ -1,5 +1,6 @@
 #include "server/nfs4/file_handle.h"
 
+#include <climits>
 #include <cstring>
 
 namespace openefs::nfs4 {
@@ -27,8 +28,7 @@ T LoadField(const char* at) {
   return value;
 }
 
-// Little-endian: the version byte leads.
-uint32_t HandleHeader(bool in_snapshot) {
+uint8_t HandleVersion(bool in_snapshot) {
   return in_snapshot ? FileHandleCodec::kSnapshotVersion : FileHandleCodec::kVersion;
 }
 
@@ -46,7 +46,8 @@ uint64_t FileHandleCodec::MacOf(std::string_view identity, HandleRealm realm) co
 FileHandleCodec::Bytes FileHandleCodec::Encode(const pb::FileRef& file, HandleRealm realm) const {
   const bool in_snapshot = file.snapshot() != 0;
   Bytes bytes(in_snapshot ? kMaxBytes : kBytes);
-  StoreField<uint32_t>(bytes.data(), HandleHeader(in_snapshot));
+  // Little-endian: the version byte leads.
+  StoreField<uint32_t>(bytes.data(), HandleVersion(in_snapshot) | file.incarnation() << CHAR_BIT);
   StoreField<uint64_t>(bytes.data() + kFileSystemAt, file.fs_id());
   StoreField<uint64_t>(bytes.data() + kInodeAt, file.inode());
   StoreField<uint32_t>(bytes.data() + kGenerationAt, file.generation());
@@ -63,7 +64,7 @@ nfsstat4 FileHandleCodec::Decode(std::string_view handle, HandleRealm realm,
                                  pb::FileRef* file) const {
   const bool in_snapshot = handle.size() == kMaxBytes;
   if (handle.size() != kBytes && !in_snapshot) return NFS4ERR_BADHANDLE;
-  if (LoadField<uint32_t>(handle.data()) != HandleHeader(in_snapshot)) return NFS4ERR_BADHANDLE;
+  if (LoadField<uint8_t>(handle.data()) != HandleVersion(in_snapshot)) return NFS4ERR_BADHANDLE;
   const std::string_view identity = handle.substr(0, handle.size() - kMacBytes);
   const auto mac = LoadField<uint64_t>(handle.data() + identity.size());
   if (mac != MacOf(identity, realm)) {

@@ -25,7 +25,8 @@ inline constexpr HandleRealm kRootAliasRealm = 2;
 // where more is exported names nothing where less is.
 class FileHandleCodec {
  public:
-  // version and three zero bytes | file system | inode (shard in its top bits) | generation | MAC
+  // version and incarnation | file system | inode (shard in its top bits) | generation | MAC
+  // Decode drops the incarnation, so the earlier handles of a restored directory work too.
   static constexpr size_t kBytes = 4 + 8 + 8 + 4 + 8;
   static constexpr uint8_t kVersion = 1;
   // In snapshots, FileRef.snapshot and FileRef.entered_at come before the MAC.

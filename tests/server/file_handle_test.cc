@@ -34,6 +34,16 @@ TEST_CASE("file handle: what was encoded is decoded") {
   }
 }
 
+TEST_CASE("file handle: each incarnation has its own, and all name one file") {
+  const FileHandleCodec codec(kKey);
+  const pb::FileRef original = Ref(1, 9, 3);
+  pb::FileRef restored = original, decoded;
+  restored.set_incarnation(GENERATE(1, 1 << 23));
+  CHECK(Encoded(codec, restored) != Encoded(codec, original));
+  REQUIRE(codec.Decode(Encoded(codec, restored), kWholeFileSystem, &decoded) == NFS4_OK);
+  CHECK(decoded.DebugString() == original.DebugString());
+}
+
 TEST_CASE("file handle: that of a snapshot is authenticated as a whole") {
   const FileHandleCodec codec(kKey);
   pb::FileRef file = Ref(1, 9, 3), decoded;

@@ -30,8 +30,8 @@ void MemoryBlobs::Read(datastore::BlobRange range,
   done(BufferList{Buffer::Copy(Load(range.id, range.key).substr(range.offset, range.length))});
 }
 
-World::World(std::unique_ptr<metadata::KvEngine> engine)
-    : names(kFirstNamespaceGroup, metadata::kNewestRules, std::move(engine)) {
+World::World(std::unique_ptr<metadata::KvEngine> engine, uint32_t rules)
+    : names(kFirstNamespaceGroup, rules, std::move(engine)) {
   const auto after = [this](int64_t ms, absl::AnyInvocable<void()> wake) {
     clock_.AdvanceMs(ms + 500);  // a client that is held gives up soon
     wake();

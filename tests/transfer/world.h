@@ -37,7 +37,8 @@ class MemoryBlobs final : public datastore::BlobClient {
 
 class World final : public metadata::MetadataClient {
  public:
-  explicit World(std::unique_ptr<metadata::KvEngine> engine = metadata::MakeMemoryKv());
+  explicit World(std::unique_ptr<metadata::KvEngine> engine = metadata::MakeMemoryKv(),
+                 uint32_t rules = metadata::kNewestRules);
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override;
