@@ -1,5 +1,5 @@
 // `.snapshot`: a directory without rows, below every live directory. It has an entry for each named
-// snapshot in which that directory exists.
+// snapshot in which that directory exists, if snapshot_ancestry.h permits.
 #pragma once
 
 #include <optional>

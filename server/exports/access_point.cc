@@ -144,6 +144,7 @@ awaitable<absl::Status> EnterAccessPoint(Services& services, const pb::EfsFileSy
   const auto root = co_await OpenRoot(services, file_system.fs_id(), *point);
   if (!root.ok()) co_return root.status();
   arrival->root = *root;
+  arrival->root_path = point->root_path();
   if (point->has_posix_user()) arrival->identity = CredentialsOf(point->posix_user());
   co_return absl::OkStatus();
 }

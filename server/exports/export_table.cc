@@ -192,6 +192,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   exported->client = arrival.peer;
   exported->mount_target = to->mount_target.id();
   if (arrival.root) exported->root = *arrival.root;
+  exported->root_path = arrival.root_path;
   exported->identity = arrival.identity;
   SetDataKey(to->file_system, exported.get());
   SetTraffic(to->file_system, exported.get());

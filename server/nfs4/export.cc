@@ -89,6 +89,7 @@ uint64_t Export::HostNumber() const { return absl::HashOf(client); }
 pb::Credentials Export::CredentialsFor(pb::Credentials claimed) const {
   if (identity.has_value()) claimed = *identity;
   if (!may_be_root) SquashRoot(&claimed);
+  if (!root_path.empty()) claimed.set_root_path(root_path);
   return claimed;
 }
 

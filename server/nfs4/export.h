@@ -43,6 +43,7 @@ struct Export {
   std::string client;        // address of the host that is connected
   std::string mount_target;  // its id; empty: by an address that the front-end is configured with
   pb::FileRef root;          // nothing above it is reached by name
+  std::string root_path;     // of its access point; empty: none
   std::optional<pb::Credentials> identity;  // of every operation on files, whoever asks for it
   bool may_mount = true;                    // otherwise no file is reached at all
   bool may_write = true;                    // names, attributes and data

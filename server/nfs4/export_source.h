@@ -29,6 +29,7 @@ struct Arrival {
   std::string principal = {};                    // ARN of its user
   std::string access_point = {};                 // id
   std::optional<pb::FileRef> root = {};          // of the access point
+  std::string root_path = {};                    // of the access point
   std::optional<pb::Credentials> identity = {};  // of the access point
 };
 

@@ -101,6 +101,7 @@ pb::OperationResult Volume::RunIn(uint32_t shard, const pb::Operation& operation
 
 pb::OperationResult Volume::Run(const std::vector<pb::Operation>& operations) {
   auto request = std::make_unique<pb::SegmentRequest>();
+  *request->mutable_credentials() = credentials;
   request->mutable_slot()->set_session_id(session_);
   request->mutable_slot()->set_sequence_id(++sequence_);
   request->mutable_operations()->Assign(operations.begin(), operations.end());

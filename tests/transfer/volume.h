@@ -71,6 +71,7 @@ class Volume {
   const std::string id;
   const control::TransferContext context;
   control::SnapshotCatalog catalog;
+  pb::Credentials credentials;  // of the client
 
  private:
   pb::OperationResult RunIn(uint32_t shard, const pb::Operation& operation);

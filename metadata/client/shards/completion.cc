@@ -3,6 +3,7 @@
 #include <map>
 
 #include "common/shards.h"
+#include "common/snapshots.h"
 #include "metadata/client/shards/journey.h"
 #include "metadata/client/shards/quota_lending.h"
 #include "metadata/state/client_id.h"
@@ -26,6 +27,32 @@ void CutPage(int entries, pb::ReadDirResult* page) {
   page->mutable_entries()->DeleteSubrange(entries, page->entries_size() - entries);
   page->set_end(false);
   page->clear_next_part();
+}
+
+// Only a LOOKUP visits all the shards that decide whether `.snapshot` shows a snapshot.
+Task<absl::Status> DropHiddenSnapshots(ShardClient& client, const pb::SegmentRequest& request,
+                                       pb::ReadDirResult* page) {
+  if (page->entries().empty() || page->directory().inode() == kRootInode)
+    co_return absl::OkStatus();
+  if (static_cast<size_t>(page->entries_size()) > kMostAsked) CutPage(kMostAsked, page);
+  const uint64_t last_cookie = page->entries().rbegin()->cookie();
+  std::vector<pb::SegmentRequest> questions;
+  for (const pb::ReadDirResult::Entry& entry : page->entries()) {
+    pb::Operation lookup;
+    lookup.mutable_lookup()->set_name(entry.name());
+    questions.push_back(OnBehalfOf(request, SegmentAt(page->directory(), lookup)));
+  }
+  const auto results = co_await client.ExecuteAll(std::move(questions));
+  if (!results.ok()) co_return results.status();
+  for (int i = page->entries_size() - 1; i >= 0; --i) {
+    const pb::FsError error = (*results)[i].error();
+    if (error == pb::FS_OK) continue;
+    if (error != pb::FS_NOENT && error != pb::FS_ACCESS)
+      co_return absl::UnavailableError("a shard did not look up a snapshot");
+    page->mutable_entries()->DeleteSubrange(i, 1);
+  }
+  if (page->entries().empty() && !page->end()) page->set_resume_cookie(last_cookie);
+  co_return absl::OkStatus();
 }
 
 // The page ends before an entry whose file is gone: another file may have its name by now.
@@ -60,6 +87,10 @@ Task<absl::Status> CompletePage(ShardClient& client, const pb::SegmentRequest& r
                                 pb::Operation operation, pb::OperationResult* result) {
   for (uint32_t reads = 0; reads <= ShardCount(request.fs_id()) + kMostRereads; ++reads) {
     pb::ReadDirResult* page = result->mutable_read_dir();
+    if (page->directory().snapshot() == kSnapshotDirectory) {
+      const absl::Status filtered = co_await DropHiddenSnapshots(client, request, page);
+      if (!filtered.ok()) co_return filtered;
+    }
     const absl::Status added =
         co_await AddAttributes(client, request, operation.read_dir().want_usage(), page);
     if (!added.ok() || page->end() || !page->entries().empty()) co_return added;

@@ -2,6 +2,7 @@
 
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
+#include "metadata/state/snapshot_ancestry.h"
 #include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
@@ -19,6 +20,9 @@ pb::FsError LookupOp::Apply(OperationContext& context, const Request& request,
                                               ? EntryRef(directory, entry)
                                               : FindVirtualName(context, directory, request.name());
   if (!file.has_value()) return pb::FS_NOENT;
+  if (NeedsAncestryCheck(context, context.registers.current()) &&
+      !PassesAncestryCheck(context, *file))
+    return pb::FS_NOENT;
   SetCurrent(context, *file);
   return pb::FS_OK;
 }

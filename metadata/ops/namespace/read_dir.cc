@@ -11,6 +11,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/parts.h"
+#include "metadata/state/snapshot_ancestry.h"
 #include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
@@ -117,15 +118,15 @@ class Listing {
     for (; cursor.Valid(); cursor.Next()) {
       const absl::string_view key = cursor.Key();
       if (const auto value = cursor.Value(); value && !Add(key, *value)) return false;
-      if (!MustPause(context_)) continue;
-      if (result_.entries().empty())
-        result_.set_resume_cookie(DecodeU64(key.substr(key.size() - sizeof(uint64_t))));
-      return false;
+      if (MustPause(context_))
+        return PauseAfter(DecodeU64(key.substr(key.size() - sizeof(uint64_t))));
     }
     return true;
   }
 
+  // On Max I/O the ancestors lie in other shards, so the metadata client filters the page.
   bool AddSnapshots() {
+    const bool checks = !IsSharded(directory_.fs) && NeedsAncestryCheck(context_, directory_.Ref());
     const auto it = context_.txn.Scan(keys::Snapshot(directory_.fs, first_ - kFirstCookie),
                                       keys::Snapshot(directory_.fs, UINT64_MAX));
     for (; it->Valid(); it->Next()) {
@@ -142,9 +143,17 @@ class Listing {
       entry.set_type(pb::DIRECTORY);
       entry.set_cookie(snapshot.number() + kFirstCookie);
       entry.set_name(snapshot.name());
-      if (!Add(then, entry)) return false;
+      const bool is_shown = !checks || PassesAncestryCheck(context_, *file);
+      if (is_shown && !Add(then, entry)) return false;
+      if (checks && MustPause(context_)) return PauseAfter(entry.cookie());
     }
     return true;
+  }
+
+  bool PauseAfter(uint64_t cookie) {
+    *result_.mutable_directory() = WholeRef(directory_.Ref());
+    if (result_.entries().empty()) result_.set_resume_cookie(cookie);
+    return false;
   }
 
   bool Add(absl::string_view key, absl::string_view value) {

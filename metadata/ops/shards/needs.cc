@@ -14,6 +14,7 @@
 #include "metadata/state/shard_choice.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
+#include "metadata/state/snapshot_ancestry.h"
 #include "metadata/state/snapshot_directory.h"
 
 namespace openefs::metadata {
@@ -90,6 +91,7 @@ class NeedFinder {
 
   // False: the operation needs one shard only, which its arguments and the registers tell.
   bool WantAllOf(const pb::Operation& operation);
+  void WantForLookup(const pb::Lookup& lookup);
   void WantForOpen(const pb::Open& open);
   void WantForCreate(const pb::Create& create);
   void WantForRemove(const pb::Remove& remove);
@@ -131,7 +133,7 @@ class NeedFinder {
 
 bool NeedFinder::WantAllOf(const pb::Operation& operation) {
   if (operation.has_lookup()) {
-    (void)WantCurrentName(operation.lookup().name());
+    WantForLookup(operation.lookup());
   } else if (operation.has_lookup_parent()) {
     WantForLookupParent(operation.lookup_parent());
   } else if (operation.has_read_dir()) {
@@ -156,6 +158,23 @@ bool NeedFinder::WantAllOf(const pb::Operation& operation) {
     return false;
   }
   return true;
+}
+
+// A name in `.snapshot` leads through the shards of the directory's ancestors, and back.
+void NeedFinder::WantForLookup(const pb::Lookup& lookup) {
+  if (!NeedsAncestryCheck(context_, registers_.current())) {
+    (void)WantCurrentName(lookup.name());
+    return;
+  }
+  if (!crossing_.has_ancestry()) {
+    const Found directory = Look(registers_.current());
+    if (!directory || CheckName(lookup.name()) != pb::FS_OK) return;
+    const std::optional<pb::FileRef> entry = FindVirtualName(context_, *directory, lookup.name());
+    if (!entry) return;
+    *crossing_.mutable_ancestry() = BeginAncestryCheck(*entry);
+  }
+  const std::optional<uint16_t> next = AdvanceAncestryCheck(context_, crossing_.mutable_ancestry());
+  (void)Reach(next.value_or(ShardOf(registers_.current().inode())));
 }
 
 // As in a local file system, the name is looked up first and the file opened afterwards. A file
