@@ -58,6 +58,16 @@ absl::StatusOr<boost::json::object> AwaitSnapshotRestore(EfsCalls& calls,
   }
 }
 
+void PrintRestoreQuotas(const std::string& heading, const boost::json::value* quotas) {
+  if (quotas == nullptr) return;
+  SafePrintf("%s:\n", heading);
+  const boost::json::array& directories = quotas->at("Directories").as_array();
+  for (const boost::json::value& directory : directories)
+    SafePrintf("  %s\n", std::string(directory.as_string()));
+  const size_t others = quotas->at("Count").to_number<size_t>() - directories.size();
+  if (others > 0) SafePrintf("  and %d more\n", others);
+}
+
 absl::Status RunSnapshotRestore(EfsCalls& calls, const SnapshotRestoreOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
@@ -69,6 +79,10 @@ absl::Status RunSnapshotRestore(EfsCalls& calls, const SnapshotRestoreOptions& o
     PrintJson(*restore);
     return absl::OkStatus();
   }
+  PrintRestoreQuotas("Quotas deleted with directories that the snapshot lacks",
+                     restore->if_contains("DeletedQuotas"));
+  PrintRestoreQuotas("Quotas restored with their directories",
+                     restore->if_contains("RestoredQuotas"));
   const std::string account =
       options.account == EfsOptions().account ? "" : " --account " + options.account;
   SafePrintf("%s %s restored to %s. To undo that:\n  openefs snapshot restore %s %s%s\n", *id,

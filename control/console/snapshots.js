@@ -66,6 +66,13 @@ function RestoreDialog({ api, id, snapshot, reload, close }) {
   `;
 }
 
+function quotaNote(what, quotas) {
+  if (!quotas) return null;
+  const others = quotas.Count - quotas.Directories.length;
+  const names = others > 0 ? [...quotas.Directories, `${others} more`] : quotas.Directories;
+  return ` Quotas ${what} with their directories: ${names.join(', ')}.`;
+}
+
 function LastRestore({ restore }) {
   if (!restore) return null;
   if (!restore.CompletionTime) {
@@ -77,6 +84,7 @@ function LastRestore({ restore }) {
   }
   return html`<p class="note">
     Restored on ${time}. To undo that, restore ${restore.SafetySnapshotName}.
+    ${quotaNote('deleted', restore.DeletedQuotas)}${quotaNote('restored', restore.RestoredQuotas)}
   </p>`;
 }
 

@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/log.h"
 #include "common/shards.h"
 #include "control/records/typed_records.h"
 #include "control/scheduler/job_failures.h"
 #include "control/transfer/jobs.h"
 #include "control/transfer/restore.h"
+#include "control/transfer/restore_quotas.h"
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/transfer.h"
 
@@ -119,8 +121,17 @@ class RestoreInPlace {
   absl::Status Commit() {
     absl::Status committed = transfer_.Commit();
     if (!committed.ok() && !absl::IsAborted(committed)) return committed;
-    restore_.set_state(pb::SnapshotRestore::COMPLETED);
+    // An earlier attempt may have finished and released the snapshots, which were then deleted.
+    const absl::StatusOr<bool> is_done = RestoreQuotas();
+    if (!is_done.ok() && !absl::IsNotFound(is_done.status())) return is_done.status();
+    if (is_done.value_or(true)) restore_.set_state(pb::SnapshotRestore::COMPLETED);
     return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> RestoreQuotas() {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot safety,
+                             catalog_.Find(restore_.safety_snapshot()));
+    return RestoreDirectoryQuotas(context_, safety.number(), &restore_);
   }
 
   absl::Status Abort() {
@@ -137,6 +148,15 @@ class RestoreInPlace {
   const SnapshotHold hold_;
 };
 
+// The job tend_quotas visits a file system when its record changes.
+void RequestQuotaCount(Draft& draft, const pb::SnapshotRestore& restore) {
+  const std::string key = efs_keys::FileSystem(restore.account(), restore.file_system());
+  auto file_system = draft.Find<pb::EfsFileSystem>(key);
+  if (!file_system.has_value()) return;
+  file_system->set_quota_changes(file_system->quota_changes() + 1);
+  draft.Put(key, *file_system);
+}
+
 absl::Status AdvanceRestore(JobContext& context, metadata::RecordStore& records,
                             const metadata::Record& running) {
   Draft draft(records, /*again=*/false);
@@ -151,8 +171,10 @@ absl::Status AdvanceRestore(JobContext& context, metadata::RecordStore& records,
   if (!now_ms.ok()) return now_ms.status();
   restore->set_updated_ms(*now_ms);
   if (restore->done_keys() == 0) restore->set_started_ms(*now_ms);
-  if (restore->state() == pb::SnapshotRestore::COMPLETED)
+  if (restore->state() == pb::SnapshotRestore::COMPLETED) {
     ReopenKeyChange(draft, restore->file_system());
+    RequestQuotaCount(draft, *restore);
+  }
   StoreSnapshotRestore(draft, *restore);
   const auto stored = draft.Commit();
   if (!stored.value_or(false) || !HasRestoreEnded(*restore)) return stored.status();

@@ -194,6 +194,10 @@ std::string MakeChangeKey(ChangeTag tag, InodeId inode, absl::string_view suffix
   return absl::StrCat(std::string(1, static_cast<char>(tag)), EncodeU64(inode), suffix);
 }
 
+pb::QuotaId QuotaOfChangeKey(absl::string_view key) {
+  return ReadQuotaId(KeyReader(key.substr(sizeof(ChangeTag))));
+}
+
 pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record) {
   pb::InodeRecord portable;
   portable.set_type(record.type());

@@ -44,6 +44,8 @@ struct ChangeKey {
 // Without a value: the tag is unknown, or the suffix is not valid for it. Names are file names.
 std::optional<ChangeKey> ParseChangeKey(absl::string_view key);
 std::string MakeChangeKey(ChangeTag tag, InodeId inode, absl::string_view suffix = "");
+// `key` is a valid key with the tag kQuota.
+pb::QuotaId QuotaOfChangeKey(absl::string_view key);
 
 // The fields that a stream carries. All others belong to the file system that stores the inode.
 pb::InodeRecord PortableInode(InodeId id, const pb::InodeRecord& record);

@@ -5,6 +5,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/transfer/diff.h"
+#include "metadata/transfer/kept_quotas.h"
 #include "metadata/transfer/row_applier.h"
 #include "metadata/transfer/transfer_state.h"
 
@@ -39,9 +40,15 @@ pb::FsError RevertSomeRows(OperationContext& context, FileSystemId fs, pb::Trans
   // With many snapshots the diff alone may use up the usual budget.
   const uint64_t pause_at = context.txn.rows() + kPauseRows;
   const uint64_t examined = state->examined_keys() + page.examined_keys();
+  const bool keeps_quotas = KeepsQuotas(context.environment, state->setup());
   RowApplier applier(context, fs, state);
   for (const pb::DiffResult::Row& row : page.rows()) {
     if (context.txn.rows() >= pause_at) return pb::FS_OK;
+    if (keeps_quotas && static_cast<ChangeTag>(row.key()[0]) == ChangeTag::kQuota) {
+      KeepQuota(context.txn, fs, row);
+      state->set_cursor(row.key());
+      continue;
+    }
     const absl::Status applied = applier.Apply(row.key(), row.has_value() ? &row.value() : nullptr);
     if (!applied.ok()) return absl::IsUnavailable(applied) ? pb::FS_OK : pb::FS_INVAL;
     state->set_examined_keys(state->examined_keys() + 1);

@@ -13,6 +13,8 @@ import dev
 import nfs
 
 OLD, NEW = (random.Random(seed).randbytes(40_000) for seed in (1, 2))
+LOOKUP, PUTROOTFH, REMOVE, RENAME, SAVEFH = map(nfs.u32, (15, 24, 28, 29, 32))
+NOENT, STALE = 2, 70
 
 
 class Restore(unittest.TestCase):
@@ -54,6 +56,45 @@ class Restore(unittest.TestCase):
         for action in "restore", "diff":
             self.assertIn("'missing' does not exist", self.dev.run("snapshot", action, fs, "missing").stderr)
         self.command("fsck")
+
+    def mount(self, *creation):
+        client = self.enterContext(nfs.mount(re.search(r"(\S+):/ ", self.command(*creation))[1], self.dev.nfs_port))
+        dev.wait(lambda: client.look() == nfs.OK)
+        return client
+
+    def test_quotas_stay_or_follow_their_directory(self):
+        def limits():
+            return {quota["Directory"]: quota["MaxFiles"] for quota in json.loads(self.command("quota", "list", "limited", "--json"))}
+        client = self.mount("fs", "create", "limited")
+        self.assertEqual(client.mkdir(b"old"), nfs.OK)
+        self.command("snapshot", "create", "limited", "s")
+        self.assertEqual(client.mkdir(b"new\x1b"), nfs.OK)
+        for path in "/old", "/new\x1b":
+            self.command("quota", "set", "limited", "--path", path, "--files", "5")
+        said = self.command("snapshot", "restore", "limited", "s")
+        self.assertEqual(limits(), {"/old": 5})
+        self.assertIn("Quotas deleted with directories that the snapshot lacks:\n  /new\\x1b\n", said)
+        undone = json.loads(self.command(*said.splitlines()[-1].split()[1:], "--json"))
+        self.assertEqual(undone["RestoredQuotas"], {"Count": 1, "Directories": ["/new\x1b"]})
+        self.assertEqual(limits(), {"/old": 5, "/new\x1b": 5})
+
+    def test_an_access_point_sees_only_its_own_past_and_survives_a_restore(self):
+        def look_up(*names):
+            return bob.call(PUTROOTFH, *(LOOKUP + nfs.opaque(name) for name in names))[0]
+        admin = self.mount("fs", "create", "home", "--max-io", "--shards", "4")
+        self.assertEqual(admin.mkdir(b"ann"), nfs.OK)
+        self.command("snapshot", "create", "home", "of-ann")
+        self.assertEqual(admin.call(PUTROOTFH, SAVEFH, RENAME + nfs.opaque(b"ann") + nfs.opaque(b"bob"))[0], nfs.OK)
+        self.command("snapshot", "create", "home", "of-bob")
+        point = re.search(r"fsap-\w+", self.command("access-point", "create", "home", "--path", "/bob"))[0]
+        bob = self.mount("mount-target", "create", "home", "--access-point", point)
+        self.assertEqual(look_up(b".snapshot", b"of-bob"), nfs.OK)
+        self.assertEqual(look_up(b".snapshot", b"of-ann"), NOENT)
+
+        self.assertEqual(admin.call(PUTROOTFH, REMOVE + nfs.opaque(b"bob"))[0], nfs.OK)
+        self.assertEqual(bob.look(), STALE)
+        self.command("snapshot", "restore", "home", "of-bob")
+        self.assertEqual(bob.mkdir(b"again"), nfs.OK)
 
     def test_general_purpose(self):
         self.restore_and_undo("general")

@@ -2,6 +2,7 @@
 // live, in the same file system and in a second one, forwards and backwards.
 #include <cstdlib>
 #include <random>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "common/quota_amount.h"
@@ -129,12 +130,33 @@ class History {
     RequireSame(volume.Quotas(), state.quotas);
   }
 
+  // The quotas that the source can have, each with the generation of its directory.
+  std::set<std::pair<std::string, uint32_t>> QuotaSubjects(const Tree& tree) {
+    std::set<std::pair<std::string, uint32_t>> subjects;
+    subjects.emplace(MakeQuotaId(pb::QuotaId::USER, 1).ShortDebugString(), 0);
+    for (const auto& [path, text] : tree) {
+      if (!text.starts_with("type: DIRECTORY")) continue;
+      const pb::FileRef directory = source_.Handle(path);
+      subjects.emplace(MakeQuotaId(pb::QuotaId::DIRECTORY, directory.inode()).ShortDebugString(),
+                       directory.generation());
+    }
+    return subjects;
+  }
+
+  // Limits stay, and a directory that returns has the limit of the snapshot.
   void RestoreAny() {
-    const State target = Any(states_);
+    State target = Any(states_);
     const size_t blobs = world_.blobs.count();
     Remember({});
+    Tree before = states_.back().quotas;
+    const auto existed = QuotaSubjects(states_.back().tree);
     states_.back().snapshot = source_.Restore(target.snapshot);
-    RequireState(source_, target);
+    RequireSame(source_.Dump(), target.tree);
+    Tree after = source_.Quotas();
+    for (const auto& subject : QuotaSubjects(target.tree)) {
+      const std::string& id = subject.first;
+      REQUIRE(after[id] == (existed.contains(subject) ? before[id] : target.quotas[id]));
+    }
     CHECK(world_.blobs.count() == blobs);
   }
 

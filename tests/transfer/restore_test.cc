@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "common/quota_amount.h"
 #include "control/records/typed_records.h"
 #include "control/transfer/jobs.h"
 #include "control/transfer/list_changes.h"
@@ -153,22 +152,15 @@ TEST_CASE("front-ends find the names that a restore gives back to a striped dire
   RequireSame(volume.Dump(), expected);
 }
 
-TEST_CASE("a restore brings back the old quotas and reopens a key rotation") {
+TEST_CASE("a restore reopens a key rotation") {
   Changed test(GENERATE(1, 2));
   Volume& volume = test.volume;
-  const pb::QuotaId quota = MakeQuotaId(pb::QuotaId::FILE_SYSTEM);
-  volume.SetQuota(quota, 6);
-  const pb::EfsSnapshot target = volume.Snapshot();
-  volume.SetQuota(quota, 1'000);
-  for (const char* path : {"/a/1", "/b/1"}) REQUIRE(volume.MakeFile(path) == pb::FS_OK);
   const std::string key = efs_keys::KeyChange(volume.id);
   pb::EfsKeyChange rotation;
   rotation.set_done_ms(1);
   REQUIRE(test.world.records.Change(metadata::RecordChange().Put(key, rotation.SerializeAsString()))
               .ok());
-  volume.Restore(target);
-  CHECK(volume.MakeFile("/a/1") == pb::FS_OK);
-  CHECK(volume.MakeFile("/b/1") == pb::FS_DQUOT);
+  volume.Restore(test.target);
   CHECK(control::ReadTyped<pb::EfsKeyChange>(test.world.records, key).value().done_ms() == 0);
 }
 
