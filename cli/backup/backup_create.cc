@@ -6,7 +6,11 @@
 
 #include "cli/backup/backup_calls.h"
 #include "cli/input/command.h"
+#include "cli/input/minutes.h"
+#include "cli/input/not_empty.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
 
 namespace openefs::cli {
 namespace {
@@ -14,16 +18,27 @@ namespace {
 struct BackupCreateOptions : EfsOptions {
   std::string file_system;
   std::string vault = "Default";
+  std::string keep;
   int64_t keep_days = 0;
   bool no_wait = false;
 };
 
+// 0: for ever.
+absl::StatusOr<int64_t> BackupRetentionDays(const BackupCreateOptions& options) {
+  if (options.keep.empty()) return options.keep_days;
+  OPENEFS_ASSIGN_OR_RETURN(const int64_t minutes, ParseRetentionMinutes(options.keep));
+  if (minutes % kMinutesInDay == 0) return minutes / kMinutesInDay;
+  return absl::InvalidArgumentError(
+      "backups are kept for whole days, such as 90d or 6mo, but --keep is " +
+      SpellMinutes(minutes));
+}
+
 absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const int64_t days, BackupRetentionDays(options));
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
   boost::json::object request = {{"ResourceArn", *id}, {"BackupVaultName", options.vault}};
-  if (options.keep_days != 0)
-    request["Lifecycle"].emplace_object()["DeleteAfterDays"] = options.keep_days;
+  if (days != 0) request["Lifecycle"].emplace_object()["DeleteAfterDays"] = days;
   auto job = calls.Call("StartBackupJob", request);
   if (job.ok() && !options.no_wait) job = AwaitBackupJob(calls, *job);
   if (!job.ok()) return job.status();
@@ -34,6 +49,10 @@ absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options
   } else {
     SafePrintf("recovery point %s: %s of file data, %s copied\n", IdInArn(*job, "RecoveryPointArn"),
                BackupBytesOf(*job, "BackupSizeInBytes"), BackupBytesOf(*job, "BytesTransferred"));
+  }
+  if (days != 0 && !options.json) {
+    const auto created_s = job->at("CreationDate").to_number<int64_t>();
+    PrintDeletionNotice("The backup", absl::FromUnixSeconds(created_s), days * kMinutesInDay);
   }
   return absl::OkStatus();
 }
@@ -49,6 +68,9 @@ void AddBackupCreateCommand(CLI::App& backup, int* exit_code) {
       ->add_option("--keep-days", options->keep_days,
                    "Delete it after so many days (default: never)")
       ->check(CLI::Range(1, 36'500));
+  command->add_option("--keep", options->keep, "Delete it after this time, such as 90d, 6mo or 7y")
+      ->check(NotEmpty)
+      ->excludes("--keep-days");
   command->add_flag("--no-wait", options->no_wait, "Return as soon as the job is queued");
   AddEfsOptions(*command, options.get());
   AddAccountOption(*command, options.get());

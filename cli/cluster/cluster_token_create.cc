@@ -1,7 +1,6 @@
 // `openefs cluster token create`: what another host needs to join.
 #include <CLI/CLI.hpp>
 #include <cstdio>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,6 +9,8 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/host/host_options.h"
 #include "cli/input/command.h"
+#include "cli/input/minutes.h"
+#include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "control/enrolment/join_tokens.h"
 
@@ -47,15 +48,19 @@ void AddClusterTokenCreateCommand(CLI::App& token, int* exit_code) {
                            "Create a join token. Keep it secret: it gives access to the root key, "
                            "unless its --roles are only datanode and frontend");
   AddClusterLocationOptions(*create, &options->location);
-  const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
   create
       ->add_option("--for", options->lasts_s, "Lifetime, such as 90s, 15m, 2h or 30d. Default: 24h")
-      ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED));
+      ->transform(CLI::AsNumberWithUnit(SecondsByUnit(), CLI::AsNumberWithUnit::UNIT_REQUIRED));
   create->add_option("--hosts", options->hosts, "How many hosts may use it; 0: any number")
       ->check(CLI::Range(0u, control::kMaxTokenHosts))
       ->capture_default_str();
   AddRolesOption(*create, "Roles that it allows. Default: all", &options->roles);
-  create->callback([options, exit_code] { *exit_code = RunTokenCreate(*options); });
+  create->callback([create, options, exit_code] {
+    *exit_code = RunTokenCreate(*options);
+    if (*exit_code != 0 || create->count("--for") == 0) return;
+    PrintNotice("It expires at " + UtcMinuteText(absl::Now() + absl::Seconds(options->lasts_s)) +
+                ".");
+  });
 }
 
 }  // namespace openefs::cli

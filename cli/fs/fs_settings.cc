@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/input/minutes.h"
 #include "control/api/efs/lifecycle.h"
 
 namespace openefs::cli {
@@ -15,11 +16,13 @@ void AddLifecycleOptions(CLI::App& command, FsSettings* settings) {
   command
       .add_option("--ia-after", settings->ia_after_days,
                   "Days without access until a file moves to Infrequent Access; 0: never")
+      ->transform(DurationToDays)
       ->check(days);
   command
       .add_option("--archive-after", settings->archive_after_days,
                   "Days without access until a file moves to Archive (requires elastic "
                   "throughput); 0: never")
+      ->transform(DurationToDays)
       ->check(days);
   command.add_flag_function(
       "--back-after-access,!--no-back-after-access",

@@ -6,7 +6,9 @@
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
 
 namespace openefs::cli {
 namespace {
@@ -22,10 +24,10 @@ absl::Status RunSnapshotCreate(EfsCalls& calls, const SnapshotCreateOptions& opt
   if (!id.ok()) return id.status();
   boost::json::object members = {{"FileSystemId", *id}};
   if (!options.name.empty()) members["Name"] = options.name;
+  int64_t minutes = 0;
   if (!options.keep.empty()) {
-    const auto minutes = ParseMinutes(options.keep);
-    if (!minutes.ok()) return minutes.status();
-    members["RetainMinutes"] = *minutes;
+    OPENEFS_ASSIGN_OR_RETURN(minutes, ParseRetentionMinutes(options.keep));
+    members["RetainMinutes"] = minutes;
   }
   const auto snapshot = calls.Call("CreateSnapshot", members);
   if (!snapshot.ok()) return snapshot.status();
@@ -34,6 +36,8 @@ absl::Status RunSnapshotCreate(EfsCalls& calls, const SnapshotCreateOptions& opt
   } else {
     SafePrintf("%s is available as .snapshot/%s\n", TextOf(*snapshot, "SnapshotId"),
                TextOf(*snapshot, "Name"));
+    const auto created_s = snapshot->at("CreationTime").to_number<int64_t>();
+    if (minutes != 0) PrintDeletionNotice("It", absl::FromUnixSeconds(created_s), minutes);
   }
   return absl::OkStatus();
 }
@@ -46,7 +50,9 @@ void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code) {
   create->add_option("file-system", options->file_system, "Id or name")->required();
   create->add_option("name", options->name, "Its name under .snapshot; default: manual-TIME")
       ->check(NotEmpty);
-  create->add_option("--keep", options->keep, "Delete it after this time, such as 12h or 30d")
+  create
+      ->add_option("--keep", options->keep,
+                   "Delete it after this time, such as 12h, 30d, 6mo or 1y")
       ->check(NotEmpty);
   AddEfsOptions(*create, options.get());
   AddAccountOption(*create, options.get());

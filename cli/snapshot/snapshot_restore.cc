@@ -6,6 +6,7 @@
 
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/clock.h"
 #include "control/status/phrases.h"
@@ -88,6 +89,7 @@ absl::Status RunSnapshotRestore(EfsCalls& calls, const SnapshotRestoreOptions& o
   SafePrintf("%s %s restored to %s. To undo that:\n  openefs snapshot restore %s %s%s\n", *id,
              std::string(options.no_wait ? "is being" : "is"), options.snapshot, *id,
              TextOf(*restore, "SafetySnapshotName"), account);
+  PrintNotice(TextOf(*restore, "SafetySnapshotName") + " stays until you delete it.");
   return absl::OkStatus();
 }
 
