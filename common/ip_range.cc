@@ -45,12 +45,20 @@ std::optional<IpRange> IpRange::Parse(const std::string& text) {
 
 bool IpRange::Contains(const std::string& text) const {
   const std::optional<Address> address = ParseAddress(text);
+  return address && HasPrefixOf(*address);
+}
+
+bool IpRange::Contains(const IpRange& other) const {
+  return prefix_bits_ <= other.prefix_bits_ && HasPrefixOf(other.base_);
+}
+
+bool IpRange::HasPrefixOf(const Address& address) const {
   // Without this "::/0" would hold all of IPv4 too.
-  if (!address || IsIpv4(*address) != IsIpv4(base_)) return false;
+  if (IsIpv4(address) != IsIpv4(base_)) return false;
   const int whole = prefix_bits_ / 8;
-  if (!std::equal(base_.begin(), base_.begin() + whole, address->begin())) return false;
+  if (!std::equal(base_.begin(), base_.begin() + whole, address.begin())) return false;
   const int rest = prefix_bits_ % 8;
-  return rest == 0 || ((base_[whole] ^ (*address)[whole]) >> (8 - rest)) == 0;
+  return rest == 0 || ((base_[whole] ^ address[whole]) >> (8 - rest)) == 0;
 }
 
 }  // namespace openefs

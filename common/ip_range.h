@@ -17,11 +17,13 @@ class IpRange {
   // An IPv4 address in IPv6's form (::ffff:10.0.0.1) is the IPv4 address. False for what is no
   // address.
   bool Contains(const std::string& address) const;
+  bool Contains(const IpRange& other) const;
 
  private:
   using Address = std::array<uint8_t, 16>;  // IPv4 in IPv6's form
   static std::optional<Address> ParseAddress(const std::string& text);
   static bool IsIpv4(const Address& address);
+  bool HasPrefixOf(const Address& address) const;
 
   Address base_{};
   int prefix_bits_ = 0;  // of the 128

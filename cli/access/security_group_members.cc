@@ -8,9 +8,6 @@
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
-#include "control/api/auth/permission.h"
-#include "control/resources/security_groups.h"
-#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -21,22 +18,8 @@ struct GroupMembersOptions : EfsOptions {
   bool clear = false;
 };
 
-absl::StatusOr<std::string> FindSecurityGroupId(EfsCalls& calls, const std::string& name) {
-  if (name.starts_with("sg-")) return name;
-  if (name == control::kDefaultSecurityGroup) {
-    return control::DefaultSecurityGroupId(efs_keys::kUsualAccount);
-  }
-  if (control::MayNameResource(name)) {
-    const auto record =
-        calls.records().Read(efs_keys::SecurityGroupName(efs_keys::kUsualAccount, name));
-    if (!record.ok()) return record.status();
-    if (record->revision != 0) return record->value;
-  }
-  return absl::NotFoundError("there is no security group " + name);
-}
-
 absl::Status RunGroupMembers(EfsCalls& calls, const GroupMembersOptions& options) {
-  const auto id = FindSecurityGroupId(calls, options.group);
+  const auto id = calls.FindSecurityGroup(options.group);
   if (!id.ok()) return id.status();
   boost::json::object request = {{"SecurityGroup", *id}};
   const bool changes = options.clear || !options.members.empty();

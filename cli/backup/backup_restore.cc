@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/backup/backup_calls.h"
+#include "cli/connection/access_notice.h"
 #include "cli/input/command.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
@@ -50,6 +51,7 @@ absl::Status RunBackupRestore(EfsCalls& calls, const BackupRestoreOptions& optio
     const std::string account =
         options.account == efs_keys::kUsualAccount ? "" : " --account " + options.account;
     if (options.into.empty()) SafePrintf("Next: openefs mount-target create %s%s\n", id, account);
+    PrintInheritedAccessNotice(calls, id);
   }
   return absl::OkStatus();
 }

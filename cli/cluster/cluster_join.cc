@@ -16,6 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/cluster/open_notice.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
 #include "cli/connection/role_certificate.h"
@@ -356,6 +357,7 @@ class Join {
     if (!missing.ok()) return missing.status();
     if (missing->empty()) {
       std::printf("%s\n", MountLine(address_, front_end->config.nfs_port).c_str());
+      PrintOpenFirstFileSystemNotice();
     } else {
       std::printf("the first file system waits for %s\n", missing->c_str());
     }

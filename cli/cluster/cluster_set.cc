@@ -1,15 +1,19 @@
 // `openefs cluster set`: settings that hold for a whole cluster, at once.
 #include <CLI/CLI.hpp>
 #include <cstdio>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
+#include "cli/input/minutes.h"
 #include "cli/output/report.h"
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
+#include "control/provisioning/host_access.h"
 #include "control/records/cluster_settings.h"
+#include "metadata/rules.h"
 
 namespace openefs::cli {
 namespace {
@@ -18,6 +22,7 @@ struct SetOptions {
   ClusterLocation location;
   std::optional<uint64_t> rebuild_after_s;
   std::string throughput_limits;
+  std::string first_file_system;
 };
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
@@ -41,6 +46,19 @@ absl::Status DisableModeLimits(metadata::MetadataClient& client) {
   return absl::OkStatus();
 }
 
+absl::Status SetFirstFileSystem(metadata::MetadataClient& client, const ClusterLocation& location,
+                                const std::string& state) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto replicas, ConnectToReplicas(location));
+  auto leaders = replicas.LeadersViews();
+  if (!leaders.contains(kSystemGroup))
+    return absl::UnavailableError("the metadata has no leader: see `openefs cluster status`");
+  if (leaders[kSystemGroup].rules() < metadata::kRulesClosedFirstFileSystem)
+    return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+  OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(client, state == "closed"));
+  std::printf("the first file system is %s at the hosts' own addresses\n", state.c_str());
+  return absl::OkStatus();
+}
+
 int RunSet(const SetOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   absl::Status status = cluster.status();
@@ -52,6 +70,9 @@ int RunSet(const SetOptions& options) {
                  ? DisableModeLimits(*cluster->client)
                  : SetThroughputLimits(*cluster->client, options.throughput_limits);
   }
+  if (status.ok() && !options.first_file_system.empty()) {
+    status = SetFirstFileSystem(*cluster->client, options.location, options.first_file_system);
+  }
   return status.ok() ? 0 : ReportError(status);
 }
 
@@ -61,17 +82,20 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<SetOptions>();
   CLI::App* set = cluster.add_subcommand("set", "Change cluster-wide settings");
   AddClusterLocationOptions(*set, &options->location);
-  const std::map<std::string, uint64_t> units = {{"s", 1}, {"m", 60}, {"h", 3'600}, {"d", 86'400}};
   CLI::Option_group* what = set->add_option_group("what", "Settings to change");
   what->add_option("--rebuild-after", options->rebuild_after_s,
                    "How long a data node may be down before its data is rebuilt on other nodes: "
                    "90s, 15m, 2h, 1d")
-      ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED));
+      ->transform(CLI::AsNumberWithUnit(SecondsByUnit(), CLI::AsNumberWithUnit::UNIT_REQUIRED));
   what->add_option(
           "--throughput-limits", options->throughput_limits,
           "Enforce throughput mode limits on file systems that have no setting of their own. "
           "never: on none, whatever its setting")
       ->check(CLI::IsMember({"on", "off", "never"}));
+  what->add_option("--first-file-system", options->first_file_system,
+                   "Whether the hosts' own addresses serve the first file system, without security "
+                   "groups. Closing also cuts off the clients that are mounted there")
+      ->check(CLI::IsMember({"open", "closed"}));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });
 }

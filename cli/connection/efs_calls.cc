@@ -14,8 +14,10 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/text.h"
+#include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
 #include "control/resources/network.h"
+#include "control/resources/security_groups.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -167,6 +169,19 @@ absl::StatusOr<json::object> EfsCalls::AwaitFileSystem(const std::string& id) {
     }
     std::this_thread::sleep_for(kPause);
   }
+}
+
+absl::StatusOr<std::string> EfsCalls::FindSecurityGroup(const std::string& id_or_name) {
+  if (id_or_name.starts_with("sg-")) return id_or_name;
+  if (id_or_name == control::kDefaultSecurityGroup) {
+    return control::DefaultSecurityGroupId(account_);
+  }
+  if (control::MayNameResource(id_or_name)) {
+    const auto record = records_.Read(efs_keys::SecurityGroupName(account_, id_or_name));
+    if (!record.ok()) return record.status();
+    if (record->revision != 0) return record->value;
+  }
+  return absl::NotFoundError("there is no security group " + id_or_name);
 }
 
 }  // namespace openefs::cli

@@ -41,6 +41,7 @@ class EfsCalls {
   // A file system may be named by its id or by its Name tag, if only one has it.
   absl::StatusOr<std::string> FindFileSystem(const std::string& id_or_name);
   absl::StatusOr<pb::EfsFileSystem> ReadFileSystem(const std::string& id);
+  absl::StatusOr<std::string> FindSecurityGroup(const std::string& id_or_name);
 
   // Until it is "available"; a long wait is explained on standard error. DEADLINE_EXCEEDED.
   absl::StatusOr<boost::json::object> AwaitFileSystem(const std::string& id);

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
 #include "cli/legacy/file_systems.h"
+#include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/text.h"
 #include "control/groups/group_choice.h"
@@ -33,6 +35,7 @@ struct NewFsOptions : EfsOptions {
   bool quiet = false;
   bool max_io = false;
   std::string shards;
+  std::vector<std::string> security_groups;
   FsSettings settings;
 };
 
@@ -83,6 +86,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.no_encryption) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
+  OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   const auto created = calls.Call("CreateFileSystem", Request(options, calls.can_encrypt()));
   if (!created.ok()) return created.status();
   const std::string id = TextOf(*created, "FileSystemId");
@@ -92,7 +96,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
   json::array targets;
   if (!options.no_mount_targets) {
-    auto made = MakeMountTargets(calls, id);
+    auto made = MakeMountTargets(calls, id, "", groups);
     if (!made.ok()) return made.status();
     targets = *std::move(made);
   }
@@ -129,6 +133,7 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   create->add_option("name", options->name, "Display name; the cluster assigns the id");
   create->add_flag("--no-mount-targets", options->no_mount_targets,
                    "Do not create mount targets (see openefs mount-target create)");
+  AddSecurityGroupOption(*create, &options->security_groups)->excludes("--no-mount-targets");
   CLI::Option* plain =
       create->add_flag("--no-encryption", options->no_encryption, "Disable encryption at rest");
   create

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
 #include "cli/fs/mount_targets.h"
@@ -72,6 +73,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());
   PrintMeter(file_system, *meter);
   PrintMountLines(*targets, calls.network().nfs_port);
+  PrintInheritedAccessNotice(calls, *id);
   return absl::OkStatus();
 }
 

@@ -1,12 +1,15 @@
 // `openefs mount-target create`: addresses at which a file system is mounted.
 #include <CLI/CLI.hpp>
 #include <memory>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "common/assign_or_return.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -17,6 +20,7 @@ struct NewMountTargetOptions : EfsOptions {
   std::string zone;
   std::string address;
   std::string access_point;
+  std::vector<std::string> security_groups;
 };
 
 absl::StatusOr<std::string> SubnetOf(const control::Network& network, const std::string& zone) {
@@ -29,23 +33,26 @@ std::string IdOf(const std::string& id_or_arn) {
   return id_or_arn.substr(id_or_arn.rfind('/') + 1);
 }
 
-absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, const std::string& id) {
+absl::Status MakeOne(EfsCalls& calls, const NewMountTargetOptions& options, const std::string& id,
+                     const boost::json::array& groups) {
   const auto subnet = SubnetOf(calls.network(), options.zone);
   if (!subnet.ok()) return subnet.status();
   boost::json::object request = {{"FileSystemId", id}, {"SubnetId", *subnet}};
   if (!options.address.empty()) request["IpAddress"] = options.address;
   if (!options.access_point.empty()) request["AccessPointId"] = options.access_point;
+  if (!groups.empty()) request["SecurityGroups"] = groups;
   return calls.Call("CreateMountTarget", request).status();
 }
 
 absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
+  OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
   absl::StatusOr<boost::json::array> targets;
   if (options.zone.empty()) {
-    targets = MakeMountTargets(calls, *id, IdOf(options.access_point));
+    targets = MakeMountTargets(calls, *id, IdOf(options.access_point), groups);
   } else {
-    if (absl::Status made = MakeOne(calls, options, *id); !made.ok()) return made;
+    if (absl::Status made = MakeOne(calls, options, *id, groups); !made.ok()) return made;
     WarnIfZoneIsUnserved(calls, options.zone);
     targets = calls.List("DescribeMountTargets", "MountTargets",
                          {{"FileSystemId", *id}, {"WithAccessPoints", true}});
@@ -56,6 +63,7 @@ absl::Status Create(EfsCalls& calls, const NewMountTargetOptions& options) {
   } else {
     PrintMountLines(options.zone.empty() ? OnlyAvailable(*targets) : *targets,
                     calls.network().nfs_port);
+    PrintInheritedAccessNotice(calls, *id);
   }
   return absl::OkStatus();
 }
@@ -74,6 +82,10 @@ void AddMountTargetCreateCommand(CLI::App& mount_target, int* exit_code) {
       ->add_option("--access-point", options->access_point,
                    "Serve only this access point (fsap-...) at the address, even without TLS")
       ->check(NotEmpty);
+  AddSecurityGroupOption(*create, &options->security_groups)
+      ->description(
+          "Id or name of a security group; can be repeated. Without --zone, it also replaces the "
+          "groups of existing mount targets");
   AddEfsOptions(*create, options.get());
   AddAccountOption(*create, options.get());
   create->callback([options, exit_code] {

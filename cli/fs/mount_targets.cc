@@ -10,9 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/connection/efs_command.h"
+#include "cli/input/not_empty.h"
 #include "cli/output/mount_line.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
 #include "common/clock.h"
+#include "common/return_if_error.h"
 #include "control/status/front_end_list.h"
 
 namespace openefs::cli {
@@ -99,19 +102,48 @@ absl::StatusOr<json::array> AwaitMountTargets(EfsCalls& calls, const std::string
 
 }  // namespace
 
+CLI::Option* AddSecurityGroupOption(CLI::App& command, std::vector<std::string>* groups) {
+  return command
+      .add_option("--security-group,--security-groups", *groups,
+                  "Id or name of a security group for the mount targets; can be repeated")
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->check(NotEmpty);
+}
+
+absl::StatusOr<json::array> FindSecurityGroups(EfsCalls& calls,
+                                               const std::vector<std::string>& groups) {
+  json::array ids;
+  for (const std::string& group : groups) {
+    OPENEFS_ASSIGN_OR_RETURN(const std::string id, calls.FindSecurityGroup(group));
+    OPENEFS_RETURN_IF_ERROR(
+        calls.Call("DescribeSecurityGroupMembers", {{"SecurityGroup", id}}).status());
+    ids.emplace_back(id);
+  }
+  return ids;
+}
+
 absl::StatusOr<json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
-                                             const std::string& access_point) {
+                                             const std::string& access_point,
+                                             const json::array& security_groups) {
   const auto existing = ListMountTargets(calls, id, access_point);
   if (!existing.ok()) return existing.status();
   const auto file_system = calls.ReadFileSystem(id);
   if (!file_system.ok()) return file_system.status();
   std::set<std::string> served;
-  for (const json::value& target : *existing) served.insert(TextOf(target, "SubnetId"));
+  for (const json::value& target : *existing) {
+    served.insert(TextOf(target, "SubnetId"));
+    if (security_groups.empty()) continue;
+    const json::object request = {{"MountTargetId", target.at("MountTargetId")},
+                                  {"SecurityGroups", security_groups}};
+    OPENEFS_RETURN_IF_ERROR(calls.Call("ModifyMountTargetSecurityGroups", request).status());
+  }
   for (const control::Subnet& subnet : calls.network().subnets) {
     const bool is_elsewhere = !file_system->zone().empty() && file_system->zone() != subnet.zone;
     if (is_elsewhere || served.contains(subnet.id)) continue;
     json::object request = {{"FileSystemId", id}, {"SubnetId", subnet.id}};
     if (!access_point.empty()) request["AccessPointId"] = access_point;
+    if (!security_groups.empty()) request["SecurityGroups"] = security_groups;
     const auto made = calls.Call("CreateMountTarget", request);
     if (!made.ok()) return made.status();
   }

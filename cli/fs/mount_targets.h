@@ -1,17 +1,27 @@
 // Mount targets of one file system, made for a user who wants to mount it now.
 #pragma once
 
+#include <CLI/CLI.hpp>
 #include <string>
+#include <vector>
 
 #include "cli/connection/efs_calls.h"
 
 namespace openefs::cli {
 
+// Adds `--security-group`.
+CLI::Option* AddSecurityGroupOption(CLI::App& command, std::vector<std::string>* groups);
+// The ids of groups that are given by id or name. An error if one does not exist.
+absl::StatusOr<boost::json::array> FindSecurityGroups(EfsCalls& calls,
+                                                      const std::vector<std::string>& groups);
+
 // One in each zone, and waits until front-ends serve them. Those that are there
 // stay. `access_point`: the one that they lead to; empty: the whole file system. Returns them as
 // the API describes them. If only some are served, it warns of the others on standard error.
+// All of them get `security_groups`, unless that is empty.
 absl::StatusOr<boost::json::array> MakeMountTargets(EfsCalls& calls, const std::string& id,
-                                                    const std::string& access_point = "");
+                                                    const std::string& access_point = "",
+                                                    const boost::json::array& security_groups = {});
 
 boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
 

@@ -2,12 +2,15 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
 #include "cli/input/not_empty.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "cli/replication/sync_progress.h"
 #include "common/return_if_error.h"
+#include "control/replication/configuration.h"
 
 namespace openefs::cli {
 namespace {
@@ -52,6 +55,12 @@ absl::Status RunReplicationCreate(EfsCalls& calls, const ReplicationCreateOption
     const boost::json::value& made = replication->at("Destinations").at(0);
     SafePrintf("%s replicates to %s in %s (%s)\n", *id, TextOf(made, "FileSystemId"),
                TextOf(made, "Region"), SyncProgressText(made));
+    if (!options.to.empty()) {
+      const auto created_s = replication->at("CreationTime").to_number<int64_t>();
+      PrintDeletionNotice("The destination's old files, in .snapshot/before-replication-*,",
+                          absl::FromUnixSeconds(created_s), control::kFailbackWindowMs / 60'000);
+    }
+    if (!options.no_wait) PrintInheritedAccessNotice(calls, TextOf(made, "FileSystemId"));
   }
   return absl::OkStatus();
 }

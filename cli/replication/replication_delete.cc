@@ -5,10 +5,13 @@
 #include <memory>
 #include <thread>
 
+#include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
 #include "cli/input/command.h"
+#include "cli/output/notice.h"
 #include "cli/output/safe_printf.h"
 #include "common/return_if_error.h"
+#include "control/replication/configuration.h"
 
 namespace openefs::cli {
 namespace {
@@ -51,7 +54,15 @@ absl::Status RunReplicationDelete(EfsCalls& calls, const ReplicationDeleteOption
     outcome =
         "is writable; " + (lag.empty() ? "no sync had finished" : "it was " + lag + " s behind");
   }
-  if (!options.json) SafePrintf("replication deleted; %s %s\n", destination_id, outcome);
+  if (options.json) return absl::OkStatus();
+  SafePrintf("replication deleted; %s %s\n", destination_id, outcome);
+  if (const auto* synced_s = destination.as_object().if_contains("LastReplicatedTimestamp")) {
+    const absl::Time expiry = absl::FromUnixSeconds(synced_s->to_number<int64_t>()) +
+                              absl::Milliseconds(control::kFailbackWindowMs);
+    PrintNotice("The snapshots for an incremental failback will be deleted at about " +
+                UtcMinuteText(expiry) + ".");
+  }
+  PrintInheritedAccessNotice(calls, destination_id);
   return absl::OkStatus();
 }
 

@@ -53,10 +53,15 @@ Decision DecideByAllows(const Opinion& identity, const Opinion& file_system, boo
 }  // namespace
 
 Decision Decide(const Request& request, const Policy& identity, const Policy& file_system) {
+  return Decide(request, identity, request, file_system);
+}
+
+Decision Decide(const Request& request, const Policy& identity, const Request& at_source,
+                const Policy& file_system) {
   const std::string_view account = AccountOf(request.principal);
   const bool same_account =
-      !account.empty() && (request.resource == "*" || AccountOf(request.resource) == account);
-  const Opinion theirs = Ask(file_system, request);
+      !account.empty() && (at_source.resource == "*" || AccountOf(at_source.resource) == account);
+  const Opinion theirs = Ask(file_system, at_source);
   const Opinion own = request.principal.empty() ? Opinion{} : Ask(identity, request);
   if (theirs.denies != nullptr) {
     return {false, "denied by " + theirs.denies->name + kOfFileSystem, true};

@@ -1,5 +1,7 @@
 #include "common/policy/mount_rights.h"
 
+#include <utility>
+
 #include "common/policy/actions.h"
 
 namespace openefs::policy {
@@ -32,11 +34,18 @@ class Reasons {
 }  // namespace
 
 MountRights DecideMount(Request mount, const Policy& identity, const Policy& file_system) {
+  Request at_source = mount;
+  return DecideMount(std::move(mount), identity, std::move(at_source), file_system);
+}
+
+MountRights DecideMount(Request mount, const Policy& identity, Request at_source,
+                        const Policy& file_system) {
   MountRights rights;
   Reasons reasons;
   const auto decide = [&](const char* action, const char* name) {
     mount.action = action;
-    const Decision decision = Decide(mount, identity, file_system);
+    at_source.action = action;
+    const Decision decision = Decide(mount, identity, at_source, file_system);
     reasons.Add(name, decision.reason);
     return decision.allowed;
   };

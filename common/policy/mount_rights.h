@@ -16,5 +16,8 @@ struct MountRights {
 
 // `mount` is everything about the connection but the action.
 MountRights DecideMount(Request mount, const Policy& identity, const Policy& file_system);
+// The same for a copy, under the policy of its source.
+MountRights DecideMount(Request mount, const Policy& identity, Request at_source,
+                        const Policy& file_system);
 
 }  // namespace openefs::policy

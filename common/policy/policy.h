@@ -70,4 +70,8 @@ struct Decision {
 // to another account than the resource has to be let in by the file system's.
 Decision Decide(const Request& request, const Policy& identity, const Policy& file_system);
 
+// The same where `file_system` belongs to another resource, which `at_source` describes.
+Decision Decide(const Request& request, const Policy& identity, const Request& at_source,
+                const Policy& file_system);
+
 }  // namespace openefs::policy

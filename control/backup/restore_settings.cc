@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "common/assign_or_return.h"
 #include "common/sigv4.h"
 #include "control/groups/group_choice.h"
+#include "control/resources/access_rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -23,15 +26,22 @@ std::string RestoredAccessPointId(const pb::BackupJob& job, const std::string& o
 // Their paths exist only if the files return to the root.
 bool RestoresAccessPoints(const pb::BackupJob& job) { return job.restore().directory().empty(); }
 
-std::string RestoredPolicy(const pb::BackupManifest& manifest, const pb::BackupJob& job,
-                           const std::string& region) {
-  const pb::RecoveryPoint& point = job.restore().point();
-  std::map<std::string, std::string> renamed = {
-      {point.source().id(), job.file_system()},
-      {":elasticfilesystem:" + point.source_region() + ":", ":elasticfilesystem:" + region + ":"}};
+std::map<std::string, std::string> RestoredAccessPointIds(const pb::BackupManifest& manifest,
+                                                          const pb::BackupJob& job) {
+  std::map<std::string, std::string> renamed;
   for (const pb::EfsAccessPoint& access_point : manifest.access_points()) {
     renamed[access_point.id()] = RestoredAccessPointId(job, access_point.id());
   }
+  return renamed;
+}
+
+std::string RestoredPolicy(const pb::BackupManifest& manifest, const pb::BackupJob& job,
+                           const std::string& region) {
+  const pb::RecoveryPoint& point = job.restore().point();
+  auto renamed = RestoredAccessPointIds(manifest, job);
+  renamed[point.source().id()] = job.file_system();
+  renamed[":elasticfilesystem:" + point.source_region() + ":"] =
+      ":elasticfilesystem:" + region + ":";
   return absl::StrReplaceAll(manifest.file_system().policy(), renamed);
 }
 
@@ -88,6 +98,37 @@ void RestoreFileSystemSettings(const pb::BackupManifest& manifest, const pb::Bac
   if (file_system.shards() != 0 && throughput.mode() == pb::Throughput::ELASTIC) {
     throughput.set_mode(pb::Throughput::BURSTING);  // Max I/O has no elastic mode
   }
+}
+
+absl::Status RecordAccessRules(metadata::RecordStore& records, pb::BackupManifest& manifest) {
+  pb::InheritedAccess access;
+  access.set_source(manifest.file_system().id());
+  OPENEFS_ASSIGN_OR_RETURN(*access.mutable_rules(),
+                           ReadAccessRules(records, manifest.file_system()));
+  *manifest.mutable_file_system()->mutable_inherited_access() = std::move(access);
+  return absl::OkStatus();
+}
+
+absl::Status RestoreAccessRules(metadata::RecordStore& records, Draft& draft,
+                                const pb::BackupManifest& manifest, const pb::BackupJob& job,
+                                pb::EfsFileSystem& file_system) {
+  const pb::EfsFileSystem& saved = manifest.file_system();
+  auto source = draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(saved.account(), saved.id()));
+  if (source && source->state() == pb::EFS_DELETING) source.reset();
+  pb::AccessRules rules = saved.inherited_access().rules();
+  if (saved.inherited_access().source() != saved.id()) {
+    // Release 7d5d84a7 saved only the policy. Without the source, nobody is known to be admitted.
+    rules = PolicyRulesOf(saved, job.restore().point().source_region());
+    rules.set_any_client(source.has_value());
+  }
+  if (source) {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::AccessRules present, ReadAccessRules(records, *source));
+    rules = IntersectAccessRules(rules, present);
+  }
+  const auto renamed = RestoredAccessPointIds(manifest, job);
+  for (auto& each : *rules.mutable_policies()) absl::StrReplaceAll(renamed, each.mutable_text());
+  InheritAccessRules(draft, saved.id(), std::move(rules), file_system);
+  return absl::OkStatus();
 }
 
 }  // namespace openefs::control

@@ -17,4 +17,12 @@ bool RestoreNextAccessPoints(Draft& draft, const pb::BackupManifest& manifest, p
 void RestoreFileSystemSettings(const pb::BackupManifest& manifest, const pb::BackupJob& job,
                                const std::string& region, pb::EfsFileSystem& file_system);
 
+// Notes in a new manifest whom its file system admits.
+absl::Status RecordAccessRules(metadata::RecordStore& records, pb::BackupManifest& manifest);
+
+// The copy admits whom its source admitted at the backup and, if this cluster has it, admits now.
+absl::Status RestoreAccessRules(metadata::RecordStore& records, Draft& draft,
+                                const pb::BackupManifest& manifest, const pb::BackupJob& job,
+                                pb::EfsFileSystem& file_system);
+
 }  // namespace openefs::control

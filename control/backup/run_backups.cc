@@ -15,6 +15,7 @@
 #include "control/backup/queue_runner.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/restore_settings.h"
 #include "control/backup_engine/stores.h"
 #include "control/metering/meters.h"
 #include "control/records/typed_records.h"
@@ -125,6 +126,7 @@ absl::Status CompleteBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& fi
   manifest.set_catalog_record(point.SerializeAsString());
   *manifest.mutable_file_system() = file_system;
   manifest.mutable_file_system()->clear_data_keys();
+  OPENEFS_RETURN_IF_ERROR(RecordAccessRules(job.records(), manifest));
   OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsAccessPoint>(
       job.records(), efs_keys::AccessPointsOf(file_system.id()),
       [&](const pb::EfsAccessPoint& found) { *manifest.add_access_points() = found; }));

@@ -50,6 +50,8 @@ absl::Status ConfigureRestoredFileSystem(ActiveBackupJob& job, const Repository&
     if (!file_system.ok()) return file_system.status();
     if (!RestoreNextAccessPoints(draft, *manifest, record, *file_system)) {
       RestoreFileSystemSettings(*manifest, record, ToValidUtf8(network->region), *file_system);
+      OPENEFS_RETURN_IF_ERROR(
+          RestoreAccessRules(job.records(), draft, *manifest, record, *file_system));
       if (file_system->automatic_backups())
         EnsureAutomaticBackupPlan(draft, record.account(), job.NowMs());
       file_system->set_restoring(false);

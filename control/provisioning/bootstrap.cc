@@ -10,10 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/random.h"
+#include "common/shards.h"
 #include "control/placement/placement_plan.h"
 #include "control/provisioning/adopt_file_systems.h"
 #include "control/provisioning/namespaces.h"
 #include "control/records/system_client.h"
+#include "control/records/typed_records.h"
+#include "metadata/client/admission.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
@@ -54,6 +58,25 @@ absl::Status Define(metadata::MetadataClient& client,
   return ExecuteAll(signal, client, kSystemGroup, std::move(operations));
 }
 
+// A user may create file systems before the cluster is formatted. None of them becomes the first.
+absl::Status LeaveOutUsersFileSystems(metadata::RecordStore& records, pb::ClusterState& state) {
+  const auto known = ListTyped<pb::EfsFileSystem>(records, efs_keys::AllFileSystems());
+  // Feature version 1 has no records, and a damaged record must not keep `openefs dev` down.
+  if (absl::IsFailedPrecondition(known.status()) || absl::IsDataLoss(known.status()))
+    return absl::OkStatus();
+  if (!known.ok()) return known.status();
+  std::set<std::string> of_users;
+  for (const pb::EfsFileSystem& each : *known) {
+    if (metadata::IsCreatedByUser(each)) of_users.insert(each.id());
+  }
+  const auto is_of_user = [&](const pb::FileSystem& each) {
+    return of_users.contains(each.name()) || WholeFileSystem(each.fs_id()) != each.fs_id();
+  };
+  auto& all = *state.mutable_file_systems();
+  all.erase(std::remove_if(all.begin(), all.end(), is_of_user), all.end());
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status FormatCluster(metadata::MetadataClient& client, const std::string& cluster_id) {
@@ -90,6 +113,8 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
   absl::StatusOr<pb::ClusterState> state =
       WaitForDataNodes(client, options.data_nodes, deadline_ms);
   if (!state.ok()) return state.status();
+  metadata::RecordStore records(&client);
+  OPENEFS_RETURN_IF_ERROR(LeaveOutUsersFileSystems(records, *state));
   if (state->file_systems().empty()) {
     return BeginFileSystems(client, *state, options.keys, *SystemClock::Get(),
                             *SystemRandom::Get());
@@ -104,7 +129,6 @@ absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
   absl::StatusOr<pb::FileSystem> first = Namespaces(&client).Make(oldest->name());
   // Of a store with more than one it may not be known which of them were made by the API.
   if (!first.ok() || state->file_systems_size() > 1) return first;
-  metadata::RecordStore records(&client);
   const absl::Status adopted = AdoptFileSystems(records, {*first});
   // A store of an earlier build has no records before `openefs cluster upgrade`.
   if (!adopted.ok() && !absl::IsFailedPrecondition(adopted)) return adopted;

@@ -18,9 +18,6 @@
 namespace openefs::control {
 namespace {
 
-// A file system is made once, however often somebody tries: the API answers with the first one.
-constexpr char kCreationToken[] = "first-file-system";
-
 // By the API's own action: it has an entry there, and a data key, as every other one.
 absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
   const auto& actions = EfsActions();
@@ -28,7 +25,7 @@ absl::StatusOr<std::string> CreateFirst(const ApiServices& services) {
     return std::string("CreateFileSystem") == action.name;
   });
   ApiRequest request{services, {efs_keys::kUsualAccount, "admin", ""}, {}, {}, {}};
-  request.body["CreationToken"] = kCreationToken;
+  request.body["CreationToken"] = efs_keys::kFirstFileSystemToken;  // so it is made only once
   request.body["Encrypted"] = services.root_key != nullptr;
   const ApiResult result = create->run(request);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {
@@ -101,9 +98,7 @@ absl::StatusOr<pb::FileSystem> BeginFileSystems(metadata::MetadataClient& client
       {records, network, limits, clock, random, client, nullptr, keys.root_key, keys.outside_kms});
   if (!id.ok()) return id.status();
   const absl::Status noted = Decide(records, [&](Draft& draft) {
-    if (draft.FindText(efs_keys::FirstFileSystem()).empty()) {
-      draft.PutText(efs_keys::FirstFileSystem(), *id);
-    }
+    draft.PutText(efs_keys::FirstFileSystem(), *id);
     draft.Remove(efs_keys::AwaitedHosts());
     return true;
   });

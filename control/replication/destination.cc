@@ -12,6 +12,7 @@
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
 #include "control/replication/peer_messages.h"
+#include "control/replication/replica_access.h"
 #include "control/transfer/restore.h"
 #include "control/transfer/transfer.h"
 #include "proto/efs_keys.h"
@@ -109,6 +110,7 @@ class DestinationStep {
     if (!own.ok()) return own.status();
     pb::PeerRequest request;
     pb::PeerRequest::BeginSync& begin = *request.mutable_begin_sync();
+    begin.set_wants_access_rules(true);
     begin.set_sequence(state().sequence() + 1);
     for (auto it = own->rbegin(); it != own->rend() && begin.bases_size() < kMaxSyncBases; ++it) {
       if (state().needs_full_sync() || it->origin() != pb::EfsSnapshot::REPLICATION ||
@@ -140,7 +142,8 @@ class DestinationStep {
     if (!base.ok()) return base.status();
     const auto transfer = NewTransferNumber();
     if (!transfer.ok()) return transfer.status();
-    return Update([&](Draft&) {
+    return Update([&](Draft& draft) {
+      InheritOfferedAccess(draft, replication_, *offer);
       mutable_state().set_sequence(state().sequence() + 1);
       mutable_state().set_transfer(*transfer);
       auto& sync = *mutable_state().mutable_sync();

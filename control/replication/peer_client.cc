@@ -31,6 +31,7 @@ absl::Status PeerRefusal(const std::string& region, const HttpResponse& response
       absl::StrCat("Peer ", region, " answers with HTTP status ", response.status, ": ",
                    ToValidUtf8(TextIn(body, "Message"), kMaxPeerTextBytes));
   if (TextIn(body, "ErrorCode") == "SnapshotNotFound") return absl::NotFoundError(message);
+  if (TextIn(body, "ErrorCode") == "ConflictException") return absl::AlreadyExistsError(message);
   return response.status / 100 == 4 ? absl::FailedPreconditionError(message)
                                     : absl::UnavailableError(message);
 }

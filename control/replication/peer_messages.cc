@@ -4,6 +4,7 @@
 
 #include "common/shards.h"
 #include "control/replication/configuration.h"
+#include "control/resources/access_rules.h"
 
 namespace openefs::control {
 namespace {
@@ -17,8 +18,9 @@ absl::Status MalformedByPeer(const std::string& what) {
   return absl::InvalidArgumentError("The peer sent a malformed " + what + ".");
 }
 
-bool ParseSmall(const std::string& bytes, google::protobuf::Message* message) {
-  if (bytes.size() > kMaxSmallMessageBytes || !message->ParseFromString(bytes)) return false;
+bool ParseSmall(const std::string& bytes, google::protobuf::Message* message,
+                size_t max_bytes = kMaxSmallMessageBytes) {
+  if (bytes.size() > max_bytes || !message->ParseFromString(bytes)) return false;
   message->DiscardUnknownFields();
   return true;
 }
@@ -74,8 +76,9 @@ absl::StatusOr<pb::PreparedReplica> ParsePreparedReplica(const std::string& byte
 
 absl::StatusOr<pb::SyncOffer> ParseSyncOffer(const std::string& bytes) {
   pb::SyncOffer offer;
-  if (!ParseSmall(bytes, &offer) || !IsSnapshotId(offer.snapshot().id()) ||
-      offer.snapshot().created_ms() > kYear3000Ms || offer.age_ms() > kFailbackWindowMs) {
+  if (!ParseSmall(bytes, &offer, kMaxSmallMessageBytes + kMaxAccessRulesBytes) ||
+      !IsSnapshotId(offer.snapshot().id()) || offer.snapshot().created_ms() > kYear3000Ms ||
+      offer.age_ms() > kFailbackWindowMs) {
     return MalformedByPeer("offer");
   }
   return offer;

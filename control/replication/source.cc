@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/sigv4.h"
 #include "common/text.h"
 #include "control/metering/meters.h"
@@ -11,6 +12,7 @@
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
 #include "control/replication/peer_messages.h"
+#include "control/replication/replica_access.h"
 #include "control/transfer/read_changes.h"
 #include "proto/efs_keys.h"
 
@@ -44,6 +46,10 @@ class SyncSource {
         ReleaseSnapshotsBefore(catalog_, replication_, current().to(), current().from()));
     pb::SyncOffer offer = current().offer();
     offer.set_age_ms(ElapsedSinceMs(offer.snapshot().created_ms(), *now_ms));
+    if (request.wants_access_rules()) {
+      OPENEFS_ASSIGN_OR_RETURN(*offer.mutable_access_rules(),
+                               AccessRulesToOffer(records_, replication_, owner_));
+    }
     return offer.SerializeAsString();
   }
 

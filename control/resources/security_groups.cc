@@ -21,9 +21,6 @@ pb::EfsSecurityGroup DefaultGroup(const std::string& account) {
 
 }  // namespace
 
-// The 12 digits of an account are hex digits too, so that two who look at once create the same.
-std::string DefaultSecurityGroupId(const std::string& account) { return "sg-00000" + account; }
-
 std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std::string& account,
                                                       const std::string& id) {
   const std::string key = efs_keys::SecurityGroup(account, id);

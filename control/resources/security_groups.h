@@ -5,6 +5,7 @@
 #include <string>
 
 #include "control/records/draft.h"
+#include "metadata/client/admission.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control {
@@ -13,7 +14,7 @@ inline constexpr char kDefaultSecurityGroup[] = "default";  // its name
 
 // Of a mount target that names none. Every account has one: it is created when it is first looked
 // for, and lets everybody in.
-std::string DefaultSecurityGroupId(const std::string& account);
+using metadata::DefaultSecurityGroupId;
 
 std::optional<pb::EfsSecurityGroup> FindSecurityGroup(Draft& records, const std::string& account,
                                                       const std::string& id);

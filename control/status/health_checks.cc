@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/provisioning/host_access.h"
 #include "control/status/front_end_list.h"
 #include "control/status/name_clashes.h"
 #include "control/status/phrases.h"
@@ -46,6 +47,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckRepairs();
   AdviseOnStorage();
   CheckBackups();
+  CheckFirstFileSystem();
   return std::move(findings_);
 }
 
@@ -118,6 +120,13 @@ void HealthChecks::CheckFrontEnds() {
                              : "Its clients wait, because no other zone can take its addresses."),
             {"systemctl restart openefs-frontend", "on a host in " + zone});
   }
+}
+
+void HealthChecks::CheckFirstFileSystem() {
+  if (seen_.open_file_system.empty()) return;
+  Advise(absl::StrCat("The first file system, ", seen_.open_file_system,
+                      ", is open to any root that can reach a host's own address."),
+         {kCloseFirstFileSystemCommand, "its mount targets keep working"});
 }
 
 void HealthChecks::CheckAdministration() {

@@ -39,6 +39,7 @@ class HealthChecks {
   void CheckHost(const ClusterHost& host);
   void CheckFrontEnds();
   void CheckAdministration();
+  void CheckFirstFileSystem();
 
   void Add(Health health, DataSafety data, std::string text, Remedy remedy = {});
   void Degrade(std::string text, Remedy remedy = {});

@@ -35,6 +35,7 @@ struct Observation {
   pb::FrontEndsResult front_ends;
   std::set<std::string> unused_zones;      // their One Zone pools are known to have no file system
   std::vector<std::string> late_replicas;  // the ids of their sources
+  std::string open_file_system;            // the first, if it admits any root
   RootKeyState root_key;
   BackupHealth backups;
   uint64_t held_blobs = 0;     // whose deletion waits for approval

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <set>
 
+#include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "control/membership/restart_halt.h"
 #include "control/placement/fragment_places.h"
 #include "control/provisioning/first_file_system.h"
+#include "control/provisioning/host_access.h"
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
 #include "control/repair/deletion_guard.h"
@@ -105,6 +107,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto awaited = AwaitedHosts(records);
   if (!awaited.ok()) return awaited.status();
   if (*awaited > 0) seen.missing_hosts = MissingHosts(seen.state.map(), *awaited);
+  OPENEFS_ASSIGN_OR_RETURN(seen.open_file_system, FindOpenFirstFileSystem(records));
   OPENEFS_RETURN_IF_ERROR(FindLateReplicas(records, seen));
   return FindUnusedZones(records, seen);
 }

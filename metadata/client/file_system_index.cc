@@ -1,7 +1,9 @@
 #include "metadata/client/file_system_index.h"
 
 #include "absl/hash/hash.h"
+#include "metadata/client/admission.h"
 #include "proto/efs.pb.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::metadata {
 
@@ -22,9 +24,12 @@ bool FileSystemIndex::Take(const Record& record) {
     }
     names_.insert(fs.id());
     if (fs.fs_id() != 0) keys_[fs.fs_id()] = record.key;
+    if (fs.creation_token() == efs_keys::kFirstFileSystemToken && !IsCreatedByUser(fs))
+      first_key_ = record.key;
   }
-  size_t matters = absl::HashOf(fs.fs_id(), fs.state() == pb::EFS_DELETING, fs.policy(),
-                                fs.data_keys_size(), fs.throughput().SerializeAsString());
+  size_t matters =
+      absl::HashOf(fs.fs_id(), fs.state() == pb::EFS_DELETING, fs.policy(), fs.data_keys_size(),
+                   fs.throughput().SerializeAsString(), fs.inherited_access().SerializeAsString());
   for (const pb::EfsTag& tag : fs.tags()) matters += absl::HashOf(tag.key(), tag.value());
   for (const auto& [id, rates] : fs.access_point_rates()) {  // in any order
     matters += absl::HashOf(id, rates.guaranteed(), rates.highest());
@@ -42,6 +47,11 @@ std::string FileSystemIndex::KeyOf(FileSystemId file_system) const {
   MutexLock lock(mu_);
   const auto found = keys_.find(file_system);
   return found == keys_.end() ? "" : found->second;
+}
+
+std::string FileSystemIndex::KeyOfFirst() const {
+  MutexLock lock(mu_);
+  return first_key_;
 }
 
 bool FileSystemIndex::HasUnreadable() const {

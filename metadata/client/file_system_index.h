@@ -21,6 +21,8 @@ class FileSystemIndex {
 
   // Empty: there is none.
   std::string KeyOf(FileSystemId file_system) const;
+  // The same for the file system that the cluster created for itself.
+  std::string KeyOfFirst() const;
   // Whether the API has made a file system of this name, which the engine may have before its
   // record says so.
   bool HasName(const std::string& name) const;
@@ -30,6 +32,7 @@ class FileSystemIndex {
  private:
   absl::flat_hash_map<std::string, size_t> known_;  // by key: a hash of what matters
   mutable Mutex mu_;
+  std::string first_key_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<FileSystemId, std::string> keys_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<std::string> names_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<std::string> unreadable_ ABSL_GUARDED_BY(mu_);  // keys of records

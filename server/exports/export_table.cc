@@ -12,11 +12,13 @@
 #include "common/address_pool.h"
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
+#include "metadata/client/admission.h"
 #include "metadata/client/data_key.h"
 #include "metadata/client/effective_throughput.h"
 #include "metadata/client/find_record.h"
 #include "metadata/client/legacy_paths.h"
 #include "server/exports/access_point.h"
+#include "server/exports/inherited_rights.h"
 #include "server/exports/security_group.h"
 #include "server/nfs4/services.h"
 
@@ -87,7 +89,7 @@ void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   oldest_name_ = oldest.name();
   if (std::exchange(oldest_, oldest.fs_id()) == oldest.fs_id() && oldest_since_ms_) return;
   oldest_since_ms_ = oldest_since_ms_ ? services_->clock().MonotonicMs() : 0;
-  records_.Refresh();  // FindOldest waits for it
+  records_.Refresh();  // FindFirst waits for it
   ++version_;
 }
 
@@ -143,7 +145,7 @@ boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> ce
   if (!access_point.empty()) TakeAccessPoint(access_point, arrival);
   if (arrival->access_point.empty() || !arrival->refused.empty()) co_return true;
   // Nothing is made for somebody who may not mount.
-  if (!RightsOf(*arrival, to->file_system).mount) co_return true;
+  if (!RightsOf(*arrival, to->file_system, to->mount_target).mount) co_return true;
   const absl::Status entered = co_await EnterAccessPoint(*services_, to->file_system, arrival);
   // For as long as the connection lasts: without its directory it must not get another one.
   if (absl::IsPermissionDenied(entered)) arrival->refused = std::string(entered.message());
@@ -177,7 +179,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   const bool leads_there = access_point.empty() || access_point == arrival.access_point;
   if (!leads_there && arrival.refused.empty()) return nullptr;
   policy::MountRights rights = arrival.refused.empty()
-                                   ? RightsOf(arrival, to->file_system)
+                                   ? RightsOf(arrival, to->file_system, to->mount_target)
                                    : policy::MountRights{.reason = arrival.refused};
   // Policies let the client mount now, and did not when it came: it has to come again, for the
   // access point's directory is looked for then.
@@ -246,7 +248,8 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   {
     MutexLock lock(mu_);
     const auto found = legacy_paths_.find(file_system);
-    if (found == legacy_paths_.end()) return nullptr;
+    // An oldest file system that is not the parent was created by a user.
+    if (found == legacy_paths_.end() || file_system == oldest_) return nullptr;
     name = found->second;
   }
   // It has no record, and so no policy, until it is adopted after `openefs cluster upgrade`.
@@ -264,7 +267,7 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   SetTraffic(fs, exported.get());
   GrantRights(IsShutOut(arrival, name) ? policy::MountRights{.reason = "no mount target of " +
                                                                        name + " admits the client"}
-                                       : RightsOf(arrival, fs),
+                                       : RightsOf(arrival, fs, {}),
               exported.get());
   exported->is_legacy_path = true;
   return exported;
@@ -314,7 +317,14 @@ void ExportTable::SetTraffic(const pb::EfsFileSystem& file_system, Export* expor
 
 // Addresses that are configured count as mount targets: to a client they are the same.
 policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
-                                          const pb::EfsFileSystem& file_system) const {
+                                          const pb::EfsFileSystem& file_system,
+                                          const pb::EfsMountTarget& target) const {
+  if (target.id().empty()) {
+    pb::EfsSettings settings;
+    if (!settings.ParseFromString(records_.Find(efs_keys::Settings()).value) ||
+        settings.first_file_system_closed())
+      return {.reason = "the first file system is closed at the hosts' own addresses"};
+  }
   policy::Policy identity;
   if (!arrival.access_key.empty()) {
     const auto key =
@@ -340,8 +350,9 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
   if (!arrival.access_point.empty()) {
     mount.access_point = policy::AccessPointArn(region, account, arrival.access_point);
   }
-  return policy::DecideMount(std::move(mount), identity,
-                             file_system_policies_.Get(file_system.policy()));
+  return LimitToInheritedRights(
+      policy::DecideMount(mount, identity, file_system_policies_.Get(file_system.policy())),
+      file_system, target, mount, identity, file_system_policies_);
 }
 
 std::optional<ExportTable::Destination> ExportTable::DestinationOf(
@@ -350,7 +361,7 @@ std::optional<ExportTable::Destination> ExportTable::DestinationOf(
   if (target.revision != 0) return FindMountTarget(target.value);
   const bool is_configured =
       configured_.contains(address) || (all_configured_ && !IsForMountTargets(address));
-  return is_configured ? FindOldest() : std::nullopt;
+  return is_configured ? FindFirst() : std::nullopt;
 }
 
 // Also those that are none, yet or any more: whoever mounts one means its file system, no other.
@@ -374,7 +385,7 @@ std::optional<ExportTable::Destination> ExportTable::FindMountTarget(const std::
   return Destination{*fs, *target};
 }
 
-std::optional<ExportTable::Destination> ExportTable::FindOldest() const {
+std::optional<ExportTable::Destination> ExportTable::FindFirst() const {
   FileSystemId oldest = 0;
   std::string name;
   bool has_all_records = false;
@@ -389,7 +400,13 @@ std::optional<ExportTable::Destination> ExportTable::FindOldest() const {
   // it says which file system it is of, and how that is encrypted. Served without its record, it
   // would be written in clear.
   const auto fs = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(oldest));
-  if (!fs && (!has_all_records || file_systems_.HasName(name))) return std::nullopt;
+  // A user may have created a file system before the cluster created its first.
+  if (fs ? metadata::IsCreatedByUser(*fs) : file_systems_.HasName(name)) {
+    const auto first = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOfFirst());
+    if (!first || first->fs_id() == 0) return std::nullopt;
+    return Destination{*first, {}};
+  }
+  if (!fs && !has_all_records) return std::nullopt;
   Destination to{fs.value_or(pb::EfsFileSystem()), {}};
   to.file_system.set_fs_id(oldest);
   return to;

@@ -1,5 +1,5 @@
 // What each address exports: a mount target its file system, an address that the front-end is
-// configured with, and that is no mount target, the cluster's oldest one. And to whom, as what:
+// configured with, and that is no mount target, the cluster's first one. And to whom, as what:
 // access points, policies and security groups.
 #pragma once
 
@@ -77,11 +77,12 @@ class ExportTable final : public ExportSource {
   std::optional<Destination> DestinationOf(const std::string& address) const;
   bool IsForMountTargets(const std::string& address) const;
   std::optional<Destination> FindMountTarget(const std::string& key) const;
-  std::optional<Destination> FindOldest() const ABSL_LOCKS_EXCLUDED(mu_);
+  std::optional<Destination> FindFirst() const ABSL_LOCKS_EXCLUDED(mu_);
   boost::asio::awaitable<void> AwaitDataKey(const pb::EfsFileSystem& file_system) const;
   void SetDataKey(const pb::EfsFileSystem& file_system, Export* exported) const;
   void SetTraffic(const pb::EfsFileSystem& file_system, Export* exported) const;
-  policy::MountRights RightsOf(const Arrival& arrival, const pb::EfsFileSystem& file_system) const;
+  policy::MountRights RightsOf(const Arrival& arrival, const pb::EfsFileSystem& file_system,
+                               const pb::EfsMountTarget& target) const;
   absl::Status Admits(const pb::EfsMountTarget& target, const Arrival& arrival) const;
   bool IsShutOut(const Arrival& arrival, const std::string& file_system) const
       ABSL_LOCKS_EXCLUDED(mu_);

@@ -4,16 +4,10 @@
 #include <optional>
 
 #include "common/ip_range.h"
+#include "metadata/client/admission.h"
 
 namespace openefs::nfs4 {
 namespace {
-
-constexpr int kNfsPort = 2049;
-
-bool Covers(const pb::EfsSecurityGroup::Rule& rule, int port) {
-  if (rule.protocol() == "-1") return true;
-  return rule.protocol() == "tcp" && rule.from_port() <= port && port <= rule.to_port();
-}
 
 bool Names(const google::protobuf::RepeatedPtrField<std::string>& cidrs,
            const std::string& client) {
@@ -26,10 +20,10 @@ bool Names(const google::protobuf::RepeatedPtrField<std::string>& cidrs,
 }  // namespace
 
 bool LetsIn(const pb::EfsSecurityGroup& group, uint16_t port, const std::string& client) {
-  return std::any_of(
-      group.ingress().begin(), group.ingress().end(), [&](const pb::EfsSecurityGroup::Rule& rule) {
-        return (Covers(rule, port) || Covers(rule, kNfsPort)) && Names(rule.cidrs(), client);
-      });
+  return std::any_of(group.ingress().begin(), group.ingress().end(),
+                     [&](const pb::EfsSecurityGroup::Rule& rule) {
+                       return metadata::CoversNfs(rule, port) && Names(rule.cidrs(), client);
+                     });
 }
 
 absl::Status CheckSecurityGroups(
@@ -41,8 +35,7 @@ absl::Status CheckSecurityGroups(
     const pb::EfsSecurityGroup group = find(id).value_or(pb::EfsSecurityGroup());
     if (LetsIn(group, port, client)) return absl::OkStatus();
     for (const pb::EfsSecurityGroup::Rule& rule : group.ingress()) {
-      if (rule.referenced_group().empty() || !(Covers(rule, port) || Covers(rule, kNfsPort)))
-        continue;
+      if (rule.referenced_group().empty() || !metadata::CoversNfs(rule, port)) continue;
       const auto source = find(rule.referenced_group()).value_or(pb::EfsSecurityGroup());
       if (Names(source.members(), client)) return absl::OkStatus();
       if (!source.members().empty()) continue;

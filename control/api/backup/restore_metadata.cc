@@ -83,8 +83,10 @@ std::string RestoreMetadata::FileSystemFor(const Call& call, const pb::RecoveryP
 
 void RestoreMetadata::AddEncryption(const Call& call, const pb::EfsFileSystem& source,
                                     boost::json::object& request) const {
-  const bool was_requested = !source.master_key().empty() && !source.encrypted_by_default();
-  if (Get("Encrypted").empty() && Get("KmsKeyId").empty() && !was_requested) return;
+  // A cluster without a root key does not encrypt by default.
+  const bool must_request = !source.master_key().empty() &&
+                            (!source.encrypted_by_default() || call.services.root_key == nullptr);
+  if (Get("Encrypted").empty() && Get("KmsKeyId").empty() && !must_request) return;
   const bool encrypted = Get("Encrypted").empty() || IsTrue("Encrypted");
   request["Encrypted"] = encrypted;
   request["KmsKeyId"] = Get("KmsKeyId", encrypted ? UsableKeyOf(call, source) : "");

@@ -21,6 +21,7 @@ pb::PeerRequest PrepareRequest(const Call& call, const pb::EfsFileSystem& source
   prepare.mutable_from()->set_account(source.account());
   prepare.set_source(source.id());
   prepare.set_shards(source.shards());
+  prepare.set_encryption(RequiredEncryption(source));
   return request;
 }
 

@@ -1,6 +1,7 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/resources/access_rules.h"
 
 namespace openefs::control::efs {
 
@@ -10,6 +11,7 @@ ApiResult DeleteFileSystemPolicy(const Call& call) {
   if (!file_system) return FileSystemNotFound(id);
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
   file_system->clear_policy();
+  OverrideInheritedPolicies(*file_system);
   Store(call, *file_system);
   return Reply(200);
 }

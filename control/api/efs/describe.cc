@@ -12,6 +12,7 @@
 #include "control/metering/meters.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/network.h"
+#include "metadata/client/admission.h"
 
 namespace openefs::control::efs {
 namespace {
@@ -73,6 +74,18 @@ json::object DescribeRoot(const pb::EfsAccessPoint& access_point) {
   return root;
 }
 
+// Beyond EFS. Absent unless the source of a copy restricts it.
+void AddInheritedAccess(const pb::EfsFileSystem& file_system, json::object* description) {
+  const pb::AccessRules& rules = file_system.inherited_access().rules();
+  json::object inherited;
+  if (metadata::InheritsClients(file_system))
+    inherited["Clients"] = json::array(rules.clients().begin(), rules.clients().end());
+  if (metadata::InheritsPolicies(file_system)) inherited["Policy"] = true;
+  if (inherited.empty()) return;
+  inherited["SourceFileSystemId"] = file_system.inherited_access().source();
+  (*description)["InheritedAccess"] = std::move(inherited);
+}
+
 json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_system,
                                 const pb::UsageRecord* usage) {
   const std::string arn =
@@ -98,6 +111,7 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
     description[file_system.encrypted_by_default() ? "DefaultKmsKeyId" : "KmsKeyId"] =
         file_system.kms().empty() ? KeyArn(call.services.network, file_system.account(), key) : key;
   }
+  AddInheritedAccess(file_system, &description);
   AddTags(file_system.tags(), &description);
   return description;
 }

@@ -2,6 +2,7 @@
 #include "control/api/efs/check_policy.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/resources/access_rules.h"
 
 namespace openefs::control::efs {
 
@@ -12,6 +13,7 @@ ApiResult PutFileSystemPolicy(const Call& call) {
   if (auto error = CheckPolicy(call, *file_system)) return *error;
   if (file_system->state() != pb::EFS_AVAILABLE) return NotAvailable(*file_system);
   file_system->set_policy(call.input.Text("Policy"));
+  OverrideInheritedPolicies(*file_system);
   Store(call, *file_system);
   return Reply(200, {{"FileSystemId", file_system->id()}, {"Policy", file_system->policy()}});
 }

@@ -16,6 +16,7 @@
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
 #include "control/replication/peer_client.h"
+#include "control/replication/replica_access.h"
 #include "control/resources/metadata_error.h"
 #include "control/transfer/restore.h"
 #include "proto/efs_keys.h"
@@ -26,11 +27,27 @@ namespace {
 // Terraform gives up at the first ERROR, so a passing fault only shows in StatusMessage.
 constexpr uint64_t kErrorStatusAfterMs = 300'000;
 
-std::optional<ApiError> ClaimDestination(const Call& call, const Input& asked, uint32_t shards) {
+constexpr char kReplicaTokenPrefix[] = "replica-";
+
+pb::PeerRequest::Prepare::Encryption EncryptionLevelOf(const pb::EfsFileSystem& file_system) {
+  if (file_system.master_key().empty()) return pb::PeerRequest::Prepare::NONE;
+  return file_system.encrypted_by_default() ? pb::PeerRequest::Prepare::BY_DEFAULT
+                                            : pb::PeerRequest::Prepare::REQUESTED;
+}
+
+ApiError EncryptionConflict(const std::string& cause) {
+  return {409, "ConflictException", "The source is encrypted, but " + cause + ".", {}};
+}
+
+std::optional<ApiError> ClaimDestination(const Call& call, const Input& asked,
+                                         const pb::PeerRequest::Prepare& source) {
+  const uint32_t shards = source.shards();
   const std::string id = asked.Text("FileSystemId");
   auto file_system = FindFileSystem(call, id);
   if (!file_system) return FileSystemNotFound(id);
   if (auto error = CheckReplicable(call, *file_system)) return error;
+  if (EncryptionLevelOf(*file_system) < source.encryption())
+    return EncryptionConflict("the destination '" + id + "' was not created as encrypted");
   if (!file_system->overwrite_allowed()) {
     return InvalidReplication("Replication would overwrite '" + id +
                               "': disable its overwrite protection first.");
@@ -45,13 +62,18 @@ std::optional<ApiError> ClaimDestination(const Call& call, const Input& asked, u
     return ApiError{409, "ConflictException", "'" + id + "' is being restored.", {}};
   }
   file_system->set_replication_destination(true);
+  BeginInheritingAccess(*file_system);
   Store(call, *file_system);
   return std::nullopt;
 }
 
-std::optional<ApiError> CreateDestination(const Call& call, const Input& asked, uint32_t shards) {
+std::optional<ApiError> CreateDestination(const Call& call, const Input& asked,
+                                          const pb::PeerRequest::Prepare& source) {
+  if (source.encryption() != pb::PeerRequest::Prepare::NONE && call.services.root_key == nullptr)
+    return EncryptionConflict("the destination's cluster has no root key");
+  const uint32_t shards = source.shards();
   boost::json::object members = {
-      {"CreationToken", "replica-" + call.fresh_id},
+      {"CreationToken", kReplicaTokenPrefix + call.fresh_id},
       {"Encrypted", call.services.root_key != nullptr || !asked.Text("KmsKeyId").empty()},
       {"KmsKeyId", asked.Text("KmsKeyId")},
       {"AvailabilityZoneName", asked.Text("AvailabilityZoneName")},
@@ -64,6 +86,7 @@ std::optional<ApiError> CreateDestination(const Call& call, const Input& asked, 
   const Input input(&members);
   pb::EfsFileSystem file_system;
   file_system.set_replication_destination(true);
+  file_system.mutable_inherited_access()->set_source(source.source());
   return AddFileSystem({call.services, call.caller, input, call.records, call.fresh_id},
                        &file_system);
 }
@@ -112,7 +135,19 @@ ApiError InvalidReplication(std::string message) {
 }
 
 ApiError PeerError(const absl::Status& status, const std::string& advice) {
-  return BadRequest(ToValidUtf8(absl::StrCat(status.message(), advice)));
+  std::string message = ToValidUtf8(absl::StrCat(status.message(), advice));
+  if (absl::IsAlreadyExists(status)) return {409, "ConflictException", std::move(message), {}};
+  return BadRequest(std::move(message));
+}
+
+// A new replica always reports encryption. It can still fail back to an original that is encrypted
+// only by default.
+pb::PeerRequest::Prepare::Encryption RequiredEncryption(const pb::EfsFileSystem& source) {
+  const bool was_replica = source.creation_token().starts_with(kReplicaTokenPrefix);
+  const auto level = EncryptionLevelOf(source);
+  return was_replica && level == pb::PeerRequest::Prepare::REQUESTED
+             ? pb::PeerRequest::Prepare::BY_DEFAULT
+             : level;
 }
 
 std::optional<ApiError> CheckReplicable(const Call& call, const pb::EfsFileSystem& file_system) {
@@ -142,8 +177,8 @@ std::variant<pb::EfsReplication, ApiError> AddDestination(const Call& call, cons
                                                           const std::string& peer,
                                                           const pb::PeerRequest::Prepare& source) {
   const bool exists = asked.Has("FileSystemId");
-  if (auto error = exists ? ClaimDestination(call, asked, source.shards())
-                          : CreateDestination(call, asked, source.shards()))
+  if (auto error =
+          exists ? ClaimDestination(call, asked, source) : CreateDestination(call, asked, source))
     return *error;
   const auto now_ms = ClusterTimeMs(call.services.metadata);
   if (!now_ms.ok()) return ErrorOf(now_ms.status());

@@ -38,4 +38,7 @@ absl::Status TellPeer(const Call& call, const pb::EfsReplication& replication,
 boost::json::object DescribeReplication(const Call& call, const pb::EfsReplication& replication,
                                         uint64_t now_ms);
 
+// The weakest encryption that a destination of `source` may have.
+pb::PeerRequest::Prepare::Encryption RequiredEncryption(const pb::EfsFileSystem& source);
+
 }  // namespace openefs::control::efs

@@ -16,6 +16,7 @@ std::optional<ApiError> SetSecurityGroups(const Call& call, pb::EfsMountTarget* 
   const std::string& account = call.caller.account;
   const std::vector<std::string> named = call.input.Texts("SecurityGroups");
   std::set<std::string> groups(named.begin(), named.end());
+  mount_target->set_default_group_named(groups.contains(DefaultSecurityGroupId(account)));
   if (groups.empty()) groups.insert(DefaultSecurityGroupId(account));
   const uint32_t most = call.services.limits.security_groups;
   if (groups.size() > most) {

@@ -1,0 +1,198 @@
+#include "control/resources/access_rules.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "common/ip_range.h"
+#include "common/policy/context.h"
+#include "common/text.h"
+#include "control/records/typed_records.h"
+#include "control/resources/security_groups.h"
+#include "metadata/client/admission.h"
+#include "proto/efs_keys.h"
+#include "proto/snapshot_catalog.pb.h"
+
+namespace openefs::control {
+namespace {
+
+// As many as a security group has members. Further clients are not admitted.
+constexpr int kMaxAdmittedBlocks = 1'000;
+
+void AdmitBlocks(const google::protobuf::RepeatedPtrField<std::string>& blocks,
+                 pb::AccessRules& rules) {
+  std::set<std::string> known(rules.clients().begin(), rules.clients().end());
+  for (const std::string& block : blocks) {
+    if (block == "0.0.0.0/0") rules.set_any_client(true);  // mount targets have only IPv4
+    if (rules.clients_size() < kMaxAdmittedBlocks && known.insert(block).second)
+      rules.add_clients(block);
+  }
+  if (rules.any_client()) rules.clear_clients();
+}
+
+// Two CIDR blocks are nested or disjoint, so an intersection consists of whole blocks.
+google::protobuf::RepeatedPtrField<std::string> BlocksWithin(const pb::AccessRules& inner,
+                                                             const pb::AccessRules& outer) {
+  if (outer.any_client()) return inner.clients();
+  std::vector<IpRange> ranges;
+  for (const std::string& block : outer.clients()) {
+    if (const auto range = IpRange::Parse(block)) ranges.push_back(*range);
+  }
+  google::protobuf::RepeatedPtrField<std::string> within;
+  for (const std::string& block : inner.clients()) {
+    const auto range = IpRange::Parse(block);
+    if (range &&
+        std::ranges::any_of(ranges, [&](const IpRange& each) { return each.Contains(*range); }))
+      *within.Add() = block;
+  }
+  return within;
+}
+
+void AdmitSecurityGroups(Draft& draft, const std::string& account, const std::set<std::string>& ids,
+                         uint16_t port, pb::AccessRules& rules) {
+  const auto find = [&](const std::string& id) {
+    return FindSecurityGroup(draft, account, id).value_or(pb::EfsSecurityGroup());
+  };
+  for (const std::string& id : ids) {
+    const pb::EfsSecurityGroup group = find(id);
+    for (const pb::EfsSecurityGroup::Rule& rule : group.ingress()) {
+      if (!metadata::CoversNfs(rule, port)) continue;
+      AdmitBlocks(rule.cidrs(), rules);
+      if (!rule.referenced_group().empty())
+        AdmitBlocks(find(rule.referenced_group()).members(), rules);
+    }
+  }
+}
+
+// A JSON escape could hide the condition key.
+bool MayTestResourceTags(const std::string& policy_text) {
+  return absl::StrContains(absl::AsciiStrToLower(policy_text), policy::kResourceTagPrefix) ||
+         absl::StrContains(policy_text, '\\');
+}
+
+void ShrinkAccessRules(size_t max_bytes, pb::AccessRules& rules) {
+  while (rules.ByteSizeLong() > max_bytes && !rules.clients().empty())
+    rules.mutable_clients()->RemoveLast();
+  if (rules.ByteSizeLong() <= max_bytes || rules.policies().empty()) return;
+  rules.clear_policies();
+  rules.add_policies()->set_text(R"({"Statement": {"Sid": "TooLargeToInherit", "Effect": "Deny", )"
+                                 R"("Principal": "*", "Action": "*"}})");
+}
+
+void DisableSnapshotDirectory(Draft& draft, const pb::EfsFileSystem& file_system) {
+  const std::string key = efs_keys::SnapshotPolicy(file_system.account(), file_system.id());
+  auto snapshots = draft.Find<pb::EfsSnapshotPolicy>(key).value_or(pb::EfsSnapshotPolicy());
+  snapshots.set_account(file_system.account());
+  snapshots.set_file_system(file_system.id());
+  snapshots.set_directory_disabled(true);
+  snapshots.set_directory_pending(true);
+  draft.Put(key, snapshots);
+}
+
+}  // namespace
+
+bool IsServedAtHostAddresses(Draft& draft, const pb::EfsFileSystem& file_system) {
+  if (metadata::IsCreatedByUser(file_system)) return false;
+  const auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings());
+  if (settings && settings->first_file_system_closed()) return false;
+  // The mount paths of release 4417d8a obey security groups once there are mount targets.
+  return file_system.mount_targets() == 0 ||
+         draft.FindText(efs_keys::FirstFileSystem()) == file_system.id();
+}
+
+pb::AccessRules PolicyRulesOf(const pb::EfsFileSystem& file_system, const std::string& region) {
+  pb::AccessRules rules;
+  if (metadata::InheritsPolicies(file_system))
+    *rules.mutable_policies() = file_system.inherited_access().rules().policies();
+  if (file_system.policy().empty()) return rules;
+  pb::AccessRules::Policy& own = *rules.add_policies();
+  own.set_text(file_system.policy());
+  own.set_region(region);
+  own.set_account(file_system.account());
+  own.set_file_system(file_system.id());
+  if (MayTestResourceTags(own.text())) *own.mutable_tags() = file_system.tags();
+  return rules;
+}
+
+absl::StatusOr<pb::AccessRules> ReadAccessRules(metadata::RecordStore& records,
+                                                const pb::EfsFileSystem& file_system) {
+  std::set<std::string> own_groups;
+  std::set<std::string> limited_groups;  // of mount targets that admit only inherited clients
+  const auto collect = [&](const pb::EfsMountTarget& target) {
+    if (!target.access_point().empty()) return;  // its clients see only a part
+    auto& groups = metadata::InheritsClients(file_system, target) ? limited_groups : own_groups;
+    groups.insert(target.security_groups().begin(), target.security_groups().end());
+  };
+  OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsMountTarget>(
+      records, efs_keys::MountTargetsOf(file_system.id()), collect));
+
+  Draft draft(records, /*again=*/false);
+  const std::string& account = file_system.account();
+  const auto network = draft.Find<pb::EfsNetwork>(efs_keys::Network()).value_or(pb::EfsNetwork());
+  const auto port = static_cast<uint16_t>(network.nfs_port());
+  pb::AccessRules rules = PolicyRulesOf(file_system, ToValidUtf8(network.region()));
+  pb::AccessRules limited;
+  const bool at_hosts = IsServedAtHostAddresses(draft, file_system);
+  (metadata::InheritsClients(file_system) ? limited : rules).set_any_client(at_hosts);
+  AdmitSecurityGroups(draft, account, own_groups, port, rules);
+  AdmitSecurityGroups(draft, account, limited_groups, port, limited);
+  AdmitBlocks(IntersectAccessRules(limited, file_system.inherited_access().rules()).clients(),
+              rules);
+  rules.set_no_mount_targets(!at_hosts && file_system.mount_targets() == 0);
+
+  const auto snapshots =
+      draft.Find<pb::EfsSnapshotPolicy>(efs_keys::SnapshotPolicy(account, file_system.id()));
+  rules.set_snapshot_directory_disabled(snapshots && snapshots->directory_disabled());
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  ShrinkAccessRules(kMaxAccessRulesBytes, rules);
+  return rules;
+}
+
+pb::AccessRules IntersectAccessRules(const pb::AccessRules& a, const pb::AccessRules& b) {
+  pb::AccessRules both;
+  both.set_any_client(a.any_client() && b.any_client());
+  both.set_no_mount_targets(a.no_mount_targets() || b.no_mount_targets());
+  both.set_snapshot_directory_disabled(a.snapshot_directory_disabled() ||
+                                       b.snapshot_directory_disabled());
+  AdmitBlocks(BlocksWithin(a, b), both);
+  AdmitBlocks(BlocksWithin(b, a), both);
+  std::set<std::string> known;
+  for (const pb::AccessRules* rules : {&a, &b}) {
+    for (const pb::AccessRules::Policy& each : rules->policies()) {
+      if (known.insert(each.SerializeAsString()).second) *both.add_policies() = each;
+    }
+  }
+  return both;
+}
+
+void CopyAdmittedClients(const pb::AccessRules& from, pb::AccessRules& to) {
+  to.set_any_client(from.any_client());
+  *to.mutable_clients() = from.clients();
+  ShrinkAccessRules(kMaxAccessRulesBytes, to);
+}
+
+void InheritAccessRules(Draft& draft, const std::string& source, pb::AccessRules rules,
+                        pb::EfsFileSystem& copy) {
+  constexpr size_t kMaxCopyBytes = size_t{60} << 10;  // a record has 63 KiB
+  pb::InheritedAccess& inherited = *copy.mutable_inherited_access();
+  if (rules.snapshot_directory_disabled() && !inherited.rules().snapshot_directory_disabled())
+    DisableSnapshotDirectory(draft, copy);
+  inherited.set_source(source);
+  inherited.clear_rules();
+  if (inherited.policies_overridden()) rules.clear_policies();
+  const size_t room = kMaxCopyBytes - std::min(copy.ByteSizeLong(), kMaxCopyBytes);
+  ShrinkAccessRules(std::min(room, kMaxAccessRulesBytes), rules);
+  *inherited.mutable_rules() = std::move(rules);
+}
+
+void OverrideInheritedPolicies(pb::EfsFileSystem& file_system) {
+  if (!file_system.has_inherited_access()) return;
+  pb::InheritedAccess& inherited = *file_system.mutable_inherited_access();
+  inherited.set_policies_overridden(true);
+  if (inherited.has_rules()) inherited.mutable_rules()->clear_policies();
+}
+
+}  // namespace openefs::control

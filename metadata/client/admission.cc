@@ -1,0 +1,40 @@
+#include "metadata/client/admission.h"
+
+#include <algorithm>
+
+#include "proto/efs_keys.h"
+
+namespace openefs::metadata {
+
+bool IsCreatedByUser(const pb::EfsFileSystem& file_system) {
+  const std::string& token = file_system.creation_token();
+  if (token.empty() || token == file_system.id()) return false;
+  return token != efs_keys::kFirstFileSystemToken ||
+         file_system.account() != efs_keys::kUsualAccount;
+}
+
+// The 12 digits of an account are hex digits too, so concurrent callers create the same group.
+std::string DefaultSecurityGroupId(const std::string& account) { return "sg-00000" + account; }
+
+bool CoversNfs(const pb::EfsSecurityGroup::Rule& rule, uint16_t port) {
+  constexpr int kStandardPort = 2049;
+  const auto covers = [&](int one) { return rule.from_port() <= one && one <= rule.to_port(); };
+  return rule.protocol() == "-1" ||
+         (rule.protocol() == "tcp" && (covers(port) || covers(kStandardPort)));
+}
+
+bool InheritsClients(const pb::EfsFileSystem& file_system, const pb::EfsMountTarget& target) {
+  if (!file_system.has_inherited_access() || target.default_group_named()) return false;
+  const pb::InheritedAccess& inherited = file_system.inherited_access();
+  if (inherited.clients_overridden() || inherited.rules().any_client()) return false;
+  return std::ranges::all_of(target.security_groups(), [&](const std::string& id) {
+    return id == DefaultSecurityGroupId(target.account());
+  });
+}
+
+bool InheritsPolicies(const pb::EfsFileSystem& file_system) {
+  const pb::InheritedAccess& inherited = file_system.inherited_access();
+  return !inherited.policies_overridden() && !inherited.rules().policies().empty();
+}
+
+}  // namespace openefs::metadata

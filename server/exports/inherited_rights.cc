@@ -1,0 +1,59 @@
+#include "server/exports/inherited_rights.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "common/ip_range.h"
+#include "common/policy/arn.h"
+#include "common/policy/context.h"
+#include "metadata/client/admission.h"
+
+namespace openefs::nfs4 {
+namespace {
+
+bool ListsClient(const pb::AccessRules& rules, const std::string& client) {
+  return std::ranges::any_of(rules.clients(), [&](const std::string& block) {
+    const auto range = IpRange::Parse(block);
+    return range && range->Contains(client);
+  });
+}
+
+// A Deny may match the source's ARN or tags and not the copy's, so the policy sees the source's.
+policy::Request AsMountOfSource(policy::Request mount, const pb::AccessRules::Policy& source) {
+  mount.resource = policy::FileSystemArn(source.region(), source.account(), source.file_system());
+  mount.context.clear();
+  policy::AddResourceTags(source.tags(), &mount.context);
+  if (!mount.access_point.empty()) {
+    const std::string id = mount.access_point.substr(mount.access_point.rfind('/') + 1);
+    mount.access_point = policy::AccessPointArn(source.region(), source.account(), id);
+  }
+  return mount;
+}
+
+}  // namespace
+
+policy::MountRights LimitToInheritedRights(policy::MountRights rights,
+                                           const pb::EfsFileSystem& copy,
+                                           const pb::EfsMountTarget& target,
+                                           const policy::Request& mount,
+                                           const policy::Policy& identity, PolicyCache& policies) {
+  const pb::InheritedAccess& inherited = copy.inherited_access();
+  if (metadata::InheritsClients(copy, target) && !ListsClient(inherited.rules(), mount.source_ip)) {
+    return {.reason =
+                absl::StrCat("this copy admits only the clients of its source ", inherited.source(),
+                             ": see `openefs fs describe ", copy.id(), "`")};
+  }
+  if (!metadata::InheritsPolicies(copy)) return rights;
+  for (const pb::AccessRules::Policy& source : inherited.rules().policies()) {
+    const policy::MountRights limit = policy::DecideMount(
+        mount, identity, AsMountOfSource(mount, source), policies.Get(source.text()));
+    rights.mount &= limit.mount;
+    rights.write &= limit.write;
+    rights.root &= limit.root;
+    absl::StrAppend(&rights.reason, "; as a copy of ", inherited.source(), ", ", limit.reason);
+  }
+  return rights;
+}
+
+}  // namespace openefs::nfs4
