@@ -61,7 +61,7 @@ function Hint({ caller, id, efs }) {
   if (caller.FirstFileSystemId !== id) return null;
   return html`<p class="note">
     This is the cluster's first file system. It can't be deleted, and the front-ends' own addresses
-    lead to it too.
+    lead to it too, without security groups, unless an operator has closed them.
   </p>`;
 }
 
@@ -81,6 +81,18 @@ function EmptySourceGroups({ targets }) {
       clients with <code>openefs security-group members ${id} --set ADDRESSES</code>.
     </p>`,
   );
+}
+
+function InheritedAccess({ inherited }) {
+  if (!inherited) return null;
+  const { SourceFileSystemId: source, Clients: clients, Policy: hasPolicy } = inherited;
+  const sentences = [`This is a copy of ${source}.`];
+  if (clients) {
+    const whom = clients.length > 0 ? `only ${clients.join(', ')}` : 'nobody';
+    sentences.push(`Until you choose security groups for an address, it admits ${whom}.`);
+  }
+  if (hasPolicy) sentences.push("The source's policy applies until you save one here.");
+  return html`<p class="note">${sentences.join(' ')}</p>`;
 }
 
 export function MountTargets({ api, caller, fileSystem, targets, reload }) {
@@ -125,6 +137,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
         <${Choice} chosen=${client} choose=${setClient} />
       </header>
       <${Problem} error=${error} />
+      <${InheritedAccess} inherited=${fileSystem.InheritedAccess} />
       <${EmptySourceGroups} targets=${targets} />
       ${
         available
