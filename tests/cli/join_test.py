@@ -191,6 +191,20 @@ class JoinTest(Hosts):
         self.check_the_first_host_begins_nothing_anew(first)
         self.check_it_joins_again(first, second)
 
+    def test_an_early_file_system_is_not_served_at_the_hosts_addresses(self):
+        first, second, third = self.hosts[:3]
+        token = self.init(first, f"--subnet={ZONES[0]}={first.address.rsplit('.', 1)[0]}.128/25")
+        code, said, errors = first.run("fs", "create", "payroll", "--json")
+        self.assertEqual(code, 0, errors)
+        self.join(second, token, ZONES[1], "--roles", "metadata,datanode")
+        code, _, notices = third.set_up("join", token, *third.options(ZONES[2]))
+        self.assertEqual(code, 0, notices)
+        for address in json.loads(said)["MountTargets"][0]["IpAddress"], first.address:
+            with nfs.mount(address, NFS_PORT) as client:
+                status, = wait_for(lambda: {client.mkdir(b"salaries")} - {nfs.DELAY}, "an answer")
+                self.assertEqual(status, nfs.OK, "each address has its own file system")
+        self.assertIn("openefs cluster set --first-file-system closed", notices[-1])
+
     def test_an_operator_adds_subnets_and_replaces_hosts(self):
         first, second, third, new = self.hosts[:4]
         token = self.init(first)

@@ -24,8 +24,8 @@ def opaque(data):
 class Client:
     """One session. A `with` statement ends its connection."""
 
-    def __init__(self, address, port):
-        self.connection = socket.create_connection((address, port), timeout=30)
+    def __init__(self, address, port, source=""):
+        self.connection = socket.create_connection((address, port), timeout=30, source_address=(source, 0) if source else None)
         self.answers = self.connection.makefile("rb")
         owner = opaque(b"test %d" % time.monotonic_ns())
         self.client = self.must(u32(42) + bytes(8) + owner + u32(0, 0, 0))[8:20]
@@ -87,11 +87,11 @@ class Client:
         return results[-24 - count:-24] if status == OK else status  # before the result of CLOSE
 
 
-def mount(address, port):
+def mount(address, port, source=""):
     """A client, as soon as the front-end takes one."""
     def connect():
         try:
-            return Client(address, port)
+            return Client(address, port, source)
         except (ConnectionError, struct.error):  # a front-end hangs up while it has no file system
             return None
     return dev.wait(connect)
