@@ -20,6 +20,8 @@ readonly LAB_SKIPPED=77
 readonly LAB_HUB_ADDRESS=10.77.0.1
 # A guest's kernel holds its page cache in this; the case with the most dirty pages needs about 300 MiB.
 : "${GUEST_MEMORY_MIB:=768}"
+# Where another kernel is unpacked (tests/tools/get linux-trixie). Empty: the installed one.
+: "${GUEST_KERNEL_ROOT:=}"
 # A guest whose lab died without closing powers itself off after this long.
 : "${GUEST_LIFETIME_S:=7200}"
 # Seconds between the spare signals of guest_keep_ticking. Who measures times wants hundredths.
@@ -77,7 +79,7 @@ lab_open() {
   mkdir -p "$LAB_DIR"/{guests,modules/lib/modules,fixtures,bin}
   chmod 755 "$LAB_DIR"
   mkfifo "$LAB_DIR/never"
-  ln -s /usr/lib/uml/modules/* "$LAB_DIR/modules/lib/modules/"
+  ln -s "$GUEST_KERNEL_ROOT"/usr/lib/uml/modules/* "$LAB_DIR/modules/lib/modules/"
   # Without their set-user-id bit: as seen from a guest of a user who is not root, they belong to nobody.
   install -m 755 "$(command -v mount)" "$(command -v umount)" "$(command -v mount.nfs4)" "$LAB_DIR/bin"
   trap lab_close EXIT
@@ -171,7 +173,9 @@ guest_keep_ticking() {  # NAME
 }
 
 guest_boot() {
-  local name=$1 dir index tap
+  local name=$1 dir index tap kernel=(linux.uml)
+  [[ -z $GUEST_KERNEL_ROOT ]] ||
+    kernel=("LD_LIBRARY_PATH=$GUEST_KERNEL_ROOT/usr/lib/x86_64-linux-gnu" "$GUEST_KERNEL_ROOT/usr/bin/linux.uml")
   dir=$(guest_dir "$name")
   index=$(( $(cat "$LAB_DIR/guest-count") + 1 )) tap=tap$index-$LAB_ID
   echo "$index" >"$LAB_DIR/guest-count"
@@ -179,8 +183,8 @@ guest_boot() {
   guest_config "$name" "$index" >"$dir/config"
   echo "$tap" >"$dir/tap"
   guest_tap "$tap" || { lab_say "cannot make $tap in $LAB_NET"; return 1; }
-  TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- env "LD_PRELOAD=$LAB_DIR/uml_xstate.so" \
-    linux.uml "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
+  TMPDIR=$(lab_memory_dir) setsid nsenter --net="/run/netns/$LAB_NET" -- env -C "${GUEST_KERNEL_ROOT:-.}" "LD_PRELOAD=$LAB_DIR/uml_xstate.so" \
+    "${kernel[@]}" "mem=${GUEST_MEMORY_MIB}M" root=/dev/root rootfstype=hostfs rootflags=/ rw \
     "init=$LAB_SOURCE/agent" "GUEST_DIR=$dir" "uml_dir=$dir" umid=uml \
     "vec0:transport=tap,ifname=$tap,depth=256,gro=1,mtu=9000" con=null con0=null,fd:1 ssl=null quiet loglevel=3 \
     </dev/null >"$dir/console" 2>&1 &
