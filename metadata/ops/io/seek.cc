@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/limits.h"
 #include "metadata/ops/io/file_data.h"
 
 namespace openefs::metadata {
@@ -12,28 +13,59 @@ struct SeekPosition {
   bool found = false;
 };
 
-SeekPosition SeekData(const FileExtents& file, uint64_t offset) {
-  bool found = false;
-  const uint64_t reached =
-      WalkExtents(file, offset, file.record.size(), kMaxExtentsPerRead, [&](const Extent&) {
-        found = true;
-        return false;
-      });
-  return {reached, found};
-}
+// A block is data if any byte of it is. So is a block with more dead extents than one request may
+// visit, because the search could not resume inside it.
+class BlockSeeker {
+ public:
+  BlockSeeker(const FileExtents& file, uint64_t block_bytes)
+      : file_(file), size_(file.record.size()), block_bytes_(block_bytes) {}
 
-// Every file ends with a hole.
-SeekPosition SeekHole(const FileExtents& file, uint64_t offset) {
-  const uint64_t size = file.record.size();
-  if (file.record.cuts().empty() && file.record.data_bytes() == size) return {size, true};
-  uint64_t data_end = offset;
-  const uint64_t reached =
-      WalkExtents(file, offset, size, kMaxExtentsPerRead, [&](const Extent& extent) {
-        if (extent.begin > data_end) return false;
-        data_end = std::min(extent.end, size);
-        return true;
-      });
-  return {data_end, data_end < reached || data_end == size};
+  SeekPosition FindData(uint64_t offset) const {
+    bool found = false;
+    const uint64_t searched = Walk(offset, [&](const Extent&) {
+      found = true;
+      return false;
+    });
+    if (searched <= offset) return {offset, true};
+    return {searched, found};
+  }
+
+  // Every file ends with a hole.
+  SeekPosition FindHole(uint64_t offset) const {
+    if (file_.record.cuts().empty() && file_.record.data_bytes() == size_) return {size_, true};
+    uint64_t data_end = offset;
+    const uint64_t searched = Walk(offset, [&](const Extent& extent) {
+      if (BlockBegin(extent.begin) > data_end) return false;
+      data_end = BlockEnd(extent.end - 1);
+      return true;
+    });
+    if (searched <= offset) data_end = BlockEnd(offset);
+    return {data_end, data_end < searched || data_end == size_};
+  }
+
+ private:
+  uint64_t BlockBegin(uint64_t offset) const { return offset - offset % block_bytes_; }
+  uint64_t BlockEnd(uint64_t offset) const {
+    return std::min(BlockBegin(offset) + block_bytes_, size_);
+  }
+
+  // Starts with the block of `offset`, and returns the end of the last block that it finished.
+  uint64_t Walk(uint64_t offset, ExtentVisitor visit) const {
+    const uint64_t reached =
+        WalkExtents(file_, BlockBegin(offset), size_, kMaxExtentsPerRead, visit);
+    return reached == size_ ? size_ : BlockBegin(reached);
+  }
+
+  const FileExtents& file_;
+  const uint64_t size_;
+  const uint64_t block_bytes_;
+};
+
+// Only log entries must be applied as older replicas apply them. Linux sends SEEK without a
+// mutation, so it gets whole blocks before an upgrade is finalized.
+uint64_t SeekBlockBytes(const ApplyEnvironment& environment) {
+  const bool is_logged = environment.raft_index != 0;
+  return is_logged && environment.rules < kRulesSeekAndCopyBounds ? 1 : kSeekBlockBytes;
 }
 
 }  // namespace
@@ -47,8 +79,9 @@ pb::FsError SeekOp::Apply(OperationContext& context, const Request& request,
   const uint64_t size = inode.record.size();
   if (request.offset() >= size) return pb::FS_NXIO;
   const FileExtents file = ExtentsOf(context, inode);
+  const BlockSeeker seeker(file, SeekBlockBytes(context.environment));
   const SeekPosition position =
-      request.hole() ? SeekHole(file, request.offset()) : SeekData(file, request.offset());
+      request.hole() ? seeker.FindHole(request.offset()) : seeker.FindData(request.offset());
   // The RFC has sr_eof for a final hole, but some clients ignore it. Linux's server says NXIO too.
   if (!position.found && position.offset == size) return pb::FS_NXIO;
   pb::SeekResult* seek = result->mutable_seek();

@@ -1,5 +1,5 @@
-// SEEK (RFC 7862 15.11): the next data or hole of the current file, or where to resume a long
-// search. FS_NXIO, and those of CheckMayReadData.
+// SEEK (RFC 7862 15.11): the next data or hole of the current file in whole blocks, or where to
+// resume a long search. FS_NXIO, and those of CheckMayReadData.
 #pragma once
 
 #include "metadata/ops/operation.h"

@@ -1,5 +1,8 @@
 // COPY (RFC 7862 15.2): always synchronous, consecutive and stable, and perhaps short. It is
 // metered by the metadata that it writes.
+#include <algorithm>
+
+#include "common/limits.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/minor_two_arguments.h"
 #include "server/nfs4/ops/synchronous_operation.h"
@@ -48,7 +51,8 @@ class Copy final : public SynchronousOperation {
                   xdr::Writer& reply) override {
     context.io.message_bytes += result.copy().metadata_bytes();
     reply.U32(0);  // no wr_callback_id
-    reply.U64(result.copy().count());
+    // Below feature version 29 more may have been copied. The client then copies that part again.
+    reply.U64(std::min(result.copy().count(), kMaxCopyBytes));
     reply.U32(FILE_SYNC4);
     reply.FixedOpaque(context.services->write_verifier());
     reply.Bool(true);  // cr_consecutive

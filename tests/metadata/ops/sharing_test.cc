@@ -176,16 +176,17 @@ TEST_CASE_METHOD(TwoFiles, "4.2: a CLONE begins anew once the purge has touched 
 
 TEST_CASE_METHOD(TwoFiles, "4.2: SEEK resumes over many extents, and skips dead ones") {
   constexpr uint64_t kEnd = kPiecesForCut * kPieceBytes;
+  constexpr uint64_t kLastBlock = kEnd - kEnd % kSeekBlockBytes;
   Fill("from", kPiecesForCut, kPieceBytes);
   REQUIRE(shell.Truncate("from", 2 * kEnd) == pb::FS_OK);
   CHECK(On(shell, "from", Seek(0, true)).seek().has_resume_in());
-  CHECK(Find(shell, "from", 0, true) == kEnd);
+  CHECK(Find(shell, "from", 0, true) == kLastBlock + kSeekBlockBytes);
   REQUIRE(shell.Truncate("from", 5) == pb::FS_OK);
   REQUIRE(shell.Truncate("from", kEnd) == pb::FS_OK);
-  CHECK(Find(shell, "from", 0, true) == 5);
-  CHECK(Find(shell, "from", 5, false) == kNothingFound);
+  CHECK(Find(shell, "from", 0, true) == kSeekBlockBytes);
+  CHECK(Find(shell, "from", kSeekBlockBytes, false) == kNothingFound);
   Fill("from", 1, 0, kEnd);
-  CHECK(Find(shell, "from", 5, false) == kEnd);
+  CHECK(Find(shell, "from", kSeekBlockBytes, false) == kLastBlock);
 }
 
 TEST_CASE_METHOD(TwoFiles, "4.2: a long DEALLOCATE does not trust its cursor after a WRITE") {

@@ -218,6 +218,8 @@ void Walk::CompareHoles(const std::string& path, const std::string& data) {
     if (begin == minor_two::kNothingFound) return;
     hole = minor_two::Find(shell_, path, begin, true);
     REQUIRE(hole > begin);
+    REQUIRE(begin % kSeekBlockBytes == 0);
+    REQUIRE((hole % kSeekBlockBytes == 0 || hole == data.size()));
     REQUIRE(data.substr(begin, hole - begin).find(std::string(3 * kExtentPageBytes, '\0')) ==
             std::string::npos);
   }

@@ -65,6 +65,27 @@ TEST_CASE("4.2: COPY is synchronous and stable, and stores no blob") {
   CHECK(m.Run(m.AtBoth().Copy({m.target.stateid, m.target.stateid})).status == NFS4ERR_BAD_STATEID);
 }
 
+TEST_CASE("4.2: the count of one COPY fits an int, also before an upgrade is finalized") {
+  constexpr uint64_t kSize = uint64_t{5} << 30;
+  LocalServer server;
+  const uint32_t rules = GENERATE(metadata::kRulesMinorTwo, metadata::kNewestRules);
+  server.metadata->rules = rules;
+  MinorTwoMount m(server.port());
+  REQUIRE(m.files.Write(m.source, kSize - 3, "end") == NFS4_OK);
+  const bool names_count = GENERATE(false, true);
+  for (uint64_t done = 0; done < kSize;) {
+    const uint64_t wanted = names_count ? kSize - done : 0;
+    CompoundReply reply =
+        m.Must(m.AtBoth().Copy({m.source.stateid, m.target.stateid, done, done, wanted}), OP_COPY);
+    REQUIRE(reply.results.U32() == 0);
+    const uint64_t count = reply.results.U64();
+    REQUIRE((count > 0 && count <= INT32_MAX));
+    done += count;
+    CHECK(m.files.Stat("target").size == (rules == metadata::kRulesMinorTwo ? kSize : done));
+  }
+  CHECK(m.files.Read(m.target, kSize - 3, 9).bytes == "end");
+}
+
 TEST_CASE("4.2: a COPY between two mounts is left to the client") {
   ExportServer server;
   MinorTwoMount m(server.port());
