@@ -109,16 +109,12 @@ void DecimalOf(const AttributeSource& source, xdr::Writer& writer) {
 // RFC 8881 5.7 ends with fs_charset_cap.
 constexpr uint32_t kMinorOneLastWord = (2u << FATTR4_FS_CHARSET_CAP % 32) - 1;
 
-// RFC 7530 5.6 and 5.7 end with mounted_on_fileid.
-AttributeMask KnownTo(const AttributeSource& source, AttributeMask mask) {
-  static_assert(FATTR4_MOUNTED_ON_FILEID < 56 && FATTR4_SUPPATTR_EXCLCREAT >= 64);
-  if (source.minor_version == 0) mask.words[2] = 0;
-  if (source.minor_version == 1) mask.words[2] &= kMinorOneLastWord;
-  return mask;
+AttributeMask KnownTo(const AttributeSource& source, const AttributeMask& mask) {
+  return mask & SupportedAttributes(source.minor_version);
 }
 
 void EncodeSupported(const AttributeSource& source, xdr::Writer& writer) {
-  EncodeAttributeMask(KnownTo(source, SupportedAttributes(source.minor_version)), writer);
+  EncodeAttributeMask(SupportedAttributes(source.minor_version), writer);
 }
 void EncodeExclusiveCreate(const AttributeSource&, xdr::Writer& writer) {
   EncodeAttributeMask(SettableAttributes(), writer);
@@ -205,7 +201,7 @@ constexpr AttributeEntry kAttributes[] = {
     {FATTR4_SPACE_USED, kReadOnly, HyperOf<&A::space_used>},
     {FATTR4_TIME_ACCESS, kReadOnly, TimeOf<&A::atime>},
     {FATTR4_TIME_ACCESS_SET, kSetOnly, nullptr},
-    {FATTR4_TIME_CREATE, kReadOnly, TimeOf<&A::btime>},
+    {FATTR4_TIME_CREATE, kReadWrite, TimeOf<&A::btime>},
     {FATTR4_TIME_DELTA, kReadOnly, EncodeTimeDelta},
     {FATTR4_TIME_METADATA, kReadOnly, TimeOf<&A::ctime>},
     {FATTR4_TIME_MODIFY, kReadOnly, TimeOf<&A::mtime>},
@@ -268,6 +264,10 @@ static_assert(MaskOfNumbers({FATTR4_SUPPORTED_ATTRS, FATTR4_TYPE, FATTR4_FH_EXPI
 }  // namespace
 
 const AttributeMask& SupportedAttributes(uint32_t minor_version) {
+  // RFC 7530 5.6 and 5.7 end with mounted_on_fileid.
+  static constexpr AttributeMask kMinorZero =
+      kSupported & AttributeMask{{~0u, (2u << FATTR4_MOUNTED_ON_FILEID % 32) - 1, 0}};
+  if (minor_version == 0) return kMinorZero;
   static constexpr AttributeMask kMinorOne =
       kSupported & AttributeMask{{~0u, ~0u, kMinorOneLastWord}};
   return minor_version < 2 ? kMinorOne : kSupported;
@@ -347,6 +347,13 @@ nfsstat4 DecodeOwner(xdr::Reader& reader, uint32_t* id) {
   return NFS4_OK;
 }
 
+nfsstat4 DecodeTime(xdr::Reader& reader, pb::Timestamp* time) {
+  time->set_seconds(reader.I64());
+  time->set_nanoseconds(reader.U32());
+  // RFC 8881 3.3.1: nanoseconds above 999,999,999 are invalid.
+  return time->nanoseconds() < kNanosecondsPerSecond ? NFS4_OK : NFS4ERR_INVAL;
+}
+
 nfsstat4 DecodeSetTime(xdr::Reader& reader, pb::SetTime* time) {
   const uint32_t how = reader.U32();
   if (how == SET_TO_SERVER_TIME4) {
@@ -357,10 +364,7 @@ nfsstat4 DecodeSetTime(xdr::Reader& reader, pb::SetTime* time) {
     reader.Fail();
     return NFS4_OK;
   }
-  time->mutable_time()->set_seconds(reader.I64());
-  time->mutable_time()->set_nanoseconds(reader.U32());
-  // RFC 8881 3.3.1: nanoseconds above 999,999,999 are invalid.
-  return time->time().nanoseconds() < kNanosecondsPerSecond ? NFS4_OK : NFS4ERR_INVAL;
+  return DecodeTime(reader, time->mutable_time());
 }
 
 // Every settable attribute has a case: DecodeEverySettable in the tests goes through the table.
@@ -385,6 +389,8 @@ nfsstat4 DecodeValue(uint32_t number, xdr::Reader& reader, pb::AttributeChange* 
       break;
     case FATTR4_TIME_ACCESS_SET:
       return DecodeSetTime(reader, change->mutable_atime());
+    case FATTR4_TIME_CREATE:
+      return DecodeTime(reader, change->mutable_btime());
     case FATTR4_TIME_MODIFY_SET:
       return DecodeSetTime(reader, change->mutable_mtime());
     default:

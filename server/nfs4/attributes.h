@@ -89,6 +89,11 @@ struct AttributesToSet {
   AttributeMask mask;
   pb::AttributeChange change;
   nfsstat4 status = NFS4_OK;
+
+  // `status`, for a client to which the attributes of later minor versions are unsupported.
+  nfsstat4 StatusIn(uint32_t minor_version) const {
+    return mask.Within(SupportedAttributes(minor_version)) ? status : NFS4ERR_ATTRNOTSUPP;
+  }
 };
 AttributesToSet DecodeAttributesToSet(xdr::Reader& reader);
 

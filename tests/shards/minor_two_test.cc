@@ -26,12 +26,13 @@ TEST_CASE("4.2: extents are shared within a shard, and not across shards") {
   tree.cluster.before = [](auto&) {};
   CHECK(tree.Stat(near).size() == 0);
   CHECK(into(near) == pb::FS_OK);
-  tree.Must({ops::PutFile(near), minor_two::Deallocate(0, 2)});
 
   pb::Operation seek = minor_two::Seek(0, false);
   *seek.mutable_seek()->mutable_stateid() =
       Last(tree.Run({ops::PutFile(near), ops::OpenCurrent(1, "o")})).open().stateid();
-  CHECK(Last(tree.Run({ops::PutFile(near), seek})).seek().offset() == 2);
+  CHECK(tree.Error({ops::PutFile(near), seek}) == pb::FS_OK);
+  tree.Must({ops::PutFile(near), minor_two::Deallocate(0, 5)});
+  CHECK(tree.Error({ops::PutFile(near), seek}) == pb::FS_NXIO);
   tree.Check();
 }
 
@@ -46,6 +47,18 @@ TEST_CASE("4.2: extended attributes outlive spreading and moves, and go with the
   tree.Must(Remove(tree.in[2], "moved"));
   tree.Check();
   CHECK(tree.cluster.RowsOf(metadata::KeyTag::kXattr).empty());
+}
+
+TEST_CASE("the creation time of a striped directory can be set") {
+  Tree tree;
+  pb::Operation set;
+  set.mutable_set_attr()->mutable_change()->mutable_btime()->set_seconds(7);
+  pb::Operation get;
+  get.mutable_get_attr();
+  tree.Must(Spread(tree.in[1]));
+  tree.Must({ops::PutFile(tree.in[1]), set});
+  CHECK(Last(tree.Run({ops::PutFile(tree.in[1]), get})).attributes().btime().seconds() == 7);
+  tree.Check();
 }
 
 }  // namespace

@@ -38,7 +38,8 @@ pb::FsError LoadForSpaceChange(OperationContext& context, const pb::Stateid& sta
 
 pb::FsError FinishDataChange(OperationContext& context, uint64_t min_size, Inode* inode) {
   inode->record.set_size(std::max(inode->record.size(), min_size));
-  inode->record.set_mode(ModeAfterDataChange(context.credentials, inode->record.mode()));
+  inode->record.set_mode(
+      ModeAfterDataChange(context.credentials, inode->record, context.environment.rules));
   TouchContents(context.environment, inode);
   return StoreWithinQuotas(context, inode);
 }

@@ -19,7 +19,13 @@ bool ValidTime(const pb::SetTime& time) {
   return time.server_time() || time.time().nanoseconds() <= kMaxNanoseconds;
 }
 
-bool ValidTimes(const pb::AttributeChange& change) {
+// Older replicas do not know the field, and so ignore it.
+bool SetsBirthTime(const pb::AttributeChange& change, uint32_t rules) {
+  return change.has_btime() && rules >= kRulesSettableBirthTime;
+}
+
+bool ValidTimes(const pb::AttributeChange& change, uint32_t rules) {
+  if (SetsBirthTime(change, rules) && change.btime().nanoseconds() > kMaxNanoseconds) return false;
   return (!change.has_atime() || ValidTime(change.atime())) &&
          (!change.has_mtime() || ValidTime(change.mtime()));
 }
@@ -52,9 +58,10 @@ pb::FsError CheckTimes(const pb::Credentials& who, const pb::AttributeChange& ch
 }
 
 pb::FsError CheckChange(const pb::Credentials& who, const pb::AttributeChange& change,
-                        const pb::InodeRecord& file) {
-  if (!ValidTimes(change)) return pb::FS_INVAL;
-  if (change.has_mode() && !OwnerOrSuperuser(who, file)) return pb::FS_PERM;
+                        const pb::InodeRecord& file, uint32_t rules) {
+  if (!ValidTimes(change, rules)) return pb::FS_INVAL;
+  const bool needs_owner = change.has_mode() || SetsBirthTime(change, rules);
+  if (needs_owner && !OwnerOrSuperuser(who, file)) return pb::FS_PERM;
   if (pb::FsError error = CheckOwnerChange(who, change, file); error != pb::FS_OK) return error;
   return CheckTimes(who, change, file);
 }
@@ -65,12 +72,6 @@ uint32_t AllowedMode(const pb::Credentials& who, uint32_t mode, uint32_t gid) {
   return IsSuperuser(who) || InGroup(who, gid) ? mode : mode & ~kSetGid;
 }
 
-// Set-id bits never outlive a change of owner, whoever makes it.
-uint32_t ModeAfterChown(uint32_t mode) {
-  constexpr uint32_t kGroupExecute = 0010;
-  return mode & ~(kSetUid | ((mode & kGroupExecute) != 0 ? kSetGid : 0));
-}
-
 void SetTimes(const ApplyEnvironment& environment, const pb::AttributeChange& change,
               pb::InodeRecord* record) {
   const auto pick = [&](const pb::SetTime& time) {
@@ -78,6 +79,7 @@ void SetTimes(const ApplyEnvironment& environment, const pb::AttributeChange& ch
   };
   if (change.has_atime()) *record->mutable_atime() = pick(change.atime());
   if (change.has_mtime()) *record->mutable_mtime() = pick(change.mtime());
+  if (SetsBirthTime(change, environment.rules)) *record->mutable_btime() = change.btime();
 }
 
 uint32_t DefaultMode(pb::FileType type) {
@@ -86,23 +88,27 @@ uint32_t DefaultMode(pb::FileType type) {
 
 }  // namespace
 
-bool ChangesAnything(const pb::AttributeChange& change) {
+bool ChangesAnything(const pb::AttributeChange& change, uint32_t rules) {
   return change.has_mode() || change.has_uid() || change.has_gid() || change.has_atime() ||
-         change.has_mtime();
+         change.has_mtime() || SetsBirthTime(change, rules);
 }
 
 pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChange& change,
                              Inode* inode) {
-  if (!ChangesAnything(change)) return pb::FS_OK;
+  const uint32_t rules = context.environment.rules;
+  if (!ChangesAnything(change, rules)) return pb::FS_OK;
   pb::InodeRecord& record = inode->record;
   const pb::Credentials& who = context.credentials;
-  if (pb::FsError error = CheckChange(who, change, record); error != pb::FS_OK) return error;
+  if (pb::FsError error = CheckChange(who, change, record, rules); error != pb::FS_OK) return error;
+  // The old mode is judged by the old group, and a mode in the same request by the new one.
+  const bool clears_set_id = (change.has_uid() || change.has_gid()) && !inode->IsDirectory();
+  if (clears_set_id) record.set_mode(ModeWithoutSetId(who, record, rules));
   if (change.has_uid()) record.set_uid(change.uid());
   if (change.has_gid()) record.set_gid(change.gid());
-  if (change.has_mode() && record.type() != pb::SYMLINK)
+  if (change.has_mode() && record.type() != pb::SYMLINK) {
     record.set_mode(AllowedMode(who, change.mode(), record.gid()));
-  if ((change.has_uid() || change.has_gid()) && !inode->IsDirectory())
-    record.set_mode(ModeAfterChown(record.mode()));
+    if (clears_set_id) record.set_mode(ModeWithoutSetId(who, record, rules));
+  }
   SetTimes(context.environment, change, &record);
   TouchStatus(context.environment, inode);
   return pb::FS_OK;
@@ -110,7 +116,7 @@ pb::FsError ChangeAttributes(OperationContext& context, const pb::AttributeChang
 
 pb::FsError InitializeAttributes(OperationContext& context, const pb::AttributeChange& attributes,
                                  Inode* inode) {
-  if (!ValidTimes(attributes)) return pb::FS_INVAL;
+  if (!ValidTimes(attributes, context.environment.rules)) return pb::FS_INVAL;
   const pb::Credentials& who = context.credentials;
   pb::InodeRecord& record = inode->record;
   pb::FsError error = CheckOwnerChange(who, attributes, record);
@@ -141,7 +147,7 @@ pb::FsError TruncateFile(OperationContext& context, uint64_t size, Inode* inode)
     if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   }
   record.set_size(size);
-  record.set_mode(ModeAfterDataChange(context.credentials, record.mode()));
+  record.set_mode(ModeAfterDataChange(context.credentials, record, context.environment.rules));
   TouchContents(context.environment, inode);
   return pb::FS_OK;
 }

@@ -6,7 +6,7 @@
 namespace openefs::metadata {
 
 // Whether there is work for ChangeAttributes.
-bool ChangesAnything(const pb::AttributeChange& change);
+bool ChangesAnything(const pb::AttributeChange& change, uint32_t rules);
 
 // chmod, chown and utimes with the rules of Linux; the size is not touched. Changes the record,
 // the caller stores it. FS_PERM, FS_ACCESS, FS_INVAL (nanoseconds beyond 999,999,999).

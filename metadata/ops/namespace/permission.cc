@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "metadata/rules.h"
+
 namespace openefs::metadata {
 namespace {
 
@@ -48,10 +50,16 @@ pb::FsError CheckMayUnlink(const pb::Credentials& who, const pb::InodeRecord& di
   return OwnerOrSuperuser(who, directory) || who.uid() == file.uid() ? pb::FS_OK : pb::FS_PERM;
 }
 
-uint32_t ModeAfterDataChange(const pb::Credentials& who, uint32_t mode) {
-  if (IsSuperuser(who)) return mode;
-  const uint32_t cleared = kSetUid | ((mode & kGroupExecute) != 0 ? kSetGid : 0);
-  return mode & ~cleared;
+uint32_t ModeWithoutSetId(const pb::Credentials& who, const pb::InodeRecord& file, uint32_t rules) {
+  const bool is_outsider = !IsSuperuser(who) && !InGroup(who, file.gid());
+  const bool clears_setgid =
+      (file.mode() & kGroupExecute) != 0 || (is_outsider && rules >= kRulesNonMemberSetGid);
+  return file.mode() & ~(kSetUid | (clears_setgid ? kSetGid : 0));
+}
+
+uint32_t ModeAfterDataChange(const pb::Credentials& who, const pb::InodeRecord& file,
+                             uint32_t rules) {
+  return IsSuperuser(who) ? file.mode() : ModeWithoutSetId(who, file, rules);
 }
 
 }  // namespace openefs::metadata

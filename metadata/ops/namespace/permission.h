@@ -34,8 +34,12 @@ uint32_t Granted(const pb::Credentials& who, const pb::InodeRecord& file, uint32
                                          const pb::InodeRecord& directory,
                                          const pb::InodeRecord& file);
 
-// The set-id bits that a write or truncation by `who` takes away (Linux: set-user-id always, and
-// set-group-id where the group may execute).
-uint32_t ModeAfterDataChange(const pb::Credentials& who, uint32_t mode);
+// The mode that chown by `who` leaves, as in Linux: setuid is cleared, and so is setgid if the
+// group may execute the file or `who` could not have set the bit.
+uint32_t ModeWithoutSetId(const pb::Credentials& who, const pb::InodeRecord& file, uint32_t rules);
+
+// The same for any change of a file's data, except that the superuser keeps both bits.
+uint32_t ModeAfterDataChange(const pb::Credentials& who, const pb::InodeRecord& file,
+                             uint32_t rules);
 
 }  // namespace openefs::metadata

@@ -38,6 +38,7 @@ bool TakeDirectory(OperationContext& context, const pb::Loan& loan, const pb::In
   TakeOwnerAndMode(lent, &record);
   *record.mutable_atime() = lent.atime();
   *record.mutable_mtime() = lent.mtime();
+  if (context.environment.rules >= kRulesSettableBirthTime) *record.mutable_btime() = lent.btime();
   record.set_parent(lent.parent());
   record.set_name_in_parent(lent.name_in_parent());
   record.set_depth(lent.depth());

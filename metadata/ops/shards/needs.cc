@@ -229,7 +229,7 @@ void NeedFinder::WantForSetAttr(const pb::SetAttr& set_attr) {
   needs_.locks = true;
   Found file = WantFile(registers_.current());
   if (!file || !file->record.spread()) return;
-  if (!ChangesAnything(set_attr.change())) return;
+  if (!ChangesAnything(set_attr.change(), context_.environment.rules)) return;
   if (ChangeAttributes(context_, set_attr.change(), &*file) == pb::FS_OK) WantParts(*file);
 }
 

@@ -46,6 +46,9 @@ class Create final : public SynchronousOperation {
   void Plan(CompoundContext& context, pb::Operation* operation) override;
 
  protected:
+  nfsstat4 Check(CompoundContext& context) override {
+    return FirstError({argument_status_, attributes_.StatusIn(context.minor_version)});
+  }
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;
 
@@ -73,8 +76,7 @@ std::unique_ptr<Operation> Create::Decode(xdr::Reader& reader) {
   operation->name_ = DecodeName(reader);
   operation->attributes_ = DecodeAttributesToSet(reader);
   const nfsstat4 type_status = operation->type_ == pb::FILE_TYPE_NONE ? NFS4ERR_BADTYPE : NFS4_OK;
-  operation->argument_status_ = FirstError(
-      {type_status, operation->name_.status, target_status, operation->attributes_.status});
+  operation->argument_status_ = FirstError({type_status, operation->name_.status, target_status});
   return operation;
 }
 

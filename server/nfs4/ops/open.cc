@@ -59,8 +59,8 @@ class Open final : public SynchronousOperation {
 
  private:
   nfsstat4 DecodeShare(xdr::Reader& reader);
-  nfsstat4 DecodeHow(xdr::Reader& reader);
-  nfsstat4 DecodeCreateHow(xdr::Reader& reader);
+  void DecodeHow(xdr::Reader& reader);
+  void DecodeCreateHow(xdr::Reader& reader);
   nfsstat4 DecodeClaim(xdr::Reader& reader);
   nfsstat4 DecodeNameClaim(xdr::Reader& reader);
   AttributeMask AttributesSet(const pb::OpenResult& result) const;
@@ -85,9 +85,9 @@ std::unique_ptr<Operation> Open::Decode(xdr::Reader& reader) {
   operation->seqid_ = reader.U32();
   const nfsstat4 share = operation->DecodeShare(reader);
   DecodeStateOwner(reader, operation->open_.mutable_owner());
-  const nfsstat4 how = operation->DecodeHow(reader);
+  operation->DecodeHow(reader);
   const nfsstat4 claim = operation->DecodeClaim(reader);
-  operation->argument_status_ = FirstError({share, claim, how});
+  operation->argument_status_ = FirstError({share, claim});
   return operation;
 }
 
@@ -100,14 +100,13 @@ nfsstat4 Open::DecodeShare(xdr::Reader& reader) {
                                                                                 : NFS4ERR_INVAL;
 }
 
-nfsstat4 Open::DecodeHow(xdr::Reader& reader) {
+void Open::DecodeHow(xdr::Reader& reader) {
   const uint32_t how = reader.U32();
   if (how == OPEN4_CREATE) return DecodeCreateHow(reader);
   if (how != OPEN4_NOCREATE) reader.Fail();
-  return NFS4_OK;
 }
 
-nfsstat4 Open::DecodeCreateHow(xdr::Reader& reader) {
+void Open::DecodeCreateHow(xdr::Reader& reader) {
   create_mode_ = reader.U32();
   switch (create_mode_) {
     case UNCHECKED4:
@@ -119,18 +118,17 @@ nfsstat4 Open::DecodeCreateHow(xdr::Reader& reader) {
     case EXCLUSIVE4:  // of 4.0, allowed in 4.1: no attributes
       open_.set_create_mode(pb::Open::EXCLUSIVE);
       open_.set_verifier(reader.U64());
-      return NFS4_OK;
+      return;
     case EXCLUSIVE4_1:
       open_.set_create_mode(pb::Open::EXCLUSIVE);
       open_.set_verifier(reader.U64());
       break;
     default:
       reader.Fail();
-      return NFS4_OK;
+      return;
   }
   attributes_ = DecodeAttributesToSet(reader);
   *open_.mutable_attributes() = attributes_.change;
-  return attributes_.status;
 }
 
 // RFC 8881 18.16.3: there is no grace period to reclaim in, because state outlives front-ends and
@@ -179,7 +177,7 @@ nfsstat4 Open::Check(CompoundContext& context) {
     if (claim_ == CLAIM_DELEGATE_CUR) return NFS4ERR_BAD_STATEID;  // nobody has one
     if (want_ != 0) return NFS4ERR_INVAL;
   }
-  return argument_status_;
+  return FirstError({argument_status_, attributes_.StatusIn(context.minor_version)});
 }
 
 void Open::Plan(CompoundContext& context, pb::Operation* operation) {

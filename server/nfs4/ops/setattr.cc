@@ -20,6 +20,9 @@ class SetAttr final : public SynchronousOperation {
   void Plan(CompoundContext& context, pb::Operation* operation) override;
 
  protected:
+  nfsstat4 Check(CompoundContext& context) override {
+    return attributes_.StatusIn(context.minor_version);
+  }
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;
 
@@ -32,7 +35,6 @@ std::unique_ptr<Operation> SetAttr::Decode(xdr::Reader& reader) {
   auto operation = std::make_unique<SetAttr>();
   DecodeStateid(reader, &operation->stateid_);
   operation->attributes_ = DecodeAttributesToSet(reader);
-  operation->argument_status_ = operation->attributes_.status;
   return operation;
 }
 

@@ -197,7 +197,7 @@ TEST_CASE("writing and truncating take the set-id bits, but not from root") {
   EXPECT_OK(shell.Chmod("f", 06767));
   BecomeBob(shell);
   EXPECT_OK(shell.Truncate("f", 0));
-  CHECK(shell.MustStat("f").mode() == 02767);  // without group execution it means locking
+  CHECK(shell.MustStat("f").mode() == 0767);  // Bob is not in its group
 }
 
 TEST_CASE("times: a given one needs the owner, now needs write permission") {

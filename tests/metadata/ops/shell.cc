@@ -18,14 +18,14 @@ std::vector<std::string> Parts(const std::string& path) {
 
 }  // namespace
 
-Shell::Shell(std::unique_ptr<KvEngine> engine)
+Shell::Shell(std::unique_ptr<KvEngine> engine, uint32_t rules)
     : machine_(std::make_unique<MetadataStateMachine>(kTestGroup, std::move(engine),
                                                       MetadataStateMachine::Callbacks{})) {
   next_index = machine_->AppliedIndex() + 1;
   if (machine_->Snapshot()->Scan("", "\xff")->Valid()) return;
   pb::SegmentRequest request;
   request.set_group(kTestGroup);
-  request.add_operations()->mutable_raise_rules()->set_version(kNewestRules);
+  request.add_operations()->mutable_raise_rules()->set_version(rules);
   request.add_operations()->mutable_format_file_system()->set_fs_id(kTestFs);
   REQUIRE(Last(request) == pb::FS_OK);
 }

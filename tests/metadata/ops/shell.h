@@ -11,6 +11,7 @@
 #include "metadata/fsck/check.h"
 #include "metadata/machine/proposal.h"
 #include "metadata/machine/state_machine.h"
+#include "metadata/rules.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::metadata {
@@ -26,7 +27,7 @@ struct DirectoryListing {
 class Shell {
  public:
   // Formats kTestFs if it is not there.
-  explicit Shell(std::unique_ptr<KvEngine> engine);
+  explicit Shell(std::unique_ptr<KvEngine> engine, uint32_t rules = kNewestRules);
 
   // ---- whole segments
 

@@ -115,7 +115,7 @@ const std::map<uint32_t, std::string>& ExpectedValues() {
       {FATTR4_TIME_METADATA, "00000000 00000005 3b9ac9ff"},
       {FATTR4_TIME_MODIFY, "ffffffff fffffffd 00000004"},
       {FATTR4_MOUNTED_ON_FILEID, "00010000 00000042"},
-      {FATTR4_SUPPATTR_EXCLCREAT, "00000002 00000010 00410032"},
+      {FATTR4_SUPPATTR_EXCLCREAT, "00000002 00000010 00450032"},
   };
   return values;
 }
@@ -247,9 +247,10 @@ TEST_CASE("attributes to set: each one that can be set") {
 }
 
 TEST_CASE("attributes to set: all settable ones at once") {
-  const std::string values = Wire().U64(7).U32(0600).Opaque("1").Opaque("2").U32(0).U32(0);
+  const std::string values =
+      Wire().U64(7).U32(0600).Opaque("1").Opaque("2").U32(0).U64(3).U32(4).U32(0);
   bool ok = false;
-  const AttributesToSet set = Decoded(Wire().Attributes({0x10, 0x410032}, values), &ok);
+  const AttributesToSet set = Decoded(Wire().Attributes({0x10, 0x450032}, values), &ok);
   REQUIRE(ok);
   CHECK(set.status == NFS4_OK);
   CHECK(set.mask == SettableAttributes());
@@ -273,6 +274,7 @@ TEST_CASE("attributes to set: what is refused, and how") {
   CHECK(status({0, 1u << (FATTR4_NUMLINKS - 32)}, Hex("00000001")) == NFS4ERR_INVAL);
   CHECK(status({0, 0x2}, Hex("00001000")) == NFS4ERR_INVAL);
   CHECK(status({0, 0x10000}, Hex("00000001 00000000 00000000 3b9aca00")) == NFS4ERR_INVAL);
+  CHECK(status({0, 0x40000}, Hex("00000000 00000000 3b9aca00")) == NFS4ERR_INVAL);
   for (const char* owner : {"root", "-1", "+1", "1 ", " 1", "0x1", "4294967296", "nobody@x",
                             "99999999999999999999999999"}) {
     INFO(owner);
