@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
@@ -104,6 +105,10 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
   long status = 0;
   curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &status);
   answer.status = static_cast<int>(status);
+  for (curl_header* field = nullptr;
+       (field = curl_easy_nextheader(curl_, CURLH_HEADER, -1, field)) != nullptr;) {
+    answer.headers.emplace_back(absl::AsciiStrToLower(field->name), field->value);
+  }
   return answer;
 }
 

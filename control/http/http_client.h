@@ -31,7 +31,7 @@ class HttpClient {
   HttpClient& operator=(const HttpClient&) = delete;
 
   // Sends `request` as it is to `origin` ("https://host:port"), and gives the answer, whatever its
-  // status. The answer's headers are left out. UNAVAILABLE: there was none in time, or
+  // status. Header names are in lower case. UNAVAILABLE: there was none in time, or
   // it was too large; why, in one line. Blocks.
   absl::StatusOr<HttpResponse> Send(const std::string& origin, const HttpRequest& request);
 

@@ -140,11 +140,27 @@ absl::StatusOr<Credentials> KeysOfSharedFiles(const std::string& named) {
   return absl::IsNotFound(configured.status()) ? keys : configured;
 }
 
+std::string ChosenProfile(const std::string& given) {
+  return OneOf(given,
+               OneOf(FromEnvironment("AWS_DEFAULT_PROFILE"), FromEnvironment("AWS_PROFILE")));
+}
+
 }  // namespace
 
+absl::StatusOr<std::string> FindAwsRegion(const std::string& profile) {
+  const std::string region =
+      OneOf(FromEnvironment("AWS_REGION"), FromEnvironment("AWS_DEFAULT_REGION"));
+  if (!region.empty()) return region;
+  auto shared = ReadSharedFile(SharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"));
+  if (!shared.ok()) return shared.status();
+  const auto config = ReadSharedFile(SharedFilePath("AWS_CONFIG_FILE", "~/.aws/config"));
+  if (!config.ok()) return config.status();
+  const std::string name = OneOf(ChosenProfile(profile), "default");
+  return OneOf((*shared)[name]["region"], ProfilesOfConfig(*config)[name]["region"]);
+}
+
 absl::StatusOr<Credentials> FindCredentials(const KmsSettings& settings) {
-  const std::string named = OneOf(settings.profile, OneOf(FromEnvironment("AWS_DEFAULT_PROFILE"),
-                                                          FromEnvironment("AWS_PROFILE")));
+  const std::string named = ChosenProfile(settings.profile);
   if (!settings.credentials_file.empty()) {
     const absl::StatusOr<IniFile> file = ReadIniFile(settings.credentials_file);
     if (!file.ok()) return file.status();

@@ -14,4 +14,8 @@ namespace openefs::control {
 // the machine's role must not take its place.
 absl::StatusOr<Credentials> FindCredentials(const KmsSettings& settings);
 
+// As the AWS CLI: AWS_REGION, AWS_DEFAULT_REGION, then the profile, which the environment chooses
+// if `profile` is empty. Returns an empty string if no region is configured.
+absl::StatusOr<std::string> FindAwsRegion(const std::string& profile);
+
 }  // namespace openefs::control

@@ -3,12 +3,15 @@
 
 #include <chrono>
 #include <csignal>
+#include <thread>
 #include <vector>
 
 #include "common/mutex.h"
 #include "control/http/http_server.h"
 #include "control/http/xml.h"
+#include "control/object_store/s3_object_lock.h"
 #include "control/object_store/s3_store.h"
+#include "control/object_store/s3_versions.h"
 #include "tests/control/repository/test_repository.h"
 
 namespace openefs::control::repository_testing {
@@ -37,17 +40,35 @@ absl::StatusOr<std::vector<std::string>> ListPacks(ObjectStore& store) {
   return names;
 }
 
+std::string S3Version(const char* kind, const std::string& key, int second, const char* etag,
+                      bool latest) {
+  return XmlTree(
+      kind, XmlText("Key", "prefix%2F" + key) + XmlText("VersionId", etag) +
+                XmlText("IsLatest", latest ? "true" : "false") +
+                XmlText("LastModified", "1970-01-01T00:00:0" + std::to_string(second) + ".000Z") +
+                XmlText("ETag", etag) + XmlText("Size", "7"));
+}
+
+HttpResponse S3VersionPage(const std::string& versions, const std::string& next_key) {
+  return {200,
+          {},
+          XmlTree("ListVersionsResult",
+                  versions + XmlText("EncodingType", "url") +
+                      XmlText("IsTruncated", next_key.empty() ? "false" : "true") +
+                      XmlText("NextKeyMarker", next_key) + XmlText("NextVersionIdMarker", "v"))};
+}
+
 // Gives the responses in turn, and repeats the last. tests/backup has a real server.
 class ScriptedS3 {
  public:
   ScriptedS3(std::initializer_list<HttpResponse> script) : script_(script) {
     Must(server_.Start());
-    store = Must(MakeS3Store({.url = "s3://bucket/prefix/",
-                              .endpoint = "http://127.0.0.1:" + std::to_string(server_.port()),
-                              .region = "us-east-1",
-                              .credentials = Credentials{"key", "secret"},
-                              .first_backoff_ms = 1},
-                             signal));
+    options = {.url = "s3://bucket/prefix/",
+               .endpoint = "http://127.0.0.1:" + std::to_string(server_.port()),
+               .region = "us-east-1",
+               .credentials = Credentials{"key", "secret"},
+               .first_backoff_ms = 1};
+    store = Must(MakeS3Store(options, signal));
   }
 
   std::vector<HttpRequest> requests() {
@@ -57,6 +78,7 @@ class ScriptedS3 {
   void Stop() { server_.Stop(0); }
 
   std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>();
+  S3Options options;
   std::unique_ptr<ObjectStore> store;
 
  private:
@@ -88,6 +110,90 @@ TEST_CASE("S3 store: throttled and failed requests are repeated") {
   const auto authorization =
       std::get<Authorization>(ReadAuthorization(last, SystemClock::Get()->WallMs()));
   CHECK_FALSE(CheckSignature(last, authorization, "secret").has_value());
+}
+
+TEST_CASE("S3 store: a redirected upload keeps its body and checksum, and is signed again") {
+  ScriptedS3 there{HttpResponse()};
+  const std::string location = there.options.endpoint + "/prefix/a?rk=1";
+  ScriptedS3 here{HttpResponse{307, {{"Location", location}}, ""}, HttpResponse()};
+  for (int i = 0; i < 2; ++i) Must(here.store->Put("a", "abc"));
+  REQUIRE(there.requests().size() == 1);
+  const HttpRequest put = there.requests().front();
+  CHECK("http://" + *put.Header("host") + put.target == location);
+  CHECK(put.body == "abc");
+  CHECK(*put.Header("content-md5") == "kAFQmDzST7DWlj99KOF/cg==");  // RFC 1321 A.5
+  const auto signature =
+      std::get<Authorization>(ReadAuthorization(put, SystemClock::Get()->WallMs()));
+  CHECK_FALSE(CheckSignature(put, signature, "secret").has_value());
+
+  ScriptedS3 loop{HttpResponse{307, {{"Location", "/bucket/prefix/a"}}, ""}};
+  CHECK_THAT(loop.store->Put("a", "").ToString(), Catch::Contains("too many redirects"));
+}
+
+TEST_CASE("S3 store: the bucket's region is learned once") {
+  ScriptedS3 s3{GENERATE(HttpResponse{301, {{"X-Amz-Bucket-Region", "eu-west-1"}}, ""},
+                         HttpResponse{400, {}, XmlTree("Error", XmlText("Region", "eu-west-1"))}),
+                HttpResponse()};
+  for (int i = 0; i < 2; ++i) Must(s3.store->Delete("a"));
+  REQUIRE(s3.requests().size() == 3);
+  CHECK_THAT(*s3.requests().back().Header("authorization"), Catch::Contains("/eu-west-1/s3/"));
+}
+
+TEST_CASE("S3 store: the stored contents decide a creation, whatever the server makes of it") {
+  const std::string stored = GENERATE("mine", "mine too");
+  const auto expected = stored == "mine" ? absl::StatusCode::kOk : absl::StatusCode::kAlreadyExists;
+  const HttpResponse missing = S3Failure(404, "NoSuchKey");
+  const HttpResponse found{206, {}, stored};
+  ScriptedS3 exists{found};
+  ScriptedS3 ignores{missing, HttpResponse(), found};
+  ScriptedS3 refuses{missing, S3Failure(501, "NotImplemented"), HttpResponse(), found};
+  ScriptedS3 retried{missing, S3Failure(500, ""), S3Failure(409, "ConditionalRequestConflict"),
+                     S3Failure(412, "PreconditionFailed"), found};
+  for (ScriptedS3* s3 : {&exists, &ignores, &refuses, &retried})
+    CHECK(s3->store->Create("a", "mine").code() == expected);
+  CHECK(exists.requests().size() == 1);
+  CHECK(refuses.requests().at(2).Header("if-none-match") == nullptr);
+  CHECK(retried.requests().at(3).Header("if-none-match") != nullptr);
+}
+
+TEST_CASE("S3 store: the versions of a past time are selected across pages") {
+  ScriptedS3 s3{S3VersionPage(S3Version("Version", "copied", 8, "c", true) +
+                                  S3Version("Version", "copied", 1, "c", false) +
+                                  S3Version("DeleteMarker", "deleted", 6, "", true) +
+                                  S3Version("Version", "deleted", 1, "d", false) +
+                                  S3Version("Version", "later", 6, "l", true) +
+                                  S3Version("DeleteMarker", "pruned", 2, "", true),
+                              "prefix%2Fpruned"),
+                S3VersionPage(S3Version("Version", "pruned", 1, "p", false) +
+                                  S3Version("Version", "spoiled", 6, "junk", true) +
+                                  S3Version("Version", "spoiled", 5, "second", false) +
+                                  S3Version("Version", "spoiled", 5, "first", false),
+                              "")};
+  const auto client = Must(S3Client::Make(s3.options, s3.signal));
+  DataByKey selected;
+  for (const auto& [name, object] : Must(ListObjectsAsOf(*client, absl::FromUnixSeconds(5))))
+    selected[name] = object.unchanged ? "unchanged" : object.version;
+  CHECK(selected == DataByKey{{"copied", "unchanged"}, {"deleted", "d"}, {"spoiled", "second"}});
+  CHECK(s3.requests().back().target.ends_with("&key-marker=prefix%2Fpruned&version-id-marker=v"));
+}
+
+TEST_CASE("S3 store: the status 200 does not prove a copy") {
+  ScriptedS3 s3{S3Failure(200, "InternalError"), HttpResponse{200, {}, "<CopyObjectResult/>"},
+                HttpResponse()};
+  const auto client = Must(S3Client::Make(s3.options, s3.signal));
+  CHECK(RestoreObjectVersion(*client, "a", "v").ok());
+  CHECK(absl::IsUnavailable(RestoreObjectVersion(*client, "a", "v")));
+}
+
+TEST_CASE("S3 store: a refused retention is an error unless the object has a longer one") {
+  const int wanted_s = GENERATE(4, 6);
+  ScriptedS3 s3{
+      S3Failure(403, "AccessDenied"),
+      HttpResponse{
+          200, {}, XmlTree("Retention", XmlText("RetainUntilDate", "1970-01-01T00:00:05Z"))}};
+  const auto client = Must(S3Client::Make(s3.options, s3.signal));
+  CHECK(ExtendRetention(*client, "a", {"COMPLIANCE", absl::FromUnixSeconds(wanted_s)}).ok() ==
+        (wanted_s < 5));
 }
 
 TEST_CASE("S3 store: only NoSuchKey means that an object is missing") {
@@ -142,6 +248,26 @@ TEST_CASE("S3 store: malformed locations are refused") {
     CHECK(is_refused(url, "http://127.0.0.1"));
   for (const char* endpoint : {"127.0.0.1", "ftp://127.0.0.1", "http://127.0.0.1/path"})
     CHECK(is_refused("s3://bucket", endpoint));
+}
+
+TEST_CASE_METHOD(TestRepository, "directory store: one of several creators wins") {
+  std::vector<absl::Status> results(8);
+  {
+    std::vector<std::jthread> creators;
+    for (size_t i = 0; i < results.size(); ++i)
+      creators.emplace_back(
+          [&, i] { results[i] = store->Create("points/a", std::string(i, 'x')); });
+  }
+  const std::string winner = Must(store->Get("points/a", 0, 99));
+  CHECK(results.at(winner.size()).ok());
+  CHECK(std::ranges::count_if(results, absl::IsAlreadyExists) == 7);
+  CHECK(store->Create("points/a", winner).ok());
+  std::map<std::string, uint64_t> sizes;
+  Must(store->ListWithSizes("", [&](const std::string& name, uint64_t bytes) {
+    sizes[name] = bytes;
+    return absl::OkStatus();
+  }));
+  CHECK(sizes == decltype(sizes){{"config", 0}, {"points/a", winner.size()}});
 }
 
 TEST_CASE_METHOD(TestRepository, "directory store: an unmounted one is not an empty one") {
