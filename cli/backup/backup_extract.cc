@@ -63,6 +63,7 @@ void AddBackupExtractCommand(CLI::App& backup, int* exit_code) {
   CLI::App* command = backup.add_subcommand(
       "extract", "Copy the files of a recovery point to a local directory, without a cluster");
   AddBackupStoreOptions(*command, &options->store);
+  AddAsOfOption(*command, &options->store);
   command
       ->add_option("point", options->selector,
                    "Id or ARN of a recovery point, or id of a file system for its newest")

@@ -53,6 +53,7 @@ void AddBackupInspectCommand(CLI::App& backup, int* exit_code) {
   CLI::App* command =
       backup.add_subcommand("inspect", "List the recovery points in a store, without a cluster");
   AddBackupStoreOptions(*command, options.get());
+  AddAsOfOption(*command, options.get());
   command->callback([options, exit_code] {
     const absl::Status status = RunInspect(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -80,6 +80,7 @@ void AddBackupVerifyCommand(CLI::App& backup, int* exit_code) {
   CLI::App* command = backup.add_subcommand(
       "verify", "Read and authenticate all data of recovery points, without a cluster");
   AddBackupStoreOptions(*command, &options->store);
+  AddAsOfOption(*command, &options->store);
   command->add_option("point", options->selector,
                       "Id or ARN of a recovery point, or id of a file system (default: all)");
   command->callback([options, exit_code] {

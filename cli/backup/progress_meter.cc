@@ -41,8 +41,10 @@ void ProgressMeter::Set(uint64_t items, uint64_t bytes) {
       std::clamp(WeightedWork(items, bytes) / WeightedWork(total_items_, total_bytes_), 1e-9, 1.0);
   const double seconds_left = static_cast<double>(now_ms - start_ms_) / 1'000 * (1 - done) / done;
   ClearLine();
-  absl::FPrintF(stderr, "%s: %.0f%%, %s of %s, %s%s", label_, 100 * done,
-                control::ByteSizeText(bytes), control::ByteSizeText(total_bytes_),
+  const std::string amount = total_bytes_ == 0 ? absl::StrFormat("%d of %d", items, total_items_)
+                                               : control::ByteSizeText(bytes) + " of " +
+                                                     control::ByteSizeText(total_bytes_);
+  absl::FPrintF(stderr, "%s: %.0f%%, %s, %s%s", label_, 100 * done, amount,
                 control::TimeLeftText(1 + static_cast<uint64_t>(seconds_left)),
                 is_terminal_ ? "" : "\n");
 }

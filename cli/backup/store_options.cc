@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"
+#include "common/assign_or_return.h"
 #include "common/text_file.h"
 #include "control/outside_kms/credentials.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 absl::StatusOr<control::StoreAccess> DirectoryAccess(const BackupStoreOptions& options) {
   if (!options.endpoint.empty() || !options.ca_file.empty() || !options.profile.empty() ||
-      options.machine_role) {
+      !options.addressing.empty() || !options.as_of.empty() || options.machine_role) {
     return absl::InvalidArgumentError("S3 options need a store of the form s3://BUCKET[/PREFIX]");
   }
   std::error_code error;
@@ -26,14 +27,34 @@ absl::StatusOr<control::StoreAccess> DirectoryAccess(const BackupStoreOptions& o
   return access;
 }
 
+// A time without a zone is refused: a guess could select the state after an attack.
+absl::StatusOr<absl::Time> ParseAsOf(const std::string& text) {
+  absl::Time time;
+  if (absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return time;
+  return absl::InvalidArgumentError("--as-of " + text +
+                                    ": expected a time like 2026-12-31T05:00:00Z");
+}
+
+absl::StatusOr<std::string> BucketRegion(const BackupStoreOptions& options) {
+  if (!options.region.empty()) return options.region;
+  OPENEFS_ASSIGN_OR_RETURN(const std::string region, control::FindAwsRegion(options.profile));
+  return region.empty() ? "us-east-1" : region;
+}
+
+}  // namespace
+
 absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& options) {
   if (!absl::StrContains(options.url, "://")) return DirectoryAccess(options);
+  OPENEFS_ASSIGN_OR_RETURN(const std::string region, BucketRegion(options));
   control::StoreAccess access;
   access.location.set_url(options.url);
-  access.location.set_region(options.region);
-  access.location.set_endpoint(options.endpoint.empty()
-                                   ? "https://s3." + options.region + ".amazonaws.com"
-                                   : options.endpoint);
+  access.location.set_region(region);
+  access.location.set_endpoint(options.endpoint.empty() ? control::AmazonS3Endpoint(region)
+                                                        : options.endpoint);
+  access.location.set_addressing(options.addressing);
+  if (!options.as_of.empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(access.as_of, ParseAsOf(options.as_of));
+  }
   if (!options.ca_file.empty()) {
     const absl::StatusOr<std::string> pem = ReadTextFile(options.ca_file);
     if (!pem.ok()) return pem.status();
@@ -55,33 +76,46 @@ absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& opt
   return access;
 }
 
-}  // namespace
-
 void AddBackupStoreOptions(CLI::App& command, BackupStoreOptions* options) {
   command.add_option("store", options->url, "A directory, or s3://BUCKET[/PREFIX]")
       ->required()
       ->check(NotEmpty);
-  command
+  AddRecoveryKeyOption(command, options)->required();
+  AddS3Options(command, options);
+}
+
+CLI::Option* AddRecoveryKeyOption(CLI::App& command, BackupStoreOptions* options) {
+  return command
       .add_option("--recovery-key", options->recovery_key_file,
                   "File with the store's recovery key")
-      ->required()
       ->check(NotEmpty);
-  command
-      .add_option("--endpoint", options->endpoint,
-                  "S3 server, as https://HOST[:PORT] (default: Amazon S3)")
+}
+
+std::vector<CLI::Option*> AddS3Options(CLI::App& command, BackupStoreOptions* options) {
+  std::vector<CLI::Option*> added;
+  const auto add = [&](const char* name, std::string& value, const char* help) {
+    return added.emplace_back(command.add_option(name, value, help));
+  };
+  add("--endpoint", options->endpoint, "S3 server, as https://HOST[:PORT] (default: Amazon S3)")
       ->check(NotEmpty);
-  command.add_option("--region", options->region, "Region of the bucket")->capture_default_str();
-  command
-      .add_option("--ca-file", options->ca_file,
-                  "CA certificates of the S3 server (default: the system's)")
+  add("--region", options->region, "Region of the bucket (default: as the AWS CLI, or us-east-1)");
+  add("--addressing", options->addressing, "Style of S3 URLs (default: virtual only at Amazon)")
+      ->check(CLI::IsMember({"path", "virtual"}));
+  add("--ca-file", options->ca_file, "CA certificates of the S3 server (default: the system's)")
       ->check(NotEmpty);
-  CLI::Option* profile =
-      command.add_option("--profile", options->profile,
-                         "Profile in ~/.aws with the S3 keys (default: as the AWS CLI)");
-  command
-      .add_flag("--machine-role", options->machine_role,
-                "Use each host's EC2 or container role instead of keys")
-      ->excludes(profile);
+  CLI::Option* profile = add("--profile", options->profile,
+                             "Profile in ~/.aws with the S3 keys (default: as the AWS CLI)");
+  CLI::Option* role = command.add_flag("--machine-role", options->machine_role,
+                                       "Use each host's EC2 or container role instead of keys");
+  added.push_back(role->excludes(profile));
+  return added;
+}
+
+CLI::Option* AddAsOfOption(CLI::App& command, BackupStoreOptions* options) {
+  return command
+      .add_option("--as-of", options->as_of,
+                  "Use the bucket's object versions of a time like 2026-12-31T05:00:00Z")
+      ->check(NotEmpty);
 }
 
 absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options) {
@@ -96,7 +130,10 @@ absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptio
 absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options) {
   const absl::StatusOr<control::StoreAccess> access = StoreAccessOf(options);
   if (!access.ok()) return access.status();
-  return control::UnlockStore(*access, options.recovery_key_file);
+  auto store = control::UnlockStore(*access, options.recovery_key_file);
+  if (!absl::IsNotFound(store.status()) || options.as_of.empty()) return store;
+  return absl::NotFoundError(options.url + " held no backup store at " + options.as_of +
+                             ", or the bucket has not kept the versions of that time");
 }
 
 absl::Status ForEachManifest(const control::Repository& repository, const std::string& selector,

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "control/backup_engine/store_admin.h"
 
 namespace CLI {
 class App;
+class Option;
 }  // namespace CLI
 
 namespace openefs::cli {
@@ -16,13 +18,21 @@ struct BackupStoreOptions {
   std::string url;
   std::string recovery_key_file;
   std::string endpoint;
-  std::string region = "us-east-1";
+  std::string region;
+  std::string addressing;
+  std::string as_of;
   std::string ca_file;
   std::string profile;
   bool machine_role = false;
 };
 
+// Adds the store as a positional argument, its recovery key and the S3 options.
 void AddBackupStoreOptions(CLI::App& command, BackupStoreOptions* options);
+CLI::Option* AddRecoveryKeyOption(CLI::App& command, BackupStoreOptions* options);
+std::vector<CLI::Option*> AddS3Options(CLI::App& command, BackupStoreOptions* options);
+CLI::Option* AddAsOfOption(CLI::App& command, BackupStoreOptions* options);
+
+absl::StatusOr<control::StoreAccess> StoreAccessOf(const BackupStoreOptions& options);
 
 // For a store that the cluster will remember. Refuses credentials that expire.
 absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptions& options);

@@ -5,6 +5,7 @@
 #include "common/return_if_error.h"
 #include "control/object_store/directory_store.h"
 #include "control/object_store/s3_store.h"
+#include "control/object_store/s3_versions.h"
 #include "control/repository/config.h"
 #include "metadata/client/each_record.h"
 
@@ -48,12 +49,17 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ConnectToStore(const StoreAccess& a
   if (location.url().starts_with('/')) {
     return MakeDirectoryStore(location.url(), {kConfigObjects.begin(), kConfigObjects.end()});
   }
-  return MakeS3Store({.url = location.url(),
-                      .endpoint = location.endpoint(),
-                      .region = location.region(),
-                      .credentials = access.credentials,
-                      .ca_pem = location.ca_pem()},
-                     std::move(signal));
+  if (access.as_of) return MakeS3StoreAsOf(S3OptionsOf(access), *access.as_of, std::move(signal));
+  return MakeS3Store(S3OptionsOf(access), std::move(signal));
+}
+
+S3Options S3OptionsOf(const StoreAccess& access) {
+  return {.url = access.location.url(),
+          .endpoint = access.location.endpoint(),
+          .region = access.location.region(),
+          .credentials = access.credentials,
+          .ca_pem = access.location.ca_pem(),
+          .addressing = access.location.addressing()};
 }
 
 absl::StatusOr<std::vector<pb::BackupStore>> ListBackupStores(metadata::RecordStore& records) {

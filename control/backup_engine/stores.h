@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "common/stop_signal.h"
-#include "control/http/signature.h"
+#include "control/object_store/s3_client.h"
 #include "control/repository/repository.h"
 #include "metadata/client/backup_store_record.h"
 #include "metadata/client/record_store.h"
@@ -22,7 +23,10 @@ inline constexpr char kCurrentBackupStore[] = "current-backup-store";
 struct StoreAccess {
   pb::StoreLocation location;
   std::optional<Credentials> credentials = {};  // for S3; none: the machine's role
+  std::optional<absl::Time> as_of = {};         // for S3: reads the object versions of that time
 };
+
+S3Options S3OptionsOf(const StoreAccess& access);
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> ConnectToStore(const StoreAccess& access,
                                                             std::shared_ptr<StopSignal> signal);

@@ -1,117 +1,147 @@
 #!/usr/bin/python3
-"""Disaster recovery from a real S3 server: Ceph's radosgw with one OSD in memory, on loopback, over TLS.
+"""Disaster recovery from real S3 servers, and the runbook of docs/operators/s3.md.
 
-usage: s3_test.py OPENEFS_BINARY
+usage: s3_test.py OPENEFS_BINARY [OnRadosgw|OnSeaweedFs]
 """
 
+import datetime
 import os
-import socket
+import pathlib
+import re
+import shlex
 import subprocess
-import uuid
+import time
 
 import boto3
+import botocore.exceptions
 
 import disaster
+import s3_servers
 
-CONFIG = """[global]
-fsid = {fsid}
-mon host = v2:127.0.0.1:{mon_port}/0
-public addr = 127.0.0.1
-cluster addr = 127.0.0.1
-ms bind msgr1 = false
-ms mon client mode = crc
-auth cluster required = none
-auth service required = none
-auth client required = none
-run dir = {directory}
-crash dir = {directory}
-admin socket =
-log file = {directory}/$name.log
-mon cluster log file = {directory}/cluster.log
-mon data = {directory}/mon
-mon data avail crit = 0
-osd data = {directory}/osd
-osd objectstore = memstore
-osd crush chooseleaf type = 0
-osd pool default size = 1
-osd pool default pg num = 1
-rgw data = {directory}
-rgw frontends = beast ssl_endpoint=127.0.0.1:{port} ssl_certificate={directory}/certificate ssl_private_key={directory}/tls-key
-rgw thread pool size = 8
-# Makes every listing paged.
-rgw max listing results = 2
-"""
+RUNBOOK = pathlib.Path(__file__).resolve().parents[2] / "docs/operators/s3.md"
 
 
-class S3Store(disaster.DisasterCase):
+class S3Cases:
     def setUp(self):
         super().setUp()
-        fsid, mon_port, self.port = uuid.uuid4(), disaster.dev.free_port(), disaster.dev.free_port()
-        (self.scratch / "osd").mkdir()
-        (self.scratch / "ceph.conf").write_text(CONFIG.format(fsid=fsid, mon_port=mon_port, port=self.port, directory=self.scratch))
         for name in [name for name in os.environ if name.startswith("AWS_")]:
             del os.environ[name]
-        os.environ.update(CEPH_CONF=str(self.scratch / "ceph.conf"), AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="secret",
-                          AWS_EC2_METADATA_DISABLED="true", no_proxy="127.0.0.1")
-        self.tool("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1 -keyout tls-key -out certificate")
-        self.tool(f"monmaptool --create --fsid {fsid} --addv a v2:127.0.0.1:{mon_port} monmap")
-        self.tool("ceph-mon --mkfs --id a --monmap monmap")
-        self.daemon("ceph-mon --id a")
-        self.tool(f"ceph osd new {fsid} 0")
-        self.tool(f"ceph-osd --id 0 --mkfs --osd-uuid {fsid}")
-        self.daemon("ceph-osd --id 0")
-        self.tool("radosgw-admin user create --uid test --display-name test --access-key test --secret secret")
-        self.start_gateway()
-        endpoint, certificate = f"https://127.0.0.1:{self.port}", str(self.scratch / "certificate")
-        self.bucket = boto3.resource("s3", "us-east-1", endpoint_url=endpoint, verify=certificate).create_bucket(Bucket="backups")
-        self.options = [*self.key, "--endpoint", endpoint, "--ca-file", certificate]
+        os.environ.update(AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="secret", AWS_EC2_METADATA_DISABLED="true",
+                          AWS_CONFIG_FILE=str(self.scratch / "none"), AWS_SHARED_CREDENTIALS_FILE=str(self.scratch / "none"),
+                          AWS_DEFAULT_REGION="us-east-1", no_proxy="127.0.0.1,localhost," + os.environ.get("no_proxy", ""))
+        self.server = self.server_type(self)
+        self.bucket = boto3.resource("s3", endpoint_url=self.server.endpoint, verify=self.server.certificate).Bucket("backups")
+        self.address = ["--endpoint", self.server.endpoint, "--ca-file", self.server.certificate]
+        self.options = [*self.key, *self.address]
 
-    def tool(self, command):
-        done = subprocess.run(command.split(), cwd=self.scratch, capture_output=True, text=True, timeout=300)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
-    def daemon(self, command):
-        process = self.enterContext(subprocess.Popen([*command.split(), "--foreground"]))
-        self.addCleanup(process.kill)
-        return process
-
-    def start_gateway(self):
-        def listens():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", self.port)) == 0
-        self.gateway = self.daemon("radosgw")
-        disaster.dev.wait(listens)
+    def keys(self, prefix):
+        return [each.key for each in self.bucket.objects.filter(Prefix=prefix) if not each.key.endswith("/")]
 
     def test_a_bucket_and_its_key_survive_the_cluster(self):
+        self.bucket.create()
         store = ["s3://backups/old/cluster", *self.options]
         points = self.lose_a_cluster(store, random_blocks=600)
         self.check_without_cluster(store, points)
         cluster = self.start_cluster()
-        self.check_on_new_cluster(cluster, store, points)
+        # libcurl resolves every name below localhost to the loopback address, without DNS.
+        by_name = ["--addressing", "virtual", "--endpoint", f"https://s3.localhost:{self.server.port}", *self.address[2:]]
+        self.check_on_new_cluster(cluster, [store[0], *self.key, *by_name], points)
         self.assertIn("NoSuchBucket", self.offline("inspect", "s3://missing", *self.options, status=1))
         self.assertIn("certificate", self.offline("inspect", *store[:-2], status=1))
+        self.assertIn("ObjectLockConfigurationNotFound", self.offline("renew-locks", store[0], *self.address, status=1))
 
         cluster.must("backup", "set-store", "s3://backups/new", *self.options)
         point = self.back_up_through_an_outage(cluster)
-        self.tool("radosgw-admin quota set --quota-scope bucket --bucket backups --max-size 1M")
-        self.tool("radosgw-admin quota enable --quota-scope bucket --bucket backups")
-        self.assertIn("QuotaExceeded", cluster.run("backup", "create", "sharded").stderr)
+        if self.server_type is s3_servers.Radosgw:  # SeaweedFS enforces quotas only from a maintenance script
+            self.server.tool("radosgw-admin quota set --quota-scope bucket --bucket backups --max-size 1M")
+            self.server.tool("radosgw-admin quota enable --quota-scope bucket --bucket backups")
+            self.assertIn("QuotaExceeded", cluster.run("backup", "create", "sharded").stderr)
         self.assertIn(": ok", self.offline("verify", "s3://backups/new", *self.options, point))
 
         cluster.must("backup", "delete", point)
-        disaster.dev.wait(lambda: [each.key for each in self.bucket.objects.filter(Prefix="new/")] == ["new/config", "new/config-copy"])
+        disaster.dev.wait(lambda: self.keys("new/packs/") + self.keys("new/points/") == [])
 
     def back_up_through_an_outage(self, cluster):
-        self.gateway.kill()
+        self.server.gateway.kill()
         job_id = cluster.json("backup", "create", "general", "--no-wait")["BackupJobId"]
         api = cluster.client("backup")
 
         def job():
             return api.describe_backup_job(BackupJobId=job_id)
-        disaster.dev.wait(lambda: f"127.0.0.1:{self.port}" in job().get("StatusMessage", ""))
-        self.start_gateway()
+        disaster.dev.wait(lambda: f"127.0.0.1:{self.server.port}" in job().get("StatusMessage", ""))
+        self.server.start()
         disaster.dev.wait(lambda: job()["State"] == "COMPLETED")
         return job()["RecoveryPointArn"]
+
+    def test_a_locked_bucket_survives_its_key(self):
+        self.follow("Protect a bucket")
+        store = ["s3://backups/prod", *self.options]
+        old = self.start_cluster()
+        old.must("backup", "set-store", *store)
+        points = old.make_points("general", random_blocks=20)
+        kept = self.keys("prod/packs/")
+        old.must("backup", "delete", old.back_up("general", "--full"))
+        disaster.dev.wait(lambda: set(self.keys("prod/packs/")) <= set(kept))  # pruning works under the lock
+        old.stop()
+
+        time.sleep(1)  # S3's times have whole seconds
+        needed = self.keys("prod/config") + self.keys("prod/packs/") + self.keys("prod/points/")
+        before = {key: self.locked_until(key) for key in needed}
+        self.assertIn(f"locked {len(needed)} objects", self.follow("Renew the locks"))
+        for key in needed:
+            self.assertGreater(self.locked_until(key), before[key])
+        intact = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        time.sleep(1)
+
+        self.spoil_every_object(needed)
+        self.offline("inspect", *store, status=1)
+        self.assertIn("held no backup store", self.offline("undelete", *store, "--as-of", "2001-01-01T00:00:00Z", status=1))
+        self.assertIn("expected a time", self.offline("undelete", *store, "--as-of", "yesterday", status=1))
+        self.check_without_cluster([*store, "--as-of", intact], points)
+
+        new = self.start_cluster()
+        self.assertIn(f"brought back {len(needed)} objects", self.follow("Everything was deleted or overwritten", intact, new))
+        self.assertIn("brought back 0 objects", self.offline("undelete", *store, "--as-of", intact))
+        self.check_on_new_cluster(new, store, points)
+        for key in needed:
+            self.assertGreater(self.locked_until(key), before[key])
+
+    def locked_until(self, key):
+        return self.bucket.meta.client.get_object_retention(Bucket="backups", Key=key)["Retention"]["RetainUntilDate"]
+
+    def spoil_every_object(self, locked):
+        for key in locked:
+            stored = self.bucket.Object(key)
+            self.assertRaisesRegex(botocore.exceptions.ClientError, "AccessDenied", stored.delete, VersionId=stored.version_id)
+        for number, key in enumerate(self.keys("prod/")):
+            if number % 3 != 0:
+                self.bucket.Object(key).put(Body=b"junk")
+            if number % 3 != 1:
+                self.bucket.Object(key).delete()
+
+    def follow(self, heading, as_of=None, cluster=None):
+        """Runs the commands in a section of the runbook against this server. Returns what openefs prints."""
+        section = RUNBOOK.read_text().split(f"## {heading}\n")[1].split("\n## ")[0].replace("\\\n", "")
+        placeholders = {"2026-12-31T05:00:00Z": as_of, "recovery-key": self.key[1]}
+        output = ""
+        for line in re.findall(r"^ *((?:aws s3api|openefs backup) .*)", section, re.MULTILINE):
+            words = [placeholders.get(word, word) for word in shlex.split(line)]
+            if words[0] == "aws":
+                subprocess.run([*words, "--endpoint-url", self.server.endpoint, "--ca-bundle", self.server.certificate],
+                               check=True, stdout=subprocess.DEVNULL)
+            elif words[2] == "attach":
+                output += cluster.must(*words[1:], *self.address)
+            else:
+                output += self.offline(*words[2:], *self.address)
+        return output
+
+
+class OnRadosgw(S3Cases, disaster.DisasterCase):
+    server_type = s3_servers.Radosgw
+
+
+class OnSeaweedFs(S3Cases, disaster.DisasterCase):
+    server_type = s3_servers.SeaweedFs
 
 
 if __name__ == "__main__":

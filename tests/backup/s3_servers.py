@@ -1,0 +1,105 @@
+"""Real S3 servers on loopback, over TLS. Each lives as long as its test case, and has the key "test"."""
+
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import uuid
+
+from disaster import dev
+
+CEPH_CONFIG = """[global]
+fsid = {fsid}
+mon host = v2:127.0.0.1:{mon_port}/0
+public addr = 127.0.0.1
+cluster addr = 127.0.0.1
+ms bind msgr1 = false
+ms mon client mode = crc
+auth cluster required = none
+auth service required = none
+auth client required = none
+run dir = {directory}
+crash dir = {directory}
+admin socket =
+log file = {directory}/$name.log
+mon cluster log file = {directory}/cluster.log
+mon data = {directory}/mon
+mon data avail crit = 0
+osd data = {directory}/osd
+osd objectstore = memstore
+osd crush chooseleaf type = 0
+osd pool default size = 1
+osd pool default pg num = 1
+rgw data = {directory}
+rgw frontends = beast ssl_endpoint=127.0.0.1:{port} ssl_certificate={directory}/certificate ssl_private_key={directory}/tls-key
+rgw dns name = s3.localhost
+rgw thread pool size = 8
+# Makes every listing paged.
+rgw max listing results = 2
+"""
+
+
+class Server:
+    def __init__(self, case):
+        self.case, self.directory, self.port = case, case.scratch, dev.free_port()
+        self.endpoint, self.certificate = f"https://127.0.0.1:{self.port}", str(self.directory / "certificate")
+        self.tool("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3 -keyout tls-key -out certificate "
+                  "-addext subjectAltName=IP:127.0.0.1,DNS:backups.s3.localhost")
+        self.prepare()
+        self.start()
+
+    def tool(self, command):
+        done = subprocess.run(command.split(), cwd=self.directory, capture_output=True, text=True, timeout=300)
+        self.case.assertEqual(done.returncode, 0, done.stderr)
+
+    def daemon(self, *command):
+        with open(self.directory / "output", "a") as output:
+            process = self.case.enterContext(subprocess.Popen(command, cwd=self.directory, stdout=output, stderr=output))
+        self.case.addCleanup(process.kill)
+        return process
+
+    def start(self):
+        def listens():
+            self.case.assertIsNone(self.gateway.poll(), (self.directory / "output").read_text()[-2000:])
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", self.port)) == 0
+        self.gateway = self.daemon(*self.gateway_command)
+        dev.wait(listens)
+
+
+class Radosgw(Server):
+    """Ceph, with one OSD in memory."""
+
+    def prepare(self):
+        fsid, mon_port = uuid.uuid4(), dev.free_port()
+        (self.directory / "osd").mkdir()
+        (self.directory / "ceph.conf").write_text(CEPH_CONFIG.format(fsid=fsid, mon_port=mon_port, port=self.port, directory=self.directory))
+        os.environ["CEPH_CONF"] = str(self.directory / "ceph.conf")
+        self.tool(f"monmaptool --create --fsid {fsid} --addv a v2:127.0.0.1:{mon_port} monmap")
+        self.tool("ceph-mon --mkfs --id a --monmap monmap")
+        self.daemon("ceph-mon", "--id", "a", "--foreground")
+        self.tool(f"ceph osd new {fsid} 0")
+        self.tool(f"ceph-osd --id 0 --mkfs --osd-uuid {fsid}")
+        self.daemon("ceph-osd", "--id", "0", "--foreground")
+        self.tool("radosgw-admin user create --uid test --display-name test --access-key test --secret secret")
+        self.gateway_command = ["radosgw", "--foreground"]
+
+
+class SeaweedFs(Server):
+    def prepare(self):
+        got = subprocess.run([pathlib.Path(__file__).resolve().parents[1] / "tools/get", "seaweedfs"], stdout=subprocess.PIPE, text=True)
+        if got.returncode == dev.SKIPPED:
+            self.case.skipTest("install micromamba to have SeaweedFS installed from conda-forge")
+        got.check_returncode()
+        weed = [got.stdout.strip() + "/bin/weed", "-logtostderr"]
+        identity = {"name": "test", "credentials": [{"accessKey": "test", "secretKey": "secret"}], "actions": ["Admin"]}
+        (self.directory / "identities").write_text(json.dumps({"identities": [identity]}))
+        ports = {f"{role}.{kind}": dev.free_port() for role in ("master", "volume", "filer") for kind in ("port", "port.grpc")}
+        self.daemon(*weed, "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none", "-dir=.",
+                    "-filer", "-filer.localSocket=filer.sock", "-volume.max=100", "-volume.minFreeSpace=0",
+                    *(f"-{name}={port}" for name, port in ports.items()))
+        self.gateway_command = [
+            *weed, "s3", "-ip.bind=127.0.0.1", f"-port={self.port}", f"-port.grpc={dev.free_port()}", "-port.iceberg=0",
+            f"-filer=127.0.0.1:{ports['filer.port']}.{ports['filer.port.grpc']}", "-localSocket=s3.sock", "-config=identities",
+            "-cert.file=certificate", "-key.file=tls-key", "-domainName=s3.localhost"]
