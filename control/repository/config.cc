@@ -65,4 +65,21 @@ absl::StatusOr<std::string> UnlockRepository(const pb::RepositoryConfig& config,
   return absl::PermissionDeniedError("wrong recovery key for backup store " + config.id());
 }
 
+absl::Status RotateRecoveryKey(ObjectStore& store, pb::RepositoryConfig config,
+                               const std::string& repository_key, const SealingKey& new_key) {
+  config.set_sealed_key(new_key.Seal(repository_key, ConfigContext(config)));
+  // Readers prefer the first copy. It changes last, so once they refuse the old key, no copy has
+  // it.
+  for (const char* name : {kConfigObjects[1], kConfigObjects[0]}) {
+    OPENEFS_RETURN_IF_ERROR(store.Put(name, EncodeObjectFrame(config.SerializeAsString())));
+  }
+  for (const char* name : kConfigObjects) {
+    const absl::StatusOr<pb::RepositoryConfig> stored = ReadConfigCopy(store, name);
+    if (!stored.ok()) return stored.status();
+    if (stored->sealed_key() != config.sealed_key())
+      return absl::AbortedError("another command changed the store: keep both keys and try again");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace openefs::control

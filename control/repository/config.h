@@ -28,4 +28,9 @@ absl::StatusOr<pb::RepositoryConfig> ReadConfigCopy(ObjectStore& store, const st
 absl::StatusOr<std::string> UnlockRepository(const pb::RepositoryConfig& config,
                                              const SealingKey& recovery_key);
 
+// Seals the same repository key with a new recovery key. After a failure, the old or the new key
+// opens the store, and the call can be repeated. ABORTED: somebody else wrote the configuration.
+absl::Status RotateRecoveryKey(ObjectStore& store, pb::RepositoryConfig config,
+                               const std::string& repository_key, const SealingKey& new_key);
+
 }  // namespace openefs::control

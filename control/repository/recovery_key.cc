@@ -1,5 +1,7 @@
 #include "control/repository/recovery_key.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -9,6 +11,7 @@
 #include "common/crypto/root_key.h"
 #include "common/random.h"
 #include "common/text_file.h"
+#include "control/object_store/descriptor.h"
 
 namespace openefs::control {
 
@@ -35,6 +38,18 @@ absl::StatusOr<SealingKey> ReadRecoveryKey(const std::string& path) {
     return absl::InvalidArgumentError(path + " is not a recovery key: expected 64 hex digits");
   }
   return SealingKey(absl::HexStringToBytes(digits));
+}
+
+absl::StatusOr<SealingKey> ReadOrCreateRecoveryKey(const std::string& path) {
+  const absl::Status created = CreateRecoveryKey(path);
+  if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
+  for (const std::string& each : {path, path.substr(0, path.rfind('/') + 1) + "."}) {
+    const FileDescriptor file(::open(each.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    // Pipes and read-only media have nothing to sync.
+    if (!file.valid() || (::fsync(file.get()) != 0 && errno != EINVAL && errno != EROFS))
+      return SystemCallError(each);
+  }
+  return ReadRecoveryKey(path);
 }
 
 }  // namespace openefs::control

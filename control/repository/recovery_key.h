@@ -13,4 +13,7 @@ absl::Status CreateRecoveryKey(const std::string& path);
 
 absl::StatusOr<SealingKey> ReadRecoveryKey(const std::string& path);
 
+// Also syncs an existing file, because a store is about to depend on it.
+absl::StatusOr<SealingKey> ReadOrCreateRecoveryKey(const std::string& path);
+
 }  // namespace openefs::control
