@@ -87,6 +87,11 @@ void AddBackupCommands(CLI::App& app, int* exit_code) {
   AddBackupInspectCommand(*backup, exit_code);
   AddBackupVerifyCommand(*backup, exit_code);
   AddBackupExtractCommand(*backup, exit_code);
+  AddBackupLsCommand(*backup, exit_code);
+  AddBackupFindCommand(*backup, exit_code);
+  AddBackupRotateKeyCommand(*backup, exit_code);
+  AddBackupUndeleteCommand(*backup, exit_code);
+  AddBackupRenewLocksCommand(*backup, exit_code);
 }
 
 void AddSnapshotCommands(CLI::App& app, int* exit_code) {

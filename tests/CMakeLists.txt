@@ -141,7 +141,8 @@ long_test("simulators: shards" env OPENEFS_SEEDS=20000 $<TARGET_FILE:shards_test
 long_test("simulators: transfers" env OPENEFS_SEEDS=400 $<TARGET_FILE:transfer_test> [model])
 long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_FILE:control_test> --warn NoTests
   "life cycle: every file is in the right class*")
-long_test("s3: disaster recovery" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs>)
+long_test("s3: radosgw" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnRadosgw)
+long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnSeaweedFs)
 long_test("upgrade: rolling" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade $<TARGET_FILE:openefs>)
 
 # The program itself, from outside. With -v, unittest names the cases that it skips.
@@ -158,6 +159,10 @@ if(NOT OPENEFS_SANITIZE)
   openefs_cli_test(dev_test 600)
   system_test("cli: disaster recovery" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/directory_test.py $<TARGET_FILE:openefs> -v)
+  system_test("cli: browsing backups" ${waiting_slots} 600
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
+  system_test("cli: S3 region" ${waiting_slots} 600
+    ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
   openefs_cli_test(copy_access_test 600)
   openefs_cli_test(dns_test 600)
   openefs_cli_test(durations_test 300)

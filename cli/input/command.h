@@ -99,6 +99,11 @@ void AddBackupDetachCommand(CLI::App& backup, int* exit_code);
 void AddBackupInspectCommand(CLI::App& backup, int* exit_code);
 void AddBackupVerifyCommand(CLI::App& backup, int* exit_code);
 void AddBackupExtractCommand(CLI::App& backup, int* exit_code);
+void AddBackupLsCommand(CLI::App& backup, int* exit_code);
+void AddBackupFindCommand(CLI::App& backup, int* exit_code);
+void AddBackupRotateKeyCommand(CLI::App& backup, int* exit_code);
+void AddBackupUndeleteCommand(CLI::App& backup, int* exit_code);
+void AddBackupRenewLocksCommand(CLI::App& backup, int* exit_code);
 
 void AddAccessCreateCommand(CLI::App& access, int* exit_code);
 void AddAccessListCommand(CLI::App& access, int* exit_code);

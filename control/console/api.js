@@ -238,6 +238,8 @@ export class Api {
   protectedResources = () => this.#backupList('/resources', 'Results');
   recoveryPoints = (arn) =>
     this.#backupList(`/resources/${encode(arn)}/recovery-points`, 'RecoveryPoints');
+  recoveryPointFiles = (members) =>
+    this.#ask('POST', `${OWN}/recovery-point-files`, {}, members, BACKUP);
   // The newest of the account.
   backupJobs = async () => (await this.#ask('GET', '/backup-jobs', {}, '', BACKUP)).BackupJobs;
   restoreJobs = async () => (await this.#ask('GET', '/restore-jobs', {}, '', BACKUP)).RestoreJobs;

@@ -1,4 +1,5 @@
 // Recovery points and the jobs that create and restore them. They outlive their file system.
+import { BackupFiles } from './backup_files.js';
 import { bytes, dateAndTime, progress } from './format.js';
 import { useLive } from './live.js';
 import {
@@ -19,11 +20,14 @@ const REFRESH_MS = 3000;
 const SHOWN_JOBS = 10;
 
 const idIn = (arn) => arn.slice(arn.lastIndexOf('/') + 1);
+const pointId = (point) => point.RecoveryPointArn.split(':').pop();
+const linkTo = (point) => `#/backups/${idIn(point.ResourceArn)}/${pointId(point)}`;
 
 const POINT_COLUMNS = [
   ['Taken', (point) => dateAndTime(point.CreationDate)],
   ['Vault', (point) => point.BackupVaultName],
   ['Size', (point) => bytes(point.BackupSizeInBytes)],
+  ['Files', (point) => html`<a href=${linkTo(point)}>Browse</a>`],
   ['Expires', ({ CalculatedLifecycle: { DeleteAt: time } }) => (time ? dateAndTime(time) : '–')],
 ];
 
@@ -75,8 +79,8 @@ function BackupDialog({ api, id, reload, close }) {
   `;
 }
 
-function RestoreDialog({ api, id, point, reload, close }) {
-  const [path, setPath] = useState('');
+function RestoreDialog({ api, id, point, chosenPath = '', reload, close }) {
+  const [path, setPath] = useState(chosenPath);
   const [intoSource, setIntoSource] = useState(false);
   const [token] = useState(newToken);
   const members = {
@@ -97,6 +101,19 @@ function RestoreDialog({ api, id, point, reload, close }) {
         label="Restore into a new directory of the source instead"
         checked=${intoSource}
         change=${setIntoSource}
+      />
+    <//>
+  `;
+}
+
+function RecentJobs({ jobs }) {
+  return html`
+    <${Section} title="Recent jobs">
+      <${Table}
+        columns=${JOB_COLUMNS}
+        rows=${jobs}
+        keyOf=${(job) => job.BackupJobId ?? job.RestoreJobId}
+        empty="No recent jobs."
       />
     <//>
   `;
@@ -125,14 +142,7 @@ function PointsAndJobs({ api, id, backups: { data, error, reload }, actions }) {
         empty="No recovery points."
       />
     <//>
-    <${Section} title="Recent jobs">
-      <${Table}
-        columns=${JOB_COLUMNS}
-        rows=${data?.jobs}
-        keyOf=${(job) => job.BackupJobId ?? job.RestoreJobId}
-        empty="No recent jobs."
-      />
-    <//>
+    <${RecentJobs} jobs=${data?.jobs} />
   `;
 }
 
@@ -169,6 +179,55 @@ function BackupsOfOne({ api, caller, id }) {
   `;
 }
 
+function RecoveryPoint({ api, caller, id, wanted, names }) {
+  const { data, error, reload } = useBackups(api, caller, id);
+  const point = data?.points.find((each) => pointId(each) === wanted);
+  const actionsOf = (chosenPath) => {
+    const restoring = { api, id, point, chosenPath, reload, dialog: RestoreDialog };
+    return html`<${DialogButton} label="Restore" about=${chosenPath} ...${restoring} />`;
+  };
+  const contents = () => {
+    const { RecoveryPointArn: arn } = point;
+    const restores = data.jobs.filter((job) => job.RestoreJobId && job.RecoveryPointArn === arn);
+    const browsing = { api, arn, link: linkTo(point), names, actionsOf };
+    return html`
+      <div class="facts"><span>Taken ${dateAndTime(point.CreationDate)}</span></div>
+      ${restores.length > 0 && html`<${RecentJobs} jobs=${restores} />`}
+      <${BackupFiles} key=${[wanted, ...names].join('/')} ...${browsing} />
+    `;
+  };
+  return html`
+    <a class="back" href="#/backups/${id}">Backups of ${point?.ResourceName ?? id}</a>
+    <h1 tabindex="-1">Recovery point</h1>
+    <${Problem} error=${error} />
+    ${point ? contents() : data && html`<p class="note">This recovery point does not exist.</p>`}
+  `;
+}
+
+function WithoutBackup({ api, resources }) {
+  const { data, error } = useLive(api.fileSystems, () => REFRESH_MS, [api]);
+  const backedUp = new Set(resources.map((resource) => idIn(resource.ResourceArn)));
+  const link = ({ FileSystemId: id, Name: name }) => html`
+    <a href="#/file-systems/${id}/backups">${name || id}</a><span class="id">${id}</span>
+  `;
+  const columns = [
+    ['File system', link],
+    ['Size', ({ SizeInBytes: size }) => (size.Timestamp ? bytes(size.Value) : '–')],
+    ['Created', (fileSystem) => dateAndTime(fileSystem.CreationTime)],
+  ];
+  return html`
+    <${Section} title="Without a backup">
+      <${Problem} error=${error} />
+      <${Table}
+        columns=${columns}
+        rows=${data?.filter((fileSystem) => !backedUp.has(fileSystem.FileSystemId))}
+        keyOf=${(fileSystem) => fileSystem.FileSystemId}
+        empty="Every file system has a recovery point."
+      />
+    <//>
+  `;
+}
+
 function ProtectedFileSystems({ api }) {
   const { data, error } = useLive(api.protectedResources, () => REFRESH_MS, [api]);
   const link = ({ ResourceArn: arn, ResourceName: name }) => html`
@@ -187,10 +246,12 @@ function ProtectedFileSystems({ api }) {
       keyOf=${(resource) => resource.ResourceArn}
       empty="No backups. Start one on the page of a file system."
     />
+    ${data && html`<${WithoutBackup} api=${api} resources=${data} />`}
   `;
 }
 
 /** A page that also reaches the backups of deleted file systems. */
-export function AllBackups({ api, caller, id }) {
+export function AllBackups({ api, caller, place: [id, wanted, ...names] }) {
+  if (wanted) return html`<${RecoveryPoint} ...${{ api, caller, id, wanted, names }} />`;
   return html`<${id ? BackupsOfOne : ProtectedFileSystems} ...${{ api, caller, id }} />`;
 }

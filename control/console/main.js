@@ -44,7 +44,7 @@ function useHeading(place) {
 function Page({ place, ...all }) {
   const [kind, id, tab] = place;
   if (kind === 'cluster' && all.caller.Administrator) return html`<${Cluster} ...${all} />`;
-  if (kind === 'backups') return html`<${AllBackups} id=${id} ...${all} />`;
+  if (kind === 'backups') return html`<${AllBackups} place=${place.slice(1)} ...${all} />`;
   if (kind === 'file-systems' && id) {
     return html`<${FileSystem} key=${id} id=${id} tab=${tab} ...${all} />`;
   }

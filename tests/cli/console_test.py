@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import socket
+import sys
 import tempfile
 import unittest
 import urllib.error
@@ -17,6 +18,9 @@ import urllib.request
 
 import dev
 import nfs
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
+from client import Client
 
 try:
     from selenium import webdriver
@@ -195,6 +199,30 @@ class ConsoleTest(unittest.TestCase):
         self.open_tab("Backups")
         self.fill_in("Turn on daily backups")
         self.see("Daily backups are on")
+
+    def test_a_file_is_found_in_a_backup_and_restored(self):
+        _, target = self.open_new("browsed", "Backups")
+        self.click("//nav[@aria-label='Pages']/a[.='Backups']")
+        self.click("//section[@aria-label='Without a backup']//a[.='browsed']")
+        client = Client((target["IpAddress"], self.dev.nfs_port))
+        folder = client.mkdir(client.mount(), "<b>100% #ä")
+        client.put(folder, "Report [1].pdf", bytes(2048))
+        for number in range(200):
+            client.symlink(folder, f"link-{number}", "nowhere")
+        self.fill_in("Back up now")
+        self.click("//a[.='Browse']")
+        self.click("//a[.='<b>100% #ä/']")
+        self.press("Show more")
+        self.see("link-199 → nowhere", "[aria-label='Files']")
+        self.click("//nav[@aria-label='Path']/a[.='Root']")
+        self.gone("link-199")
+        self.click("//input[@type='search']")
+        self.type("report [1]" + Keys.ENTER)
+        self.fill_in("Restore /<b>100% #ä/Report [1].pdf")
+        self.see(":/aws-backup-restore", "[aria-label='Recent jobs'] a")
+        self.click("//nav[@aria-label='Pages']/a[.='Backups']")
+        self.see("fs-", "[aria-label='Without a backup']")
+        self.assertFalse(self.browser.find_elements(By.CSS_SELECTOR, f"[aria-label='Without a backup'] [href*='{target['FileSystemId']}']"))
 
     def test_replication(self):
         self.open_new("mirrored", "Replication")

@@ -118,6 +118,15 @@ absl::Status AddRestoreChecks(const Call& call, const pb::RecoveryPoint& point,
   return creation.status();
 }
 
+// File names are data, so a policy with backup:List* alone must not reveal them. The caller must
+// be allowed to restore the point into its source.
+void AddBrowsingChecks(const Call& call, const pb::RecoveryPoint& point, AccessChecks& checks) {
+  constexpr char kStartRestore[] = "backup:StartRestoreJob";
+  checks.push_back(CheckOnResource(call, kStartRestore, call.input.Text("RecoveryPointArn")));
+  AddImplied(CheckOnResource(call, kStartRestore, Arn(call, kVaultType, point.vault())), checks);
+  checks.push_back(CheckOnFileSystem(call, kMayRestore, point.source().id()));
+}
+
 absl::Status AddRelatedChecks(const Call& call, const std::string& action, AccessChecks& checks) {
   AddRequestTags(call.input, checks);
   if (action == "CreateBackupSelection") return AddSelectionChecks(call, checks);
@@ -130,6 +139,7 @@ absl::Status AddRelatedChecks(const Call& call, const std::string& action, Acces
   // There are no vault policies, so a Deny on the vault is how its recovery points are protected.
   AddImplied(CheckOnResource(call, "backup:" + action, Arn(call, kVaultType, point.vault())),
              checks);
+  if (action == "ListRecoveryPointFiles") AddBrowsingChecks(call, point, checks);
   return action == "StartRestoreJob" ? AddRestoreChecks(call, point, checks) : absl::OkStatus();
 }
 

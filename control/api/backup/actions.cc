@@ -61,6 +61,8 @@ constexpr Action kActions[] = {
     {"ListBackupVaults", "GET", "/backup-vaults", "NextToken MaxResults VaultType Shared",
      ListBackupVaults},
     {"ListProtectedResources", "GET", "/resources", "NextToken MaxResults", ListProtectedResources},
+    {"ListRecoveryPointFiles", "POST", "/openefs/2026-12-01/recovery-point-files",
+     "RecoveryPointArn! EncodedPath! Pattern IgnoreCase Marker MaxResults", ListRecoveryPointFiles},
     {"ListRecoveryPointsByBackupVault", "GET", "/backup-vaults/{BackupVaultName}/recovery-points",
      "BackupVaultName! NextToken MaxResults ResourceArn ResourceType BackupPlanId CreatedBefore "
      "CreatedAfter",

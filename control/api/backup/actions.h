@@ -34,6 +34,7 @@ ApiResult ListBackupPlans(const Call& call);
 ApiResult ListBackupSelections(const Call& call);
 ApiResult ListBackupVaults(const Call& call);
 ApiResult ListProtectedResources(const Call& call);
+ApiResult ListRecoveryPointFiles(const Call& call);
 ApiResult ListRecoveryPointsByBackupVault(const Call& call);
 ApiResult ListRecoveryPointsByResource(const Call& call);
 ApiResult ListRestoreJobs(const Call& call);

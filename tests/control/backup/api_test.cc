@@ -89,6 +89,7 @@ TEST_CASE_METHOD(World, "no account reaches another's backups", "[backup]") {
         json::parse(R"({"Metadata": {}, "Tags": {}, "TagKeyList": []})").as_object()}) {
     for (const auto& member : more) ours.emplace(member.key(), member.value());
   }
+  ours["EncodedPath"] = "/";
   caller.account = "210987654321";
   for (const ApiAction& action : backup::AllActions()) {
     const std::string name = action.name;
