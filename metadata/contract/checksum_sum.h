@@ -1,4 +1,4 @@
-// The sums of metadata/transfer/tree_checksum.h are integers modulo a Mersenne prime.
+// The sums of metadata/contract/tree_checksum.h are integers modulo a Mersenne prime.
 #pragma once
 
 #include <cstddef>

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "metadata/contract/tree_checksum.h"
 #include "metadata/state/inode.h"
-#include "metadata/transfer/tree_checksum.h"
 #include "proto/transfer.pb.h"
 
 namespace openefs::metadata {

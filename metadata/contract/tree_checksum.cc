@@ -1,4 +1,4 @@
-#include "metadata/transfer/tree_checksum.h"
+#include "metadata/contract/tree_checksum.h"
 
 #include <openssl/sha.h>
 
