@@ -36,6 +36,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeRestoreSnapshotsJob());
+  jobs.push_back(MakeEndAbandonedTransfersJob());
   jobs.push_back(MakeSampleMetersJob());
   jobs.push_back(MakeTendQuotasJob());
   const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};

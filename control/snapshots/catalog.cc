@@ -5,8 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "common/assign_or_return.h"
+#include "common/crc64.h"
+#include "common/log.h"
+#include "common/random.h"
 #include "common/sigv4.h"
-#include "control/groups/snapshot_coordinator.h"
 #include "control/records/typed_records.h"
 #include "control/snapshots/retention.h"
 #include "proto/efs_keys.h"
@@ -16,6 +19,8 @@ namespace {
 
 constexpr std::string_view kSnapshotIdPrefix = "snap-";
 constexpr size_t kSnapshotIdDigits = 17;
+// As long as backups and replication keep their bases.
+constexpr uint64_t kAdoptedHoldMs = uint64_t{35} * 24 * 3'600'000;
 
 absl::Status MissingSnapshot(const std::string& id_or_name) {
   return absl::NotFoundError(absl::StrCat("Snapshot '", id_or_name, "' does not exist."));
@@ -55,6 +60,10 @@ std::string DatedSnapshotName(const std::string& prefix, uint64_t time_ms) {
   return prefix + absl::FormatTime("-%Y-%m-%d-%H%M%S", time, absl::UTCTimeZone());
 }
 
+uint64_t SnapshotBookmark(const std::string& id, uint64_t created_ms) {
+  return Crc64(id, Crc64(created_ms));
+}
+
 SnapshotCatalog::SnapshotCatalog(metadata::MetadataClient* client,
                                  std::shared_ptr<StopSignal> signal, std::string account,
                                  std::string file_system)
@@ -68,40 +77,62 @@ std::string SnapshotCatalog::KeyOf(const std::string& id) const {
   return efs_keys::SnapshotRecordsOf(account_, file_system_) + id;
 }
 
+absl::StatusOr<SnapshotCoordinator> SnapshotCatalog::Shards() {
+  OPENEFS_ASSIGN_OR_RETURN(
+      const auto owner,
+      ReadTyped<pb::EfsFileSystem>(records_, efs_keys::FileSystem(account_, file_system_)));
+  return SnapshotCoordinator(client_, signal_, owner.fs_id());
+}
+
+absl::StatusOr<bool> SnapshotCatalog::IsStored(const pb::EfsSnapshot& snapshot, uint32_t shards) {
+  OPENEFS_ASSIGN_OR_RETURN(SnapshotCoordinator coordinator, Shards());
+  return coordinator.Has(snapshot.number(), snapshot.id(), shards);
+}
+
 absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Take(const NewSnapshot& snapshot) {
-  return Take(snapshot, [this](const pb::EfsSnapshot& record) -> absl::StatusOr<uint64_t> {
-    const auto owner =
-        ReadTyped<pb::EfsFileSystem>(records_, efs_keys::FileSystem(account_, file_system_));
-    if (!owner.ok()) return owner.status();
-    pb::BeginSnapshot begin;
-    begin.set_uuid(record.id());
-    begin.set_name(record.name());
-    const auto taken = SnapshotCoordinator(client_, signal_, owner->fs_id()).Take(begin);
-    if (!taken.ok()) return taken.status();
-    return taken->number();
-  });
+  return Take(snapshot, /*transfer=*/0);
 }
 
 absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Take(const NewSnapshot& snapshot,
-                                                      TakeInShards take) {
-  auto record = RecordIntent(snapshot);
-  if (!record.ok() || record->state() == pb::EfsSnapshot::AVAILABLE) return record;
-  const absl::StatusOr<uint64_t> number = take(*record);
-  if (!number.ok() && !IsRefusedByShards(number.status())) return number.status();
+                                                      uint64_t transfer) {
+  OPENEFS_ASSIGN_OR_RETURN(pb::EfsSnapshot record, RecordIntent(snapshot));
+  if (record.state() == pb::EfsSnapshot::AVAILABLE) {
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_whole, IsStored(record));
+    if (is_whole) return record;
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_partly_stored, IsStored(record, /*shards=*/1));
+    if (is_partly_stored) OPENEFS_RETURN_IF_ERROR(Drop(record, record.number()));
+    OPENEFS_RETURN_IF_ERROR(ForgetIfLost(record));
+    OPENEFS_ASSIGN_OR_RETURN(record, RecordIntent(snapshot));
+  }
+  pb::BeginSnapshot begin;
+  begin.set_uuid(record.id());
+  begin.set_name(record.name());
+  begin.set_created_ms(record.created_ms());
+  begin.set_ends_transfer(transfer != 0);
+  begin.set_transfer(transfer);
+  begin.set_nonce(static_cast<uint32_t>(SystemRandom::Get()->Next64()));
+  OPENEFS_ASSIGN_OR_RETURN(SnapshotCoordinator shards, Shards());
+  const absl::StatusOr<pb::SnapshotRecord> stored = shards.Take(begin);
+  if (!stored.ok() && !IsRefusedByShards(stored.status())) return stored.status();
   const auto conclude = [&](Draft& draft) {
     const auto current = draft.Find<pb::EfsSnapshot>(KeyOf(snapshot.id));
-    if (current) *record = *current;
+    if (current) record = *current;
     if (current && current->state() != pb::EfsSnapshot::CREATING) return false;
     // A record that was removed meanwhile returns, so that tend_snapshots drops the snapshot.
-    record->set_state(current && number.ok() ? pb::EfsSnapshot::AVAILABLE
-                                             : pb::EfsSnapshot::DELETING);
-    record->set_number(number.value_or(0));
-    draft.Put(KeyOf(snapshot.id), *record);
+    record.set_state(current && stored.ok() ? pb::EfsSnapshot::AVAILABLE
+                                            : pb::EfsSnapshot::DELETING);
+    if (stored.ok()) {
+      record.set_number(stored->number());
+      // After a recovery the snapshot may be older than its record.
+      record.set_name(stored->name());
+      record.set_created_ms(std::min(record.created_ms(), stored->created_ms()));
+    }
+    draft.Put(KeyOf(snapshot.id), record);
     return true;
   };
   OPENEFS_RETURN_IF_ERROR(Decide(records_, conclude));
-  if (record->state() == pb::EfsSnapshot::AVAILABLE) return record;
-  return number.ok() ? absl::UnavailableError("The snapshot took too long.") : number.status();
+  if (record.state() == pb::EfsSnapshot::AVAILABLE) return record;
+  return stored.ok() ? absl::UnavailableError("The snapshot took too long.") : stored.status();
 }
 
 absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::RecordIntent(const NewSnapshot& snapshot) {
@@ -114,6 +145,7 @@ absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::RecordIntent(const NewSnapshot&
   fresh.set_name(snapshot.name);
   fresh.set_origin(snapshot.origin);
   fresh.set_schedule(snapshot.schedule);
+  if (snapshot.lost.files() != 0) *fresh.mutable_lost() = snapshot.lost;
   fresh.set_created_ms(snapshot.created_ms != 0 ? snapshot.created_ms : *now_ms);
   if (snapshot.retain_ms != 0) fresh.set_expires_ms(*now_ms + snapshot.retain_ms);
 
@@ -143,7 +175,9 @@ absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Find(const std::string& id_or_n
   if (!candidates.ok()) return candidates.status();
   for (const pb::EfsSnapshot& snapshot : *candidates) {
     if (snapshot.state() != pb::EfsSnapshot::AVAILABLE || id_or_name.empty()) continue;
-    if (snapshot.id() == id_or_name || snapshot.name() == id_or_name) return snapshot;
+    if (snapshot.id() != id_or_name && snapshot.name() != id_or_name) continue;
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_stored, IsStored(snapshot, /*shards=*/1));
+    if (is_stored) return snapshot;
   }
   return MissingSnapshot(id_or_name);
 }
@@ -170,6 +204,8 @@ absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Hold(const std::string& id,
     return absl::OkStatus();
   };
   OPENEFS_RETURN_IF_ERROR(DecideOrFail(records_, add_hold));
+  OPENEFS_ASSIGN_OR_RETURN(const bool is_stored, IsStored(record));
+  if (!is_stored) return MissingSnapshot(id);
   return record;
 }
 
@@ -208,6 +244,73 @@ absl::Status SnapshotCatalog::Delete(const std::string& id) {
     record->set_state(pb::EfsSnapshot::DELETING);
     draft.Put(KeyOf(id), *record);
     return absl::OkStatus();
+  });
+}
+
+absl::Status SnapshotCatalog::Drop(const pb::EfsSnapshot& snapshot, uint64_t number) {
+  const bool may_be_base =
+      snapshot.origin() == pb::EfsSnapshot::REPLICATION && !snapshot.holds().empty();
+  OPENEFS_ASSIGN_OR_RETURN(SnapshotCoordinator shards, Shards());
+  return shards.Drop(number,
+                     may_be_base ? SnapshotBookmark(snapshot.id(), snapshot.created_ms()) : 0);
+}
+
+absl::Status SnapshotCatalog::Adopt(const pb::SnapshotRecord& stored) {
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(*client_, signal_));
+  pb::EfsSnapshot record;
+  record.set_id(stored.uuid());
+  record.set_account(account_);
+  record.set_file_system(file_system_);
+  record.set_name(stored.name());
+  record.set_state(pb::EfsSnapshot::AVAILABLE);
+  record.set_origin(pb::EfsSnapshot::RECOVERED);
+  record.set_number(stored.number());
+  record.set_created_ms(stored.created_ms());
+  if (record.name().empty()) SetHold({"recovery", kAdoptedHoldMs, /*weak=*/true}, now_ms, &record);
+  bool is_new = false;
+  const auto add = [&](Draft& draft) {
+    is_new = !draft.Find<pb::EfsSnapshot>(KeyOf(record.id())).has_value();
+    draft.Put(KeyOf(record.id()), record);
+    return is_new;
+  };
+  OPENEFS_RETURN_IF_ERROR(Decide(records_, add));
+  if (is_new) {
+    Log(LogLevel::kWarning, "control.snapshots.adopted",
+        {{"file_system", file_system_}, {"snapshot", record.id()}});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SnapshotCatalog::Keep(const pb::SnapshotRecord& stored, const std::string& prefix) {
+  constexpr size_t kIdDigitsInName = 4;
+  const std::string name =
+      !stored.name().empty()
+          ? stored.name()
+          : absl::StrCat(DatedSnapshotName(prefix, stored.created_ms()), "-",
+                         stored.uuid().substr(kSnapshotIdPrefix.size(), kIdDigitsInName));
+  OPENEFS_RETURN_IF_ERROR(Adopt(stored));
+  const auto keep = [&](Draft& draft) {
+    auto record = draft.Find<pb::EfsSnapshot>(KeyOf(stored.uuid()));
+    if (!record) return MissingSnapshot(stored.uuid());
+    record->set_state(pb::EfsSnapshot::AVAILABLE);
+    record->set_number(stored.number());
+    record->set_name(name);
+    record->clear_expires_ms();
+    draft.Put(KeyOf(stored.uuid()), *record);
+    return absl::OkStatus();
+  };
+  OPENEFS_RETURN_IF_ERROR(DecideOrFail(records_, keep));
+  OPENEFS_ASSIGN_OR_RETURN(SnapshotCoordinator shards, Shards());
+  return shards.Name(stored.number(), name);
+}
+
+absl::Status SnapshotCatalog::ForgetIfLost(const pb::EfsSnapshot& snapshot) {
+  const auto is_stored = IsStored(snapshot, /*shards=*/1);
+  if (!is_stored.ok() || *is_stored) return is_stored.status();
+  return Decide(records_, [&](Draft& draft) {
+    const auto current = draft.Find<pb::EfsSnapshot>(KeyOf(snapshot.id()));
+    draft.Remove(KeyOf(snapshot.id()));
+    return current && current->number() == snapshot.number();
   });
 }
 

@@ -11,11 +11,15 @@ uint64_t OrNeverDue(uint64_t expires_ms) {
 
 }  // namespace
 
+bool MayBeOfReplication(const pb::EfsSnapshot& snapshot) {
+  return snapshot.origin() == pb::EfsSnapshot::REPLICATION ||
+         snapshot.origin() == pb::EfsSnapshot::RECOVERED;
+}
+
 std::string UserOfSnapshot(const pb::EfsFileSystem& owner, const pb::EfsSnapshot& snapshot,
                            uint64_t now_ms) {
   // Replication's holds are weak, but the clients of a destination read one of those snapshots.
-  const bool may_be_pinned =
-      owner.replication_destination() && snapshot.origin() == pb::EfsSnapshot::REPLICATION;
+  const bool may_be_pinned = owner.replication_destination() && MayBeOfReplication(snapshot);
   for (const auto& [holder, hold] : snapshot.holds()) {
     if (may_be_pinned || (!hold.weak() && now_ms < OrNeverDue(hold.expires_ms()))) return holder;
   }

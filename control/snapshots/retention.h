@@ -30,4 +30,7 @@ struct SchedulePeriod {
 };
 SchedulePeriod SchedulePeriodAt(const pb::EfsSnapshotPolicy::Schedule& schedule, uint64_t now_ms);
 
+// An adopted snapshot may be of any origin.
+bool MayBeOfReplication(const pb::EfsSnapshot& snapshot);
+
 }  // namespace openefs::control

@@ -1,5 +1,6 @@
 // Brings the snapshots in the shards in line with their records and policy. A file system is
-// visited when one of those changes, and when a schedule or an expiry is due.
+// visited when one of those changes, and when a schedule or an expiry is due. All are visited
+// when the job starts and after a recovery, which may have left snapshots without any record.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -9,11 +10,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "common/log.h"
+#include "common/assign_or_return.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/records/follow_records.h"
 #include "control/records/typed_records.h"
-#include "control/scheduler/job_failures.h"
+#include "control/scheduler/queued_job.h"
 #include "control/snapshots/catalog.h"
 #include "control/snapshots/jobs.h"
 #include "control/snapshots/retention.h"
@@ -24,11 +25,11 @@ namespace {
 
 // A caller that has not finished its snapshot after so long is presumed dead.
 constexpr uint64_t kAbandonedAfterMs = 120'000;
-constexpr uint64_t kVisitAgainMs = 5'000;  // after a failure
+constexpr uint64_t kVisitAgainMs = 5'000;
+// Also the longest wait, because the cluster's time may be corrected meanwhile.
 constexpr uint64_t kInUseRecheckMs = 3'600'000;
-// These two keep a round well within the job's lease.
+// Then other file systems get their turn.
 constexpr int kPurgesPerVisit = 4;
-constexpr int64_t kVisitsPerRoundMs = 3'000;
 
 class SnapshotUpkeep {
  public:
@@ -108,42 +109,63 @@ class SnapshotUpkeep {
     if (!listed.ok()) return listed.status();
 
     const std::set<std::string> surplus = SurplusSnapshots(policy, *listed);
-    std::set<std::string> wanted;
+    // By UUID. A dropped snapshot may have a successor with the same one.
+    std::map<std::string, const pb::SnapshotRecord*> unclaimed;
+    for (const pb::SnapshotRecord& each : stored->snapshots()) unclaimed[each.uuid()] = &each;
     absl::Status status;
     for (const pb::EfsSnapshot& snapshot : *listed) {
-      if (snapshot.state() == pb::EfsSnapshot::DELETING) continue;
-      wanted.insert(snapshot.id());
-      status.Update(snapshot.state() == pb::EfsSnapshot::CREATING
-                        ? ResolveAttempt(snapshot, *stored)
-                        : Expire(snapshot, surplus.contains(snapshot.id())));
+      const auto match = unclaimed.extract(snapshot.id());
+      const pb::SnapshotRecord* in_shards = match.empty() ? nullptr : match.mapped();
+      if (snapshot.state() == pb::EfsSnapshot::CREATING) {
+        status.Update(ResolveAttempt(snapshot, in_shards));
+      } else if (snapshot.state() == pb::EfsSnapshot::DELETING) {
+        status.Update(in_shards == nullptr ? RemoveRecord(snapshot) : Drop(snapshot, *in_shards));
+      } else if (!IsPublished(in_shards) || in_shards->number() != snapshot.number()) {
+        status.Update(catalog_.ForgetIfLost(snapshot));
+      } else if (in_shards->name() != snapshot.name()) {
+        status.Update(AlignName(snapshot, *in_shards));
+      } else if (snapshot.number() == stored->head().pin()) {
+        VisitAt(now_ms_ + kInUseRecheckMs);
+      } else {
+        status.Update(Expire(snapshot, surplus.contains(snapshot.id())));
+      }
     }
-    std::set<std::string> remaining;
-    for (const pb::SnapshotRecord& snapshot : stored->snapshots()) {
-      remaining.insert(snapshot.uuid());
-      if (wanted.contains(snapshot.uuid())) continue;
-      const absl::Status dropped = snapshot.state() == pb::SnapshotRecord::DELETING
-                                       ? absl::OkStatus()
-                                       : shards_.Drop(snapshot.number());
-      status.Update(dropped);
-      if (dropped.ok()) VisitAt(now_ms_ + 1);  // to remove its record
-    }
-    for (const pb::EfsSnapshot& snapshot : *listed) {
-      if (!wanted.contains(snapshot.id()) && !remaining.contains(snapshot.id()))
-        status.Update(RemoveRecord(snapshot));
-    }
+    for (const auto& [uuid, orphan] : unclaimed)
+      status.Update(IsPublished(orphan) ? catalog_.Adopt(*orphan) : Drop({}, *orphan));
     status.Update(Purge());
     return status;
   }
 
-  absl::Status ResolveAttempt(const pb::EfsSnapshot& snapshot, const pb::SnapshotsResult& stored) {
+  static bool IsPublished(const pb::SnapshotRecord* stored) {
+    return stored != nullptr && stored->state() == pb::SnapshotRecord::PUBLISHED;
+  }
+
+  absl::Status Drop(const pb::EfsSnapshot& snapshot, const pb::SnapshotRecord& stored) {
+    if (stored.state() != pb::SnapshotRecord::DELETING)
+      OPENEFS_RETURN_IF_ERROR(catalog_.Drop(snapshot, stored.number()));
+    VisitAt(now_ms_ + 1);  // to remove its record
+    return absl::OkStatus();
+  }
+
+  // One side has missed or lost a SnapshotCatalog::Keep.
+  absl::Status AlignName(const pb::EfsSnapshot& snapshot, const pb::SnapshotRecord& stored) {
+    VisitAt(now_ms_ + kInUseRecheckMs);
+    if (stored.name().empty()) return shards_.Name(stored.number(), snapshot.name());
+    return Decide(records_, [&](Draft& draft) {
+      auto current = draft.Find<pb::EfsSnapshot>(prefix_ + snapshot.id());
+      if (!current) return false;
+      current->set_name(stored.name());
+      draft.Put(prefix_ + snapshot.id(), *current);
+      return true;
+    });
+  }
+
+  absl::Status ResolveAttempt(const pb::EfsSnapshot& snapshot, const pb::SnapshotRecord* stored) {
     if (now_ms_ < snapshot.attempted_ms() + kAbandonedAfterMs) {
       VisitAt(snapshot.attempted_ms() + kAbandonedAfterMs);
       return absl::OkStatus();
     }
-    const bool is_published = std::ranges::any_of(stored.snapshots(), [&](const auto& each) {
-      return each.uuid() == snapshot.id() && each.state() == pb::SnapshotRecord::PUBLISHED;
-    });
-    if (is_published) return catalog_.Take({.id = snapshot.id()}).status();
+    if (IsPublished(stored)) return catalog_.Take({.id = snapshot.id()}).status();
     return DeleteIf(snapshot, [&](const pb::EfsSnapshot& current) {
       return current.state() == pb::EfsSnapshot::CREATING &&
              current.attempted_ms() == snapshot.attempted_ms();
@@ -201,77 +223,56 @@ class SnapshotUpkeep {
   uint64_t next_ms_ = kSnapshotNeverDue;
 };
 
-class TendSnapshotsJob final : public Job {
+absl::StatusOr<Requeue> TendSnapshotsOf(JobContext& context, const std::string& account,
+                                        const std::string& id) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const auto owner = ReadTyped<pb::EfsFileSystem>(records, efs_keys::FileSystem(account, id));
+  if (!owner.ok() && !absl::IsNotFound(owner.status())) return owner.status();
+  if (!owner.ok() || owner->state() == pb::EFS_DELETING) {
+    OPENEFS_RETURN_IF_ERROR(RemoveRecordsUnder(records, efs_keys::SnapshotRecordsOf(account, id)));
+    return Requeue::Never();
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(context.metadata, context.signal));
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t next_ms, SnapshotUpkeep(context, *owner, now_ms).Visit());
+  if (next_ms == kSnapshotNeverDue) return Requeue::Never();
+  return Requeue::After(static_cast<int64_t>(std::min(next_ms - now_ms, kInUseRecheckMs)));
+}
+
+class TendSnapshotsJob final : public QueuedJob {
  public:
   const char* name() const override { return "tend_snapshots"; }
   int64_t interval_ms() const override { return 1'000; }
 
-  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override {
-    metadata::RecordStore records(&context.metadata, context.signal);
-    const absl::Status followed = FollowRecords(
-        records, efs_keys::AllSnapshotRecords(), &revision_, [] {},
-        [this](const metadata::Record& record) { NoteChange(record.key); });
-    if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;  // no records at version 1
-    if (!followed.ok()) return followed;
-    if (visits_.empty()) return RoundEnd::kIdle;
-    const auto now_ms = ClusterTimeMs(context.metadata, context.signal);
-    if (!now_ms.ok()) return now_ms.status();
-    const int64_t deadline_ms = context.clock.MonotonicMs() + kVisitsPerRoundMs;
-    for (const auto& [visited_ms, owner] : Due(*now_ms)) {
-      if (context.clock.MonotonicMs() > deadline_ms) break;
-      const auto next_ms = Visit(context, owner, *now_ms);
-      if (context.signal->Stopped()) return absl::CancelledError("stopping");
-      Reschedule(owner, *now_ms, next_ms);
-    }
-    return Due(*now_ms).empty() ? RoundEnd::kDone : RoundEnd::kMore;
-  }
-
  private:
-  using Owner = std::pair<std::string, std::string>;  // account and file system
-  struct Visits {
-    uint64_t last_ms = 0;
-    uint64_t next_ms = 0;
-    bool failed = false;
-  };
-
-  void NoteChange(const std::string& key) {
-    const Owner owner = absl::StrSplit(key.substr(efs_keys::AllSnapshotRecords().size()), '/');
-    if (!visits_[owner].failed) visits_[owner].next_ms = 0;
-  }
-
-  // By the time of their last visit.
-  std::multimap<uint64_t, Owner> Due(uint64_t now_ms) const {
-    std::multimap<uint64_t, Owner> due;
-    for (const auto& [owner, visits] : visits_) {
-      if (visits.next_ms <= now_ms) due.emplace(visits.last_ms, owner);
-    }
-    return due;
-  }
-
-  void Reschedule(const Owner& owner, uint64_t now_ms, const absl::StatusOr<uint64_t>& next_ms) {
-    visits_[owner] = {now_ms, next_ms.value_or(now_ms + kVisitAgainMs), !next_ms.ok()};
-    if (visits_[owner].next_ms == kSnapshotNeverDue) visits_.erase(owner);
-    if (next_ms.ok()) return;
-    FailuresOf(*this).Add();
-    Log(LogLevel::kWarning, "control.snapshots.failed",
-        {{"file_system", owner.second}, {"error", next_ms.status().ToString()}});
-  }
-
-  static absl::StatusOr<uint64_t> Visit(JobContext& context, const Owner& owner, uint64_t now_ms) {
+  absl::Status Discover(JobContext& context) override {
     metadata::RecordStore records(&context.metadata, context.signal);
-    const auto file_system =
-        ReadTyped<pb::EfsFileSystem>(records, efs_keys::FileSystem(owner.first, owner.second));
-    if (!file_system.ok() && !absl::IsNotFound(file_system.status())) return file_system.status();
-    if (file_system.ok() && file_system->state() != pb::EFS_DELETING) {
-      return SnapshotUpkeep(context, *file_system, now_ms).Visit();
-    }
-    OPENEFS_RETURN_IF_ERROR(
-        RemoveRecordsUnder(records, efs_keys::SnapshotRecordsOf(owner.first, owner.second)));
-    return kSnapshotNeverDue;
+    const auto note = [this](const metadata::Record& record) {
+      const std::pair<std::string, std::string> owner =
+          absl::StrSplit(record.key.substr(efs_keys::AllSnapshotRecords().size()), '/');
+      Enqueue(owner.first, owner.second, "changed");
+    };
+    OPENEFS_RETURN_IF_ERROR(FollowRecords(
+        records, efs_keys::AllSnapshotRecords(), &revision_, [this] { must_visit_all_ = true; },
+        note));
+    if (!must_visit_all_) return absl::OkStatus();
+    absl::Status listed = ForEachParsedRecord<pb::EfsFileSystem>(
+        records, efs_keys::AllFileSystems(), [this](const pb::EfsFileSystem& each) {
+          if (each.state() == pb::EFS_AVAILABLE && !Contains(each.id()))
+            Enqueue(each.account(), each.id(), "all");
+          return absl::OkStatus();
+        });
+    must_visit_all_ = !listed.ok();
+    return listed;
+  }
+
+  void Enqueue(const std::string& account, const std::string& id, const std::string& lane) {
+    Add(
+        id, [account, id](JobContext& context) { return TendSnapshotsOf(context, account, id); },
+        lane);
   }
 
   uint64_t revision_ = UINT64_MAX;
-  std::map<Owner, Visits> visits_;
+  bool must_visit_all_ = false;
 };
 
 }  // namespace

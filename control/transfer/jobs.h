@@ -1,4 +1,4 @@
-// The background job of this folder.
+// The background jobs of this folder.
 #pragma once
 
 #include <memory>
@@ -9,5 +9,7 @@ namespace openefs::control {
 
 // Runs restores in place (restore.h).
 std::unique_ptr<Job> MakeRestoreSnapshotsJob();
+// Makes file systems writable whose restore or replication a recovery has forgotten.
+std::unique_ptr<Job> MakeEndAbandonedTransfersJob();
 
 }  // namespace openefs::control

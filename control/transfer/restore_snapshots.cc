@@ -53,8 +53,29 @@ class RestoreInPlace {
     }
   }
 
+  // After a recovery, the record may name a number that another snapshot has got since.
+  absl::Status HoldTarget() {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot target,
+                             catalog_.Hold(restore_.snapshot(), hold_));
+    if (target.number() == restore_.snapshot_number()) return absl::OkStatus();
+    return absl::NotFoundError("a recovery has lost the snapshot");
+  }
+
+  // A recovery can also bring back the record of a restore that has run. A second run would take
+  // the first one's safety snapshot for its own, and so destroy what was written since.
+  absl::Status CheckFirstRun() {
+    OPENEFS_ASSIGN_OR_RETURN(
+        const pb::SnapshotsResult stored,
+        SnapshotCoordinator(&context_.metadata, context_.signal, context_.fs).List());
+    if (std::ranges::count(stored.snapshots(), restore_.safety_snapshot(),
+                           &pb::SnapshotRecord::uuid) == 0)
+      return absl::OkStatus();
+    return absl::AbortedError("this restore had begun before a recovery, and is not repeated");
+  }
+
   absl::Status CountWork() {
-    OPENEFS_RETURN_IF_ERROR(catalog_.Hold(restore_.snapshot(), hold_).status());
+    OPENEFS_RETURN_IF_ERROR(CheckFirstRun());
+    OPENEFS_RETURN_IF_ERROR(HoldTarget());
     pb::Operation operation;
     pb::ReadDiff& count = *operation.mutable_read_diff();
     count.set_from(metadata::kLiveState);
@@ -75,6 +96,12 @@ class RestoreInPlace {
     return EnterWithNewTransfer(pb::SnapshotRestore::RESTORING);
   }
 
+  absl::StatusOr<bool> HasReached(pb::TransferState::Phase phase) const {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::TransferResult last, LastTransfer(context_));
+    return std::pair(last.state().number(), last.state().phase()) >=
+           std::pair(restore_.transfer(), phase);
+  }
+
   absl::Status EnterWithNewTransfer(pb::SnapshotRestore::State state) {
     const auto number = NextTransferNumber(context_);
     if (!number.ok()) return number.status();
@@ -84,6 +111,8 @@ class RestoreInPlace {
   }
 
   absl::Status Revert() {
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_pinned, HasReached(pb::TransferState::REVERTING));
+    if (!is_pinned) OPENEFS_RETURN_IF_ERROR(HoldTarget());
     const NewSnapshot safety{.id = restore_.safety_snapshot(),
                              .name = restore_.safety_name(),
                              .origin = pb::EfsSnapshot::RESTORE,
@@ -119,6 +148,11 @@ class RestoreInPlace {
   // Only replication preempts a transfer, and that does not start during a restore. So a later
   // transfer proves that this one was committed.
   absl::Status Commit() {
+    OPENEFS_ASSIGN_OR_RETURN(const bool is_applied, HasReached(pb::TransferState::APPLIED));
+    if (!is_applied) {  // the shards went back in time
+      restore_.set_state(pb::SnapshotRestore::RESTORING);
+      return absl::OkStatus();
+    }
     absl::Status committed = transfer_.Commit();
     if (!committed.ok() && !absl::IsAborted(committed)) return committed;
     // An earlier attempt may have finished and released the snapshots, which were then deleted.

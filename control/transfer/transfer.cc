@@ -7,7 +7,6 @@
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
-#include "control/groups/snapshot_coordinator.h"
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/write_changes.h"
 #include "metadata/contract/checksum_sum.h"
@@ -97,9 +96,12 @@ absl::StatusOr<pb::TransferResult> LastTransfer(const TransferContext& context) 
 // The random bits keep two callers from taking each other's transfer for their own.
 absl::StatusOr<uint64_t> NextTransferNumber(const TransferContext& context) {
   constexpr int kRandomBits = 24;
-  const auto last = LastTransfer(context);
-  if (!last.ok()) return last.status();
-  const uint64_t serial = (last->state().number() >> kRandomBits) + 1;
+  const auto shards = CallShards(context.metadata, context.signal, ShardIdsFrom(context.fs, 0),
+                                 ReadTransferOperation());
+  if (!shards.ok()) return shards.status();
+  uint64_t serial = 0;  // shard 0 has the highest, unless it went back in time
+  for (const pb::OperationResult& shard : *shards)
+    serial = std::max(serial, (shard.transfer().state().number() >> kRandomBits) + 1);
   return serial << kRandomBits | SystemRandom::Get()->Next64() % (uint64_t{1} << kRandomBits);
 }
 
@@ -158,18 +160,7 @@ absl::StatusOr<bool> Transfer::PinAndRevert(pb::TransferSetup setup) {
 }
 
 absl::StatusOr<uint64_t> Transfer::TakeSnapshot(const NewSnapshot& snapshot) {
-  const auto taken = catalog_.Take(snapshot, [&](const auto& record) -> absl::StatusOr<uint64_t> {
-    pb::BeginSnapshot begin;
-    begin.set_uuid(record.id());
-    begin.set_name(record.name());
-    begin.set_created_ms(record.created_ms());
-    begin.set_ends_transfer(true);
-    begin.set_transfer(number_);
-    const auto cut =
-        SnapshotCoordinator(&context_.metadata, context_.signal, context_.fs).Take(begin);
-    if (!cut.ok()) return cut.status();
-    return cut->number();
-  });
+  const auto taken = catalog_.Take(snapshot, number_);
   if (!taken.ok()) return taken.status();
   return taken->number();
 }

@@ -217,6 +217,7 @@ TEST_CASE("control role: every background job has its turn") {
   std::set<std::string> wanted = {"begin_cluster",
                                   "collect",
                                   "compare",
+                                  "end_abandoned_transfers",
                                   "expire_backups",
                                   "lifecycle",
                                   "merge_extents",

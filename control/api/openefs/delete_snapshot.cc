@@ -16,7 +16,7 @@ ApiResult DeleteSnapshot(const efs::Call& call) {
     return SnapshotError(deleted);
   }
   // Frees the name at once. If this fails, tend_snapshots does it.
-  CoordinatorOf(call, *file_system).Drop(snapshot->number()).IgnoreError();
+  catalog.Drop(*snapshot, snapshot->number()).IgnoreError();
   return efs::Reply(204);
 }
 
