@@ -112,6 +112,7 @@ void AddReplicationCommands(CLI::App& app, int* exit_code) {
   AddReplicationCreateCommand(*replication, exit_code);
   AddReplicationListCommand(*replication, exit_code);
   AddReplicationSyncCommand(*replication, exit_code);
+  AddReplicationResumeCommand(*replication, exit_code);
   AddReplicationDeleteCommand(*replication, exit_code);
   AddReplicationProtectionCommand(*replication, exit_code);
 }

@@ -167,7 +167,10 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
       "     (docs/operators/recovery.md).\n"
       "  3. Restart front-ends and control nodes, and remount clients: they may cache lost "
       "changes.\n"
-      "  4. Run `openefs fsck` and `openefs fsck --data`.");
+      "  4. Run `openefs fsck` and `openefs fsck --data`.\n"
+      "  5. Run `openefs cluster status`. Replicas and backups may hold the lost changes, and "
+      "keep\n"
+      "     them until you decide (docs/operators/recovery.md).");
   return absl::OkStatus();
 }
 

@@ -66,6 +66,7 @@ void AddSnapshotPolicyCommand(CLI::App& snapshot, int* exit_code);
 
 void AddReplicationCreateCommand(CLI::App& replication, int* exit_code);
 void AddReplicationListCommand(CLI::App& replication, int* exit_code);
+void AddReplicationResumeCommand(CLI::App& replication, int* exit_code);
 void AddReplicationSyncCommand(CLI::App& replication, int* exit_code);
 void AddReplicationDeleteCommand(CLI::App& replication, int* exit_code);
 void AddReplicationProtectionCommand(CLI::App& replication, int* exit_code);

@@ -71,6 +71,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"replication", "list"},
     {"replication create", "web --region us-west-2"},
     {"replication list", ""},
+    {"replication resume", "web"},
     {"replication sync", "web"},
     {"replication delete", "fs-0123456789abcdef0 --local-only"},
     {"replication protection", "web off"},

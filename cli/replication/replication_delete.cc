@@ -53,6 +53,10 @@ absl::Status RunReplicationDelete(EfsCalls& calls, const ReplicationDeleteOption
     const std::string lag = TextOf(destination, "TimeSinceLastSync");
     outcome =
         "is writable; " + (lag.empty() ? "no sync had finished" : "it was " + lag + " s behind");
+    if (const boost::json::value* partial = destination.as_object().if_contains("Partial")) {
+      outcome = "is writable; its last sync was partial (unreadable files: " +
+                TextOf(*partial, "LostFileCount") + ")";
+    }
   }
   if (options.json) return absl::OkStatus();
   SafePrintf("replication deleted; %s %s\n", destination_id, outcome);

@@ -1,4 +1,4 @@
-// `openefs replication sync`: waits until the destination has every write made so far.
+// `openefs replication sync` and `resume`: wait until the destination has every write made so far.
 #include <CLI/CLI.hpp>
 #include <memory>
 
@@ -15,11 +15,12 @@ struct ReplicationSyncOptions : EfsOptions {
   std::string file_system;
 };
 
-absl::Status RunReplicationSync(EfsCalls& calls, const ReplicationSyncOptions& options) {
+absl::Status RunReplicationSync(EfsCalls& calls, const char* action,
+                                const ReplicationSyncOptions& options) {
   OPENEFS_RETURN_IF_ERROR(calls.FindKeys(options.location));
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
-  const auto requested = calls.Call("SyncReplication", {{"FileSystemId", *id}});
+  const auto requested = calls.Call(action, {{"FileSystemId", *id}});
   if (!requested.ok()) return requested.status();
   const auto replication =
       AwaitSync(calls, *id, requested->at("RequestedMs").to_number<uint64_t>());
@@ -33,19 +34,31 @@ absl::Status RunReplicationSync(EfsCalls& calls, const ReplicationSyncOptions& o
   return absl::OkStatus();
 }
 
+void AddSyncingCommand(CLI::App* command, const char* action, int* exit_code) {
+  auto options = std::make_shared<ReplicationSyncOptions>();
+  command->add_option("file-system", options->file_system, "Id or name of either side")->required();
+  AddEfsOptions(*command, options.get());
+  AddAccountOption(*command, options.get());
+  command->callback([options, action, exit_code] {
+    *exit_code = RunEfsCommand(
+        *options, [&](EfsCalls& calls) { return RunReplicationSync(calls, action, *options); });
+  });
+}
+
 }  // namespace
 
 void AddReplicationSyncCommand(CLI::App& replication, int* exit_code) {
-  auto options = std::make_shared<ReplicationSyncOptions>();
-  CLI::App* sync =
-      replication.add_subcommand("sync", "Sync now, and wait until the destination has caught up");
-  sync->add_option("file-system", options->file_system, "Id or name of either side")->required();
-  AddEfsOptions(*sync, options.get());
-  AddAccountOption(*sync, options.get());
-  sync->callback([options, exit_code] {
-    *exit_code = RunEfsCommand(
-        *options, [&](EfsCalls& calls) { return RunReplicationSync(calls, *options); });
-  });
+  AddSyncingCommand(
+      replication.add_subcommand("sync", "Sync now, and wait until the destination has caught up"),
+      "SyncReplication", exit_code);
+}
+
+void AddReplicationResumeCommand(CLI::App& replication, int* exit_code) {
+  AddSyncingCommand(
+      replication.add_subcommand(
+          "resume",
+          "Sync a paused replica again; its newer data stays in .snapshot/before-resume-*"),
+      "ResumeReplication", exit_code);
 }
 
 }  // namespace openefs::cli

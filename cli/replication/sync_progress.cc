@@ -18,6 +18,15 @@ uint64_t SyncNumberOf(const boost::json::value& item, const char* member) {
   return item.as_object().contains(member) ? item.at(member).to_number<uint64_t>() : 0;
 }
 
+absl::Status ReportPartialSync(const boost::json::value& partial) {
+  for (const boost::json::value& path : partial.at("LostFiles").as_array())
+    std::fprintf(stderr, "unreadable: %s\n", EscapeUnprintable(path.as_string().c_str()).c_str());
+  return absl::DataLossError(
+      absl::StrCat("the sync is partial: the source cannot read ",
+                   control::Counted(SyncNumberOf(partial, "LostFileCount"), "file"),
+                   "; everything else was replicated (docs/operators/failover.md)"));
+}
+
 }  // namespace
 
 std::string SyncProgressText(const boost::json::value& destination) {
@@ -43,7 +52,11 @@ absl::StatusOr<boost::json::object> AwaitSync(EfsCalls& calls, const std::string
     const boost::json::value& replication = found->at("Replications").at(0);
     const boost::json::value& destination = replication.at("Destinations").at(0);
     if (SyncNumberOf(destination, "LastReplicatedMs") > time_ms) return replication.as_object();
+    const boost::json::value* partial = destination.as_object().if_contains("Partial");
+    if (partial != nullptr && SyncNumberOf(*partial, "ReplicatedMs") > time_ms)
+      return ReportPartialSync(*partial);
     const std::string text = SyncProgressText(destination);
+    if (TextOf(destination, "Status") == "PAUSED") return absl::FailedPreconditionError(text);
     if (TextOf(destination, "Status") == "ERROR") return absl::UnavailableError(text);
     if (std::exchange(shown, text) != text)
       std::fprintf(stderr, "%s\n", EscapeUnprintable(text).c_str());

@@ -2,19 +2,28 @@
 
 #include <algorithm>
 #include <future>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
+#include "common/limits.h"
 #include "common/text.h"
+#include "control/placement/headroom.h"
 #include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
+#include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/replica_access.h"
+#include "control/snapshots/retention.h"
+#include "control/transfer/lost_files.h"
 #include "control/transfer/restore.h"
 #include "control/transfer/transfer.h"
+#include "metadata/contract/lost_data.h"
+#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -25,6 +34,8 @@ constexpr int64_t kSyncIntervalMs = 60'000;
 constexpr int64_t kSyncStepMs = 5'000;
 // Between calls of Transfer that may be waiting for clients to return delegations.
 constexpr int64_t kTransferPollMs = 2;
+// Half of what a peer accepts as a request.
+constexpr size_t kMaxReportedPathBytes = 4'096;
 
 bool EndsSync(const absl::Status& status) {
   return absl::IsNotFound(status) || absl::IsInvalidArgument(status) || absl::IsAborted(status);
@@ -43,17 +54,15 @@ class DestinationStep {
         start_monotonic_ms_(services.clock.MonotonicMs()),
         records_(&services.metadata, services.signal),
         catalog_(&services.metadata, services.signal, replication_.account(),
-                 replication_.file_system()) {}
+                 replication_.file_system()),
+        shards_(&services.metadata, services.signal, owner.fs_id()) {}
 
   absl::Status Run() {
     if (replication_.deleting()) return FailOver();
     absl::Status outcome = state().has_sync() ? absl::OkStatus() : BeginSync();
     if (outcome.ok()) outcome = ContinueSync();
     OPENEFS_RETURN_IF_ERROR(Update([&](Draft& draft) { StoreOutcome(draft, outcome); }));
-    pb::PeerRequest request;
-    *request.mutable_report() = replication_.status();
-    request.mutable_report()->set_synced_ms(state().source_synced_ms());
-    Call(std::move(request)).IgnoreError();  // every step reports
+    if (!is_overtaken_) Report();
     if (committed_ == 0) return outcome;
     // Only now that the sync is recorded will nobody repeat it, and so need its base.
     OPENEFS_RETURN_IF_ERROR(ReleaseSnapshotsBefore(catalog_, replication_, committed_));
@@ -68,6 +77,17 @@ class DestinationStep {
   absl::StatusOr<std::string> Call(pb::PeerRequest request) const {
     request.set_replication(replication_.id());
     return call_source_(request);
+  }
+
+  void Report() const {
+    pb::PeerRequest request;
+    request.set_sequence(state().sequence());
+    pb::SyncStatus& report = *request.mutable_report() = replication_.status();
+    report.set_synced_ms(state().source_synced_ms());
+    report.set_partial_ms(state().source_partial_ms());
+    while (report.lost().ByteSizeLong() > kMaxReportedPathBytes)
+      report.mutable_lost()->mutable_paths()->RemoveLast();
+    Call(std::move(request)).IgnoreError();  // every step reports
   }
 
   // Changes `replication_` and stores it. CANCELLED: a user or another step has gone on meanwhile.
@@ -105,16 +125,32 @@ class DestinationStep {
     return std::max(*next, state().transfer() + 1);
   }
 
-  absl::StatusOr<pb::SyncOffer> RequestOffer() {
-    const auto own = catalog_.List();
-    if (!own.ok()) return own.status();
+  bool IsResumed(const ReplicaContent& content) const {
+    return state().pause().resumed() && state().pause().state() == content.identity;
+  }
+
+  absl::Status Pause(const ReplicaContent& content, absl::Status reason) {
+    paused_at_ = content.identity;
+    return reason;
+  }
+
+  absl::StatusOr<pb::SyncOffer> RequestOffer(const ReplicaContent& content,
+                                             const std::vector<pb::EfsSnapshot>& own) {
     pb::PeerRequest request;
     pb::PeerRequest::BeginSync& begin = *request.mutable_begin_sync();
     begin.set_wants_access_rules(true);
     begin.set_sequence(state().sequence() + 1);
-    for (auto it = own->rbegin(); it != own->rend() && begin.bases_size() < kMaxSyncBases; ++it) {
+    begin.set_may_diverge(IsResumed(content));
+    pb::SharedSnapshot& current = *begin.mutable_current();
+    if (content.pin.has_value() && !content.is_released) {
+      current.set_id(content.pin->uuid());
+      current.set_created_ms(content.pin->created_ms());
+    }
+    // An adopted snapshot is no base, because nothing says which data it lacks.
+    for (auto it = own.rbegin(); it != own.rend() && begin.bases_size() < kMaxSyncBases; ++it) {
       if (state().needs_full_sync() || it->origin() != pb::EfsSnapshot::REPLICATION ||
-          it->state() != pb::EfsSnapshot::AVAILABLE)
+          it->state() != pb::EfsSnapshot::AVAILABLE ||
+          (content.pin.has_value() && it->number() > content.pin->number()))
         continue;
       pb::SharedSnapshot& base = *begin.add_bases();
       base.set_id(it->id());
@@ -125,7 +161,8 @@ class DestinationStep {
     auto offer = ParseSyncOffer(*response);
     if (!offer.ok()) return offer;
     // A peer must not make clients see a snapshot of its choice.
-    if (std::ranges::count(*own, offer->snapshot().id(), &pb::EfsSnapshot::id) > 0 ||
+    if (offer->snapshot().id() == content.identity ||
+        std::ranges::count(own, offer->snapshot().id(), &pb::EfsSnapshot::id) > 0 ||
         (!offer->base().empty() &&
          std::ranges::count(begin.bases(), offer->base(), &pb::SharedSnapshot::id) == 0)) {
       return absl::InvalidArgumentError(
@@ -134,8 +171,33 @@ class DestinationStep {
     return offer;
   }
 
+  // Returns an offer that loses nothing of what the replica shows, or pauses.
+  absl::StatusOr<pb::SyncOffer> ObtainSafeOffer() {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::TransferResult last, LastTransfer(context_));
+    OPENEFS_ASSIGN_OR_RETURN(pb::SnapshotsResult stored, shards_.List());
+    // The next transfer first completes one that is committed.
+    if (last.state().phase() == pb::TransferState::COMMITTED)
+      stored.mutable_head()->set_pin(last.state().final_pin());
+    OPENEFS_ASSIGN_OR_RETURN(const auto own, catalog_.List());
+    const ReplicaContent content =
+        ContentOfReplica(replication_, stored, last.state().number(), own);
+    const bool may_replace = content.is_released || IsResumed(content);
+    if (!content.pin.has_value() && !may_replace)
+      return Pause(content, DivergedReplica(replication_, content));
+    auto offer = RequestOffer(content, own);
+    is_overtaken_ = IsSupersededSync(offer.status());
+    if (is_overtaken_) return Pause(content, OvertakenReplica(replication_));
+    if (!offer.ok()) return offer;
+    const bool descends = DescendsFrom(*offer, content);
+    if (offer->diverged() || (!descends && !may_replace))
+      return Pause(content, DivergedReplica(replication_, content));
+    if (!descends && !content.is_released && content.pin.has_value())
+      OPENEFS_RETURN_IF_ERROR(catalog_.Keep(*content.pin, "before-resume"));
+    return offer;
+  }
+
   absl::Status BeginSync() {
-    const auto offer = RequestOffer();
+    const auto offer = ObtainSafeOffer();
     if (!offer.ok()) return offer.status();
     absl::StatusOr<pb::EfsSnapshot> base = pb::EfsSnapshot();
     if (!offer->base().empty()) base = catalog_.Hold(offer->base(), ReplicationHold(replication_));
@@ -145,11 +207,14 @@ class DestinationStep {
     return Update([&](Draft& draft) {
       InheritOfferedAccess(draft, replication_, *offer);
       mutable_state().set_sequence(state().sequence() + 1);
+      mutable_state().set_accepted_sequence(state().sequence());
+      if (!state().pause().resumed()) mutable_state().clear_pause();
       mutable_state().set_transfer(*transfer);
       auto& sync = *mutable_state().mutable_sync();
       *sync.mutable_snapshot() = offer->snapshot();
       sync.set_snapshot_ms(start_ms_ - offer->age_ms());
       sync.set_base(base->number());
+      *sync.mutable_base_lost() = base->lost();
       replication_.mutable_status()->set_syncing(true);
       auto& progress = *replication_.mutable_status()->mutable_progress();
       progress.Clear();
@@ -163,7 +228,10 @@ class DestinationStep {
         .id = SnapshotIdFor(absl::StrCat("before/", replication_.id(), state().transfer())),
         .origin = pb::EfsSnapshot::REPLICATION,
         .hold = ReplicationHold(replication_)};
-    if (state().existed()) {
+    if (state().pause().resumed()) {
+      before.name = absl::StrCat(DatedSnapshotName("before-resume", state().sync().snapshot_ms()),
+                                 "-", state().sequence());
+    } else if (state().existed()) {
       before.name = absl::StrCat(DatedSnapshotName("before-replication", replication_.created_ms()),
                                  "-", state().sequence());
       before.retain_ms = kFailbackWindowMs;
@@ -180,24 +248,48 @@ class DestinationStep {
     if (!positions.ok()) return positions.status();
     const auto pulled = Pull(*std::move(positions));
     if (!pulled.ok() || !*pulled) return pulled.status();
+    return Commit(transfer);
+  }
 
+  // The replica may hold the only good copy of what the source has lost.
+  absl::Status KeepStateBeforeLoss(const pb::LostData& lost) {
+    const bool was_empty = !state().existed() && LastSyncMs(replication_) == 0;
+    if (was_empty || !metadata::HasNewLoss(state().sync().base_lost(), lost))
+      return absl::OkStatus();
+    OPENEFS_ASSIGN_OR_RETURN(const pb::SnapshotsResult stored, shards_.List());
+    for (const pb::SnapshotRecord& each : stored.snapshots()) {
+      if (each.number() == stored.head().pin() && each.uuid() != state().sync().snapshot().id())
+        return catalog_.Keep(each, "before-partial");
+    }
+    return absl::OkStatus();  // an earlier step has committed
+  }
+
+  absl::Status Commit(Transfer& transfer) {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::LostData lost, transfer.Lost());
+    OPENEFS_RETURN_IF_ERROR(KeepStateBeforeLoss(lost));
     const pb::SharedSnapshot& snapshot = state().sync().snapshot();
     const absl::Status committed = transfer.CommitAsReplica({.id = snapshot.id(),
                                                              .origin = pb::EfsSnapshot::REPLICATION,
                                                              .hold = ReplicationHold(replication_),
-                                                             .created_ms = snapshot.created_ms()});
+                                                             .created_ms = snapshot.created_ms(),
+                                                             .lost = lost});
     is_base_suspect_ = absl::IsInvalidArgument(committed);
     OPENEFS_RETURN_IF_ERROR(committed);
-    const auto own = catalog_.Find(snapshot.id());
-    if (own.ok()) committed_ = own->number();
-    return own.status();
+    OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot own, catalog_.Find(snapshot.id()));
+    OPENEFS_ASSIGN_OR_RETURN(lost_files_, FindLostFiles(context_, own.number(), lost));
+    committed_ = own.number();
+    return absl::OkStatus();
   }
 
-  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after) const {
+  absl::StatusOr<pb::ChangeBatch> Fetch(uint32_t shard, const std::string& after,
+                                        bool allow_lost) const {
     pb::PeerRequest request;
     request.mutable_read()->set_sequence(state().sequence());
     request.mutable_read()->set_shard(shard);
     request.mutable_read()->set_after(after);
+    request.mutable_read()->set_snapshot(state().sync().snapshot().id());
+    request.mutable_read()->set_allow_lost(allow_lost);
+    *request.mutable_read()->mutable_retry() = state().sync().base_lost().ranges();
     const auto response = Call(std::move(request));
     if (!response.ok()) return response.status();
     auto batch = ParseSyncBatch(*response, after);
@@ -209,6 +301,14 @@ class DestinationStep {
   absl::Status Apply(uint32_t shard, pb::ChangeBatch batch) {
     const auto context = services_.WithDataOf(owner_);
     if (!context.ok()) return context.status();
+    // A sync that only deletes must go on, since it frees space.
+    const auto needs_blob = [](const pb::ChangeRow& row) {
+      return row.data().size() > kInlineBytes;
+    };
+    if (std::ranges::any_of(batch.rows(), needs_blob)) {
+      OPENEFS_RETURN_IF_ERROR(
+          CheckHeadroom(services_.cluster->map(), {StorageClass::kStandard, owner_.zone()}));
+    }
     const int rows = batch.rows_size();
     uint64_t bytes = 0;
     for (const pb::ChangeRow& row : batch.rows()) bytes += row.data().size();
@@ -221,11 +321,12 @@ class DestinationStep {
 
   // Fetches each batch while another thread applies the one before. True: all shards are complete.
   absl::StatusOr<bool> Pull(std::vector<ShardPosition> positions) {
+    OPENEFS_ASSIGN_OR_RETURN(const uint32_t version, shards_.FeatureVersion());
     std::future<absl::Status> applying;
     for (uint32_t shard = 0; shard < positions.size(); ++shard) {
       ShardPosition& position = positions[shard];
       while (!position.complete && (!applying.valid() || ElapsedMs() < kSyncStepMs)) {
-        auto batch = Fetch(shard, position.after);
+        auto batch = Fetch(shard, position.after, version >= metadata::kRulesFencedCopies);
         if (applying.valid()) OPENEFS_RETURN_IF_ERROR(applying.get());
         if (!batch.ok()) return batch.status();
         position = {batch->next(), batch->last()};
@@ -250,17 +351,34 @@ class DestinationStep {
       progress.set_elapsed_ms(progress.elapsed_ms() + ElapsedMs());
     }
     if (committed_ != 0) {
-      if (status.synced_ms() == 0) ReopenKeyChange(draft, owner_.id());  // it may be a failback
-      RecordSync(draft, state().sync().snapshot_ms(), now_ms, &replication_);
-      mutable_state().set_source_synced_ms(state().sync().snapshot().created_ms());
-      mutable_state().set_needs_full_sync(false);
-      mutable_state().clear_sync();
+      StoreCommit(draft, now_ms);
+    } else if (paused_at_.has_value()) {
+      mutable_state().mutable_pause()->set_state(*paused_at_);
+      mutable_state().mutable_pause()->set_resumed(false);
     } else if (EndsSync(outcome)) {
       mutable_state().set_sequence(state().sequence() + 1);  // past an offer that was refused
       if (is_base_suspect_) mutable_state().set_needs_full_sync(true);
       mutable_state().clear_sync();
     }
     status.set_syncing(state().has_sync());
+    status.set_paused(state().has_pause() && !state().pause().resumed());
+  }
+
+  // A partial sync leaves the time of the last complete one.
+  void StoreCommit(Draft& draft, uint64_t now_ms) {
+    if (LastSyncMs(replication_) == 0) ReopenKeyChange(draft, owner_.id());  // it may be a failback
+    const auto& sync = state().sync();
+    const bool is_partial = lost_files_.count() != 0;
+    *replication_.mutable_status()->mutable_lost() = lost_files_;
+    replication_.mutable_status()->set_partial_ms(is_partial ? sync.snapshot_ms() : 0);
+    mutable_state().set_source_partial_ms(is_partial ? sync.snapshot().created_ms() : 0);
+    if (!is_partial) {
+      RecordSync(draft, sync.snapshot_ms(), now_ms, &replication_);
+      mutable_state().set_source_synced_ms(sync.snapshot().created_ms());
+    }
+    mutable_state().set_needs_full_sync(false);
+    mutable_state().clear_pause();
+    mutable_state().clear_sync();
   }
 
   // Those of earlier replications. tend_snapshots keeps them, since it does not know the pin.
@@ -268,8 +386,7 @@ class DestinationStep {
     const auto own = catalog_.List();
     if (!own.ok()) return own.status();
     for (const pb::EfsSnapshot& snapshot : *own) {
-      if (snapshot.origin() != pb::EfsSnapshot::REPLICATION || snapshot.number() >= committed_)
-        continue;
+      if (!MayBeOfReplication(snapshot) || snapshot.number() >= committed_) continue;
       for (const auto& [holder, hold] : snapshot.holds()) {
         if (hold.expires_ms() != 0 && hold.expires_ms() <= start_ms_)
           OPENEFS_RETURN_IF_ERROR(catalog_.Release(snapshot.id(), holder));
@@ -315,10 +432,14 @@ class DestinationStep {
   const int64_t start_monotonic_ms_;
   metadata::RecordStore records_;
   SnapshotCatalog catalog_;
+  SnapshotCoordinator shards_;
 
   // What this step has achieved or found.
   bool is_read_only_ = false;
   bool is_base_suspect_ = false;
+  bool is_overtaken_ = false;             // by another copy of this destination
+  std::optional<std::string> paused_at_;  // ReplicaContent.identity
+  pb::LostFiles lost_files_;
   uint64_t applied_rows_ = 0;
   uint64_t applied_bytes_ = 0;
   uint64_t committed_ = 0;  // the number of the new snapshot
@@ -328,7 +449,7 @@ class DestinationStep {
 
 bool IsDestinationDue(const pb::EfsReplication& replication, uint64_t now_ms) {
   if (!replication.has_destination()) return false;
-  const uint64_t synced_ms = replication.status().synced_ms();
+  const uint64_t synced_ms = LastSyncMs(replication);
   return replication.deleting() || replication.destination().has_sync() ||
          synced_ms <= replication.destination().requested_ms() ||
          synced_ms + ScaledWaitMs(kSyncIntervalMs) <= now_ms;

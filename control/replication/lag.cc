@@ -16,13 +16,19 @@ constexpr uint64_t kLagRecords = 15 * 24 + 1;
 
 }  // namespace
 
+uint64_t LastSyncMs(const pb::EfsReplication& replication) {
+  return std::max(replication.status().synced_ms(), replication.status().partial_ms());
+}
+
 std::optional<uint64_t> ReplicaLagMs(const pb::EfsReplication& replication, uint64_t now_ms) {
   if (replication.status().synced_ms() == 0) return std::nullopt;
   return ElapsedSinceMs(replication.status().synced_ms(), now_ms);
 }
 
 bool IsReplicaLate(const pb::EfsReplication& replication, uint64_t now_ms) {
-  const uint64_t stalled_ms = ElapsedSinceMs(replication.status().working_ms(), now_ms);
+  const pb::SyncStatus& status = replication.status();
+  const uint64_t stalled_ms = ElapsedSinceMs(
+      status.partial_ms() != 0 ? replication.created_ms() : status.working_ms(), now_ms);
   return ReplicaLagMs(replication, now_ms).value_or(stalled_ms) > kReplicaLateAfterMs;
 }
 

@@ -17,7 +17,9 @@ constexpr uint64_t ElapsedSinceMs(uint64_t then_ms, uint64_t now_ms) {
   return now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
-// Without a value before the first sync has finished.
+// The time of the state that the destination shows, complete or partial; 0: no sync has finished.
+uint64_t LastSyncMs(const pb::EfsReplication& replication);
+// Without a value before the first complete sync.
 std::optional<uint64_t> ReplicaLagMs(const pb::EfsReplication& replication, uint64_t now_ms);
 // The first sync may take any time, as long as it makes progress.
 bool IsReplicaLate(const pb::EfsReplication& replication, uint64_t now_ms);

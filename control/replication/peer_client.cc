@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "control/http/json_text.h"
 #include "control/records/typed_records.h"
+#include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "metadata/client/access_secret.h"
 #include "proto/efs_keys.h"
@@ -91,6 +92,7 @@ absl::StatusOr<std::string> PeerClient::Call(const char* uri, boost::json::objec
 absl::StatusOr<std::string> PeerClient::Call(const pb::EfsReplication& replication,
                                              pb::PeerRequest request) {
   request.set_replication(replication.id());
+  if (request.end()) request.set_sequence(KnownSequence(replication));
   return Call(replication.has_source() ? kReplicationWriteUri : kReplicationReadUri,
               {{"FileSystemId", replication.other_file_system()}}, request);
 }

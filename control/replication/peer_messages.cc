@@ -77,8 +77,8 @@ absl::StatusOr<pb::PreparedReplica> ParsePreparedReplica(const std::string& byte
 absl::StatusOr<pb::SyncOffer> ParseSyncOffer(const std::string& bytes) {
   pb::SyncOffer offer;
   if (!ParseSmall(bytes, &offer, kMaxSmallMessageBytes + kMaxAccessRulesBytes) ||
-      !IsSnapshotId(offer.snapshot().id()) || offer.snapshot().created_ms() > kYear3000Ms ||
-      offer.age_ms() > kFailbackWindowMs) {
+      (!offer.diverged() && !IsSnapshotId(offer.snapshot().id())) ||
+      offer.snapshot().created_ms() > kYear3000Ms || offer.age_ms() > kFailbackWindowMs) {
     return MalformedByPeer("offer");
   }
   return offer;

@@ -17,6 +17,8 @@ struct ReplicationServices {
   FindHome find_home;
   const Clock& clock;
   std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>();
+  // For the free space of a destination's data disks. A source needs none.
+  std::shared_ptr<const pb::ClusterState> cluster = std::make_shared<pb::ClusterState>();
 
   // For calls that move file data. UNAVAILABLE: its key is not at hand.
   absl::StatusOr<TransferContext> WithDataOf(const pb::EfsFileSystem& file_system) const;

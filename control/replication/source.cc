@@ -1,19 +1,23 @@
 #include "control/replication/source.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/random.h"
 #include "common/sigv4.h"
 #include "common/text.h"
 #include "control/metering/meters.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
+#include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/replica_access.h"
+#include "control/snapshots/retention.h"
 #include "control/transfer/read_changes.h"
+#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -23,7 +27,11 @@ absl::Status UnknownReplication() {
   return absl::FailedPreconditionError("The source has no such replication configuration.");
 }
 
-absl::Status SupersededSync() { return absl::NotFoundError("The source has begun another sync."); }
+// A snapshot in the history of the source.
+struct SyncAncestor {
+  std::string id;
+  uint64_t number = 0;  // 0: only its bookmark is left
+};
 
 class SyncSource {
  public:
@@ -34,16 +42,23 @@ class SyncSource {
         owner_(owner),
         records_(&services.metadata, services.signal),
         catalog_(&services.metadata, services.signal, replication_.account(),
-                 replication_.file_system()) {}
+                 replication_.file_system()),
+        shards_(&services.metadata, services.signal, owner.fs_id()) {}
 
   absl::StatusOr<std::string> Begin(const pb::PeerRequest::BeginSync& request) {
     const auto now_ms = ClusterTimeMs(services_.metadata, services_.signal);
     if (!now_ms.ok()) return now_ms.status();
-    if (request.sequence() > current().offer().sequence())
-      OPENEFS_RETURN_IF_ERROR(MakeOffer(request));
+    if (request.sequence() > current().offer().sequence()) {
+      const std::optional<pb::SharedSnapshot> replaced = ReplacedState(request);
+      OPENEFS_ASSIGN_OR_RETURN(const SyncAncestor ancestor,
+                               FindAncestor(replaced.value_or(pb::SharedSnapshot())));
+      if (replaced.has_value() && ancestor.id.empty() && !MayDiverge(request, *replaced))
+        return Refuse(request, *replaced);
+      OPENEFS_RETURN_IF_ERROR(MakeOffer(request, ancestor));
+    }
     if (!IsCurrent(request.sequence())) return SupersededSync();
-    OPENEFS_RETURN_IF_ERROR(
-        ReleaseSnapshotsBefore(catalog_, replication_, current().to(), current().from()));
+    OPENEFS_RETURN_IF_ERROR(ReleaseSnapshotsBefore(
+        catalog_, replication_, current().to(), std::max(current().from(), current().ancestor())));
     pb::SyncOffer offer = current().offer();
     offer.set_age_ms(ElapsedSinceMs(offer.snapshot().created_ms(), *now_ms));
     if (request.wants_access_rules()) {
@@ -53,13 +68,26 @@ class SyncSource {
     return offer.SerializeAsString();
   }
 
-  absl::StatusOr<std::string> Read(const pb::PeerRequest::Read& request) const {
-    if (!IsCurrent(request.sequence())) return SupersededSync();
+  absl::StatusOr<std::string> Read(const pb::PeerRequest::Read& request) {
+    const pb::SyncOffer& offer = current().offer();
+    if (!IsCurrent(request.sequence()) ||
+        (!request.snapshot().empty() && request.snapshot() != offer.snapshot().id()))
+      return SupersededSync();
     const auto context = services_.WithDataOf(owner_);
     if (!context.ok()) return context.status();
-    const auto batch =
-        ReadChanges(*context, {request.shard(), current().from(), current().to(), request.after(),
-                               kSyncBatchRows, kSyncBatchDataBytes});
+    // Below that version an older control node, which retries nothing, may serve the next sync.
+    OPENEFS_ASSIGN_OR_RETURN(const uint32_t version, shards_.FeatureVersion());
+    const auto batch = ReadChanges(
+        *context, {.shard = request.shard(),
+                   .from = current().from(),
+                   .to = current().to(),
+                   .after = request.after(),
+                   .max_rows = kSyncBatchRows,
+                   .max_data_bytes = kSyncBatchDataBytes,
+                   .from_id = offer.base(),
+                   .to_id = offer.snapshot().id(),
+                   .allow_lost = request.allow_lost() && version >= metadata::kRulesFencedCopies,
+                   .retry = request.retry()});
     if (!batch.ok()) return batch.status();
     return batch->SerializeAsString();
   }
@@ -71,10 +99,13 @@ class SyncSource {
       pb::SyncStatus& status = *replication_.mutable_status();
       status.set_enabled(report.enabled());
       status.set_syncing(report.syncing());
+      status.set_paused(report.paused() || (current().has_pause() && !current().pause().resumed()));
+      *status.mutable_lost() = report.lost();
       *status.mutable_progress() = report.progress();
       status.set_error(ToValidUtf8(report.error(), kMaxPeerTextBytes));
       if (report.error().empty()) status.set_working_ms(*now_ms);
       const uint64_t offered_ms = current().offer().snapshot().created_ms();
+      status.set_partial_ms(std::min(report.partial_ms(), offered_ms));
       RecordSync(draft, std::min(report.synced_ms(), offered_ms), *now_ms, &replication_);
     };
     OPENEFS_RETURN_IF_ERROR(Update(store));
@@ -107,39 +138,95 @@ class SyncSource {
     });
   }
 
-  absl::Status MakeOffer(const pb::PeerRequest::BeginSync& request) {
-    const auto base = HoldCommonSnapshot(request);
+  // What the sync replaces. Without a value: it is the first. A destination of release 7d5d84a7
+  // does not say, but shows its newest base; if it sends none, the result matches no snapshot.
+  std::optional<pb::SharedSnapshot> ReplacedState(const pb::PeerRequest::BeginSync& request) const {
+    if (request.has_current())
+      return request.current().id().empty() ? std::nullopt : std::optional(request.current());
+    const auto newest = request.bases().empty() ? pb::SharedSnapshot() : request.bases(0);
+    const bool has_synced =
+        LastSyncMs(replication_) != 0 ||
+        (request.sequence() > 1 && newest.created_ms() >= replication_.created_ms());
+    return has_synced ? std::optional(newest) : std::nullopt;
+  }
+
+  bool MayDiverge(const pb::PeerRequest::BeginSync& request,
+                  const pb::SharedSnapshot& replaced) const {
+    if (request.has_current()) return request.may_diverge();
+    return current().pause().resumed() && current().pause().state() == replaced.id();
+  }
+
+  absl::StatusOr<std::string> Refuse(const pb::PeerRequest::BeginSync& request,
+                                     const pb::SharedSnapshot& replaced) {
+    if (request.has_current()) {
+      pb::SyncOffer refusal;
+      refusal.set_diverged(true);
+      return refusal.SerializeAsString();
+    }
+    OPENEFS_RETURN_IF_ERROR(Update([&](Draft&) {
+      auto& pause = *replication_.mutable_source()->mutable_pause();
+      if (pause.state() != replaced.id()) pause.Clear();
+      pause.set_state(replaced.id());
+    }));
+    return DivergedSource(replication_);
+  }
+
+  // Empty unless every shard has the snapshot or its bookmark.
+  absl::StatusOr<SyncAncestor> FindAncestor(const pb::SharedSnapshot& shared) {
+    if (shared.id().empty()) return SyncAncestor();
+    const auto own = HoldShared(shared);
+    if (own.ok()) return SyncAncestor{shared.id(), own->number()};
+    if (!absl::IsNotFound(own.status())) return own.status();
+    OPENEFS_ASSIGN_OR_RETURN(const bool was_dropped, shards_.HasBookmark(SnapshotBookmark(
+                                                         shared.id(), shared.created_ms())));
+    return was_dropped ? SyncAncestor{shared.id()} : SyncAncestor();
+  }
+
+  absl::Status MakeOffer(const pb::PeerRequest::BeginSync& request, const SyncAncestor& ancestor) {
+    const auto base = HoldCommonSnapshot(request, ancestor);
     if (!base.ok()) return base.status();
-    const auto snapshot = catalog_.Take(
-        {.id = SnapshotIdFor(absl::StrCat("sync/", replication_.id(), request.sequence())),
-         .origin = pb::EfsSnapshot::REPLICATION,
-         .hold = ReplicationHold(replication_)});
+    // The id is random, so no other history has it. The next sync releases what a crash leaves.
+    const auto snapshot =
+        catalog_.Take({.id = SnapshotIdFor(SystemRandom::Get()->Bytes(kReplicationIdBytes)),
+                       .origin = pb::EfsSnapshot::REPLICATION,
+                       .hold = ReplicationHold(replication_),
+                       .lost = base->lost()});
     if (!snapshot.ok()) return snapshot.status();
     pb::SyncOffer offer;
     offer.set_sequence(request.sequence());
     offer.mutable_snapshot()->set_id(snapshot->id());
     offer.mutable_snapshot()->set_created_ms(snapshot->created_ms());
     offer.set_base(base->id());
+    offer.set_ancestor(ancestor.id);
     offer.set_estimated_bytes(EstimateBytes(*base, *snapshot));
     return Update([&](Draft&) {
       if (current().offer().sequence() >= request.sequence()) return;
       *replication_.mutable_source()->mutable_offer() = offer;
       replication_.mutable_source()->set_from(base->number());
       replication_.mutable_source()->set_to(snapshot->number());
+      replication_.mutable_source()->set_ancestor(ancestor.number);
+      replication_.mutable_source()->clear_pause();
     });
   }
 
-  // An empty record if there is none.
-  absl::StatusOr<pb::EfsSnapshot> HoldCommonSnapshot(const pb::PeerRequest::BeginSync& request) {
+  // NOT_FOUND: this file system does not have it.
+  absl::StatusOr<pb::EfsSnapshot> HoldShared(const pb::SharedSnapshot& shared) {
+    if (IsSnapshotId(shared.id())) {
+      OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot own, catalog_.Find(shared.id()));
+      if (MayBeOfReplication(own) && own.created_ms() == shared.created_ms())
+        return catalog_.Hold(own.id(), ReplicationHold(replication_));
+    }
+    return absl::NotFoundError("The source has no such snapshot.");
+  }
+
+  // An empty record if there is none. Only one earlier snapshot stays held, so beside an ancestor
+  // no other can be the base.
+  absl::StatusOr<pb::EfsSnapshot> HoldCommonSnapshot(const pb::PeerRequest::BeginSync& request,
+                                                     const SyncAncestor& ancestor) {
     for (const pb::SharedSnapshot& candidate : request.bases()) {
-      if (!IsSnapshotId(candidate.id())) continue;
-      const auto own = catalog_.Find(candidate.id());
-      if (absl::IsNotFound(own.status())) continue;
-      if (!own.ok()) return own.status();
-      if (own->origin() == pb::EfsSnapshot::REPLICATION &&
-          own->created_ms() == candidate.created_ms()) {
-        return catalog_.Hold(own->id(), ReplicationHold(replication_));
-      }
+      if (ancestor.number != 0 && candidate.id() != ancestor.id) continue;
+      auto own = HoldShared(candidate);
+      if (!absl::IsNotFound(own.status())) return own;
     }
     return pb::EfsSnapshot();
   }
@@ -164,6 +251,7 @@ class SyncSource {
   const pb::EfsFileSystem& owner_;
   metadata::RecordStore records_;
   SnapshotCatalog catalog_;
+  SnapshotCoordinator shards_;
 };
 
 }  // namespace
@@ -180,6 +268,7 @@ absl::StatusOr<std::string> ServeDestination(const ReplicationServices& services
   if (!owner || !replication || !replication->has_source() ||
       !SameSignature(replication->id(), request.replication()))
     return UnknownReplication();
+  if (IsFromStalePeer(*replication, request)) return SupersededSync();
   SyncSource source(services, *std::move(replication), *owner);
   if (request.has_begin_sync()) return source.Begin(request.begin_sync());
   if (request.has_read()) return source.Read(request.read());

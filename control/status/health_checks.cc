@@ -145,10 +145,12 @@ void HealthChecks::CheckAdministration() {
                      " that no file refers to: metadata may have been lost."),
         {"openefs cluster approve-deletion", "only if no file is missing"});
   }
-  if (!seen_.late_replicas.empty()) {
-    Advise(absl::StrCat("Replication is more than 15 minutes behind for ",
-                        Counted(seen_.late_replicas.size(), "file system"), " (",
-                        seen_.late_replicas.front(), ")."),
+  for (const auto& [sources, state] :
+       {std::pair(&seen_.paused_replicas, "paused"), std::pair(&seen_.partial_replicas, "partial"),
+        std::pair(&seen_.late_replicas, "more than 15 minutes behind")}) {
+    if (sources->empty()) continue;
+    Advise(absl::StrCat("Replication is ", state, " for ", Counted(sources->size(), "file system"),
+                        " (", sources->front(), ")."),
            {"openefs replication list", "it names the cause"});
   }
   if (!seen_.halted_restart.empty()) {

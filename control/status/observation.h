@@ -35,7 +35,9 @@ struct Observation {
   pb::FrontEndsResult front_ends;
   std::set<std::string> unused_zones;      // their One Zone pools are known to have no file system
   std::vector<std::string> late_replicas;  // the ids of their sources
-  std::string open_file_system;            // the first, if it admits any root
+  std::vector<std::string> paused_replicas;
+  std::vector<std::string> partial_replicas;
+  std::string open_file_system;  // the first, if it admits any root
   RootKeyState root_key;
   BackupHealth backups;
   uint64_t held_blobs = 0;     // whose deletion waits for approval

@@ -76,8 +76,14 @@ absl::Status FindLateReplicas(metadata::RecordStore& records, Observation& seen)
   if (!all.ok()) return all.status();
   for (const pb::EfsReplication& each : *all) {
     const bool is_second_record = each.peer().empty() && each.has_source();
-    if (!is_second_record && IsReplicaLate(each, seen.state.time_ms()))
+    if (is_second_record) continue;
+    if (each.status().paused()) {
+      seen.paused_replicas.push_back(SourceIdOf(each));
+    } else if (each.status().partial_ms() != 0 && each.status().error().empty()) {
+      seen.partial_replicas.push_back(SourceIdOf(each));
+    } else if (IsReplicaLate(each, seen.state.time_ms())) {
       seen.late_replicas.push_back(SourceIdOf(each));
+    }
   }
   return absl::OkStatus();
 }

@@ -1,5 +1,6 @@
 #include "metadata/contract/lost_data.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -55,6 +56,15 @@ void AppendLostData(const pb::LostData& later, pb::LostData* lost) {
   for (const InodeId inode : later.inodes()) ListLostInode(inode, lost);
   lost->set_files(lost->files() + later.files());
   lost->set_bytes(lost->bytes() + later.bytes());
+}
+
+bool HasNewLoss(const pb::LostData& known, const pb::LostData& lost) {
+  const auto is_known = [&](const pb::KeyRange& range) {
+    return std::ranges::any_of(known.ranges(), [&](const pb::KeyRange& old) {
+      return old.after() <= range.after() && range.last() <= old.last();
+    });
+  };
+  return lost.bytes() > known.bytes() || !std::ranges::all_of(lost.ranges(), is_known);
 }
 
 }  // namespace openefs::metadata

@@ -19,4 +19,7 @@ void NoteLostExtent(const pb::ChangeRow& row, pb::LostData* lost);
 // `later` is of a later shard than anything in `lost`.
 void AppendLostData(const pb::LostData& later, pb::LostData* lost);
 
+// Whether `lost` may have data that `known` has not.
+bool HasNewLoss(const pb::LostData& known, const pb::LostData& lost);
+
 }  // namespace openefs::metadata

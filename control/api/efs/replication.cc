@@ -106,14 +106,27 @@ boost::json::object DescribeSyncProgress(const pb::SyncStatus& status) {
   return description;
 }
 
+void DescribePartialSync(const pb::SyncStatus& status, boost::json::object& description) {
+  boost::json::array paths;
+  for (const std::string& path : status.lost().paths()) paths.emplace_back(ToValidUtf8(path));
+  const uint64_t count = status.lost().count();
+  description["StatusMessage"] = absl::StrCat("The last sync is partial: the source cannot read ",
+                                              count, count == 1 ? " file" : " files",
+                                              ". `openefs replication sync` lists the paths.");
+  description["Partial"] = {
+      {"ReplicatedMs", status.partial_ms()}, {"LostFileCount", count}, {"LostFiles", paths}};
+}
+
 boost::json::object DescribeSyncStatus(const pb::EfsReplication& replication, uint64_t now_ms) {
   const pb::SyncStatus& status = replication.status();
   boost::json::object description;
   description["Status"] = status.enabled() ? "ENABLED" : "ENABLING";
+  if (status.partial_ms() != 0) DescribePartialSync(status, description);
   if (ElapsedSinceMs(status.working_ms(), now_ms) > kErrorStatusAfterMs) {
     description["Status"] = "ERROR";
     description["StatusMessage"] = "The destination has reported no progress for over 5 minutes.";
   }
+  if (status.paused()) description["Status"] = "PAUSED";
   if (replication.deleting()) description["Status"] = "DELETING";
   if (!status.error().empty()) description["StatusMessage"] = status.error();
   if (!replication.role_arn().empty()) description["RoleArn"] = replication.role_arn();

@@ -102,6 +102,9 @@ const std::vector<ApiAction>& OpenefsActions() {
                                               "elasticfilesystem"),
       Action<api::ReplicationWrite, kToDestination>("ReplicationWrite", "POST",
                                                     kReplicationWriteUri, "elasticfilesystem"),
+      Action<api::ResumeReplication, kOneFileSystem>(
+          "ResumeReplication", "POST",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/resume-replication"),
       Action<api::SyncReplication, kOneFileSystem>(
           "SyncReplication", "POST", "/openefs/2026-12-01/file-systems/{FileSystemId}/sync"),
       Action<api::UpdateAccessPointLimits, kAccessPointLimits>(

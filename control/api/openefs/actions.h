@@ -30,6 +30,7 @@ ApiResult DescribeSnapshotRestore(const efs::Call& call);
 ApiResult ListSnapshotChanges(const efs::Call& call);
 ApiResult RestoreSnapshot(const efs::Call& call);
 ApiResult PutSnapshotPolicy(const efs::Call& call);
+ApiResult ResumeReplication(const efs::Call& call);
 ApiResult SyncReplication(const efs::Call& call);
 ApiResult ReplicationRead(const efs::Call& call);
 ApiResult ReplicationWrite(const efs::Call& call);

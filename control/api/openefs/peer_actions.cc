@@ -10,6 +10,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/records/typed_records.h"
 #include "control/replication/configuration.h"
+#include "control/replication/lineage.h"
 #include "control/replication/peer_messages.h"
 #include "control/replication/peers.h"
 #include "control/replication/source.h"
@@ -78,7 +79,13 @@ ApiResult PrepareReplica(const efs::Call& call, const pb::PeerRequest::Prepare& 
   return AnswerPrepared(replication);
 }
 
-ApiResult EndForPeer(const efs::Call& call, const std::optional<pb::EfsReplication>& replication) {
+ApiResult EndForPeer(const efs::Call& call, const pb::PeerRequest& request,
+                     const std::optional<pb::EfsReplication>& replication) {
+  if (replication && IsFromStalePeer(*replication, request)) {
+    return efs::BadRequest(
+        "The caller has missed syncs, so it is a clone or was recovered, and can end only its own "
+        "side.");
+  }
   if (replication) EndReplication(call.records, *replication);
   return efs::Reply(200);
 }
@@ -89,7 +96,8 @@ ApiResult ReplicationRead(const efs::Call& call) {
   const auto request = ParsePeerRequest(call.input.Bytes("PeerRequest"));
   if (!request.ok()) return AnswerPeer(request.status());
   if (request->end())
-    return EndForPeer(call, ReplicationOfPeer(call, *request, pb::EfsReplication::kSource));
+    return EndForPeer(call, *request,
+                      ReplicationOfPeer(call, *request, pb::EfsReplication::kSource));
   const FileDataAccess& data = call.services.data;
   if (data.blobs == nullptr)
     return AnswerPeer(absl::UnavailableError("This server cannot read files."));
@@ -105,7 +113,7 @@ ApiResult ReplicationWrite(const efs::Call& call) {
   if (!request.ok()) return AnswerPeer(request.status());
   if (request->has_prepare()) return PrepareReplica(call, request->prepare());
   auto replication = ReplicationOfPeer(call, *request, pb::EfsReplication::kDestination);
-  if (request->end()) return EndForPeer(call, replication);
+  if (request->end()) return EndForPeer(call, *request, replication);
   if (!request->sync_now()) return efs::BadRequest("A destination has no such call.");
   if (!replication) return efs::ReplicationNotFound(call.input.Text("FileSystemId"));
   const auto now_ms = ClusterTimeMs(call.services.metadata);
