@@ -124,7 +124,7 @@ void LifecycleJob::MakePools(JobContext& context, const Open& open) {
 // waiting for it.
 bool IsClosed(const pb::ClusterMap& map, const Pool& pool, uint32_t days) {
   const auto is_of_pool = [&](const pb::PlacementGroup& group) { return Pool::Of(group) == pool; };
-  return !TakesRewrites(map, pool) &&
+  return !TakesMoves(map, pool) &&
          (days != 0 || std::ranges::any_of(map.placement_groups(), is_of_pool));
 }
 

@@ -1,18 +1,23 @@
 // Merging: files that were written in small pieces and are left alone now become blobs, and files
 // that the life cycle has given another storage class get there. Both are written anew run by run
-// (rewrite_run.h).
+// (rewrite_run.h). Blobs that clones or snapshots share have a queue of their own, and are
+// relocated for all their users at once (metadata/schema/relocation.h).
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
 #include "control/lifecycle/rewrite_run.h"
 #include "control/scheduler/group_turns.h"
 #include "control/scheduler/job.h"
 #include "metadata/contract/merge_key.h"
+#include "metadata/contract/rewrite_commit.h"
 
 namespace openefs::control {
 namespace {
@@ -30,20 +35,6 @@ bool IsMove(const pb::MergesResult::Merge& merge) {
     return to != (piece.has_blob() ? FromProto(piece.blob().id()).storage_class()
                                    : StorageClass::kStandard);
   });
-}
-
-// For the files that have no run left. In a file without a plan and without its end the next list
-// goes on.
-std::vector<pb::Operation> EndsOf(const pb::MergesResult& listed) {
-  std::vector<pb::Operation> ends;
-  for (const pb::MergesResult::Merge& merge : listed.merges()) {
-    if (merge.offset() != UINT64_MAX) continue;
-    pb::CommitMerge* end = ends.emplace_back().mutable_commit_merge();
-    end->set_key(merge.key());
-    end->set_offset(merge.offset());
-    end->set_data_generation(merge.data_generation());
-  }
-  return ends;
 }
 
 // One way through a group's queue, which is ordered by file system. While it stays in one of them,
@@ -68,6 +59,8 @@ class Pass {
   }
 
   bool got_on = false;  // something was merged, or need not be
+  // Some of their rows could not be tracked, so their files stay queued for the next pass.
+  std::set<FileSystemId> untracked;
 
  private:
   static FileSystemId FileSystemOf(const std::string& key) {
@@ -88,10 +81,17 @@ class MergeExtentsJob final : public Job {
 
  private:
   absl::StatusOr<RoundEnd> MergeGroup(JobContext& context, GroupId group);
+  absl::StatusOr<RoundEnd> WorkOff(JobContext& context, GroupId group, pb::MergesResult* listed,
+                                   Pass& pass);
   std::vector<Rewrite> TakeRewrites(const pb::ClusterMap& map, pb::MergesResult* listed) const;
 
   const HomeOf home_of_;
-  std::map<GroupId, Pass> passes_;
+  struct Passes {
+    Pass merges;
+    Pass relocations;
+    bool merges_were_idle = false;  // for a whole pass, and have been since
+  };
+  std::map<GroupId, Passes> passes_;
   GroupTurns turns_;
 };
 
@@ -100,24 +100,55 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::RunRound(JobContext& context) {
 }
 
 absl::StatusOr<RoundEnd> MergeExtentsJob::MergeGroup(JobContext& context, GroupId group) {
-  Pass& pass = passes_[group];
+  Passes& passes = passes_[group];
   pb::Operation list;
   list.mutable_list_merges()->set_limit(kMaxMerges);
-  list.mutable_list_merges()->set_after(pass.after());
-  auto listed = Execute(context.signal, context.metadata, group, std::move(list));
-  if (!listed.ok()) return listed.status();
-  std::vector<Rewrite> rewrites = TakeRewrites(context.cluster->map(), listed->mutable_merges());
-  if (!pass.Advance(listed->merges())) {
+  list.mutable_list_merges()->set_after(passes.merges.after());
+  OPENEFS_ASSIGN_OR_RETURN(pb::OperationResult listed,
+                           Execute(context.signal, context.metadata, group, list));
+  OPENEFS_ASSIGN_OR_RETURN(const RoundEnd merged,
+                           WorkOff(context, group, listed.mutable_merges(), passes.merges));
+  passes.merges_were_idle |= merged == RoundEnd::kIdle;
+  RoundEnd relocated = RoundEnd::kIdle;
+  if (listed.merges().has_relocations()) {
+    list.mutable_list_relocations()->set_after(passes.relocations.after());
+    OPENEFS_ASSIGN_OR_RETURN(listed, Execute(context.signal, context.metadata, group, list));
+    OPENEFS_ASSIGN_OR_RETURN(relocated,
+                             WorkOff(context, group, listed.mutable_merges(), passes.relocations));
+  }
+  // The two passes need not end in the same round.
+  if (passes.merges.got_on) passes.merges_were_idle = false;
+  if (!passes.merges_were_idle || relocated != RoundEnd::kIdle) return RoundEnd::kMore;
+  passes_.erase(group);
+  return RoundEnd::kIdle;
+}
+
+absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupId group,
+                                                  pb::MergesResult* listed, Pass& pass) {
+  for (const pb::TrackExtents& track : listed->track()) {
+    const absl::Status tracked = TrackRows(context, group, track);
+    if (absl::IsFailedPrecondition(tracked)) {
+      pass.untracked.insert(track.fs_id());  // the metadata disks are full, and merges make room
+    } else if (!tracked.ok()) {
+      return tracked;
+    }
+  }
+  std::vector<Rewrite> rewrites = TakeRewrites(context.cluster->map(), listed);
+  if (!pass.Advance(*listed)) {
     // The queue's end. Files may have more runs than the one that each pass takes.
     return std::exchange(pass, {}).got_on ? RoundEnd::kMore : RoundEnd::kIdle;
   }
-  std::vector<pb::Operation> ends = EndsOf(listed->merges());
-  const auto& merges = listed->merges().merges();
-  pass.got_on |= std::any_of(merges.begin(), merges.end(), [](const auto& merge) {
-    return merge.offset() != 0 && !merge.has_plan();
-  });
-  const absl::Status ended = ExecuteAll(context.signal, context.metadata, group, std::move(ends));
-  if (!ended.ok()) return ended;
+  // In a file without a plan and without its end the next list goes on.
+  std::vector<pb::Operation> ends;
+  for (const pb::MergesResult::Merge& item : listed->merges()) {
+    if (item.has_plan() ||
+        pass.untracked.contains(metadata::FileSystemOfMerge(item.key()).value_or(0)))
+      continue;
+    pass.got_on |= item.offset() != 0;
+    if (item.offset() == UINT64_MAX)
+      ends.push_back(metadata::CommitOfRewrite(item, nullptr, /*old_data=*/false));
+  }
+  OPENEFS_RETURN_IF_ERROR(ExecuteAll(context.signal, context.metadata, group, std::move(ends)));
   const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/false);
   if (!bytes.ok()) return bytes.status();
   pass.got_on |= *bytes > 0;
@@ -140,8 +171,7 @@ std::vector<Rewrite> MergeExtentsJob::TakeRewrites(const pb::ClusterMap& map,
     if (is_new) home->second = home_of_(*file_system);
     if (!home->second.ok()) continue;
     if (IsMove(*merge)) {
-      if (!TakesRewrites(map,
-                         {static_cast<StorageClass>(merge->storage_class()), home->second->zone}))
+      if (!TakesMoves(map, {static_cast<StorageClass>(merge->storage_class()), home->second->zone}))
         continue;
       if (moving_bytes >= kMoveBytesInFlight) {
         merges.erase(merge, merges.end());

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
 #include "control/lifecycle/rewrite_run.h"
+#include "control/placement/headroom.h"
 #include "control/records/test_scale.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/cluster_time.h"
@@ -59,7 +61,9 @@ absl::Status RewriteListed(JobContext& context, GroupId group, pb::MergesResult 
   for (pb::MergesResult::Merge& run : *runs.mutable_merges()) {
     if (run.plan().pieces_size() > 0) rewrites.push_back({std::move(run), home});
   }
-  if (!rewrites.empty()) change->set_found(true);
+  for (const pb::TrackExtents& track : runs.track())
+    OPENEFS_RETURN_IF_ERROR(TrackRows(context, group, track));
+  if (!rewrites.empty() || !runs.track().empty()) change->set_found(true);
   const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/true);
   if (bytes.ok()) change->set_rewritten_bytes(change->rewritten_bytes() + *bytes);
   return bytes.status();
@@ -94,6 +98,8 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   const bool known = home.ok() && home->key != nullptr && home->key->size() > change.data_key() &&
                      !home->key->back().empty();
   if (!known) return RoundEnd::kDone;
+  if (!CheckHeadroom(context.cluster->map(), {StorageClass::kStandard, home->zone}).ok())
+    return RoundEnd::kDone;
   const GroupId group = file_system->groups(0);
   if (silent->contains(group)) return RoundEnd::kIdle;
   pb::Operation list;

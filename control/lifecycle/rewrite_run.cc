@@ -7,8 +7,9 @@
 #include <utility>
 #include "common/log.h"
 #include "control/placement/fragment_places.h"
+#include "control/placement/headroom.h"
 #include "datastore/codes/code_table.h"
-#include "metadata/contract/plan_digest.h"
+#include "metadata/contract/rewrite_commit.h"
 
 namespace openefs::control {
 namespace {
@@ -51,8 +52,6 @@ std::string Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts) {
   }
   return bytes;
 }
-
-bool IsInline(const Piece& piece) { return !piece.has_blob() && !piece.hole(); }
 
 Pool PoolOf(const Rewrite& rewrite) {
   return {static_cast<StorageClass>(rewrite.run.storage_class()), rewrite.home.zone};
@@ -193,27 +192,17 @@ class Rewriting {
     if (FollowsInFile(i + 1)) Commit(i + 1, taken);
   }
 
-  std::unique_ptr<pb::SegmentRequest> CommitOf(const Task& task, uint64_t taken) const {
+  std::unique_ptr<pb::SegmentRequest> CommitOf(Task& task, uint64_t taken) const {
     auto request = std::make_unique<pb::SegmentRequest>();
     request->set_group(group_);
-    pb::CommitMerge* commit = request->add_operations()->mutable_commit_merge();
-    commit->set_key(task.rewrite.run.key());
-    commit->set_offset(task.rewrite.run.offset());
-    commit->set_data_generation(task.rewrite.run.data_generation() + taken);
-    commit->set_old_data(old_data_);
-    const pb::ReadPlanResult& plan = task.rewrite.run.plan();
-    const bool is_judged =
-        old_data_ || PoolOf(task.rewrite).storage_class == StorageClass::kStandard;
-    if (is_judged) {
-      // Groups below feature version 28 know only `source`.
-      if (std::ranges::none_of(plan.pieces(), IsInline)) *commit->mutable_source() = plan;
-      commit->set_source_digest(metadata::DigestOfPlan(plan));
-      commit->set_listed_ms(task.rewrite.run.listed_ms());
-    }
-    *commit->mutable_blob()->mutable_id() = ToProto(task.blob->id);
-    commit->mutable_blob()->set_length(task.blob->length);
-    commit->mutable_blob()->set_missing_mask(task.blob->missing_mask);
-    commit->mutable_blob()->set_membership(task.blob->membership);
+    pb::MergesResult::Merge& run = task.rewrite.run;
+    run.set_data_generation(run.data_generation() + taken);
+    pb::NewBlob blob;
+    *blob.mutable_id() = ToProto(task.blob->id);
+    blob.set_length(task.blob->length);
+    blob.set_missing_mask(task.blob->missing_mask);
+    blob.set_membership(task.blob->membership);
+    *request->add_operations() = metadata::CommitOfRewrite(run, &blob, old_data_);
     return request;
   }
 
@@ -242,13 +231,24 @@ bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
   return pool == Pool() && !has_groups;  // the map is older than the cluster's first file
 }
 
+bool TakesMoves(const pb::ClusterMap& map, const Pool& pool) {
+  return TakesRewrites(map, pool) && CheckHeadroom(map, pool).ok();
+}
+
+absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtents& track) {
+  pb::Operation operation;
+  *operation.mutable_track_extents() = track;
+  return Execute(context.signal, context.metadata, group, std::move(operation)).status();
+}
+
 absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
                                      std::vector<Rewrite> rewrites, bool old_data) {
   Rewriting rewriting(context, group, old_data);
   std::map<Pool, bool> takes;
   for (Rewrite& rewrite : rewrites) {
     const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
-    if (is_new) pool->second = TakesRewrites(context.cluster->map(), pool->first);
+    if (is_new)
+      pool->second = (old_data ? TakesMoves : TakesRewrites)(context.cluster->map(), pool->first);
     if (pool->second) rewriting.Add(std::move(rewrite));
   }
   return rewriting.Run();

@@ -22,6 +22,11 @@ struct Rewrite {
 // A colder pool does while it has a group whose nodes are all up and have room: data that is safe
 // where it is must not trade that for a blob that lacks fragments from the start.
 bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool);
+// The same for class moves and new keys. Unlike merges they free nothing, so they need headroom.
+bool TakesMoves(const pb::ClusterMap& map, const Pool& pool);
+
+// Hands the shared extents that a list has named over to relocation.
+absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtents& track);
 
 // Runs as LIST_MERGES or, with `old_data`, LIST_OLD_DATA gave them, in that order; all are under
 // way at once. Returns the bytes that files have taken. Runs that fail are logged and left for a

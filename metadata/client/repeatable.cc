@@ -25,6 +25,8 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kQueueRepairs:
     case pb::Operation::kPurgeOrphans:
     case pb::Operation::kCommitMerge:  // the second time the run has changed, by the first
+    case pb::Operation::kCommitRelocation:
+    case pb::Operation::kTrackExtents:
     case pb::Operation::kAcquireJobLease:
     case pb::Operation::kCondemnBlobs:
     case pb::Operation::kRaiseRules:

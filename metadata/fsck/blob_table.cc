@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "common/blob_ids.h"
 #include "metadata/fsck/row_form.h"
+#include "metadata/schema/versions.h"
 
 namespace openefs::metadata {
 namespace {
@@ -21,7 +23,10 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
     const BlobId id = rows.Key().Blob();
     // The extents of such a file system are not counted.
     const uint64_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
-    entries_.push_back({id, record.blob_length(), record.references(), counted});
+    back_references_ += record.tracked();
+    if (record.triggers() != 0) ++relocations_;
+    const auto unmatched = static_cast<uint32_t>(counted == 0 ? record.tracked() : 0);
+    entries_.push_back({id, record.blob_length(), unmatched, record.references(), counted});
     ++reporter->report.blobs;
     const bool queued = record.queued_ms() != 0;
     if (queued != (record.references() == 0)) {
@@ -35,6 +40,39 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
   CheckCollectQueue(snapshot, reporter);
   CheckRepairQueue(snapshot, reporter);
   CheckRepairOrder(snapshot, reporter);
+  CheckBackReferences(snapshot, reporter);
+  CheckRelocationQueue(snapshot, reporter);
+}
+
+void BlobTable::CheckBackReferences(const KvSnapshot& snapshot, Reporter* reporter) {
+  uint64_t found = 0;
+  SoundRows rows(snapshot, keys::kClusterWide, KeyTag::kBackReference);
+  for (; rows.Valid() && reporter->Row(); rows.Next(), ++found) {
+    KeyReader key = rows.Key();
+    const BlobId id = key.Blob();
+    std::string value;
+    const auto blob =
+        snapshot.Get(key.Rest(), &value) ? BlobInRow(key.Rest(), value) : std::nullopt;
+    if (!blob || !blob->tracked() || FromProto(blob->id()) != id || DecodeU64(rows.Value()) != 1)
+      reporter->Problem(Name(id), " has a back reference that fits no extent");
+  }
+  if (!reporter->ended() && found != back_references_)
+    reporter->Problem("there are ", found, " back references, blob records say ", back_references_);
+}
+
+void BlobTable::CheckRelocationQueue(const KvSnapshot& snapshot, Reporter* reporter) {
+  uint64_t found = 0;
+  SoundRows rows(snapshot, keys::kClusterWide, KeyTag::kRelocationQueue);
+  for (; rows.Valid() && reporter->Row(); rows.Next(), ++found) {
+    KeyReader key = rows.Key();
+    (void)key.U64();  // the file system
+    const BlobId id = key.Blob();
+    pb::BlobRecord record;
+    if (!FindRecord(snapshot, keys::Blob(id), &record) || record.triggers() == 0)
+      reporter->Problem(Name(id), " is in the relocation queue, and its record does not say so");
+  }
+  if (!reporter->ended() && found != relocations_)
+    reporter->Problem(found, " blobs await relocation, their records say ", relocations_);
 }
 
 void BlobTable::CheckCollectQueue(const KvSnapshot& snapshot, Reporter* reporter) {
@@ -86,15 +124,18 @@ BlobTable::Entry* BlobTable::Find(BlobId id) {
   return it == entries_.end() || it->id != id ? nullptr : &*it;
 }
 
-bool BlobTable::Refer(BlobId id, uint32_t blob_length) {
-  Entry* entry = Find(id);
+bool BlobTable::Refer(const pb::BlobExtent& extent) {
+  Entry* entry = Find(FromProto(extent.id()));
   if (entry == nullptr) return false;
   ++entry->counted;
-  return entry->length == blob_length;
+  if (extent.tracked()) --entry->unmatched;
+  return entry->length == extent.blob_length();
 }
 
 void BlobTable::CompareCounts(Reporter* reporter) const {
   for (const Entry& entry : entries_) {
+    if (entry.unmatched != 0)
+      reporter->Problem(Name(entry.id), " has other tracked references than its record says");
     if (entry.said == entry.counted) continue;
     reporter->Problem(Name(entry.id), " has ", entry.counted, " references, its record says ",
                       entry.said);

@@ -335,7 +335,7 @@ void NamespaceCheck::CheckExtent(InodeId inode, uint64_t begin, uint64_t end,
   if (blob.blob_offset() + extent.length() > blob.blob_length()) {
     Problem(inode, "extent at ", begin, " reaches beyond its blob");
   }
-  if (!is_view_ && !blobs_->Refer(FromProto(blob.id()), blob.blob_length())) {
+  if (!is_view_ && !blobs_->Refer(blob)) {
     Problem(inode, "extent at ", begin, " has no blob record that fits");
   }
 }

@@ -90,8 +90,7 @@ class SnapshotCheck {
     const auto extent = ParseStored<pb::ExtentRecord>(row.WholeKey(), *value);
     metering::AddUsage(UsageOfVersion(extent), 1, &usage_);
     bytes_[id.snapshot] += static_cast<int64_t>(extent.length());
-    if (extent.has_blob() &&
-        !blobs_.Refer(FromProto(extent.blob().id()), extent.blob().blob_length()))
+    if (extent.has_blob() && !blobs_.Refer(extent.blob()))
       Problem(id.snapshot, "an extent of inode ", inode, " has no blob record that fits");
   }
 

@@ -72,9 +72,9 @@ pb::FsError TakeRepair(Transaction& txn, FileSystemId fs, const MovedRow& row) {
 }
 
 // The new reference comes before the old one goes, so that a blob of both keeps its repairs.
-pb::FsError TakeExtent(OperationContext& context, FileSystemId fs, const MovedRow& row) {
+pb::FsError TakeExtent(OperationContext& context, const MovedRow& row) {
   const std::optional<pb::BlobExtent> blob = BlobInRow(row.key(), row.value());
-  if (blob && !AdoptBlobReference(context.txn, fs, *blob)) return pb::FS_EXIST;
+  if (blob && !AdoptBlobReference(context.txn, row.key(), *blob)) return pb::FS_EXIST;
   DropMovedRow(context, row.key());
   return pb::FS_OK;
 }
@@ -125,7 +125,7 @@ pb::FsError Derive(OperationContext& context, FileSystemId fs, const MovedRow& r
   switch (TagOf(row.key())) {
     case KeyTag::kExtent:
     case KeyTag::kVersion:
-      return TakeExtent(context, fs, row);
+      return TakeExtent(context, row);
     case KeyTag::kOrphan:
       TakeOrphan(context, row);
       return pb::FS_OK;
@@ -178,7 +178,7 @@ void DropMovedRow(OperationContext& context, const std::string& key) {
     case KeyTag::kExtent:
     case KeyTag::kVersion:
       if (std::string value; txn.Get(key, &value)) {
-        if (const auto blob = BlobInRow(key, value)) ForgetBlobReference(txn, *blob);
+        if (const auto blob = BlobInRow(key, value)) ForgetBlobReference(txn, key, *blob);
       }
       break;
     case KeyTag::kOrphan:

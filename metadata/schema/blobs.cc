@@ -25,24 +25,74 @@ void SetMissing(Transaction& txn, BlobId id, uint32_t missing_mask, uint32_t blo
   txn.Put(keys::RepairOrder(missing_mask, id), "");
 }
 
+// A blob that loses a reference is likely to lose more soon.
+constexpr uint64_t kRelocationDelayMs = 120'000;
+
+// A count, because a row that is replaced takes its new reference before it drops the old one.
+void CountBackReference(Transaction& txn, absl::string_view row, const pb::BlobExtent& extent,
+                        int64_t sign, pb::BlobRecord* record) {
+  if (!extent.tracked()) return;
+  const Transaction::Exemption exemption(txn);
+  std::string key = keys::BackReference(FromProto(extent.id()), row);
+  std::string stored;
+  const int64_t count =
+      (txn.Get(key, &stored) ? static_cast<int64_t>(DecodeU64(stored)) : 0) + sign;
+  OPENEFS_CHECK(count >= 0);
+  record->set_tracked(record->tracked() + static_cast<uint64_t>(sign));
+  if (count == 0) return txn.Delete(std::move(key));
+  txn.Put(std::move(key), EncodeU64(static_cast<uint64_t>(count)));
+}
+
+// After the references of a blob have changed.
+void UpdateRelocationQueue(Transaction& txn, absl::string_view row, BlobId id, uint64_t due_ms,
+                           pb::BlobRecord* record) {
+  if (!record->watched()) return;
+  const Transaction::Exemption exemption(txn);
+  std::string key = keys::Relocation(KeyReader(row).U64(), id);
+  if (IsRelocatable(*record)) {
+    if (record->triggers() == 0) txn.Put(std::move(key), EncodeU64(due_ms));
+    record->set_triggers(record->triggers() + 1);
+  } else if (record->triggers() != 0) {
+    txn.Delete(std::move(key));
+    record->clear_triggers();
+  }
+}
+
+// Returns the record, which the caller stores.
+pb::BlobRecord WithoutReference(Transaction& txn, absl::string_view row,
+                                const pb::BlobExtent& extent, uint64_t now_ms) {
+  const BlobId id = FromProto(extent.id());
+  pb::BlobRecord record = LoadBlobRecord(txn, id);
+  OPENEFS_CHECK(record.references() > 0);
+  record.set_references(record.references() - 1);
+  CountBackReference(txn, row, extent, -1, &record);
+  UpdateRelocationQueue(txn, row, id, now_ms + kRelocationDelayMs, &record);
+  return record;
+}
+
 }  // namespace
 
-void AddBlobReference(Transaction& txn, const pb::BlobExtent& extent) {
-  const std::string key = keys::Blob(FromProto(extent.id()));
+void AddBlobReference(Transaction& txn, absl::string_view row, const pb::ExtentRecord& extent) {
+  if (!extent.has_blob()) return;
+  const pb::BlobExtent& blob = extent.blob();
+  const std::string key = keys::Blob(FromProto(blob.id()));
   pb::BlobRecord record;
   txn.GetRecord(key, &record);
   OPENEFS_CHECK(record.queued_ms() == 0);  // a doomed blob never comes back
   record.set_references(record.references() + 1);
-  record.set_blob_length(extent.blob_length());
+  record.set_blob_length(blob.blob_length());
+  CountBackReference(txn, row, blob, 1, &record);
+  // Most versions hold a whole blob that nothing else uses, and need no job.
+  if (blob.tracked() && (TagOf(row) == KeyTag::kExtent || extent.length() < blob.blob_length()))
+    record.set_watched(true);
   txn.PutRecord(key, record);
 }
 
-void DropBlobReference(Transaction& txn, const pb::BlobExtent& extent, uint64_t now_ms) {
-  const BlobId id = FromProto(extent.id());
-  pb::BlobRecord record;
-  OPENEFS_CHECK(txn.GetRecord(keys::Blob(id), &record));
-  OPENEFS_CHECK(record.references() > 0);
-  record.set_references(record.references() - 1);
+void DropBlobReference(Transaction& txn, absl::string_view row, const pb::ExtentRecord& extent,
+                       uint64_t now_ms) {
+  if (!extent.has_blob()) return;
+  const BlobId id = FromProto(extent.blob().id());
+  pb::BlobRecord record = WithoutReference(txn, row, extent.blob(), now_ms);
   if (record.references() == 0) {
     QueueToCollect(txn, id, now_ms, &record);
     SetMissing(txn, id, 0, 0);
@@ -50,8 +100,10 @@ void DropBlobReference(Transaction& txn, const pb::BlobExtent& extent, uint64_t 
   txn.PutRecord(keys::Blob(id), record);
 }
 
-bool AdoptBlobReference(Transaction& txn, FileSystemId fs, const pb::BlobExtent& extent) {
-  std::string key = keys::Blob(FromProto(extent.id()));
+bool AdoptBlobReference(Transaction& txn, absl::string_view row, const pb::BlobExtent& extent) {
+  const FileSystemId fs = KeyReader(row).U64();
+  const BlobId id = FromProto(extent.id());
+  std::string key = keys::Blob(id);
   pb::BlobRecord record;
   if (txn.GetRecord(key, &record) && (record.references() == 0 || record.fs_id() != fs)) {
     return false;
@@ -59,18 +111,49 @@ bool AdoptBlobReference(Transaction& txn, FileSystemId fs, const pb::BlobExtent&
   record.set_references(record.references() + 1);
   record.set_blob_length(extent.blob_length());
   record.set_fs_id(fs);
+  CountBackReference(txn, row, extent, 1, &record);
+  // The relocation queue does not migrate, so the new group examines every tracked blob.
+  if (extent.tracked()) record.set_watched(true);
+  UpdateRelocationQueue(txn, row, id, /*due_ms=*/0, &record);
   txn.PutRecord(std::move(key), record);
   return true;
 }
 
-void ForgetBlobReference(Transaction& txn, const pb::BlobExtent& extent) {
+void ForgetBlobReference(Transaction& txn, absl::string_view row, const pb::BlobExtent& extent) {
   const BlobId id = FromProto(extent.id());
-  pb::BlobRecord record;
-  OPENEFS_CHECK(txn.GetRecord(keys::Blob(id), &record) && record.references() > 0);
-  record.set_references(record.references() - 1);
+  const pb::BlobRecord record = WithoutReference(txn, row, extent, /*now_ms=*/0);
   if (record.references() > 0) return txn.PutRecord(keys::Blob(id), record);
   SetMissing(txn, id, 0, 0);
   txn.Delete(keys::Blob(id));
+}
+
+pb::BlobRecord LoadBlobRecord(const Transaction& txn, BlobId id) {
+  pb::BlobRecord record;
+  (void)txn.GetRecord(keys::Blob(id), &record);
+  return record;
+}
+
+void RequestRelocation(Transaction& txn, FileSystemId fs, BlobId id) {
+  pb::BlobRecord record = LoadBlobRecord(txn, id);
+  OPENEFS_CHECK(record.references() > 0);
+  record.set_watched(true);
+  if (IsRelocatable(record)) {
+    record.set_triggers(record.triggers() + 1);
+    txn.Put(keys::Relocation(fs, id), EncodeU64(0));
+  }
+  txn.PutRecord(keys::Blob(id), record);
+}
+
+void DismissRelocation(Transaction& txn, FileSystemId fs, BlobId id, uint64_t triggers,
+                       uint64_t now_ms) {
+  std::string key = keys::Relocation(fs, id);
+  if (!txn.Contains(key)) return;
+  pb::BlobRecord record = LoadBlobRecord(txn, id);
+  if (record.triggers() != triggers)
+    return txn.Put(std::move(key), EncodeU64(now_ms + kRelocationDelayMs));
+  txn.Delete(std::move(key));
+  record.clear_triggers();
+  txn.PutRecord(keys::Blob(id), record);
 }
 
 void LabelBlob(Transaction& txn, FileSystemId fs, BlobId id) {

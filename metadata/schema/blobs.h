@@ -1,5 +1,9 @@
 // Blobs and who refers to them: reference counts, the queue of what nobody refers to any more, and
 // the queue of what is not yet durable in all fragments.
+//
+// A row whose extent is `tracked` also has a back reference, by which its blob can be relocated
+// (relocation.h). The flag passes to parts, clones and versions of the extent. Data that was never
+// shared has no back references.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +18,38 @@ namespace openefs::metadata {
 // (they may still be fetching it) and for followers of their retries.
 inline constexpr uint64_t kCollectDelayMs = 60'000;
 
+// In these four, `row` is the key of the extent or of its version. An extent without a blob is
+// ignored.
+
 // One more extent uses it.
-void AddBlobReference(Transaction& txn, const pb::BlobExtent& extent);
+void AddBlobReference(Transaction& txn, absl::string_view row, const pb::ExtentRecord& extent);
 
 // One extent fewer. Without any, the blob goes to the collect queue.
-void DropBlobReference(Transaction& txn, const pb::BlobExtent& extent, uint64_t now_ms);
+void DropBlobReference(Transaction& txn, absl::string_view row, const pb::ExtentRecord& extent,
+                       uint64_t now_ms);
 
 // Of a file system that migrates to this group. False: the group knows the blob as another file
 // system's, or as garbage.
-[[nodiscard]] bool AdoptBlobReference(Transaction& txn, FileSystemId fs,
+[[nodiscard]] bool AdoptBlobReference(Transaction& txn, absl::string_view row,
                                       const pb::BlobExtent& extent);
 
 // One extent fewer of a file system that another group serves. Without any, this group no longer
 // knows the blob.
-void ForgetBlobReference(Transaction& txn, const pb::BlobExtent& extent);
+void ForgetBlobReference(Transaction& txn, absl::string_view row, const pb::BlobExtent& extent);
+
+// Empty if the blob is unknown.
+pb::BlobRecord LoadBlobRecord(const Transaction& txn, BlobId id);
+
+inline bool IsRelocatable(const pb::BlobRecord& blob) {
+  return blob.references() > 0 && blob.tracked() == blob.references();
+}
+
+// Queues the blob for relocation: now, or once all its rows are tracked.
+void RequestRelocation(Transaction& txn, FileSystemId fs, BlobId id);
+
+// Takes the blob out of that queue. If it has more `triggers` by now, it is only put off.
+void DismissRelocation(Transaction& txn, FileSystemId fs, BlobId id, uint64_t triggers,
+                       uint64_t now_ms);
 
 // Notes whose files use a blob.
 void LabelBlob(Transaction& txn, FileSystemId fs, BlobId id);

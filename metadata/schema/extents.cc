@@ -49,15 +49,8 @@ class ExtentScan {
   bool read_ = false;  // where it stands
 };
 
-// Those that begin before `end`, from the one that covers `begin`; at most `limit`.
 std::vector<Extent> Collect(const FileData& data, uint64_t begin, uint64_t end, size_t limit) {
-  std::vector<Extent> found;
-  ExtentScan scan(data.txn, data.fs, data.inode, begin);
-  for (Extent extent; found.size() < limit && scan.Next(&extent) && extent.begin < end;) {
-    found.push_back(std::move(extent));
-    if (found.back().end >= end) break;  // extents do not overlap
-  }
-  return found;
+  return ReadExtents(data.txn, data.fs, data.inode, begin, end, limit);
 }
 
 // The extent that covers [begin, end) and ends with it, as that of a page does that is written
@@ -76,25 +69,22 @@ void Put(const FileData& data, const Extent& extent) {
                extent.record.SerializeAsString());
 }
 
-void DropReference(Transaction& txn, const pb::ExtentRecord& record, uint64_t now_ms) {
-  if (record.has_blob()) DropBlobReference(txn, record.blob(), now_ms);
+void AddReference(const FileData& data, const Extent& extent) {
+  if (!extent.record.has_blob()) return;
+  AddBlobReference(data.txn, keys::Extent(data.fs, data.inode, extent.end), extent.record);
 }
 
-// `sign`: 1 for an extent that comes, -1 for one that goes.
-void Count(const FileData& data, const pb::ExtentRecord& extent, int64_t sign) {
-  pb::InodeRecord& file = data.record;
-  const uint64_t change = extent.length() * static_cast<uint64_t>(sign);
-  file.set_data_bytes(file.data_bytes() + change);
-  const StorageClass in = ClassOfExtent(extent);
-  if (in == StorageClass::kInfrequentAccess) file.set_ia_bytes(file.ia_bytes() + change);
-  if (in == StorageClass::kArchive) file.set_archive_bytes(file.archive_bytes() + change);
+void DropReference(const FileData& data, const Extent& extent) {
+  if (!extent.record.has_blob()) return;
+  DropBlobReference(data.txn, keys::Extent(data.fs, data.inode, extent.end), extent.record,
+                    data.now_ms);
 }
 
 void Free(const FileData& data, const Extent& extent) {
   DeleteVersioned(data.txn, keys::Extent(data.fs, data.inode, extent.end));
-  DropReference(data.txn, extent.record, data.now_ms);
+  DropReference(data, extent);
   OPENEFS_CHECK(data.record.data_bytes() >= extent.record.length());
-  Count(data, extent.record, -1);
+  CountExtent(extent.record, -1, &data.record);
 }
 
 // The part [begin, end) of an extent, as an extent of its own.
@@ -118,8 +108,8 @@ Extent Part(const Extent& whole, uint64_t begin, uint64_t end) {
 Extent PutPart(const FileData& data, const Extent& whole, uint64_t begin, uint64_t end) {
   Extent part = Part(whole, begin, end);
   Put(data, part);
-  if (part.record.has_blob()) AddBlobReference(data.txn, part.record.blob());
-  Count(data, part.record, 1);
+  AddReference(data, part);
+  CountExtent(part.record, 1, &data.record);
   return part;
 }
 
@@ -149,8 +139,8 @@ void Carve(const FileData& data, const Extent& extent, uint64_t begin, uint64_t 
   const bool keeps_tail = !dead && extent.end > end;
   if (keeps_tail) {  // under the key of the whole, so that only the whole's reference goes
     left->after = PutPart(data, extent, end, extent.end);
-    DropReference(data.txn, extent.record, data.now_ms);
-    Count(data, extent.record, -1);
+    DropReference(data, extent);
+    CountExtent(extent.record, -1, &data.record);
   } else {
     Free(data, extent);
   }
@@ -219,7 +209,7 @@ void PutFresh(const FileData& data, Extent* fresh) {
   fresh->record.set_length(fresh->end - fresh->begin);
   fresh->record.set_generation(data.record.data_generation());
   Put(data, *fresh);
-  Count(data, fresh->record, 1);
+  CountExtent(fresh->record, 1, &data.record);
 }
 
 // Puts the file into the purge queue, to be gone through from `offset` on.
@@ -244,6 +234,8 @@ bool AddCut(const FileData& data, uint64_t offset) {
   return true;
 }
 
+}  // namespace
+
 void AddHole(uint64_t length, pb::ReadPlanResult* plan) {
   if (length == 0) return;
   pb::ReadPlanResult::Piece* piece = plan->add_pieces();
@@ -265,7 +257,24 @@ void AddPiece(Extent part, pb::ReadPlanResult* plan) {
   piece->mutable_blob()->set_blob_offset(blob.blob_offset());
 }
 
-}  // namespace
+std::vector<Extent> ReadExtents(const Transaction& txn, FileSystemId fs, InodeId inode,
+                                uint64_t begin, uint64_t end, size_t limit) {
+  std::vector<Extent> found;
+  ExtentScan scan(txn, fs, inode, begin);
+  for (Extent extent; found.size() < limit && scan.Next(&extent) && extent.begin < end;) {
+    found.push_back(std::move(extent));
+    if (found.back().end >= end) break;  // extents do not overlap
+  }
+  return found;
+}
+
+void CountExtent(const pb::ExtentRecord& extent, int64_t sign, pb::InodeRecord* file) {
+  const uint64_t change = extent.length() * static_cast<uint64_t>(sign);
+  file->set_data_bytes(file->data_bytes() + change);
+  const StorageClass in = ClassOfExtent(extent);
+  if (in == StorageClass::kInfrequentAccess) file->set_ia_bytes(file->ia_bytes() + change);
+  if (in == StorageClass::kArchive) file->set_archive_bytes(file->archive_bytes() + change);
+}
 
 StorageClass ClassOfExtent(const pb::ExtentRecord& extent) {
   return extent.has_blob() ? FromProto(extent.blob().id()).storage_class()
@@ -300,7 +309,7 @@ uint64_t WriteBlobExtent(FileData data, uint64_t offset, const pb::NewBlob& blob
   *fresh.record.mutable_blob()->mutable_id() = blob.id();
   fresh.record.mutable_blob()->set_blob_length(blob.length());
   // First: a blob that was written in part already must not lose its last extent.
-  AddBlobReference(data.txn, fresh.record.blob());
+  AddReference(data, fresh);
   fresh.end = MakeRoom(data, fresh.begin, fresh.end, false, max_extents).end;
   PutFresh(data, &fresh);
   QueueRepair(data.txn, FromProto(blob.id()), blob.missing_mask());
@@ -314,16 +323,14 @@ Extent ClipExtent(const Extent& whole, uint64_t begin, uint64_t end) {
 void ReplaceExtents(FileData data, uint64_t begin, uint64_t end, std::vector<Extent> extents,
                     bool staged) {
   NextGeneration(data);
-  for (const Extent& extent : extents) {
-    if (extent.record.has_blob()) AddBlobReference(data.txn, extent.record.blob());
-  }
+  for (const Extent& extent : extents) AddReference(data, extent);
   if (!staged) (void)MakeRoom(data, begin, end, false, UINT64_MAX);
   const uint64_t generation =
       staged ? data.record.cuts(0).generation() - 1 : data.record.data_generation();
   for (Extent& extent : extents) {
     extent.record.set_generation(generation);
     Put(data, extent);
-    Count(data, extent.record, 1);
+    CountExtent(extent.record, 1, &data.record);
   }
 }
 

@@ -102,6 +102,17 @@ uint64_t FirstExtentAt(const Transaction& txn, FileSystemId fs, InodeId inode, u
 bool PurgeExtents(Transaction& txn, FileSystemId fs, InodeId inode, pb::InodeRecord* record,
                   uint64_t now_ms, size_t* budget);
 
+// Those that begin before `end`, from the one that covers `begin`; at most `limit`. Dead ones too.
+std::vector<Extent> ReadExtents(const Transaction& txn, FileSystemId fs, InodeId inode,
+                                uint64_t begin, uint64_t end, size_t limit);
+
+// These append to a plan.
+void AddHole(uint64_t length, pb::ReadPlanResult* plan);
+void AddPiece(Extent part, pb::ReadPlanResult* plan);
+
+// Updates the file's byte counts. `sign`: 1 for an extent that comes, -1 for one that goes.
+void CountExtent(const pb::ExtentRecord& extent, int64_t sign, pb::InodeRecord* file);
+
 // Inline bytes are in Standard.
 StorageClass ClassOfExtent(const pb::ExtentRecord& extent);
 

@@ -22,7 +22,7 @@ bool HasColdData(const pb::InodeRecord& record) {
 
 std::optional<IdleQueue> QueueOf(const pb::InodeRecord& record) {
   if (!record.indexed() || record.moving() || record.data_bytes() == 0) return std::nullopt;
-  if (!IsSettled(record)) return kMixedFiles;
+  if (!IsSettled(record) && !record.awaits_relocation()) return kMixedFiles;
   if (ClassOf(record) == StorageClass::kArchive) return std::nullopt;
   return ClassOf(record) == StorageClass::kStandard ? kStandardFiles : kInfrequentFiles;
 }
@@ -47,6 +47,7 @@ void SetClass(const FileData& data, StorageClass storage_class) {
   record.set_storage_class(static_cast<uint32_t>(storage_class));
   record.set_data_generation(record.data_generation() + 1);
   record.set_moving(!IsSettled(record));
+  record.clear_awaits_relocation();
   record.set_returning(data.rules >= kRulesReturningFiles && IsOnItsWayBack(record));
   if (record.moving()) data.txn.PutRecord(keys::Merge(data.fs, data.inode), pb::MergeRecord());
 }
@@ -152,6 +153,7 @@ void NoteDataChanged(const FileData& data) {
   if (ClassOf(data.record) == StorageClass::kStandard) return;
   if (UseBringsBack(data.txn, data.fs, data.record)) return SetClass(data, StorageClass::kStandard);
   data.record.set_moving(false);
+  data.record.clear_awaits_relocation();
 }
 
 void NoteDataPurged(const FileData& data) {

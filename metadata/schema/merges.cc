@@ -5,9 +5,12 @@
 #include "common/blob_ids.h"
 #include "common/limits.h"
 #include "metadata/rules.h"
+#include "metadata/schema/blobs.h"
+#include "metadata/schema/extent_window.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
+#include "metadata/schema/relocation.h"
 #include "metadata/schema/rewrite_in_place.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/schema/wasteful_runs.h"
@@ -60,10 +63,64 @@ std::optional<ScatteredRun> FirstRun(const pb::InodeRecord& file, const pb::Read
   return run;
 }
 
-uint64_t BytesOf(const pb::ReadPlanResult& plan) {
+// FirstRun for the extents from `begin` on that nobody else uses.
+std::optional<ScatteredRun> FirstOwnRun(const pb::InodeRecord& file, const ExtentWindow& window,
+                                        uint64_t begin) {
+  ScatteredRun stretch{begin, {}};
+  uint64_t at = begin;
+  for (const Extent& extent : window.extents()) {
+    if (window.HasOtherUsers(extent)) {
+      if (auto run = FirstRun(file, stretch.plan, stretch.offset)) return run;
+      stretch = {extent.end, {}};
+    } else {
+      AddHole(std::max(at, extent.begin) - at, &stretch.plan);
+      AddPiece(ClipExtent(extent, begin, window.end()), &stretch.plan);
+    }
+    at = extent.end;
+  }
+  return FirstRun(file, stretch.plan, stretch.offset);
+}
+
+bool MustMove(const pb::InodeRecord& file, const Extent& extent) {
+  return file.moving() && !extent.record.lost() &&
+         ClassOfExtent(extent.record) != ClassOfMerges(file);
+}
+
+// The file's own extents that have to move, or else its inline data if that is worth a blob.
+std::optional<ScatteredRun> FirstPack(const pb::InodeRecord& file, const ExtentWindow& window,
+                                      bool only_wasteful) {
+  ScatteredRun run;
   uint64_t bytes = 0;
-  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) bytes += piece.length();
-  return bytes;
+  for (const Extent& extent : window.extents()) {
+    const bool is_wanted = file.moving() ? MustMove(file, extent) && !window.SharesBlob(extent)
+                                         : extent.record.has_inline_data();
+    if (!is_wanted) continue;
+    if (bytes + extent.record.length() > kMaxIoBytes ||
+        run.extent_ends.size() == kMostExtentsInPlace)
+      break;
+    if (bytes == 0) run.offset = extent.begin;
+    bytes += extent.record.length();
+    run.extent_ends.push_back(extent.end);
+    AddPiece(extent, &run.plan);
+  }
+  const bool is_scattered = !only_wasteful && run.plan.pieces_size() >= kLeastMerged;
+  const bool is_worth = file.moving() ? bytes > 0 : bytes >= kSmallWriteBytes || is_scattered;
+  if (!is_worth) return std::nullopt;
+  return run;
+}
+
+bool NeedsTracking(const Transaction& txn, const pb::InodeRecord& file, const ExtentWindow& window,
+                   const Extent& extent) {
+  const pb::BlobExtent& blob = extent.record.blob();
+  if (!MustMove(file, extent)) return !blob.tracked() && window.UsesLittleOfBlob(extent);
+  // Tracking a row again queues its blob, for which this file now wants another class.
+  const Transaction::Exemption exemption(txn);
+  return window.SharesBlob(extent) &&
+         (!blob.tracked() || IsRelocatable(LoadBlobRecord(txn, FromProto(blob.id()))));
+}
+
+uint64_t EndOfRun(const ScatteredRun& run) {
+  return run.extent_ends.empty() ? run.offset + BytesOf(run.plan) : run.extent_ends.back();
 }
 
 void QueueMerge(const FileData& data) {
@@ -75,6 +132,12 @@ void QueueMerge(const FileData& data) {
 }
 
 }  // namespace
+
+uint64_t BytesOf(const pb::ReadPlanResult& plan) {
+  uint64_t bytes = 0;
+  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) bytes += piece.length();
+  return bytes;
+}
 
 void NoteWrite(const FileData& data, uint64_t length) {
   if (length >= kSmallWriteBytes || data.record.data_generation() % kSmallWritesPerLook != 0) {
@@ -115,9 +178,10 @@ void ForgetMerge(const FileData& data) {
 
 std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemId fs, InodeId inode,
                                              const pb::InodeRecord& record, uint64_t max_rows,
-                                             uint64_t* from, bool only_wasteful) {
+                                             uint64_t* from, bool only_wasteful,
+                                             pb::TrackExtents* track) {
   const uint64_t last_row = txn.rows() + max_rows;
-  if (record.moving() && IsInSnapshot(txn, fs, inode)) {
+  if (track == nullptr && record.moving() && IsInSnapshot(txn, fs, inode)) {
     const auto is_misplaced = [&](const pb::ExtentRecord& extent) {
       return !extent.lost() && ClassOfExtent(extent) != ClassOfMerges(record);
     };
@@ -126,13 +190,27 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
       run = FindWholeExtents(txn, fs, inode, record, is_misplaced, from);
     return run;
   }
-  while (txn.rows() < last_row) {
+  while (txn.rows() < last_row && (track == nullptr || track->rows_size() < kRowsToTrack)) {
     const uint64_t begin = FirstExtentAt(txn, fs, inode, *from);
     if (begin >= record.size()) {
       *from = UINT64_MAX;
       return std::nullopt;
     }
     const uint64_t end = std::min(record.size(), (begin / kWindowBytes + 1) * kWindowBytes);
+    if (track != nullptr) {
+      if (const ExtentWindow window(txn, fs, inode, record, begin, end); window.HasOtherUsers()) {
+        for (const Extent& extent : window.extents()) {
+          if (NeedsTracking(txn, record, window, extent))
+            track->add_rows(keys::Extent(fs, inode, extent.end));
+        }
+        std::optional<ScatteredRun> run;
+        if (!only_wasteful && !record.moving()) run = FirstOwnRun(record, window, begin);
+        if (!run.has_value()) run = FirstPack(record, window, only_wasteful);
+        *from = run.has_value() ? EndOfRun(*run) : window.end();
+        if (run.has_value()) return run;
+        continue;
+      }
+    }
     pb::ReadPlanResult plan;
     const uint64_t planned =
         PlanExtents(txn, fs, inode, record, begin, end - begin, kMaxExtentsPerEntry, &plan);
@@ -140,7 +218,7 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
     if (!run.has_value() && !record.moving())
       run = FirstWastefulRun(txn, fs, inode, record, plan, begin);
     if (run.has_value()) {
-      *from = run->offset + BytesOf(run->plan);
+      *from = EndOfRun(*run);
       return run;
     }
     *from = begin + planned;

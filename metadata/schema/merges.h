@@ -8,10 +8,14 @@
 //
 // A file that moves to another storage class (lifecycle.h) is in the same queue. Each of its runs
 // that has bytes in another class is worth being written anew.
+//
+// Extents that clones or snapshots use are never replaced. Small ones among them are packed into a
+// blob in place (rewrite_in_place.h), and shared blobs are relocated (relocation.h).
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "metadata/schema/extents.h"
 
@@ -40,12 +44,18 @@ void ForgetMerge(const FileData& data);
 struct ScatteredRun {
   uint64_t offset = 0;
   pb::ReadPlanResult plan;
+  std::vector<uint64_t> extent_ends = {};  // set: these extents are to be packed in place
 };
 
+uint64_t BytesOf(const pb::ReadPlanResult& plan);
+
 // Looks at a file from `*from` on and moves it behind what was looked at; UINT64_MAX: to the end.
-// Stops at the first run that is worth merging, or after `max_rows` rows and a little.
+// Stops at the first run that is worth merging, or after `max_rows` rows and a little. Adds the
+// rows that are left to relocation to `track`, and stops at kRowsToTrack. Without it, sharing is
+// ignored.
 std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemId fs, InodeId inode,
                                              const pb::InodeRecord& record, uint64_t max_rows,
-                                             uint64_t* from, bool only_wasteful = false);
+                                             uint64_t* from, bool only_wasteful = false,
+                                             pb::TrackExtents* track = nullptr);
 
 }  // namespace openefs::metadata

@@ -2,13 +2,13 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
+#include "metadata/contract/plan_digest.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/versions.h"
 
 namespace openefs::metadata {
 namespace {
-
-constexpr size_t kMostExtentsInPlace = 256;
 
 Extent PlacedExtentAt(const KvIterator& row) {
   const uint64_t end = DecodeU64(row.Key().substr(kKeyPrefixBytes + sizeof(InodeId)));
@@ -16,12 +16,24 @@ Extent PlacedExtentAt(const KvIterator& row) {
   return {end - record.length(), end, std::move(record)};
 }
 
-// `sign`: 1 for an extent that comes, -1 for one that goes.
-void CountInClass(const pb::ExtentRecord& extent, int64_t sign, pb::InodeRecord* file) {
-  const uint64_t change = extent.length() * static_cast<uint64_t>(sign);
-  const StorageClass in = ClassOfExtent(extent);
-  if (in == StorageClass::kInfrequentAccess) file->set_ia_bytes(file->ia_bytes() + change);
-  if (in == StorageClass::kArchive) file->set_archive_bytes(file->archive_bytes() + change);
+// `blob` has the bytes of `extents`, one after the other.
+void PointAtBlob(const FileData& data, const std::vector<Extent>& extents,
+                 const pb::NewBlob& blob) {
+  uint64_t blob_offset = 0;
+  for (const Extent& old : extents) {
+    pb::ExtentRecord fresh = old.record;
+    fresh.clear_blob();
+    *fresh.mutable_blob()->mutable_id() = blob.id();
+    fresh.mutable_blob()->set_blob_length(blob.length());
+    fresh.mutable_blob()->set_blob_offset(static_cast<uint32_t>(blob_offset));
+    blob_offset += fresh.length();
+    RepointExtentRow(data.txn, keys::Extent(data.fs, data.inode, old.end), old.record, fresh,
+                     data.now_ms);
+    CountExtent(fresh, 1, &data.record);
+    CountExtent(old.record, -1, &data.record);
+  }
+  data.record.set_data_generation(data.record.data_generation() + 1);
+  QueueRepair(data.txn, FromProto(blob.id()), blob.missing_mask());
 }
 
 // Empty unless live extents cover exactly [begin, end).
@@ -72,19 +84,23 @@ std::optional<ScatteredRun> FindWholeExtents(
 bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob) {
   const std::vector<Extent> extents = ExtentsThatTile(data, offset, offset + blob.length());
   if (extents.empty()) return false;
-  for (const Extent& old : extents) {
-    pb::ExtentRecord fresh = old.record;
-    *fresh.mutable_blob()->mutable_id() = blob.id();
-    fresh.mutable_blob()->set_blob_length(blob.length());
-    fresh.mutable_blob()->set_blob_offset(static_cast<uint32_t>(old.begin - offset));
-    data.txn.PutRecord(keys::Extent(data.fs, data.inode, old.end), fresh);
-    AddBlobReference(data.txn, fresh.blob());
-    if (old.record.has_blob()) DropBlobReference(data.txn, old.record.blob(), data.now_ms);
-    CountInClass(fresh, 1, &data.record);
-    CountInClass(old.record, -1, &data.record);
+  PointAtBlob(data, extents, blob);
+  return true;
+}
+
+bool PackInPlace(const FileData& data, const pb::CommitMerge& request) {
+  if (request.extent_ends_size() > int{kMostExtentsInPlace}) return false;
+  std::vector<Extent> extents;
+  pb::ReadPlanResult plan;
+  for (const uint64_t end : request.extent_ends()) {
+    const auto record = FindExtentRow(data.txn, keys::Extent(data.fs, data.inode, end));
+    if (!record.has_value() || (!extents.empty() && end <= extents.back().end)) return false;
+    extents.push_back({end - record->length(), end, *record});
+    AddPiece(extents.back(), &plan);
   }
-  data.record.set_data_generation(data.record.data_generation() + 1);
-  QueueRepair(data.txn, FromProto(blob.id()), blob.missing_mask());
+  if (BytesOf(plan) != request.blob().length() || DigestOfPlan(plan) != request.source_digest())
+    return false;
+  PointAtBlob(data, extents, request.blob());
   return true;
 }
 

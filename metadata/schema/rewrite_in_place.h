@@ -1,4 +1,4 @@
-// Class moves and key changes of files that snapshots share. Each extent keeps its key, length and
+// Rewrites of files that share data with snapshots or clones. Each extent keeps its key, length and
 // generation, gets other storage for the same bytes, and saves no version. So snapshots follow the
 // data, hold no second copy, and their diffs do not have it.
 #pragma once
@@ -10,6 +10,8 @@
 
 namespace openefs::metadata {
 
+inline constexpr size_t kMostExtentsInPlace = 256;
+
 // The first adjacent whole extents of one class that are `wanted` and fit into a blob. Looks at
 // some hundred from `*from` on, and moves that behind them; UINT64_MAX: to the end.
 std::optional<ScatteredRun> FindWholeExtents(
@@ -19,5 +21,9 @@ std::optional<ScatteredRun> FindWholeExtents(
 // `blob` has the file's bytes from `offset` on. False: those are not adjacent whole extents, and
 // nothing was done.
 [[nodiscard]] bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob);
+
+// The same for the extents that the request names, with others between them. False: one of them has
+// changed since it was listed.
+[[nodiscard]] bool PackInPlace(const FileData& data, const pb::CommitMerge& request);
 
 }  // namespace openefs::metadata

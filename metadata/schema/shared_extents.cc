@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "common/blob_ids.h"
+#include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/relocation.h"
 
 namespace openefs::metadata {
 namespace {
@@ -27,6 +30,8 @@ SharePlan PlanSourceExtents(const FileExtents& source, const ShareRange& range,
     extent.end = extent.begin + record.length();
     plan.metadata_bytes += kExtentRowBytes + record.inline_data().size();
     if (record.length() < kSmallWriteBytes) ++small_extents;
+    if (ClassOfExtent(record) != StorageClass::kStandard)
+      plan.cold_sources.push_back(keys::Extent(source.fs, source.inode, whole.end));
     if (record.has_blob()) {
       plan.fragmented |= record.length() < record.blob().blob_length();
       plan.oldest_data_key =
@@ -50,6 +55,19 @@ SharePlan PlanSharing(const FileExtents& source, const FileExtents& target, Shar
   range.count = replaceable_end - range.target_offset;
   if (range.count < plan.count) plan = PlanSourceExtents(source, range, max_metadata_bytes);
   return plan;
+}
+
+void ShareExtents(const FileData& target, uint64_t begin, SharePlan* plan, bool staged) {
+  // A read of either file may bring cold data back, and no job would then visit the other one.
+  if (target.rules >= kRulesKeptSharing) {
+    const Transaction::Exemption exemption(target.txn);
+    for (const std::string& row : plan->cold_sources) TrackExtent(target.txn, row);
+    for (Extent& extent : plan->extents) {
+      if (ClassOfExtent(extent.record) != StorageClass::kStandard)
+        extent.record.mutable_blob()->set_tracked(true);
+    }
+  }
+  ReplaceExtents(target, begin, begin + plan->count, std::move(plan->extents), staged);
 }
 
 void NoteSharing(const FileData& target, uint64_t count, bool fragmented) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "metadata/schema/extent_walk.h"
@@ -25,12 +26,16 @@ struct SharePlan {
   std::vector<Extent> extents;  // at their offsets in the target
   uint64_t metadata_bytes = 0;  // of their rows
   uint32_t oldest_data_key = UINT32_MAX;
-  bool fragmented = false;  // many small extents, or parts of blobs
+  bool fragmented = false;                // many small extents, or parts of blobs
+  std::vector<std::string> cold_sources;  // the keys of the source's extents in a colder class
 };
 
 // The first step of a range that lies within the source and is not empty. Covers at least one byte.
 SharePlan PlanSharing(const FileExtents& source, const FileExtents& target, ShareRange range,
                       uint64_t max_metadata_bytes);
+
+// Gives the target the plan's extents from `begin` on. `staged`: as for ReplaceExtents.
+void ShareExtents(const FileData& target, uint64_t begin, SharePlan* plan, bool staged);
 
 // Tells the merge queue and the life cycle that the file has received `count` shared bytes.
 void NoteSharing(const FileData& target, uint64_t count, bool fragmented);

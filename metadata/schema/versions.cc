@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/metering/storage.h"
+#include "metadata/rules.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/snapshots.h"
@@ -28,11 +29,51 @@ void CountVersion(Transaction& txn, FileSystemId fs, uint64_t number,
   StoreSnapshot(txn, fs, snapshot);
 }
 
+// Callers have only a transaction, so the feature version comes from its row.
+bool KeepsSharing(const Transaction& txn) {
+  const std::string key = keys::Rules();
+  const std::string* stored = txn.Peek(key);
+  return stored != nullptr &&
+         ParseStored<pb::RulesRecord>(key, *stored).version() >= kRulesKeptSharing;
+}
+
+// Without the fields that reads, delegations and class moves change. No snapshot needs those.
+std::string WithoutBookkeeping(pb::InodeRecord inode) {
+  inode.clear_delegations();
+  inode.clear_recall_until_ms();
+  inode.clear_recall_stands();
+  inode.clear_revoked_ms();
+  inode.clear_idle_since_minute();
+  inode.clear_indexed();
+  inode.clear_storage_class();
+  inode.clear_moving();
+  inode.clear_returning();
+  inode.clear_awaits_relocation();
+  inode.clear_ia_bytes();
+  inode.clear_archive_bytes();
+  inode.clear_data_generation();
+  return inode.SerializeAsString();
+}
+
+bool IsBookkeeping(const Transaction& txn, absl::string_view row, const std::string& old_value,
+                   const std::string& new_value) {
+  if (TagOf(row) != KeyTag::kInode) return false;
+  const auto before = ParseStored<pb::InodeRecord>(row, old_value);
+  const auto after = ParseStored<pb::InodeRecord>(row, new_value);
+  return before.change() == after.change() && KeepsSharing(txn) &&
+         WithoutBookkeeping(before) == WithoutBookkeeping(after);
+}
+
 void AddVersion(Transaction& txn, absl::string_view row, uint64_t snapshot, std::string stored) {
   std::string key = keys::Version(row, snapshot);
   if (const auto value = ExtentInRow(key, stored)) {
-    const auto extent = ParseStored<pb::ExtentRecord>(key, *value);
-    if (extent.has_blob()) AddBlobReference(txn, extent.blob());
+    auto extent = ParseStored<pb::ExtentRecord>(key, *value);
+    // No pass over a file visits its versions, so they are tracked from the start.
+    if (extent.has_blob() && !extent.blob().tracked() && KeepsSharing(txn)) {
+      extent.mutable_blob()->set_tracked(true);
+      stored = EncodeVersion(extent.SerializeAsString());
+    }
+    AddBlobReference(txn, key, extent);
     CountVersion(txn, FileSystemOfRow(row), snapshot, extent, 1);
   }
   // The index has the version's first byte, so that later changes need not read inline data.
@@ -50,7 +91,9 @@ bool ExistsAfter(const Transaction& txn, absl::string_view row, uint64_t snapsho
   return later.has_value() ? !later->empty() : txn.Contains(row);
 }
 
-void SaveVersion(Transaction& txn, absl::string_view row, bool deletes) {
+// `new_value` is null if the row is deleted.
+void SaveVersion(Transaction& txn, absl::string_view row, const std::string* new_value) {
+  const bool deletes = new_value == nullptr;
   const pb::SnapshotHead head = LoadSnapshotHead(txn, FileSystemOfRow(row));
   if (head.newest() == 0 || !IsBelowWatermark(InodeOfRow(row), head.watermark())) return;
   const Transaction::Exemption exemption(txn);
@@ -61,6 +104,7 @@ void SaveVersion(Transaction& txn, absl::string_view row, bool deletes) {
     // A row that came and went between two snapshots leaves no trace.
     if (deletes && value.empty()) EraseVersion(txn, row, head.newest());
   } else if (txn.Get(row, &value)) {
+    if (!deletes && IsBookkeeping(txn, row, value, *new_value)) return;
     AddVersion(txn, row, head.newest(), EncodeVersion(value));
   } else if (!deletes) {
     AddVersion(txn, row, head.newest(), EncodeVersion(std::nullopt));
@@ -72,12 +116,12 @@ void SaveVersion(Transaction& txn, absl::string_view row, bool deletes) {
 bool IsVersioned(KeyTag tag) { return std::ranges::count(kVersionedTags, tag) > 0; }
 
 void PutVersioned(Transaction& txn, std::string key, std::string value) {
-  SaveVersion(txn, key, /*deletes=*/false);
+  SaveVersion(txn, key, &value);
   txn.Put(std::move(key), std::move(value));
 }
 
 void DeleteVersioned(Transaction& txn, std::string key) {
-  SaveVersion(txn, key, /*deletes=*/true);
+  SaveVersion(txn, key, nullptr);
   txn.Delete(std::move(key));
 }
 
@@ -97,9 +141,29 @@ void ReleaseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot,
   }
   if (const auto value = ExtentInRow(key, stored)) {
     const auto extent = ParseStored<pb::ExtentRecord>(key, *value);
-    if (extent.has_blob()) DropBlobReference(txn, extent.blob(), now_ms);
+    DropBlobReference(txn, key, extent, now_ms);
     CountVersion(txn, FileSystemOfRow(row), snapshot, extent, -1);
   }
+}
+
+std::optional<pb::ExtentRecord> FindExtentRow(const Transaction& txn, absl::string_view key) {
+  std::string stored;
+  const auto value = txn.Get(key, &stored) ? ExtentInRow(key, stored) : std::nullopt;
+  if (!value.has_value()) return std::nullopt;
+  return ParseStored<pb::ExtentRecord>(key, *value);
+}
+
+void RepointExtentRow(Transaction& txn, const std::string& key, const pb::ExtentRecord& old,
+                      const pb::ExtentRecord& fresh, uint64_t now_ms) {
+  const bool is_version = TagOf(key) == KeyTag::kVersion;
+  const std::string value = fresh.SerializeAsString();
+  txn.Put(key, is_version ? EncodeVersion(value) : value);
+  AddBlobReference(txn, key, fresh);
+  DropBlobReference(txn, key, old, now_ms);
+  if (!is_version || ClassOfExtent(old) == ClassOfExtent(fresh)) return;
+  const uint64_t snapshot = ParseVersionKey(key).snapshot;
+  CountVersion(txn, FileSystemOfRow(key), snapshot, fresh, 1);
+  CountVersion(txn, FileSystemOfRow(key), snapshot, old, -1);
 }
 
 VersionId ParseVersionKey(absl::string_view key) {

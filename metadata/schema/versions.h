@@ -21,7 +21,7 @@ inline constexpr KeyTag kVersionedTags[] = {KeyTag::kInode,          KeyTag::kDi
 bool IsVersioned(KeyTag tag);
 
 // Every change of a versioned row goes through these. Each counts as one row against an operation's
-// limit; saving a version adds up to ten to the entry's.
+// limit; saving a version adds up to twelve to the entry's.
 //
 // The version of an extent takes a blob reference of its own and changes the usage row. So change
 // the row before dropping the live extent's reference, and hold no UsageRecord across the call.
@@ -32,6 +32,13 @@ void DeleteVersioned(Transaction& txn, std::string key);
 // it. `previous` is null if there is none.
 void ReleaseVersion(Transaction& txn, absl::string_view row, uint64_t snapshot,
                     const pb::SnapshotRecord* previous, uint64_t now_ms);
+
+// `key` is that of an extent or of a version of one.
+std::optional<pb::ExtentRecord> FindExtentRow(const Transaction& txn, absl::string_view key);
+// Gives such a row other storage for the same bytes, and saves no version. The counts in the inode
+// of a live extent are the caller's.
+void RepointExtentRow(Transaction& txn, const std::string& key, const pb::ExtentRecord& old,
+                      const pb::ExtentRecord& fresh, uint64_t now_ms);
 
 // ---- formats
 

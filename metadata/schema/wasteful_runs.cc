@@ -18,8 +18,8 @@ class LiveBytes {
   }
 
   bool PinsGarbage(const pb::ReadPlanResult::Piece& piece) const {
-    return piece.has_blob() && 100 * bytes_.at(FromProto(piece.blob().id())) <
-                                   kLeastLivePercent * piece.blob().blob_length();
+    return piece.has_blob() &&
+           IsWasteful(bytes_.at(FromProto(piece.blob().id())), piece.blob().blob_length());
   }
 
  private:

@@ -18,6 +18,10 @@ namespace openefs::metadata {
 // bytes, and at most four bytes are copied for each byte that is freed.
 inline constexpr uint64_t kLeastLivePercent = 80;
 
+inline bool IsWasteful(uint64_t live_bytes, uint32_t blob_length) {
+  return 100 * live_bytes < kLeastLivePercent * blob_length;
+}
+
 // The first such range among the pieces of `plan`, which begins at `offset` of the file. Reads up
 // to kMaxExtentsPerEntry rows on either side of the plan.
 std::optional<ScatteredRun> FirstWastefulRun(const Transaction& txn, FileSystemId fs, InodeId inode,

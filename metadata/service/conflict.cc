@@ -33,6 +33,8 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kCreate:
     case pb::Operation::kLink:
     case pb::Operation::kCommitMerge:
+    case pb::Operation::kCommitRelocation:
+    case pb::Operation::kTrackExtents:
     case pb::Operation::kRaiseRules:
     case pb::Operation::kDelegReturn:
     case pb::Operation::kRecordIo:

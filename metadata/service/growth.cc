@@ -29,6 +29,7 @@ bool MayAdd(const pb::Operation& operation) {
     case pb::Operation::kApplyLifecycle:  // a row for every file
     case pb::Operation::kApplyRows:
     case pb::Operation::kTakeRows:
+    case pb::Operation::kTrackExtents:
       return true;
     case pb::Operation::kRevertRows:
       return !operation.revert_rows().undoes();

@@ -30,7 +30,7 @@ class ServedRows final : public KvIterator {
  private:
   // Between the transfers of a replica its files still change their storage class.
   bool IsPaused(FileSystemId fs) const {
-    return queue_ == KeyTag::kMergeQueue ? LoadSnapshotHead(context_.txn, fs).transferring()
+    return queue_ != KeyTag::kPurgeQueue ? LoadSnapshotHead(context_.txn, fs).transferring()
                                          : IsPinned(context_.txn, fs);
   }
 

@@ -24,7 +24,7 @@ inline bool Serves(const OperationContext& context, FileSystemId fs) {
   return Serves(context.txn, context.environment, fs);
 }
 
-// Scans kPurgeQueue or kMergeQueue from `begin` on, and skips the file systems that are not served.
+// Scans a queue of files or blobs from `begin` on, and skips the file systems that are not served.
 std::unique_ptr<KvIterator> ScanServed(const OperationContext& context, KeyTag queue,
                                        const std::string& begin);
 

@@ -333,12 +333,12 @@ void RowApplier::SetExtent(const std::string& key, const pb::ExtentRecord* exten
   const bool existed = txn_.GetRecord(key, &old);
   if (extent != nullptr) {
     PutVersioned(txn_, key, extent->SerializeAsString());
-    if (extent->has_blob()) AddBlobReference(txn_, extent->blob());
+    AddBlobReference(txn_, key, *extent);
     CountExtent(*extent, 1, inode);
   } else if (existed) {
     DeleteVersioned(txn_, key);
   }
-  if (old.has_blob()) DropBlobReference(txn_, old.blob(), context_.environment.WallMs());
+  DropBlobReference(txn_, key, old, context_.environment.WallMs());
   if (existed) CountExtent(old, -1, inode);
 }
 

@@ -22,6 +22,10 @@ FileSystemId NamedBy(const pb::Operation& operation) {
       return operation.purge_file_system().fs_id();
     case pb::Operation::kCommitMerge:
       return FileSystemOfMerge(operation.commit_merge().key()).value_or(0);
+    case pb::Operation::kCommitRelocation:
+      return FileSystemOfMerge(operation.commit_relocation().key()).value_or(0);
+    case pb::Operation::kTrackExtents:
+      return operation.track_extents().fs_id();
     case pb::Operation::kListOldData:
       return operation.list_old_data().fs_id();
     case pb::Operation::kReadMeter:

@@ -38,6 +38,7 @@
 #include "metadata/ops/maintenance/apply_lifecycle.h"
 #include "metadata/ops/maintenance/check_blobs.h"
 #include "metadata/ops/maintenance/commit_merge.h"
+#include "metadata/ops/maintenance/commit_relocation.h"
 #include "metadata/ops/maintenance/condemn_blobs.h"
 #include "metadata/ops/maintenance/fence_placement_groups.h"
 #include "metadata/ops/maintenance/finish_collect.h"
@@ -47,10 +48,12 @@
 #include "metadata/ops/maintenance/list_merges.h"
 #include "metadata/ops/maintenance/list_old_data.h"
 #include "metadata/ops/maintenance/list_placed_blobs.h"
+#include "metadata/ops/maintenance/list_relocations.h"
 #include "metadata/ops/maintenance/list_repairs.h"
 #include "metadata/ops/maintenance/purge_file_system.h"
 #include "metadata/ops/maintenance/purge_orphans.h"
 #include "metadata/ops/maintenance/queue_repairs.h"
+#include "metadata/ops/maintenance/track_extents.h"
 #include "metadata/ops/metering/list_months.h"
 #include "metadata/ops/metering/read_meter.h"
 #include "metadata/ops/metering/record_io.h"
@@ -166,6 +169,7 @@ using AllOperations = OperationList<
     CloneRangeOp,
     CloseOp,
     CommitMergeOp,
+    CommitRelocationOp,
     CondemnBlobsOp,
     ConfirmClientIdOp,
     CopyRangeOp,
@@ -215,6 +219,7 @@ using AllOperations = OperationList<
     ListPlacedBlobsOp,
     ListRecallsOp,
     ListRecordChangesOp,
+    ListRelocationsOp,
     ListRepairsOp,
     ListSnapshotsOp,
     ListXattrsOp,
@@ -274,6 +279,7 @@ using AllOperations = OperationList<
     SyncQuotaOp,
     TakeRowsOp,
     TestStateidOp,
+    TrackExtentsOp,
     UnlockOp,
     WriteCommitOp>;
 // clang-format on

@@ -100,7 +100,7 @@ class Cloner {
   pb::FsError Stage(SharePlan plan, pb::StagedClone clone) {
     pb::CopyResult& progress = *clone.mutable_progress();
     const uint64_t begin = sharing_.range.target_offset + progress.count();
-    ReplaceExtents(target_, begin, begin + plan.count, std::move(plan.extents), /*staged=*/true);
+    ShareExtents(target_, begin, &plan, /*staged=*/true);
     progress.set_count(progress.count() + plan.count);
     progress.set_metadata_bytes(progress.metadata_bytes() + plan.metadata_bytes);
     clone.set_fragmented(clone.fragmented() || plan.fragmented);

@@ -31,4 +31,8 @@ pb::FsError CheckNewBlob(const OperationContext& context, const pb::NewBlob& blo
   return MayReferTo(context.txn, blob) ? pb::FS_OK : pb::FS_DELAY;
 }
 
+bool MayHaveBeenCollected(const OperationContext& context, uint64_t listed_ms) {
+  return context.environment.WallMs() >= listed_ms + kCollectDelayMs / 2;
+}
+
 }  // namespace openefs::metadata

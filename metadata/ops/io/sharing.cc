@@ -74,7 +74,7 @@ pb::FsError ApplyShareStep(OperationContext& context, SharePlan plan, uint32_t d
   FileData target = DataOf(context, &sharing->target);
   target.trimmed_blob = &plan.fragmented;
   const uint64_t begin = sharing->range.target_offset;
-  ReplaceExtents(target, begin, begin + plan.count, std::move(plan.extents), /*staged=*/false);
+  ShareExtents(target, begin, &plan, /*staged=*/false);
   NoteSharing(target, plan.count, plan.fragmented);
   result->set_count(plan.count);
   result->set_metadata_bytes(plan.metadata_bytes);

@@ -48,7 +48,7 @@ void EndPass(Transaction& txn, const std::string& key, pb::MergeRecord* merge, I
 void EndPassBack(Transaction& txn, const std::string& key, pb::MergeRecord* merge, Inode* inode) {
   merge->set_next_offset(0);
   txn.PutRecord(key, *merge);
-  if (!IsSettled(inode->record)) return;
+  if (!IsSettled(inode->record) && !inode->record.awaits_relocation()) return;
   inode->record.set_moving(false);
   StoreInode(txn, inode);
 }
@@ -75,29 +75,37 @@ std::optional<pb::ReadPlanResult> ReplacedPieces(const Transaction& txn, const I
   return now;
 }
 
+bool IsPack(const OperationContext& context, const pb::CommitMerge& request) {
+  return context.environment.rules >= kRulesKeptSharing && !request.extent_ends().empty();
+}
+
 // A file that is written all the time would otherwise never get back, get its new key, or give back
 // space.
 bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                     const pb::CommitMerge& request) {
   if (context.environment.rules < kRulesUnchangedRuns) return false;
-  // An earlier copy of this commit may have been refused, and its blob be deleted and forgotten.
-  if (context.environment.WallMs() >= request.listed_ms() + kCollectDelayMs / 2) return false;
+  if (MayHaveBeenCollected(context, request.listed_ms())) return false;
   const bool stays_warm = ClassOfMerges(inode.record) == StorageClass::kStandard &&
                           FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
   const bool by_digest =
       context.environment.rules >= kRulesReclaimedSpace && !request.source_digest().empty();
   if (!request.old_data() && !(stays_warm && (by_digest || inode.record.moving()))) return false;
+  if (IsPack(context, request)) return true;  // PackInPlace compares the digest
   const std::optional<pb::ReadPlanResult> now = ReplacedPieces(context.txn, inode, request);
   if (!now.has_value()) return false;
   return by_digest ? DigestOfPlan(*now) == request.source_digest()
                    : std::ranges::equal(now->pieces(), request.source().pieces(), AreSameBytes);
 }
 
-// Returns how many of the blob's bytes the file uses now; 0: it is refused.
+// Returns how far the blob's bytes now reach from the request's offset; 0: it is refused.
 uint64_t TakeMergedBlob(OperationContext& context, const pb::CommitMerge& request, Inode* inode) {
   if (CheckNewBlob(context, request.blob()) != pb::FS_OK) return 0;
   if (LoadSnapshotHead(context.txn, inode->fs).transferring()) return 0;
   const FileData data = DataOf(context, inode);
+  if (IsPack(context, request)) {
+    const uint64_t end = *request.extent_ends().rbegin();
+    return end > request.offset() && PackInPlace(data, request) ? end - request.offset() : 0;
+  }
   if ((request.old_data() || inode->record.moving()) &&
       IsInSnapshot(context.txn, inode->fs, inode->id)) {
     // A run that was listed before the snapshot may cut through extents. It is then merged.
@@ -130,6 +138,10 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     if (!is_there || old_data) return pb::FS_OK;
     const bool goes_back =
         context.environment.rules >= kRulesUnchangedRuns && IsOnItsWayBack(inode.record);
+    // What a whole pass has left in another class is shared.
+    if (context.environment.rules >= kRulesKeptSharing && inode.record.moving())
+      inode.record.set_awaits_relocation(request.whole_pass() && unchanged &&
+                                         !IsSettled(inode.record));
     // A repeated commit looks like a pass that has found nothing.
     const bool stays = context.environment.rules >= kRulesWholeWayBack;
     if (goes_back && (stays || !unchanged || IsSettled(inode.record))) {

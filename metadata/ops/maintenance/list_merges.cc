@@ -9,6 +9,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/relocation.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
 #include "metadata/state/residence.h"
@@ -60,7 +61,7 @@ class Lister {
       const bool inside = it->Key() == place.key && place.offset > 0;
       const std::string key(it->Key());
       const bool answered = Look(key, record, inside ? place.offset : record.next_offset());
-      if (txn_.rows() < last_row_) continue;
+      if (txn_.rows() < last_row_ && rows_to_track_ < kRowsToTrack) continue;
       if (!answered) list_.add_merges()->set_key(key);
       return;
     }
@@ -68,7 +69,8 @@ class Lister {
 
  private:
   bool HasRoom() const {
-    return static_cast<uint32_t>(list_.merges_size()) < limit_ && bytes_ < kMostBytes;
+    return static_cast<uint32_t>(list_.merges_size()) < limit_ && bytes_ < kMostBytes &&
+           rows_to_track_ < kRowsToTrack;
   }
 
   bool IsDue(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
@@ -91,7 +93,8 @@ class Lister {
     if (is_back) from = UINT64_MAX;
     if (is_back || !AddRun(queue_key, inode, &from)) {
       if (from == UINT64_MAX && WaitsForPurge(inode.record)) return false;
-      Add(from == UINT64_MAX ? queue_key : queue_key + EncodeU64(from), inode, from);
+      Add(from == UINT64_MAX ? queue_key : queue_key + EncodeU64(from), inode, from)
+          ->set_whole_pass(record.next_offset() == 0);
       return true;
     }
     // All of a file that moves is written anew, so one run in a pass would take too long.
@@ -103,11 +106,22 @@ class Lister {
   // False: there is none up to where `from` stands now.
   bool AddRun(const std::string& queue_key, const Inode& inode, uint64_t* from) {
     const uint64_t left = last_row_ - std::min(last_row_, txn_.rows());
-    std::optional<ScatteredRun> run = FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left,
-                                                       from, IsBusy(inode.record, now_ms_));
+    pb::TrackExtents track;
+    const bool keeps_sharing = context_.environment.rules >= kRulesKeptSharing;
+    std::optional<ScatteredRun> run =
+        FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left, from,
+                         IsBusy(inode.record, now_ms_), keeps_sharing ? &track : nullptr);
+    if (!track.rows().empty()) {
+      rows_to_track_ += track.rows_size();
+      track.set_fs_id(inode.fs);
+      const bool is_same_fs = !list_.track().empty() && list_.track().rbegin()->fs_id() == inode.fs;
+      (is_same_fs ? &*list_.mutable_track()->rbegin() : list_.add_track())->MergeFrom(track);
+    }
     if (!run.has_value()) return false;
     bytes_ += *from - run->offset;
-    *Add(queue_key, inode, run->offset)->mutable_plan() = std::move(run->plan);
+    pb::MergesResult::Merge* merge = Add(queue_key, inode, run->offset);
+    *merge->mutable_plan() = std::move(run->plan);
+    merge->mutable_extent_ends()->Assign(run->extent_ends.begin(), run->extent_ends.end());
     return true;
   }
 
@@ -128,6 +142,7 @@ class Lister {
   pb::MergesResult& list_;
   const uint64_t last_row_;
   uint64_t bytes_ = 0;
+  int rows_to_track_ = 0;
 };
 
 }  // namespace
@@ -137,6 +152,10 @@ pb::FsError ListMergesOp::Apply(OperationContext& context, const Request& reques
   const std::optional<Place> place = ParsePlace(request.after());
   if (!place.has_value()) return pb::FS_INVAL;
   Lister(context, request.limit(), result->mutable_merges()).Run(*place);
+  if (context.environment.rules >= kRulesKeptSharing) {
+    const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kRelocationQueue);
+    result->mutable_merges()->set_has_relocations(!KeysUnder(context.txn, queue, 1).empty());
+  }
   return pb::FS_OK;
 }
 

@@ -1,14 +1,20 @@
 #include "metadata/ops/maintenance/list_old_data.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "common/limits.h"
 #include "metadata/schema/blobs.h"
+#include "metadata/schema/extent_window.h"
 #include "metadata/schema/extents.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/relocation.h"
 #include "metadata/schema/rewrite_in_place.h"
 #include "metadata/schema/snapshots.h"
+#include "metadata/schema/versions.h"
 #include "metadata/state/inode.h"
 
 namespace openefs::metadata {
@@ -24,11 +30,16 @@ uint32_t ClassOf(const pb::ReadPlanResult::Piece& piece) {
   return static_cast<uint32_t>(FromProto(piece.blob().id()).storage_class());
 }
 
+std::string VersionsOfExtents(FileSystemId fs) {
+  return KeyBuilder(fs, KeyTag::kVersion).U8(static_cast<uint8_t>(KeyTag::kExtent));
+}
+
 class Lister {
  public:
   Lister(const OperationContext& context, const pb::ListOldData& request, pb::MergesResult* list)
       : txn_(context.txn),
         now_ms_(context.environment.WallMs()),
+        keeps_sharing_(context.environment.rules >= kRulesKeptSharing),
         fs_(request.fs_id()),
         data_key_(request.data_key()),
         limit_(request.limit() == 0 ? kMostRuns : std::min(request.limit(), kMostRuns)),
@@ -36,7 +47,6 @@ class Lister {
 
   // From the extent on that covers `offset` of `inode`, or the first one behind it.
   void Run(InodeId inode, uint64_t offset) {
-    const uint64_t last_row = txn_.rows() + kMaxRows;
     const std::string end = PrefixEnd(keys::Prefix(fs_, KeyTag::kExtent));
     auto rows = txn_.Scan(keys::Extent(fs_, inode, offset + 1), end);
     while (rows->Valid()) {
@@ -46,7 +56,7 @@ class Lister {
         inode = next;
         offset = 0;
       }
-      if (txn_.rows() >= last_row || static_cast<uint32_t>(list_.merges_size()) >= limit_) {
+      if (IsFull()) {
         list_.add_merges()->set_key(keys::Extent(fs_, inode, offset + 1));
         return;
       }
@@ -54,17 +64,77 @@ class Lister {
       pb::ExtentRecord extent;
       if (!ParseRecord(rows->Value(), &extent)) CorruptRecord(rows->Key());
       if (extent.has_blob() && IsOld(extent.blob().id())) {
-        offset = AddRun(inode, std::max(offset, extent_end - extent.length()), extent_end);
+        const uint64_t begin = std::max(offset, extent_end - extent.length());
+        offset = keeps_sharing_ ? AddWindow(inode, {begin, extent_end, extent})
+                                : AddRun(inode, begin, extent_end);
         rows = txn_.Scan(keys::Extent(fs_, inode, offset + 1), end);
       } else {
         offset = extent_end;
         rows->Next();
       }
     }
+    if (keeps_sharing_) return RunOverVersions(VersionsOfExtents(fs_));
+    list_.add_merges();
+  }
+
+  void RunOverVersions(const std::string& begin) {
+    for (auto rows = txn_.Scan(begin, PrefixEnd(VersionsOfExtents(fs_))); rows->Valid();
+         rows->Next()) {
+      if (IsFull()) return list_.add_merges()->set_key(std::string(rows->Key()));
+      const std::optional<pb::BlobExtent> blob = BlobInRow(rows->Key(), rows->Value());
+      if (blob.has_value() && IsOld(blob->id())) Relocate(std::string(rows->Key()), *blob);
+    }
     list_.add_merges();
   }
 
  private:
+  bool IsFull() const {
+    return txn_.rows() >= last_row_ || static_cast<uint32_t>(list_.merges_size()) >= limit_ ||
+           (!list_.track().empty() && list_.track(0).rows_size() >= kRowsToTrack);
+  }
+
+  // One pass tracks all rows of the blob, and the next one relocates it.
+  void Relocate(std::string row, const pb::BlobExtent& blob) {
+    const BlobId id = FromProto(blob.id());
+    if (!IsRelocatable(LoadBlobRecord(txn_, id))) {
+      if (list_.track().empty()) list_.add_track()->set_fs_id(fs_);
+      list_.mutable_track(0)->add_rows(std::move(row));
+    } else if (relocated_.insert(id).second) {
+      pb::MergesResult::Merge* relocation = list_.add_merges();
+      *relocation = PlanRelocation(txn_, fs_, id, now_ms_);
+      relocation->set_storage_class(static_cast<uint32_t>(id.storage_class()));
+    }
+  }
+
+  // Lists `first` and some extents after it. Returns up to where it has looked.
+  uint64_t AddWindow(InodeId id, const Extent& first) {
+    pb::InodeRecord file;
+    if (!txn_.GetRecord(keys::Inode(fs_, id), &file) ||
+        ExtentIsDead(file, first.begin, first.record)) {
+      // An older snapshot may read the row, and it must not keep others from their relocation.
+      const BlobId blob = FromProto(first.record.blob().id());
+      if (IsInSnapshot(txn_, fs_, id) || LoadBlobRecord(txn_, blob).references() > 1)
+        Relocate(keys::Extent(fs_, id, first.end), first.record.blob());
+      return first.end;
+    }
+    const ExtentWindow window(txn_, fs_, id, file, first.begin, first.begin + kMaxIoBytes);
+    const auto needs_relocation = [&](const Extent& extent) {
+      const pb::BlobExtent& blob = extent.record.blob();
+      return (blob.tracked() || window.SharesBlob(extent)) && IsOld(blob.id());
+    };
+    if (std::ranges::none_of(window.extents(), needs_relocation))
+      return AddRun(id, first.begin, first.end);
+    uint64_t end = first.end;
+    for (const Extent& extent :
+         ReadExtents(txn_, fs_, id, first.begin, window.end(), kMaxExtents)) {
+      end = extent.end;
+      if (extent.record.has_blob() && IsOld(extent.record.blob().id()))
+        Relocate(keys::Extent(fs_, id, end), extent.record.blob());
+      if (IsFull()) break;
+    }
+    return end;
+  }
+
   bool IsOld(const pb::BlobId& id) const { return FromProto(id).data_key() < data_key_; }
 
   // Up to where it was looked. Nothing is added if the extent, which ends at `extent_end`, is dead.
@@ -107,10 +177,13 @@ class Lister {
 
   const Transaction& txn_;
   const uint64_t now_ms_;
+  const uint64_t last_row_ = txn_.rows() + kMaxRows;
+  const bool keeps_sharing_;
   const FileSystemId fs_;
   const uint32_t data_key_;
   const uint32_t limit_;
   pb::MergesResult& list_;
+  std::set<BlobId> relocated_;
 };
 
 }  // namespace
@@ -118,6 +191,10 @@ class Lister {
 pb::FsError ListOldDataOp::Apply(OperationContext& context, const Request& request,
                                  pb::OperationResult* result) {
   if (LoadSnapshotHead(context.txn, request.fs_id()).transferring()) return pb::FS_GRACE;
+  if (absl::StartsWith(request.after(), VersionsOfExtents(request.fs_id()))) {
+    Lister(context, request, result->mutable_merges()).RunOverVersions(request.after());
+    return pb::FS_OK;
+  }
   InodeId inode = 0;
   uint64_t offset = 0;
   if (!request.after().empty()) {

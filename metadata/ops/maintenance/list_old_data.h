@@ -1,6 +1,7 @@
 // Data of a file system that an earlier version of its data key encrypts than the one named, in
 // runs that are worth being written anew as one blob. Each run is read, written, and told to
-// COMMIT_MERGE with `old_data`. The last item says where the next list goes on.
+// COMMIT_MERGE with `old_data`. Shared blobs, and those of snapshots, are listed as rows to track
+// and as relocations. The last item says where the next list goes on.
 // FS_INVAL: `after` is nothing that a list has said.
 #pragma once
 

@@ -143,7 +143,7 @@ TEST_CASE_METHOD(TwoFiles, "4.2: a running CLONE outlives the purge, merges and 
   CHECK(shell.MergeAll() > 0);
   CHECK(Run(Clone()) == pb::FS_OK);
   CHECK((Contents("to") == Contents("from")));
-  CHECK(CheckedExtents() == 2 + kMaxSharedExtents);
+  CHECK(CheckedExtents() == 2 * (1 + kMaxSharedExtents));  // what was shared is not merged
 }
 
 TEST_CASE_METHOD(TwoFiles, "4.2: a CLONE that does not finish leaves nothing behind") {
@@ -257,6 +257,9 @@ TEST_CASE_METHOD(TwoFiles, "4.2: a copy of a few bytes does not keep a whole blo
   std::string bytes;
   REQUIRE(shell.WriteBlob("from", 0, 100'000, &bytes) == pb::FS_OK);
   REQUIRE(Run(Copy(50'000, 0, 100)) == pb::FS_OK);
+  AdvanceMs(2 * kQuietMs);
+  CHECK(shell.MergeAll() == 0);
+  REQUIRE(shell.Remove("from") == pb::FS_OK);
   AdvanceMs(2 * kQuietMs);
   CHECK(shell.MergeAll() == 1);
   CHECK(shell.ReadPlanOf("to").pieces(0).blob().blob_length() == 100);

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "metadata/contract/plan_digest.h"
+#include "metadata/contract/rewrite_commit.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
@@ -393,30 +393,36 @@ pb::OperationResult Shell::Background(const pb::Operation& operation) {
   return response.results(0);
 }
 
-pb::MergesResult Shell::ListMerges(const std::string& after) {
-  pb::Operation operation;
-  operation.mutable_list_merges()->set_after(after);
-  const pb::OperationResult result = Background(operation);
+pb::MergesResult Shell::ListRewrites(const pb::Operation& list) {
+  const pb::OperationResult result = Background(list);
   REQUIRE(result.error() == pb::FS_OK);
+  for (const pb::TrackExtents& rows : result.merges().track()) {
+    pb::Operation track;
+    *track.mutable_track_extents() = rows;
+    REQUIRE(Background(track).error() == pb::FS_OK);
+  }
   return result.merges();
 }
 
-pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge, bool old_data) {
+pb::MergesResult Shell::ListMerges(const std::string& after) {
   pb::Operation operation;
-  pb::CommitMerge* commit = operation.mutable_commit_merge();
-  commit->set_key(merge.key());
-  commit->set_old_data(old_data);
-  commit->set_offset(merge.offset());
-  commit->set_data_generation(merge.data_generation());
+  operation.mutable_list_merges()->set_after(after);
+  pb::MergesResult list = ListRewrites(operation);
+  if (!list.merges().empty() || !list.has_relocations()) return list;
+  operation.mutable_list_relocations();
+  return ListRewrites(operation);
+}
+
+pb::OperationResult Shell::CommitMerge(const pb::MergesResult::Merge& merge, bool old_data) {
+  pb::NewBlob blob;
   if (merge.plan().pieces_size() > 0) {
-    commit->set_source_digest(DigestOfPlan(merge.plan()));
-    commit->set_listed_ms(merge.listed_ms());
     std::string bytes = Bytes(merge.plan());
-    commit->mutable_blob()->set_length(static_cast<uint32_t>(bytes.size()));
-    *commit->mutable_blob()->mutable_id() =
+    blob.set_length(static_cast<uint32_t>(bytes.size()));
+    *blob.mutable_id() =
         StoreBlob(std::move(bytes), static_cast<StorageClass>(merge.storage_class()));
   }
-  const pb::OperationResult result = Background(operation);
+  const pb::OperationResult result =
+      Background(CommitOfRewrite(merge, blob.has_id() ? &blob : nullptr, old_data));
   REQUIRE(result.error() == pb::FS_OK);
   return result;
 }

@@ -83,6 +83,8 @@ class Shell {
   pb::OperationResult Background(const pb::Operation& operation);
   void PurgeAll();
 
+  // Runs the list, and tracks the rows that it names.
+  pb::MergesResult ListRewrites(const pb::Operation& list);
   // What is worth merging now, and merging one of it as the background job does; then the blob that
   // the file uses, if it does.
   pb::MergesResult ListMerges(const std::string& after = "");

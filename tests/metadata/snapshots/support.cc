@@ -112,8 +112,8 @@ int RotateDataKey(Shell& shell) {
   list.mutable_list_old_data()->set_fs_id(kTestFs);
   list.mutable_list_old_data()->set_data_key(++shell.data_key);
   for (int runs = 0;;) {
-    const pb::MergesResult old = Succeeded(shell.Background(list)).merges();
-    if (!old.merges(0).has_plan()) return runs;
+    const pb::MergesResult old = shell.ListRewrites(list);
+    if (!old.merges(0).has_plan() && old.track().empty()) return runs;
     for (int i = 0; old.merges(i).has_plan(); ++i, ++runs)
       REQUIRE(shell.CommitMerge(old.merges(i), /*old_data=*/true).write().has_kept_blob());
   }

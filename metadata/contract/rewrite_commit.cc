@@ -1,0 +1,54 @@
+#include "metadata/contract/rewrite_commit.h"
+
+#include <algorithm>
+
+#include "common/ids.h"
+#include "metadata/contract/plan_digest.h"
+
+namespace openefs::metadata {
+namespace {
+
+void FillRelocationCommit(const pb::MergesResult::Merge& item, const pb::NewBlob* blob,
+                          pb::CommitRelocation* commit) {
+  commit->set_key(item.key());
+  commit->set_triggers(item.triggers());
+  if (blob == nullptr) return;
+  *commit->mutable_blob() = *blob;
+  *commit->mutable_source() = item.plan();
+  commit->set_listed_ms(item.listed_ms());
+}
+
+void FillMergeCommit(const pb::MergesResult::Merge& item, const pb::NewBlob* blob, bool old_data,
+                     pb::CommitMerge* commit) {
+  commit->set_key(item.key());
+  commit->set_offset(item.offset());
+  commit->set_data_generation(item.data_generation());
+  commit->set_old_data(old_data);
+  commit->set_whole_pass(item.whole_pass());
+  if (blob == nullptr) return;
+  *commit->mutable_blob() = *blob;
+  *commit->mutable_extent_ends() = item.extent_ends();
+  const bool is_judged = old_data || !item.extent_ends().empty() ||
+                         item.storage_class() == static_cast<uint32_t>(StorageClass::kStandard);
+  if (!is_judged) return;
+  // Groups below feature version 28 know only `source`.
+  if (std::ranges::none_of(item.plan().pieces(), &pb::ReadPlanResult::Piece::has_inline_data))
+    *commit->mutable_source() = item.plan();
+  commit->set_source_digest(DigestOfPlan(item.plan()));
+  commit->set_listed_ms(item.listed_ms());
+}
+
+}  // namespace
+
+pb::Operation CommitOfRewrite(const pb::MergesResult::Merge& item, const pb::NewBlob* blob,
+                              bool old_data) {
+  pb::Operation operation;
+  if (item.has_triggers()) {
+    FillRelocationCommit(item, blob, operation.mutable_commit_relocation());
+  } else {
+    FillMergeCommit(item, blob, old_data, operation.mutable_commit_merge());
+  }
+  return operation;
+}
+
+}  // namespace openefs::metadata

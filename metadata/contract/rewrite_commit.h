@@ -1,0 +1,12 @@
+// The operation that commits an item of LIST_MERGES, LIST_RELOCATIONS or LIST_OLD_DATA.
+#pragma once
+
+#include "proto/metadata.pb.h"
+
+namespace openefs::metadata {
+
+// `blob` has the bytes of the item's plan. Null: the item has no plan.
+pb::Operation CommitOfRewrite(const pb::MergesResult::Merge& item, const pb::NewBlob* blob,
+                              bool old_data);
+
+}  // namespace openefs::metadata
