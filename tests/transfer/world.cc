@@ -11,18 +11,20 @@ namespace openefs::transfer_test {
 
 BlobId MemoryBlobs::Store(std::string bytes, DataKey key, StorageClass in) {
   stored_.emplace_back(std::move(bytes), std::move(key));
-  return BlobId::Make(MakePlacementGroupId(in, false, 1), ManualClock().WallMs(), count() - 1);
+  return BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, count() - 1, data_key);
 }
 
 const std::string& MemoryBlobs::Load(BlobId id, const DataKey& key) const {
-  REQUIRE(stored_.at(id.low).second == key);
-  return stored_[id.low].first;
+  const auto& [bytes, written_with] = stored_.at(static_cast<uint32_t>(id.low));
+  REQUIRE(written_with == key);
+  return bytes;
 }
 
 void MemoryBlobs::Write(BufferList bytes, datastore::BlobTarget target,
                         absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) {
   const std::string data(bytes.at(0).view());
-  done(datastore::WrittenBlob{Store(data, target.key), static_cast<uint32_t>(data.size())});
+  done(datastore::WrittenBlob{Store(data, target.key, target.pool.storage_class),
+                              static_cast<uint32_t>(data.size())});
 }
 
 void MemoryBlobs::Read(datastore::BlobRange range,

@@ -31,6 +31,10 @@ class MemoryBlobs final : public datastore::BlobClient {
   const std::string& Load(BlobId id, const DataKey& key) const;
   size_t count() const { return stored_.size(); }
 
+  // Of new blobs.
+  uint64_t now_ms = ManualClock().WallMs();
+  uint8_t data_key = 0;
+
  private:
   std::vector<std::pair<std::string, DataKey>> stored_;
 };

@@ -192,6 +192,8 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.backlog.least_spare = -1; }},
     {"accepts no writes", "unavailable, at risk", "start openefs.target",
      [](Scene& s) { s.StopData(1).StopData(2); }},
+    {"are paused", "healthy, safe", "token create",
+     [](Scene& s) { s.Data(1).set_low_space(true); }},
     {"full disk", "degraded, safe", "token create", [](Scene& s) { s.Data(1).set_full(true); }},
     {"accepts no writes", "unavailable, safe", "token create",
      [](Scene& s) {

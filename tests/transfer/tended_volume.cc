@@ -1,0 +1,240 @@
+#include "tests/transfer/tended_volume.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/shards.h"
+#include "control/groups/snapshot_coordinator.h"
+#include "control/lifecycle/jobs.h"
+#include "metadata/schema/versions.h"
+#include "proto/efs_keys.h"
+#include "tests/control/fakes.h"
+
+namespace openefs::transfer_test {
+namespace {
+
+std::string PageOf(uint64_t serial) {
+  std::string page(kPage, serial == 0 ? '.' : static_cast<char>('a' + serial % 26));
+  return serial == 0 ? page : page.replace(0, 8, metadata::EncodeU64(serial));
+}
+
+// MemoryBlobs knows a file system by one key object, and the jobs get one with every version.
+class BlobsOfJobs final : public datastore::BlobClient {
+ public:
+  explicit BlobsOfJobs(TendedVolume* fs) : fs_(*fs) {}
+  void SetClusterMap(std::shared_ptr<const pb::ClusterMap>) override {}
+  void Write(BufferList bytes, datastore::BlobTarget target,
+             absl::AnyInvocable<void(absl::StatusOr<datastore::WrittenBlob>)> done) override {
+    if (fs_.on_copy) fs_.on_copy();
+    target.key = fs_.volume.context.home.key;
+    fs_.world.blobs.Write(std::move(bytes), std::move(target), std::move(done));
+  }
+  void Read(datastore::BlobRange range,
+            absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
+    range.key = fs_.volume.context.home.key;
+    fs_.world.blobs.Read(std::move(range), std::move(done));
+  }
+  void Delete(std::vector<BlobId>, absl::AnyInvocable<void(absl::Status)>) override { FAIL(); }
+  void Repair(BlobId, uint32_t, uint32_t,
+              absl::AnyInvocable<void(absl::StatusOr<uint32_t>)>) override {
+    FAIL();
+  }
+
+ private:
+  TendedVolume& fs_;
+};
+
+absl::StatusOr<metadata::DataHome> HomeWithAllKeys(FileSystemId) {
+  return metadata::DataHome{std::make_shared<const std::vector<std::string>>(256, "key")};
+}
+
+}  // namespace
+
+TendedVolume::TendedVolume(uint32_t rules, uint32_t shards,
+                           std::unique_ptr<metadata::KvEngine> engine)
+    : world(std::move(engine), rules),
+      volume(&world, shards),
+      cluster(control::Cluster({pb::NODE_UP, pb::NODE_UP, pb::NODE_UP},
+                               std::vector<GroupId>(shards, kFirstNamespaceGroup))) {
+  cluster->mutable_file_systems(0)->set_name(volume.id);
+  for (uint32_t shard = 0; shard < shards; ++shard)
+    cluster->mutable_file_systems(shard)->set_fs_id(ShardId(volume.fs, shard));
+  for (const StorageClass cold : {StorageClass::kInfrequentAccess, StorageClass::kArchive}) {
+    pb::PlacementGroup group = cluster->map().placement_groups(0);
+    group.set_id(MakePlacementGroupId(cold, false, 1));
+    *cluster->mutable_map()->add_placement_groups() = group;
+  }
+}
+
+// ---- as a client
+
+std::vector<uint64_t>& TendedVolume::Extend(const std::string& path, uint64_t pages) {
+  if (!files.contains(path)) REQUIRE(volume.MakeFile(path) == pb::FS_OK);
+  std::vector<uint64_t>& file = files[path];
+  file.resize(std::max(file.size(), pages));
+  return file;
+}
+
+void TendedVolume::Write(const std::string& path, uint64_t page, uint64_t pages) {
+  std::vector<uint64_t>& file = Extend(path, page + pages);
+  std::string bytes;
+  for (uint64_t i = page; i < page + pages; ++i) bytes += PageOf(file[i] = ++last_serial_);
+  REQUIRE(volume.Write(path, page * kPage, bytes) == pb::FS_OK);
+}
+
+void TendedVolume::Punch(const std::string& path, uint64_t page, uint64_t pages) {
+  std::vector<uint64_t>& file = Extend(path, 0);
+  for (uint64_t i = page; i < std::min(page + pages, file.size()); ++i) file[i] = 0;
+  const std::string range = absl::StrCat("offset: ", page * kPage, " length: ", pages * kPage);
+  REQUIRE(volume.At(path, "deallocate { " + range + " }").error() == pb::FS_OK);
+}
+
+void TendedVolume::Truncate(const std::string& path, uint64_t pages) {
+  Extend(path, 0).resize(pages);
+  const std::string change = absl::StrCat("set_attr { change { size: ", pages * kPage, " } }");
+  REQUIRE(volume.At(path, change).error() == pb::FS_OK);
+}
+
+void TendedVolume::Copy(const std::string& from, uint64_t from_page, const std::string& to,
+                        uint64_t to_page, uint64_t pages) {
+  std::vector<uint64_t>& target = Extend(to, to_page + pages);
+  std::copy_n(&files.at(from)[from_page], pages, &target[to_page]);
+  const std::string range =
+      absl::StrCat("source_offset: ", from_page * kPage, " target_offset: ", to_page * kPage,
+                   " count: ", pages * kPage);
+  REQUIRE(volume.Between(from, to, "clone_range { range { " + range + " } }") == pb::FS_OK);
+}
+
+void TendedVolume::Clone(const std::string& from, const std::string& to) {
+  Truncate(to, 0);
+  if (!files.at(from).empty()) Copy(from, 0, to, 0, files.at(from).size());
+}
+
+void TendedVolume::Remove(const std::string& path) {
+  if (files.erase(path) > 0) REQUIRE(volume.Remove(path) == pb::FS_OK);
+}
+
+void TendedVolume::Use(const std::string& path) {
+  const pb::FileRef file = volume.Handle(path);
+  const std::string ids = absl::StrCat("fs_id: ", file.fs_id(), " inodes: ", file.inode());
+  REQUIRE(world.names.Run({ParseOperation("note_access { " + ids + " }")}).error() == pb::FS_OK);
+}
+
+void TendedVolume::Snapshot() { snapshots.emplace_back(volume.Snapshot(), files); }
+
+void TendedVolume::DeleteSnapshot(size_t index) {
+  volume.DropSnapshot(snapshots.at(index).first.number());
+  snapshots.erase(snapshots.begin() + static_cast<ptrdiff_t>(index));
+}
+
+void TendedVolume::Restore(size_t index) {
+  snapshots.emplace_back(volume.Restore(snapshots.at(index).first), files);
+  files = snapshots[index].second;
+}
+
+// ---- jobs
+
+void TendedVolume::AdvanceMs(int64_t ms) {
+  world.names.AdvanceMs(ms);
+  world.blobs.now_ms += static_cast<uint64_t>(ms);
+}
+
+bool TendedVolume::RunToEnd(control::Job& job) {
+  BlobsOfJobs blobs(this);
+  const control::ConnectDataNode connect;
+  const ManualClock clock;
+  metrics::Counter items;
+  control::JobContext context{world, blobs, connect, clock, world.signal, cluster, items};
+  for (int round = 0; round < 500; ++round) {
+    if (job.RunRound(context).value() == control::RoundEnd::kIdle) return true;
+  }
+  return false;
+}
+
+void TendedVolume::Settle() {
+  control::SnapshotCoordinator shards(&world, world.signal, volume.fs);
+  while (shards.Purge().value() || world.Purge()) {
+  }
+  for (int wait = 0; wait < 2; ++wait) {
+    AdvanceMs(180'000);
+    REQUIRE(RunToEnd(*control::MakeMergeExtentsJob(HomeWithAllKeys)));
+  }
+}
+
+void TendedVolume::PassDays(int days) {
+  AdvanceMs(days * int64_t{86'400'000});
+  pb::Operation list;
+  pb::Operation apply = ParseOperation(
+      "apply_lifecycle { policy { version: 1 ia_after_days: 7 archive_after_days: 30 "
+      "back_after_access: true } }");
+  for (const pb::FileSystem& shard : cluster->file_systems()) {
+    list.mutable_list_due_files()->set_fs_id(shard.fs_id());
+    apply.mutable_apply_lifecycle()->set_fs_id(shard.fs_id());
+    pb::DueFilesResult due;
+    int rounds = 0;
+    do {
+      REQUIRE(++rounds < 10);  // a file that waits for others must not be due again
+      *apply.mutable_apply_lifecycle()->mutable_inodes() = due.inodes();
+      REQUIRE(world.names.Run({apply}).error() == pb::FS_OK);
+      Settle();
+      due = world.names.Run({list}).due_files();
+    } while (!due.inodes().empty() || due.unindexed() > 0);
+  }
+}
+
+bool TendedVolume::RotateKey() {
+  pb::EfsKeyChange change;
+  change.set_data_key(++world.blobs.data_key);
+  const std::string key = efs_keys::KeyChange(volume.id);
+  REQUIRE(world.records.Change(metadata::RecordChange().Put(key, change.SerializeAsString())).ok());
+  return RunToEnd(*control::MakeRewriteOldDataJob(HomeWithAllKeys));
+}
+
+// ---- checks
+
+TendedVolume::Stored TendedVolume::Measure() {
+  using metadata::ParseStored;
+  Stored stored;
+  for (const auto& [key, value] : world.names.Contents()) {
+    if (const auto extent = metadata::ExtentInRow(key, value))
+      stored.inline_bytes += ParseStored<pb::ExtentRecord>(key, *extent).inline_data().size();
+    if (metadata::TagOf(key) != metadata::KeyTag::kBlob) continue;
+    const auto blob = ParseStored<pb::BlobRecord>(key, value);
+    if (blob.references() == 0) continue;
+    metadata::KeyReader ids(key);
+    ids.SkipPrefix();
+    const BlobId id = ids.Blob();
+    stored.bytes += blob.blob_length();
+    stored.in_class[id.storage_class()] += blob.blob_length();
+    stored.keys.insert(id.data_key());
+  }
+  stored.bytes += stored.inline_bytes;
+  return stored;
+}
+
+double TendedVolume::CheckedOverhead() {
+  std::set<uint64_t> distinct;
+  const auto check = [&](const std::string& root, const Files& tree) {
+    for (const auto& [path, pages] : tree) {
+      INFO(root + path);
+      std::string expected;
+      for (const uint64_t serial : pages) expected += PageOf(serial);
+      REQUIRE((volume.Read(volume.Handle(root + path)) == expected));
+      distinct.insert(pages.begin(), pages.end());
+    }
+  };
+  check("", files);
+  for (const auto& [snapshot, tree] : snapshots) check("/.snapshot/" + snapshot.name(), tree);
+  world.RequireClean();
+  distinct.erase(0);
+  return static_cast<double>(Measure().bytes) /
+         static_cast<double>(std::max<uint64_t>(1, distinct.size() * kPage));
+}
+
+size_t TendedVolume::Rows(metadata::KeyTag tag) {
+  const auto has_tag = [tag](const auto& row) { return metadata::TagOf(row.first) == tag; };
+  return static_cast<size_t>(std::ranges::count_if(world.names.Contents(), has_tag));
+}
+
+}  // namespace openefs::transfer_test
