@@ -1,17 +1,19 @@
-// `openefs backup verify`: reads and authenticates all data of recovery points.
+// `openefs backup verify`: checks that recovery points restore.
 #include <CLI/CLI.hpp>
-#include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "cli/backup/progress_meter.h"
 #include "cli/backup/store_options.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "control/repository/chunk_marker.h"
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
+#include "control/backup_engine/verify.h"
 #include "control/repository/config.h"
 #include "control/status/phrases.h"
 
@@ -21,52 +23,77 @@ namespace {
 struct VerifyOptions {
   BackupStoreOptions store;
   std::string selector;
+  std::string share = "1/1";
 };
 
-using TreesById = std::map<std::string, pb::TreeEntry>;
-
-// Prints a line for each point. Returns the number of damaged ones.
-absl::StatusOr<uint64_t> VerifyTrees(const control::Repository& repository,
-                                     const std::string& file_system, const TreesById& trees) {
-  std::optional<ProgressMeter> meter;
-  control::ChunkMarker marker(
-      repository, file_system,
-      {.read_data = true,
-       .on_progress = [&meter](uint64_t rows, uint64_t bytes) { meter->Add(rows, bytes); }});
-  uint64_t damaged = 0;
-  for (const auto& [id, root] : trees) {
-    meter.emplace("verifying " + id.substr(0, 8), root.rows(), root.data_bytes());
-    const absl::Status status = marker.MarkTree(root);
-    meter.reset();
-    if (status.ok()) {
-      SafePrintf("%s of %s: ok, %s\n", id, file_system, control::ByteSizeText(root.data_bytes()));
-    } else if (!absl::IsDataLoss(status)) {
-      return status;
-    } else if (absl::IsNotFound(repository.ReadManifest({file_system, id}).status())) {
-      SafePrintf("%s of %s: deleted meanwhile\n", id, file_system);
-    } else {
-      SafePrintf("%s of %s: DAMAGED: %s\n", id, file_system, std::string(status.message()));
-      ++damaged;
-    }
+absl::Status ParseVerifyShare(const std::string& text, control::VerifyTask& task) {
+  const std::vector<std::string> parts = absl::StrSplit(text, '/');
+  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &task.share) ||
+      !absl::SimpleAtoi(parts[1], &task.shares) || task.share == 0 || task.share > task.shares) {
+    return absl::InvalidArgumentError("--share must be N/M with N from 1 to M, such as 3/7: " +
+                                      text);
   }
-  return damaged;
+  --task.share;
+  return absl::OkStatus();
+}
+
+// Prints a line for each bad file.
+absl::StatusOr<pb::VerifyCheckpoint> RunVerifySteps(const control::Repository& repository,
+                                                    control::VerifyTask task,
+                                                    const pb::TreeEntry& root) {
+  ProgressMeter meter("verifying " + task.point.id.substr(0, 8), root.rows(), root.data_bytes());
+  task.on_file = [&](const std::string& path, bool damaged) {
+    meter.ClearLine();
+    SafePrintf("%s: %s: %s\n", task.point.id, damaged ? "damaged" : "not backed up", path);
+  };
+  pb::VerifyCheckpoint checkpoint;
+  while (!checkpoint.done()) {
+    OPENEFS_ASSIGN_OR_RETURN(checkpoint, control::RunVerifyStep(repository, task, checkpoint));
+    meter.Set(checkpoint.progress().rows(), checkpoint.progress().bytes());
+  }
+  return checkpoint;
+}
+
+// Prints the result. False: the point is damaged. `task` remembers the last intact point.
+absl::StatusOr<bool> VerifyPoint(const control::Repository& repository,
+                                 const pb::BackupManifest& manifest, control::VerifyTask& task) {
+  if (task.point.file_system != manifest.file_system().id()) task.verified_point.clear();
+  task.point = {manifest.file_system().id(), manifest.id()};
+  const std::string name = task.point.id + " of " + task.point.file_system;
+  const auto result = RunVerifySteps(repository, task, manifest.root());
+  if (absl::IsNotFound(result.status())) {
+    SafePrintf("%s: deleted meanwhile\n", name);
+    return true;
+  }
+  if (!result.ok()) return result.status();
+  if (!result->damage().empty()) {
+    SafePrintf("%s: DAMAGED: %s\n", name, result->damage());
+    if (result->damage_unrecorded())
+      SafePrintf("The store refused a record of the damage. Run `openefs backup create --full`.\n");
+    return false;
+  }
+  task.verified_point = task.point.id;
+  const uint64_t lost = manifest.lost_files().count();
+  SafePrintf("%s: %s, %s\n", name,
+             lost == 0 ? "ok" : "PARTIAL, without " + control::Counted(lost, "unreadable file"),
+             control::ByteSizeText(manifest.root().data_bytes()));
+  return true;
 }
 
 absl::Status RunVerify(const VerifyOptions& options) {
+  control::VerifyTask task;
+  OPENEFS_RETURN_IF_ERROR(ParseVerifyShare(options.share, task));
   const absl::StatusOr<control::UnlockedStore> store = UnlockStore(options.store);
   if (!store.ok()) return store.status();
-  std::map<std::string, TreesById> file_systems;
+  bool all_intact = true;
   absl::Status status =
       ForEachManifest(store->repository, options.selector, [&](const pb::BackupManifest& manifest) {
-        file_systems[manifest.file_system().id()][manifest.id()] = manifest.root();
-        return absl::OkStatus();
+        const absl::StatusOr<bool> intact = VerifyPoint(store->repository, manifest, task);
+        all_intact &= intact.value_or(true);
+        return intact.status();
       });
-  if (file_systems.empty()) status.Update(absl::NotFoundError("the store has no recovery points"));
-  for (const auto& [file_system, trees] : file_systems) {
-    const absl::StatusOr<uint64_t> damaged = VerifyTrees(store->repository, file_system, trees);
-    if (!damaged.ok()) return damaged.status();
-    if (*damaged > 0) status.Update(absl::DataLossError("the store has damaged recovery points"));
-  }
+  if (task.point.id.empty()) status.Update(absl::NotFoundError("the store has no recovery points"));
+  if (!all_intact) status.Update(absl::DataLossError("the store has damaged recovery points"));
   for (const char* name : control::kConfigObjects) {
     status.Update(control::ReadConfigCopy(store->repository.store(), name).status());
   }
@@ -77,12 +104,16 @@ absl::Status RunVerify(const VerifyOptions& options) {
 
 void AddBackupVerifyCommand(CLI::App& backup, int* exit_code) {
   auto options = std::make_shared<VerifyOptions>();
-  CLI::App* command = backup.add_subcommand(
-      "verify", "Read and authenticate all data of recovery points, without a cluster");
+  CLI::App* command =
+      backup.add_subcommand("verify", "Check that recovery points restore, without a cluster");
   AddBackupStoreOptions(*command, &options->store);
   AddAsOfOption(*command, &options->store);
   command->add_option("point", options->selector,
                       "Id or ARN of a recovery point, or id of a file system (default: all)");
+  command
+      ->add_option("--share", options->share,
+                   "Check all metadata, but read only the Nth of M parts of the data")
+      ->type_name("N/M");
   command->callback([options, exit_code] {
     const absl::Status status = RunVerify(*options);
     *exit_code = status.ok() ? 0 : ReportError(status);

@@ -55,6 +55,7 @@ absl::Status ClusterSink::LeaveDirectory(const BackedUpFile& directory) {
 }
 
 absl::StatusOr<bool> ClusterSink::BeginFile(const std::string& name, const BackedUpFile& file) {
+  const bool is_unfinished = std::exchange(expects_unfinished_, false);
   if (const auto found = deferred_links_.find(file.inode); found != deferred_links_.end()) {
     OPENEFS_RETURN_IF_ERROR(AddLink(found->second, file.inode, name));
     return false;
@@ -66,6 +67,17 @@ absl::StatusOr<bool> ClusterSink::BeginFile(const std::string& name, const Backe
       return false;
     }
     if (!absl::IsNotFound(first.status())) return first.status();
+  }
+  file_name_ = UnreservedName(name, links_);
+  if (is_unfinished) {
+    const absl::StatusOr<pb::FileRef>& parent = directories_.back().get();
+    OPENEFS_RETURN_IF_ERROR(parent.status());
+    const absl::Status found = operations_.Lookup(*parent, file_name_).status();
+    if (absl::IsNotFound(found)) {
+      file_status_ = absl::DataLossError("an earlier attempt found the file damaged");
+      return true;
+    }
+    OPENEFS_RETURN_IF_ERROR(found);
   }
   absl::StatusOr<Handle> created = Create(name, file.record);
   if (!created.ok()) return created.status();
@@ -86,13 +98,23 @@ absl::Status ClusterSink::AddLink(const Handle& file, InodeId inode, const std::
 }
 
 absl::Status ClusterSink::Write(uint64_t offset, std::string data) {
+  OPENEFS_RETURN_IF_ERROR(file_status_);
   return tasks_.Run([this, file = file_, offset, data = std::move(data)]() mutable {
     return file.get().ok() ? operations_.Write(*file.get(), offset, std::move(data))
                            : file.get().status();
   });
 }
 
+absl::Status ClusterSink::DiscardFile() {
+  file_status_ = absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(tasks_.Wait());
+  if (file_name_.empty()) return absl::OkStatus();
+  return operations_.Remove(*directories_.back().get(), std::exchange(file_name_, {}));
+}
+
 absl::Status ClusterSink::EndFile(const BackedUpFile& file) {
+  OPENEFS_RETURN_IF_ERROR(file_status_);
+  file_name_.clear();
   if (file.has_hard_links()) deferred_links_[file.inode] = file_;
   return DeferAttributes(file_, file);
 }

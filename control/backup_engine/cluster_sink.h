@@ -10,7 +10,7 @@
 
 #include "control/backup_engine/file_operations.h"
 #include "control/backup_engine/file_walker.h"
-#include "control/backup_engine/task_group.h"
+#include "control/repository/task_group.h"
 
 namespace openefs::control {
 
@@ -25,6 +25,12 @@ class ClusterSink final : public FileSink {
 
   // Returns when all calls so far have taken effect.
   absl::Status Flush();
+
+  // The next file was begun in an earlier step. If an interrupted step has discarded it since, its
+  // first bytes are gone, so writing to it fails with DATA_LOSS.
+  void ExpectUnfinishedFile() { expects_unfinished_ = true; }
+  // Removes a file that was begun and not ended, if there is one.
+  absl::Status DiscardFile();
 
   absl::Status EnterDirectory(const std::string& name) override;
   absl::Status LeaveDirectory(const BackedUpFile& directory) override;
@@ -45,6 +51,9 @@ class ClusterSink final : public FileSink {
   const pb::FileRef links_;
   std::vector<Handle> directories_;
   Handle file_;
+  std::string file_name_;  // until the file ends
+  absl::Status file_status_;
+  bool expects_unfinished_ = false;
   // Attributes wait for Flush, because writes and new entries would change the times.
   std::vector<TaskGroup::Task> deferred_;
   size_t deferred_bytes_ = 0;

@@ -3,12 +3,23 @@
 #include "common/return_if_error.h"
 #include "control/backup_engine/point_rows.h"
 #include "control/backup_engine/step.h"
+#include "control/repository/pack_listing.h"
 
 namespace openefs::control {
 
 bool IsRetryableBackupError(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsUnknown(status) || absl::IsCancelled(status) ||
          absl::IsDeadlineExceeded(status) || absl::IsInternal(status);
+}
+
+absl::Status RecordDamageOfRestore(const BackupEngineContext& context, const RestoreTask& task,
+                                   const PackReader& packs) {
+  const std::set<std::string> damaged = packs.damaged_packs();
+  if (damaged.empty()) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(context.repository.ReadManifest(task.point).status());
+  // The store may be read-only.
+  RecordDamagedPacks(context.repository, task.point.file_system, damaged).IgnoreError();
+  return absl::OkStatus();
 }
 
 absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& context,

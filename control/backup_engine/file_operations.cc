@@ -152,6 +152,7 @@ absl::Status FileOperations::SetAttributes(const pb::FileRef& file,
   change.set_mode(source.record.mode());
   *change.mutable_atime()->mutable_time() = source.record.atime();
   *change.mutable_mtime()->mutable_time() = source.record.mtime();
+  if (source.record.has_btime()) *change.mutable_btime() = source.record.btime();
   // Other files got their owner from Create, because changing it would clear their set-id bits.
   if (source.is_directory()) {
     change.set_uid(source.record.uid());

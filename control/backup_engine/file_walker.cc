@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/backup_engine/point_rows.h"
@@ -14,8 +15,9 @@
 namespace openefs::control {
 namespace {
 
-// An error message ends up in a job's record.
-constexpr size_t kMaxReportedPathBytes = 4'096;
+// A small file takes three calls of Advance.
+constexpr uint64_t kWalkAheadBytes = uint64_t{32} << 20;
+constexpr int kWalkAheadCalls = 8'192;
 
 // Splits the paths into names, and drops those that lie below another.
 std::vector<std::vector<std::string>> OutermostPaths(const std::vector<std::string>& paths) {
@@ -73,10 +75,14 @@ absl::Status FileWalker::Advance() {
   absl::Status status = file_.has_value() ? AdvanceInFile() : AdvanceInDirectory();
   if (status.ok()) return status;
   file_.reset();
-  std::string path = done() ? "/" : "";
-  for (const OpenDirectory& directory : directories_) path += "/" + directory.name;
-  return {status.code(), absl::StrCat(EscapeUnprintable(path.substr(0, kMaxReportedPathBytes)),
+  return {status.code(), absl::StrCat(EscapeUnprintable(path().substr(0, kMaxReportedPathBytes)),
                                       ": ", status.message())};
+}
+
+std::string FileWalker::path() const {
+  std::string joined = done() ? "/" : "";
+  for (const OpenDirectory& directory : directories_) joined += "/" + directory.name;
+  return joined;
 }
 
 absl::StatusOr<PointFiles::OptionalDirent> FileWalker::NextSelected(
@@ -104,6 +110,7 @@ absl::Status FileWalker::Open(const pb::DirentRecord& entry) {
   OpenDirectory& parent = directories_.back();
   parent.cookie = entry.cookie();
   parent.name = entry.name();
+  if (entry.type() == pb::REGULAR && sink_.TakeEntry(entry)) return absl::OkStatus();
   absl::StatusOr<BackedUpFile> child = files_.Child(parent.file, entry);
   if (!child.ok()) return child.status();
   if (child->is_directory()) {
@@ -128,8 +135,36 @@ absl::Status FileWalker::AdvanceInFile() {
   if (extent.dead) return absl::OkStatus();
   AddProgress(0, extent.end - extent.offset, progress_);
   if (!file_->wanted) return absl::OkStatus();
-  absl::StatusOr<std::string> data = files_.ReadExtent(extent);
-  return data.ok() ? sink_.Write(extent.offset, *std::move(data)) : data.status();
+  const std::string& key = extent.entry.key();
+  if (!read_ahead_.contains(key)) OPENEFS_RETURN_IF_ERROR(ReadAhead(extent.entry));
+  OPENEFS_ASSIGN_OR_RETURN(std::string data, ContentsOfExtent(extent, read_ahead_[key]));
+  return sink_.Write(extent.offset, std::move(data));
+}
+
+// A copy of the walker runs ahead to find the next extents, which are then read together. It passes
+// over damage, which this walker reports when it gets there.
+absl::Status FileWalker::ReadAhead(const pb::TreeEntry& first) {
+  read_ahead_.clear();
+  FileSink discard;
+  pb::BackupProgress passed;
+  FileWalker ahead(&files_, &discard, &passed);
+  ahead.selection_ = selection_;
+  ahead.directories_ = directories_;
+  ahead.file_ = OpenFile{file_->file, /*wanted=*/false, file_->offset};
+  std::vector<pb::TreeEntry> entries = {first};
+  uint64_t bytes = 0;
+  for (int i = 0; i < kWalkAheadCalls && bytes < kWalkAheadBytes && !ahead.done(); ++i) {
+    if (ahead.file_.has_value()) {
+      const auto next = files_.NextExtent(ahead.file_->file, ahead.file_->offset);
+      if (next.ok() && next->has_value() && !(*next)->dead)
+        bytes += entries.emplace_back((*next)->entry).data_bytes();
+    }
+    const absl::Status advanced = ahead.Advance();
+    if (!absl::IsDataLoss(advanced)) OPENEFS_RETURN_IF_ERROR(advanced);
+  }
+  OPENEFS_ASSIGN_OR_RETURN(std::vector<ChunkData> data, files_.packs().ReadData(entries));
+  for (size_t i = 0; i < entries.size(); ++i) read_ahead_[entries[i].key()] = std::move(data[i]);
+  return absl::OkStatus();
 }
 
 pb::WalkCheckpoint FileWalker::checkpoint() const {

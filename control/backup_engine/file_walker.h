@@ -19,6 +19,8 @@ class FileSink {
   virtual absl::Status EnterDirectory(const std::string& /*name*/) { return absl::OkStatus(); }
   virtual absl::Status LeaveDirectory(const BackedUpFile&) { return absl::OkStatus(); }
 
+  // Offers the entry of a regular file before its inode is read. True: the sink is done with it.
+  virtual bool TakeEntry(const pb::DirentRecord&) { return false; }
   // For any type but a directory. False: the sink is done with it, as with a further hard link.
   virtual absl::StatusOr<bool> BeginFile(const std::string& /*name*/, const BackedUpFile&) {
     return false;
@@ -41,6 +43,9 @@ class FileWalker {
   absl::Status Advance();
 
   bool done() const { return directories_.empty(); }
+  bool is_in_file() const { return file_.has_value(); }
+  // Of the entry that was handled last, as its owner named it.
+  std::string path() const;
   pb::WalkCheckpoint checkpoint() const;
 
  private:
@@ -60,6 +65,7 @@ class FileWalker {
   absl::Status AdvanceInDirectory();
   absl::Status AdvanceInFile();
   absl::Status Open(const pb::DirentRecord& entry);
+  absl::Status ReadAhead(const pb::TreeEntry& first);
 
   PointFiles& files_;
   FileSink& sink_;
@@ -68,6 +74,7 @@ class FileWalker {
   std::map<InodeId, std::map<uint64_t, pb::DirentRecord>> selection_;
   std::vector<OpenDirectory> directories_;
   std::optional<OpenFile> file_;
+  std::map<std::string, ChunkData> read_ahead_;  // by the extent's key
 };
 
 }  // namespace openefs::control

@@ -37,6 +37,13 @@ FileDescriptor MakePrivateDirectory(int parent, const std::string& name) {
       ::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
 }
 
+std::string StagedName(InodeId inode) { return absl::StrCat("staged-", inode); }
+
+bool HasLocalName(int directory, const std::string& name) {
+  struct stat info {};
+  return ::fstatat(directory, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
+}
+
 mode_t SpecialFileType(pb::FileType type) {
   if (type == pb::FIFO) return S_IFIFO;
   if (type == pb::SOCKET) return S_IFSOCK;
@@ -120,21 +127,21 @@ absl::StatusOr<bool> LocalSink::BeginFile(const std::string& name, const BackedU
       return false;
     OPENEFS_RETURN_IF_ERROR(CheckCall(errno == ENOENT, "create the hard link"));
   }
-  OPENEFS_RETURN_IF_ERROR(CheckCall(CreateFile(name.c_str(), file.record), "create the file"));
+  OPENEFS_RETURN_IF_ERROR(
+      CheckCall(CreateFile(current(), name.c_str(), file.record), "create the file"));
   file_name_ = name;
   return true;
 }
 
-bool LocalSink::CreateFile(const char* name, const pb::InodeRecord& record) {
+bool LocalSink::CreateFile(int parent, const char* name, const pb::InodeRecord& record) {
   if (record.type() == pb::REGULAR) {
-    file_ =
-        FileDescriptor(::openat(current(), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    file_ = FileDescriptor(::openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     return file_.valid();
   }
   if (record.type() == pb::SYMLINK)
-    return ::symlinkat(record.symlink_target().c_str(), current(), name) == 0;
+    return ::symlinkat(record.symlink_target().c_str(), parent, name) == 0;
   const dev_t device = makedev(record.device().major(), record.device().minor());
-  return ::mknodat(current(), name, SpecialFileType(record.type()), device) == 0;
+  return ::mknodat(parent, name, SpecialFileType(record.type()), device) == 0;
 }
 
 absl::Status LocalSink::Write(uint64_t offset, std::string data) {
@@ -142,15 +149,19 @@ absl::Status LocalSink::Write(uint64_t offset, std::string data) {
 }
 
 absl::Status LocalSink::EndFile(const BackedUpFile& file) {
+  return CloseFile(current(), std::string(file_name_), file);
+}
+
+absl::Status LocalSink::CloseFile(int parent, const std::string& name, const BackedUpFile& file) {
   const auto size = static_cast<off_t>(file.record.size());
   OPENEFS_RETURN_IF_ERROR(
       CheckCall(!file_.valid() || ::ftruncate(file_.get(), size) == 0, "set the size"));
-  const std::string name = std::exchange(file_name_, {});
+  file_name_.clear();
   const FileDescriptor opened = std::exchange(file_, FileDescriptor());
-  absl::Status status = SetLocalAttributes(current(), name.c_str(), opened, file);
+  absl::Status status = SetLocalAttributes(parent, name.c_str(), opened, file);
   if (file.has_hard_links()) {
     const std::string link = absl::StrCat(file.inode);
-    status.Update(CheckCall(::linkat(current(), name.c_str(), links_.get(), link.c_str(), 0) == 0,
+    status.Update(CheckCall(::linkat(parent, name.c_str(), links_.get(), link.c_str(), 0) == 0,
                             "create a hard link"));
   }
   return status;
@@ -159,6 +170,32 @@ absl::Status LocalSink::EndFile(const BackedUpFile& file) {
 void LocalSink::DiscardFile() {
   file_ = FileDescriptor();
   if (!file_name_.empty()) (void)::unlinkat(current(), std::exchange(file_name_, {}).c_str(), 0);
+}
+
+absl::Status LocalSink::BeginStaged(const BackedUpFile& file) {
+  return CheckCall(CreateFile(links_.get(), StagedName(file.inode).c_str(), file.record),
+                   "create the file");
+}
+
+absl::Status LocalSink::EndStaged(const BackedUpFile& file) {
+  return CloseFile(links_.get(), StagedName(file.inode), file);
+}
+
+void LocalSink::DiscardStaged(InodeId inode) {
+  file_ = FileDescriptor();
+  for (const std::string& name : {StagedName(inode), absl::StrCat(inode)})
+    (void)::unlinkat(links_.get(), name.c_str(), 0);
+}
+
+bool LocalSink::HasLinkTo(const BackedUpFile& file) const {
+  return file.has_hard_links() && HasLocalName(links_.get(), absl::StrCat(file.inode));
+}
+
+// NFS lacks RENAME_NOREPLACE. Nobody else can create the name between the two calls.
+bool LocalSink::TakeEntry(const pb::DirentRecord& entry) {
+  return !HasLocalName(current(), entry.name()) &&
+         ::renameat(links_.get(), StagedName(entry.inode()).c_str(), current(),
+                    entry.name().c_str()) == 0;
 }
 
 }  // namespace openefs::control

@@ -20,6 +20,14 @@ class LocalSink final : public FileSink {
   // Removes a file that was begun and not ended, if there is one.
   void DiscardFile();
 
+  // A staged file is written before its directory exists. TakeEntry moves it there.
+  absl::Status BeginStaged(const BackedUpFile& file);
+  absl::Status EndStaged(const BackedUpFile& file);
+  void DiscardStaged(InodeId inode);
+  // Whether the file is complete under another name.
+  bool HasLinkTo(const BackedUpFile& file) const;
+
+  bool TakeEntry(const pb::DirentRecord& entry) override;
   absl::Status EnterDirectory(const std::string& name) override;
   absl::Status LeaveDirectory(const BackedUpFile& directory) override;
   absl::StatusOr<bool> BeginFile(const std::string& name, const BackedUpFile& file) override;
@@ -28,11 +36,13 @@ class LocalSink final : public FileSink {
 
  private:
   int current() const { return directories_.back().get(); }
-  bool CreateFile(const char* name, const pb::InodeRecord& record);
+  bool CreateFile(int parent, const char* name, const pb::InodeRecord& record);
+  absl::Status CloseFile(int parent, const std::string& name, const BackedUpFile& file);
   absl::Status RemoveLinkDirectory();
 
   std::vector<FileDescriptor> directories_;
   // Has a name, its inode number, for each complete file with hard links. That needs no memory.
+  // Staged files wait here too.
   FileDescriptor links_;
   std::string links_name_;
   std::string file_name_;

@@ -10,10 +10,6 @@
 namespace openefs::control {
 namespace {
 
-std::string RowPrefix(metadata::ChangeTag tag, InodeId inode) {
-  return ShardKeyPrefix(ShardOf(inode)) + metadata::MakeChangeKey(tag, inode);
-}
-
 absl::Status InvalidRow(const char* what, InodeId inode) {
   return absl::DataLossError(
       absl::StrCat("the backup has a missing or invalid ", what, " of inode ", inode));
@@ -100,8 +96,9 @@ absl::StatusOr<std::optional<BackedUpExtent>> PointFiles::NextExtent(const Backe
   if (*row == nullptr) return std::nullopt;
   const uint64_t end = FromBigEndian((*row)->key().substr(prefix.size()));
   pb::ExtentRecord record;
-  if (!record.ParseFromString((*row)->value()) || record.length() != (*row)->data_bytes() ||
-      record.length() == 0 || record.length() > kMaxIoBytes || end < offset + record.length()) {
+  if (!record.ParseFromString((*row)->value()) ||
+      (record.lost() ? 0 : record.length()) != (*row)->data_bytes() || record.length() == 0 ||
+      record.length() > kMaxIoBytes || end < offset + record.length()) {
     return InvalidRow("extent", file.inode);
   }
   const uint64_t begin = end - record.length();
@@ -109,11 +106,11 @@ absl::StatusOr<std::optional<BackedUpExtent>> PointFiles::NextExtent(const Backe
   const bool dead = std::ranges::any_of(file.record.cuts(), [&](const pb::Cut& cut) {
     return begin >= cut.offset() && record.generation() < cut.generation();
   });
-  return BackedUpExtent{begin, std::min(end, size), dead, **row};
+  return BackedUpExtent{begin, std::min(end, size), dead, **row, record.lost()};
 }
 
-absl::StatusOr<std::string> PointFiles::ReadExtent(const BackedUpExtent& extent) {
-  absl::StatusOr<std::string> data = tree_.ReadData(extent.entry);
+absl::StatusOr<std::string> ContentsOfExtent(const BackedUpExtent& extent, ChunkData data) {
+  if (extent.lost) return absl::DataLossError("the file was unreadable when it was backed up");
   if (data.ok()) data->resize(extent.end - extent.offset);
   return data;
 }

@@ -27,7 +27,11 @@ struct BackedUpExtent {
   uint64_t end = 0;   // at most the file's size
   bool dead = false;  // truncated away, so the range is a hole
   pb::TreeEntry entry;
+  bool lost = false;  // the backup could not read it
 };
+
+// The extent's bytes, given the data of its entry.
+absl::StatusOr<std::string> ContentsOfExtent(const BackedUpExtent& extent, ChunkData data);
 
 // One thread. DATA_LOSS: a row is missing or malformed.
 class PointFiles {
@@ -37,6 +41,7 @@ class PointFiles {
   PointFiles(const Repository& repository, const pb::BackupManifest& manifest);
 
   absl::StatusOr<BackedUpFile> Root();
+  absl::StatusOr<BackedUpFile> Load(InodeId inode);
   // A directory is reachable through one entry only, so a walk cannot loop.
   absl::StatusOr<BackedUpFile> Child(const BackedUpFile& directory, const pb::DirentRecord& entry);
 
@@ -47,10 +52,10 @@ class PointFiles {
   // `offset` is 0 or the end of the previous extent.
   absl::StatusOr<std::optional<BackedUpExtent>> NextExtent(const BackedUpFile& file,
                                                            uint64_t offset);
-  absl::StatusOr<std::string> ReadExtent(const BackedUpExtent& extent);
+
+  PackReader& packs() { return tree_.packs(); }
 
  private:
-  absl::StatusOr<BackedUpFile> Load(InodeId inode);
   absl::StatusOr<pb::InodeRecord> LoadRecord(InodeId inode);
   absl::Status LoadXattrs(BackedUpFile& file);
   // The first row with this prefix and at least this suffix, or null.

@@ -2,6 +2,7 @@
 // that directory until the last step gives it the owner and mode of the backup's root.
 #include "common/return_if_error.h"
 #include "control/backup_engine/cluster_sink.h"
+#include "control/backup_engine/point_rows.h"
 #include "control/backup_engine/step.h"
 
 namespace openefs::control {
@@ -20,7 +21,8 @@ class FilesRestore {
   absl::Status Count() {
     FileSink discard;
     pb::BackupProgress counted;
-    const absl::StatusOr<bool> done = Walk(discard, counted);
+    const absl::StatusOr<bool> done = Walk(
+        discard, counted, [](const std::string&, const absl::Status&) { return absl::OkStatus(); });
     if (!done.ok()) return done.status();
     progress_.set_total_rows(progress_.total_rows() + counted.rows());
     progress_.set_total_bytes(progress_.total_bytes() + counted.bytes());
@@ -32,7 +34,14 @@ class FilesRestore {
         operations_.Lookup(position_.directory(), links_name_);
     if (!links.ok()) return links.status();
     ClusterSink sink(&operations_, position_.directory(), *links);
-    const absl::StatusOr<bool> done = Walk(sink, progress_);
+    if (position_.walk().has_file_offset()) sink.ExpectUnfinishedFile();
+    const auto leave_out = [&](const std::string& path, const absl::Status& damage) {
+      AddLostFile(path, *checkpoint_.mutable_lost_files());
+      NoteDamage(damage, checkpoint_);
+      return sink.DiscardFile();
+    };
+    const absl::StatusOr<bool> done = Walk(sink, progress_, leave_out);
+    OPENEFS_RETURN_IF_ERROR(RecordDamageOfRestore(context_, task_, files_.packs()));
     if (!done.ok()) return done.status();
     if (*done) position_.set_phase(pb::RestorePosition::FINISH);
     return sink.Flush();
@@ -50,13 +59,18 @@ class FilesRestore {
   }
 
  private:
+  using OnDamage = absl::FunctionRef<absl::Status(const std::string& path, const absl::Status&)>;
+
   // True: the walk has ended, and the next one starts over.
-  absl::StatusOr<bool> Walk(FileSink& sink, pb::BackupProgress& progress) {
+  absl::StatusOr<bool> Walk(FileSink& sink, pb::BackupProgress& progress, OnDamage on_damage) {
     FileWalker walker(&files_, &sink, &progress);
     OPENEFS_RETURN_IF_ERROR(walker.Start(task_.paths, position_.walk()));
     const StepBudget budget(context_, progress);
     do {
-      OPENEFS_RETURN_IF_ERROR(walker.Advance());
+      const absl::Status status = walker.Advance();
+      OPENEFS_RETURN_IF_ERROR(absl::IsDataLoss(status) && context_.allow_lost
+                                  ? on_damage(walker.path(), status)
+                                  : status);
     } while (!walker.done() && !budget.IsSpent());
     *position_.mutable_walk() = walker.checkpoint();
     return walker.done();

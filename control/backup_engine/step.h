@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "control/backup_engine/engine.h"
+#include "control/repository/pack_reader.h"
 #include "control/transfer/transfer_context.h"
 
 namespace openefs::control {
@@ -34,6 +35,10 @@ class StepBudget {
 inline TransferContext TransferContextOf(const BackupEngineContext& context) {
   return {context.job.metadata, context.job.blobs, context.job.signal, context.fs_id, context.home};
 }
+
+// Lets the next backup heal what `packs` has met. NOT_FOUND: the point was deleted meanwhile.
+absl::Status RecordDamageOfRestore(const BackupEngineContext& context, const RestoreTask& task,
+                                   const PackReader& packs);
 
 // The two kinds of RunRestoreStep.
 absl::Status RestoreFileSystemStep(const BackupEngineContext& context, const RestoreTask& task,

@@ -1,47 +1,52 @@
 #include "control/repository/chunk_marker.h"
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 
 namespace openefs::control {
 
 absl::Status ChunkMarker::MarkTree(const pb::TreeEntry& root) {
-  const absl::StatusOr<pb::TreeNode> node = ReadRootNode(packs_, root);
-  if (!node.ok()) return node.status();
-  OPENEFS_RETURN_IF_ERROR(MarkBelow(*node));
-  if (root.has_chunk()) Mark(root.chunk());
+  OPENEFS_RETURN_IF_ERROR(MarkRoot(root));
+  // A restore needs no index, and a backup that finds one damaged starts again.
+  const absl::Status indexed = MarkRoot(root.pack_index());
+  return absl::IsDataLoss(indexed) ? absl::OkStatus() : indexed;
+}
+
+absl::Status ChunkMarker::MarkRoot(const pb::TreeEntry& root) {
+  if (!root.has_chunk() || IsMarked(root.chunk())) return absl::OkStatus();
+  OPENEFS_ASSIGN_OR_RETURN(const pb::TreeNode node, ReadRootNode(packs_, root));
+  OPENEFS_RETURN_IF_ERROR(MarkBelow(node));
+  Mark(root.chunk());
   return absl::OkStatus();
 }
 
 absl::Status ChunkMarker::MarkBelow(const pb::TreeNode& node) {
-  const bool is_leaf = node.level() == 0;
+  const auto is_new = [&](int i) {
+    return node.entries(i).has_chunk() && !IsMarked(node.entries(i).chunk());
+  };
+  if (node.level() > 0) OPENEFS_RETURN_IF_ERROR(PrefetchChildren(packs_, node, is_new));
   for (int i = 0; i < node.entries_size(); ++i) {
-    const pb::TreeEntry& entry = node.entries(i);
-    const bool is_new = entry.has_chunk() && !IsMarked(entry.chunk());
-    if (is_new && !is_leaf) {
-      const absl::StatusOr<pb::TreeNode> child = ReadChildNode(packs_, node, i);
-      if (!child.ok()) return child.status();
-      OPENEFS_RETURN_IF_ERROR(MarkBelow(*child));
-    } else {
-      if (is_new && options_.read_data)
-        OPENEFS_RETURN_IF_ERROR(ReadEntryData(packs_, entry).status());
-      if (options_.on_progress)
-        options_.on_progress(is_leaf ? 1 : entry.rows(), entry.data_bytes());
+    if (!is_new(i)) continue;
+    if (node.level() > 0) {
+      OPENEFS_ASSIGN_OR_RETURN(const pb::TreeNode child, ReadChildNode(packs_, node, i));
+      OPENEFS_RETURN_IF_ERROR(MarkBelow(child));
     }
-    if (is_new) Mark(entry.chunk());
+    Mark(node.entries(i).chunk());
   }
   return absl::OkStatus();
 }
 
 bool ChunkMarker::IsMarked(const pb::ChunkRef& chunk) const {
   const auto pack = marks_.find(chunk.pack());
-  return pack != marks_.end() && chunk.ordinal() < pack->second.size() &&
-         pack->second[chunk.ordinal()];
+  return pack != marks_.end() && chunk.ordinal() < pack->second.live.size() &&
+         pack->second.live[chunk.ordinal()];
 }
 
 void ChunkMarker::Mark(const pb::ChunkRef& chunk) {
-  std::vector<bool>& pack = marks_[chunk.pack()];
-  if (pack.size() <= chunk.ordinal()) pack.resize(chunk.ordinal() + 1);
-  pack[chunk.ordinal()] = true;
+  PackMarks& pack = marks_[chunk.pack()];
+  if (pack.live.size() <= chunk.ordinal()) pack.live.resize(chunk.ordinal() + 1);
+  pack.live[chunk.ordinal()] = true;
+  pack.bytes += chunk.length();
 }
 
 }  // namespace openefs::control

@@ -1,8 +1,7 @@
-// Finds the chunks that the trees of one file system refer to, for pruning and verification.
+// Finds the chunks that the trees of one file system refer to, for pruning.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,32 +11,30 @@
 
 namespace openefs::control {
 
-// A chunk that several trees share is read once. A node is marked only after all chunks below it,
-// so damage is reported for every tree that it affects.
+// A node that several trees share is read once.
 class ChunkMarker {
  public:
-  using Marks = absl::flat_hash_map<std::string, std::vector<bool>>;  // by pack id and ordinal
-
-  struct Options {
-    bool read_data = false;  // besides the nodes
-    // Called with the amounts done since its last call.
-    std::function<void(uint64_t rows, uint64_t bytes)> on_progress = nullptr;
+  struct PackMarks {
+    std::vector<bool> live;  // by ordinal
+    uint64_t bytes = 0;      // of live chunks; 0 if their references have no length
   };
+  using Marks = absl::flat_hash_map<std::string, PackMarks>;  // by pack id
 
-  ChunkMarker(Repository repository, std::string file_system, Options options)
-      : packs_(std::move(repository), std::move(file_system)), options_(std::move(options)) {}
+  ChunkMarker(Repository repository, std::string file_system)
+      : packs_(std::move(repository), std::move(file_system)) {}
 
+  // With its pack index.
   absl::Status MarkTree(const pb::TreeEntry& root);
 
   const Marks& marks() const { return marks_; }
 
  private:
+  absl::Status MarkRoot(const pb::TreeEntry& root);
   absl::Status MarkBelow(const pb::TreeNode& node);
   bool IsMarked(const pb::ChunkRef& chunk) const;
   void Mark(const pb::ChunkRef& chunk);
 
   PackReader packs_;
-  const Options options_;
   Marks marks_;
 };
 

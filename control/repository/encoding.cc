@@ -4,9 +4,11 @@
 
 #include <memory>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "common/random.h"
 
 namespace openefs::control {
 namespace {
@@ -71,6 +73,14 @@ absl::StatusOr<std::string> OpenAndDecompress(const SealingKey& key, std::string
 
 absl::Status InObject(const std::string& name, const absl::Status& status) {
   return {status.code(), absl::StrCat("backup object ", name, ": ", status.message())};
+}
+
+std::string NewObjectId() { return SystemRandom::Get()->Bytes(kObjectIdBytes); }
+
+std::optional<std::string> ParseObjectId(const std::string& hex) {
+  if (hex.size() != 2 * kObjectIdBytes || hex.find_first_not_of("0123456789abcdef") != hex.npos)
+    return std::nullopt;
+  return absl::HexStringToBytes(hex);
 }
 
 std::string ToBigEndian(uint64_t value, size_t bytes) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,8 @@ namespace openefs::control {
 
 inline constexpr uint32_t kRepositoryFormat = 1;
 inline constexpr size_t kFrameOverheadBytes = 20;
+// Packs and markers are named by random ids, in lower-case hex.
+inline constexpr size_t kObjectIdBytes = 16;
 
 // Every object starts with a frame: "OEFSBKUP", format version, length, body, CRC32C.
 std::string EncodeObjectFrame(std::string_view body);
@@ -29,6 +32,9 @@ absl::StatusOr<std::string> OpenAndDecompress(const SealingKey& key, std::string
 
 // Prefixes a decoder's error with the name of the object.
 absl::Status InObject(const std::string& name, const absl::Status& status);
+
+std::string NewObjectId();
+std::optional<std::string> ParseObjectId(const std::string& hex);
 
 std::string ToBigEndian(uint64_t value, size_t bytes);
 uint64_t FromBigEndian(std::string_view bytes);

@@ -1,5 +1,8 @@
 #include "control/repository/pack.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "control/repository/encoding.h"
@@ -13,6 +16,12 @@ constexpr size_t kMaxPackTableBytes = kMaxPackChunks * kTableEntryBytes;
 }  // namespace
 
 std::string PackPrefix(const std::string& file_system) { return "packs/" + file_system + "/"; }
+
+std::string PackName(const std::string& file_system, const std::string& id) {
+  return PackPrefix(file_system) + absl::BytesToHexString(id);
+}
+
+size_t PackTableBytes(size_t chunks) { return kFrameOverheadBytes + chunks * kTableEntryBytes; }
 
 std::string EncodePack(const std::vector<std::string>& sealed_chunks) {
   std::string table;
@@ -44,24 +53,27 @@ absl::StatusOr<PackOffsets> DecodePackTable(std::string_view head) {
 Pack::Pack(const Repository& repository, const std::string& file_system, const std::string& id)
     : store_(&repository.store()),
       id_(id),
-      name_(PackPrefix(file_system) + absl::BytesToHexString(id)),
+      name_(PackName(file_system, id)),
       key_(repository.key().Derive(name_, SealingKey::kBytes)) {}
 
 std::string Pack::SealChunk(uint32_t ordinal, std::string_view plaintext) const {
   return CompressAndSeal(key_, plaintext, ToBigEndian(ordinal, 4));
 }
 
-absl::StatusOr<std::string> Pack::OpenChunk(uint32_t ordinal, std::string_view sealed) const {
-  auto plaintext = OpenAndDecompress(key_, sealed, ToBigEndian(ordinal, 4), kMaxChunkBytes);
+absl::StatusOr<std::string> Pack::OpenChunk(uint32_t ordinal, std::string_view sealed,
+                                            size_t max_bytes) const {
+  auto plaintext =
+      OpenAndDecompress(key_, sealed, ToBigEndian(ordinal, 4), std::min(max_bytes, kMaxChunkBytes));
   if (plaintext.ok()) return plaintext;
   return InObject(absl::StrCat(name_, ", chunk ", ordinal), plaintext.status());
 }
 
-absl::StatusOr<PackOffsets> Pack::ReadTable() const {
-  const absl::StatusOr<std::string> head = Read(0, kFrameOverheadBytes + kMaxPackTableBytes);
-  if (!head.ok()) return head.status();
-  absl::StatusOr<PackOffsets> offsets = DecodePackTable(*head);
+absl::StatusOr<PackOffsets> Pack::ReadTable(std::string* head) const {
+  absl::StatusOr<std::string> bytes = Read(0, PackTableBytes(kMaxPackChunks));
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<PackOffsets> offsets = DecodePackTable(*bytes);
   if (!offsets.ok()) return InObject(name_, offsets.status());
+  if (head != nullptr) *head = *std::move(bytes);
   return offsets;
 }
 

@@ -9,17 +9,22 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/repository/encoding.h"
 #include "control/repository/repository.h"
 
 namespace openefs::control {
 
-inline constexpr size_t kPackIdBytes = 16;
+inline constexpr size_t kPackIdBytes = kObjectIdBytes;
 // Bounds the table, so that one small read fetches it.
 inline constexpr size_t kMaxPackChunks = 8'192;
 // Uncompressed. Twice the largest extent.
 inline constexpr size_t kMaxChunkBytes = size_t{2} << 20;
 
 std::string PackPrefix(const std::string& file_system);
+std::string PackName(const std::string& file_system, const std::string& id);
+
+// With its frame.
+size_t PackTableBytes(size_t chunks);
 
 // An empty string stands for a pruned chunk.
 std::string EncodePack(const std::vector<std::string>& sealed_chunks);
@@ -37,9 +42,11 @@ class Pack {
   const std::string& name() const { return name_; }
 
   std::string SealChunk(uint32_t ordinal, std::string_view plaintext) const;
-  absl::StatusOr<std::string> OpenChunk(uint32_t ordinal, std::string_view sealed) const;
+  absl::StatusOr<std::string> OpenChunk(uint32_t ordinal, std::string_view sealed,
+                                        size_t max_bytes = kMaxChunkBytes) const;
 
-  absl::StatusOr<PackOffsets> ReadTable() const;
+  // `head` gets the bytes that were read, which may include chunks.
+  absl::StatusOr<PackOffsets> ReadTable(std::string* head = nullptr) const;
   absl::StatusOr<std::string> Read(uint64_t offset, size_t length) const;
 
  private:

@@ -1,6 +1,5 @@
 #include "control/repository/pack_writer.h"
 
-#include "common/random.h"
 #include "common/return_if_error.h"
 
 namespace openefs::control {
@@ -15,13 +14,13 @@ constexpr size_t kMaxUploads = 4;
 
 absl::StatusOr<pb::ChunkRef> PackWriter::Add(std::string_view plaintext) {
   if (plaintext.size() > kMaxChunkBytes) return absl::InvalidArgumentError("chunk too large");
-  if (!pack_.has_value())
-    pack_.emplace(repository_, file_system_, SystemRandom::Get()->Bytes(kPackIdBytes));
+  if (!pack_.has_value()) pack_.emplace(repository_, file_system_, NewObjectId());
   pb::ChunkRef chunk;
   chunk.set_pack(pack_->id());
   chunk.set_ordinal(chunks_.size());
   chunks_.push_back(pack_->SealChunk(chunk.ordinal(), plaintext));
-  pack_bytes_ += chunks_.back().size();
+  chunk.set_length(chunks_.back().size());
+  pack_bytes_ += chunk.length();
   if (pack_bytes_ >= kTargetPackBytes || chunks_.size() == kMaxPackChunks) {
     OPENEFS_RETURN_IF_ERROR(WaitForUploads(kMaxUploads - 1));
     StartUpload();
@@ -30,11 +29,12 @@ absl::StatusOr<pb::ChunkRef> PackWriter::Add(std::string_view plaintext) {
 }
 
 absl::Status PackWriter::Flush() {
-  if (pack_.has_value()) StartUpload();
+  StartUpload();
   return WaitForUploads(0);
 }
 
 void PackWriter::StartUpload() {
+  if (!pack_.has_value()) return;
   auto upload = [this, name = pack_->name(), chunks = std::exchange(chunks_, {})]() mutable {
     std::string bytes = EncodePack(std::exchange(chunks, {}));
     return repository_.store().Put(name, std::move(bytes));

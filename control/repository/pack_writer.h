@@ -22,13 +22,14 @@ class PackWriter {
 
   absl::StatusOr<pb::ChunkRef> Add(std::string_view plaintext);
 
+  // Ends the current pack, if there is one.
+  void StartUpload();
   // Returns when all chunks are durable and readable.
   absl::Status Flush();
 
   uint64_t stored_bytes() const { return stored_bytes_; }
 
  private:
-  void StartUpload();
   absl::Status WaitForUploads(size_t remaining);
 
   const Repository repository_;

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "control/repository/pack_listing.h"
 #include "control/repository/repository.h"
 
 namespace openefs::control {
@@ -23,15 +25,34 @@ struct BackupActivity {
 struct PruneResult {
   uint64_t deleted_packs = 0;
   uint64_t rewritten_packs = 0;
+  uint64_t damaged_packs = 0;  // or missing, and still referred to
 };
 
-// Keeps whatever any manifest in the store refers to. Calls `read_activity` before and after it
-// lists the store, and then reads all trees, which can take minutes.
-//   ABORTED    A backup ran during the listing, or a point was deleted. Try again later.
-//   DATA_LOSS  A manifest or tree is missing or damaged, so nothing was deleted; or a pack was
-//              too damaged to be rewritten.
-absl::StatusOr<PruneResult> Prune(
-    const Repository& repository, const std::string& file_system,
-    absl::FunctionRef<absl::StatusOr<BackupActivity>()> read_activity);
+struct PrunePlan {
+  std::string file_system;
+  PackListing packs;
+  std::set<std::string> listed_points;
+  std::set<std::string> recorded_points;
+  std::vector<pb::TreeEntry> suspended_trees;
+};
+
+// Must fail unless this cluster is the file system's sole writer.
+using ReadBackupActivityFn = absl::FunctionRef<absl::StatusOr<BackupActivity>()>;
+
+// Lists the store, and revokes all unfinished backups but the `suspended` ones.
+// ABORTED: a backup ran meanwhile. Try again later.
+absl::StatusOr<PrunePlan> PlanPrune(const Repository& repository, const std::string& file_system,
+                                    ReadBackupActivityFn read_activity,
+                                    const std::vector<pb::BackupCheckpoint>& suspended = {});
+
+// Frees the listed chunks that no tree of the plan refers to. It reads all those trees, which can
+// take minutes. A plan stays safe however old it is.
+//   ABORTED    A point was deleted. Try again with a new plan.
+//   DATA_LOSS  A manifest or tree is missing or damaged, so nothing was deleted.
+absl::StatusOr<PruneResult> Sweep(const Repository& repository, const PrunePlan& plan);
+
+// Both in turn.
+absl::StatusOr<PruneResult> Prune(const Repository& repository, const std::string& file_system,
+                                  ReadBackupActivityFn read_activity);
 
 }  // namespace openefs::control

@@ -14,14 +14,9 @@ namespace {
 constexpr size_t kMaxManifestBytes = size_t{32} << 20;
 constexpr size_t kMaxNamePartBytes = 64;
 
-bool IsNamePart(const std::string& part) {
-  return !part.empty() && part.size() <= kMaxNamePartBytes &&
-         std::ranges::all_of(part, [](char c) { return absl::ascii_isalnum(c) || c == '-'; });
-}
-
 absl::StatusOr<std::string> ManifestObject(const PointName& point) {
   const std::string name = point.file_system + "/" + point.id;
-  if (IsNamePart(point.file_system) && IsNamePart(point.id)) return "points/" + name;
+  if (IsObjectNamePart(point.file_system) && IsObjectNamePart(point.id)) return "points/" + name;
   return absl::InvalidArgumentError("invalid name of a recovery point: " + name);
 }
 
@@ -31,12 +26,17 @@ SealingKey ManifestKey(const SealingKey& repository_key, const std::string& name
 
 }  // namespace
 
+bool IsObjectNamePart(const std::string& part) {
+  return !part.empty() && part.size() <= kMaxNamePartBytes &&
+         std::ranges::all_of(part, [](char c) { return absl::ascii_isalnum(c) || c == '-'; });
+}
+
 absl::StatusOr<std::vector<PointName>> Repository::ListPoints(
     const std::string& file_system) const {
   std::vector<PointName> points;
   const auto collect = [&points](const std::string& name) {
     const std::vector<std::string> parts = absl::StrSplit(name, '/');
-    if (parts.size() == 3 && std::ranges::all_of(parts, IsNamePart))
+    if (parts.size() == 3 && std::ranges::all_of(parts, IsObjectNamePart))
       points.push_back({parts[1], parts[2]});
     return absl::OkStatus();
   };
@@ -71,8 +71,8 @@ absl::Status Repository::WriteManifest(const pb::BackupManifest& manifest) const
   if (plaintext.size() > kMaxManifestBytes) {
     return absl::InvalidArgumentError("the file system's settings and access points exceed 32 MiB");
   }
-  return store_->Put(*name,
-                     EncodeObjectFrame(CompressAndSeal(ManifestKey(key_, *name), plaintext, "")));
+  return store_->Create(
+      *name, EncodeObjectFrame(CompressAndSeal(ManifestKey(key_, *name), plaintext, "")));
 }
 
 absl::Status Repository::DeletePoint(const PointName& point) const {

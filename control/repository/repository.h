@@ -15,11 +15,17 @@
 
 namespace openefs::control {
 
+// Of requests without much data, such as deletions.
+inline constexpr int kParallelSmallRequests = 16;
+
 struct PointName {
   std::string file_system;  // "fs-..." of the source
   std::string id;           // 1 to 64 letters, digits and hyphens; never reused
   friend auto operator<=>(const PointName&, const PointName&) = default;
 };
+
+// Whether it can be a part of a PointName.
+bool IsObjectNamePart(const std::string& part);
 
 // Cheap to copy. Calls block; any thread. Errors are those of ObjectStore, and DATA_LOSS, which
 // names a damaged object.
@@ -34,7 +40,7 @@ class Repository {
   // NOT_FOUND: there is no such point.
   absl::StatusOr<pb::BackupManifest> ReadManifest(const PointName& point) const;
 
-  // Replaces an earlier manifest of the same point.
+  // ALREADY_EXISTS: the point has a manifest, which stays as it is.
   absl::Status WriteManifest(const pb::BackupManifest& manifest) const;
 
   // Idempotent. Pruning frees the space.

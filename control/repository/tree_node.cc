@@ -1,5 +1,10 @@
 #include "control/repository/tree_node.h"
 
+#include <utility>
+#include <vector>
+
+#include "common/assign_or_return.h"
+
 namespace openefs::control {
 namespace {
 
@@ -12,6 +17,7 @@ absl::Status MalformedTree() { return absl::DataLossError("the backup has a malf
 bool IsWellFormedEntry(const pb::TreeEntry& entry, uint32_t level) {
   if (entry.key().size() > kMaxTreeKeyBytes) return false;
   if (!entry.has_chunk()) return level == 0 && entry.data().size() == entry.data_bytes();
+  if (level == 0 && entry.data_bytes() > kMaxChunkBytes) return false;
   return entry.chunk().pack().size() == kPackIdBytes && entry.chunk().ordinal() < kMaxPackChunks;
 }
 
@@ -64,11 +70,18 @@ absl::StatusOr<pb::TreeNode> ReadChildNode(PackReader& packs, const pb::TreeNode
   return child;
 }
 
+absl::Status PrefetchChildren(PackReader& packs, const pb::TreeNode& parent,
+                              absl::FunctionRef<bool(int index)> is_wanted) {
+  std::vector<const pb::ChunkRef*> chunks;
+  for (int i = 0; i < parent.entries_size(); ++i) {
+    if (is_wanted(i)) chunks.push_back(&parent.entries(i).chunk());
+  }
+  return packs.Prefetch(chunks);
+}
+
 absl::StatusOr<std::string> ReadEntryData(PackReader& packs, const pb::TreeEntry& entry) {
-  if (!entry.has_chunk()) return entry.data();
-  absl::StatusOr<std::string> data = packs.Read(entry.chunk());
-  if (data.ok() && data->size() != entry.data_bytes()) return MalformedTree();
-  return data;
+  OPENEFS_ASSIGN_OR_RETURN(std::vector<ChunkData> data, packs.ReadData({&entry, 1}));
+  return std::move(data.front());
 }
 
 }  // namespace openefs::control

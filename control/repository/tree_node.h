@@ -25,6 +25,10 @@ absl::StatusOr<pb::TreeNode> ReadRootNode(PackReader& packs, const pb::TreeEntry
 absl::StatusOr<pb::TreeNode> ReadChildNode(PackReader& packs, const pb::TreeNode& parent,
                                            int index);
 
+// Reads the wanted children of an inner node at once, for ReadChildNode.
+absl::Status PrefetchChildren(PackReader& packs, const pb::TreeNode& parent,
+                              absl::FunctionRef<bool(int index)> is_wanted);
+
 // The file data of a leaf entry.
 absl::StatusOr<std::string> ReadEntryData(PackReader& packs, const pb::TreeEntry& entry);
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "control/repository/tree_reader.h"
 
 namespace openefs::control {
 namespace {
@@ -34,6 +36,7 @@ absl::Status TreeWriter::Put(std::string key, std::string value, std::string_vie
     absl::StatusOr<pb::ChunkRef> chunk = data_.Add(data);
     if (!chunk.ok()) return chunk.status();
     *entry.mutable_chunk() = *std::move(chunk);
+    Count(PackKind::kData, entry, 1);
   } else if (!data.empty()) {
     entry.set_data(std::string(data));
   }
@@ -60,18 +63,48 @@ absl::Status TreeWriter::Append(Change change) {
 }
 
 absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root) {
-  absl::StatusOr<pb::TreeNode> root = ReadRootNode(old_nodes_, old_root);
-  if (!root.ok()) return root.status();
-  if (changes_.empty()) return old_root;
-  uint32_t level = root->level();
+  data_.StartUpload();
+  OPENEFS_ASSIGN_OR_RETURN(pb::TreeEntry root, Apply(old_root, changes_));
+  if (HasPackIndex(old_root) && root.has_chunk()) {
+    OPENEFS_ASSIGN_OR_RETURN(*root.mutable_pack_index(), UpdatePackIndex(old_root.pack_index()));
+  }
+  OPENEFS_RETURN_IF_ERROR(nodes_.Flush());
+  OPENEFS_RETURN_IF_ERROR(data_.Flush());
+  return root;
+}
+
+absl::StatusOr<pb::TreeEntry> TreeWriter::Apply(const pb::TreeEntry& old_root,
+                                                std::span<Change> changes) {
+  OPENEFS_ASSIGN_OR_RETURN(pb::TreeNode root, ReadRootNode(*old_nodes_, old_root));
+  if (changes.empty()) return old_root;
+  Count(PackKind::kNodes, old_root, -1);
+  uint32_t level = root.level();
   Entries entries;
-  OPENEFS_RETURN_IF_ERROR(Merge(*std::move(root), changes_, entries));
+  OPENEFS_RETURN_IF_ERROR(Merge(std::move(root), changes, entries));
   for (; level == 0 || entries.size() > 1; ++level) {
     OPENEFS_RETURN_IF_ERROR(WriteNodes(level, std::exchange(entries, {}), entries));
   }
-  OPENEFS_RETURN_IF_ERROR(data_.Flush());
-  OPENEFS_RETURN_IF_ERROR(nodes_.Flush());
   return entries.empty() ? pb::TreeEntry() : entries.front();
+}
+
+absl::StatusOr<pb::TreeEntry> TreeWriter::UpdatePackIndex(const pb::TreeEntry& old_index) {
+  TreeReader index(old_nodes_, old_index);
+  std::vector<Change> changes;
+  for (const auto& [key, delta] : index_deltas_) {
+    OPENEFS_ASSIGN_OR_RETURN(const pb::TreeEntry* old, index.Find(key));
+    const uint64_t bytes = (old == nullptr ? 0 : FromBigEndian(old->value())) + delta;
+    if (bytes > kMaxObjectBytes) return absl::DataLossError("the backup has a wrong pack index");
+    Change& change = changes.emplace_back();
+    change.entry.set_key(key);
+    change.entry.set_value(ToBigEndian(bytes, 8));
+    change.deleted = bytes == 0;
+  }
+  return Apply(old_index, changes);
+}
+
+void TreeWriter::Count(PackKind kind, const pb::TreeEntry& entry, int64_t sign) {
+  if (entry.has_chunk())
+    index_deltas_[PackIndexKey(kind, entry.chunk().pack())] += sign * entry.chunk().length();
 }
 
 // Adjacent changed children are pooled and split anew. A pool that is too small for a node absorbs
@@ -81,21 +114,27 @@ absl::Status TreeWriter::Merge(pb::TreeNode node, std::span<Change> changes, Ent
     MergeLeaf(std::move(node), changes, out);
     return absl::OkStatus();
   }
-  Entries pool;
+  std::vector<std::span<Change>> by_child;
   for (int i = 0; i < node.entries_size(); ++i) {
     const auto is_in_child = [&](const Change& change) {
       return i + 1 == node.entries_size() || change.entry.key() < node.entries(i + 1).key();
     };
     const size_t count = std::ranges::partition_point(changes, is_in_child) - changes.begin();
-    if (count == 0 && !IsUnderfull(pool)) {
+    by_child.push_back(changes.first(count));
+    changes = changes.subspan(count);
+  }
+  OPENEFS_RETURN_IF_ERROR(
+      PrefetchChildren(*old_nodes_, node, [&](int i) { return !by_child[i].empty(); }));
+  Entries pool;
+  for (int i = 0; i < node.entries_size(); ++i) {
+    if (by_child[i].empty() && !IsUnderfull(pool)) {
       OPENEFS_RETURN_IF_ERROR(WriteNodes(node.level() - 1, std::exchange(pool, {}), out));
       out.push_back(std::move(*node.mutable_entries(i)));
       continue;
     }
-    absl::StatusOr<pb::TreeNode> child = ReadChildNode(old_nodes_, node, i);
-    if (!child.ok()) return child.status();
-    OPENEFS_RETURN_IF_ERROR(Merge(*std::move(child), changes.first(count), pool));
-    changes = changes.subspan(count);
+    OPENEFS_ASSIGN_OR_RETURN(pb::TreeNode child, ReadChildNode(*old_nodes_, node, i));
+    Count(PackKind::kNodes, node.entries(i), -1);
+    OPENEFS_RETURN_IF_ERROR(Merge(std::move(child), by_child[i], pool));
   }
   return WriteNodes(node.level() - 1, std::move(pool), out);
 }
@@ -105,7 +144,7 @@ void TreeWriter::MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries
   const auto old_end = leaf.mutable_entries()->end();
   for (Change& change : changes) {
     for (; old != old_end && old->key() < change.entry.key(); ++old) out.push_back(std::move(*old));
-    if (old != old_end && old->key() == change.entry.key()) ++old;
+    if (old != old_end && old->key() == change.entry.key()) Count(PackKind::kData, *old++, -1);
     if (!change.deleted) out.push_back(std::move(change.entry));
   }
   for (; old != old_end; ++old) out.push_back(std::move(*old));
@@ -128,6 +167,7 @@ absl::Status TreeWriter::WriteNodes(uint32_t level, Entries entries, Entries& pa
     absl::StatusOr<pb::ChunkRef> chunk = nodes_.Add(node.SerializeAsString());
     if (!chunk.ok()) return chunk.status();
     *parents.emplace_back(SummarizeNode(node)).mutable_chunk() = *std::move(chunk);
+    Count(PackKind::kNodes, parents.back(), 1);
   }
   return absl::OkStatus();
 }

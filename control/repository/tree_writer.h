@@ -4,11 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "control/repository/pack_index.h"
 #include "control/repository/pack_writer.h"
 #include "control/repository/tree_node.h"
 
@@ -18,7 +21,7 @@ namespace openefs::control {
 class TreeWriter {
  public:
   TreeWriter(const Repository& repository, const std::string& file_system)
-      : old_nodes_(repository, file_system),
+      : old_nodes_(std::make_shared<PackReader>(repository, file_system)),
         nodes_(repository, file_system),
         data_(repository, file_system) {}
 
@@ -26,7 +29,8 @@ class TreeWriter {
   absl::Status Put(std::string key, std::string value, std::string_view data = {});
   absl::Status Delete(std::string key);
 
-  // Returns the new tree, which is durable. DATA_LOSS: the old tree is damaged.
+  // Returns the new tree, which is durable, and has a pack index if the old one has.
+  // DATA_LOSS: the old tree is damaged.
   absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root);
 
   size_t buffered_bytes() const { return buffered_bytes_; }
@@ -40,16 +44,20 @@ class TreeWriter {
   using Entries = std::vector<pb::TreeEntry>;
 
   absl::Status Append(Change change);
+  absl::StatusOr<pb::TreeEntry> Apply(const pb::TreeEntry& old_root, std::span<Change> changes);
+  absl::StatusOr<pb::TreeEntry> UpdatePackIndex(const pb::TreeEntry& old_index);
+  void Count(PackKind kind, const pb::TreeEntry& entry, int64_t sign);
   // These append the node's new entries to `out`.
   absl::Status Merge(pb::TreeNode node, std::span<Change> changes, Entries& out);
-  static void MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries& out);
+  void MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries& out);
   absl::Status WriteNodes(uint32_t level, Entries entries, Entries& parents);
 
-  PackReader old_nodes_;
+  const std::shared_ptr<PackReader> old_nodes_;
   // Nodes have packs of their own, so that a walk over the tree reads no file data.
   PackWriter nodes_;
   PackWriter data_;
   std::vector<Change> changes_;
+  std::map<std::string, int64_t> index_deltas_;  // by key of the pack index
   size_t buffered_bytes_ = 0;
 };
 

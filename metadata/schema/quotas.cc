@@ -174,15 +174,20 @@ void ChargeQuotas(Transaction& txn, FileSystemId fs, InodeId inode, const QuotaS
   }
 }
 
-bool ApplyQuotaRow(Transaction& txn, absl::string_view key,
-                   std::optional<absl::string_view> value) {
+bool IsValidQuotaRow(absl::string_view key, std::optional<absl::string_view> value) {
   if (key.size() != kKeyPrefixBytes + kQuotaKeyBytes) return false;
   const FileSystemId fs = KeyReader(key).U64();
   const pb::QuotaId id = ReadQuotaId(KeyReader(key.substr(kKeyPrefixBytes)));
   pb::QuotaRecord record;
   if (value.has_value() && (!ParseRecord(*value, &record) || record.version() == 0)) return false;
-  if (!IsValidQuota(id, record) || key != QuotaKey(fs, KeyTag::kQuota, id)) return false;
-  StoreQuota(txn, fs, id, record);
+  return IsValidQuota(id, record) && key == QuotaKey(fs, KeyTag::kQuota, id);
+}
+
+bool ApplyQuotaRow(Transaction& txn, absl::string_view key,
+                   std::optional<absl::string_view> value) {
+  if (!IsValidQuotaRow(key, value)) return false;
+  StoreQuota(txn, KeyReader(key).U64(), ReadQuotaId(KeyReader(key.substr(kKeyPrefixBytes))),
+             ParseStored<pb::QuotaRecord>(key, value.value_or("")));
   return true;
 }
 

@@ -76,6 +76,7 @@ void ChargeQuotas(Transaction& txn, FileSystemId fs, InodeId inode, const QuotaS
 
 // ---- restores and replication
 
+bool IsValidQuotaRow(absl::string_view key, std::optional<absl::string_view> value);
 // Puts a kQuota row, or deletes it if there is no `value`. False: the row is malformed.
 [[nodiscard]] bool ApplyQuotaRow(Transaction& txn, absl::string_view key,
                                  std::optional<absl::string_view> value);

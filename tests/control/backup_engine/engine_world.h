@@ -88,6 +88,8 @@ struct EngineWorld : TestRepository {
   std::string DescribeData(const pb::FileRef& file) {
     pb::Operation read;
     read.mutable_read_plan()->set_count(1 << 20);
+    if (client.groups.namespaces.Run({metadata::testing::PutFile(file), read}).error() == pb::FS_IO)
+      return " unreadable";
     const pb::ReadPlanResult plan = RunAt(file, read).read_plan();
     REQUIRE(plan.end_of_file());
     std::string text;

@@ -113,4 +113,24 @@ TEST_CASE_METHOD(Extraction, "extract: a damaged file is named and left out, the
   CHECK_THAT(Extract().ToString(), Catch::Contains("File exists"));
 }
 
+TEST_CASE_METHOD(Extraction, "extract: files that directories share packs with take few requests") {
+  DataByKey expected;
+  for (InodeId parent = 2; parent < 12; ++parent) {
+    Add(kRootInode, std::to_string(parent), parent, pb::DIRECTORY);
+    expected[std::to_string(parent)] = "";
+  }
+  for (InodeId file = 100; file < 400; ++file) {
+    const InodeId parent = 2 + file % 10;
+    Add(parent, std::to_string(file), file, pb::REGULAR);
+    AddExtent(file, 0,
+              expected[std::to_string(parent) + "/" + std::to_string(file)] = random.Bytes(10'000));
+  }
+  Add(kRootInode, "link", 100, pb::REGULAR);
+  expected["link"] = expected["2/100"];
+  Must(Extract());
+  CHECK((Extracted() == expected));
+  CHECK(StatOfLocalPath(target + "/link").st_nlink == 2);
+  CHECK(store->calls < 10);
+}
+
 }  // namespace openefs::control::repository_testing

@@ -36,6 +36,7 @@ struct ForgedPoint {
     pb::DirentRecord entry;
     entry.set_inode(inode);
     entry.set_type(type);
+    entry.set_type(type);
     entry.set_cookie(++cookies + (IsPart(directory) ? CookieOfPart(ShardOf(directory)) : 0));
     entry.set_name(name);
     Row(Tag::kDirentByName, directory, name).set_value(entry.SerializeAsString());

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/mutex.h"
 #include "control/backup_engine/file_walker.h"
+#include "control/backup_engine/verify.h"
 #include "control/object_store/xml_fields.h"
 #include "control/repository/chunk_marker.h"
 #include "control/repository/config.h"
@@ -36,7 +37,7 @@ class MemoryStore final : public ObjectStore {
     return bytes.substr(std::min(offset, bytes.size()), length);
   }
   absl::Status ListWithSizes(const std::string&, SizeVisitor) override {
-    return absl::UnimplementedError("");
+    return absl::OkStatus();  // so that verification reads every pack
   }
   absl::Status Delete(const std::string&) override { return absl::UnimplementedError(""); }
 
@@ -65,7 +66,12 @@ class CheckingSink final : public FileSink {
 };
 
 void WalkFiles(const Repository& repository, const pb::BackupManifest& manifest) {
-  (void)ChunkMarker(repository, "fs", {.read_data = true}).MarkTree(manifest.root());
+  (void)ChunkMarker(repository, "fs").MarkTree(manifest.root());
+  pb::BackupManifest named = manifest;
+  named.set_id("walked");
+  named.set_row_format(metadata::kChangeFormat);
+  (void)repository.WriteManifest(named);
+  (void)RunVerifyStep(repository, {.point = {"fs", named.id()}}, {});
   PointFiles files(repository, manifest);
   CheckingSink sink;
   pb::BackupProgress progress;

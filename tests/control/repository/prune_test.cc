@@ -57,7 +57,7 @@ TEST_CASE("prune: a backup that starts at any store call survives the deletion o
     const absl::Status status = test.RunPrune().status();
     CHECK((status.ok() || absl::IsAborted(status)));
     if (!next.has_chunk()) break;
-    test.Publish("next", next);
+    if (!completes_meanwhile) test.Publish("next", next);
     CHECK(test.IsIntact("next"));
   }
 }
@@ -102,6 +102,19 @@ TEST_CASE_METHOD(PrunableRepository, "prune: a reader follows a pack that was re
   CHECK(Must(RunPrune()).rewritten_packs == 1);
   CHECK((Must(packs.Read(live)) == rows["9"]));
   CHECK(absl::IsDataLoss(packs.Read(dead).status()));
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: it records a damaged pack, and goes on") {
+  TreeReader tree(repository, kSourceId, root);
+  const std::string pack = Must(tree.Seek("9"))->chunk().pack();
+  FlipLastBit(PackName(kSourceId, pack));
+  const PruneResult result = Must(RunPrune());
+  CHECK(result.damaged_packs == 1);
+  CHECK(result.deleted_packs == 3);
+  CHECK(Must(FindUnhealthyPacks(repository, kSourceId, root)).data == std::set{pack});
+  DeletePoint("kept");
+  Must(RunPrune());
+  CHECK(Objects().empty());
 }
 
 }  // namespace openefs::control::repository_testing

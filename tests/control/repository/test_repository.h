@@ -10,10 +10,12 @@
 #include <string>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
 #include "control/object_store/directory_store.h"
 #include "control/repository/prune.h"
+#include "control/repository/read_queue.h"
 #include "control/repository/tree_reader.h"
 #include "control/repository/tree_writer.h"
 #include "tests/common/temp_dir.h"
@@ -115,14 +117,38 @@ struct TestRepository {
     if (!manifest.ok()) return manifest.status();
     TreeReader tree(repository, kSourceId, manifest->root());
     DataByKey rows;
-    for (;;) {
-      const auto entry = tree.Seek(rows.empty() ? "" : SuccessorKey(rows.rbegin()->first));
-      if (!entry.ok()) return entry.status();
-      if (*entry == nullptr) return rows;
-      const auto data = tree.ReadData(**entry);
-      if (!data.ok()) return data.status();
-      rows[(*entry)->key()] = *data;
+    ReadQueue reads(&tree.packs());
+    const auto keep = [&rows](const pb::TreeEntry& entry, const ChunkData& data) {
+      if (data.ok()) rows[entry.key()] = *data;
+      return data.status();
+    };
+    for (std::string key;;) {
+      OPENEFS_ASSIGN_OR_RETURN(const pb::TreeEntry* entry, tree.Seek(key));
+      if (entry == nullptr) break;
+      key = SuccessorKey(entry->key());
+      OPENEFS_RETURN_IF_ERROR(reads.Add(*entry, keep));
     }
+    OPENEFS_RETURN_IF_ERROR(reads.Drain());
+    OPENEFS_RETURN_IF_ERROR(FindUnhealthyPacks(repository, kSourceId, manifest->root()).status());
+    return rows;
+  }
+
+  // The names of the packs that the tree's index lists.
+  std::set<std::string> PacksOf(const pb::TreeEntry& root, PackKind kind) const {
+    TreeReader index(repository, kSourceId, root.pack_index());
+    std::set<std::string> names;
+    for (const auto* entry = Must(index.Seek("")); entry != nullptr;
+         entry = Must(index.Seek(SuccessorKey(entry->key())))) {
+      if (entry->key().starts_with(static_cast<char>(kind)))
+        names.insert(PackName(kSourceId, entry->key().substr(1)));
+    }
+    return names;
+  }
+
+  void FlipLastBit(const std::string& name) const {
+    std::string bytes = Must(store->Get(name, 0, kMaxObjectBytes));
+    bytes.back() ^= 1;
+    Must(store->Put(name, bytes));
   }
 
   absl::StatusOr<PruneResult> RunPrune() const {

@@ -35,6 +35,17 @@ TEST_CASE_METHOD(TestRepository, "repository: every version of a tree stays read
     CHECK(root.has_chunk() == !model.empty());
     PackReader packs(repository, kSourceId);
     deepest = std::max(deepest, Must(ReadRootNode(packs, root)).level());
+    pb::TreeEntry rows_only = root;
+    rows_only.clear_pack_index();
+    ChunkMarker marker(repository, kSourceId);
+    Must(marker.MarkTree(rows_only));
+    CHECK(root.pack_index().rows() == marker.marks().size());
+    TreeReader index(repository, kSourceId, root.pack_index());
+    for (const auto& [id, marked] : marker.marks()) {
+      const pb::TreeEntry* entry = Must(index.Find(PackIndexKey(PackKind::kData, id)));
+      if (entry == nullptr) entry = Must(index.Find(PackIndexKey(PackKind::kNodes, id)));
+      CHECK((entry != nullptr && FromBigEndian(entry->value()) == marked.bytes));
+    }
     Publish(std::to_string(round), root);
     versions.push_back(model);
   }
@@ -105,9 +116,29 @@ TEST_CASE_METHOD(TestRepository, "repository: shared damage is reported for ever
   const pb::TreeEntry second = Apply(first, {{"b", "small"}});
   TreeReader tree(repository, kSourceId, first);
   Must(store->Delete(Pack(repository, kSourceId, Must(tree.Seek("a"))->chunk().pack()).name()));
-  ChunkMarker marker(repository, kSourceId, {.read_data = true});
-  CHECK(absl::IsDataLoss(marker.MarkTree(first)));
-  CHECK(absl::IsDataLoss(marker.MarkTree(second)));
+  CHECK(Must(FindUnhealthyPacks(repository, kSourceId, first)).data.size() == 1);
+  CHECK(Must(FindUnhealthyPacks(repository, kSourceId, second)).data.size() == 1);
+  CHECK(Must(FindUnhealthyPacks(repository, kSourceId, Apply(second, {{"a", ""}}))).empty());
+}
+
+TEST_CASE_METHOD(TestRepository, "repository: chunks of many generations are read pack by pack") {
+  DataByKey rows;
+  pb::TreeEntry root;
+  for (int generation = 0; generation < 20; ++generation) {
+    DataByKey changes;
+    for (int i = generation; i < 1'000; i += 20) changes[ToBigEndian(i, 2)] = random.Bytes(2'000);
+    root = Apply(root, changes);
+    rows.merge(changes);
+  }
+  Publish("old", root);
+  store->calls = 0;
+  CHECK((Must(ReadPoint("old")) == rows));
+  CHECK(store->calls < 2 * 20 + 10);
+
+  Must(RunPrune());
+  store->calls = 0;
+  Must(RunPrune());
+  CHECK(store->calls < 10);
 }
 
 TEST_CASE_METHOD(TestRepository, "repository: loops, bombs and newer formats are refused") {

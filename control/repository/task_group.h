@@ -1,9 +1,12 @@
 // Runs blocking tasks in parallel, and keeps the first error.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "common/check.h"
 #include "common/mutex.h"
@@ -51,5 +54,16 @@ class TaskGroup {
   absl::Status status_ ABSL_GUARDED_BY(mu_);
   WorkerPool pool_;  // last: its destructor waits for the tasks
 };
+
+// Calls `task` with each number below `count`, until one fails.
+inline absl::Status RunInParallel(size_t count, int threads,
+                                  absl::FunctionRef<absl::Status(size_t)> task) {
+  if (count <= 1) return count == 0 ? absl::OkStatus() : task(0);
+  TaskGroup tasks(static_cast<int>(std::min<size_t>(count, threads)));
+  for (size_t i = 0; i < count; ++i) {
+    if (!tasks.Run([task, i] { return task(i); }).ok()) break;
+  }
+  return tasks.Wait();
+}
 
 }  // namespace openefs::control

@@ -1,0 +1,55 @@
+#include "control/repository/pack_listing.h"
+
+#include <vector>
+
+#include "absl/strings/strip.h"
+#include "common/return_if_error.h"
+#include "control/repository/encoding.h"
+#include "control/repository/pack.h"
+#include "control/repository/task_group.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr char kDamageSuffix[] = "-damaged";
+
+}  // namespace
+
+bool PackListing::IsHealthy(const std::string& id, uint64_t chunk_bytes) const {
+  const auto found = bytes.find(id);
+  return found != bytes.end() && found->second > kFrameOverheadBytes + chunk_bytes &&
+         !damaged.contains(id);
+}
+
+absl::StatusOr<PackListing> ListPacks(const Repository& repository,
+                                      const std::string& file_system) {
+  PackListing listing;
+  const std::string prefix = PackPrefix(file_system);
+  const auto collect = [&](const std::string& name, uint64_t bytes) {
+    absl::string_view hex = absl::StripPrefix(name, prefix);
+    const bool is_record = absl::ConsumeSuffix(&hex, kDamageSuffix);
+    const std::optional<std::string> id = ParseObjectId(std::string(hex));
+    if (id.has_value() && is_record) listing.damaged.insert(*id);
+    if (id.has_value() && !is_record) listing.bytes[*id] = bytes;
+    return absl::OkStatus();
+  };
+  OPENEFS_RETURN_IF_ERROR(repository.store().ListWithSizes(prefix, collect));
+  return listing;
+}
+
+absl::Status RecordDamagedPacks(const Repository& repository, const std::string& file_system,
+                                const std::set<std::string>& ids) {
+  ObjectStore& store = repository.store();
+  const std::vector<std::string> packs(ids.begin(), ids.end());
+  return RunInParallel(packs.size(), kParallelSmallRequests, [&](size_t i) {
+    if (absl::IsNotFound(store.Get(PackName(file_system, packs[i]), 0, 1).status()))
+      return absl::OkStatus();
+    return store.Create(DamageRecordName(file_system, packs[i]), EncodeObjectFrame(""));
+  });
+}
+
+std::string DamageRecordName(const std::string& file_system, const std::string& id) {
+  return PackName(file_system, id) + kDamageSuffix;
+}
+
+}  // namespace openefs::control
