@@ -9,6 +9,7 @@
 #include "common/metrics/gauge_table.h"
 #include "control/records/follow_records.h"
 #include "control/records/typed_records.h"
+#include "control/replication/configuration.h"
 #include "control/replication/destination.h"
 #include "control/replication/jobs.h"
 #include "control/replication/lag.h"
@@ -27,10 +28,21 @@ constexpr int64_t kMaxStepRetryMs = 10'000;
 // A process that has lost the lease stops exporting after so long.
 constexpr int64_t kLagShownMs = 30'000;
 
-absl::Status StepOf(const ReplicationServices& services, const RootKeyPtr& root_key,
-                    const pb::EfsReplication& replication) {
+absl::StatusOr<CallSource> ConnectOverHttps(const RootKeyPtr& root_key,
+                                            const ReplicationServices& services,
+                                            const pb::EfsReplication& replication) {
   metadata::RecordStore records(&services.metadata, services.signal);
-  absl::StatusOr<std::unique_ptr<PeerClient>> peer;
+  OPENEFS_ASSIGN_OR_RETURN(const std::shared_ptr<PeerClient> peer,
+                           PeerClient::Open(records, root_key.get(), replication.account(),
+                                            replication.peer(), services.signal));
+  return [peer, replication](const pb::PeerRequest& request) {
+    return peer->Call(replication, request);
+  };
+}
+
+absl::Status StepOf(const ReplicationServices& services, const ConnectToPeer& connect,
+                    const pb::EfsReplication& replication) {
+  absl::StatusOr<CallSource> peer;
   const auto call_source = [&](const pb::PeerRequest& request) -> absl::StatusOr<std::string> {
     if (request.replication() != replication.id())
       return absl::CancelledError("the replication has changed");
@@ -38,11 +50,9 @@ absl::Status StepOf(const ReplicationServices& services, const RootKeyPtr& root_
       return ServeDestination(services, replication.account(), replication.other_file_system(),
                               request);
     }
-    if (!peer.ok())
-      peer = PeerClient::Open(records, root_key.get(), replication.account(), replication.peer(),
-                              services.signal);
+    if (!peer.ok()) peer = connect(services, replication);
     if (!peer.ok()) return peer.status();
-    return (*peer)->Call(replication, request);
+    return (*peer)(request);
   };
   return RunDestinationStep(services, replication.account(), replication.file_system(),
                             call_source);
@@ -70,12 +80,12 @@ absl::StatusOr<Requeue> AfterReplicationStep(JobContext& context,
 
 class ReplicateJob final : public QueuedJob {
  public:
-  ReplicateJob(ReplicationServices::FindHome find_home, RootKeyPtr root_key)
+  ReplicateJob(ReplicationServices::FindHome find_home, ConnectToPeer connect)
       : QueuedJob({.max_running = SIZE_MAX,
                    .max_running_per_lane = kStepsPerPeer,
                    .backoff = {kFirstStepRetryMs, kMaxStepRetryMs}}),
         find_home_(std::move(find_home)),
-        root_key_(std::move(root_key)) {}
+        connect_(std::move(connect)) {}
 
   const char* name() const override { return "replicate"; }
   int64_t interval_ms() const override { return 100; }
@@ -103,10 +113,10 @@ class ReplicateJob final : public QueuedJob {
 
   void Enqueue(const pb::EfsReplication& replication) {
     const auto step = [replication, find_home = find_home_,
-                       root_key = root_key_](JobContext& context) {
+                       connect = connect_](JobContext& context) {
       const ReplicationServices services{context.metadata, context.blobs,  find_home,
                                          context.clock,    context.signal, context.cluster};
-      return AfterReplicationStep(context, replication, StepOf(services, root_key, replication));
+      return AfterReplicationStep(context, replication, StepOf(services, connect, replication));
     };
     Add(KeyOf(replication), step,
         replication.deleting() ? "failover" : "peer " + replication.peer());
@@ -146,7 +156,7 @@ class ReplicateJob final : public QueuedJob {
   }
 
   const ReplicationServices::FindHome find_home_;
-  const RootKeyPtr root_key_;
+  const ConnectToPeer connect_;
   uint64_t revision_ = UINT64_MAX;
   std::map<std::string, pb::EfsReplication> replications_;  // by local file system
   metrics::GaugeTable gauges_{
@@ -160,7 +170,13 @@ class ReplicateJob final : public QueuedJob {
 
 std::unique_ptr<Job> MakeReplicateJob(ReplicationServices::FindHome find_home,
                                       RootKeyPtr root_key) {
-  return std::make_unique<ReplicateJob>(std::move(find_home), std::move(root_key));
+  return MakeReplicateJobOver(std::move(find_home),
+                              std::bind_front(ConnectOverHttps, std::move(root_key)));
+}
+
+std::unique_ptr<Job> MakeReplicateJobOver(ReplicationServices::FindHome find_home,
+                                          ConnectToPeer connect) {
+  return std::make_unique<ReplicateJob>(std::move(find_home), std::move(connect));
 }
 
 }  // namespace openefs::control
