@@ -20,6 +20,7 @@
 #include "control/api/backup/describe_file.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup_engine/point_rows.h"
+#include "control/status/phrases.h"
 
 namespace openefs::cli {
 namespace {
@@ -124,6 +125,10 @@ absl::Status ForEachFileOfPoint(const BrowseOptions& options,
   const auto open = options.store.url.empty() ? OpenPointInCluster : OpenPointInStore;
   OPENEFS_ASSIGN_OR_RETURN(const OpenedPoint point, open(options));
   OPENEFS_RETURN_IF_ERROR(control::CheckRowFormat(point.manifest));
+  if (const uint64_t lost = point.manifest.lost_files().count(); lost > 0) {
+    absl::FPrintF(stderr, "this recovery point is partial: it lacks data of %s\n",
+                  control::Counted(lost, "file"));
+  }
   control::PointFiles files(point.repository, point.manifest);
   control::FileLister lister(&files, options.query);
   OPENEFS_RETURN_IF_ERROR(lister.Start());

@@ -19,7 +19,7 @@ namespace {
 
 // Hides the latency, and stays far below the request rates that S3 allows.
 constexpr int kParallelBucketRequests = 16;
-constexpr const char* kRestorePrefixes[] = {"packs/", "points/"};
+constexpr const char* kRestorePrefixes[] = {"lifecycles/", "packs/", "points/"};
 
 // One object's failure does not keep the others from being handled, unless the server is down.
 absl::Status ForEachObjectInParallel(const std::vector<std::string>& names, ObjectProgress progress,

@@ -1,5 +1,5 @@
 // Protection of a backup store in an S3 bucket with versioning and Object Lock. Calls block, can be
-// repeated after a failure, and touch only the objects that a restore needs.
+// repeated after a failure, and touch only the configuration and the recovery points.
 #pragma once
 
 #include <cstdint>

@@ -272,6 +272,7 @@ export class Api {
     this.#change('DELETE', `${EFS}/file-systems/${id}/replication-configuration`, '', {
       query: localOnly ? { deletionMode: 'LOCAL_CONFIGURATION_ONLY' } : {},
     });
+  resumeReplication = (id) => this.#change('POST', `${OWN}/file-systems/${id}/resume-replication`);
   setOverwriteProtection = (id, on) =>
     this.#change('PUT', `${EFS}/file-systems/${id}/protection`, {
       ReplicationOverwriteProtection: on ? 'ENABLED' : 'DISABLED',

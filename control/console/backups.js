@@ -2,6 +2,7 @@
 import { BackupFiles } from './backup_files.js';
 import { bytes, dateAndTime, progress } from './format.js';
 import { useLive } from './live.js';
+import { LostFiles } from './lost_files.js';
 import {
   Checkbox,
   ConfirmButton,
@@ -23,8 +24,19 @@ const idIn = (arn) => arn.slice(arn.lastIndexOf('/') + 1);
 const pointId = (point) => point.RecoveryPointArn.split(':').pop();
 const linkTo = (point) => `#/backups/${idIn(point.ResourceArn)}/${pointId(point)}`;
 
+function stateOfPoint(point) {
+  const state = point.Damaged ? 'damaged' : point.Status.toLowerCase();
+  const verified = point.LastVerifiedDate && `Verified ${dateAndTime(point.LastVerifiedDate)}`;
+  return html`
+    <${State} tone=${state === 'completed' ? 'good' : 'bad'}>${state}<//>
+    <div class="note">${point.StatusMessage ?? verified}</div>
+    <${LostFiles} of=${point} />
+  `;
+}
+
 const POINT_COLUMNS = [
   ['Taken', (point) => dateAndTime(point.CreationDate)],
+  ['State', stateOfPoint],
   ['Vault', (point) => point.BackupVaultName],
   ['Size', (point) => bytes(point.BackupSizeInBytes)],
   ['Files', (point) => html`<a href=${linkTo(point)}>Browse</a>`],
@@ -38,8 +50,11 @@ function stateOf(job) {
 }
 
 function resultOf({ CreatedResourceArn: arn, Directory: directory, ...job }) {
-  if (arn) return html`<a href="#/file-systems/${idIn(arn)}">${idIn(arn)}:${directory}</a>`;
-  return job.StatusMessage ?? `${bytes(job.BytesTransferred)} copied`;
+  return html`
+    ${arn && html`<a href="#/file-systems/${idIn(arn)}">${idIn(arn)}:${directory}</a>`}
+    <div>${job.StatusMessage ?? (!arn && `${bytes(job.BytesTransferred)} copied`)}</div>
+    <${LostFiles} of=${job} />
+  `;
 }
 
 const JOB_COLUMNS = [
@@ -96,6 +111,7 @@ function RestoreDialog({ api, id, point, chosenPath = '', reload, close }) {
   return html`
     <${FormDialog} action="Restore" ...${{ title, submit, close }}>
       <p>This creates a new file system. Nothing is overwritten.</p>
+      <${Problem} error=${point.Status === 'PARTIAL' && { message: point.StatusMessage }} />
       <${Field} label="Path" id="path" value=${path} change=${setPath} hint="Empty: everything." />
       <${Checkbox}
         label="Restore into a new directory of the source instead"
@@ -191,7 +207,9 @@ function RecoveryPoint({ api, caller, id, wanted, names }) {
     const restores = data.jobs.filter((job) => job.RestoreJobId && job.RecoveryPointArn === arn);
     const browsing = { api, arn, link: linkTo(point), names, actionsOf };
     return html`
-      <div class="facts"><span>Taken ${dateAndTime(point.CreationDate)}</span></div>
+      <div class="facts">
+        <span>Taken ${dateAndTime(point.CreationDate)}</span>${stateOfPoint(point)}
+      </div>
       ${restores.length > 0 && html`<${RecentJobs} jobs=${restores} />`}
       <${BackupFiles} key=${[wanted, ...names].join('/')} ...${browsing} />
     `;

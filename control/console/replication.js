@@ -1,6 +1,7 @@
 // The replication that a file system is the source or the destination of.
 import { bytes, dateAndTime, duration } from './format.js';
 import { useLive } from './live.js';
+import { LostFiles } from './lost_files.js';
 import {
   Checkbox,
   ConfirmButton,
@@ -15,7 +16,7 @@ import {
 import { html, useState } from './vendor/preact.js';
 
 const REFRESH_MS = 3000;
-const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'bad', PAUSED: 'bad' };
+const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'bad', PAUSED: 'bad', PAUSED: 'bad' };
 
 function CreateDialog({ api, caller, id, reload, close }) {
   const [region, setRegion] = useState(caller.Region);
@@ -56,16 +57,28 @@ function FailoverDialog({ api, replication, reload, close }) {
   `;
 }
 
-function stateOf({ Status: status, Late: late, Sync: sync }) {
+function stateOf({ Status: status, Late: late, Partial: partial, Sync: sync }) {
+  const words = [status.toLowerCase(), late && 'late', partial && 'partial'].filter(Boolean);
   const left = sync.SecondsLeft ? `, ${duration(sync.SecondsLeft)} left` : '';
   return html`
-    <${State} tone=${late ? 'bad' : TONES[status]}>${status.toLowerCase()}${late && ', late'}<//>
+    <${State} tone=${late || partial ? 'bad' : TONES[status]}>${words.join(', ')}<//>
+    <${LostFiles} of=${partial} />
     ${sync.Running && html`<div class="note">${bytes(sync.Bytes)} copied${left}</div>`}
   `;
 }
 
 const syncedText = ({ LastReplicatedTimestamp: time, TimeSinceLastSync: lag }) =>
   time ? `${dateAndTime(time)} (${duration(lag)} ago)` : 'not yet';
+
+function Resume({ api, id, reload }) {
+  const submit = () => api.resumeReplication(id).then(reload);
+  return html`<${ConfirmButton} label="Resume" about="the replication" submit=${submit}>
+    <p>
+      The destination may have newer files than the source. Resuming replaces them, and keeps them
+      only in a snapshot named before-resume. To go on with them instead, end the replication.
+    </p>
+  <//>`;
+}
 
 function Configuration({ caller, replication }) {
   const link = (id, region) =>
@@ -106,8 +119,12 @@ export function Replication(properties) {
   const action = replication
     ? { key: 'end', label: 'End or fail over', dialog: FailoverDialog }
     : { key: 'start', label: 'Replicate', dialog: CreateDialog };
+  const actions = html`
+    ${replication?.Destinations[0].Status === 'PAUSED' && html`<${Resume} ...${common} />`}
+    <${DialogButton} ...${common} ...${action} />
+  `;
   return html`
-    <${Section} title="Replication" actions=${html`<${DialogButton} ...${common} ...${action} />`}>
+    <${Section} title="Replication" actions=${actions}>
       <${Problem} error=${error} />
       <${replication ? Configuration : Protection} ...${properties} replication=${replication} />
     <//>

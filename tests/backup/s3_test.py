@@ -85,7 +85,7 @@ class S3Cases:
         old.stop()
 
         time.sleep(1)  # S3's times have whole seconds
-        needed = self.keys("prod/config") + self.keys("prod/packs/") + self.keys("prod/points/")
+        needed = [key for prefix in ("config", "lifecycles/", "packs/", "points/") for key in self.keys("prod/" + prefix)]
         before = {key: self.locked_until(key) for key in needed}
         self.assertIn(f"locked {len(needed)} objects", self.follow("Renew the locks"))
         for key in needed:

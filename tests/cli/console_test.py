@@ -146,6 +146,14 @@ class ConsoleTest(unittest.TestCase):
     def mount(self, target):
         return nfs.mount(target["IpAddress"], self.dev.nfs_port)
 
+    def inject(self, state, **members):
+        """Adds members to what the API says about anything in this state, for faults that take long to bring about."""
+        self.browser.execute_script("""
+            const [state, members] = arguments;
+            Response.prototype.json = async function () {
+              return JSON.parse(await this.text(), (_, value) => value?.Status === state ? {...value, ...members} : value);
+            };""", state, members)
+
     # ---- Tests
 
     def test_history(self):
@@ -188,6 +196,12 @@ class ConsoleTest(unittest.TestCase):
             self.assertEqual(client.write(b"file", bytes(2048)), nfs.OK)
         self.fill_in("Back up now")
         self.see("2.0 KiB", "[aria-label='Recovery points']")
+        self.inject("COMPLETED", Status="PARTIAL", LostFileCount=3, LostFiles=["/<i>lost"])
+        self.click("//summary[.='3 incomplete files']")
+        self.see("/<i>lost\nand 2 more", "[aria-label='Recovery points']")
+        self.inject("COMPLETED", Status="PARTIAL", Damaged=True, StatusMessage="a pack is missing")
+        self.see("damaged\na pack is missing", "[aria-label='Recovery points']")
+        self.inject("COMPLETED")
         self.assertEqual(self.dev.run("fs", "delete", "archived", "--mounted").returncode, 0)
         self.click("//nav[@aria-label='Pages']/a[.='Backups']")
         self.click("//a[.='archived']")
@@ -230,6 +244,12 @@ class ConsoleTest(unittest.TestCase):
         self.see("ago)", "[data-label='Last sync']")
         self.click("//td[@data-label='Destination']/a")
         self.see("read-only replica")
+        self.inject("ENABLED", Status="PAUSED", Partial={"LostFileCount": 1, "LostFiles": ["/lost"]})
+        self.see("paused, partial\n1 incomplete file")
+        self.press("Resume the replication")
+        self.press("Resume", "dialog")
+        self.see("The replication is not paused", "dialog")
+        self.press("Cancel")
         self.fill_in("End or fail over")
         self.gone("read-only replica")
         self.see("Not replicated")
