@@ -11,7 +11,9 @@
 #include "common/text.h"
 #include "control/backup/job_records.h"
 #include "control/backup_engine/stores.h"
+#include "control/groups/snapshot_coordinator.h"
 #include "control/records/typed_records.h"
+#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -111,6 +113,10 @@ absl::StatusOr<BackupEngineContext> ActiveBackupJob::EngineFor(const pb::EfsFile
   }
   BackupEngineContext engine{context_, repository, file_system.fs_id(), *std::move(home)};
   if (services_.step_rows != 0) engine.step_rows = services_.step_rows;
+  const auto version = SnapshotCoordinator(&context_.metadata, context_.signal, file_system.fs_id())
+                           .FeatureVersion();
+  if (!version.ok()) return absl::UnavailableError(version.status().message());
+  engine.allow_lost = *version >= metadata::kRulesFencedCopies;
   return engine;
 }
 

@@ -1,4 +1,4 @@
-// A backup or restore during one round. Every change of its record is conditional on the version
+// A backup or restore during one step. Every change of its record is conditional on the version
 // that was read, so a process that has lost its lease, or missed a StopBackupJob, records nothing.
 #pragma once
 

@@ -5,9 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/store_prober.h"
 #include "control/backup_engine/stores.h"
 
 namespace openefs::control {
@@ -41,6 +43,15 @@ absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, ui
       CountBackupProblem(draft, queue->jobs(0), health.late);
     }
   }
+  health.report = draft.Find<pb::BackupReport>(backup_keys::kReport).value_or(pb::BackupReport());
+  for (const auto& fenced :
+       draft.List(backup_keys::kFencedStores, "", kMaxBackupProblems).records) {
+    const std::string id(absl::StripPrefix(fenced.key, backup_keys::kFencedStores));
+    const auto store = draft.Find<pb::BackupStore>(kBackupStores + id);
+    if (store && !store->read_only()) health.fenced_stores.push_back(id);
+  }
+  OPENEFS_ASSIGN_OR_RETURN(health.failed_probes, ReadStoreProbes(records, now_ms));
+  std::erase_if(health.failed_probes, [](const auto& probe) { return probe.error().empty(); });
   OPENEFS_RETURN_IF_ERROR(draft.status());
   return health;
 }

@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "metadata/client/record_store.h"
+#include "proto/backup.pb.h"
 
 namespace openefs::control {
 
@@ -14,8 +16,11 @@ struct BackupHealth {
     std::string example;        // one of them, and the cause
   };
   bool lacks_store = false;
-  Problem failed;  // the last backup failed or missed its window
+  Problem failed;  // the last backup failed, was partial or missed its window
   Problem late;    // an unfinished backup has made no progress for an hour
+  pb::BackupReport report;
+  std::vector<pb::BackupStoreProbe> failed_probes;
+  std::vector<std::string> fenced_stores;  // ids
 };
 
 absl::StatusOr<BackupHealth> ReadBackupHealth(metadata::RecordStore& records, uint64_t now_ms);

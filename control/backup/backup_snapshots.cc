@@ -3,18 +3,19 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/return_if_error.h"
+#include "control/backup/job_records.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/suspension.h"
 #include "control/snapshots/catalog.h"
 
 namespace openefs::control {
 namespace {
 
 constexpr std::string_view kBackupHolderPrefix = "backup/";
-
-// A base keeps deleted data in the cluster. Monthly backups still find theirs.
-constexpr uint64_t kKeepBackupBaseMs = 40 * kBackupDayMs;
+constexpr char kSuspendedHolder[] = "suspended-backup";
 
 SnapshotCatalog SnapshotsOfJob(ActiveBackupJob& job) {
   return {&job.context().metadata, job.context().signal, job.record().account(),
@@ -37,6 +38,32 @@ std::string PointMadeFrom(const pb::EfsSnapshot& snapshot) {
   return "";
 }
 
+std::string SnapshotIdOfJob(const pb::BackupJob& job) {
+  const std::string& id = job.backup().snapshot_id();
+  return id.empty() ? SnapshotIdFor(BackupSnapshotHolder(job.id())) : id;
+}
+
+absl::StatusOr<bool> HoldIfAvailable(ActiveBackupJob& job, const std::string& id,
+                                     const SnapshotHold& hold) {
+  if (id.empty()) return false;
+  const absl::Status held = SnapshotsOfJob(job).Hold(id, hold).status();
+  if (!held.ok() && !absl::IsNotFound(held)) return held;
+  return held.ok();
+}
+
+absl::Status UpdateSuspendedHolds(ActiveBackupJob& job) {
+  const pb::BackupJob& record = job.record();
+  if (record.store().empty()) return absl::OkStatus();  // it never started
+  std::vector<std::string> kept;
+  if (ShouldSuspendBackup(record))
+    kept = {SnapshotIdOfJob(record), record.backup().base_snapshot_id()};
+  const SnapshotHold hold{
+      .holder = kSuspendedHolder, .for_ms = kKeepBackupSnapshotMs, .weak = true};
+  for (const std::string& id : kept)
+    OPENEFS_RETURN_IF_ERROR(HoldIfAvailable(job, id, hold).status());
+  return SnapshotsOfJob(job).ReleaseAll(kSuspendedHolder, kept);
+}
+
 }  // namespace
 
 std::string BackupSnapshotHolder(const std::string& id) {
@@ -45,8 +72,10 @@ std::string BackupSnapshotHolder(const std::string& id) {
 
 absl::StatusOr<pb::EfsSnapshot> TakeBackupSnapshot(ActiveBackupJob& job) {
   const SnapshotHold hold = HoldOfRunningJob(job.record());
-  auto taken = SnapshotsOfJob(job).Take(
-      {.id = SnapshotIdFor(hold.holder), .origin = pb::EfsSnapshot::BACKUP, .hold = hold});
+  const std::string id = SnapshotIdOfJob(job.record());
+  auto taken = SnapshotsOfJob(job).Find(id);
+  if (taken.ok() ? !taken->holds().contains(hold.holder) : absl::IsNotFound(taken.status()))
+    taken = SnapshotsOfJob(job).Take({.id = id, .origin = pb::EfsSnapshot::BACKUP, .hold = hold});
   if (taken.ok() || absl::IsResourceExhausted(taken.status()) ||
       absl::IsUnimplemented(taken.status()))
     return taken;
@@ -65,20 +94,40 @@ absl::StatusOr<BackupBase> HoldBackupBase(ActiveBackupJob& job, const std::strin
     OPENEFS_RETURN_IF_ERROR(draft.status());
     if (!point || point->store() != store) continue;
     const auto held = catalog.Hold(snapshot->id(), HoldOfRunningJob(job.record()));
-    if (held.ok()) return BackupBase{held->number(), *point};
+    if (held.ok()) return BackupBase{*held, *point};
     if (!absl::IsNotFound(held.status())) return held.status();
   }
   return BackupBase();
 }
 
+absl::StatusOr<pb::EfsSnapshot> FindBackupBase(ActiveBackupJob& job) {
+  const std::string& id = job.record().backup().base_snapshot_id();
+  if (id.empty()) return pb::EfsSnapshot();
+  auto found = SnapshotsOfJob(job).Find(id);
+  if (absl::IsNotFound(found.status())) return pb::EfsSnapshot();
+  return found;
+}
+
+absl::StatusOr<bool> HoldSuspendedSnapshots(ActiveBackupJob& job, const pb::BackupJob& suspended) {
+  const SnapshotHold hold = HoldOfRunningJob(job.record());
+  OPENEFS_RETURN_IF_ERROR(
+      HoldIfAvailable(job, suspended.backup().base_snapshot_id(), hold).status());
+  return HoldIfAvailable(job, SnapshotIdOfJob(suspended), hold);
+}
+
+absl::Status KeepSnapshotAsBase(ActiveBackupJob& job) {
+  const SnapshotHold hold{.holder = BackupSnapshotHolder(PointBeingWritten(job.record())),
+                          .for_ms = kKeepBackupSnapshotMs,
+                          .weak = true};
+  return HoldIfAvailable(job, SnapshotIdOfJob(job.record()), hold).status();
+}
+
 absl::Status ReleaseBackupSnapshots(ActiveBackupJob& job) {
   SnapshotCatalog catalog = SnapshotsOfJob(job);
   const std::string holder = BackupSnapshotHolder(job.record().id());
-  if (job.record().state() != pb::BackupJob::COMPLETED) return catalog.ReleaseAll(holder);
-  const std::string own = SnapshotIdFor(holder);
-  const auto kept =
-      catalog.Hold(own, {.holder = holder, .for_ms = kKeepBackupBaseMs, .weak = true});
-  if (!kept.ok() && !absl::IsNotFound(kept.status())) return kept.status();
+  OPENEFS_RETURN_IF_ERROR(UpdateSuspendedHolds(job));
+  if (!HasBackupJobFinished(job.record())) return catalog.ReleaseAll(holder);
+  OPENEFS_RETURN_IF_ERROR(KeepSnapshotAsBase(job));
   const auto snapshots = catalog.List();
   if (!snapshots.ok()) return snapshots.status();
   for (const pb::EfsSnapshot& snapshot : *snapshots) {
@@ -86,7 +135,9 @@ absl::Status ReleaseBackupSnapshots(ActiveBackupJob& job) {
     if (point.empty() || snapshot.number() >= job.record().backup().snapshot()) continue;
     OPENEFS_RETURN_IF_ERROR(catalog.Release(snapshot.id(), BackupSnapshotHolder(point)));
   }
-  return catalog.ReleaseAll(holder, {own});
+  // The point's weak hold has replaced that of the job, unless their ids differ.
+  if (PointOfBackupJob(job.record()) != job.record().id()) return catalog.ReleaseAll(holder);
+  return catalog.ReleaseAll(holder, {SnapshotIdOfJob(job.record())});
 }
 
 }  // namespace openefs::control

@@ -10,16 +10,25 @@
 
 namespace openefs::control {
 
-// `id` is that of a job and of its recovery point.
+// `id` is that of a job or of a recovery point.
 std::string BackupSnapshotHolder(const std::string& id);
 
+// Returns the job's snapshot, and takes it if there is none or a recovery has lost it.
 absl::StatusOr<pb::EfsSnapshot> TakeBackupSnapshot(ActiveBackupJob& job);
 
 struct BackupBase {
-  uint64_t snapshot = 0;  // 0: the backup is full
+  pb::EfsSnapshot snapshot;  // empty: the backup is full
   pb::RecoveryPoint point;
 };
 absl::StatusOr<BackupBase> HoldBackupBase(ActiveBackupJob& job, const std::string& store);
+// The base that the job holds. Empty: it has none, or no longer.
+absl::StatusOr<pb::EfsSnapshot> FindBackupBase(ActiveBackupJob& job);
+
+// False: the suspended backup's snapshot is gone.
+absl::StatusOr<bool> HoldSuspendedSnapshots(ActiveBackupJob& job, const pb::BackupJob& suspended);
+
+// Marks the job's snapshot as that of the point that it has written.
+absl::Status KeepSnapshotAsBase(ActiveBackupJob& job);
 
 // For a job that has ended.
 absl::Status ReleaseBackupSnapshots(ActiveBackupJob& job);

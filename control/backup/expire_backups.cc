@@ -4,38 +4,56 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/backup/job_records.h"
 #include "control/backup/jobs.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/retention.h"
+#include "control/backup/suspension.h"
+#include "control/backup_engine/stores.h"
+#include "control/records/follow_records.h"
+#include "control/records/test_scale.h"
 #include "control/records/typed_records.h"
+#include "control/scheduler/queued_job.h"
 #include "metadata/client/each_record.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
 
-constexpr uint32_t kExpiriesPerRound = 1'000;
+constexpr int64_t kExpiryScanMs = 60'000;
+constexpr uint32_t kExpiriesPerPage = 100;
 constexpr uint64_t kJobHistoryMs = 30 * kBackupDayMs;  // as in AWS
 constexpr uint32_t kJobHistoryPerAccount = 20'000;     // two daily runs of the largest account
 constexpr uint64_t kTrimJobHistoryMs = 60 * kBackupMinuteMs;
 
-absl::Status ExpireRecoveryPoints(metadata::RecordStore& records, uint64_t now_ms) {
-  const auto page = records.List(backup_keys::kExpiries, "", kExpiriesPerRound);
-  if (!page.ok()) return page.status();
-  for (const metadata::Record& entry : page->records) {
-    if (entry.key > backup_keys::Expiry(now_ms, "")) break;
-    const auto expire = [&](Draft& draft) {
-      const auto point = draft.Find<pb::RecoveryPoint>(entry.value);
-      if (!point || point->restores() > 0 || draft.FindText(entry.key).empty()) return false;
-      DiscardRecoveryPoint(draft, *point);
-      return true;
-    };
-    OPENEFS_RETURN_IF_ERROR(Decide(records, expire));
-  }
-  return absl::OkStatus();
+absl::Status DropAbandonedBackups(metadata::RecordStore& records, uint64_t now_ms) {
+  return metadata::ForEachRecord(
+      records, backup_keys::kSuspended, [&](const metadata::Record& listed) {
+        return Decide(records, [&](Draft& draft) {
+          const auto job = draft.Find<pb::BackupJob>(listed.key);
+          if (!job || draft.Find<pb::BackupQueue>(BackupQueueKey(*job))) return false;
+          DropSuspendedBackup(draft, *job);
+          return job->ended_ms() + kKeepBackupSnapshotMs < now_ms ||
+                 !draft.Find<pb::EfsFileSystem>(
+                     efs_keys::FileSystem(job->account(), job->file_system()));
+        });
+      });
+}
+
+absl::Status ForgetOldStoreProbes(metadata::RecordStore& records, uint64_t now_ms) {
+  return ForEachParsedRecord<pb::BackupStoreProbe>(
+      records, backup_keys::kStoreProbes, [&](const pb::BackupStoreProbe& probe) {
+        if (probe.time_ms() + kBackupDayMs > now_ms) return absl::OkStatus();
+        return records
+            .Change(metadata::RecordChange().Remove(backup_keys::kStoreProbes + probe.node()))
+            .status();
+      });
 }
 
 // A failure is reported until a backup succeeds, or until its job or file system is gone.
@@ -58,6 +76,11 @@ absl::Status RemoveFromJobHistory(metadata::RecordStore& records, const pb::Back
   return Decide(records, [&](Draft& draft) {
     const auto queue = draft.Find<pb::BackupQueue>(BackupQueueKey(job));
     if (queue && std::ranges::count(queue->jobs(), key) > 0) return false;
+    // Retention must know of a failure for as long as there are points to keep.
+    const BackupSeries series = BackupSeries::Of(job);
+    if (draft.FindText(series.FileSystemKey(backup_keys::kFailures)) == key &&
+        !draft.HasFewer(series.FileSystemKey(backup_keys::kPointsByFileSystem) + "/", 1))
+      return false;
     if (!job.token_key().empty() && draft.FindText(job.token_key()) == job.id())
       draft.Remove(job.token_key());
     draft.Remove(key);
@@ -74,33 +97,88 @@ absl::Status TrimJobHistory(metadata::RecordStore& records, const char* kind, ui
   });
 }
 
-class ExpireBackupsJob final : public Job {
+class ExpireBackupsJob final : public QueuedJob {
  public:
-  const char* name() const override { return "expire_backups"; }
-  int64_t interval_ms() const override { return 60'000; }
+  explicit ExpireBackupsJob(RootKeyPtr root_key) : root_key_(std::move(root_key)) {}
 
-  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override {
-    const auto now_ms = TakeNewestState(context);
-    if (!now_ms.ok()) return now_ms.status();
-    metadata::RecordStore records(&context.metadata, context.signal);
-    const absl::Status expired = ExpireRecoveryPoints(records, *now_ms);
-    if (absl::IsFailedPrecondition(expired)) return RoundEnd::kIdle;  // feature version 1
-    OPENEFS_RETURN_IF_ERROR(expired);
-    if (*now_ms >= next_trim_ms_) {
-      OPENEFS_RETURN_IF_ERROR(TrimJobHistory(records, backup_keys::kBackupJobs, *now_ms));
-      OPENEFS_RETURN_IF_ERROR(TrimJobHistory(records, backup_keys::kRestoreJobs, *now_ms));
-      next_trim_ms_ = *now_ms + kTrimJobHistoryMs;
-    }
-    OPENEFS_RETURN_IF_ERROR(ForgetObsoleteBackupFailures(records));
-    return RoundEnd::kDone;
-  }
+  const char* name() const override { return "expire_backups"; }
+  int64_t interval_ms() const override { return ScaledWaitMs(5'000); }
 
  private:
-  uint64_t next_trim_ms_ = 0;
+  absl::Status Discover(JobContext& context) override {
+    metadata::RecordStore records(&context.metadata, context.signal);
+    const auto note = [this](const metadata::Record& record) {
+      pb::RecoveryPoint point;
+      if (point.ParseFromString(record.value) && point.lifecycle_pending()) AddSeriesOf(point);
+    };
+    OPENEFS_RETURN_IF_ERROR(FollowRecords(
+        records, backup_keys::kPoints, &revision_, [] {}, note));
+    if (context.clock.MonotonicMs() < next_scan_ms_) return absl::OkStatus();
+    OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, TakeNewestState(context));
+    OPENEFS_RETURN_IF_ERROR(AddExpired(records, now_ms));
+    Add("history", [this, now_ms](JobContext& own) { return TrimHistory(own, now_ms); });
+    next_scan_ms_ = context.clock.MonotonicMs() + kExpiryScanMs;
+    return absl::OkStatus();
+  }
+
+  absl::Status AddExpired(metadata::RecordStore& records, uint64_t now_ms) {
+    for (std::string after;;) {
+      Draft draft(records, /*again=*/false);
+      std::vector<std::string> keys;
+      for (const auto& entry :
+           draft.List(backup_keys::kExpiries, after, kExpiriesPerPage).records) {
+        if (entry.key > backup_keys::Expiry(now_ms, "")) break;
+        keys.push_back(entry.value);
+        after = entry.key;
+      }
+      if (keys.empty()) return draft.status();
+      for (const metadata::Record& record : draft.Look(keys)) {
+        if (const auto point = draft.Parse<pb::RecoveryPoint>(record)) AddSeriesOf(*point);
+      }
+      OPENEFS_RETURN_IF_ERROR(draft.status());
+    }
+  }
+
+  void AddSeriesOf(const pb::RecoveryPoint& point) {
+    const BackupSeries series = BackupSeries::Of(point);
+    Add(
+        series.Key(""), [this, series](JobContext& own) { return Expire(own, series); },
+        series.store);
+  }
+
+  absl::StatusOr<Requeue> Expire(JobContext& context, const BackupSeries& series) const {
+    metadata::RecordStore records(&context.metadata, context.signal);
+    const auto repository = OpenBackupStore(records, series.store, root_key_.get(), context.signal);
+    if (absl::IsNotFound(repository.status())) return Requeue::Never();  // detached
+    if (!repository.ok()) return repository.status();
+    OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, TakeNewestState(context));
+    OPENEFS_RETURN_IF_ERROR(ApplyRetention(records, *repository, series, now_ms));
+    return Requeue::Never();
+  }
+
+  absl::StatusOr<Requeue> TrimHistory(JobContext& context, uint64_t now_ms) {
+    metadata::RecordStore records(&context.metadata, context.signal);
+    if (now_ms >= next_trim_ms_) {
+      OPENEFS_RETURN_IF_ERROR(TrimJobHistory(records, backup_keys::kBackupJobs, now_ms));
+      OPENEFS_RETURN_IF_ERROR(TrimJobHistory(records, backup_keys::kRestoreJobs, now_ms));
+      OPENEFS_RETURN_IF_ERROR(DropAbandonedBackups(records, now_ms));
+      OPENEFS_RETURN_IF_ERROR(ForgetOldStoreProbes(records, now_ms));
+      next_trim_ms_ = now_ms + kTrimJobHistoryMs;
+    }
+    OPENEFS_RETURN_IF_ERROR(ForgetObsoleteBackupFailures(records));
+    return Requeue::Never();
+  }
+
+  const RootKeyPtr root_key_;
+  uint64_t revision_ = UINT64_MAX;
+  int64_t next_scan_ms_ = 0;
+  uint64_t next_trim_ms_ = 0;  // only TrimHistory uses it
 };
 
 }  // namespace
 
-std::unique_ptr<Job> MakeExpireBackupsJob() { return std::make_unique<ExpireBackupsJob>(); }
+std::unique_ptr<Job> MakeExpireBackupsJob(RootKeyPtr root_key) {
+  return std::make_unique<ExpireBackupsJob>(std::move(root_key));
+}
 
 }  // namespace openefs::control

@@ -1,12 +1,21 @@
 #include "control/backup/import.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
+#include "common/assign_or_return.h"
+#include "common/log.h"
+#include "control/backup/job_records.h"
 #include "control/backup/plans.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/series.h"
+#include "control/backup_engine/stores.h"
+#include "control/backup_engine/writer_fence.h"
 #include "control/records/typed_records.h"
 
 namespace openefs::control {
@@ -22,12 +31,41 @@ bool IsImportableName(const std::string& name) {
 
 // A manifest is written before its job completes, and deleted after its record.
 bool IsUnfinishedOrDiscarded(Draft& draft, const pb::RecoveryPoint& point) {
-  const std::string& account = point.source().account();
-  const auto job =
-      draft.Find<pb::BackupJob>(backup_keys::Key(backup_keys::kBackupJobs, account, point.id()));
-  const std::string tombstone = backup_keys::Key(backup_keys::kTombstones, account,
-                                                 point.source().id(), point.store(), point.id());
-  return (job && job->state() != pb::BackupJob::COMPLETED) || !draft.FindText(tombstone).empty();
+  const BackupSeries series = BackupSeries::Of(point);
+  const auto queue = draft.Find<pb::BackupQueue>(series.FileSystemKey(backup_keys::kBackupQueues));
+  if (queue && !queue->jobs().empty()) {
+    const auto job = draft.Find<pb::BackupJob>(queue->jobs(0));
+    if (job && job->state() == pb::BackupJob::RUNNING && PointBeingWritten(*job) == point.id())
+      return true;
+  }
+  return !draft.FindText(series.Key(backup_keys::kTombstones, point.id())).empty();
+}
+
+absl::Status AdoptRecoveryPoints(metadata::RecordStore& records, const Repository& repository,
+                                 const std::string& store_id) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto stored, repository.ListPoints());
+  // Deletion turns a record into a tombstone and then removes the manifest. Reading them in the
+  // same order revives nothing.
+  std::set<std::string> known;
+  for (const char* kind : {backup_keys::kPointsByFileSystem, backup_keys::kTombstones}) {
+    OPENEFS_RETURN_IF_ERROR(
+        metadata::ForEachRecord(records, kind, [&](const metadata::Record& record) {
+          known.insert(record.key.substr(record.key.rfind('/') + 1));
+          return absl::OkStatus();
+        }));
+  }
+  for (const PointName& point : stored) {
+    if (known.contains(point.id)) continue;
+    const auto manifest = repository.ReadManifest(point);
+    const absl::Status status =
+        manifest.ok() ? ImportRecoveryPoint(records, store_id, *manifest, /*attached=*/false)
+                      : manifest.status();
+    if (status.ok() || absl::IsNotFound(status)) continue;
+    if (!absl::IsDataLoss(status)) return status;
+    Log(LogLevel::kWarning, "control.backup.not_adopted",
+        {{"point", point.id}, {"error", status.ToString()}});
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -51,10 +89,40 @@ absl::Status ImportRecoveryPoint(metadata::RecordStore& records, const std::stri
   point.clear_restores();
   return Decide(records, [&](Draft& draft) {
     if (FindRecoveryPoint(draft, source.account(), point.id())) return false;
+    if (draft.FindText(kBackupStores + store_id).empty()) return false;  // detached meanwhile
     if (!attached && IsUnfinishedOrDiscarded(draft, point)) return false;
     StoreRecoveryPoint(draft, point);
     return true;
   });
+}
+
+absl::Status SurveyBackupStore(metadata::RecordStore& records, const Repository& repository,
+                               const std::string& store_id) {
+  const std::string key = backup_keys::kFencedStores + store_id;
+  OPENEFS_ASSIGN_OR_RETURN(const metadata::Record before, records.Read(key));
+  OPENEFS_ASSIGN_OR_RETURN(const auto fenced, FindOtherWriters(records, repository));
+  if (fenced.empty() != before.value.empty()) {
+    metadata::RecordChange change;
+    fenced.empty() ? change.Remove(key) : change.Put(key, fenced.front());
+    OPENEFS_RETURN_IF_ERROR(records.Change(change.If(before)).status());
+  }
+  return AdoptRecoveryPoints(records, repository, store_id);
+}
+
+absl::Status TakeOverBackupStore(metadata::RecordStore& records, const Repository& repository,
+                                 const std::string& store_id) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto fenced, FindOtherWriters(records, repository));
+  const auto cancel = [&](const metadata::Record& tombstone) {
+    const std::vector<std::string> names = absl::StrSplit(tombstone.key, '/');
+    if (names.size() != 5 || names[3] != store_id || !std::ranges::binary_search(fenced, names[2]))
+      return absl::OkStatus();
+    return records.Change(metadata::RecordChange().Remove(tombstone.key)).status();
+  };
+  OPENEFS_RETURN_IF_ERROR(metadata::ForEachRecord(records, backup_keys::kTombstones, cancel));
+  OPENEFS_RETURN_IF_ERROR(AdoptRecoveryPoints(records, repository, store_id));
+  OPENEFS_RETURN_IF_ERROR(TakeOverStore(records, repository));
+  return records.Change(metadata::RecordChange().Remove(backup_keys::kFencedStores + store_id))
+      .status();
 }
 
 absl::Status ForgetRecoveryPoints(metadata::RecordStore& records, const std::string& store_id) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "common/sigv4.h"
+#include "common/text.h"
 #include "control/backup/record_keys.h"
 
 namespace openefs::control {
@@ -49,11 +50,40 @@ bool HasBackupJobEnded(const pb::BackupJob& job) {
   return job.state() != pb::BackupJob::PENDING && job.state() != pb::BackupJob::RUNNING;
 }
 
+bool HasBackupJobFinished(const pb::BackupJob& job) {
+  return job.state() == pb::BackupJob::COMPLETED || job.state() == pb::BackupJob::PARTIAL;
+}
+
+void SetBackupJobFinished(const pb::LostFiles& lost, pb::BackupJob& job) {
+  job.set_state(lost.count() == 0 ? pb::BackupJob::COMPLETED : pb::BackupJob::PARTIAL);
+  if (lost.count() > 0) job.set_message(LostFilesMessage(lost));
+}
+
+std::string LostFilesMessage(const pb::LostFiles& lost) {
+  constexpr size_t kMaxShownPathBytes = 300;
+  const bool is_one = lost.count() == 1;
+  const std::string text =
+      absl::StrCat("Data of ", lost.count(), is_one ? " file" : " files", " could not be read");
+  if (lost.paths().empty()) return text + ".";
+  return absl::StrCat(text, is_one ? ": " : ", such as ",
+                      ToValidUtf8(EscapeUnprintable(lost.paths(0).substr(0, kMaxShownPathBytes))),
+                      ".");
+}
+
+const std::string& PointOfBackupJob(const pb::BackupJob& job) {
+  return job.backup().point().empty() ? job.id() : job.backup().point();
+}
+
+const std::string& PointBeingWritten(const pb::BackupJob& job) {
+  return job.backup().resumed_point().empty() ? PointOfBackupJob(job)
+                                              : job.backup().resumed_point();
+}
+
 double BackupJobFractionDone(const pb::BackupJob& job) {
   // A small file has about four rows and is metered at 6 KiB.
   constexpr uint64_t kBytesPerRow = 1'536;
   constexpr double kAlmostDone = 0.99;
-  if (job.state() == pb::BackupJob::COMPLETED) return 1;
+  if (HasBackupJobFinished(job)) return 1;
   const pb::BackupJob::Backup& backup = job.backup();
   const pb::BackupProgress& progress =
       job.has_backup() ? backup.checkpoint().progress() : job.restore().checkpoint().progress();

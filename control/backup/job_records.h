@@ -24,8 +24,17 @@ bool EnqueueBackupJob(Draft& draft, const pb::BackupJob& job);
 void StoreBackupJob(Draft& draft, pb::BackupJob job);
 
 bool HasBackupJobEnded(const pb::BackupJob& job);
+// COMPLETED or PARTIAL.
+bool HasBackupJobFinished(const pb::BackupJob& job);
+void SetBackupJobFinished(const pb::LostFiles& lost, pb::BackupJob& job);
+// A sentence that names the first of them.
+std::string LostFilesMessage(const pb::LostFiles& lost);
 
-// An estimate, which is 1 only once the job has completed.
+// The id of a backup's own recovery point, and of the one that its checkpoint belongs to.
+const std::string& PointOfBackupJob(const pb::BackupJob& job);
+const std::string& PointBeingWritten(const pb::BackupJob& job);
+
+// An estimate, which is 1 only once the job has finished.
 double BackupJobFractionDone(const pb::BackupJob& job);
 
 }  // namespace openefs::control

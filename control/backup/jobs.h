@@ -18,7 +18,9 @@ struct BackupJobServices {
 std::unique_ptr<Job> MakeScheduleBackupsJob();
 std::unique_ptr<Job> MakeRunBackupsJob(BackupJobServices services);
 std::unique_ptr<Job> MakeRunRestoresJob(BackupJobServices services);
-std::unique_ptr<Job> MakeExpireBackupsJob();
+std::unique_ptr<Job> MakeExpireBackupsJob(RootKeyPtr root_key = nullptr);
+std::unique_ptr<Job> MakeVerifyBackupsJob(RootKeyPtr root_key);
+std::unique_ptr<Job> MakeReportBackupsJob();
 std::unique_ptr<Job> MakePruneBackupsJob(RootKeyPtr root_key);
 
 }  // namespace openefs::control

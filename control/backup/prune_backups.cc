@@ -1,128 +1,173 @@
-// Deletes discarded recovery points from their stores, for one file system per round. A tombstone
-// stays until the space has been reclaimed.
+// Deletes discarded recovery points from their stores. A tombstone stays until the space has been
+// reclaimed. The store must be listed between two backups, so a prune that finds one running asks
+// the next to wait for that. The sweep runs beside backups.
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/backup/backup_snapshots.h"
 #include "control/backup/jobs.h"
 #include "control/backup/record_keys.h"
+#include "control/backup/retention.h"
+#include "control/backup/series.h"
 #include "control/backup_engine/stores.h"
-#include "control/records/test_scale.h"
+#include "control/backup_engine/writer_fence.h"
+#include "control/records/follow_records.h"
 #include "control/records/typed_records.h"
 #include "control/repository/prune.h"
+#include "control/scheduler/queued_job.h"
 #include "control/snapshots/catalog.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
 
-constexpr uint32_t kTombstonesPerRound = 1'000;
+constexpr uint32_t kTombstonesPerPrune = 1'000;
+constexpr int64_t kPrunePollMs = 2'000;
+constexpr int64_t kFencedPrunePollMs = 60'000;
 // A prune that fails may have read every tree of the file system first.
-constexpr int64_t kPruneBackoffMs = 600'000;
+constexpr Backoff kPruneBackoff = {60'000, 600'000};
 
-struct PruneTarget {
-  std::string account;
-  std::string file_system;
-  std::string store;
-
-  std::string Tombstones() const {
-    return backup_keys::Key(backup_keys::kTombstones, account, file_system, store, "");
-  }
-};
-
-absl::StatusOr<BackupActivity> ReadBackupActivity(metadata::RecordStore& records,
-                                                  const PruneTarget& target) {
-  const auto queue = records.Read(
-      backup_keys::Key(backup_keys::kBackupQueues, target.account, target.file_system));
-  if (!queue.ok()) return queue.status();
-  BackupActivity activity;
-  activity.running = queue->revision != 0;
-  if (activity.running) return activity;
-  const auto add = [&](const pb::RecoveryPoint& point) {
-    if (point.store() == target.store) activity.points.insert(point.id());
-  };
-  OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::RecoveryPoint>(
-      records,
-      backup_keys::Key(backup_keys::kPointsByFileSystem, target.account, target.file_system, ""),
-      add));
-  return activity;
-}
-
-class PruneBackupsJob final : public Job {
+class SeriesPruner {
  public:
-  explicit PruneBackupsJob(RootKeyPtr root_key) : root_key_(std::move(root_key)) {}
+  SeriesPruner(JobContext& context, const BackupSeries& series)
+      : context_(context),
+        series_(series),
+        turn_key_(series.Key(backup_keys::kPruneTurns)),
+        records_(&context.metadata, context.signal) {}
 
-  const char* name() const override { return "prune_backups"; }
-  int64_t interval_ms() const override { return ScaledWaitMs(10'000); }
-
-  absl::StatusOr<RoundEnd> RunRound(JobContext& context) override {
-    metadata::RecordStore records(&context.metadata, context.signal);
-    const auto next = records.List(backup_keys::kTombstones, cursor_, 1);
-    if (absl::IsFailedPrecondition(next.status())) return RoundEnd::kIdle;  // feature version 1
-    if (!next.ok()) return next.status();
-    if (next->records.empty()) {
-      cursor_.clear();
-      std::erase_if(retry_ms_,
-                    [&](const auto& retry) { return retry.second <= context.clock.MonotonicMs(); });
-      return RoundEnd::kIdle;
+  absl::StatusOr<Requeue> Run(const SealingKey* root_key) {
+    OPENEFS_ASSIGN_OR_RETURN(
+        const auto page,
+        records_.List(series_.Key(backup_keys::kTombstones, ""), "", kTombstonesPerPrune));
+    const absl::Status done =
+        page.records.empty() ? absl::OkStatus() : Reclaim(root_key, page.records);
+    if (absl::IsAborted(done)) {
+      OPENEFS_RETURN_IF_ERROR(SetTurn(true));
+      return Requeue::After(kPrunePollMs);
     }
-    cursor_ = next->records.front().key;
-    const std::vector<std::string> names = absl::StrSplit(cursor_, '/');
-    if (names.size() != 5) return absl::DataLossError("the key " + cursor_ + " is malformed");
-    const PruneTarget target{names[1], names[2], names[3]};
-    cursor_ = target.Tombstones() + "~";  // above every id
-    if (retry_ms_.contains(cursor_)) return RoundEnd::kMore;
-    const absl::Status done = Reclaim(context, records, target);
-    if (done.ok() || absl::IsAborted(done)) return RoundEnd::kMore;
-    retry_ms_[cursor_] = context.clock.MonotonicMs() + kPruneBackoffMs;
-    return done;
+    OPENEFS_RETURN_IF_ERROR(SetTurn(false));
+    if (absl::IsFailedPrecondition(done)) return Requeue::After(kFencedPrunePollMs);
+    OPENEFS_RETURN_IF_ERROR(done);
+    for (const metadata::Record& tombstone : page.records) {
+      OPENEFS_RETURN_IF_ERROR(
+          records_.Change(metadata::RecordChange().Remove(tombstone.key)).status());
+      context_.items.Add();
+    }
+    return page.end ? Requeue::Never() : Requeue::Now();
   }
 
  private:
-  absl::Status Reclaim(JobContext& context, metadata::RecordStore& records,
-                       const PruneTarget& target) {
-    const auto activity = ReadBackupActivity(records, target);
-    if (!activity.ok() || activity->running) return activity.status();
-    const auto tombstones = records.List(target.Tombstones(), "", kTombstonesPerRound);
-    if (!tombstones.ok()) return tombstones.status();
-    SnapshotCatalog snapshots(&context.metadata, context.signal, target.account,
-                              target.file_system);
-    for (const metadata::Record& tombstone : tombstones->records) {
-      OPENEFS_RETURN_IF_ERROR(snapshots.ReleaseAll(BackupSnapshotHolder(tombstone.value)));
-    }
-    OPENEFS_RETURN_IF_ERROR(DeleteFromStore(context, records, target, tombstones->records));
-    for (const metadata::Record& tombstone : tombstones->records) {
-      OPENEFS_RETURN_IF_ERROR(
-          records.Change(metadata::RecordChange().Remove(tombstone.key)).status());
-      context.items.Add();
-    }
-    return absl::OkStatus();
+  absl::Status SetTurn(bool wanted) {
+    return Decide(records_, [&](Draft& draft) {
+      const bool exists = !draft.FindText(turn_key_).empty();
+      wanted ? draft.PutText(turn_key_, "wanted") : draft.Remove(turn_key_);
+      return exists != wanted;
+    });
   }
 
-  absl::Status DeleteFromStore(JobContext& context, metadata::RecordStore& records,
-                               const PruneTarget& target,
-                               const std::vector<metadata::Record>& tombstones) {
-    const auto store = FindBackupStore(records, target.store);
+  // A job records its store before it first writes there.
+  absl::StatusOr<BackupActivity> ReadActivity() {
+    Draft draft(records_, /*again=*/false);
+    BackupActivity activity;
+    const auto queue =
+        draft.Find<pb::BackupQueue>(series_.FileSystemKey(backup_keys::kBackupQueues));
+    if (queue && !queue->jobs().empty()) {
+      const auto job = draft.Find<pb::BackupJob>(queue->jobs(0));
+      activity.running = !job || job->store() == series_.store;
+    }
+    OPENEFS_RETURN_IF_ERROR(draft.status());
+    if (activity.running) return activity;
+    OPENEFS_ASSIGN_OR_RETURN(const auto points, ListPointsOfSource(records_, series_));
+    for (const pb::RecoveryPoint& point : points) {
+      if (point.store() == series_.store) activity.points.insert(point.id());
+    }
+    return activity;
+  }
+
+  absl::Status Reclaim(const SealingKey* root_key,
+                       const std::vector<metadata::Record>& tombstones) {
+    OPENEFS_ASSIGN_OR_RETURN(const BackupActivity activity, ReadActivity());
+    if (activity.running) return absl::AbortedError("a backup is running");
+    SnapshotCatalog snapshots(&context_.metadata, context_.signal, series_.account,
+                              series_.file_system);
+    for (const metadata::Record& tombstone : tombstones)
+      OPENEFS_RETURN_IF_ERROR(snapshots.ReleaseAll(BackupSnapshotHolder(tombstone.value)));
+    const auto store = FindBackupStore(records_, series_.store);
     if (!store.ok() && !absl::IsNotFound(store.status())) return store.status();
     if (!store.ok() || store->read_only()) return absl::OkStatus();  // detached since
-    const auto repository = OpenBackupStore(records, target.store, root_key_.get(), context.signal);
-    if (!repository.ok()) return repository.status();
+    OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
+                             OpenBackupStore(*store, root_key, context_.signal));
+    OPENEFS_RETURN_IF_ERROR(CheckSoleWriter(records_, repository, series_.file_system));
     for (const metadata::Record& tombstone : tombstones) {
-      OPENEFS_RETURN_IF_ERROR(repository->DeletePoint({target.file_system, tombstone.value}));
+      // A take-over drops tombstones before it lifts the fence.
+      OPENEFS_ASSIGN_OR_RETURN(const metadata::Record current, records_.Read(tombstone.key));
+      if (current.revision == 0) continue;
+      const PointName point{series_.file_system, tombstone.value};
+      OPENEFS_RETURN_IF_ERROR(repository.DeletePoint(point));
+      OPENEFS_RETURN_IF_ERROR(repository.store().Delete(LifecycleObjectName(point)));
     }
-    return Prune(*repository, target.file_system,
-                 [&] { return ReadBackupActivity(records, target); })
-        .status();
+    return FreeSpace(repository);
+  }
+
+  absl::Status FreeSpace(const Repository& repository) {
+    Draft draft(records_, /*again=*/false);
+    std::vector<pb::BackupCheckpoint> suspended;
+    const auto job = draft.Find<pb::BackupJob>(series_.FileSystemKey(backup_keys::kSuspended));
+    if (job && job->store() == series_.store) suspended.push_back(job->backup().checkpoint());
+    const auto source =
+        draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(series_.account, series_.file_system));
+    OPENEFS_RETURN_IF_ERROR(draft.status());
+    const auto read_activity = [&]() -> absl::StatusOr<BackupActivity> {
+      OPENEFS_RETURN_IF_ERROR(CheckSoleWriter(records_, repository, series_.file_system));
+      return ReadActivity();
+    };
+    OPENEFS_ASSIGN_OR_RETURN(const PrunePlan plan,
+                             PlanPrune(repository, series_.file_system, read_activity, suspended));
+    OPENEFS_RETURN_IF_ERROR(SetTurn(false));
+    OPENEFS_RETURN_IF_ERROR(Sweep(repository, plan).status());
+    if (source || !plan.listed_points.empty()) return absl::OkStatus();
+    return ForgetWriter(records_, repository, series_.file_system);
+  }
+
+  JobContext& context_;
+  const BackupSeries& series_;
+  const std::string turn_key_;
+  metadata::RecordStore records_;
+};
+
+class PruneBackupsJob final : public QueuedJob {
+ public:
+  explicit PruneBackupsJob(RootKeyPtr root_key)
+      : QueuedJob({.max_running_per_lane = 2, .backoff = kPruneBackoff}),
+        root_key_(std::move(root_key)) {}
+
+  const char* name() const override { return "prune_backups"; }
+  int64_t interval_ms() const override { return kPrunePollMs; }
+
+ private:
+  absl::Status Discover(JobContext& context) override {
+    const auto note = [this](const metadata::Record& tombstone) {
+      const std::vector<std::string> names = absl::StrSplit(tombstone.key, '/');
+      if (tombstone.revision == 0 || names.size() != 5) return;
+      const BackupSeries series{names[1], names[2], names[3]};
+      const auto step = [this, series](JobContext& own) {
+        return SeriesPruner(own, series).Run(root_key_.get());
+      };
+      Add(series.Key(""), step, series.store);
+    };
+    metadata::RecordStore records(&context.metadata, context.signal);
+    return FollowRecords(
+        records, backup_keys::kTombstones, &revision_, [] {}, note);
   }
 
   const RootKeyPtr root_key_;
-  std::string cursor_;
-  std::map<std::string, int64_t> retry_ms_;  // by cursor; monotonic time
+  uint64_t revision_ = UINT64_MAX;
 };
 
 }  // namespace

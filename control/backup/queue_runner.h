@@ -1,5 +1,5 @@
-// Serves the queues of backups, or of restores, round-robin: each round advances one job by one
-// step, so a large file system does not hold up the others.
+// Serves the queues of backups, or of restores. File systems take turns step by step, several at a
+// time for each store.
 #pragma once
 
 #include <cstdint>
@@ -7,16 +7,16 @@
 #include <utility>
 
 #include "control/backup/active_job.h"
+#include "control/scheduler/queued_job.h"
 
 namespace openefs::control {
 
-class BackupQueueRunner : public Job {
+class BackupQueueRunner : public QueuedJob {
  public:
   BackupQueueRunner(const char* queues, BackupJobServices services)
       : queues_(queues), services_(std::move(services)) {}
 
   int64_t interval_ms() const final;
-  absl::StatusOr<RoundEnd> RunRound(JobContext& context) final;
 
  private:
   // An error that is not worth a retry fails the job.
@@ -24,12 +24,12 @@ class BackupQueueRunner : public Job {
   // Dequeues a job that has ended.
   virtual absl::Status CleanUp(ActiveBackupJob& job) = 0;
 
-  absl::Status Serve(JobContext& context, Draft& draft, const metadata::Record& record);
+  absl::Status Discover(JobContext& context) final;
+  absl::StatusOr<Requeue> Serve(JobContext& context, const std::string& key, Backoff& pause);
 
   const char* const queues_;  // the prefix of their keys
   const BackupJobServices services_;
-  std::string cursor_;       // the last queue served in this pass
-  bool progressed_ = false;  // in this pass
+  uint64_t revision_ = UINT64_MAX;
 };
 
 }  // namespace openefs::control

@@ -21,10 +21,22 @@ inline constexpr char kRestoreQueues[] = "restore-queue/";
 inline constexpr char kTokens[] = "backup-token/";
 // The key of a recovery point, by file system and id.
 inline constexpr char kPointsByFileSystem[] = "recovery-point-of/";
-// The key of a file system's last backup job, if that has failed.
+// The key of a file system's last backup job, if that has failed or was partial.
 inline constexpr char kFailures[] = "backup-failure/";
 // A recovery point that is still to be deleted from its store, by file system, store and id.
 inline constexpr char kTombstones[] = "backup-tombstone/";
+// The job that the file system's next backup resumes.
+inline constexpr char kSuspended[] = "backup-suspended/";
+// By file system and store: the next backup waits for a prune; the progress of verification.
+inline constexpr char kPruneTurns[] = "backup-prune-turn/";
+inline constexpr char kVerifications[] = "backup-verification/";
+
+// These belong to no account.
+inline constexpr char kReport[] = "backup-report";
+inline constexpr char kStoreTrial[] = "backup-store-trial";
+inline constexpr char kStoreProbes[] = "backup-store-probe/";  // by control node
+// By store: a file system that another writer has backed up there.
+inline constexpr char kFencedStores[] = "backup-store-fenced/";
 
 // With an empty last name, the prefix of all such keys.
 template <typename... Names>

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/return_if_error.h"
 #include "control/backup/record_keys.h"
+#include "control/backup/series.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {
@@ -61,6 +62,11 @@ std::optional<pb::RecoveryPoint> FindRecoveryPoint(Draft& draft, const std::stri
   return draft.Find<pb::RecoveryPoint>(backup_keys::Key(backup_keys::kPoints, account, id));
 }
 
+PointQuality QualityOf(const pb::RecoveryPoint& point) {
+  if (!point.damage().empty()) return PointQuality::kDamaged;
+  return point.lost_files().count() > 0 ? PointQuality::kPartial : PointQuality::kGood;
+}
+
 uint64_t RecoveryPointExpiryMs(const pb::RecoveryPoint& point) {
   const int64_t days = point.lifecycle().delete_after_days();
   return days > 0 ? point.created_ms() + static_cast<uint64_t>(days) * kBackupDayMs : 0;
@@ -81,6 +87,17 @@ void StoreRecoveryPoint(Draft& draft, const pb::RecoveryPoint& point) {
   draft.Put(key, point);
 }
 
+absl::Status UpdateRecoveryPoint(metadata::RecordStore& records, const pb::RecoveryPoint& listed,
+                                 absl::FunctionRef<void(pb::RecoveryPoint&)> update) {
+  return Decide(records, [&](Draft& draft) {
+    auto point = FindRecoveryPoint(draft, listed.source().account(), listed.id());
+    if (!point) return false;
+    update(*point);
+    StoreRecoveryPoint(draft, *point);
+    return true;
+  });
+}
+
 void ForgetRecoveryPoint(Draft& draft, const pb::RecoveryPoint& point) {
   draft.Remove(backup_keys::Key(backup_keys::kPoints, point.source().account(), point.id()));
   draft.Remove(RecoveryPointIndexKey(point));
@@ -96,10 +113,9 @@ void DiscardRecoveryPoint(Draft& draft, const pb::RecoveryPoint& point) {
 }
 
 void DiscardBackupOutput(Draft& draft, const pb::BackupJob& job) {
-  if (job.store().empty()) return;  // it never started
-  draft.PutText(backup_keys::Key(backup_keys::kTombstones, job.account(), job.file_system(),
-                                 job.store(), job.id()),
-                job.id());
+  if (job.store().empty()) return;                // it never started
+  const std::string name = job.id() + "-output";  // of no recovery point
+  draft.PutText(BackupSeries::Of(job).Key(backup_keys::kTombstones, name), name);
 }
 
 }  // namespace openefs::control

@@ -1,5 +1,4 @@
-// A backup takes a snapshot, copies it in checkpointed steps and writes its manifest. Only then do
-// the recovery point and the state COMPLETED appear, in one transaction.
+// A backup takes a snapshot, copies it in checkpointed steps and writes its manifest.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -7,23 +6,26 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/metering/storage.h"
 #include "common/return_if_error.h"
-#include "common/text.h"
 #include "control/backup/backup_snapshots.h"
+#include "control/backup/finish_backup.h"
 #include "control/backup/job_records.h"
 #include "control/backup/queue_runner.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
-#include "control/backup/restore_settings.h"
+#include "control/backup/series.h"
+#include "control/backup/suspension.h"
 #include "control/backup_engine/stores.h"
 #include "control/metering/meters.h"
-#include "control/records/typed_records.h"
-#include "control/resources/network.h"
-#include "proto/efs_keys.h"
+#include "control/snapshots/catalog.h"
 
 namespace openefs::control {
 namespace {
+
+// How long a backup waits for a prune to list the store.
+constexpr uint64_t kMaxPruneTurnMs = 5 * kBackupMinuteMs;
 
 // Empty: the job may go on.
 std::string MissedBackupWindow(const pb::BackupJob& job, uint64_t now_ms) {
@@ -35,7 +37,8 @@ std::string MissedBackupWindow(const pb::BackupJob& job, uint64_t now_ms) {
       (started ? job.started_ms() : job.created_ms()) + minutes * kBackupMinuteMs;
   if (now_ms <= deadline_ms || job.backup().checkpoint().done()) return "";
   return absl::StrCat("The backup did not ", started ? "complete" : "start", " within ", minutes,
-                      " minutes.", job.message().empty() ? "" : " Last error: ", job.message());
+                      " minutes.", job.backup().resumable() ? " The next backup resumes it." : "",
+                      job.message().empty() ? "" : " Last error: ", job.message());
 }
 
 // What was written since the base is the growth plus what was replaced, which snapshots hold.
@@ -46,104 +49,79 @@ void EstimateBackupSize(const pb::UsageRecord& usage, const BackupBase& base,
   backup.set_expected_bytes(held_bytes - std::min(held_bytes, base.point.metered_bytes()));
 }
 
-absl::Status BeginBackupJob(ActiveBackupJob& job, FileSystemId fs_id) {
-  const auto store = job.records().Read(kCurrentBackupStore);
-  if (!store.ok()) return store.status();
-  if (store->value.empty()) return absl::NotFoundError(kNoBackupStore);
-  const auto base = HoldBackupBase(job, store->value);
-  if (!base.ok()) return base.status();
-  const auto snapshot = TakeBackupSnapshot(job);
-  if (!snapshot.ok()) return snapshot.status();
+void SetSnapshotsOfBackup(const pb::EfsSnapshot& own, const pb::EfsSnapshot& base,
+                          pb::BackupJob::Backup& backup) {
+  backup.set_snapshot_id(own.id());
+  backup.set_snapshot(own.number());
+  backup.set_snapshot_ms(own.created_ms());
+  backup.set_base_snapshot_id(base.id());
+  backup.set_base_snapshot(base.number());
+}
+
+absl::Status BeginNewBackup(ActiveBackupJob& job, FileSystemId fs_id, const std::string& store) {
+  BackupBase base;
+  if (!job.record().backup().full()) {
+    OPENEFS_ASSIGN_OR_RETURN(base, HoldBackupBase(job, store));
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot snapshot, TakeBackupSnapshot(job));
   auto meters = ReadMeters(job.context().metadata, {fs_id}, 0, job.context().signal);
-  return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
-    record.set_store(store->value);
+  return job.SaveProgress([&](Draft& draft, pb::BackupJob& record) {
+    DropSuspendedBackup(draft, record);
+    record.set_store(store);
     pb::BackupJob::Backup& backup = *record.mutable_backup();
-    backup.set_snapshot(snapshot->number());
-    backup.set_snapshot_ms(snapshot->created_ms());
-    backup.set_base_point(base->point.id());
-    backup.set_base_snapshot(base->snapshot);
-    EstimateBackupSize(meters[fs_id].usage(), *base, backup);
+    SetSnapshotsOfBackup(snapshot, base.snapshot, backup);
+    backup.set_base_point(base.point.id());
+    EstimateBackupSize(meters[fs_id].usage(), base, backup);
     return absl::OkStatus();
   });
 }
 
+// The job stays PENDING while a prune has its turn.
+absl::Status BeginBackupJob(ActiveBackupJob& job, FileSystemId fs_id) {
+  Draft draft(job.records(), /*again=*/false);
+  const BackupSeries series{job.record().account(), job.record().file_system(),
+                            draft.FindText(kCurrentBackupStore)};
+  if (!draft.FindText(series.Key(backup_keys::kPruneTurns)).empty() &&
+      !draft.HasFewer(series.Key(backup_keys::kTombstones, ""), 1)) {
+    const auto queue = draft.Find<pb::BackupQueue>(BackupQueueKey(job.record()));
+    if (queue && job.NowMs() < queue->progress_ms() + kMaxPruneTurnMs) return absl::OkStatus();
+  }
+  const auto suspended = draft.Find<pb::BackupJob>(SuspendedBackupKey(job.record()));
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  if (series.store.empty()) return absl::NotFoundError(kNoBackupStore);
+  bool resumes = suspended && suspended->store() == series.store &&
+                 !(job.record().backup().full() && suspended->backup().checkpoint().incremental());
+  if (resumes) {
+    OPENEFS_ASSIGN_OR_RETURN(resumes, HoldSuspendedSnapshots(job, *suspended));
+  }
+  if (!resumes) return BeginNewBackup(job, fs_id, series.store);
+  return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
+    ResumeBackup(*suspended, record);
+    return absl::OkStatus();
+  });
+}
+
+// Looks the snapshots up for every step, because a recovery can take them from under the job.
 absl::Status ContinueBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
                                const Repository& repository) {
-  const auto engine = job.EngineFor(file_system, repository);
-  if (!engine.ok()) return engine.status();
+  OPENEFS_ASSIGN_OR_RETURN(const auto engine, job.EngineFor(file_system, repository));
+  OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot snapshot, TakeBackupSnapshot(job));
+  OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot base, FindBackupBase(job));
   const pb::BackupJob::Backup& backup = job.record().backup();
-  const BackupTask task{file_system.id(), backup.snapshot(), backup.base_point(),
-                        backup.base_snapshot()};
-  const auto checkpoint = RunBackupStep(*engine, task, backup.checkpoint());
-  if (!checkpoint.ok()) return checkpoint.status();
+  const BackupTask task{.file_system = file_system.id(),
+                        .snapshot = snapshot.number(),
+                        .base_point = base.id().empty() ? "" : backup.base_point(),
+                        .base_snapshot = base.number(),
+                        .snapshot_id = snapshot.id(),
+                        .snapshot_uuid = SnapshotUuid(snapshot),
+                        .base_snapshot_id = base.id(),
+                        .base_snapshot_uuid = base.id().empty() ? "" : SnapshotUuid(base)};
+  OPENEFS_ASSIGN_OR_RETURN(const auto checkpoint, RunBackupStep(engine, task, backup.checkpoint()));
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
-    *record.mutable_backup()->mutable_checkpoint() = *checkpoint;
+    SetSnapshotsOfBackup(snapshot, base, *record.mutable_backup());
+    *record.mutable_backup()->mutable_checkpoint() = checkpoint;
+    record.mutable_backup()->set_resumable(engine.allow_lost);  // the same feature version
     return absl::OkStatus();
-  });
-}
-
-pb::RecoveryPoint RecoveryPointOfJob(const pb::BackupJob& job,
-                                     const pb::EfsFileSystem& file_system) {
-  pb::RecoveryPoint point;
-  pb::EfsFileSystem& source = *point.mutable_source();
-  source.set_id(file_system.id());
-  source.set_account(file_system.account());
-  source.set_zone(file_system.zone());
-  source.set_shards(file_system.shards());
-  source.set_metadata_replicas(file_system.metadata_replicas());
-  source.set_kms(file_system.kms());
-  source.set_master_key(file_system.master_key());
-  source.set_encrypted_by_default(file_system.encrypted_by_default());
-  for (const pb::EfsTag& tag : file_system.tags()) {
-    if (tag.key() == "Name") point.set_source_name(tag.value());
-  }
-  const pb::BackupJob::Backup& backup = job.backup();
-  point.set_id(job.id());
-  point.set_store(job.store());
-  point.set_role(job.role());
-  point.set_vault(backup.options().vault());
-  point.set_created_ms(backup.snapshot_ms());
-  point.set_bytes(backup.checkpoint().root().data_bytes());
-  point.set_metered_bytes(backup.metered_bytes());
-  *point.mutable_lifecycle() = backup.options().lifecycle();
-  *point.mutable_tags() = backup.options().tags();
-  *point.mutable_creator() = backup.creator();
-  return point;
-}
-
-absl::Status CompleteBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
-                               const Repository& repository) {
-  const auto network = ReadNetwork(job.records());
-  if (!network.ok()) return network.status();
-  pb::RecoveryPoint point = RecoveryPointOfJob(job.record(), file_system);
-  point.set_source_region(ToValidUtf8(network->region));
-  point.set_completed_ms(job.NowMs());
-
-  pb::BackupManifest manifest;
-  manifest.set_id(point.id());
-  manifest.set_vault(point.vault());
-  manifest.set_created_ms(point.created_ms());
-  manifest.set_catalog_record(point.SerializeAsString());
-  *manifest.mutable_file_system() = file_system;
-  manifest.mutable_file_system()->clear_data_keys();
-  OPENEFS_RETURN_IF_ERROR(RecordAccessRules(job.records(), manifest));
-  OPENEFS_RETURN_IF_ERROR(ForEachIndexedRecord<pb::EfsAccessPoint>(
-      job.records(), efs_keys::AccessPointsOf(file_system.id()),
-      [&](const pb::EfsAccessPoint& found) { *manifest.add_access_points() = found; }));
-  OPENEFS_RETURN_IF_ERROR(
-      PublishBackup(repository, job.record().backup().checkpoint(), std::move(manifest)));
-
-  absl::Status saved = job.SaveProgress([&](Draft& draft, pb::BackupJob& record) {
-    record.set_state(pb::BackupJob::COMPLETED);
-    StoreRecoveryPoint(draft, point);
-    return absl::OkStatus();
-  });
-  if (!absl::IsAborted(saved)) return saved;
-  // The job may have been stopped and pruned before this process wrote the manifest.
-  return Decide(job.records(), [&](Draft& draft) {
-    const auto stored = draft.Find<pb::BackupJob>(BackupJobKey(job.record()));
-    DiscardBackupOutput(draft, job.record());
-    return stored && HasBackupJobEnded(*stored) && stored->state() != pb::BackupJob::COMPLETED;
   });
 }
 
@@ -151,6 +129,10 @@ class RunBackupsJob final : public BackupQueueRunner {
  public:
   using BackupQueueRunner::BackupQueueRunner;
   const char* name() const override { return "run_backups"; }
+  bool is_partitioned() const override { return true; }
+  bool NeedsWorkers() const override {
+    return key_count() > WorkQueueOptions().max_running_per_lane;
+  }
 
  private:
   absl::Status Advance(ActiveBackupJob& job) override {
@@ -164,10 +146,11 @@ class RunBackupsJob final : public BackupQueueRunner {
         CheckBackupVault(draft, record.account(), record.backup().options().vault()));
     if (record.state() == pb::BackupJob::PENDING) {
       OPENEFS_RETURN_IF_ERROR(BeginBackupJob(job, file_system->fs_id()));
+      if (record.state() == pb::BackupJob::PENDING) return absl::OkStatus();
     }
     const auto repository = job.OpenStore();
     if (!repository.ok()) return repository.status();
-    return record.backup().checkpoint().done() ? CompleteBackupJob(job, *file_system, *repository)
+    return record.backup().checkpoint().done() ? FinishBackupJob(job, *file_system, *repository)
                                                : ContinueBackupJob(job, *file_system, *repository);
   }
 
@@ -178,7 +161,12 @@ class RunBackupsJob final : public BackupQueueRunner {
         backup_keys::Key(backup_keys::kFailures, record.account(), record.file_system());
     return job.Dequeue([&](Draft& draft) {
       if (record.state() == pb::BackupJob::COMPLETED) return draft.Remove(failure);
-      DiscardBackupOutput(draft, record);
+      if (ShouldSuspendBackup(record)) {
+        SuspendBackup(draft, record);
+      } else if (!HasBackupJobFinished(record) && !record.store().empty()) {
+        draft.Remove(SuspendedBackupKey(record));
+        DiscardBackupOutput(draft, record);
+      }
       if (record.state() != pb::BackupJob::ABORTED && job.FindFileSystem(draft).ok()) {
         draft.PutText(failure, BackupJobKey(record));
       }

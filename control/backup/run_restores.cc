@@ -3,14 +3,21 @@
 // and is deleted if the job fails.
 #include <memory>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
+#include "control/backup/job_records.h"
 #include "control/backup/plans.h"
 #include "control/backup/queue_runner.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup/restore_settings.h"
+#include "control/backup_engine/file_operations.h"
+#include "control/groups/snapshot_coordinator.h"
+#include "control/placement/headroom.h"
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
@@ -22,8 +29,61 @@ PointName PointToRestore(const pb::BackupJob& job) {
   return {job.restore().point().source().id(), job.restore().point().id()};
 }
 
+void SetRestoreFinished(pb::BackupJob& job) {
+  const pb::RestoreCheckpoint& checkpoint = job.restore().checkpoint();
+  SetBackupJobFinished(checkpoint.lost_files(), job);
+  if (job.state() == pb::BackupJob::PARTIAL && !checkpoint.damage().empty())
+    absl::StrAppend(job.mutable_message(), " Cause: ", checkpoint.damage());
+}
+
+// A recovery of the system group can bring back a job that had ended. Users may have written to its
+// new file system since, so that must be neither filled again nor deleted.
+absl::StatusOr<bool> IsFilledAlready(ActiveBackupJob& job, FileSystemId fs_id) {
+  const pb::BackupJob::Restore& restore = job.record().restore();
+  if (!restore.new_file_system() || restore.checkpoint().done() ||
+      restore.checkpoint().position().phase() == pb::RestorePosition::FINISH)
+    return false;
+  JobContext& context = job.context();
+  if (restore.directory().empty()) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto shard,
+                             SnapshotCoordinator(&context.metadata, context.signal, fs_id).List());
+    return shard.head().epoch() > 0;
+  }
+  const FileOperations files({context.metadata, context.blobs, context.signal, fs_id, {}});
+  OPENEFS_ASSIGN_OR_RETURN(const pb::FileRef root, files.Root());
+  OPENEFS_ASSIGN_OR_RETURN(const auto names, files.ListNames(root));
+  if (names != std::vector{restore.directory()}) return !names.empty();
+  OPENEFS_ASSIGN_OR_RETURN(const pb::FileRef directory, files.Lookup(root, restore.directory()));
+  // In this order, because the links come first and another process may be at work.
+  OPENEFS_ASSIGN_OR_RETURN(const auto restored, files.ListNames(directory));
+  const absl::Status links = files.Lookup(directory, RestoreLinksName(job.record().id())).status();
+  if (!links.ok() && !absl::IsNotFound(links)) return links;
+  return !restored.empty() && !links.ok();
+}
+
+absl::Status SkipCopying(ActiveBackupJob& job) {
+  return job.SaveProgress([](Draft&, pb::BackupJob& record) {
+    pb::BackupJob::Restore& restore = *record.mutable_restore();
+    restore.set_found_filled(true);
+    restore.mutable_checkpoint()->set_done(true);
+    *restore.mutable_checkpoint()->mutable_lost_files() = restore.point().lost_files();
+    return absl::OkStatus();
+  });
+}
+
 absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
                                 const Repository& repository) {
+  const absl::Status space =
+      CheckHeadroom(job.context().cluster->map(), {StorageClass::kStandard, file_system.zone()});
+  // The end of a pause counts as progress, so that the job does not look stuck.
+  if (space.ok() == job.record().restore().paused()) {
+    return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
+      record.mutable_restore()->set_paused(!space.ok());
+      record.set_message(std::string(space.message()));
+      return absl::OkStatus();
+    });
+  }
+  if (!space.ok()) return absl::OkStatus();
   const auto engine = job.EngineFor(file_system, repository);
   if (!engine.ok()) return engine.status();
   const pb::BackupJob::Restore& restore = job.record().restore();
@@ -34,8 +94,7 @@ absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& f
   if (!checkpoint.ok()) return checkpoint.status();
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
     *record.mutable_restore()->mutable_checkpoint() = *checkpoint;
-    if (checkpoint->done() && !record.restore().new_file_system())
-      record.set_state(pb::BackupJob::COMPLETED);
+    if (checkpoint->done() && !record.restore().new_file_system()) SetRestoreFinished(record);
     return absl::OkStatus();
   });
 }
@@ -56,7 +115,7 @@ absl::Status ConfigureRestoredFileSystem(ActiveBackupJob& job, const Repository&
         EnsureAutomaticBackupPlan(draft, record.account(), job.NowMs());
       file_system->set_restoring(false);
       file_system->set_state(pb::EFS_AVAILABLE);
-      record.set_state(pb::BackupJob::COMPLETED);
+      SetRestoreFinished(record);
     }
     draft.Put(efs_keys::FileSystem(record.account(), record.file_system()), *file_system);
     return absl::OkStatus();
@@ -78,6 +137,9 @@ class RunRestoresJob final : public BackupQueueRunner {
       return absl::UnavailableError("The cluster cannot create the new file system.");
     }
     if (file_system->fs_id() == 0) return absl::OkStatus();  // waits for settle_file_systems
+    const absl::StatusOr<bool> is_filled = IsFilledAlready(job, file_system->fs_id());
+    if (!is_filled.ok()) return absl::UnavailableError(is_filled.status().message());
+    if (*is_filled) return SkipCopying(job);
     OPENEFS_RETURN_IF_ERROR(
         CheckBackupVault(draft, record.account(), record.restore().point().vault()));
     const auto repository = job.OpenStore();
@@ -93,12 +155,12 @@ class RunRestoresJob final : public BackupQueueRunner {
       auto point = FindRecoveryPoint(draft, record.account(), record.restore().point().id());
       if (point && point->restores() > 0) {
         point->set_restores(point->restores() - 1);
-        if (record.state() == pb::BackupJob::COMPLETED)
-          point->set_last_restore_ms(record.ended_ms());
+        if (HasBackupJobFinished(record)) point->set_last_restore_ms(record.ended_ms());
         StoreRecoveryPoint(draft, *point);
       }
       auto file_system = job.FindFileSystem(draft);
-      if (record.restore().new_file_system() && file_system.ok() && file_system->restoring()) {
+      if (record.restore().new_file_system() && !record.restore().found_filled() &&
+          file_system.ok() && file_system->restoring()) {
         file_system->set_state(pb::EFS_DELETING);
         draft.Put(efs_keys::FileSystem(record.account(), record.file_system()), *file_system);
       }

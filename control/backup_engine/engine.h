@@ -77,6 +77,9 @@ struct RestoreTask {
   std::string destination = {};         // "fs-..."
 };
 
+// The entry that `directory` has until the restore ends.
+inline std::string RestoreLinksName(const std::string& job) { return ".openefs-incomplete-" + job; }
+
 // NOT_FOUND: the point or a path does not exist.
 absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& context,
                                                      const RestoreTask& task,

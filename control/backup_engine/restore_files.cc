@@ -117,7 +117,7 @@ class FilesRestore {
   pb::RestoreCheckpoint& checkpoint_;
   pb::RestorePosition& position_ = *checkpoint_.mutable_position();
   pb::BackupProgress& progress_ = *checkpoint_.mutable_progress();
-  const std::string links_name_ = ".openefs-incomplete-" + task_.job;
+  const std::string links_name_ = RestoreLinksName(task_.job);
   const FileOperations operations_{TransferContextOf(context_)};
   PointFiles files_;
 };

@@ -34,7 +34,8 @@ absl::Status ProbeStore(const UnlockedStore& store) {
 }
 
 absl::Status RegisterStore(metadata::RecordStore& records, const SealingKey* root_key,
-                           const UnlockedStore& store, bool read_only) {
+                           const UnlockedStore& store, bool read_only,
+                           const CheckStore& check = nullptr) {
   pb::BackupStore record;
   record.set_id(store.config.id());
   *record.mutable_location() = store.access.location;
@@ -51,6 +52,7 @@ absl::Status RegisterStore(metadata::RecordStore& records, const SealingKey* roo
       return absl::InvalidArgumentError("the store's path, CA file and keys must be UTF-8");
   }
   metadata::SealStoreSecrets(root_key, secrets, &record);
+  if (check) OPENEFS_RETURN_IF_ERROR(check(record));
   bool conflicts = false;
   const auto write = [&](Draft& draft) {
     const auto known = draft.Find<pb::BackupStore>(kBackupStores + record.id());
@@ -86,7 +88,8 @@ absl::StatusOr<UnlockedStore> UnlockStore(const StoreAccess& access,
 absl::StatusOr<std::string> SetBackupStore(metadata::RecordStore& records,
                                            const SealingKey* root_key,
                                            const std::string& cluster_id, const StoreAccess& access,
-                                           const std::string& recovery_key_file) {
+                                           const std::string& recovery_key_file,
+                                           const CheckStore& check) {
   absl::StatusOr<UnlockedStore> store = UnlockStore(access, recovery_key_file);
   if (absl::IsNotFound(store.status())) {
     OPENEFS_RETURN_IF_ERROR(InitializeStore(cluster_id, access, recovery_key_file));
@@ -100,7 +103,7 @@ absl::StatusOr<std::string> SetBackupStore(metadata::RecordStore& records,
         "location for new backups");
   }
   OPENEFS_RETURN_IF_ERROR(ProbeStore(*store));
-  OPENEFS_RETURN_IF_ERROR(RegisterStore(records, root_key, *store, /*read_only=*/false));
+  OPENEFS_RETURN_IF_ERROR(RegisterStore(records, root_key, *store, /*read_only=*/false, check));
   return store->config.id();
 }
 

@@ -1,6 +1,7 @@
 // What operators do with backup stores. Calls block. `root_key` may be null.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "control/backup_engine/stores.h"
@@ -18,13 +19,17 @@ struct UnlockedStore {
 absl::StatusOr<UnlockedStore> UnlockStore(const StoreAccess& access,
                                           const std::string& recovery_key_file);
 
+// Gets the record of a store before it is registered, and can refuse it.
+using CheckStore = std::function<absl::Status(const pb::BackupStore&)>;
+
 // Makes the location the destination of new backups, and returns the store's id. A new store is
 // initialized, and the key file is created for it if missing. For a store that the cluster knows,
 // this updates its location and credentials. FAILED_PRECONDITION: it is another cluster's.
 absl::StatusOr<std::string> SetBackupStore(metadata::RecordStore& records,
                                            const SealingKey* root_key,
                                            const std::string& cluster_id, const StoreAccess& access,
-                                           const std::string& recovery_key_file);
+                                           const std::string& recovery_key_file,
+                                           const CheckStore& check = nullptr);
 
 // Registers the store read-only.
 absl::Status AttachBackupStore(metadata::RecordStore& records, const SealingKey* root_key,

@@ -86,9 +86,16 @@ absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const
                                            std::shared_ptr<StopSignal> signal) {
   const absl::StatusOr<pb::BackupStore> record = FindBackupStore(records, id);
   if (!record.ok()) return record.status();
-  const absl::StatusOr<pb::StoreSecrets> secrets = metadata::OpenStoreSecrets(root_key, *record);
+  return OpenBackupStore(*record, root_key, std::move(signal));
+}
+
+absl::StatusOr<Repository> OpenBackupStore(const pb::BackupStore& record,
+                                           const SealingKey* root_key,
+                                           std::shared_ptr<StopSignal> signal) {
+  const std::string& id = record.id();
+  const absl::StatusOr<pb::StoreSecrets> secrets = metadata::OpenStoreSecrets(root_key, record);
   if (!secrets.ok()) return secrets.status();
-  StoreAccess access{record->location()};
+  StoreAccess access{record.location()};
   if (!secrets->access_key().empty())
     access.credentials = {secrets->access_key(), secrets->secret_key()};
   auto store = ConnectToStore(access, std::move(signal));
@@ -99,7 +106,7 @@ absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const
     return absl::UnavailableError(access.location.url() + " does not hold backup store " + id +
                                   ": it is not mounted, or was moved or deleted");
   }
-  if (record->read_only()) *store = std::make_unique<ReadOnlyStore>(std::move(*store));
+  if (record.read_only()) *store = std::make_unique<ReadOnlyStore>(std::move(*store));
   return Repository(*std::move(store), SealingKey(secrets->repository_key()));
 }
 

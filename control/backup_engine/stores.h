@@ -42,5 +42,8 @@ absl::StatusOr<pb::BackupStore> FindBackupStore(metadata::RecordStore& records,
 absl::StatusOr<Repository> OpenBackupStore(metadata::RecordStore& records, const std::string& id,
                                            const SealingKey* root_key,
                                            std::shared_ptr<StopSignal> signal);
+absl::StatusOr<Repository> OpenBackupStore(const pb::BackupStore& record,
+                                           const SealingKey* root_key,
+                                           std::shared_ptr<StopSignal> signal);
 
 }  // namespace openefs::control

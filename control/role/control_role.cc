@@ -43,7 +43,9 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeScheduleBackupsJob());
   jobs.push_back(MakeRunBackupsJob(backups));
   jobs.push_back(MakeRunRestoresJob(backups));
-  jobs.push_back(MakeExpireBackupsJob());
+  jobs.push_back(MakeExpireBackupsJob(root_key));
+  jobs.push_back(MakeVerifyBackupsJob(root_key));
+  jobs.push_back(MakeReportBackupsJob());
   jobs.push_back(MakePruneBackupsJob(root_key));
   jobs.push_back(MakeMeasureRebalancingJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));

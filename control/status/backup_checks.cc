@@ -12,6 +12,17 @@ void HealthChecks::CheckBackups() {
         "There is no backup store, so no file system can be backed up.",
         {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster"});
   }
+  for (const pb::BackupStoreProbe& probe : backups.failed_probes) {
+    Advise(absl::StrCat("Control node ", probe.node(),
+                        " cannot use the backup store: ", probe.error(), "."),
+           {"openefs backup stores", "every control node needs access to the current one"});
+  }
+  for (const std::string& id : backups.fenced_stores) {
+    Advise(absl::StrCat("Backup store ", id,
+                        " has another writer: this cluster was cloned or went back in time. "
+                        "Backups continue, but old ones are not deleted."),
+           {"openefs backup take-over " + id, "once no other copy of this cluster uses the store"});
+  }
   const auto report = [&](const char* what, const BackupHealth::Problem& problem) {
     if (problem.file_systems == 0) return;
     Advise(absl::StrCat(what, " for ", Counted(problem.file_systems, "file system"), " (",
@@ -20,6 +31,18 @@ void HealthChecks::CheckBackups() {
   };
   report("The last backup failed", backups.failed);
   report("Backups have made no progress in an hour", backups.late);
+  const auto note = [&](const char* what, const char* noun,
+                        const pb::BackupReport::Finding& finding, const Remedy& remedy) {
+    if (finding.count() == 0) return;
+    Advise(absl::StrCat(what, " ", Counted(finding.count(), noun), " (", finding.example(), ")."),
+           remedy);
+  };
+  note("A good backup is overdue for", "file system", backups.report.overdue(),
+       {"openefs backup jobs", "partial and damaged backups do not count"});
+  note("Verification found damage in", "recovery point", backups.report.damaged(),
+       {"openefs backup list", "the next backup stores the damaged data again"});
+  note("A week has passed without verification of", "recovery point", backups.report.unverified(),
+       {"openefs backup stores", "check that each is reachable"});
 }
 
 }  // namespace openefs::control

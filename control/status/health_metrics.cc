@@ -26,6 +26,14 @@ void ExportBackupHealth(const BackupHealth& backups) {
       .Set(backups.failed.file_systems);
   metrics::GetGauge("openefs_backups_late", "File systems whose backup has stalled for an hour")
       .Set(backups.late.file_systems);
+  metrics::GetGauge("openefs_backups_overdue",
+                    "File systems without a good backup a day after one was due")
+      .Set(backups.report.overdue().count());
+  metrics::GetGauge("openefs_backups_damaged", "Recovery points that failed verification")
+      .Set(backups.report.damaged().count());
+  metrics::GetGauge("openefs_backup_store_problems",
+                    "Control nodes that cannot use the store, and stores with another writer")
+      .Set(std::ssize(backups.failed_probes) + std::ssize(backups.fenced_stores));
 }
 
 }  // namespace

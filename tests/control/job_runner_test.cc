@@ -239,7 +239,9 @@ TEST_CASE("control role: every background job has its turn") {
                                   "seal_anew",
                                   "settle_file_systems",
                                   "tend_quotas",
-                                  "tend_snapshots"};
+                                  "tend_snapshots",
+                                  "report_backups",
+                                  "verify_backups"};
   Notification all;
   FakeMetadata metadata([&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
     if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *Cluster({pb::NODE_UP});

@@ -76,7 +76,7 @@ constexpr Action kActions[] = {
     {"ListTags", "GET", "/tags/{ResourceArn}", "ResourceArn!", ListTags},
     {"StartBackupJob", "PUT", "/backup-jobs",
      "BackupVaultName! ResourceArn! IamRoleArn IdempotencyToken StartWindowMinutes "
-     "CompleteWindowMinutes Lifecycle RecoveryPointTags",
+     "CompleteWindowMinutes Lifecycle RecoveryPointTags BackupOptions",
      StartBackupJob},
     {"StartRestoreJob", "PUT", "/restore-jobs",
      "RecoveryPointArn! Metadata! IamRoleArn IdempotencyToken ResourceType "

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "common/text.h"
 #include "control/api/backup/resources.h"
 #include "control/backup/job_records.h"
 #include "control/backup/recovery_points.h"
@@ -31,6 +32,20 @@ void AddCreator(const Call& call, const pb::BackupCreator& creator, json::object
                      {"BackupRuleId", creator.rule()}};
 }
 
+// Beyond AWS.
+void AddLostFiles(const pb::LostFiles& lost, json::object& to) {
+  if (lost.count() == 0) return;
+  to["LostFileCount"] = lost.count();
+  json::array& paths = to["LostFiles"].emplace_array();
+  for (const std::string& path : lost.paths()) paths.emplace_back(ToValidUtf8(path));
+}
+
+std::string StatusMessageOf(const pb::RecoveryPoint& point) {
+  if (!point.damage().empty()) return "Verification found damage: " + point.damage();
+  if (point.lost_files().count() > 0) return LostFilesMessage(point.lost_files());
+  return point.retained() ? "Kept past its date until a newer backup succeeds." : "";
+}
+
 // At the job's average rate so far. 0: not known.
 uint64_t MsLeft(const Call& call, const pb::BackupJob& job) {
   constexpr double kMinFraction = 1e-5;
@@ -47,7 +62,7 @@ json::object DescribeBackup(const Call& call, const pb::BackupJob& job) {
       {"BackupJobId", job.id()},
       {"BackupVaultName", options.vault()},
       {"BackupVaultArn", Arn(call, kVaultType, options.vault())},
-      {"RecoveryPointArn", Arn(call, kPointType, job.id())},
+      {"RecoveryPointArn", Arn(call, kPointType, PointOfBackupJob(job))},
       {"ResourceArn", SourceArn(call, job.file_system())},
       {"State",
        job.state() == pb::BackupJob::PENDING ? "CREATED" : pb::BackupJob::State_Name(job.state())},
@@ -55,6 +70,7 @@ json::object DescribeBackup(const Call& call, const pb::BackupJob& job) {
       {"BytesTransferred", backup.checkpoint().progress().bytes()},
       {"BackupSizeInBytes", backup.checkpoint().root().data_bytes()},
       {"Incremental", backup.checkpoint().incremental()}};  // beyond AWS
+  AddLostFiles(backup.checkpoint().lost_files(), item);
   AddCreator(call, backup.creator(), item);
   if (const uint64_t left_ms = MsLeft(call, job))
     AddTime(item, "ExpectedCompletionDate", NowMs(call) + left_ms);
@@ -75,15 +91,16 @@ json::object DescribeRestore(const Call& call, const pb::BackupJob& job) {
                        {"BytesTransferred", restore.checkpoint().progress().bytes()},
                        {"ResourceArn", SourceArn(call, job.file_system())},
                        {"Directory", "/" + restore.directory()}};
-  if (job.state() == pb::BackupJob::COMPLETED)
-    item["CreatedResourceArn"] = SourceArn(call, job.file_system());
+  AddLostFiles(restore.checkpoint().lost_files(), item);
+  if (HasBackupJobFinished(job)) item["CreatedResourceArn"] = SourceArn(call, job.file_system());
   if (const uint64_t left_ms = MsLeft(call, job))
     item["ExpectedCompletionTimeMinutes"] = left_ms / kBackupMinuteMs + 1;
   return item;
 }
 
 std::string StatusMessageOf(const pb::BackupJob& job) {
-  if (!job.has_restore() || job.state() != pb::BackupJob::FAILED) return job.message();
+  if (!job.has_restore() || job.state() != pb::BackupJob::FAILED || job.restore().found_filled())
+    return job.message();
   const absl::string_view cause = absl::StripSuffix(job.message(), ".");
   if (job.restore().new_file_system()) return absl::StrCat(cause, ". Nothing was restored.");
   return absl::StrCat(cause, ". Whatever is in /", job.restore().directory(), " is incomplete.");
@@ -140,24 +157,31 @@ json::object Describe(const Call&, const pb::BackupSelection& selection) {
 }
 
 json::object Describe(const Call& call, const pb::RecoveryPoint& point) {
-  json::object item = {{"RecoveryPointArn", Arn(call, kPointType, point.id())},
-                       {"BackupVaultName", point.vault()},
-                       {"BackupVaultArn", Arn(call, kVaultType, point.vault())},
-                       {"ResourceArn", SourceArn(call, point.source().id())},
-                       {"ResourceType", "EFS"},
-                       {"Status", "COMPLETED"},
-                       {"CreationDate", Seconds(point.created_ms())},
-                       {"CompletionDate", Seconds(point.completed_ms())},
-                       {"BackupSizeInBytes", point.bytes()},
-                       {"BackupSizeBytes", point.bytes()},  // its name in listings by resource
-                       {"Lifecycle", DescribeLifecycle(point.lifecycle())},
-                       {"IsEncrypted", true},
-                       {"StorageClass", "WARM"}};
+  json::object item = {
+      {"RecoveryPointArn", Arn(call, kPointType, point.id())},
+      {"BackupVaultName", point.vault()},
+      {"BackupVaultArn", Arn(call, kVaultType, point.vault())},
+      {"ResourceArn", SourceArn(call, point.source().id())},
+      {"ResourceType", "EFS"},
+      {"Status", QualityOf(point) == PointQuality::kGood ? "COMPLETED" : "PARTIAL"},
+      {"CreationDate", Seconds(point.created_ms())},
+      {"CompletionDate", Seconds(point.completed_ms())},
+      {"BackupSizeInBytes", point.bytes()},
+      {"BackupSizeBytes", point.bytes()},  // its name in listings by resource
+      {"Lifecycle", DescribeLifecycle(point.lifecycle())},
+      {"IsEncrypted", true},
+      {"StorageClass", "WARM"}};
   AddTime(item["CalculatedLifecycle"].emplace_object(), "DeleteAt", RecoveryPointExpiryMs(point));
   AddTime(item, "LastRestoreTime", point.last_restore_ms());
   AddText(item, "ResourceName", point.source_name());
   AddText(item, "IamRoleArn", point.role());
   AddCreator(call, point.creator(), item);
+  AddText(item, "StatusMessage", StatusMessageOf(point));
+  // Beyond AWS.
+  AddLostFiles(point.lost_files(), item);
+  AddTime(item, "LastVerifiedDate", point.verified_ms());
+  if (!point.damage().empty()) item["Damaged"] = true;
+  if (point.retained()) item["Retained"] = true;
   return item;
 }
 

@@ -24,6 +24,10 @@ std::optional<ApiError> PrepareBackup(const Call& call, pb::BackupJob& job) {
   if (file_system->state() != pb::EFS_AVAILABLE)
     return InvalidRequest(efs::NotAvailable(*file_system).message);
   job.set_file_system(file_system->id());
+  const std::string full = call.input.Part("BackupOptions").Text("Full");
+  if (!full.empty() && full != "enabled" && full != "disabled")
+    return InvalidParameter("BackupOptions: Full must be enabled or disabled.");
+  job.mutable_backup()->set_full(full == "enabled");
   pb::BackupOptions& options = *job.mutable_backup()->mutable_options();
   options = DefaultBackupOptions(call.input.Text("BackupVaultName"));
   if (auto error = RequireVault(call, options.vault())) return error;

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "control/api/backup/actions.h"
 #include "control/api/backup/describe.h"
 #include "control/api/backup/errors.h"
@@ -15,6 +17,9 @@ ApiResult UpdateRecoveryPointLifecycle(const Call& call) {
   point->clear_lifecycle();
   if (auto error = ReadLifecycle(call.input.Part("Lifecycle"), *point->mutable_lifecycle()))
     return *error;
+  point->clear_retained();
+  point->set_lifecycle_updated_ms(std::max(NowMs(call), point->lifecycle_updated_ms() + 1));
+  point->set_lifecycle_pending(true);
   StoreRecoveryPoint(call.records, *point);
   return Reply(200, Describe(call, *point));
 }

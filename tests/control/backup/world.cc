@@ -16,6 +16,7 @@
 #include "common/policy/arn.h"
 #include "control/provisioning/jobs.h"
 #include "control/resources/network.h"
+#include "control/scheduler/job_failures.h"
 #include "control/snapshots/catalog.h"
 #include "tests/control/backup_engine/test_store.h"
 
@@ -63,9 +64,11 @@ void World::RunJob(const std::unique_ptr<Job>& job, int rounds) {
   for (; rounds > 0; --rounds) {
     const auto state = std::make_shared<const pb::ClusterState>(GetClusterState(cluster).value());
     JobContext context{client, blobs, connect, clock, client.signal, state, items};
+    const auto failures = FailuresOf(*job).Value();
     const auto end = job->RunRound(context);
     if (client.signal->Stopped()) return;
     REQUIRE(end.status() == absl::OkStatus());
+    REQUIRE(FailuresOf(*job).Value() == failures);
     if (*end != RoundEnd::kMore) return;
   }
 }
@@ -153,6 +156,8 @@ std::string World::DestinationOf(const json::object& restore) {
 size_t World::StoredObjects() const {
   size_t count = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(store_path)) {
+    // The writer's token stays for as long as the file system exists.
+    if (absl::StrContains(entry.path().string(), "/writers/")) continue;
     count += entry.is_regular_file() && absl::StrContains(entry.path().string(), source) ? 1 : 0;
   }
   return count;

@@ -1,0 +1,195 @@
+#include "control/backup/store_prober.h"
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
+#include "common/random.h"
+#include "common/return_if_error.h"
+#include "common/text.h"
+#include "control/backup/record_keys.h"
+#include "control/backup_engine/stores.h"
+#include "control/records/test_scale.h"
+#include "control/records/typed_records.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr int64_t kProberPollMs = 1'000;
+constexpr int64_t kStoreProbeEveryMs = 60'000;
+// A bucket with Object Lock keeps every object that was ever written.
+constexpr int64_t kWriteProbeEveryMs = 3'600'000;
+constexpr int64_t kStoreProbeTimeoutMs = 20'000;
+constexpr int64_t kStoreTrialTimeoutMs = 25'000;
+constexpr int64_t kStoreTrialPollMs = 100;
+constexpr size_t kMaxProbeErrorBytes = 500;
+
+int64_t ProberNowMs() { return SystemClock::Get()->MonotonicMs(); }
+
+std::string NewProbeObjectName() {
+  return "probe-" + absl::BytesToHexString(SystemRandom::Get()->Bytes(8));
+}
+
+absl::Status TryStoreHere(const pb::BackupStoreTrial& trial, bool writes,
+                          const RootKeyPtr& root_key, const std::shared_ptr<StopSignal>& signal) {
+  OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
+                           OpenBackupStore(trial.store(), root_key.get(), signal));
+  if (!trial.object().empty()) {
+    const absl::Status read = repository.store().Get(trial.object(), 0, 1).status();
+    if (absl::IsNotFound(read))
+      return absl::NotFoundError(trial.store().location().url() +
+                                 " is a separate copy there, not shared storage");
+    OPENEFS_RETURN_IF_ERROR(read);
+  }
+  if (!writes) return absl::OkStatus();
+  OPENEFS_RETURN_IF_ERROR(repository.ListPoints().status());
+  const std::string name = NewProbeObjectName();
+  OPENEFS_RETURN_IF_ERROR(repository.store().Put(name, "probe"));
+  return repository.store().Delete(name);
+}
+
+absl::StatusOr<StoreTrialResult> AwaitStoreTrial(metadata::MetadataClient& client,
+                                                 const pb::BackupStoreTrial& trial) {
+  metadata::RecordStore records(&client);
+  OPENEFS_RETURN_IF_ERROR(
+      records
+          .Change(metadata::RecordChange().Put(backup_keys::kStoreTrial, trial.SerializeAsString()))
+          .status());
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(client));
+  for (const int64_t end_ms = ProberNowMs() + kStoreTrialTimeoutMs;;
+       StopSignal().Sleep(kStoreTrialPollMs)) {
+    OPENEFS_ASSIGN_OR_RETURN(const auto probes, ReadStoreProbes(records, now_ms));
+    StoreTrialResult result;
+    for (const pb::BackupStoreProbe& probe : probes) {
+      if (probe.trial_object() != trial.object()) {
+        result.silent.push_back(probe.node());
+      } else if (probe.trial_error().empty()) {
+        ++result.passed;
+      } else {
+        return absl::FailedPreconditionError(
+            absl::StrCat("the store was not set, because control node ", probe.node(),
+                         " cannot use it: ", probe.trial_error()));
+      }
+    }
+    if (result.silent.empty() || ProberNowMs() > end_ms) return result;
+  }
+}
+
+}  // namespace
+
+StoreProber::StoreProber(metadata::MetadataClient* client, RootKeyPtr root_key,
+                         const std::string& node)
+    : client_(client), root_key_(std::move(root_key)) {
+  report_.set_node(ToValidUtf8(node));
+  worker_.Start("store-prober", 0, [this] {
+    Poll().IgnoreError();  // other checks report a system group that does not answer
+    return ScaledWaitMs(kProberPollMs);
+  });
+}
+
+std::optional<std::string> StoreProber::Attempt::Poll() {
+  if (!result.valid()) return std::nullopt;
+  if (result.wait_for(std::chrono::milliseconds(kStoreTrialPollMs)) == std::future_status::ready)
+    return ToValidUtf8(std::string(result.get().message().substr(0, kMaxProbeErrorBytes)));
+  if (ProberNowMs() < started_ms + kStoreProbeTimeoutMs) return std::nullopt;
+  return "the store has not responded in time";
+}
+
+void StoreProber::Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes) {
+  attempt = {
+      std::async(std::launch::async, TryStoreHere, trial, writes, root_key_, worker_.signal()),
+      ProberNowMs()};
+}
+
+absl::Status StoreProber::FollowTrial(const metadata::Record& record) {
+  pb::BackupStoreTrial trial;
+  if (record.revision == 0 || !trial.ParseFromString(record.value)) return absl::OkStatus();
+  if (trial.object() != trial_object_ && !trial_.result.valid()) {
+    trial_object_ = trial.object();
+    Start(trial_, trial, /*writes=*/true);
+  }
+  if (const auto error = trial_.Poll()) {
+    report_.set_trial_object(trial_object_);
+    report_.set_trial_error(*error);
+  }
+  if (trial.object() != trial_object_ ||
+      ProberNowMs() < trial_.started_ms + 2 * kStoreTrialTimeoutMs)
+    return absl::OkStatus();
+  // The command was interrupted, and the record holds credentials.
+  return metadata::RecordStore(client_, worker_.signal())
+      .Change(metadata::RecordChange().If(record).Remove(record.key))
+      .status();
+}
+
+absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
+  if (id.empty()) {
+    report_.clear_error();
+    return absl::OkStatus();
+  }
+  OPENEFS_ASSIGN_OR_RETURN(
+      const auto record, metadata::RecordStore(client_, worker_.signal()).Read(kBackupStores + id));
+  const int64_t now_ms = ProberNowMs();
+  const bool is_due = record.revision != store_revision_ ||
+                      now_ms >= current_.started_ms + ScaledWaitMs(kStoreProbeEveryMs);
+  pb::BackupStoreTrial trial;
+  if (is_due && !current_.result.valid() && trial.mutable_store()->ParseFromString(record.value)) {
+    const bool writes = now_ms >= next_write_ms_ || !report_.error().empty();
+    if (writes) next_write_ms_ = now_ms + kWriteProbeEveryMs;
+    store_revision_ = record.revision;
+    Start(current_, trial, writes);
+  }
+  if (const auto error = current_.Poll()) report_.set_error(*error);
+  if (record.revision != store_revision_) report_.clear_error();  // it is about another location
+  return absl::OkStatus();
+}
+
+absl::Status StoreProber::Poll() {
+  metadata::RecordStore records(client_, worker_.signal());
+  const std::vector<std::string> keys = {backup_keys::kStoreTrial, kCurrentBackupStore};
+  OPENEFS_ASSIGN_OR_RETURN(const auto found, records.Read(keys));
+  OPENEFS_RETURN_IF_ERROR(FollowTrial(found.at(0)));
+  OPENEFS_RETURN_IF_ERROR(FollowCurrentStore(found.at(1).value));
+  if (report_.SerializeAsString() == reported_ && ProberNowMs() < next_report_ms_)
+    return absl::OkStatus();
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(*client_, worker_.signal()));
+  report_.set_time_ms(now_ms);
+  OPENEFS_RETURN_IF_ERROR(
+      records
+          .Change(metadata::RecordChange().Put(backup_keys::kStoreProbes + report_.node(),
+                                               report_.SerializeAsString()))
+          .status());
+  reported_ = report_.SerializeAsString();
+  next_report_ms_ = ProberNowMs() + kStoreProbeEveryMs;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<pb::BackupStoreProbe>> ReadStoreProbes(metadata::RecordStore& records,
+                                                                  uint64_t now_ms) {
+  OPENEFS_ASSIGN_OR_RETURN(auto probes,
+                           ListTyped<pb::BackupStoreProbe>(records, backup_keys::kStoreProbes));
+  std::erase_if(
+      probes, [&](const auto& probe) { return probe.time_ms() + 3 * kStoreProbeEveryMs < now_ms; });
+  return probes;
+}
+
+absl::StatusOr<StoreTrialResult> TryStoreOnControlNodes(metadata::MetadataClient& client,
+                                                        const SealingKey* root_key,
+                                                        const pb::BackupStore& store) {
+  OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
+                           OpenBackupStore(store, root_key, std::make_shared<StopSignal>()));
+  pb::BackupStoreTrial trial;
+  *trial.mutable_store() = store;
+  trial.set_object(NewProbeObjectName());
+  OPENEFS_RETURN_IF_ERROR(repository.store().Put(trial.object(), "probe"));
+  absl::StatusOr<StoreTrialResult> result = AwaitStoreTrial(client, trial);
+  OPENEFS_RETURN_IF_ERROR(repository.store().Delete(trial.object()));
+  OPENEFS_RETURN_IF_ERROR(metadata::RecordStore(&client)
+                              .Change(metadata::RecordChange().Remove(backup_keys::kStoreTrial))
+                              .status());
+  return result;
+}
+
+}  // namespace openefs::control

@@ -1,0 +1,220 @@
+// Recovery points survive failing backups, missed windows and records that go back in time.
+#include <catch2/catch.hpp>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "control/backup/backup_health.h"
+#include "control/backup/import.h"
+#include "control/backup/record_keys.h"
+#include "control/backup_engine/stores.h"
+#include "control/records/typed_records.h"
+#include "control/snapshots/jobs.h"
+#include "tests/control/backup/world.h"
+
+namespace openefs::control::backup_test {
+namespace {
+
+struct TroubledWorld : World {
+  using Image = std::vector<metadata::Record>;
+
+  Image TakeImage() {
+    Image image;
+    REQUIRE(metadata::ForEachRecord(records, "", [&](const metadata::Record& record) {
+              image.push_back(record);
+              return absl::OkStatus();
+            }).ok());
+    return image;
+  }
+
+  void GoBackTo(const Image& image) {
+    REQUIRE(RemoveRecordsUnder(records, "").ok());
+    for (const metadata::Record& record : image)
+      REQUIRE(records.Change(metadata::RecordChange().Put(record.key, record.value)).ok());
+  }
+
+  void RunUpkeepAfter(int64_t ms) {
+    Pass(ms);
+    RunJob(MakeVerifyBackupsJob(nullptr));
+    RunJob(MakeExpireBackupsJob());
+    RunPrunes();
+    RunJob(MakeTendSnapshotsJob());
+    RunJob(MakeReportBackupsJob());
+  }
+
+  json::object BackupFor(int days) { return Backup({{"Lifecycle", {{"DeleteAfterDays", days}}}}); }
+  BackupHealth Health() { return ReadBackupHealth(records, clock.WallMs()).value(); }
+  Repository Open() { return OpenBackupStore(records, store, nullptr, client.signal).value(); }
+  size_t StoredPoints() { return Open().ListPoints().value().size(); }
+
+  bool Restores(const json::object& point, const std::string& path) {
+    const json::object job = StartRestore(point, {{"newFileSystem", "true"}});
+    RunRestores();
+    INFO(Now(job));
+    REQUIRE(Now(job).at("Status") == "COMPLETED");
+    return Has(DestinationOf(job), path);
+  }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(TroubledWorld, "the last good point stays while backups fail", "[backup]") {
+  BackupFor(35);
+  const json::object last = BackupFor(35);
+  const json::object failed = StartBackup();
+  Pass(kDay);
+  RunBackups();
+  REQUIRE(Now(failed).at("State") == "EXPIRED");
+  RunUpkeepAfter(31 * kDay);  // beyond the job history
+  RunUpkeepAfter(5 * kDay);
+  CHECK(StoredPoints() == 1);
+  CHECK(Ok("DescribeRecoveryPoint", last).at("Retained") == true);
+  SECTION("also once the file system is deleted") {
+    Ok("DeleteFileSystem", {{"FileSystemId", source}}, 204);
+    RunRestores();
+    for (int i = 0; i < 2; ++i) RunUpkeepAfter(kDay);
+    CHECK(Restores(last, "a"));
+  }
+  SECTION("until one succeeds") {
+    Backup();
+    RunUpkeepAfter(0);
+    CHECK(ErrorCode("DescribeRecoveryPoint", last) == "ResourceNotFoundException");
+  }
+}
+
+TEST_CASE_METHOD(TroubledWorld, "after a long outage, expiry waits for a backup", "[backup]") {
+  source = NewFileSystem({{"CreationToken", "daily"}, {"Backup", true}});
+  const json::object last = BackupFor(35);
+  RunUpkeepAfter(kDay);
+  CHECK(Health().report.overdue().count() == 0);
+  RunUpkeepAfter(35 * kDay);
+  CHECK_THAT(Health().report.overdue().example(), Catch::Contains(source));
+  RunJob(MakeScheduleBackupsJob());
+  RunUpkeepAfter(0);
+  Ok("DescribeRecoveryPoint", last);
+  RunBackups();
+  RunUpkeepAfter(0);
+  CHECK(ErrorCode("DescribeRecoveryPoint", last) == "ResourceNotFoundException");
+  CHECK(Health().report.overdue().count() == 0);
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a damaged point is reported and replaces no other", "[backup]") {
+  const json::object good = BackupFor(1);
+  const std::string packs = store_path + "/packs";
+  std::filesystem::copy(packs, directory / "first", std::filesystem::copy_options::recursive);
+  const json::object full = Backup({{"BackupOptions", {{"Full", "enabled"}}}});
+  CHECK(full.at("Incremental") == false);
+  std::filesystem::rename(packs, directory / "all");
+  std::filesystem::rename(directory / "first", packs);
+  RunUpkeepAfter(2 * kDay);
+  CHECK(Ok("DescribeRecoveryPoint", full).at("Status") == "PARTIAL");
+  CHECK(Ok("DescribeRecoveryPoint", good).contains("LastVerifiedDate"));
+  CHECK(Health().report.damaged().count() == 1);
+  CHECK(Restores(good, "a"));
+
+  std::filesystem::remove_all(packs);
+  std::filesystem::rename(directory / "all", packs);
+  RunUpkeepAfter(2 * kDay);
+  CHECK(Health().report.damaged().count() == 0);
+  CHECK(StoredPoints() == 1);
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a backup that fits in no window ends", "[backup]") {
+  for (int i = 0; i < 8; ++i) MakeDirectory(absl::StrCat("d", i));
+  const json::object deleted = Backup();
+  Ok("DeleteRecoveryPoint", deleted);  // so that a prune runs beside the suspended backup
+  const json::object first =
+      StartBackup({{"CompleteWindowMinutes", 60}, {"Lifecycle", {{"DeleteAfterDays", 99}}}});
+  for (int window = 0; window < 2; ++window) {
+    const json::object job = window == 0 ? first : StartBackup({{"CompleteWindowMinutes", 60}});
+    RunBackups(2);
+    Pass(2 * kHour);
+    RunBackups();
+    REQUIRE(Now(job).at("State") == "EXPIRED");
+    CHECK((Now(job).at("PercentDone") == Now(first).at("PercentDone")) == (window == 0));
+    RunUpkeepAfter(7 * kDay);
+  }
+  MakeDirectory("late");
+  const json::object last = StartBackup();
+  for (int calls = 1; CrashAfter(calls, [&] { RunBackups(); }); ++calls) REQUIRE(calls < 200);
+  CHECK(Now(last).at("Incremental") == true);
+  CHECK(HeldSnapshots() == 1);
+  CHECK(Count(backup_keys::kSuspended) == 0);
+  CHECK(Ok("DescribeRecoveryPoint", first).at("Lifecycle").at("DeleteAfterDays") == 99);
+  CHECK((Restores(first, "d7") && !Restores(first, "late") && Restores(last, "late")));
+}
+
+TEST_CASE_METHOD(TroubledWorld, "pruning has its turn between queued backups", "[backup]") {
+  Ok("DeleteRecoveryPoint", Backup());
+  StartBackup();
+  const json::object second = StartBackup();
+  RunBackups(1);
+  RunPrunes();
+  RunBackups();
+  REQUIRE(Now(second).at("State") == "CREATED");
+  const bool prunes = GENERATE(true, false);
+  prunes ? RunPrunes() : Pass(kHour);
+  CHECK(StoredPoints() == (prunes ? 1 : 2));
+  RunBackups();
+  CHECK(Now(second).at("State") == "COMPLETED");
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a job that returns leaves its finished point alone", "[backup]") {
+  const json::object old = BackupFor(1);
+  const json::object job = StartBackup({{"CompleteWindowMinutes", 60}});
+  RunBackups(GENERATE(0, 1));
+  const Image image = TakeImage();
+  RunBackups();
+  const PointName name{source, TextOf(job, "BackupJobId")};
+  const std::string manifest = Open().ReadManifest(name).value().SerializeAsString();
+  GoBackTo(image);
+  RemoveDirectory("a");
+  Pass(1'000);
+  SECTION("it runs again") {}
+  SECTION("its point is adopted first") { RunUpkeepAfter(0); }
+  SECTION("it is stopped") { Ok("StopBackupJob", job); }
+  SECTION("its window is over") { Pass(kDay); }
+  RunBackups();
+  RunUpkeepAfter(2 * kDay);
+  CHECK(Health().fenced_stores == std::vector{store});
+  CHECK(Restores(old, "a"));
+
+  REQUIRE(TakeOverBackupStore(records, Open(), store).ok());
+  RunUpkeepAfter(0);
+  CHECK(Health().fenced_stores.empty());
+  CHECK(ErrorCode("DescribeRecoveryPoint", old) == "ResourceNotFoundException");
+  CHECK(Open().ReadManifest(name).value().SerializeAsString() == manifest);
+  CHECK(Restores(job, "a"));
+  CHECK_FALSE(Restores(Backup(), "a"));
+}
+
+TEST_CASE_METHOD(TroubledWorld, "an extended retention survives old records", "[backup]") {
+  json::object point = BackupFor(1);
+  const Image image = TakeImage();
+  point["Lifecycle"] = json::object{{"DeleteAfterDays", 10}};
+  Ok("UpdateRecoveryPointLifecycle", point);
+  RunUpkeepAfter(0);
+  GoBackTo(image);
+  RunUpkeepAfter(9 * kDay);
+  CHECK(StoredPoints() == 1);
+  RunUpkeepAfter(2 * kDay);
+  CHECK(StoredPoints() == 0);
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a restore that returns keeps what users wrote", "[backup]") {
+  const json::object job =
+      StartRestore(Backup(), {{"newFileSystem", "true"},
+                              {"ItemsToRestore", GENERATE(as<std::string>(), "[]", R"(["/a"])")}});
+  RunRestores(GENERATE(0, 1));
+  const Image image = TakeImage();
+  RunRestores();
+  source = DestinationOf(job);
+  MakeDirectory("new");
+  GoBackTo(image);
+  RunRestores();
+  CHECK(FileSystem(source).state() == pb::EFS_AVAILABLE);
+  CHECK(Has(source, "new"));
+}
+
+}  // namespace openefs::control::backup_test
