@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "cli/output/notice.h"
 #include "common/text.h"
 #include "control/status/phrases.h"
 
@@ -77,9 +78,18 @@ absl::StatusOr<boost::json::object> AwaitBackupJob(EfsCalls& calls, boost::json:
     }
     job = *std::move(described);
   }
-  if (BackupJobState(job) == "COMPLETED") return job;
+  if (BackupJobState(job) == "COMPLETED" || BackupJobState(job) == "PARTIAL") return job;
   return absl::AbortedError(
       absl::StrCat("job ", id, " is ", BackupJobState(job), ": ", TextOf(job, "StatusMessage")));
+}
+
+absl::Status ReportLostFiles(const boost::json::object& job) {
+  if (BackupJobState(job) != "PARTIAL") return absl::OkStatus();
+  if (const boost::json::value* paths = job.if_contains("LostFiles")) {
+    for (const boost::json::value& path : paths->as_array())
+      PrintNotice("incomplete: " + std::string(path.as_string()));
+  }
+  return absl::AbortedError("the job is PARTIAL: " + TextOf(job, "StatusMessage"));
 }
 
 }  // namespace openefs::cli

@@ -20,7 +20,9 @@ std::string RecoveryPointArn(const EfsCalls& calls, const std::string& point);
 std::string BackupJobState(const boost::json::value& job);
 std::string BackupJobProgress(const boost::json::value& job);
 
-// Shows progress on standard error until the job ends. An error unless it completes.
+// Shows progress on standard error until the job ends. An error unless it is COMPLETED or PARTIAL.
 absl::StatusOr<boost::json::object> AwaitBackupJob(EfsCalls& calls, boost::json::object job);
+// For a PARTIAL job, lists its files on standard error and returns an error.
+absl::Status ReportLostFiles(const boost::json::object& job);
 
 }  // namespace openefs::cli

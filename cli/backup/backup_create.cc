@@ -20,6 +20,7 @@ struct BackupCreateOptions : EfsOptions {
   std::string vault = "Default";
   std::string keep;
   int64_t keep_days = 0;
+  bool full = false;
   bool no_wait = false;
 };
 
@@ -39,6 +40,7 @@ absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options
   if (!id.ok()) return id.status();
   boost::json::object request = {{"ResourceArn", *id}, {"BackupVaultName", options.vault}};
   if (days != 0) request["Lifecycle"].emplace_object()["DeleteAfterDays"] = days;
+  if (options.full) request["BackupOptions"].emplace_object()["Full"] = "enabled";
   auto job = calls.Call("StartBackupJob", request);
   if (job.ok() && !options.no_wait) job = AwaitBackupJob(calls, *job);
   if (!job.ok()) return job.status();
@@ -54,7 +56,7 @@ absl::Status RunBackupCreate(EfsCalls& calls, const BackupCreateOptions& options
     const auto created_s = job->at("CreationDate").to_number<int64_t>();
     PrintDeletionNotice("The backup", absl::FromUnixSeconds(created_s), days * kMinutesInDay);
   }
-  return absl::OkStatus();
+  return ReportLostFiles(*job);
 }
 
 }  // namespace
@@ -71,6 +73,8 @@ void AddBackupCreateCommand(CLI::App& backup, int* exit_code) {
   command->add_option("--keep", options->keep, "Delete it after this time, such as 90d, 6mo or 7y")
       ->check(NotEmpty)
       ->excludes("--keep-days");
+  command->add_flag("--full", options->full,
+                    "Copy everything, and share no data with earlier backups");
   command->add_flag("--no-wait", options->no_wait, "Return as soon as the job is queued");
   AddEfsOptions(*command, options.get());
   AddAccountOption(*command, options.get());

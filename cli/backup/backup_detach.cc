@@ -28,6 +28,8 @@ absl::Status RunDetach(const DetachOptions& options) {
   // The store's record goes last, so that an interrupted command can be repeated.
   OPENEFS_RETURN_IF_ERROR(control::ForgetRecoveryPoints(records, options.id));
   OPENEFS_RETURN_IF_ERROR(control::DetachBackupStore(records, options.id));
+  // The job verify_backups may have adopted some of them again meanwhile.
+  OPENEFS_RETURN_IF_ERROR(control::ForgetRecoveryPoints(records, options.id));
   SafePrintf("detached store %s; its backups remain in %s\n", options.id, store->location().url());
   SafePrintf("`openefs backup attach` makes them restorable again.\n");
   return absl::OkStatus();

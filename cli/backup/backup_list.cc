@@ -36,6 +36,14 @@ absl::StatusOr<boost::json::array> ListPointsOfFileSystem(EfsCalls& calls,
   return all;
 }
 
+std::string PointStatusCell(const boost::json::object& point) {
+  std::string text = point.contains("Damaged") ? "DAMAGED" : TextOf(point, "Status");
+  if (point.contains("Retained")) text += ", retained";
+  if (point.contains("LastVerifiedDate"))
+    text += ", checked " + BackupTimeOf(point, "LastVerifiedDate");
+  return text;
+}
+
 absl::Status RunBackupList(EfsCalls& calls, const BackupListOptions& options) {
   const auto points = ListPointsOfFileSystem(calls, options.file_system);
   if (!points.ok()) return points.status();
@@ -43,13 +51,14 @@ absl::Status RunBackupList(EfsCalls& calls, const BackupListOptions& options) {
     PrintJson(*points);
     return absl::OkStatus();
   }
-  Table table({"RECOVERY POINT", "FILE SYSTEM", "NAME", "TAKEN (UTC)", "SIZE", "EXPIRES", "VAULT"});
+  Table table({"RECOVERY POINT", "FILE SYSTEM", "NAME", "TAKEN (UTC)", "SIZE", "EXPIRES", "VAULT",
+               "STATUS"});
   for (const boost::json::value& point : *points) {
     table.Add({IdInArn(point, "RecoveryPointArn"), IdInArn(point, "ResourceArn"),
                TextOf(point, "ResourceName"), BackupTimeOf(point, "CreationDate"),
                BackupBytesOf(point, "BackupSizeInBytes"),
                BackupTimeOf(point.at("CalculatedLifecycle"), "DeleteAt"),
-               TextOf(point, "BackupVaultName")});
+               TextOf(point, "BackupVaultName"), PointStatusCell(point.as_object())});
   }
   table.Print();
   return absl::OkStatus();

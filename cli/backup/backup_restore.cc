@@ -53,7 +53,7 @@ absl::Status RunBackupRestore(EfsCalls& calls, const BackupRestoreOptions& optio
     if (options.into.empty()) SafePrintf("Next: openefs mount-target create %s%s\n", id, account);
     PrintInheritedAccessNotice(calls, id);
   }
-  return absl::OkStatus();
+  return ReportLostFiles(*job);
 }
 
 }  // namespace

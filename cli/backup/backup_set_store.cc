@@ -9,12 +9,16 @@
 #include "cli/backup/store_cluster.h"
 #include "cli/backup/store_options.h"
 #include "cli/input/command.h"
+#include "cli/output/notice.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
 #include "common/files.h"
 #include "common/paths.h"
 #include "common/return_if_error.h"
+#include "control/backup/store_prober.h"
 #include "control/object_store/descriptor.h"
+#include "control/status/phrases.h"
 
 namespace openefs::cli {
 namespace {
@@ -47,10 +51,21 @@ absl::Status RunSetStore(const SetStoreOptions& options) {
   if (!cluster.ok()) return cluster.status();
   if (is_directory) OPENEFS_RETURN_IF_ERROR(MakeStoreDirectory(url));
   metadata::RecordStore records(cluster->connection.client.get());
-  const auto id =
-      control::SetBackupStore(records, cluster->root_key.get(), cluster->id, *access, key_file);
+  control::StoreTrialResult trial;
+  const auto try_everywhere = [&](const pb::BackupStore& store) -> absl::Status {
+    OPENEFS_ASSIGN_OR_RETURN(
+        trial, control::TryStoreOnControlNodes(*cluster->connection.client, cluster->root_key.get(),
+                                               store));
+    return absl::OkStatus();
+  };
+  const auto id = control::SetBackupStore(records, cluster->root_key.get(), cluster->id, *access,
+                                          key_file, try_everywhere);
   if (!id.ok()) return id.status();
   SafePrintf("new backups go to %s (store %s)\n", url, *id);
+  SafePrintf("It was tested from %s.\n", control::Counted(trial.passed, "control node"));
+  for (const std::string& node : trial.silent)
+    PrintNotice("Control node " + node +
+                " did not answer; check `openefs cluster status` once it runs.");
   if (is_directory)
     SafePrintf("Every control node must be able to write to this same directory.\n");
   SafePrintf("Keep a copy of %s outside the cluster: disaster recovery is impossible without it.\n",

@@ -1,11 +1,13 @@
 // `openefs control`: the background jobs, and the API where it is asked for.
 #include <CLI/CLI.hpp>
+#include <boost/asio/ip/host_name.hpp>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/api_role.h"
 #include "cli/daemon/role_process.h"
@@ -14,6 +16,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/random.h"
+#include "control/backup/store_prober.h"
 #include "control/groups/jobs.h"
 #include "control/nodes/replica_admin.h"
 #include "control/outside_kms/outside_kms.h"
@@ -31,6 +34,15 @@ control::ConnectReplicas ReplicasOf(RoleConfig config, calls::SecurityPtr securi
   };
 }
 
+// Only a certificate gives a control node a number.
+std::string ControlNodeName(const RoleConfig& config, const calls::SecurityPtr& security) {
+  boost::system::error_code nameless;
+  const std::string host = boost::asio::ip::host_name(nameless);
+  if (security != nullptr && security->self().node_id != 0)
+    return absl::StrCat(security->self().node_id, " on ", host);
+  return config.api_listen.empty() ? host : absl::StrCat(config.api_listen, " on ", host);
+}
+
 class ControlProcess final : public RunningRole {
  public:
   ControlProcess(const RoleConfig& config, calls::SecurityPtr security, RootKeyPtr root_key)
@@ -43,7 +55,8 @@ class ControlProcess final : public RunningRole {
                  SystemClock::Get(), SystemRandom::Get(), {},
                  ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)),
         health_(client_.get(), control::MetadataNodes(AddressesOf(config), security_),
-                RemoteDataNodes(security_)) {
+                RemoteDataNodes(security_)),
+        store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)) {
     RegisterInBackground(registration_, client_.get(), config, security_);
   }
 
@@ -75,6 +88,7 @@ class ControlProcess final : public RunningRole {
   const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
   control::ControlRole control_;
   control::HealthMetrics health_;
+  control::StoreProber store_prober_;
   std::unique_ptr<ApiRole> api_;  // null: none
   PeriodicWorker registration_;
 };

@@ -22,6 +22,7 @@
 #include "common/metrics/metrics_server.h"
 #include "common/random.h"
 #include "common/store_directory.h"
+#include "control/backup/store_prober.h"
 #include "control/keys/access_key_admin.h"
 #include "control/nodes/replica_admin.h"
 #include "control/outside_kms/outside_kms.h"
@@ -113,6 +114,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::unique_ptr<datastore::BlobClient> control_blobs_;
   std::unique_ptr<control::ControlRole> control_;
   std::unique_ptr<control::HealthMetrics> health_;
+  std::unique_ptr<control::StoreProber> store_prober_;
   std::unique_ptr<ApiRole> api_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
 };
@@ -295,6 +297,7 @@ absl::Status EmbeddedClusterImpl::StartControl() {
         return std::make_unique<control::ReplicaAdmin>(status_addresses_, control_security_,
                                                        nullptr, signal);
       });
+  store_prober_ = std::make_unique<control::StoreProber>(client_.get(), root_key_, "dev");
   if (metrics_ != nullptr) {
     health_ = std::make_unique<control::HealthMetrics>(
         client_.get(), control::MetadataNodes(status_addresses_, control_security_),
@@ -424,6 +427,7 @@ void EmbeddedClusterImpl::Stop() {
   for (std::thread& thread : stopping) thread.join();
   if (kms_ != nullptr) kms_->Stop();  // for which the API would wait
   api_.reset();
+  store_prober_.reset();
   health_.reset();
   control_.reset();
   // Ends what a front-end still waits for, so that it can go.

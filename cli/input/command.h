@@ -96,6 +96,7 @@ void AddBackupPolicyCommand(CLI::App& backup, int* exit_code);
 void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code);
 void AddBackupStoresCommand(CLI::App& backup, int* exit_code);
 void AddBackupAttachCommand(CLI::App& backup, int* exit_code);
+void AddBackupTakeOverCommand(CLI::App& backup, int* exit_code);
 void AddBackupDetachCommand(CLI::App& backup, int* exit_code);
 void AddBackupInspectCommand(CLI::App& backup, int* exit_code);
 void AddBackupVerifyCommand(CLI::App& backup, int* exit_code);

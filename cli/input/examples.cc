@@ -110,6 +110,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"backup set-store", "s3://backups/prod --region eu-west-1 --recovery-key recovery-key"},
     {"backup stores", ""},
     {"backup attach", "/var/backups/openefs --recovery-key recovery-key"},
+    {"backup take-over", "3f9c1a7be2d04c55"},
     {"backup detach", "3f9c1a7be2d04c55"},
     {"backup inspect", "/var/backups/openefs --recovery-key recovery-key"},
     {"backup verify", "/var/backups/openefs --recovery-key recovery-key"},
