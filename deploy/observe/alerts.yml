@@ -44,6 +44,30 @@ groups:
           summary: "Backups of {{ $value }} file systems have made no progress for an hour"
           what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
 
+      - alert: OpenefsBackupOverdue
+        expr: max(openefs_backups_overdue) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last good backup of {{ $value }} file systems is too old"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsBackupDamaged
+        expr: max(openefs_backups_damaged) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Verification found damage in {{ $value }} recovery points"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+      - alert: OpenefsBackupStoreProblem
+        expr: max(openefs_backup_store_problems) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A backup store is unusable or has another writer"
+          what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
       - alert: OpenefsHealthUnknown
         expr: absent(openefs_cluster_health)
         for: 5m

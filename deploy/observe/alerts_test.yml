@@ -42,6 +42,9 @@ tests:
     input_series:
       - {series: 'openefs_backups_failed{instance="c1"}', values: '0x9 2x19'}
       - {series: 'openefs_backups_late{instance="c1"}', values: '0x9 2x19'}
+      - {series: 'openefs_backups_overdue{instance="c1"}', values: '0x9 2x19'}
+      - {series: 'openefs_backups_damaged{instance="c1"}', values: '0x9 2x19'}
+      - {series: 'openefs_backup_store_problems{instance="c1"}', values: '0x9 2x19'}
     alert_rule_test:
       - {alertname: OpenefsBackupFailed, eval_time: 12m, exp_alerts: []}
       - eval_time: 20m
@@ -51,6 +54,30 @@ tests:
             exp_annotations:
               summary: "The last backup of 2 file systems failed"
               what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
+      - {alertname: OpenefsBackupOverdue, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "The last good backup of 2 file systems is too old"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsBackupDamaged, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsBackupDamaged
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Verification found damage in 2 recovery points"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsBackupStoreProblem, eval_time: 12m, exp_alerts: []}
+      - eval_time: 20m
+        alertname: OpenefsBackupStoreProblem
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "A backup store is unusable or has another writer"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
       - {alertname: OpenefsBackupLate, eval_time: 12m, exp_alerts: []}
       - eval_time: 20m
         alertname: OpenefsBackupLate
