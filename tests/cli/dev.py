@@ -48,7 +48,8 @@ def wait(look):
 class Dev:
     """`openefs dev`, and what it prints for a shell."""
 
-    def __init__(self, *options, metrics="", **variables):
+    def __init__(self, *options, metrics="", program=None, **variables):
+        self.program = program or OPENEFS
         self.directory = tempfile.mkdtemp(prefix="openefs-test-")
         self.options = options
         self.metrics = metrics
@@ -60,7 +61,7 @@ class Dev:
         self.nfs_port = free_port()
         self.log = open(os.path.join(self.directory, "log"), "a")
         self.process = subprocess.Popen(
-            [OPENEFS, "dev", "--data-dir", os.path.join(self.directory, "data"), "--nfs-port", str(self.nfs_port),
+            [self.program, "dev", "--data-dir", os.path.join(self.directory, "data"), "--nfs-port", str(self.nfs_port),
              "--api-listen", f"127.0.0.1:{self.api_port}", "--metrics-listen", self.metrics, *self.options],
             env={**os.environ, **self.variables}, stdout=subprocess.PIPE, stderr=self.log, text=True)
         self.mount_line = self.process.stdout.readline()
@@ -85,7 +86,7 @@ class Dev:
         return boto3.client(service, **{**given, **changes})
 
     def run(self, *command):
-        return subprocess.run([OPENEFS, *command, "--data-dir", os.path.join(self.directory, "data")],
+        return subprocess.run([self.program, *command, "--data-dir", os.path.join(self.directory, "data")],
                               capture_output=True, text=True, timeout=PATIENCE_S)
 
     @contextlib.contextmanager

@@ -59,12 +59,13 @@ std::unique_ptr<Site> Site::Clone(const Image& image) const {
   return clone;
 }
 
-void Site::RunJob(const std::unique_ptr<Job>& job, int rounds) {
+void Site::RunJob(const std::unique_ptr<Job>& job, int rounds, metadata::MetadataClient* via) {
   for (int round = 0; round < rounds; ++round) {
     Pass(1);
     const auto cluster = std::make_shared<pb::ClusterState>(*client.groups.State());
     change_map(*cluster->mutable_map());
-    JobContext context{client, data, connect, clock, signal, cluster, items};
+    JobContext context{
+        via != nullptr ? *via : client, data, connect, clock, signal, cluster, items};
     if (job->RunRound(context).value_or(RoundEnd::kIdle) == RoundEnd::kIdle) return;
   }
 }

@@ -62,8 +62,9 @@ struct Site : api_world::ApiWorld {
   void GoBack(const Image& image, Rollback how);
   std::unique_ptr<Site> Clone(const Image& image) const;
 
-  // As a new process.
-  void RunJob(const std::unique_ptr<Job>& job, int rounds = 5);
+  // As a new process, which reaches the metadata through `via` if that is set.
+  void RunJob(const std::unique_ptr<Job>& job, int rounds = 5,
+              metadata::MetadataClient* via = nullptr);
   ReplicationServices Services();
   SnapshotCatalog Catalog() { return {&client, signal, caller.account, fs}; }
   pb::SnapshotsResult StoredSnapshots();

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "control/api/backup/actions.h"
 #include "control/provisioning/jobs.h"
 #include "control/records/typed_records.h"
 #include "control/resources/action.h"
@@ -44,7 +45,7 @@ class MortalClient final : public metadata::MetadataClient {
   Groups groups;
 
  private:
-  Mutex mu_;
+  static inline Mutex mu_;  // of all clusters, because assertions are not thread-safe
   int64_t calls_left_ = INT64_MAX;
 };
 
@@ -57,7 +58,7 @@ inline std::string Text(const json::value& item, const char* member) {
 
 struct ApiWorld {
   ApiResult Run(const std::string& name, const json::object& members) {
-    for (const auto* actions : {&EfsActions(), &OpenefsActions()}) {
+    for (const auto* actions : {&EfsActions(), &OpenefsActions(), &backup::AllActions()}) {
       for (const ApiAction& action : *actions) {
         if (action.name == name) return action.run({services, caller, {}, {}, members});
       }
