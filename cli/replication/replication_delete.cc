@@ -28,7 +28,7 @@ absl::Status AwaitWritable(EfsCalls& calls, const std::string& id) {
     const auto file_system = calls.ReadFileSystem(id);
     if (!file_system.ok() || !file_system->replication_destination()) return file_system.status();
     if (waited_ms == kAnnounceWaitMs)
-      std::fputs("waiting for a control node to return to the last complete sync\n", stderr);
+      std::fputs("waiting for a control node to return to the last finished sync\n", stderr);
     std::this_thread::sleep_for(std::chrono::milliseconds(kLookEveryMs));
   }
 }
