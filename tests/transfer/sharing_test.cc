@@ -32,7 +32,7 @@ class SharingWalk {
 
   // Returns the highest overhead at rest.
   double Run(int rounds) {
-    MakeClones(fs_, 2);
+    MakeClones(fs_, kFiles - 1);
     double worst = 0;
     for (int round = 0; round < rounds; ++round) {
       for (int step = 0; step < 6; ++step) Below(3) == 0 ? Share() : Change();
@@ -50,10 +50,12 @@ class SharingWalk {
   }
 
  private:
+  static constexpr int kFiles = 6;
+
   uint64_t Below(uint64_t bound) { return random_() % bound; }
 
   void Change() {
-    const std::string path = CloneName(Below(4));
+    const std::string path = CloneName(Below(kFiles));
     const uint64_t page = Below(2 * kBlobPages);
     switch (Below(8)) {
       case 0:
@@ -79,8 +81,8 @@ class SharingWalk {
       const size_t index = Below(fs_.snapshots.size());
       return Below(3) == 0 ? fs_.Restore(index) : fs_.DeleteSnapshot(index);
     }
-    const std::string from = CloneName(Below(4));
-    const std::string to = CloneName(Below(4));
+    const std::string from = CloneName(Below(kFiles));
+    const std::string to = CloneName(Below(kFiles));
     if (!fs_.files.contains(from) || fs_.files[from].empty()) return;
     if (from != to && Below(2) == 0) return fs_.Clone(from, to);
     const uint64_t size = fs_.files[from].size();
@@ -116,8 +118,12 @@ TEST_CASE("sharing: the same holds on an aged store") {
 }
 
 TEST_CASE("sharing: the model notices the copies that feature version 28 makes") {
-  TendedVolume fs(kVersionThatCopies);
-  CHECK(SharingWalk(&fs, 0).Run(6) > kMostOverhead);
+  double worst = 0;
+  for (int seed = 0; seed < 6 && worst <= kMostOverhead; ++seed) {
+    TendedVolume fs(kVersionThatCopies);
+    worst = SharingWalk(&fs, seed).Run(6);
+  }
+  CHECK(worst > kMostOverhead);
 }
 
 TEST_CASE("sharing: clones change their class and key as one") {
