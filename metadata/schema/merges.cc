@@ -198,7 +198,10 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
     }
     const uint64_t end = std::min(record.size(), (begin / kWindowBytes + 1) * kWindowBytes);
     if (track != nullptr) {
-      if (const ExtentWindow window(txn, fs, inode, record, begin, end); window.HasOtherUsers()) {
+      // A move takes whole extents, and would leave a small blob at every border.
+      const ExtentWindow window(txn, fs, inode, record, begin,
+                                record.moving() ? begin + kWindowBytes : end);
+      if (window.HasOtherUsers()) {
         for (const Extent& extent : window.extents()) {
           if (NeedsTracking(txn, record, window, extent))
             track->add_rows(keys::Extent(fs, inode, extent.end));
