@@ -10,8 +10,6 @@ import pathlib
 import unittest
 import uuid
 
-import botocore.exceptions
-
 import dev
 import nfs
 from peers import Site
@@ -208,13 +206,12 @@ class Copies(unittest.TestCase):
 
     def test_an_encrypted_source_needs_an_encrypted_destination(self):
         east = self.east
-        for site, where in (east, {}), (self.west, {"Region": self.west.region}):
+        for site, where in (east, []), (self.west, ["--region", self.west.region]):
             for stronger, weaker in ({"Encrypted": True}, {"Encrypted": False}), ({"Encrypted": True}, {}), ({}, {"Encrypted": False}):
                 with self.subTest(where=where, source=stronger, destination=weaker):
                     source, destination = east.destination_with(**stronger), site.destination_with(**weaker)
-                    with self.assertRaisesRegex(botocore.exceptions.ClientError, "ConflictException.*source is encrypted"):
-                        east.efs.create_replication_configuration(
-                            SourceFileSystemId=source, Destinations=[{"FileSystemId": destination, **where}])
+                    refused = east.run("replication", "create", source, "--to", destination, "--no-wait", *where)
+                    self.assertRegex(refused.stderr, "ConflictException: .*source is encrypted")
                     self.assertEqual(site.json("fs", "describe", destination)["FileSystemProtection"],
                                      {"ReplicationOverwriteProtection": "DISABLED"})
 
