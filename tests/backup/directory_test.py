@@ -9,8 +9,10 @@ import pathlib
 import re
 
 import disaster
+import trees
 
 SAMPLE = pathlib.Path(__file__).resolve().parent / "format-1"
+INDEXED_SAMPLE = SAMPLE.with_name("format-1-indexed")
 
 
 class DirectoryStore(disaster.DisasterCase):
@@ -92,6 +94,34 @@ class DirectoryStore(disaster.DisasterCase):
         self.check_on_new_cluster(self.start_cluster(), store, points)
         self.assertIn("no recovery point for none", self.offline("extract", *store, "none", self.scratch / "none", status=1))
         self.assertIn("holds no backup store", self.offline("verify", self.scratch, *store[1:], status=1))
+
+    def test_the_sample_with_pack_indexes_stays_readable(self):
+        # Cluster.make_points wrote it too. Its third point is a backup of a partial restore.
+        store = [INDEXED_SAMPLE / "store", "--recovery-key", INDEXED_SAMPLE / "recovery-key"]
+        self.check_without_cluster(store, json.loads((INDEXED_SAMPLE / "trees.json").read_text()))
+        verified = self.offline("verify", *store, "--share", "2/2")
+        partial, = re.findall(r"(\S+) of \S+ PARTIAL, without 1 unreadable file", verified)
+        self.assertIn(f"{partial}: not backed up: /lost\\x1b[2J\n", verified)
+        self.assertIn("/lost\\x1b[2J: the file was unreadable", self.offline("extract", *store, partial, self.scratch / "partial", status=1))
+        self.assertEqual({file.name: file.read_bytes() for file in (self.scratch / "partial").iterdir()}, {"kept": b"kept"})
+        for share in "0/2", "3/2", "1/0", "half":
+            self.assertIn("--share must be N/M", self.offline("verify", *store, "--share", share, status=1))
+
+    def test_the_next_backup_stores_again_what_verify_found_damaged(self):
+        store = [self.scratch / "store", *self.key]
+        cluster = self.start_cluster()
+        cluster.must("backup", "set-store", *store)
+        *_, tree = cluster.make_points("sharded", random_blocks=2).values()
+        pack = max(store[0].glob("packs/*/*"), key=lambda path: path.stat().st_size)
+        with open(pack, "r+b") as file:
+            file.seek(50_000)
+            file.write(bytes(16))
+        verified = self.offline("verify", *store, status=1)
+        healed = cluster.back_up("sharded")
+        self.assertIn(": ok", self.offline("verify", *store, healed))
+        self.offline("extract", *store, healed, self.scratch / "healed")
+        self.assertEqual(trees.describe_local(self.scratch / "healed"), trees.as_extracted(tree))
+        self.assertEqual(verified.count(": damaged: /work/large\n"), 2, verified)
 
 
 if __name__ == "__main__":

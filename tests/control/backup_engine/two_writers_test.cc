@@ -118,7 +118,7 @@ TEST_CASE_METHOD(ClonedScenario,
                  "two writers: a prune spares one checkpoint of a suspended backup") {
   second.base_point.clear();
   const pb::BackupCheckpoint older = Step({});
-  pb::BackupCheckpoint suspended = Step(Step(older));
+  pb::BackupCheckpoint suspended = Step(older);
   for (int i = 0; i < 2; ++i) Must(Sweep(repository, Must(PlanAs(records, {suspended}))));
   CHECK(Step(older).progress().rows() == older.progress().rows());
   CHECK(Step(suspended).progress().rows() > suspended.progress().rows());
