@@ -45,6 +45,7 @@ class Disasters {
     east_.ReplicateTo(west_);
     west_.Pull(east_.AsSource());
     replica_.Observe();
+    StartBackup(east_, 0);  // which every history then runs
     TakeImages(east_);
     StartClones(east_);
   }
