@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <chrono>
@@ -30,6 +31,31 @@ absl::Status WriteSyncedFile(const std::string& path, const std::string& bytes) 
   (void)::fchmod(file.get(), kObjectMode);  // some file servers have no modes
   return file.WriteAt(0, bytes) && ::fsync(file.get()) == 0 ? absl::OkStatus()
                                                             : SystemCallError(path);
+}
+
+// DATA_LOSS stands for the errors with which file systems report bad sectors and checksums.
+absl::StatusOr<std::string> ReadObjectFile(const std::string& path, uint64_t offset,
+                                           size_t length) {
+  const auto failure = [&path] {
+    const bool is_damage = errno == EIO || errno == EBADMSG || errno == EUCLEAN;
+    const absl::Status status = SystemCallError(path);
+    return is_damage ? absl::DataLossError(status.message()) : status;
+  };
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file.valid() && errno == ENOENT) return absl::NotFoundError(path + " does not exist");
+  struct stat info {};
+  if (!file.valid() || ::fstat(file.get(), &info) != 0) return failure();
+  if (!S_ISREG(info.st_mode)) return absl::DataLossError(path + " is not a regular file");
+  const auto size = static_cast<uint64_t>(info.st_size);
+  std::string bytes(std::min<uint64_t>(length, size - std::min(size, offset)), '\0');
+  for (size_t done = 0; done < bytes.size();) {
+    const ssize_t count = ::pread(file.get(), bytes.data() + done, bytes.size() - done,
+                                  static_cast<off_t>(offset + done));
+    if (count < 0 && errno != EINTR) return failure();
+    if (count == 0) bytes.resize(done);
+    if (count > 0) done += count;
+  }
+  return bytes;
 }
 
 absl::Status SyncParentOf(const std::string& path) {
@@ -71,25 +97,14 @@ class DirectoryStore final : public ObjectStore {
 
   absl::StatusOr<std::string> Get(const std::string& name, uint64_t offset,
                                   size_t length) override {
-    const std::string path = root_ + name;
-    const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-    if (!file.valid() && errno == ENOENT) {
-      OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
-      return absl::NotFoundError(path + " does not exist");
+    for (int attempt = 1;; ++attempt) {
+      absl::StatusOr<std::string> bytes = ReadObjectFile(root_ + name, offset, length);
+      if (absl::IsNotFound(bytes.status())) OPENEFS_RETURN_IF_ERROR(CheckMounted(name));
+      if (!absl::IsDataLoss(bytes.status())) return bytes;
+      // An outage of a soft NFS mount also gives EIO. Damage repeats while the file system answers.
+      if (!IsAnswering()) return absl::UnavailableError(bytes.status().message());
+      if (attempt == 2) return bytes;
     }
-    struct stat info {};
-    if (!file.valid() || ::fstat(file.get(), &info) != 0) return SystemCallError(path);
-    if (!S_ISREG(info.st_mode)) return absl::DataLossError(path + " is not a regular file");
-    const auto size = static_cast<uint64_t>(info.st_size);
-    std::string bytes(std::min<uint64_t>(length, size - std::min(size, offset)), '\0');
-    for (size_t done = 0; done < bytes.size();) {
-      const ssize_t count = ::pread(file.get(), bytes.data() + done, bytes.size() - done,
-                                    static_cast<off_t>(offset + done));
-      if (count < 0 && errno != EINTR) return SystemCallError(path);
-      if (count == 0) bytes.resize(done);
-      if (count > 0) done += count;
-    }
-    return bytes;
   }
 
   absl::Status ListWithSizes(const std::string& prefix, SizeVisitor visit) override {
@@ -152,6 +167,19 @@ class DirectoryStore final : public ObjectStore {
       if (errno != ENOENT) return SystemCallError(path);
     }
     return absl::UnavailableError(root_ + " holds no backup store: is it mounted on this host?");
+  }
+
+  // NFS never answers statvfs from a cache.
+  bool IsAnswering() const {
+    struct statvfs info {};
+    return ::statvfs(root_.c_str(), &info) == 0 &&
+           std::ranges::any_of(markers_, [this](const std::string& marker) {
+             const FileDescriptor file(
+                 ::open((root_ + marker).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+             (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+             char byte = 0;
+             return ::pread(file.get(), &byte, 1, 0) >= 0;
+           });
   }
 
   // Syncs existing directories too, because their creator may have crashed before it did.

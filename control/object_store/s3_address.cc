@@ -44,6 +44,14 @@ bool HasNumericHost(const std::string& endpoint) {
   return host.starts_with('[') || host.find_first_not_of("0123456789.:") == host.npos;
 }
 
+// Without its query, a request for a retention or a version would be one for the object itself.
+bool KeepsQuery(const S3Url& from, const S3Url& to) {
+  const Pairs kept = ParsePairs(QueryOf(to.target)).value_or(Pairs());
+  return std::ranges::all_of(
+      ParsePairs(QueryOf(from.target)).value_or(Pairs()),
+      [&kept](const auto& pair) { return std::ranges::count(kept, pair) > 0; });
+}
+
 }  // namespace
 
 S3Url S3Address::UrlOf(const std::string& name, const std::string& query) const {
@@ -106,7 +114,7 @@ absl::StatusOr<S3Url> ResolveS3Redirect(const S3Url& from, const std::string& lo
   const std::string_view to_path = PathOf(to.target);
   const bool same_object =
       !to_path.empty() && (from_path.ends_with(to_path) || to_path.ends_with(from_path));
-  if (!IsHttpOrigin(to.origin) || !same_object ||
+  if (!IsHttpOrigin(to.origin) || !same_object || !KeepsQuery(from, to) ||
       !std::ranges::all_of(to.target, absl::ascii_isgraph))
     return absl::FailedPreconditionError(
         "refused a redirect to an invalid or unrelated URL: check the endpoint");

@@ -156,7 +156,9 @@ absl::StatusOr<HttpResponse> S3Client::SendFollowingRedirects(S3Request& request
       MutexLock lock(mu_);
       address_ = bucket;
     } else if (response.status / 100 == 3 && !location.empty()) {
-      OPENEFS_ASSIGN_OR_RETURN(url, ResolveS3Redirect(url, location));
+      OPENEFS_ASSIGN_OR_RETURN(
+          url, ResolveS3Redirect({url.origin, bucket.UrlOf(request.name, request.query).target},
+                                 location));
     } else {
       return S3Error(response);
     }

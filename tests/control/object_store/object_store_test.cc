@@ -1,5 +1,9 @@
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include <chrono>
 #include <csignal>
@@ -56,6 +60,19 @@ HttpResponse S3VersionPage(const std::string& versions, const std::string& next_
                   versions + XmlText("EncodingType", "url") +
                       XmlText("IsTruncated", next_key.empty() ? "false" : "true") +
                       XmlText("NextKeyMarker", next_key) + XmlText("NextVersionIdMarker", "v"))};
+}
+
+// For the rest of this thread's life, a pread of at least `min_bytes` fails with EIO.
+bool FailReadsOfThisThread(uint32_t min_bytes) {
+  sock_filter rules[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_pread64, 0, 3),
+                         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args[2])),
+                         BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, min_bytes, 0, 1),
+                         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
+                         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+  const sock_fprog program{std::size(rules), rules};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
 }
 
 // Gives the responses in turn, and repeats the last. tests/backup has a real server.
@@ -268,6 +285,17 @@ TEST_CASE_METHOD(TestRepository, "directory store: one of several creators wins"
     return absl::OkStatus();
   }));
   CHECK(sizes == decltype(sizes){{"config", 0}, {"points/a", winner.size()}});
+}
+
+TEST_CASE_METHOD(TestRepository, "directory store: EIO is damage unless all reads fail") {
+  Must(store->Put("packs/a", "bytes"));
+  const bool all_fail = GENERATE(false, true);
+  absl::Status status = absl::UnimplementedError("the kernel has no seccomp");
+  std::thread([&] {
+    if (FailReadsOfThisThread(all_fail ? 0 : 5)) status = store->Get("packs/a", 0, 5).status();
+  }).join();
+  INFO(status);
+  CHECK((all_fail ? absl::IsUnavailable(status) : absl::IsDataLoss(status)));
 }
 
 TEST_CASE_METHOD(TestRepository, "directory store: an unmounted one is not an empty one") {

@@ -31,10 +31,12 @@ TEST_CASE("S3 address: another region moves Amazon's endpoint") {
   CHECK(address.UrlOf("", "q").target == "/?q");
 }
 
-TEST_CASE("S3 address: a redirect keeps the object and TLS") {
+TEST_CASE("S3 address: a redirect keeps the object, the query and TLS") {
   const S3Url from{"https://s3.test", "/b/a"};
   CHECK(ResolveS3Redirect(from, "https://b.s3.test/a?rk=1").value().target == "/a?rk=1");
   CHECK(ResolveS3Redirect(from, "/b/a").value().origin == from.origin);
+  CHECK(ResolveS3Redirect({from.origin, "/b/a?retention="}, "/b/a?rk=1&retention").ok());
+  CHECK_FALSE(ResolveS3Redirect({from.origin, "/b/a?retention="}, "/b/a").ok());
   for (const char* location : {"http://s3.test/b/a", "https://s3.test/login", "https://s3.test",
                                "file:///b/a", "https://user@s3.test/b/a", "a"})
     CHECK_FALSE(ResolveS3Redirect(from, location).ok());
