@@ -12,7 +12,7 @@
 #include "cli/input/not_empty.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "common/return_if_error.h"
+#include "common/assign_or_return.h"
 #include "control/backup_engine/extract.h"
 #include "control/status/phrases.h"
 
@@ -29,12 +29,8 @@ struct ExtractCommandOptions {
 absl::Status RunExtract(const ExtractCommandOptions& options) {
   const absl::StatusOr<control::UnlockedStore> store = UnlockStore(options.store);
   if (!store.ok()) return store.status();
-  pb::BackupManifest newest;
-  const auto keep_newest = [&newest](const pb::BackupManifest& manifest) {
-    if (manifest.created_ms() >= newest.created_ms()) newest = manifest;
-    return absl::OkStatus();
-  };
-  OPENEFS_RETURN_IF_ERROR(ForEachManifest(store->repository, options.selector, keep_newest));
+  OPENEFS_ASSIGN_OR_RETURN(const auto newest,
+                           FindNewestManifest(store->repository, options.selector));
   std::optional<ProgressMeter> meter;
   control::ExtractOptions extract{.target = options.target, .paths = options.paths};
   extract.on_progress = [&meter](const pb::BackupProgress& progress) {
@@ -66,7 +62,7 @@ void AddBackupExtractCommand(CLI::App& backup, int* exit_code) {
   AddAsOfOption(*command, &options->store);
   command
       ->add_option("point", options->selector,
-                   "Id or ARN of a recovery point, or id of a file system for its newest")
+                   "Id or ARN of a recovery point, or a file system for its newest")
       ->required()
       ->check(NotEmpty);
   command->add_option("target", options->target, "Directory to create; it must not exist")

@@ -109,7 +109,7 @@ void AddBackupVerifyCommand(CLI::App& backup, int* exit_code) {
   AddBackupStoreOptions(*command, &options->store);
   AddAsOfOption(*command, &options->store);
   command->add_option("point", options->selector,
-                      "Id or ARN of a recovery point, or id of a file system (default: all)");
+                      "Id or ARN of a recovery point, or a file system (default: all)");
   command
       ->add_option("--share", options->share,
                    "Check all metadata, but read only the Nth of M parts of the data")

@@ -32,13 +32,8 @@ struct OpenedPoint {
 
 absl::StatusOr<OpenedPoint> OpenPointInStore(const BrowseOptions& options) {
   OPENEFS_ASSIGN_OR_RETURN(const control::UnlockedStore store, UnlockStore(options.store));
-  OpenedPoint newest{store.repository, {}};
-  const auto keep_newest = [&newest](const pb::BackupManifest& manifest) {
-    if (manifest.created_ms() >= newest.manifest.created_ms()) newest.manifest = manifest;
-    return absl::OkStatus();
-  };
-  OPENEFS_RETURN_IF_ERROR(ForEachManifest(store.repository, options.point, keep_newest));
-  return newest;
+  OPENEFS_ASSIGN_OR_RETURN(auto manifest, FindNewestManifest(store.repository, options.point));
+  return OpenedPoint{store.repository, std::move(manifest)};
 }
 
 // The id of the file system's newest point, or an empty string. A deleted one goes by its last

@@ -1,7 +1,9 @@
 #include "cli/backup/store_options.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -39,6 +41,29 @@ absl::StatusOr<std::string> BucketRegion(const BackupStoreOptions& options) {
   if (!options.region.empty()) return options.region;
   OPENEFS_ASSIGN_OR_RETURN(const std::string region, control::FindAwsRegion(options.profile));
   return region.empty() ? "us-east-1" : region;
+}
+
+// Only the manifests have the names of file systems, so a name costs a read of each.
+absl::StatusOr<std::string> IdOfSelector(const control::Repository& repository,
+                                         const std::vector<control::PointName>& points,
+                                         const std::string& selector) {
+  const std::string id = selector.substr(selector.rfind(':') + 1);
+  const auto has_id = [&id](const auto& point) {
+    return id == point.id || id == point.file_system;
+  };
+  if (selector.empty() || std::ranges::any_of(points, has_id)) return id;
+  std::set<std::string> named;
+  for (const control::PointName& point : points) {
+    const absl::StatusOr<pb::BackupManifest> manifest = repository.ReadManifest(point);
+    if (absl::IsNotFound(manifest.status()) || absl::IsDataLoss(manifest.status())) continue;
+    if (!manifest.ok()) return manifest.status();
+    for (const pb::EfsTag& tag : manifest->file_system().tags()) {
+      if (tag.key() == "Name" && tag.value() == selector) named.insert(point.file_system);
+    }
+  }
+  if (named.size() <= 1) return named.empty() ? id : *named.begin();
+  return absl::InvalidArgumentError("several file systems were named " + selector +
+                                    ": use an id from `openefs backup inspect`");
 }
 
 }  // namespace
@@ -140,7 +165,7 @@ absl::Status ForEachManifest(const control::Repository& repository, const std::s
                              absl::FunctionRef<absl::Status(const pb::BackupManifest&)> visit) {
   const auto points = repository.ListPoints();
   if (!points.ok()) return points.status();
-  const std::string id = selector.substr(selector.rfind(':') + 1);
+  OPENEFS_ASSIGN_OR_RETURN(const std::string id, IdOfSelector(repository, *points, selector));
   bool found = selector.empty();
   int unusable = 0;
   for (const control::PointName& point : *points) {
@@ -158,6 +183,20 @@ absl::Status ForEachManifest(const control::Repository& repository, const std::s
     return absl::DataLossError(absl::StrCat("unusable recovery points: ", unusable));
   return found ? absl::OkStatus()
                : absl::NotFoundError("the store has no recovery point for " + selector);
+}
+
+absl::StatusOr<pb::BackupManifest> FindNewestManifest(const control::Repository& repository,
+                                                      const std::string& selector) {
+  pb::BackupManifest newest;
+  const auto keep_newest = [&newest](const pb::BackupManifest& manifest) {
+    if (manifest.created_ms() >= newest.created_ms()) newest = manifest;
+    return absl::OkStatus();
+  };
+  const absl::Status status = ForEachManifest(repository, selector, keep_newest);
+  if (status.ok()) return newest;
+  if (!absl::IsDataLoss(status) || newest.id().empty()) return status;
+  return absl::DataLossError(
+      absl::StrCat(status.message(), "; to use the newest readable one, pass ", newest.id()));
 }
 
 }  // namespace openefs::cli

@@ -40,9 +40,13 @@ absl::StatusOr<control::StoreAccess> PermanentStoreAccess(const BackupStoreOptio
 // For this process only.
 absl::StatusOr<control::UnlockedStore> UnlockStore(const BackupStoreOptions& options);
 
-// `selector` is the id or ARN of a point, the id of a file system, or empty for all. A damaged
-// manifest is reported at once, and fails the call only after all others were visited.
+// `selector` is the id or ARN of a point, the id or name of a file system, or empty for all. A
+// damaged manifest is reported at once, and fails the call only after all others were visited.
 absl::Status ForEachManifest(const control::Repository& repository, const std::string& selector,
                              absl::FunctionRef<absl::Status(const pb::BackupManifest&)> visit);
+
+// Fails if a manifest is damaged, because that one may be the newest.
+absl::StatusOr<pb::BackupManifest> FindNewestManifest(const control::Repository& repository,
+                                                      const std::string& selector);
 
 }  // namespace openefs::cli

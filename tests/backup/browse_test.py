@@ -55,6 +55,14 @@ class Browsing(disaster.DisasterCase):
         self.assertIn("no name matches", self.offline("find", point, "program", "--path", "/work", *store, status=1))
         self.assertIn("no path /home/bob", self.offline("ls", point, "/home/bob/file", *store, status=1))
 
+    def test_a_name_selects_the_newest_point(self):
+        store = ["--store", shutil.copytree(SAMPLE / "store", self.scratch / "store"), "--recovery-key", SAMPLE / "recovery-key"]
+        self.assertIn("/home/moved", self.offline("ls", "general", "/home", *store))
+        first, second = re.findall(r"^(\S+) .* general ", self.offline("inspect", *store[1:]), re.MULTILINE)
+        next(self.scratch.glob(f"store/points/*/{second}")).write_text("junk")
+        self.assertIn(f"pass {first}", self.offline("ls", "general", *store, status=1))
+        self.assertIn("/work/doomed", self.offline("ls", first, "/work", *store))
+
     def test_the_recovery_key_is_rotated(self):
         store, old, new = self.scratch / "store", SAMPLE / "recovery-key", self.scratch / "new"
         shutil.copytree(SAMPLE / "store", store)
