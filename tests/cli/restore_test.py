@@ -14,7 +14,7 @@ import nfs
 
 OLD, NEW = (random.Random(seed).randbytes(40_000) for seed in (1, 2))
 LOOKUP, PUTROOTFH, REMOVE, RENAME, SAVEFH = map(nfs.u32, (15, 24, 28, 29, 32))
-NOENT, STALE = 2, 70
+NOENT, SERVERFAULT = 2, 10006
 
 
 class Restore(unittest.TestCase):
@@ -68,9 +68,10 @@ class Restore(unittest.TestCase):
         client = self.mount("fs", "create", "limited")
         self.assertEqual(client.mkdir(b"old"), nfs.OK)
         self.command("snapshot", "create", "limited", "s")
-        self.assertEqual(client.mkdir(b"new\x1b"), nfs.OK)
-        for path in "/old", "/new\x1b":
+        self.assertEqual(client.mkdir(b"new"), nfs.OK)
+        for path in "/old", "/new":
             self.command("quota", "set", "limited", "--path", path, "--files", "5")
+        self.assertEqual(client.call(PUTROOTFH, SAVEFH, RENAME + nfs.opaque(b"new") + nfs.opaque(b"new\x1b"))[0], nfs.OK)
         said = self.command("snapshot", "restore", "limited", "s")
         self.assertEqual(limits(), {"/old": 5})
         self.assertIn("Quotas deleted with directories that the snapshot lacks:\n  /new\\x1b\n", said)
@@ -92,7 +93,7 @@ class Restore(unittest.TestCase):
         self.assertEqual(look_up(b".snapshot", b"of-ann"), NOENT)
 
         self.assertEqual(admin.call(PUTROOTFH, REMOVE + nfs.opaque(b"bob"))[0], nfs.OK)
-        self.assertEqual(bob.look(), STALE)
+        self.assertEqual(bob.look(), SERVERFAULT)  # PUTROOTFH may not answer STALE
         self.command("snapshot", "restore", "home", "of-bob")
         self.assertEqual(bob.mkdir(b"again"), nfs.OK)
 

@@ -8,7 +8,7 @@ import uuid
 
 from shared import opaque, u32, wait_for
 
-NOENT, ACCESS, ROFS, STALE, DELAY, DENIED = 2, 13, 30, 70, 10008, 10010
+NOENT, ACCESS, ROFS, DQUOT, STALE, DELAY, DENIED = 2, 13, 30, 69, 70, 10008, 10010
 FILE, DIRECTORY, SYMLINK = 1, 2, 5
 GETFH, PUTROOTFH, SAVEFH = u32(10), u32(24), u32(32)
 ANONYMOUS = bytes(16)
@@ -123,6 +123,10 @@ class Client:
 
     def truncate(self, file, size):
         self.call(putfh(file), u32(34) + ANONYMOUS + u32(1, 1 << 4) + opaque(struct.pack(">Q", size)))
+
+    def clone(self, source, target):
+        """Needs minor version 2."""
+        self.call(putfh(source), SAVEFH, putfh(target), u32(71) + 2 * ANONYMOUS + bytes(24))
 
     def mkdir(self, directory, name):
         self.call(putfh(directory), u32(6, DIRECTORY) + text(name) + mode_attribute(0o777))

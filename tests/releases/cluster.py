@@ -8,16 +8,18 @@ import socket
 import subprocess
 import tempfile
 
-from shared import FIRST, HERE, SECOND, wait_for
+from shared import FIRST, HERE, SECOND, THIRD, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
-NETWORKS = {FIRST: "127.9", SECOND: "127.10"}
+NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11"}
 NFS_PORT, API_PORT = 12049, 12999
 ROLES = ("metadata", "datanode", "frontend", "control")
 METADATA = [f"metadata-{n}" for n in (1, 2, 3)]
 DATA = [f"datanode-{n}" for n in range(1, 7)]
 NODES = [*METADATA, *DATA, "frontend-1", "control-1"]
 PLACEHOLDER = "/DIRECTORY"
+# The cluster stores this path. Every process runs in the cluster's directory, wherever that is unpacked.
+BACKUP_STORE = "/proc/self/cwd/backups"
 
 
 def role_of(node):
@@ -72,7 +74,7 @@ class Cluster:
         return (self.directory / f"{node}.log").read_text()
 
     def attempt(self, *words):
-        return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120)
+        return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120, cwd=self.directory)
 
     def run(self, *words):
         done = self.attempt(*words)
@@ -93,7 +95,8 @@ class Cluster:
 
     def spawn(self, name, *words):
         with open(self.directory / f"{name}.log", "w") as log:
-            self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log)
+            self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log,
+                                                    cwd=self.directory)
 
     def await_line(self, name, line):
         def look():
@@ -198,13 +201,18 @@ class Cluster:
         made = json.loads(self.admin("fs", "create", "--json", *options))
         return made["FileSystemId"], made["MountTargets"][0]["IpAddress"]
 
+    def set_backup_store(self):
+        (self.directory / "backups").mkdir()
+        self.admin("backup", "set-store", BACKUP_STORE, "--recovery-key", "recovery-key")
+
     def move_configs(self, old, new):
         for config in self.directory.glob("*.yaml"):
             config.write_text(config.read_text().replace(str(old), str(new)))
 
     def pack(self, name, manifest):
         self.move_configs(self.directory, PLACEHOLDER)
-        stores = sorted(path.name for path in self.directory.iterdir() if path.suffix == ".yaml" or (path / "STORE").exists())
+        stores = sorted(path.name for path in self.directory.iterdir()
+                        if path.suffix == ".yaml" or path.name in ("backups", "recovery-key") or (path / "STORE").exists())
         subprocess.run(["tar", "--create", "--xz", "--sparse", "--hole-detection=raw", "--owner=0", "--group=0", "--sort=name",
                         "--exclude=LOG", "--exclude=LOG.old.*", "--file", HERE / self.release / f"{name}.tar.xz", *stores],
                        cwd=self.directory, check=True)

@@ -6,7 +6,7 @@ import json
 import re
 
 from cluster import NODES
-from shared import FIRST
+from shared import FIRST, THIRD
 
 JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
@@ -46,7 +46,23 @@ def changes(cluster):
                                                         "--path", "/new", "--owner", "1,2")
     point = json.loads(cluster.admin("access-point", "list", "new", "--json"))[0]["AccessPointId"]
     lines |= answer(cluster, "access-point update", point, "--highest-mibps", "5")
+    if cluster.release == THIRD:
+        lines |= protection_changes(cluster)
     return lines | answer(cluster, "mount-target create", "new", "--access-point", point)
+
+
+def protection_changes(cluster):
+    lines = set()
+    for call in ("quota set new --bytes 1G --files 9", "snapshot create new first --keep 1d", "snapshot restore new first",
+                 "snapshot policy new --schedule daily:1d:2", "backup create new --keep-days 1", "backup policy new off",
+                 "replication protection new on", "replication create new", "replication sync new"):
+        noun, verb, *arguments = call.split()
+        lines |= answer(cluster, f"{noun} {verb}", *arguments)
+    for change in cluster.admin("snapshot", "diff", "sharded", "flushed", "logged", "--json").splitlines():
+        lines |= fields(json.loads(change), "json snapshot diff $")
+    point = json.loads(cluster.admin("backup", "list", "new", "--json"))[0]["RecoveryPointArn"]
+    lines |= answer(cluster, "backup restore", point) | answer(cluster, "backup list") | answer(cluster, "backup jobs")
+    return lines | answer(cluster, "quota list", "sharded") | answer(cluster, "snapshot list", "new")
 
 
 def metrics(cluster, node):
@@ -70,6 +86,8 @@ def observe(cluster, first):
         lines |= answer(cluster, "top", "--once") | answer(cluster, "fs list") | answer(cluster, "fs usage")
         for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
             lines |= answer(cluster, command, "plain")
+    if cluster.release == THIRD:
+        lines |= answer(cluster, "replication list")
     return lines.union(*(metrics(cluster, node) for node in NODES))
 
 

@@ -18,7 +18,8 @@ import boto3
 import interface
 from client import ACCESS, NOENT, ROFS, STALE, Client, status_of
 from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of
-from shared import FIRST, HERE, SECOND, SOURCE, wait_for
+from protection import Protection
+from shared import FEATURE_VERSIONS, FIRST, HERE, SECOND, SOURCE, THIRD, wait_for
 
 OPENEFS = ""
 BRIDGE = "10.77.0.1"
@@ -80,21 +81,32 @@ class Release(unittest.TestCase):
             self.assertEqual(client.read(client.put(root, name, data)), data)
             mount["tree"][name] = client.tree(root)[name]
 
+    def assert_contains(self, now, then):
+        """Objects may have gained members."""
+        if isinstance(then, dict):
+            for key in then:
+                self.assert_contains(now[key], then[key])
+        elif isinstance(then, list):
+            for pair in zip(now, then, strict=True):
+                self.assert_contains(*pair)
+        else:
+            self.assertEqual(now, then)
+
     def assert_no_alarm(self, *names):
         for name in names:
             alarms = re.findall(r"(?m)^.*(?:DATA_LOSS|Z error ).*", self.cluster.log(name))
             # The replacement of a replica is refused until it is added.
             self.assertEqual([line for line in alarms if "node 6 is not a member" not in line], [], name)
 
-    def check_upgrade(self, mounts, rules):
-        cluster = self.cluster
+    def check_upgrade(self, mounts):
+        cluster, rules = self.cluster, FEATURE_VERSIONS[self.release]
         self.assertEqual(cluster.rules(), {rules})
         commands = [finding["command"] for finding in cluster.await_healthy()["findings"]]
         self.assertEqual("openefs cluster upgrade" in commands, rules == 1)
         self.add_files(mounts, "before")
         cluster.admin("cluster", "upgrade")
         newest = cluster.status()["metadata_nodes"][0]["max_rules"]
-        self.assertGreaterEqual(newest, 28)
+        self.assertGreater(newest, max(FEATURE_VERSIONS.values()))
         self.assertEqual(cluster.rules(), {newest})
         self.assert_no_alarm(*NODES)
         cluster.kill("frontend-1")  # and its cache of file data
@@ -126,7 +138,7 @@ class FirstRelease(Release):
         self.check_json_and_metrics(mounts[0]["id"])
         self.check_fs_commands(mounts)
         self.check_replica_commands()
-        self.check_upgrade(mounts, 1)
+        self.check_upgrade(mounts)
         self.check_fs_commands(mounts)
         self.check_policies(mounts)
 
@@ -295,24 +307,13 @@ class SecondRelease(Release):
         cluster.start(*NODES)
         self.check_files(mounts)
         self.assert_contains(interface.records(cluster), manifest["records"])
-        self.check_upgrade(mounts, 27)
+        self.check_upgrade(mounts)
         self.assert_contains(interface.records(cluster), manifest["records"])
         self.check_json_and_metrics(mounts[0]["id"])
         for mount in mounts:
             self.assertEqual(status_of(Client(cluster.server).mount, mount["id"]), NOENT)
         self.assertRegex(cluster.admin("fs", "create", "--quiet"), r"\Afs-\w{17}\n\Z")
         self.check_no_downgrade()
-
-    def assert_contains(self, now, then):
-        """Objects may have gained members."""
-        if isinstance(then, dict):
-            for key in then:
-                self.assert_contains(now[key], then[key])
-        elif isinstance(then, list):
-            for pair in zip(now, then, strict=True):
-                self.assert_contains(*pair)
-        else:
-            self.assertEqual(now, then)
 
     def check_no_downgrade(self):
         """No role serves with a file that was cut down to the keys of the first release."""
@@ -328,6 +329,46 @@ class SecondRelease(Release):
             cluster.processes[node].terminate()
             self.assertEqual(cluster.processes[node].wait(60), 1)
             self.assertNotIn("cli.serving", cluster.log(node))
+
+
+class ThirdRelease(Release):
+    release = THIRD
+
+    def test_commands_flags_and_keys(self):
+        self.check_names()
+
+    def test_cluster(self):
+        cluster = self.cluster
+        manifest = cluster.unpack("cluster")
+        mounts = manifest["mounts"]
+        protections = [Protection(cluster, mount) for mount in mounts if "stages" in mount]
+        self.assertEqual(len(protections), 2)
+        self.verify_backups()
+        cluster.start(*NODES)
+        self.check_files(mounts)
+        self.check_records(manifest)
+        for protection in protections:
+            protection.check_replica()
+            self.add_files([protection.mount], "first")
+            protection.check()
+        self.check_upgrade(mounts)
+        self.check_records(manifest)
+        for protection in protections:
+            protection.check_restore_in_place("flushed")
+            protection.check()
+        self.verify_backups()
+        cluster.admin("fsck")
+        self.assert_no_alarm(*NODES)
+        self.check_json_and_metrics(mounts[0]["id"])
+
+    def verify_backups(self):
+        self.cluster.run("backup", "verify", self.cluster.directory / "backups", "--recovery-key", "recovery-key")
+
+    def check_records(self, manifest):
+        """Replicas and restored file systems are younger than the manifest's records."""
+        records, ids = interface.records(self.cluster), [mount["id"] for mount in manifest["mounts"]]
+        records["file systems"] = [each for each in records["file systems"] if each["FileSystemId"] in ids]
+        self.assert_contains(records, manifest["records"])
 
 
 if __name__ == "__main__":

@@ -6,7 +6,8 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
-FIRST, SECOND = "4417d8a", "dfcfc7c9"
+FIRST, SECOND, THIRD = "4417d8a", "dfcfc7c9", "7d5d84a7"
+FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28}
 
 sys.path.append(str(SOURCE / "tests" / "cli"))
 opaque = importlib.import_module("nfs").opaque
