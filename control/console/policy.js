@@ -76,6 +76,9 @@ export function Policy({ api, id, fileSystem }) {
   if (policy === undefined) return html`<${Problem} error=${error} />`;
   const editing = { dialog: PolicyDialog, arn: fileSystem.FileSystemArn, api, id, policy, reload };
   const remove = () => api.deletePolicy(id).then(reload);
+  const withoutPolicy = fileSystem.InheritedAccess
+    ? `It inherits restrictions from ${fileSystem.InheritedAccess.SourceFileSystemId}.`
+    : 'Every client that reaches a mount target has full access.';
   const actions = html`
     <${DialogButton} label="Edit policy" ...${editing} />
     ${
@@ -91,9 +94,7 @@ export function Policy({ api, id, fileSystem }) {
       ${
         policy
           ? html`<pre class="panel prose">${policy}</pre>`
-          : html`<p class="note">
-              No policy. Every client that reaches a mount target has full access.
-            </p>`
+          : html`<p class="note">No policy. ${withoutPolicy}</p>`
       }
     <//>
   `;
