@@ -27,6 +27,13 @@ class Client:
     def __init__(self, address, port, source=""):
         self.connection = socket.create_connection((address, port), timeout=30, source_address=(source, 0) if source else None)
         self.answers = self.connection.makefile("rb")
+        try:
+            self.create_session()
+        except BaseException:
+            self.__exit__()
+            raise
+
+    def create_session(self):
         owner = opaque(b"test %d" % time.monotonic_ns())
         self.client = self.must(u32(42) + bytes(8) + owner + u32(0, 0, 0))[8:20]
         created = self.must(u32(43) + self.client + u32(0) + CHANNEL + CHANNEL + u32(1, 1, 0))
