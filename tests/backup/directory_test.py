@@ -91,7 +91,7 @@ class DirectoryStore(disaster.DisasterCase):
         store = [SAMPLE / "store", "--recovery-key", SAMPLE / "recovery-key"]
         points = json.loads((SAMPLE / "trees.json").read_text())
         self.check_without_cluster(store, points)
-        self.check_on_new_cluster(self.start_cluster(), store, points)
+        self.check_on_new_cluster(self.start_cluster(), store, points, have_access_rules=False)
         self.assertIn("no recovery point for none", self.offline("extract", *store, "none", self.scratch / "none", status=1))
         self.assertIn("holds no backup store", self.offline("verify", self.scratch, *store[1:], status=1))
 

@@ -78,13 +78,15 @@ class DisasterCase(unittest.TestCase):
             self.offline("extract", *store, point, self.scratch / point)
             self.assertEqual(trees.describe_local(self.scratch / point), trees.as_extracted(tree))
 
-    def check_on_new_cluster(self, cluster, store, points):
+    def check_on_new_cluster(self, cluster, store, points, have_access_rules=True):
         self.assertIn(f"with {len(points)} recovery points", cluster.must("backup", "attach", *store))
         efs, ids = cluster.client("efs"), list(points)
         # Each incremental point whole, and into it the other file system's full point by path.
         for whole, by_path in zip(ids[1::2], reversed(ids[::2])):
             file_system = cluster.json("backup", "restore", whole)["CreatedResourceArn"].split("/")[-1]
-            mount = cluster.mount(file_system)
+            admitted = cluster.json("fs", "describe", file_system).get("InheritedAccess", {}).get("Clients", "all")
+            self.assertEqual(admitted, "all" if have_access_rules else [])
+            mount = cluster.mount(file_system, *([] if have_access_rules else ["--security-group", "default"]))
             self.assertEqual(mount.describe(mount.root), points[whole])
             access_point, = efs.describe_access_points(FileSystemId=file_system)["AccessPoints"]
             self.assertEqual((access_point["RootDirectory"]["Path"], access_point["PosixUser"]["Uid"]), ("/home", 7))
