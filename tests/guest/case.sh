@@ -11,7 +11,7 @@ mount_export() {
   local try
   echo "$1" >/run/nfs-source
   for ((try = 0; try < MOUNT_TRIES; try++)); do
-    mount.nfs4 "$1" "$EXPORT" -o "$NFS_OPTIONS" 2>/run/mount-error && return
+    mount.nfs4 "$1" "$EXPORT" -o "$NFS_OPTIONS" 2>/run/mount-error && return 0
     sleep 1
   done
   cat /run/mount-error >&2
