@@ -132,6 +132,11 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   }
   if (node.full()) {
     Degrade(who + " has a full disk.", {"df -h", where + "; enlarge the volume or delete files"});
+  } else if (node.low_space()) {
+    Advise(who +
+               " is low on space. To keep the rest for clients, restores, replication and class "
+               "transitions are paused in the groups that it leads.",
+           {"df -h", where + "; enlarge the volume or delete files"});
   }
   if (std::abs(node.clock_off_ms()) >= kWrongClockMs) {
     Degrade(absl::StrCat(who, " has a clock that is ", std::abs(node.clock_off_ms()) / 1'000,

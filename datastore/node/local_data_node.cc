@@ -251,10 +251,8 @@ pb::DataNodeStatus LocalDataNode::Status() {
   status.set_corrupt_blocks(corrupt_blocks_);
   status.set_failing(health_.failing());
   status.set_full(writer_->full());
-  // The thresholds differ, because each change becomes a new cluster map.
-  const uint64_t headroom_percent = low_space_ ? 6 : 5;
-  low_space_ = status.free_bytes() <
-               options_.node.reserve_bytes + status.capacity_bytes() / 100 * headroom_percent;
+  low_space_ = IsLowOnSpace(status.free_bytes(), status.capacity_bytes(),
+                            options_.node.reserve_bytes, low_space_);
   status.set_low_space(low_space_);
   if (probe_ != nullptr) {
     // Batches differ in size, so only their stalls count. On a full disk the index waits for room,

@@ -247,7 +247,9 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
     }
     copies[0](std::move(response));
   };
-  if (parts_.node->LacksRoom(parts_.id) && MayGrow(*request)) {
+  const bool pauses_job =
+      parts_.low_space != nullptr && *parts_.low_space && IsGrowthOfJob(*request);
+  if (pauses_job || (parts_.node->LacksRoom(parts_.id) && MayGrow(*request))) {
     return ProposeWithoutGrowth(std::move(request), std::move(answer));
   }
   ProposeAndWait(std::move(request), bytes, 0, std::move(answer));

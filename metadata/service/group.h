@@ -57,6 +57,7 @@ class Group {
     std::function<int64_t()> latest_time_ns;
     // The rules with which a new group begins. Null: the newest that this program knows.
     std::function<uint32_t()> first_rules = nullptr;
+    const std::atomic<bool>* low_space = nullptr;  // of this node's disk; null: never
   };
 
   Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options);

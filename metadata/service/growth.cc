@@ -88,6 +88,14 @@ bool MayGrow(const pb::SegmentRequest& request) {
          std::ranges::any_of(request.operations(), ChangesFiles);
 }
 
+bool IsGrowthOfJob(const pb::SegmentRequest& request) {
+  return std::ranges::any_of(request.operations(), [](const pb::Operation& operation) {
+    return operation.has_apply_rows() || operation.has_take_rows() ||
+           operation.has_track_extents() || operation.has_apply_lifecycle() ||
+           operation.create().allow_regular();
+  });
+}
+
 void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
   if (IsShardVisit(*request)) return request->mutable_travel()->set_lacks_room(true);
   Transaction txn(std::move(state));

@@ -11,6 +11,10 @@ namespace openefs::metadata {
 // Whether the request may add something that stays.
 bool MayGrow(const pb::SegmentRequest& request);
 
+// Whether it is a background job's, and may add much. Such a request is refused earlier, when the
+// leader's disk is low on space.
+bool IsGrowthOfJob(const pb::SegmentRequest& request);
+
 // Puts FS_NOSPC in the place of the first operation that would add something, and drops what is
 // behind it. The refusal goes through the log like any result: a copy of the request that comes
 // late must not do what its client was told had failed. An operation that has run before stays, so

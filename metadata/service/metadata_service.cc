@@ -116,6 +116,7 @@ class Service final : public MetadataService {
     status.lease_ms = options_.lease_ms;
     status.configured = options_.configured;
     status.full = reserve_.full();
+    status.low_space = low_space_;
     status.free_bytes = free_bytes_;
     if (!serving_.load(std::memory_order_acquire)) return status;
     status.root_keys = root_keys_->CountKeys();
@@ -237,7 +238,8 @@ class Service final : public MetadataService {
                                                       .store = store,
                                                       .flush_in_background = true,
                                                       .latest_time_ns = LatestTimeOf(id),
-                                                      .first_rules = FirstRulesOf(id)},
+                                                      .first_rules = FirstRulesOf(id),
+                                                      .low_space = &low_space_},
                                          WithRowCache(*std::move(engine)), options_);
     if (absl::Status able = group->CheckRules(); !able.ok()) return able;
     scrubber_.Add(id, rocks);
@@ -292,6 +294,8 @@ class Service final : public MetadataService {
     free_bytes_ = options_.free_bytes ? options_.free_bytes()
                   : unknown           ? UINT64_MAX
                                       : space.available;
+    low_space_ =
+        IsLowOnSpace(free_bytes_, unknown ? 0 : space.capacity, options_.reserve_bytes, low_space_);
     ShowSpace(options_.node_id, free_bytes_, reserve_.full());
     CompactDeletedRows(free_bytes_ / 2 < options_.reserve_bytes);  // before writers are refused
     if (!reserve_.Note(free_bytes_)) return;
@@ -374,6 +378,7 @@ class Service final : public MetadataService {
   GroupTable groups_;
   std::unique_ptr<replication::ReplicaNode> node_;  // goes first: it uses the groups' machines
 
+  std::atomic<bool> low_space_ = false;
   DiskReserve reserve_{options_.reserve_bytes};
   std::atomic<uint64_t> free_bytes_{0};
 

@@ -74,6 +74,7 @@ struct MetadataStatus {
   };
   std::map<GroupId, Machine> machines;
   bool full = false;  // less than the reserve is free
+  bool low_space = false;
   uint64_t free_bytes = 0;
   size_t root_keys = 0;  // that its files need: 2 while the root key is being changed
   std::map<NodeId, std::string> sick_data_disks;  // and why, if it leads the system group

@@ -138,6 +138,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Lead
   answer.set_cluster_id(status.cluster_id);
   answer.set_lease_seconds(static_cast<uint32_t>(status.lease_ms / 1000));
   answer.set_full(status.full);
+  answer.set_low_space(status.low_space);
   answer.set_free_bytes(status.free_bytes);
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);

@@ -140,6 +140,23 @@ TEST_CASE("with too little free on a majority nothing is added, and everything e
   AwaitCreate(client, pb::FS_OK);
 }
 
+TEST_CASE("jobs stop adding rows before clients have to") {
+  TestCluster cluster;
+  Client client(&cluster);
+  const auto leave_free = [&](uint64_t bytes, bool is_low) {
+    for (auto& free_bytes : cluster.free_bytes) free_bytes = bytes;
+    for (NodeId node = 1; node <= TestCluster::kNodes; ++node)
+      Await([&] { return cluster.StatusOf(node).low_space == is_low; });
+  };
+  pb::Operation of_restore = MakeDirectory("restored");
+  of_restore.mutable_create()->set_allow_regular(true);
+  leave_free(MetadataServiceOptions().reserve_bytes + kLittle, true);
+  CHECK(client.Run({of_restore}).error() == pb::FS_NOSPC);
+  CHECK(client.Run({MakeDirectory("of a client")}).error() == pb::FS_OK);
+  leave_free(UINT64_MAX, false);
+  CHECK(client.Run({of_restore}).error() == pb::FS_OK);
+}
+
 TEST_CASE("what was refused for want of room stays refused, what was done stays done") {
   TestCluster cluster;
   Client client(&cluster);
