@@ -41,7 +41,8 @@ class Rollback(unittest.TestCase):
         west.add_peer(east)
         source = east.json("fs", "create", "web")["FileSystemId"]
         replica = east.json("replication", "create", source, "--region", west.region)["Destinations"][0]["FileSystemId"]
-        west.command("mount-target", "create", replica, "--security-group", "default")
+        if "OPENEFS_DESTINATION" not in os.environ:
+            west.command("mount-target", "create", replica, "--security-group", "default")
         data, image = (os.path.join(east.directory, name) for name in ("data", "image"))
         east.restart(lambda: shutil.copytree(data, image))
         self.write(east, source, b"newer")
