@@ -83,6 +83,7 @@ void AddBackupCommands(CLI::App& app, int* exit_code) {
   AddBackupSetStoreCommand(*backup, exit_code);
   AddBackupStoresCommand(*backup, exit_code);
   AddBackupTakeOverCommand(*backup, exit_code);
+  AddBackupVerificationCommand(*backup, exit_code);
   AddBackupAttachCommand(*backup, exit_code);
   AddBackupDetachCommand(*backup, exit_code);
   AddBackupInspectCommand(*backup, exit_code);

@@ -49,6 +49,7 @@ std::string RecoveryPointArn(const EfsCalls& calls, const std::string& point) {
 }
 
 std::string BackupJobState(const boost::json::value& job) {
+  if (job.as_object().contains("Partial")) return "PARTIAL";
   return TextOf(job, job.as_object().contains("BackupJobId") ? "State" : "Status");
 }
 

@@ -97,6 +97,7 @@ void AddBackupSetStoreCommand(CLI::App& backup, int* exit_code);
 void AddBackupStoresCommand(CLI::App& backup, int* exit_code);
 void AddBackupAttachCommand(CLI::App& backup, int* exit_code);
 void AddBackupTakeOverCommand(CLI::App& backup, int* exit_code);
+void AddBackupVerificationCommand(CLI::App& backup, int* exit_code);
 void AddBackupDetachCommand(CLI::App& backup, int* exit_code);
 void AddBackupInspectCommand(CLI::App& backup, int* exit_code);
 void AddBackupVerifyCommand(CLI::App& backup, int* exit_code);

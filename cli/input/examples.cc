@@ -111,6 +111,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"backup stores", ""},
     {"backup attach", "/var/backups/openefs --recovery-key recovery-key"},
     {"backup take-over", "3f9c1a7be2d04c55"},
+    {"backup verification", "--days 90"},
     {"backup detach", "3f9c1a7be2d04c55"},
     {"backup inspect", "/var/backups/openefs --recovery-key recovery-key"},
     {"backup verify", "/var/backups/openefs --recovery-key recovery-key"},

@@ -52,7 +52,7 @@ class SeriesPruner {
       return Requeue::After(kPrunePollMs);
     }
     OPENEFS_RETURN_IF_ERROR(SetTurn(false));
-    if (absl::IsFailedPrecondition(done)) return Requeue::After(kFencedPrunePollMs);
+    if (fenced_) return Requeue::After(kFencedPrunePollMs);
     OPENEFS_RETURN_IF_ERROR(done);
     for (const metadata::Record& tombstone : page.records) {
       OPENEFS_RETURN_IF_ERROR(
@@ -69,6 +69,12 @@ class SeriesPruner {
       wanted ? draft.PutText(turn_key_, "wanted") : draft.Remove(turn_key_);
       return exists != wanted;
     });
+  }
+
+  absl::Status CheckFence(const Repository& repository) {
+    absl::Status status = CheckSoleWriter(records_, repository, series_.file_system);
+    fenced_ = absl::IsFailedPrecondition(status);
+    return status;
   }
 
   // A job records its store before it first writes there.
@@ -103,7 +109,7 @@ class SeriesPruner {
     if (!store.ok() || store->read_only()) return absl::OkStatus();  // detached since
     OPENEFS_ASSIGN_OR_RETURN(const Repository repository,
                              OpenBackupStore(*store, root_key, context_.signal));
-    OPENEFS_RETURN_IF_ERROR(CheckSoleWriter(records_, repository, series_.file_system));
+    OPENEFS_RETURN_IF_ERROR(CheckFence(repository));
     for (const metadata::Record& tombstone : tombstones) {
       // A take-over drops tombstones before it lifts the fence.
       OPENEFS_ASSIGN_OR_RETURN(const metadata::Record current, records_.Read(tombstone.key));
@@ -124,7 +130,7 @@ class SeriesPruner {
         draft.Find<pb::EfsFileSystem>(efs_keys::FileSystem(series_.account, series_.file_system));
     OPENEFS_RETURN_IF_ERROR(draft.status());
     const auto read_activity = [&]() -> absl::StatusOr<BackupActivity> {
-      OPENEFS_RETURN_IF_ERROR(CheckSoleWriter(records_, repository, series_.file_system));
+      OPENEFS_RETURN_IF_ERROR(CheckFence(repository));
       return ReadActivity();
     };
     OPENEFS_ASSIGN_OR_RETURN(const PrunePlan plan,
@@ -139,6 +145,7 @@ class SeriesPruner {
   const BackupSeries& series_;
   const std::string turn_key_;
   metadata::RecordStore records_;
+  bool fenced_ = false;
 };
 
 class PruneBackupsJob final : public QueuedJob {
@@ -162,6 +169,7 @@ class PruneBackupsJob final : public QueuedJob {
       Add(series.Key(""), step, series.store);
     };
     metadata::RecordStore records(&context.metadata, context.signal);
+    if (TakeResync()) revision_ = UINT64_MAX;
     return FollowRecords(
         records, backup_keys::kTombstones, &revision_, [] {}, note);
   }

@@ -45,6 +45,7 @@ absl::Status BackupQueueRunner::Discover(JobContext& context) {
     };
     Add(record.key, step, StoreOfQueue(records, record));
   };
+  if (TakeResync()) revision_ = UINT64_MAX;
   return FollowRecords(
       records, queues_, &revision_, [] {}, note);
 }

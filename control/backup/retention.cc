@@ -11,6 +11,7 @@
 #include "common/return_if_error.h"
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
+#include "control/backup/verification.h"
 #include "control/backup_engine/writer_fence.h"
 #include "control/records/typed_records.h"
 
@@ -64,15 +65,16 @@ bool IsNewerPoint(const pb::RecoveryPoint& other, const pb::RecoveryPoint& point
   return !other.attached() && other.created_ms() > point.created_ms();
 }
 
-bool IsSuperseded(Draft& draft, const pb::RecoveryPoint& point,
-                  const std::vector<pb::RecoveryPoint>& all) {
+// A newer point that is at least as good.
+std::optional<pb::RecoveryPoint> FindSuccessor(Draft& draft, const pb::RecoveryPoint& point,
+                                               const std::vector<pb::RecoveryPoint>& all) {
   const auto supersedes = [&](const pb::RecoveryPoint& other) {
     return IsNewerPoint(other, point) && QualityOf(other) >= QualityOf(point);
   };
   const auto listed = std::ranges::find_if(all, supersedes);
-  if (listed == all.end()) return false;
+  if (listed == all.end()) return std::nullopt;
   const auto current = FindRecoveryPoint(draft, point.source().account(), listed->id());
-  return current && supersedes(*current);
+  return current && supersedes(*current) ? current : std::nullopt;
 }
 
 // After a long outage, expiry may run before the missed backups have been queued.
@@ -91,14 +93,18 @@ absl::StatusOr<bool> HasDueRule(metadata::RecordStore& records, const std::strin
 
 // False: nothing changes.
 bool ExpireOrRetain(Draft& draft, pb::RecoveryPoint point,
-                    const std::vector<pb::RecoveryPoint>& all, bool has_due_rule) {
-  if (!IsSuperseded(draft, point, all)) {
+                    const std::vector<pb::RecoveryPoint>& all, bool has_due_rule, uint64_t now_ms) {
+  const bool has_worse_successor = std::ranges::any_of(all, [&](const pb::RecoveryPoint& other) {
+    return IsNewerPoint(other, point) && QualityOf(other) < QualityOf(point);
+  });
+  if (const auto successor = FindSuccessor(draft, point, all)) {
+    // Whatever spoiled the other backups may have spoiled this one too.
+    if ((point.retained() || has_worse_successor) && successor->verified_ms() == 0)
+      return RequestVerification(draft, BackupSeries::Of(*successor), now_ms);
+  } else {
     if (point.retained()) return false;
     const BackupSeries series = BackupSeries::Of(point);
-    const auto is_worse_successor = [&](const pb::RecoveryPoint& other) {
-      return IsNewerPoint(other, point) && QualityOf(other) < QualityOf(point);
-    };
-    if (std::ranges::any_of(all, is_worse_successor) ||
+    if (has_worse_successor ||
         !draft.FindText(series.FileSystemKey(backup_keys::kFailures)).empty()) {
       point.set_retained(true);
       StoreRecoveryPoint(draft, point);
@@ -137,7 +143,7 @@ absl::Status ApplyRetention(metadata::RecordStore& records, const Repository& re
     OPENEFS_RETURN_IF_ERROR(Decide(records, [&](Draft& draft) {
       const auto point = FindRecoveryPoint(draft, series.account, listed.id());
       return point && point->restores() == 0 && IsPastRetention(*point, now_ms) &&
-             ExpireOrRetain(draft, *point, points, has_due_rule);
+             ExpireOrRetain(draft, *point, points, has_due_rule, now_ms);
     }));
   }
   return status;

@@ -17,6 +17,7 @@
 #include "control/backup/recovery_points.h"
 #include "control/backup/series.h"
 #include "control/backup/suspension.h"
+#include "control/backup/verification.h"
 #include "control/backup_engine/stores.h"
 #include "control/metering/meters.h"
 #include "control/snapshots/catalog.h"
@@ -125,6 +126,13 @@ absl::Status ContinueBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& fi
   });
 }
 
+// A full store needs the space back, and any other error may lie in the snapshot or the output.
+bool IsWorthResuming(const absl::Status& step) {
+  return step.ok() || IsRetryableBackupError(step) || absl::IsAborted(step) ||
+         absl::IsPermissionDenied(step) || absl::IsUnauthenticated(step) ||
+         absl::IsFailedPrecondition(step);
+}
+
 class RunBackupsJob final : public BackupQueueRunner {
  public:
   using BackupQueueRunner::BackupQueueRunner;
@@ -150,8 +158,15 @@ class RunBackupsJob final : public BackupQueueRunner {
     }
     const auto repository = job.OpenStore();
     if (!repository.ok()) return repository.status();
-    return record.backup().checkpoint().done() ? FinishBackupJob(job, *file_system, *repository)
-                                               : ContinueBackupJob(job, *file_system, *repository);
+    absl::Status step = record.backup().checkpoint().done()
+                            ? FinishBackupJob(job, *file_system, *repository)
+                            : ContinueBackupJob(job, *file_system, *repository);
+    if (IsWorthResuming(step)) return step;
+    OPENEFS_RETURN_IF_ERROR(job.SaveProgress([](Draft&, pb::BackupJob& changed) {
+      changed.mutable_backup()->clear_resumable();
+      return absl::OkStatus();
+    }));
+    return step;
   }
 
   absl::Status CleanUp(ActiveBackupJob& job) override {
@@ -160,6 +175,8 @@ class RunBackupsJob final : public BackupQueueRunner {
     const std::string failure =
         backup_keys::Key(backup_keys::kFailures, record.account(), record.file_system());
     return job.Dequeue([&](Draft& draft) {
+      if (record.backup().checkpoint().damage_found() > 0)
+        RequestVerification(draft, BackupSeries::Of(record), job.NowMs());
       if (record.state() == pb::BackupJob::COMPLETED) return draft.Remove(failure);
       if (ShouldSuspendBackup(record)) {
         SuspendBackup(draft, record);

@@ -15,6 +15,7 @@
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup/restore_settings.h"
+#include "control/backup/verification.h"
 #include "control/backup_engine/file_operations.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/placement/headroom.h"
@@ -71,19 +72,23 @@ absl::Status SkipCopying(ActiveBackupJob& job) {
   });
 }
 
+// A paused job retries without a time limit. The end of a pause counts as progress.
+absl::Status PauseIfFull(ActiveBackupJob& job, const absl::Status& error) {
+  const bool is_full = absl::IsResourceExhausted(error);
+  if (is_full != job.record().restore().paused()) {
+    OPENEFS_RETURN_IF_ERROR(job.SaveProgress([&](Draft&, pb::BackupJob& record) {
+      record.mutable_restore()->set_paused(is_full);
+      return absl::OkStatus();
+    }));
+  }
+  return is_full ? absl::UnavailableError(error.message()) : error;
+}
+
 absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& file_system,
                                 const Repository& repository) {
   const absl::Status space =
       CheckHeadroom(job.context().cluster->map(), {StorageClass::kStandard, file_system.zone()});
-  // The end of a pause counts as progress, so that the job does not look stuck.
-  if (space.ok() == job.record().restore().paused()) {
-    return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
-      record.mutable_restore()->set_paused(!space.ok());
-      record.set_message(std::string(space.message()));
-      return absl::OkStatus();
-    });
-  }
-  if (!space.ok()) return absl::OkStatus();
+  if (!space.ok()) return PauseIfFull(job, space);
   const auto engine = job.EngineFor(file_system, repository);
   if (!engine.ok()) return engine.status();
   const pb::BackupJob::Restore& restore = job.record().restore();
@@ -91,9 +96,10 @@ absl::Status ContinueRestoreJob(ActiveBackupJob& job, const pb::EfsFileSystem& f
                          restore.directory(),   {restore.paths().begin(), restore.paths().end()},
                          file_system.account(), file_system.id()};
   const auto checkpoint = RunRestoreStep(*engine, task, restore.checkpoint());
-  if (!checkpoint.ok()) return checkpoint.status();
+  if (!checkpoint.ok()) return PauseIfFull(job, checkpoint.status());
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
     *record.mutable_restore()->mutable_checkpoint() = *checkpoint;
+    record.mutable_restore()->clear_paused();
     if (checkpoint->done() && !record.restore().new_file_system()) SetRestoreFinished(record);
     return absl::OkStatus();
   });
@@ -157,6 +163,9 @@ class RunRestoresJob final : public BackupQueueRunner {
         point->set_restores(point->restores() - 1);
         if (HasBackupJobFinished(record)) point->set_last_restore_ms(record.ended_ms());
         StoreRecoveryPoint(draft, *point);
+        if (!point->attached() && QualityOf(*point) == PointQuality::kGood &&
+            record.state() == pb::BackupJob::PARTIAL)
+          RequestVerification(draft, BackupSeries::Of(*point), job.NowMs());
       }
       auto file_system = job.FindFileSystem(draft);
       if (record.restore().new_file_system() && !record.restore().found_filled() &&

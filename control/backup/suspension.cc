@@ -13,7 +13,8 @@ std::string SuspendedBackupKey(const pb::BackupJob& job) {
 }
 
 bool ShouldSuspendBackup(const pb::BackupJob& job) {
-  return job.state() == pb::BackupJob::EXPIRED && job.backup().resumable();
+  return (job.state() == pb::BackupJob::EXPIRED || job.state() == pb::BackupJob::FAILED) &&
+         job.backup().resumable();
 }
 
 void SuspendBackup(Draft& draft, const pb::BackupJob& job) {

@@ -1,6 +1,6 @@
-// A backup that misses its completion window is suspended: a copy of its job stays, with its
-// snapshots and its output. The file system's next job finishes that recovery point first, and then
-// makes its own from a new snapshot, incrementally.
+// A backup that misses its window or loses access to its store is suspended: a copy of its job
+// stays, with its snapshots and its output. The file system's next job finishes that recovery point
+// first, and then makes its own from a new snapshot, incrementally.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,9 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_split.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "common/text.h"
@@ -15,6 +17,7 @@
 #include "control/backup/record_keys.h"
 #include "control/backup/recovery_points.h"
 #include "control/backup/series.h"
+#include "control/backup/verification.h"
 #include "control/backup_engine/stores.h"
 #include "control/backup_engine/verify.h"
 #include "control/records/follow_records.h"
@@ -25,7 +28,6 @@
 namespace openefs::control {
 namespace {
 
-constexpr uint32_t kVerifyShares = 30;
 constexpr uint64_t kFirstVerifyDelayMs = 60 * kBackupMinuteMs;
 constexpr int64_t kStoreSurveyMs = 600'000;
 constexpr size_t kMaxDamageTextBytes = 500;
@@ -48,11 +50,15 @@ absl::StatusOr<std::optional<pb::RecoveryPoint>> NextPointOfSeries(metadata::Rec
 absl::Status VerifyPartOfPoint(metadata::RecordStore& records, const Repository& repository,
                                const pb::RecoveryPoint& point, uint64_t now_ms,
                                pb::BackupVerification& pass) {
+  Draft draft(records, /*again=*/false);
+  const uint32_t days = FindVerifyDays(draft);
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  const uint32_t shares = days == 0 ? UINT32_MAX : days;  // so many that each is empty
   // Only the share that showed a damage can show that it has been repaired.
   const uint32_t share = point.damage().empty() ? pass.share() : point.verified_share();
   const VerifyTask task{{point.source().id(), point.id()},
-                        share,
-                        kVerifyShares,
+                        share % shares,
+                        shares,
                         share == pass.share() ? pass.intact_point() : ""};
   if (pass.current_point() != point.id()) pass.clear_checkpoint();
   auto checkpoint = RunVerifyStep(repository, task, pass.checkpoint());
@@ -77,7 +83,7 @@ absl::Status VerifyPartOfPoint(metadata::RecordStore& records, const Repository&
 pb::BackupVerification NextVerifyPass(const pb::BackupVerification& pass, uint64_t now_ms) {
   const uint64_t rest_ms = std::min(now_ms - pass.start_ms(), kBackupDayMs);
   pb::BackupVerification next;
-  next.set_share((pass.share() + 1) % kVerifyShares);
+  next.set_share(pass.share() + 1);
   next.set_start_ms(std::max(pass.start_ms() + kBackupDayMs, now_ms + rest_ms));
   return next;
 }
@@ -97,6 +103,9 @@ class VerifyBackupsJob final : public QueuedJob {
     OPENEFS_RETURN_IF_ERROR(FollowRecords(
         records, kBackupStores, &stores_revision_, [] {},
         [this](const auto& record) { NoteStore(record); }));
+    OPENEFS_RETURN_IF_ERROR(FollowRecords(
+        records, backup_keys::kVerifications, &passes_revision_, [] {},
+        [this](const auto& record) { NotePass(record); }));
     return FollowRecords(
         records, backup_keys::kPoints, &points_revision_, [] {},
         [this](const auto& record) { NotePoint(record); });
@@ -114,7 +123,15 @@ class VerifyBackupsJob final : public QueuedJob {
   void NotePoint(const metadata::Record& record) {
     pb::RecoveryPoint point;
     if (record.revision == 0 || !point.ParseFromString(record.value) || point.attached()) return;
-    const BackupSeries series = BackupSeries::Of(point);
+    AddSeries(BackupSeries::Of(point));
+  }
+
+  void NotePass(const metadata::Record& record) {
+    const std::vector<std::string> names = absl::StrSplit(record.key, '/');
+    if (record.revision != 0 && names.size() == 4) AddSeries({names[1], names[2], names[3]});
+  }
+
+  void AddSeries(const BackupSeries& series) {
     Add(
         series.Key(""), [this, series](JobContext& own) { return Verify(own, series); },
         series.store);
@@ -163,6 +180,7 @@ class VerifyBackupsJob final : public QueuedJob {
 
   const RootKeyPtr root_key_;
   uint64_t stores_revision_ = UINT64_MAX;
+  uint64_t passes_revision_ = UINT64_MAX;
   uint64_t points_revision_ = UINT64_MAX;
 };
 

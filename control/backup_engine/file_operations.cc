@@ -25,7 +25,7 @@ absl::Status StatusOfFileError(pb::FsError error) {
     case pb::FS_NOSPC:
       return absl::ResourceExhaustedError("the destination is full");
     case pb::FS_DQUOT:
-      return absl::ResourceExhaustedError("a quota of the destination is exceeded");
+      return absl::FailedPreconditionError("a quota of the destination is exceeded");
     case pb::FS_STALE:
       return absl::FailedPreconditionError("the destination was deleted during the restore");
     case pb::FS_DELAY:

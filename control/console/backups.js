@@ -44,7 +44,7 @@ const POINT_COLUMNS = [
 ];
 
 function stateOf(job) {
-  const state = (job.State ?? job.Status).toLowerCase();
+  const state = job.Partial ? 'partial' : (job.State ?? job.Status).toLowerCase();
   if (!job.CompletionDate) return html`<${State} tone="busy">${state}: ${progress(job)}<//>`;
   return html`<${State} tone=${state === 'completed' ? 'good' : 'bad'}>${state}<//>`;
 }

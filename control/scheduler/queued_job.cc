@@ -31,6 +31,13 @@ void QueuedJob::RemoveAll() {
   for (const auto& [key, step] : std::exchange(steps_, {})) queue_.Remove(key);
 }
 
+bool QueuedJob::TakeResync() {
+  constexpr int64_t kResyncMs = 300'000;
+  if (round_ms_ < next_resync_ms_) return false;
+  next_resync_ms_ = round_ms_ + kResyncMs;
+  return true;
+}
+
 void QueuedJob::Join() { threads_.clear(); }
 
 absl::StatusOr<RoundEnd> QueuedJob::RunRound(JobContext& context) {

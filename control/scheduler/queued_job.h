@@ -49,6 +49,9 @@ class QueuedJob : public Job {
   void Remove(const std::string& key);
   void RemoveAll();
   bool Contains(const std::string& key) const { return queue_.contains(key); }
+  // True every few minutes. Discover should then list everything, because a recovery of the system
+  // group repeats the revisions by which it follows changes.
+  bool TakeResync();
   size_t key_count() const { return steps_.size(); }
 
  private:
@@ -62,6 +65,7 @@ class QueuedJob : public Job {
   WorkQueue queue_;
   std::map<std::string, std::shared_ptr<Step>> steps_;
   int64_t round_ms_ = INT64_MIN;  // when this round began
+  int64_t next_resync_ms_ = INT64_MIN;
   std::shared_ptr<Inbox<Outcome>> outcomes_;
   std::map<std::string, std::jthread> threads_;
 };

@@ -4,7 +4,7 @@
 
 namespace openefs::control {
 
-// Only advice, because a tenant can make a backup fail. Backups have alerts of their own.
+// Mostly advice, because a tenant can make a backup fail. Backups have alerts of their own.
 void HealthChecks::CheckBackups() {
   const BackupHealth& backups = seen_.backups;
   if (backups.lacks_store && !seen_.needs_upgrade) {
@@ -13,9 +13,9 @@ void HealthChecks::CheckBackups() {
         {"openefs backup set-store --help", "choose a directory or an S3 bucket off the cluster"});
   }
   for (const pb::BackupStoreProbe& probe : backups.failed_probes) {
-    Advise(absl::StrCat("Control node ", probe.node(),
-                        " cannot use the backup store: ", probe.error(), "."),
-           {"openefs backup stores", "every control node needs access to the current one"});
+    Degrade(absl::StrCat("Control node ", probe.node(),
+                         " cannot use the backup store: ", probe.error(), "."),
+            {"openefs backup stores", "every control node needs access to the current one"});
   }
   for (const std::string& id : backups.fenced_stores) {
     Advise(absl::StrCat("Backup store ", id,

@@ -6,7 +6,10 @@ usage: directory_test.py OPENEFS_BINARY
 
 import json
 import pathlib
+import random
 import re
+import shutil
+import subprocess
 
 import disaster
 import trees
@@ -85,6 +88,41 @@ class DirectoryStore(disaster.DisasterCase):
         copy = cluster.mount("copy")
         tree = copy.describe(copy.mount(job["Directory"]))
         self.assertEqual({re.sub(r"-restored-\d+", "", path): entry for path, entry in tree.items()}, mount.describe(mount.root))
+
+    def test_an_old_image_with_an_unreadable_file(self):
+        cluster = self.start_cluster()
+        data, image = pathlib.Path(cluster.directory, "data"), pathlib.Path(cluster.directory, "image")
+        cluster.must("fs", "create", "web", "--no-mount-targets", "--no-encryption")
+        mount = cluster.mount("web")
+        mount.put(mount.root, "good", b"good")
+        mount.put(mount.root, "un\x1blucky", random.Random(1).randbytes(120_000))
+        self.assertIn("tested from 1 control node", cluster.must("backup", "set-store", self.scratch / "store", *self.key))
+        cluster.restart(lambda: subprocess.check_call(["cp", "-a", data, image]))
+        good = cluster.back_up("web")
+        self.assertFalse(cluster.json("backup", "create", "web", "--full")["Incremental"])
+
+        def go_back():
+            shutil.rmtree(data)
+            for segment in image.rename(data).rglob("*.seg"):
+                with segment.open("r+b") as file:
+                    if len(file.read(16_000).rstrip(b"\0")) > 15_000:
+                        file.seek(12_000)
+                        file.write(bytes(16))
+
+        cluster.restart(go_back)
+        created = cluster.run("backup", "create", "web", "--json")
+        job = json.loads(created.stdout)
+        self.assertEqual((created.returncode, job["State"], job["LostFiles"]), (1, "PARTIAL", ["/un\x1blucky"]))
+        restored = cluster.run("backup", "restore", job["RecoveryPointArn"])
+        self.assertEqual(restored.returncode, 1)
+        self.assertRegex(restored.stderr, r"incomplete: /un\\\w+lucky")
+        disaster.dev.wait(lambda: good in cluster.must("backup", "list"))
+        self.assertEqual(sorted(each["Status"] for each in cluster.json("backup", "list")), ["COMPLETED", "COMPLETED", "PARTIAL"])
+        cluster.must(*re.search(r"backup take-over \w+", cluster.run("cluster", "status").stdout)[0].split())
+        self.assertIn("once in 1 day", cluster.must("backup", "verification", "--days", "1", "--now"))
+        disaster.dev.wait(lambda: cluster.must("backup", "list").count("checked") == 3)
+        self.assertNotIn("DAMAGED", cluster.must("backup", "list"))
+        self.assertNotIn("another writer", cluster.run("cluster", "status").stdout)
 
     def test_format_1_stays_readable(self):
         # Cluster.make_points wrote the sample. Never regenerate it: add one for each new format.

@@ -108,7 +108,8 @@ void BackupChecker::RequireRestores(Site& site, const std::string& arn) {
   site.RunJob(MakeRunRestoresJob(SmallSteps()), 100);
   const json::value job = site.Ok("DescribeRestoreJob", started);
   INFO(job);
-  REQUIRE(Text(job, "Status") == (point.lost.empty() ? "COMPLETED" : "PARTIAL"));
+  REQUIRE(Text(job, "Status") == (point.lost.empty() ? "COMPLETED" : "FAILED"));
+  REQUIRE(job.as_object().contains("Partial") == !point.lost.empty());
   const std::string resource = Text(started, "ResourceArn");
   const std::string copy = resource.substr(resource.rfind('/') + 1);
   REQUIRE(site.FilesOf(copy).value() == WithUnreadable(states_.Of(point.version), point.lost));

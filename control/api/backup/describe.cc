@@ -91,6 +91,10 @@ json::object DescribeRestore(const Call& call, const pb::BackupJob& job) {
                        {"BytesTransferred", restore.checkpoint().progress().bytes()},
                        {"ResourceArn", SourceArn(call, job.file_system())},
                        {"Directory", "/" + restore.directory()}};
+  if (job.state() == pb::BackupJob::PARTIAL) {
+    item["Status"] = "FAILED";  // AWS has no partial restores, so its clients would wait for ever
+    item["Partial"] = true;
+  }
   AddLostFiles(restore.checkpoint().lost_files(), item);
   if (HasBackupJobFinished(job)) item["CreatedResourceArn"] = SourceArn(call, job.file_system());
   if (const uint64_t left_ms = MsLeft(call, job))

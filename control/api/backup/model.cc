@@ -91,7 +91,7 @@ constexpr Shape kShapes[] = {
     Flag("Shared"),
     Whole("StartWindowMinutes", 60, kMaxMinutes),
     Choice("State", "CREATED|PENDING|RUNNING|ABORTING|ABORTED|COMPLETED|FAILED|EXPIRED|PARTIAL"),
-    Choice("Status", "PENDING|RUNNING|COMPLETED|ABORTED|FAILED|PARTIAL"),
+    Choice("Status", "PENDING|RUNNING|COMPLETED|ABORTED|FAILED"),
     List("StringEquals", "Condition", 0, 30),
     List("StringLike", "Condition", 0, 30),
     List("StringNotEquals", "Condition", 0, 30),

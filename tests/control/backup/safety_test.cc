@@ -76,8 +76,10 @@ TEST_CASE_METHOD(TroubledWorld, "the last good point stays while backups fail", 
     for (int i = 0; i < 2; ++i) RunUpkeepAfter(kDay);
     CHECK(Restores(last, "a"));
   }
-  SECTION("until one succeeds") {
+  SECTION("until one succeeds and is verified") {
     Backup();
+    RunUpkeepAfter(0);
+    CHECK(StoredPoints() == 2);
     RunUpkeepAfter(0);
     CHECK(ErrorCode("DescribeRecoveryPoint", last) == "ResourceNotFoundException");
   }
@@ -143,6 +145,41 @@ TEST_CASE_METHOD(TroubledWorld, "a backup that fits in no window ends", "[backup
   CHECK(Count(backup_keys::kSuspended) == 0);
   CHECK(Ok("DescribeRecoveryPoint", first).at("Lifecycle").at("DeleteAfterDays") == 99);
   CHECK((Restores(first, "d7") && !Restores(first, "late") && Restores(last, "late")));
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a backup resumes after a long outage of its store", "[backup]") {
+  const json::object job = StartBackup();
+  RunBackups(1);
+  std::filesystem::rename(store_path, directory / "away");
+  RunBackups();
+  Pass(2 * kDay);
+  RunBackups();
+  REQUIRE(Now(job).at("State") == "FAILED");
+  std::filesystem::rename(directory / "away", store_path);
+  CHECK(Backup().at("Incremental") == true);
+  CHECK(Restores(job, "a"));
+}
+
+TEST_CASE_METHOD(TroubledWorld, "a restore waits for space as long as it takes", "[backup]") {
+  const json::object job = StartRestore(Backup(), {});
+  const auto state = std::make_shared<pb::ClusterState>(GetClusterState(cluster).value());
+  state->mutable_map()->clear_placement_groups();
+  state->mutable_map()->add_placement_groups()->add_node_ids(99);
+  pb::DataNode& node = *state->mutable_map()->add_data_nodes();
+  node.set_node_id(99);
+  node.set_status(pb::NODE_UP);
+  node.set_low_space(true);
+  FakeBlobs blobs;
+  const ConnectDataNode connect;
+  metrics::Counter items;
+  JobContext context{client, blobs, connect, clock, client.signal, state, items};
+  for (int round = 0; round < 3; ++round, Pass(2 * kDay)) {
+    REQUIRE(MakeRunRestoresJob(job_services)->RunRound(context).ok());
+    CHECK_THAT(TextOf(Now(job), "StatusMessage"), Catch::Contains("paused"));
+  }
+  CHECK_FALSE(Has(source, TextOf(job, "Directory")));
+  RunRestores();
+  CHECK(Now(job).at("Status") == "COMPLETED");
 }
 
 TEST_CASE_METHOD(TroubledWorld, "pruning has its turn between queued backups", "[backup]") {
