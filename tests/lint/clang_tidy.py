@@ -19,8 +19,8 @@ PROGRAM = "clang-tidy-16"
 CONFIG = Path(".clang-tidy")
 BUILD = Path("build/release")
 CACHE = Path("build/lint/clang-tidy")
-# Larger batches have more clashes between private names, and each clash costs a retry.
-BATCH_FILES = 16
+# A clash that `batches_of` has not foreseen costs a retry of the batch.
+BATCH_FILES = 64
 
 
 def cxx_flags() -> list[str]:
@@ -49,6 +49,30 @@ def cache_entry(path: Path, settings: bytes) -> Path:
     return CACHE / digest.hexdigest()
 
 
+def private_names(code: str) -> set[str]:
+    """Entry points and the names in unnamed namespaces. The format puts their declarations in column 1."""
+    private = "".join(re.findall(r"^namespace {$.*?^}  // namespace$", code, re.M | re.S))
+    return {*re.findall(r"^(?:struct|class|enum class|enum) (\w+)", private, re.M),
+            *re.findall(r"^(?!namespace|template|struct|class|enum)\w[^(={\n]* (\w+)(?:[({\[]| =)", private, re.M),
+            *re.findall(r"\bint (main|LLVMFuzzer\w+)\(", code)}
+
+
+def batches_of(files: list[Path], batch_files: int) -> list[list[Path]]:
+    """As in cmake/Unity.cmake, a file joins the first batch of which it mentions no private name."""
+    batches: list[tuple[list[Path], set[str]]] = []
+    for path in files:
+        code = path.read_text(errors="replace")
+        mentioned = set(re.findall(r"\w+", re.sub(r'// .*|"[^"\n]*"|(\.|->|::)\w+', " ", code)))
+        for batch, taken in batches:
+            if len(batch) < batch_files and not taken & mentioned:
+                batch.append(path)
+                taken |= private_names(code)
+                break
+        else:
+            batches.append(([path], private_names(code)))
+    return [batch for batch, _ in batches]
+
+
 def check_batch(batch: list[Path], flags: list[str], entries: dict[Path, Path]) -> bool:
     names = "|".join(re.escape(str(path)) for path in batch)
     with tempfile.NamedTemporaryFile("w", dir=CACHE, suffix=".cc") as unit:
@@ -75,7 +99,7 @@ def check(files: list[Path], flags: list[str], batch_files: int) -> bool:
     entries = {path: cache_entry(path, settings) for path in files}
     changed = [path for path in sorted(files) if not entries[path].exists()]
     print(f"  {len(files) - len(changed)} cached, {len(changed)} to check", flush=True)
-    batches = [changed[start:start + batch_files] for start in range(0, len(changed), batch_files)]
+    batches = batches_of(changed, batch_files)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         return all(list(pool.map(lambda batch: check_batch(batch, flags, entries), batches)))
 
