@@ -6,6 +6,7 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
+#include "metadata/contract/features.h"
 #include "tests/metadata/service/step_harness.h"
 
 namespace openefs::metadata::testing {
@@ -249,6 +250,7 @@ TEST_CASE("a job lease is refused without a log entry") {
     operation.mutable_acquire_job_lease()->set_job("job");
     operation.mutable_acquire_job_lease()->set_holder(holder);
     operation.mutable_acquire_job_lease()->set_lease_ms(1'000);
+    operation.mutable_acquire_job_lease()->set_known_rules(kKnownRules);
     return h.One(operation).job_lease().acquired();
   };
   const int before = h.node.proposals;

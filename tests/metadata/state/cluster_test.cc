@@ -68,6 +68,7 @@ pb::Operation Acquire(const std::string& holder, uint32_t lease_ms) {
   operation.mutable_acquire_job_lease()->set_job("merge");
   operation.mutable_acquire_job_lease()->set_holder(holder);
   operation.mutable_acquire_job_lease()->set_lease_ms(lease_ms);
+  operation.mutable_acquire_job_lease()->set_known_rules(kKnownRules);
   return operation;
 }
 
@@ -124,9 +125,17 @@ TEST_CASE("a group's record changes by its revision, and keeps older builds from
   CHECK(stored.first_voters(0) == 4);
 
   pb::Operation acquire = Acquire("holder", 1'000);
+  acquire.mutable_acquire_job_lease()->clear_known_rules();
   CHECK(cluster.Run({acquire}).error() == pb::FS_NOTSUPP);
   acquire.mutable_acquire_job_lease()->set_known_rules(metadata::kKnownRules);
   CHECK(cluster.Run({acquire}).error() == pb::FS_OK);
+}
+
+TEST_CASE("an older build gets no job lease in a cluster without placed groups either") {
+  Cluster cluster;
+  pb::Operation acquire = Acquire("holder", 1'000);
+  acquire.mutable_acquire_job_lease()->set_known_rules(kRulesKeptSharing - 1);
+  CHECK(cluster.Run({acquire}).error() == pb::FS_NOTSUPP);
 }
 
 TEST_CASE("the first group is called crowded without becoming a placed one") {
