@@ -149,6 +149,7 @@ long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.p
 foreach(release dfcfc7c9 7d5d84a7)
   long_test("upgrade: rolling from ${release}" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade ${release} $<TARGET_FILE:openefs>)
 endforeach()
+long_test("upgrade: peers on 7d5d84a7" ${CMAKE_CURRENT_SOURCE_DIR}/releases/mixed_peers $<TARGET_FILE:openefs>)
 
 # The program itself, from outside. With -v, unittest names the cases that it skips.
 function(openefs_cli_test name timeout)
