@@ -20,8 +20,10 @@ pb::FsError AcquireJobLeaseOp::Apply(OperationContext& context, const Request& r
     return pb::FS_INVAL;
   }
   // An older build would leave placed groups out of fences, or miss the blobs of a migration.
+  // In any cluster it would misread the lists of shared data.
   if (!FindsFileSystems(request.known_rules(), context.environment.rules) &&
-      context.txn.Contains(keys::MetadataGroup(kFirstNamespaceGroup + 1))) {
+      (context.environment.rules >= kRulesKeptSharing ||
+       context.txn.Contains(keys::MetadataGroup(kFirstNamespaceGroup + 1)))) {
     return pb::FS_NOTSUPP;
   }
   const uint64_t now_ms = static_cast<uint64_t>(context.environment.wall_time_ns) / 1'000'000;

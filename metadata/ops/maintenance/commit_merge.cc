@@ -85,12 +85,13 @@ bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                     const pb::CommitMerge& request) {
   if (context.environment.rules < kRulesUnchangedRuns) return false;
   if (MayHaveBeenCollected(context, request.listed_ms())) return false;
+  if (IsPack(context, request))  // PackInPlace compares the digest
+    return FromProto(request.blob().id()).storage_class() == ClassOfMerges(inode.record);
   const bool stays_warm = ClassOfMerges(inode.record) == StorageClass::kStandard &&
                           FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
   const bool by_digest =
       context.environment.rules >= kRulesReclaimedSpace && !request.source_digest().empty();
   if (!request.old_data() && !(stays_warm && (by_digest || inode.record.moving()))) return false;
-  if (IsPack(context, request)) return true;  // PackInPlace compares the digest
   const std::optional<pb::ReadPlanResult> now = ReplacedPieces(context.txn, inode, request);
   if (!now.has_value()) return false;
   return by_digest ? DigestOfPlan(*now) == request.source_digest()

@@ -122,6 +122,9 @@ class Lister {
     pb::MergesResult::Merge* merge = Add(queue_key, inode, run->offset);
     *merge->mutable_plan() = std::move(run->plan);
     merge->mutable_extent_ends()->Assign(run->extent_ends.begin(), run->extent_ends.end());
+    // Only its digest admits a pack. A job of release 7d5d84a7, whose lease may outlast the
+    // upgrade, would commit it as adjacent bytes.
+    if (!run->extent_ends.empty()) merge->clear_data_generation();
     return true;
   }
 
