@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include "metadata/contract/features.h"
 #include "metadata/rules.h"
 
 namespace openefs::metadata {
@@ -41,8 +42,9 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     entry.left = heartbeat.leaving();
     entry.told = self;
     // An old build that comes back after an upgrade would fail the NFSv4.2 mounts that it took
-    // over.
-    const bool is_outdated = rules >= kRulesMinorTwo && self.known_rules() < kRulesMinorTwo;
+    // over, or admit clients that a copy's source refuses.
+    const bool is_outdated =
+        rules >= kRulesMinorTwo && !FindsFileSystems(self.known_rules(), rules);
     if (is_outdated) entry.told.set_holds_addresses(false);
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);

@@ -142,6 +142,7 @@ TEST_CASE("4.2: after the upgrade an old front-end is listed, but gets no addres
   CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo - 1)) == Ids{1});
   CHECK(IdsOf(table.Hear(old, 0, kRulesMinorTwo)).empty());
   CHECK(IdsOf(table.Hear(current, 0, kRulesMinorTwo)) == Ids{2});
+  CHECK(IdsOf(table.Hear(current, 0, kRulesClosedFirstFileSystem)).empty());
   CHECK(IdsOf(table.List(0)) == Ids{1, 2});
 }
 
