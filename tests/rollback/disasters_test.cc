@@ -140,7 +140,7 @@ class Disasters {
   }
 
   void BackUp(Site& site) {
-    if (site.Ok("ListBackupJobs", {{"ByState", "RUNNING"}}).at("BackupJobs").as_array().empty())
+    if (site.Ok("ListBackupJobs", {{"State", "RUNNING"}}).at("BackupJobs").as_array().empty())
       StartBackup(site, Below(3) == 0 ? 1 : 0);
     site.data.down = Below(10) == 0;
     MayKill(site, "backup", [&] { site.RunJob(MakeRunBackupsJob(SmallSteps()), 1 + Below(12)); });
