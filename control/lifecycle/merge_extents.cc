@@ -144,7 +144,8 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupId g
     if (item.has_plan() ||
         pass.untracked.contains(metadata::FileSystemOfMerge(item.key()).value_or(0)))
       continue;
-    pass.got_on |= item.offset() != 0;
+    // A move that has to wait names the same rows in every pass, which is no progress.
+    pass.got_on |= item.offset() == UINT64_MAX || (item.offset() != 0 && listed->track().empty());
     if (item.offset() == UINT64_MAX)
       ends.push_back(metadata::CommitOfRewrite(item, nullptr, /*old_data=*/false));
   }
