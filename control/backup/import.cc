@@ -29,13 +29,15 @@ bool IsImportableName(const std::string& name) {
   });
 }
 
-// A manifest is written before its job completes, and deleted after its record.
+// A manifest is written before its job completes, and deleted after its record. One that exists
+// while the job still copies is from before a recovery, and must not wait for the job.
 bool IsUnfinishedOrDiscarded(Draft& draft, const pb::RecoveryPoint& point) {
   const BackupSeries series = BackupSeries::Of(point);
   const auto queue = draft.Find<pb::BackupQueue>(series.FileSystemKey(backup_keys::kBackupQueues));
   if (queue && !queue->jobs().empty()) {
     const auto job = draft.Find<pb::BackupJob>(queue->jobs(0));
-    if (job && job->state() == pb::BackupJob::RUNNING && PointBeingWritten(*job) == point.id())
+    if (job && job->state() == pb::BackupJob::RUNNING && job->backup().checkpoint().done() &&
+        PointBeingWritten(*job) == point.id())
       return true;
   }
   return !draft.FindText(series.Key(backup_keys::kTombstones, point.id())).empty();

@@ -57,7 +57,10 @@ class Disasters {
       for (int i = 0; i < kActionsPerPhase; ++i) Act();
       INFO(history_);
       const auto auditor = east_.Clone(east_.TakeImage());
-      Verify(*auditor, injures ? 32 : 2);
+      Verify(*auditor, 1);
+      auditor->RunJob(MakeRunBackupsJob(SmallSteps()),
+                      1);  // a job in its last step records its point
+      Verify(*auditor, injures ? 32 : 1);
       backups_.Audit(*auditor);
       Pass(auditor->clock.WallMs() - east_.clock.WallMs());
     }
