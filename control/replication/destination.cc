@@ -59,7 +59,7 @@ class DestinationStep {
 
   absl::Status Run() {
     if (replication_.deleting()) return FailOver();
-    absl::Status outcome = state().has_sync() ? absl::OkStatus() : BeginSync();
+    absl::Status outcome = BeginSyncUnlessRunning();
     if (outcome.ok()) outcome = ContinueSync();
     OPENEFS_RETURN_IF_ERROR(Update([&](Draft& draft) { StoreOutcome(draft, outcome); }));
     if (!is_overtaken_) Report();
@@ -223,6 +223,14 @@ class DestinationStep {
     });
   }
 
+  // Shards that lack the stored sync's transfer may have gone back to another state than the one
+  // for which its offer was checked.
+  absl::Status BeginSyncUnlessRunning() {
+    if (!state().has_sync()) return BeginSync();
+    OPENEFS_ASSIGN_OR_RETURN(const pb::TransferResult last, LastTransfer(context_));
+    return last.state().number() < state().transfer() ? BeginSync() : absl::OkStatus();
+  }
+
   TransferPlan Plan() const {
     NewSnapshot before{
         .id = SnapshotIdFor(absl::StrCat("before/", replication_.id(), state().transfer())),
@@ -355,6 +363,7 @@ class DestinationStep {
     } else if (paused_at_.has_value()) {
       mutable_state().mutable_pause()->set_state(*paused_at_);
       mutable_state().mutable_pause()->set_resumed(false);
+      mutable_state().clear_sync();
     } else if (EndsSync(outcome)) {
       mutable_state().set_sequence(state().sequence() + 1);  // past an offer that was refused
       if (is_base_suspect_) mutable_state().set_needs_full_sync(true);

@@ -155,6 +155,25 @@ TEST_CASE_METHOD(Peers, "a recovered destination catches up once it is resumed")
   west.CheckStore();
 }
 
+TEST_CASE_METHOD(Peers, "a sync is checked again if the destination goes back under it") {
+  const Image east_image = east.TakeImage();
+  Advance("newer");
+  const FileTree newer = west.Files();
+  const Image west_image = west.TakeImage();
+  east.GoBack(east_image, kDiskImages);
+  Step();
+  REQUIRE(Resume(west) == "OK");
+  east.Put("d/since", Large("x"));
+  east.data.down = true;
+  Step();
+  REQUIRE(west.Status().at("Sync").at("Running") == true);
+  west.GoBack(west_image, kRecoverFiles);
+  east.data.down = false;
+  west.Pull(link);
+  RequireInSync();
+  CHECK(west.Kept("before-resume-") == std::vector{newer});
+}
+
 TEST_CASE("a sync goes past lost data, is partial, and tries the data again") {
   Peers peers(GENERATE(1, 2));
   auto& [east, west, link] = peers;
