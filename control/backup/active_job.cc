@@ -13,7 +13,7 @@
 #include "control/backup_engine/stores.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/records/typed_records.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

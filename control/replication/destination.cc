@@ -22,8 +22,8 @@
 #include "control/transfer/lost_files.h"
 #include "control/transfer/restore.h"
 #include "control/transfer/transfer.h"
+#include "metadata/contract/features.h"
 #include "metadata/contract/lost_data.h"
-#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

@@ -17,7 +17,7 @@
 #include "control/replication/replica_access.h"
 #include "control/snapshots/retention.h"
 #include "control/transfer/read_changes.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control {

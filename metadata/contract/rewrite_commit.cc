@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/ids.h"
-#include "metadata/contract/plan_digest.h"
+#include "metadata/schema/plan_digest.h"
 
 namespace openefs::metadata {
 namespace {

@@ -58,8 +58,8 @@ class Disasters {
       INFO(history_);
       const auto auditor = east_.Clone(east_.TakeImage());
       Verify(*auditor, 1);
-      auditor->RunJob(MakeRunBackupsJob(SmallSteps()),
-                      1);  // a job in its last step records its point
+      // A job in its last step records its point.
+      auditor->RunJob(MakeRunBackupsJob(SmallSteps()), 1);
       Verify(*auditor, injures ? 32 : 1);
       backups_.Audit(*auditor);
       Pass(auditor->clock.WallMs() - east_.clock.WallMs());

@@ -5,7 +5,6 @@
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
-#include "metadata/contract/plan_digest.h"
 #include "metadata/ops/io/new_blob.h"
 #include "metadata/ops/maintenance/background.h"
 #include "metadata/rules.h"
@@ -14,6 +13,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/plan_digest.h"
 #include "metadata/schema/rewrite_in_place.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/inode.h"
