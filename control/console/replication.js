@@ -16,7 +16,7 @@ import {
 import { html, useState } from './vendor/preact.js';
 
 const REFRESH_MS = 3000;
-const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'bad', PAUSED: 'bad', PAUSED: 'bad' };
+const TONES = { ENABLED: 'good', ENABLING: 'busy', DELETING: 'quiet', ERROR: 'bad', PAUSED: 'bad' };
 
 function CreateDialog({ api, caller, id, reload, close }) {
   const [region, setRegion] = useState(caller.Region);
