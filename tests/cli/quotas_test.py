@@ -160,6 +160,12 @@ class Quotas(unittest.TestCase):
                 self.command("quota", "set", fs, "--bytes", "1G")
                 self.assertEqual(served(client.write, b"q/large", bytes(20 * BLOCK)), nfs.OK)
                 self.command("snapshot", "restore", fs, "limited")
+                # A restore in place brings back the usage, and keeps the present limits.
+                self.await_quotas(fs, {"file-system": 1 << 30, "user-0": None})
+                self.await_quotas(fs, {"file-system": 3, "user-0": 3}, "UsedFiles")
+                self.command("quota", "delete", fs)
+                self.command("quota", "set", fs, "--path", "/q", "--bytes", str(11 * BLOCK))
+                self.command("quota", "set", fs, "--user", "0", "--files", "5")
                 self.check_restored(fs, client)
                 for copy in copies:
                     self.check_restored(copy, self.mount(copy))
