@@ -18,6 +18,8 @@
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
+#include "control/backup_engine/namespace_balance.h"
+#include "absl/strings/str_cat.h"
 
 namespace openefs::control {
 namespace {
@@ -48,6 +50,7 @@ pb::RecoveryPoint RecoveryPointOfJob(const pb::BackupJob& job,
   *point.mutable_lifecycle() = backup.options().lifecycle();
   *point.mutable_tags() = backup.options().tags();
   *point.mutable_creator() = backup.creator();
+  if (backup.checkpoint().imbalance() != 0) point.set_damage(kInconsistentSource);
   // A listing has up to 1,000 points.
   constexpr size_t kMaxLostFilesBytes = 2'048;
   if (backup.checkpoint().lost_files().count() > 0)
@@ -91,6 +94,12 @@ absl::Status RenamePointOfJob(ActiveBackupJob& job) {
   });
 }
 
+void SetOutcomeOfBackup(const pb::BackupManifest& manifest, pb::BackupJob& job) {
+  if (manifest.imbalance() == 0) return SetBackupJobFinished(manifest.lost_files(), job);
+  job.set_state(pb::BackupJob::PARTIAL);
+  job.set_message(absl::StrCat(kInconsistentSource, " This point restores only by path; the path / saves all files that are reachable."));
+}
+
 absl::Status RecordPointOfJob(ActiveBackupJob& job, const pb::BackupManifest& manifest) {
   pb::RecoveryPoint point;
   if (!point.ParseFromString(manifest.catalog_record()))
@@ -104,7 +113,7 @@ absl::Status RecordPointOfJob(ActiveBackupJob& job, const pb::BackupManifest& ma
     if (is_resumed) {
       CatchUpAfterResuming(draft, record);
     } else {
-      SetBackupJobFinished(manifest.lost_files(), record);
+      SetOutcomeOfBackup(manifest, record);
     }
     return absl::OkStatus();
   });

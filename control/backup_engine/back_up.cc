@@ -18,6 +18,7 @@
 #include "control/transfer/lost_files.h"
 #include "control/transfer/read_changes.h"
 #include "metadata/contract/lost_data.h"
+#include "control/backup_engine/namespace_balance.h"
 
 namespace openefs::control {
 namespace {
@@ -92,6 +93,7 @@ class BackupStep {
     checkpoint_.set_incremental(true);
     checkpoint_.set_base_snapshot_uuid(base.snapshot_uuid());
     *checkpoint_.mutable_root() = base.root();
+    checkpoint_.set_imbalance(base.imbalance());
     *checkpoint_.mutable_retry() = base.lost().ranges();
     return absl::OkStatus();
   }
@@ -112,7 +114,10 @@ class BackupStep {
       context_.step_rows = std::min(context_.step_rows, kMaxIncrementalStepRows);
     if (!HasPassEnded()) {
       OPENEFS_RETURN_IF_ERROR(checkpoint_.repairing() ? RepairExtents() : CopyChanges());
-      OPENEFS_ASSIGN_OR_RETURN(*checkpoint_.mutable_root(), tree_.Commit(checkpoint_.root()));
+      const auto balance = [this](const pb::TreeEntry& row, int sign) {
+        checkpoint_.set_imbalance(AddToImbalance(checkpoint_.imbalance(), context_.fs_id, row, sign));
+      };
+      OPENEFS_ASSIGN_OR_RETURN(*checkpoint_.mutable_root(), tree_.Commit(checkpoint_.root(), balance));
       pb::BackupProgress& progress = *checkpoint_.mutable_progress();
       progress.set_stored_bytes(progress.stored_bytes() + tree_.stored_bytes());
     }
@@ -189,6 +194,8 @@ class BackupStep {
         const UnhealthyPacks unhealthy,
         FindUnhealthyPacks(repository_, task_.file_system, checkpoint_.root()));
     if (unhealthy.empty()) {
+      if (checkpoint_.imbalance() != 0 && !context_.allow_lost)
+ return absl::InvalidArgumentError(kInconsistentSource);
       OPENEFS_ASSIGN_OR_RETURN(
           *checkpoint_.mutable_lost_files(),
           FindLostFiles(TransferContextOf(context_), task_.snapshot, checkpoint_.lost()));

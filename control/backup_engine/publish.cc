@@ -44,6 +44,7 @@ absl::StatusOr<OptionalManifest> PublishOrAdopt(const Repository& repository,
   manifest.set_snapshot_uuid(checkpoint.snapshot_uuid());
   *manifest.mutable_lost() = checkpoint.lost();
   *manifest.mutable_lost_files() = checkpoint.lost_files();
+  manifest.set_imbalance(checkpoint.imbalance());
   manifest.mutable_file_system()->clear_data_keys();
   OPENEFS_ASSIGN_OR_RETURN(OptionalManifest found, FindPublished(repository, manifest));
   if (found.has_value()) return found;

@@ -35,7 +35,8 @@ class VerifyStep {
       checkpoint_.clear_damage();  // this matters more than damaged files
       NoteDamage(checked, checkpoint_);
       checkpoint_.set_done(true);
-      packs.insert(manifest_.root().chunk().pack());  // so that the tree is no base for another
+      // The tree must be no base for another, unless the fault is that of its file system.
+      if (manifest_.imbalance() == 0) packs.insert(manifest_.root().chunk().pack());
     }
     if (!checkpoint_.damage().empty()) OPENEFS_RETURN_IF_ERROR(RecordDamage(packs));
     OPENEFS_RETURN_IF_ERROR(ReportFiles(damaged_files_, /*damaged=*/true));

@@ -62,9 +62,11 @@ absl::Status TreeWriter::Append(Change change) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root) {
+absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root, RowObserver observer) {
   data_.StartUpload();
+  observer_ = std::move(observer);
   OPENEFS_ASSIGN_OR_RETURN(pb::TreeEntry root, Apply(old_root, changes_));
+  observer_ = nullptr;  // the entries of the index are no rows
   if (HasPackIndex(old_root) && root.has_chunk()) {
     OPENEFS_ASSIGN_OR_RETURN(*root.mutable_pack_index(), UpdatePackIndex(old_root.pack_index()));
   }
@@ -107,6 +109,10 @@ void TreeWriter::Count(PackKind kind, const pb::TreeEntry& entry, int64_t sign) 
     index_deltas_[PackIndexKey(kind, entry.chunk().pack())] += sign * entry.chunk().length();
 }
 
+void TreeWriter::Observe(const pb::TreeEntry& row, int sign) const {
+  if (observer_) observer_(row, sign);
+}
+
 // Adjacent changed children are pooled and split anew. A pool that is too small for a node absorbs
 // the next child, so that deletions do not leave a sparse tree.
 absl::Status TreeWriter::Merge(pb::TreeNode node, std::span<Change> changes, Entries& out) {
@@ -144,8 +150,13 @@ void TreeWriter::MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries
   const auto old_end = leaf.mutable_entries()->end();
   for (Change& change : changes) {
     for (; old != old_end && old->key() < change.entry.key(); ++old) out.push_back(std::move(*old));
-    if (old != old_end && old->key() == change.entry.key()) Count(PackKind::kData, *old++, -1);
-    if (!change.deleted) out.push_back(std::move(change.entry));
+    if (old != old_end && old->key() == change.entry.key()) {
+      Observe(*old, -1);
+      Count(PackKind::kData, *old++, -1);
+    }
+    if (change.deleted) continue;
+    Observe(change.entry, 1);
+    out.push_back(std::move(change.entry));
   }
   for (; old != old_end; ++old) out.push_back(std::move(*old));
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <functional>
 
 #include "control/repository/pack_index.h"
 #include "control/repository/pack_writer.h"
@@ -20,6 +21,9 @@ namespace openefs::control {
 // One thread, one batch. Keys must ascend.
 class TreeWriter {
  public:
+  // `sign` is 1 for a row that enters the tree, and -1 for one that leaves it.
+  using RowObserver = std::function<void(const pb::TreeEntry& row, int sign)>;
+
   TreeWriter(const Repository& repository, const std::string& file_system)
       : old_nodes_(std::make_shared<PackReader>(repository, file_system)),
         nodes_(repository, file_system),
@@ -31,7 +35,7 @@ class TreeWriter {
 
   // Returns the new tree, which is durable, and has a pack index if the old one has.
   // DATA_LOSS: the old tree is damaged.
-  absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root);
+  absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root, RowObserver observer = nullptr);
 
   size_t buffered_bytes() const { return buffered_bytes_; }
   uint64_t stored_bytes() const { return nodes_.stored_bytes() + data_.stored_bytes(); }
@@ -47,6 +51,7 @@ class TreeWriter {
   absl::StatusOr<pb::TreeEntry> Apply(const pb::TreeEntry& old_root, std::span<Change> changes);
   absl::StatusOr<pb::TreeEntry> UpdatePackIndex(const pb::TreeEntry& old_index);
   void Count(PackKind kind, const pb::TreeEntry& entry, int64_t sign);
+  void Observe(const pb::TreeEntry& row, int sign) const;
   // These append the node's new entries to `out`.
   absl::Status Merge(pb::TreeNode node, std::span<Change> changes, Entries& out);
   void MergeLeaf(pb::TreeNode leaf, std::span<Change> changes, Entries& out);
@@ -57,6 +62,7 @@ class TreeWriter {
   PackWriter nodes_;
   PackWriter data_;
   std::vector<Change> changes_;
+  RowObserver observer_;
   std::map<std::string, int64_t> index_deltas_;  // by key of the pack index
   size_t buffered_bytes_ = 0;
 };

@@ -50,6 +50,16 @@ void Site::GoBack(const Image& image, Rollback how) {
   if (how != kRecoverSystem) ReplaceRows(client.groups.namespaces, image.files, how != kDiskImages);
 }
 
+void Site::GoBackInShard(const Image& image, FileSystemId shard) {
+  const auto is_of_shard = [&](const auto& row) { return row.first.starts_with(metadata::EncodeU64(shard)); };
+  Image::Rows rows = client.groups.namespaces.Contents();
+  std::erase_if(rows, is_of_shard);
+  for (const auto& row : image.files) {
+    if (is_of_shard(row)) rows.push_back(row);
+  }
+  ReplaceRows(client.groups.namespaces, rows, /*as_recovery=*/true);
+}
+
 std::unique_ptr<Site> Site::Clone(const Image& image) const {
   auto clone = std::make_unique<Site>();
   clone->Pass(clock.WallMs() - clone->clock.WallMs());

@@ -60,6 +60,8 @@ struct Site : api_world::ApiWorld {
 
   Image TakeImage();
   void GoBack(const Image& image, Rollback how);
+  // As if the shard had a group of its own.
+  void GoBackInShard(const Image& image, FileSystemId shard);
   std::unique_ptr<Site> Clone(const Image& image) const;
 
   // As a new process, which reaches the metadata through `via` if that is set.
