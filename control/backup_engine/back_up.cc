@@ -19,6 +19,7 @@
 #include "control/transfer/read_changes.h"
 #include "metadata/contract/lost_data.h"
 #include "control/backup_engine/namespace_balance.h"
+#include "control/repository/pack_listing.h"
 
 namespace openefs::control {
 namespace {
@@ -109,7 +110,18 @@ class BackupStep {
     return absl::OkStatus();
   }
 
+  // Below the feature version of `allow_lost`, a release without generations may build on this tree.
+  absl::Status ChooseGeneration() {
+    if (checkpoint_.generation() == 0 && context_.allow_lost) {
+      OPENEFS_ASSIGN_OR_RETURN(const PackListing packs, ListPacks(repository_, task_.file_system));
+      checkpoint_.set_generation(packs.NextGeneration());
+    }
+    tree_.RaiseGeneration(checkpoint_.generation());
+    return absl::OkStatus();
+  }
+
   absl::Status Advance() {
+    OPENEFS_RETURN_IF_ERROR(ChooseGeneration());
     if (checkpoint_.incremental())
       context_.step_rows = std::min(context_.step_rows, kMaxIncrementalStepRows);
     if (!HasPassEnded()) {

@@ -1,12 +1,21 @@
 #include "control/repository/chunk_marker.h"
 
+#include <algorithm>
+
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "common/log.h"
 
 namespace openefs::control {
 
 absl::Status ChunkMarker::MarkTree(const pb::TreeEntry& root) {
-  OPENEFS_RETURN_IF_ERROR(MarkRoot(root));
+  const absl::Status marked = MarkRoot(root);
+  if (absl::IsDataLoss(marked)) {
+    Log(LogLevel::kWarning, "control.backup.packs_spared", {{"error", marked.ToString()}});
+    spared_generation_ = std::max<int64_t>(spared_generation_, GenerationOfPack(root.chunk().pack()));
+    return absl::OkStatus();
+  }
+  OPENEFS_RETURN_IF_ERROR(marked);
   // A restore needs no index, and a backup that finds one damaged starts again.
   const absl::Status indexed = MarkRoot(root.pack_index());
   return absl::IsDataLoss(indexed) ? absl::OkStatus() : indexed;

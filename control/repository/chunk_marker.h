@@ -23,10 +23,14 @@ class ChunkMarker {
   ChunkMarker(Repository repository, std::string file_system)
       : packs_(std::move(repository), std::move(file_system)) {}
 
-  // With its pack index.
+  // With its pack index. For a damaged tree it spares all packs that the tree can refer to, because
+  // an operator may put the missing objects back.
   absl::Status MarkTree(const pb::TreeEntry& root);
 
   const Marks& marks() const { return marks_; }
+  // A spared pack may have live chunks without a mark.
+  bool IsSpared(const std::string& pack) const { return GenerationOfPack(pack) <= spared_generation_; }
+  bool IsDead(const std::string& pack) const { return !marks_.contains(pack) && !IsSpared(pack); }
 
  private:
   absl::Status MarkRoot(const pb::TreeEntry& root);
@@ -36,6 +40,7 @@ class ChunkMarker {
 
   PackReader packs_;
   Marks marks_;
+  int64_t spared_generation_ = -1;  // and all below
 };
 
 }  // namespace openefs::control

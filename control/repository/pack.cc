@@ -13,7 +13,22 @@ namespace {
 constexpr size_t kTableEntryBytes = 4;
 constexpr size_t kMaxPackTableBytes = kMaxPackChunks * kTableEntryBytes;
 
+// An id with a generation consists of random bytes, the tag and the generation.
+constexpr std::string_view kGenerationTag = "OEFS";
+constexpr size_t kGenerationOffset = kPackIdBytes - sizeof(uint32_t);
+
 }  // namespace
+
+std::string NewPackId(uint32_t generation) {
+  if (generation == 0) return NewObjectId();
+  return NewObjectId().substr(0, kGenerationOffset - kGenerationTag.size()) +
+         std::string(kGenerationTag) + ToBigEndian(generation, sizeof(generation));
+}
+
+uint32_t GenerationOfPack(std::string_view id) {
+  if (id.size() != kPackIdBytes || !id.substr(0, kGenerationOffset).ends_with(kGenerationTag)) return 0;
+  return FromBigEndian(id.substr(kGenerationOffset));
+}
 
 std::string PackPrefix(const std::string& file_system) { return "packs/" + file_system + "/"; }
 

@@ -1,6 +1,7 @@
 #include "control/repository/pack_listing.h"
 
 #include <vector>
+#include <algorithm>
 
 #include "absl/strings/strip.h"
 #include "common/return_if_error.h"
@@ -19,6 +20,12 @@ bool PackListing::IsHealthy(const std::string& id, uint64_t chunk_bytes) const {
   const auto found = bytes.find(id);
   return found != bytes.end() && found->second > kFrameOverheadBytes + chunk_bytes &&
          !damaged.contains(id);
+}
+
+uint32_t PackListing::NextGeneration() const {
+  uint32_t highest = 0;
+  for (const auto& [id, size] : bytes) highest = std::max(highest, GenerationOfPack(id));
+  return std::min(highest, UINT32_MAX - 1) + 1;
 }
 
 absl::StatusOr<PackListing> ListPacks(const Repository& repository,

@@ -17,6 +17,7 @@ struct PackListing {
 
   // False if the pack is missing, recorded as damaged, or too short for chunks of `chunk_bytes`.
   bool IsHealthy(const std::string& id, uint64_t chunk_bytes = 0) const;
+  uint32_t NextGeneration() const;
 };
 
 // Ignores objects with other names.

@@ -14,7 +14,7 @@ constexpr size_t kMaxUploads = 4;
 
 absl::StatusOr<pb::ChunkRef> PackWriter::Add(std::string_view plaintext) {
   if (plaintext.size() > kMaxChunkBytes) return absl::InvalidArgumentError("chunk too large");
-  if (!pack_.has_value()) pack_.emplace(repository_, file_system_, NewObjectId());
+  if (!pack_.has_value()) pack_.emplace(repository_, file_system_, NewPackId(generation_));
   pb::ChunkRef chunk;
   chunk.set_pack(pack_->id());
   chunk.set_ordinal(chunks_.size());

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include <algorithm>
 
 #include "control/repository/pack.h"
 
@@ -19,6 +20,9 @@ class PackWriter {
  public:
   PackWriter(Repository repository, std::string file_system)
       : repository_(std::move(repository)), file_system_(std::move(file_system)) {}
+
+  // Applies from the next pack on.
+  void RaiseGeneration(uint32_t generation) { generation_ = std::max(generation_, generation); }
 
   absl::StatusOr<pb::ChunkRef> Add(std::string_view plaintext);
 
@@ -34,6 +38,7 @@ class PackWriter {
 
   const Repository repository_;
   const std::string file_system_;
+  uint32_t generation_ = 0;
   std::optional<Pack> pack_;
   std::vector<std::string> chunks_;
   size_t pack_bytes_ = 0;

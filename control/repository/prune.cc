@@ -76,14 +76,14 @@ absl::Status MarkPlannedTrees(const Repository& repository, const PrunePlan& pla
 }
 
 absl::Status DeleteUnmarked(ObjectStore& store, const PrunePlan& plan,
-                            const ChunkMarker::Marks& marks, PruneResult& result) {
+                            const ChunkMarker& marker, PruneResult& result) {
   std::vector<std::string> names;
   for (const auto& [id, bytes] : plan.packs.bytes) {
-    if (!marks.contains(id)) names.push_back(PackName(plan.file_system, id));
+    if (marker.IsDead(id)) names.push_back(PackName(plan.file_system, id));
   }
   result.deleted_packs = names.size();
   for (const std::string& id : plan.packs.damaged) {
-    if (!marks.contains(id)) names.push_back(DamageRecordName(plan.file_system, id));
+    if (marker.IsDead(id)) names.push_back(DamageRecordName(plan.file_system, id));
   }
   OPENEFS_RETURN_IF_ERROR(RunInParallel(names.size(), kParallelSmallRequests,
                                         [&](size_t i) { return store.Delete(names[i]); }));
@@ -115,14 +115,15 @@ absl::Status RewritePack(ObjectStore& store, const Pack& pack, const std::vector
 
 // The listed sizes show which packs may be mostly dead. No other pack is read.
 absl::Status RewriteSparsePacks(const Repository& repository, const PrunePlan& plan,
-                                const ChunkMarker::Marks& marks, PruneResult& result) {
+                                const ChunkMarker& marker, PruneResult& result) {
+  const ChunkMarker::Marks& marks = marker.marks();
   std::atomic<uint64_t> rewritten = 0;
   std::atomic<uint64_t> damaged = 0;
   std::vector<std::string> candidates;
   for (const auto& [id, marked] : marks) {
     if (!plan.packs.IsHealthy(id, marked.bytes)) {
       ++damaged;
-    } else if (2 * marked.bytes + PackTableBytes(marked.live.size()) < plan.packs.bytes.at(id)) {
+    } else if (!marker.IsSpared(id) && 2 * marked.bytes + PackTableBytes(marked.live.size()) < plan.packs.bytes.at(id)) {
       candidates.push_back(id);
     }
   }
@@ -182,8 +183,8 @@ absl::StatusOr<PruneResult> Sweep(const Repository& repository, const PrunePlan&
   OPENEFS_RETURN_IF_ERROR(marked);
   // Deletes first, because a full store has no room for a rewrite.
   PruneResult result;
-  OPENEFS_RETURN_IF_ERROR(DeleteUnmarked(repository.store(), plan, marker.marks(), result));
-  OPENEFS_RETURN_IF_ERROR(RewriteSparsePacks(repository, plan, marker.marks(), result));
+  OPENEFS_RETURN_IF_ERROR(DeleteUnmarked(repository.store(), plan, marker, result));
+  OPENEFS_RETURN_IF_ERROR(RewriteSparsePacks(repository, plan, marker, result));
   return result;
 }
 

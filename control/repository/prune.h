@@ -48,7 +48,7 @@ absl::StatusOr<PrunePlan> PlanPrune(const Repository& repository, const std::str
 // Frees the listed chunks that no tree of the plan refers to. It reads all those trees, which can
 // take minutes. A plan stays safe however old it is.
 //   ABORTED    A point was deleted. Try again with a new plan.
-//   DATA_LOSS  A manifest or tree is missing or damaged, so nothing was deleted.
+//   DATA_LOSS  A manifest is missing or damaged, so nothing was deleted.
 absl::StatusOr<PruneResult> Sweep(const Repository& repository, const PrunePlan& plan);
 
 // Both in turn.

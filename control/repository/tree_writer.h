@@ -29,6 +29,12 @@ class TreeWriter {
         nodes_(repository, file_system),
         data_(repository, file_system) {}
 
+  // Of the packs that it begins from now on.
+  void RaiseGeneration(uint32_t generation) {
+    nodes_.RaiseGeneration(generation);
+    data_.RaiseGeneration(generation);
+  }
+
   // File data goes to packs at once. Keys and values stay in memory until Commit.
   absl::Status Put(std::string key, std::string value, std::string_view data = {});
   absl::Status Delete(std::string key);

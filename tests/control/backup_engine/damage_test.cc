@@ -166,4 +166,25 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: the shares of a verification re
   CHECK(added == 30'300);
 }
 
+TEST_CASE_METHOD(BackupScenario, "backup damage: later backups are pruned beside a damaged tree") {
+  allow_lost = true;
+  pb::BackupCheckpoint checkpoint;
+  Must(BackUp("second", second, checkpoint));
+  const bool has_generation = GENERATE(true, false);
+  DeletePoint(has_generation ? "first" : "second");
+  Must(RunPrune());
+  const std::string pack = PackName(kSourceId, (has_generation ? checkpoint.root() : first_root).chunk().pack());
+  const std::string bytes = Must(store->Get(pack, 0, kMaxObjectBytes));
+  Must(store->Put(pack, "damaged"));
+  const PathSet before = Objects();
+  checkpoint.Clear();
+  Must(BackUp("later", TaskFor(second.snapshot), checkpoint));
+  DeletePoint("later");
+  Must(RunPrune());
+  CHECK(Objects() == before);
+
+  Must(store->Put(pack, bytes));
+  CHECK(Must(Restore(has_generation ? "second" : "first")) == (has_generation ? second_tree : first_tree));
+}
+
 }  // namespace openefs::control::repository_testing

@@ -62,15 +62,20 @@ TEST_CASE("prune: a backup that starts at any store call survives the deletion o
   }
 }
 
-TEST_CASE_METHOD(PrunableRepository, "prune: nothing is deleted while a point is unreadable") {
+TEST_CASE_METHOD(PrunableRepository, "prune: nothing is deleted while a manifest is unreadable") {
   const std::string manifest = *Objects("points/").begin();
   SECTION("missing manifest") { Must(store->Delete(manifest)); }
   SECTION("damaged manifest") { Must(store->Put(manifest, "damaged")); }
-  SECTION("missing tree") {
-    Must(store->Delete(Pack(repository, kSourceId, root.chunk().pack()).name()));
-  }
   const uint64_t bytes = PackBytes();
   CHECK(absl::IsDataLoss(RunPrune().status()));
+  CHECK(PackBytes() == bytes);
+}
+
+TEST_CASE_METHOD(PrunableRepository, "prune: a missing tree keeps all packs of its generation") {
+  Publish("other", Apply(root, {{"0", ""}}));
+  Must(store->Delete(Pack(repository, kSourceId, root.chunk().pack()).name()));
+  const uint64_t bytes = PackBytes();
+  Must(RunPrune());
   CHECK(PackBytes() == bytes);
 }
 
