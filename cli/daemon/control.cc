@@ -51,12 +51,12 @@ class ControlProcess final : public RunningRole {
         blobs_(MakeRemoteBlobClient(security_, {}, client_->router())),
         root_key_(std::move(root_key)),
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
-        control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
+        store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)),
+control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_)),
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_), &store_prober_),
         health_(client_.get(), control::MetadataNodes(AddressesOf(config), security_),
-                RemoteDataNodes(security_)),
-        store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)) {
+                RemoteDataNodes(security_)) {
     RegisterInBackground(registration_, client_.get(), config, security_);
   }
 
@@ -86,9 +86,9 @@ class ControlProcess final : public RunningRole {
   const std::unique_ptr<datastore::BlobClient> blobs_;
   const RootKeyPtr root_key_;
   const std::shared_ptr<control::OutsideKms> kms_;  // null: the cluster's own alone
+  control::StoreProber store_prober_;
   control::ControlRole control_;
   control::HealthMetrics health_;
-  control::StoreProber store_prober_;
   std::unique_ptr<ApiRole> api_;  // null: none
   PeriodicWorker registration_;
 };

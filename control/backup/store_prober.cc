@@ -3,6 +3,7 @@
 #include <chrono>
 #include <memory>
 #include <utility>
+#include <algorithm>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -146,12 +147,57 @@ absl::Status StoreProber::FollowCurrentStore(const std::string& id) {
   return absl::OkStatus();
 }
 
+absl::Status StoreProber::FollowOtherStores(const std::string& current) {
+  if (ProberNowMs() >= next_others_ms_) {
+    metadata::RecordStore records(client_, worker_.signal());
+    OPENEFS_ASSIGN_OR_RETURN(auto stores, ListBackupStores(records));
+    next_others_ms_ = ProberNowMs() + ScaledWaitMs(kStoreProbeEveryMs);
+    std::erase_if(stores, [&](const pb::BackupStore& store) { return store.id() == current; });
+    // Erasing an attempt that hangs would wait for it.
+    std::erase_if(others_, [&](const auto& other) {
+      return !other.second.attempt.result.valid() && std::ranges::count(stores, other.first, &pb::BackupStore::id) == 0;
+    });
+    for (const pb::BackupStore& store : stores) {
+      pb::BackupStoreTrial trial;
+      *trial.mutable_store() = store;
+      Attempt& attempt = others_[store.id()].attempt;
+      if (!attempt.result.valid()) Start(attempt, trial, /*writes=*/false);
+    }
+  }
+  uint32_t unreachable = 0;
+  for (auto& [id, other] : others_) {
+    if (const auto error = other.attempt.Poll()) other.is_unreachable = !error->empty();
+    unreachable += other.is_unreachable ? 1 : 0;
+  }
+  report_.set_unreachable_stores(unreachable);
+  return absl::OkStatus();
+}
+
+// The order is total, so some node always keeps the jobs and records their errors.
+absl::Status StoreProber::CompareWithPeers() {
+  const auto faults = [](const pb::BackupStoreProbe& probe) {
+    return std::pair(!probe.error().empty(), probe.unreachable_stores());
+  };
+  std::vector<pb::BackupStoreProbe> peers;
+  if (faults(report_) != faults({})) {
+    metadata::RecordStore records(client_, worker_.signal());
+    OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(*client_, worker_.signal()));
+    OPENEFS_ASSIGN_OR_RETURN(peers, ReadStoreProbes(records, now_ms));
+  }
+  has_better_peer_ = std::ranges::any_of(peers, [&](const pb::BackupStoreProbe& peer) {
+    return peer.node() != report_.node() && faults(peer) < faults(report_);
+  });
+  return absl::OkStatus();
+}
+
 absl::Status StoreProber::Poll() {
   metadata::RecordStore records(client_, worker_.signal());
   const std::vector<std::string> keys = {backup_keys::kStoreTrial, kCurrentBackupStore};
   OPENEFS_ASSIGN_OR_RETURN(const auto found, records.Read(keys));
   OPENEFS_RETURN_IF_ERROR(FollowTrial(found.at(0)));
   OPENEFS_RETURN_IF_ERROR(FollowCurrentStore(found.at(1).value));
+  OPENEFS_RETURN_IF_ERROR(FollowOtherStores(found.at(1).value));
+  OPENEFS_RETURN_IF_ERROR(CompareWithPeers());
   if (report_.SerializeAsString() == reported_ && ProberNowMs() < next_report_ms_)
     return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(const uint64_t now_ms, ClusterTimeMs(*client_, worker_.signal()));

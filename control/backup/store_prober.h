@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include <atomic>
+#include <map>
 
 #include "common/crypto/root_key.h"
 #include "common/periodic_worker.h"
@@ -20,6 +22,10 @@ class StoreProber {
   // Starts a thread. `node` names this control node, also after a restart.
   StoreProber(metadata::MetadataClient* client, RootKeyPtr root_key, const std::string& node);
 
+  // Whether another control node reaches the current store and this one does not, or, if they are
+  // equal in that, more of the other stores. Any thread.
+  bool HasBetterPeer() const { return has_better_peer_; }
+
  private:
   // Runs on a thread of its own, because a network file system can hang without a timeout.
   struct Attempt {
@@ -29,10 +35,16 @@ class StoreProber {
     std::future<absl::Status> result;
     int64_t started_ms = 0;
   };
+  struct OtherStore {
+    Attempt attempt;
+    bool is_unreachable = false;
+  };
 
   absl::Status Poll();
   absl::Status FollowTrial(const metadata::Record& record);
   absl::Status FollowCurrentStore(const std::string& id);
+  absl::Status FollowOtherStores(const std::string& current);
+  absl::Status CompareWithPeers();
   void Start(Attempt& attempt, const pb::BackupStoreTrial& trial, bool writes);
 
   metadata::MetadataClient* const client_;
@@ -45,6 +57,9 @@ class StoreProber {
   std::string trial_object_;
   Attempt current_;
   Attempt trial_;
+  std::map<std::string, OtherStore> others_;  // by id
+  int64_t next_others_ms_ = 0;
+  std::atomic<bool> has_better_peer_ = false;
   PeriodicWorker worker_;
 };
 

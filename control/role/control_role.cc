@@ -15,6 +15,7 @@
 #include "control/snapshots/jobs.h"
 #include "control/status/rebalancing.h"
 #include "control/transfer/jobs.h"
+#include "control/backup/store_prober.h"
 
 namespace openefs::control {
 namespace {
@@ -25,7 +26,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
                                           const RootKeyPtr& root_key,
                                           const metadata::KeyServicePtr& outside_kms,
                                           std::string role_authority, RandomSource* random,
-                                          ConnectReplicas replicas) {
+                                          ConnectReplicas replicas, const StoreProber* stores) {
   std::vector<std::unique_ptr<Job>> jobs;
   jobs.push_back(MakeCollectJob());
   jobs.push_back(MakeRepairJob());
@@ -39,14 +40,18 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeEndAbandonedTransfersJob());
   jobs.push_back(MakeSampleMetersJob());
   jobs.push_back(MakeTendQuotasJob());
+  const auto add_store_job = [&](std::unique_ptr<Job> job) {
+    if (stores != nullptr) job->YieldWhile([stores] { return stores->HasBetterPeer(); });
+    jobs.push_back(std::move(job));
+  };
   const BackupJobServices backups{root_key, [keys](FileSystemId id) { return keys->Find(id); }};
   jobs.push_back(MakeScheduleBackupsJob());
-  jobs.push_back(MakeRunBackupsJob(backups));
-  jobs.push_back(MakeRunRestoresJob(backups));
-  jobs.push_back(MakeExpireBackupsJob(root_key));
-  jobs.push_back(MakeVerifyBackupsJob(root_key));
+  add_store_job(MakeRunBackupsJob(backups));
+  add_store_job(MakeRunRestoresJob(backups));
+  add_store_job(MakeExpireBackupsJob(root_key));
+  add_store_job(MakeVerifyBackupsJob(root_key));
   jobs.push_back(MakeReportBackupsJob());
-  jobs.push_back(MakePruneBackupsJob(root_key));
+  add_store_job(MakePruneBackupsJob(root_key));
   jobs.push_back(MakeMeasureRebalancingJob());
   jobs.push_back(MakeSealAnewJob(root_key, std::move(role_authority)));
   jobs.push_back(MakeRotateMasterKeysJob(root_key));
@@ -70,7 +75,7 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
                          ConnectDataNode connect, RootKeyPtr root_key,
                          metadata::KeyServicePtr outside_kms, const Clock* clock,
                          RandomSource* random, JobRunnerOptions options, std::string role_authority,
-                         ConnectReplicas replicas)
+                         ConnectReplicas replicas, const StoreProber* stores)
     : watcher_(
           metadata,
           [blobs](const metadata::ClusterStatePtr& state) {
@@ -81,7 +86,7 @@ ControlRole::ControlRole(metadata::MetadataClient* metadata, datastore::BlobClie
       jobs_client_(WithCircuitBreaker(metadata)),
       runner_(
           AllJobs(&data_keys_, root_key, outside_kms, std::move(role_authority), random,
-                  std::move(replicas)),
+                  std::move(replicas), stores),
           jobs_client_.get(), blobs, std::move(connect), [this] { return watcher_.Latest(); },
           options.is_only_runner ? std::string(kHolderBytes, '1') : random->Bytes(kHolderBytes),
           clock, options) {

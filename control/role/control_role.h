@@ -18,16 +18,19 @@
 
 namespace openefs::control {
 
+class StoreProber;
+
 class ControlRole {
  public:
   // Starts at once; waits by itself for a cluster that is not formatted or not reachable yet.
   // Keeps the cluster map of `blobs` fresh. `connect` gives the client of a node in the map. What
   // the pointers name must outlive the role. `root_key` and `outside_kms`: for encrypted file
   // systems. `role_authority`: as MakeSealAnewJob. Without `replicas` no groups are placed.
+  // `stores` says when to leave the jobs that use backup stores to other control nodes.
   ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
               ConnectDataNode connect, RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
               const Clock* clock, RandomSource* random, JobRunnerOptions options = {},
-              std::string role_authority = "", ConnectReplicas replicas = nullptr);
+              std::string role_authority = "", ConnectReplicas replicas = nullptr, const StoreProber* stores = nullptr);
   ~ControlRole();  // stops
 
   // Ends within the time of a call's reply or sooner. Jobs go on where they were, here or

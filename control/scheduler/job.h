@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <vector>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "common/blob_ids.h"
@@ -80,6 +81,13 @@ class Job {
   virtual absl::StatusOr<RoundEnd> RunRound(JobContext& context) = 0;
   // Waits for work that has outlasted its round. The signal has been stopped.
   virtual void Join() {}
+
+  // While `condition` holds, this process lets its lease lapse, so that another takes the job.
+  void YieldWhile(std::function<bool()> condition) { yields_ = std::move(condition); }
+  bool Yields() const { return yields_ && yields_(); }
+
+ private:
+  std::function<bool()> yields_;
 };
 
 // Replaces `context.cluster` if the system group has a newer state, and returns that group's time.

@@ -64,7 +64,7 @@ void JobRunner::Loop(Scheduled& scheduled) {
     const metadata::ClusterStatePtr cluster = cluster_();
     if (cluster == nullptr) {  // not formatted, or nobody reached yet
       scheduled.due_ms = clock_->MonotonicMs() + kNoClusterMs;
-    } else if (!scheduled.job->HasWork(*cluster)) {
+    } else if (!scheduled.job->HasWork(*cluster) || scheduled.job->Yields()) {
       scheduled.leading->Set(0);
       scheduled.due_ms = clock_->MonotonicMs() + scheduled.job->idle_interval_ms();
     } else {
