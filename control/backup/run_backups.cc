@@ -21,6 +21,7 @@
 #include "control/backup_engine/stores.h"
 #include "control/metering/meters.h"
 #include "control/snapshots/catalog.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::control {
 namespace {
@@ -116,7 +117,8 @@ absl::Status ContinueBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& fi
                         .snapshot_id = snapshot.id(),
                         .snapshot_uuid = SnapshotUuid(snapshot),
                         .base_snapshot_id = base.id(),
-                        .base_snapshot_uuid = base.id().empty() ? "" : SnapshotUuid(base)};
+                        .base_snapshot_uuid = base.id().empty() ? "" : SnapshotUuid(base),
+.record_key = efs_keys::FileSystem(file_system.account(), file_system.id())};
   OPENEFS_ASSIGN_OR_RETURN(const auto checkpoint, RunBackupStep(engine, task, backup.checkpoint()));
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
     SetSnapshotsOfBackup(snapshot, base, *record.mutable_backup());

@@ -233,6 +233,7 @@ class BackupStep {
     range.max_data_bytes = std::min(range.max_data_bytes, context_.step_bytes);
     range.to_id = task_.snapshot_id;
     range.allow_lost = context_.allow_lost;
+    range.record_key = task_.record_key;
     return range;
   }
 

@@ -43,6 +43,7 @@ struct BackupTask {
   std::string snapshot_uuid = {};
   std::string base_snapshot_id = {};
   std::string base_snapshot_uuid = {};
+  std::string record_key = {};  // as in ChangeRange
 };
 
 // Starts again if the checkpoint is of other snapshots, or a prune has revoked it. Data that is

@@ -10,6 +10,8 @@
 #include "common/shards.h"
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/windowed_calls.h"
+#include "control/records/typed_records.h"
+#include "proto/efs.pb.h"
 
 namespace openefs::control {
 namespace {
@@ -20,15 +22,32 @@ struct ExtentFetch {
   pb::ChangeRow* row = nullptr;
 };
 
+// A key is recorded before it encrypts anything. So a version that a blob names, and that the record
+// lacks afterwards, was lost in a recovery. The keys of `context` may only be out of date.
+absl::StatusOr<size_t> FirstLostDataKey(const TransferContext& context, const std::string& record_key,
+                                        const std::vector<ExtentFetch>& fetches) {
+  const auto lacks_key = [](const ExtentFetch& fetch) {
+    return fetch.range.key != nullptr && fetch.range.id.data_key() >= fetch.range.key->size();
+  };
+  if (record_key.empty() || std::ranges::none_of(fetches, lacks_key)) return SIZE_MAX;
+  metadata::RecordStore records(&context.metadata, context.signal);
+  OPENEFS_ASSIGN_OR_RETURN(const auto record, ReadTyped<pb::EfsFileSystem>(records, record_key));
+  return record.data_keys_size();
+}
+
 absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetch> fetches,
-                          bool allow_lost) {
+                          const std::string& record_key, bool allow_lost) {
+  OPENEFS_ASSIGN_OR_RETURN(const size_t first_lost_key, FirstLostDataKey(context, record_key, fetches));
   using Bytes = std::optional<BufferList>;  // without a value: lost
   const auto start = [&](size_t i, auto done) {
-    context.blobs.Read(fetches[i].range, [done, allow_lost](absl::StatusOr<BufferList> read) {
+    const auto deliver = [done, allow_lost](absl::StatusOr<BufferList> read) {
       if (read.ok()) return done(Bytes(*std::move(read)));
       if (allow_lost && absl::IsDataLoss(read.status())) return done(Bytes());
       done(read.status());
-    });
+    };
+    if (fetches[i].range.id.data_key() >= first_lost_key)
+      return deliver(absl::DataLossError("a recovery has lost the data key of a file"));
+    context.blobs.Read(fetches[i].range, deliver);
   };
   const auto finish = [&](size_t i, const Bytes& buffers) {
     auto& [range, extent, row] = fetches[i];
@@ -47,7 +66,7 @@ absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetc
 }
 
 // Puts the bytes of extents in place of where they are stored.
-absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff, bool allow_lost,
+absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff, const std::string& record_key, bool allow_lost,
                              pb::ChangeBatch* batch) {
   std::vector<ExtentFetch> fetches;
   for (pb::DiffResult::Row& found : *diff.mutable_rows()) {
@@ -78,7 +97,7 @@ absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff
   }
   batch->set_next(diff.next());
   batch->set_last(diff.last());
-  return FetchExtents(context, std::move(fetches), allow_lost);
+  return FetchExtents(context, std::move(fetches), record_key, allow_lost);
 }
 
 // Up to and including the key `last`, unless that is empty.
@@ -139,7 +158,7 @@ absl::StatusOr<pb::ChangeBatch> ReadChangesOnce(const TransferContext& context,
   pb::ChangeBatch batch;
   batch.set_format(metadata::kChangeFormat);
   batch.set_after(range.after);
-  OPENEFS_RETURN_IF_ERROR(FillChangeBatch(context, std::move(page), allow_lost, &batch));
+  OPENEFS_RETURN_IF_ERROR(FillChangeBatch(context, std::move(page), range.record_key, allow_lost, &batch));
   return batch;
 }
 

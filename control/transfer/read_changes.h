@@ -24,6 +24,8 @@ struct ChangeRange {
   bool allow_lost = false;
   // LostData.ranges of the receiver's copy of `from`. These rows come even if they are unchanged.
   google::protobuf::RepeatedPtrField<pb::KeyRange> retry = {};
+  // The key of the file system's record. If set, data is lost if the record lacks its data key.
+  std::string record_key = {};
 };
 
 // Returns the next batch. It keeps no state, blocks, and may run on several threads.

@@ -6,6 +6,7 @@
 #include "tests/common/temp_dir.h"
 #include "tests/control/backup_engine/test_store.h"
 #include "tests/rollback/checkers.h"
+#include "control/keys/change_data_key.h"
 
 namespace openefs::control::rollback_test {
 namespace {
@@ -58,6 +59,37 @@ TEST_CASE("a backup of torn shards is partial, and replaces no good point") {
     CHECK(site.Ok("DescribeRecoveryPoint", good).at("Retained") == true);
     site.RunJob(MakeVerifyBackupsJob(nullptr), 100);
     CHECK(site.Ok("DescribeRecoveryPoint", torn).at("Damaged") == true);
+  }
+}
+
+TEST_CASE("a backup lists the files of a lost data key, and waits for any other") {
+  using Versions = std::vector<std::string>;
+  SiteWithStore site;
+  const SealingKey root(std::string(32, 'r'));
+  site.services.root_key = &root;
+  site.fs = Text(site.Ok("CreateFileSystem", {{"CreationToken", "secret"}, {"Encrypted", true}}), "FileSystemId");
+  site.Settle();
+  site.jobs.find_home = [&](FileSystemId) { return metadata::DataHome{site.data_key}; };
+  const auto know = [&](const Versions& keys) { site.data_key = std::make_shared<Versions>(keys); };
+  know({"first"});
+  site.Put("d/old", Large("old"));
+  const Image image = site.TakeImage();
+  REQUIRE(ChangeDataKey(site.records, site.client, root, nullptr, site.caller.account, site.fs).ok());
+  know({"first", "second"});
+  site.Put("d/new", Large("new"));
+  SECTION("lost") {
+    site.GoBack(image, kRecoverSystem);
+    know({"first"});
+    const json::object job = site.BackUp();
+    REQUIRE(job.at("State") == "PARTIAL");
+    CHECK(job.at("LostFiles") == json::array{"/d/new"});
+  }
+  SECTION("not seen yet, or its KMS is away") {
+    know(GENERATE(true, false) ? Versions{"first"} : Versions{"first", ""});
+    const json::object job = site.BackUp();
+    CHECK(job.at("State") == "RUNNING");
+    know({"first", "second"});
+    CHECK(site.ContinueBackup(job).at("State") == "COMPLETED");
   }
 }
 

@@ -104,7 +104,7 @@ void Site::WriteBlob(const std::string& path, uint64_t offset, const std::string
   pb::WriteCommit& write = *operation.mutable_write_commit();
   write.mutable_stateid()->set_other(std::string(12, '\0'));
   write.set_offset(offset);
-  data.Write({Buffer::Copy(bytes)}, {}, [&](const absl::StatusOr<datastore::WrittenBlob>& blob) {
+  data.Write({Buffer::Copy(bytes)}, {data_key}, [&](const absl::StatusOr<datastore::WrittenBlob>& blob) {
     *write.mutable_blob()->mutable_id() = ToProto(blob->id);
     write.mutable_blob()->set_length(blob->length);
     write.set_length(blob->length);
