@@ -22,6 +22,7 @@
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
+#include "control/backup_engine/restore_marks.h"
 
 namespace openefs::control {
 namespace {
@@ -150,9 +151,10 @@ class RunRestoresJob final : public BackupQueueRunner {
         CheckBackupVault(draft, record.account(), record.restore().point().vault()));
     const auto repository = job.OpenStore();
     if (!repository.ok()) return repository.status();
-    return record.restore().checkpoint().done()
-               ? ConfigureRestoredFileSystem(job, *repository)
-               : ContinueRestoreJob(job, *file_system, *repository);
+    const pb::RestoreCheckpoint& checkpoint = record.restore().checkpoint();
+    if (!checkpoint.done()) return ContinueRestoreJob(job, *file_system, *repository);
+    OPENEFS_RETURN_IF_ERROR(CheckRestoreMark(job.context(), file_system->fs_id(), checkpoint.mark()));
+    return ConfigureRestoredFileSystem(job, *repository);
   }
 
   absl::Status CleanUp(ActiveBackupJob& job) override {

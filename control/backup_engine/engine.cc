@@ -4,6 +4,8 @@
 #include "control/backup_engine/point_rows.h"
 #include "control/backup_engine/step.h"
 #include "control/repository/pack_listing.h"
+#include "control/backup_engine/restore_marks.h"
+#include "common/assign_or_return.h"
 
 namespace openefs::control {
 
@@ -30,7 +32,13 @@ absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& 
   if (!manifest.ok()) return manifest.status();
   OPENEFS_RETURN_IF_ERROR(CheckRowFormat(*manifest));
   const auto step = task.directory.empty() ? RestoreFileSystemStep : RestoreFilesStep;
-  OPENEFS_RETURN_IF_ERROR(step(context, task, *manifest, checkpoint));
+  const auto run = [&] { return step(context, task, *manifest, checkpoint); };
+  if (!context.allow_lost && checkpoint.mark() == 0) {  // marks need the same feature version
+    OPENEFS_RETURN_IF_ERROR(run());
+    return checkpoint;
+  }
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t mark, RunMarkedStep(context.job, context.fs_id, checkpoint.mark(), run));
+  checkpoint.set_mark(mark);
   return checkpoint;
 }
 

@@ -56,6 +56,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kPurgeSnapshot:
     case pb::Operation::kSetSnapshotDirectory:
     case pb::Operation::kNoteDataKey:
+    case pb::Operation::kRaiseRestoreMark:
     case pb::Operation::kBeginTransfer:
     case pb::Operation::kPinSnapshot:
     case pb::Operation::kRevertRows:

@@ -6,6 +6,7 @@
 
 #include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
+#include "metadata/schema/snapshots.h"
 
 namespace openefs::metadata {
 namespace {
@@ -40,6 +41,14 @@ std::vector<FileSystemId> FileSystemsWithRows(const Transaction& txn) {
   return found;
 }
 
+// Lets a running restore see that its last changes may be lost.
+void CountRecovery(Transaction& txn, FileSystemId fs) {
+  pb::SnapshotHead head = LoadSnapshotHead(txn, fs);
+  if (head.restore_mark() == 0) return;
+  head.set_recoveries(head.recoveries() + 1);
+  StoreSnapshotHead(txn, fs, head);
+}
+
 // Roles ignore a map whose epoch they have passed, and groups refuse blobs of an old membership.
 void AdvanceClusterVersions(Transaction& txn, uint64_t gap) {
   pb::ClusterMap head;
@@ -71,6 +80,7 @@ uint64_t SkipLostIds(Transaction& txn, uint64_t lost_seconds) {
     for (const std::string& key : KeysWithTag(txn, fs, KeyTag::kInodeCounter)) {
       AdvanceCounter(txn, key, inodes);
     }
+    CountRecovery(txn, fs);
   }
   // Where these two are missing, they will begin at a random number.
   if (txn.Contains(keys::ClientCounter())) AdvanceCounter(txn, keys::ClientCounter(), clients);

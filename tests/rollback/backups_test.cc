@@ -32,8 +32,39 @@ struct SiteWithStore : Site {
     return Ok("DescribeBackupJob", job).as_object();
   }
 
+  json::object StartRestore(const json::object& where) {
+    json::object job = Ok("StartRestoreJob", {{"RecoveryPointArn", BackUp().at("RecoveryPointArn")}, {"Metadata", where}}).as_object();
+    Settle();
+    return job;
+  }
+  json::object ContinueRestore(const json::object& job, int steps, metadata::MetadataClient* via = nullptr) {
+    RunJob(MakeRunRestoresJob(jobs), steps, via);
+    return Ok("DescribeRestoreJob", job).as_object();
+  }
+
   TempDir directory;
   BackupJobServices jobs = SmallSteps();
+};
+
+// Recovers the files' group just after the first write, from a replica that lacks that write.
+class WriteLosingClient final : public metadata::MetadataClient {
+ public:
+  explicit WriteLosingClient(Site& site) : site_(site) {}
+
+  void Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) override {
+    MutexLock lock(mu_);
+    if (!request->operations(0).has_write_commit() || std::exchange(has_lost, true))
+      return site_.client.Execute(std::move(request), std::move(done));
+    const Image image = site_.TakeImage();
+    site_.client.Execute(std::move(request), std::move(done));
+    site_.GoBack(image, kRecoverFiles);
+  }
+
+  bool has_lost = false;
+
+ private:
+  Site& site_;
+  Mutex mu_;
 };
 
 }  // namespace
@@ -91,6 +122,40 @@ TEST_CASE("a backup lists the files of a lost data key, and waits for any other"
     know({"first", "second"});
     CHECK(site.ContinueBackup(job).at("State") == "COMPLETED");
   }
+}
+
+TEST_CASE("a restore fails if its destination loses any step") {
+  const auto [shards, is_new, paths] = GENERATE(table<int, std::string, std::string>(
+      {{1, "true", "[]"}, {2, "true", "[]"}, {1, "true", R"(["/"])"}, {1, "false", R"(["/"])"}}));
+  SiteWithStore site(shards);
+  site.Fill("d", 8);
+  const json::object job = site.StartRestore({{"newFileSystem", is_new}, {"ItemsToRestore", paths}});
+  const std::string arn = Text(job, "ResourceArn");
+  const FileSystemId destination = site.Record(arn.substr(arn.rfind('/') + 1)).fs_id();
+  int steps = 0;
+  for (Image before = site.TakeImage(); site.ContinueRestore(job, 1).at("Status") == "RUNNING";) {
+    REQUIRE(++steps < 50);
+    const Image after = site.TakeImage();
+    site.GoBackInShard(before, ShardId(destination, shards - 1));
+    const json::object ended = site.ContinueRestore(job, 100);
+    REQUIRE(ended.at("Status") == "FAILED");
+    CHECK_THAT(Text(ended, "StatusMessage"), Catch::Contains("Start it again"));
+    site.GoBack(before = after, kDiskImages);
+  }
+  CHECK(steps > 3);
+  CHECK(site.ContinueRestore(job, 1).at("Status") == "COMPLETED");
+}
+
+TEST_CASE("a restore repeats the step during which its destination was recovered") {
+  SiteWithStore site;
+  site.Fill("d", 2);
+  const FileTree files = site.Files();
+  const json::object job = site.StartRestore({{"newFileSystem", "false"}});
+  WriteLosingClient losing(site);
+  site.ContinueRestore(job, 100, &losing);
+  REQUIRE(losing.has_lost);
+  CHECK(site.ContinueRestore(job, 100).at("Status") == "COMPLETED");
+  CHECK(site.Files(Text(job, "Directory")) == files);
 }
 
 }  // namespace openefs::control::rollback_test

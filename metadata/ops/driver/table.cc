@@ -142,6 +142,7 @@
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
+#include "metadata/ops/snapshots/raise_restore_mark.h"
 
 namespace openefs::metadata {
 namespace {
@@ -273,6 +274,7 @@ using AllOperations = OperationList<
     SetResidenceOp,
     SetSnapshotDirectoryOp,
     NoteDataKeyOp,
+    RaiseRestoreMarkOp,
     SetXattrOp,
     ShareSessionOp,
     SpreadDirectoryOp,
