@@ -6,6 +6,8 @@
 
 #include "control/api/backup/model.h"
 #include "control/backup/job_records.h"
+#include "control/records/typed_records.h"
+#include "control/resources/metadata_error.h"
 
 namespace openefs::control::backup {
 namespace {
@@ -96,9 +98,12 @@ ApiResult ValidateAndRun(const ApiRequest& request, const Action& action) {
   const auto members = BackupModel().Read(request, action.members);
   if (const auto* error = std::get_if<ApiError>(&members)) return *error;
   const efs::Input input(&std::get<boost::json::object>(members));
+  // Jobs judge windows and schedules by the cluster's time, which may differ from this host's.
+  const auto now_ms = ClusterTimeMs(request.services.metadata);
+  if (!now_ms.ok()) return ErrorOf(now_ms.status());
   const std::string fresh_id =
-      MakeBackupJobId(request.services.clock.WallMs(), request.services.random.Bytes(16));
-  return efs::RunAction(request, input, fresh_id, action.meaning);
+      MakeBackupJobId(*now_ms, request.services.random.Bytes(16));
+  return efs::RunAction(request, input, fresh_id, action.meaning, *now_ms);
 }
 
 template <size_t kIndex>

@@ -31,7 +31,7 @@ std::string TokenKey(const Call& call, const std::string& scope, const char* mem
                call.input.Has(member) ? call.input.Text(member) : call.fresh_id);
 }
 
-uint64_t NowMs(const Call& call) { return static_cast<uint64_t>(call.services.clock.WallMs()); }
+uint64_t NowMs(const Call& call) { return call.cluster_time_ms; }
 
 std::optional<ApiError> RequireVault(const Call& call, const std::string& name) {
   const std::string& account = call.caller.account;

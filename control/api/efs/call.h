@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <cstdint>
 
 #include "control/api/efs/input.h"
 #include "control/records/draft.h"
@@ -21,6 +22,7 @@ struct Call {
   const std::string& fresh_id;
   // The action may leave work here that must not begin before its records are stored.
   std::function<void()>* after_commit = nullptr;
+  uint64_t cluster_time_ms = 0;  // only in actions of AWS Backup
 };
 
 // What an action means: it reads records, decides, and writes down what shall change. An error
@@ -33,7 +35,6 @@ inline ApiReply Reply(int status, boost::json::object body) { return {status, st
 // Reads the request's `members` (model.h) and runs the action as control/records/draft.h says.
 ApiResult RunAction(const ApiRequest& request, const char* members, Meaning action);
 // The same for members that were read already.
-ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,
-                    Meaning action);
+ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id, Meaning action, uint64_t cluster_time_ms = 0);
 
 }  // namespace openefs::control::efs

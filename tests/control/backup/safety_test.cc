@@ -254,4 +254,9 @@ TEST_CASE_METHOD(TroubledWorld, "a restore that returns keeps what users wrote",
   CHECK(Has(source, "new"));
 }
 
+TEST_CASE_METHOD(World, "a backup starts although the caller's clock is behind", "[backup]") {
+  cluster.system.AdvanceMs(31 * kDay);
+  CHECK(Backup().at("State") == "COMPLETED");
+}
+
 }  // namespace openefs::control::backup_test
