@@ -52,9 +52,10 @@ class ControlProcess final : public RunningRole {
         root_key_(std::move(root_key)),
         kms_(config.kms ? std::make_shared<control::OutsideKms>(*config.kms) : nullptr),
         store_prober_(client_.get(), root_key_, ControlNodeName(config, security_)),
-control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
+        control_(client_.get(), blobs_.get(), RemoteDataNodes(security_), root_key_, kms_,
                  SystemClock::Get(), SystemRandom::Get(), {},
-                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_), &store_prober_),
+                 ReadSmallFile(config.cluster_ca).value_or(""), ReplicasOf(config, security_),
+                 &store_prober_),
         health_(client_.get(), control::MetadataNodes(AddressesOf(config), security_),
                 RemoteDataNodes(security_)) {
     RegisterInBackground(registration_, client_.get(), config, security_);

@@ -52,6 +52,10 @@ CountOfUnit InLargestUnit(int64_t minutes) {
   return {minutes / unit.minutes, unit};
 }
 
+std::string SpellCount(const CountOfUnit& duration) {
+  return absl::StrCat(duration.count, " ", duration.unit.word, duration.count == 1 ? "" : "s");
+}
+
 }  // namespace
 
 absl::StatusOr<int64_t> ParseMinutes(const std::string& text) {
@@ -89,8 +93,14 @@ std::string FormatMinutes(int64_t minutes) {
 }
 
 std::string SpellMinutes(int64_t minutes) {
-  const auto [count, unit] = InLargestUnit(minutes);
-  return absl::StrCat(count, " ", unit.word, count == 1 ? "" : "s");
+  const DurationUnit& year = kDurationUnits[0];
+  const int64_t years = minutes / year.minutes;
+  const int64_t rest = minutes % year.minutes;
+  if (years == 0) return SpellCount(InLargestUnit(minutes));
+  const bool has_only_leap_days =
+      rest % kMinutesInDay == 0 && rest / kMinutesInDay <= (years + 3) / 4;
+  return SpellCount({years, year}) +
+         (has_only_leap_days ? "" : " and " + SpellCount(InLargestUnit(rest)));
 }
 
 }  // namespace openefs::cli

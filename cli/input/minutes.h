@@ -23,8 +23,9 @@ std::map<std::string, int64_t> SecondsByUnit();
 // A CLI11 transform for options that count days: "6mo" becomes "180", and other text stays.
 std::string DurationToDays(const std::string& text);
 
-// In the largest unit up to weeks that divides it: "36h" and "36 hours".
+// In the largest unit up to weeks that divides it: "36h".
 std::string FormatMinutes(int64_t minutes);
+// The same in words, after any whole years: "36 hours", "7 years", "1 year and 5 weeks".
 std::string SpellMinutes(int64_t minutes);
 
 }  // namespace openefs::cli

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
 #include "common/random.h"
 #include "common/return_if_error.h"
@@ -15,11 +16,10 @@
 #include "control/backup/restore_settings.h"
 #include "control/backup/series.h"
 #include "control/backup/suspension.h"
+#include "control/backup_engine/namespace_balance.h"
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
-#include "control/backup_engine/namespace_balance.h"
-#include "absl/strings/str_cat.h"
 
 namespace openefs::control {
 namespace {
@@ -97,7 +97,9 @@ absl::Status RenamePointOfJob(ActiveBackupJob& job) {
 void SetOutcomeOfBackup(const pb::BackupManifest& manifest, pb::BackupJob& job) {
   if (manifest.imbalance() == 0) return SetBackupJobFinished(manifest.lost_files(), job);
   job.set_state(pb::BackupJob::PARTIAL);
-  job.set_message(absl::StrCat(kInconsistentSource, " This point restores only by path; the path / saves all files that are reachable."));
+  job.set_message(absl::StrCat(
+      kInconsistentSource,
+      " This point restores only by path; the path / saves all files that are reachable."));
 }
 
 absl::Status RecordPointOfJob(ActiveBackupJob& job, const pb::BackupManifest& manifest) {

@@ -110,15 +110,16 @@ absl::Status ContinueBackupJob(ActiveBackupJob& job, const pb::EfsFileSystem& fi
   OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot snapshot, TakeBackupSnapshot(job));
   OPENEFS_ASSIGN_OR_RETURN(const pb::EfsSnapshot base, FindBackupBase(job));
   const pb::BackupJob::Backup& backup = job.record().backup();
-  const BackupTask task{.file_system = file_system.id(),
-                        .snapshot = snapshot.number(),
-                        .base_point = base.id().empty() ? "" : backup.base_point(),
-                        .base_snapshot = base.number(),
-                        .snapshot_id = snapshot.id(),
-                        .snapshot_uuid = SnapshotUuid(snapshot),
-                        .base_snapshot_id = base.id(),
-                        .base_snapshot_uuid = base.id().empty() ? "" : SnapshotUuid(base),
-.record_key = efs_keys::FileSystem(file_system.account(), file_system.id())};
+  const BackupTask task{
+      .file_system = file_system.id(),
+      .snapshot = snapshot.number(),
+      .base_point = base.id().empty() ? "" : backup.base_point(),
+      .base_snapshot = base.number(),
+      .snapshot_id = snapshot.id(),
+      .snapshot_uuid = SnapshotUuid(snapshot),
+      .base_snapshot_id = base.id(),
+      .base_snapshot_uuid = base.id().empty() ? "" : SnapshotUuid(base),
+      .record_key = efs_keys::FileSystem(file_system.account(), file_system.id())};
   OPENEFS_ASSIGN_OR_RETURN(const auto checkpoint, RunBackupStep(engine, task, backup.checkpoint()));
   return job.SaveProgress([&](Draft&, pb::BackupJob& record) {
     SetSnapshotsOfBackup(snapshot, base, *record.mutable_backup());

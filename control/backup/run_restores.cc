@@ -17,12 +17,12 @@
 #include "control/backup/restore_settings.h"
 #include "control/backup/verification.h"
 #include "control/backup_engine/file_operations.h"
+#include "control/backup_engine/restore_marks.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/placement/headroom.h"
 #include "control/records/typed_records.h"
 #include "control/resources/network.h"
 #include "proto/efs_keys.h"
-#include "control/backup_engine/restore_marks.h"
 
 namespace openefs::control {
 namespace {
@@ -153,7 +153,8 @@ class RunRestoresJob final : public BackupQueueRunner {
     if (!repository.ok()) return repository.status();
     const pb::RestoreCheckpoint& checkpoint = record.restore().checkpoint();
     if (!checkpoint.done()) return ContinueRestoreJob(job, *file_system, *repository);
-    OPENEFS_RETURN_IF_ERROR(CheckRestoreMark(job.context(), file_system->fs_id(), checkpoint.mark()));
+    OPENEFS_RETURN_IF_ERROR(
+        CheckRestoreMark(job.context(), file_system->fs_id(), checkpoint.mark()));
     return ConfigureRestoredFileSystem(job, *repository);
   }
 

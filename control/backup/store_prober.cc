@@ -1,9 +1,9 @@
 #include "control/backup/store_prober.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <utility>
-#include <algorithm>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -155,7 +155,8 @@ absl::Status StoreProber::FollowOtherStores(const std::string& current) {
     std::erase_if(stores, [&](const pb::BackupStore& store) { return store.id() == current; });
     // Erasing an attempt that hangs would wait for it.
     std::erase_if(others_, [&](const auto& other) {
-      return !other.second.attempt.result.valid() && std::ranges::count(stores, other.first, &pb::BackupStore::id) == 0;
+      return !other.second.attempt.result.valid() &&
+             std::ranges::count(stores, other.first, &pb::BackupStore::id) == 0;
     });
     for (const pb::BackupStore& store : stores) {
       pb::BackupStoreTrial trial;

@@ -2,13 +2,13 @@
 // result. Control nodes accept no calls, so `set-store` asks them through a record too.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <future>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
-#include <atomic>
-#include <map>
 
 #include "common/crypto/root_key.h"
 #include "common/periodic_worker.h"

@@ -9,17 +9,17 @@
 #include "common/assign_or_return.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
+#include "control/backup_engine/namespace_balance.h"
 #include "control/backup_engine/point_rows.h"
 #include "control/backup_engine/step.h"
 #include "control/backup_engine/writer_fence.h"
 #include "control/repository/marker_set.h"
+#include "control/repository/pack_listing.h"
 #include "control/repository/tree_reader.h"
 #include "control/repository/tree_writer.h"
 #include "control/transfer/lost_files.h"
 #include "control/transfer/read_changes.h"
 #include "metadata/contract/lost_data.h"
-#include "control/backup_engine/namespace_balance.h"
-#include "control/repository/pack_listing.h"
 
 namespace openefs::control {
 namespace {
@@ -110,7 +110,8 @@ class BackupStep {
     return absl::OkStatus();
   }
 
-  // Below the feature version of `allow_lost`, a release without generations may build on this tree.
+  // Below the feature version of `allow_lost`, a release without generations may build on this
+  // tree.
   absl::Status ChooseGeneration() {
     if (checkpoint_.generation() == 0 && context_.allow_lost) {
       OPENEFS_ASSIGN_OR_RETURN(const PackListing packs, ListPacks(repository_, task_.file_system));
@@ -127,9 +128,11 @@ class BackupStep {
     if (!HasPassEnded()) {
       OPENEFS_RETURN_IF_ERROR(checkpoint_.repairing() ? RepairExtents() : CopyChanges());
       const auto balance = [this](const pb::TreeEntry& row, int sign) {
-        checkpoint_.set_imbalance(AddToImbalance(checkpoint_.imbalance(), context_.fs_id, row, sign));
+        checkpoint_.set_imbalance(
+            AddToImbalance(checkpoint_.imbalance(), context_.fs_id, row, sign));
       };
-      OPENEFS_ASSIGN_OR_RETURN(*checkpoint_.mutable_root(), tree_.Commit(checkpoint_.root(), balance));
+      OPENEFS_ASSIGN_OR_RETURN(*checkpoint_.mutable_root(),
+                               tree_.Commit(checkpoint_.root(), balance));
       pb::BackupProgress& progress = *checkpoint_.mutable_progress();
       progress.set_stored_bytes(progress.stored_bytes() + tree_.stored_bytes());
     }
@@ -207,7 +210,7 @@ class BackupStep {
         FindUnhealthyPacks(repository_, task_.file_system, checkpoint_.root()));
     if (unhealthy.empty()) {
       if (checkpoint_.imbalance() != 0 && !context_.allow_lost)
- return absl::InvalidArgumentError(kInconsistentSource);
+        return absl::InvalidArgumentError(kInconsistentSource);
       OPENEFS_ASSIGN_OR_RETURN(
           *checkpoint_.mutable_lost_files(),
           FindLostFiles(TransferContextOf(context_), task_.snapshot, checkpoint_.lost()));

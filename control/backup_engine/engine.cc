@@ -1,11 +1,11 @@
 #include "control/backup_engine/engine.h"
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/backup_engine/point_rows.h"
+#include "control/backup_engine/restore_marks.h"
 #include "control/backup_engine/step.h"
 #include "control/repository/pack_listing.h"
-#include "control/backup_engine/restore_marks.h"
-#include "common/assign_or_return.h"
 
 namespace openefs::control {
 
@@ -37,7 +37,8 @@ absl::StatusOr<pb::RestoreCheckpoint> RunRestoreStep(const BackupEngineContext& 
     OPENEFS_RETURN_IF_ERROR(run());
     return checkpoint;
   }
-  OPENEFS_ASSIGN_OR_RETURN(const uint64_t mark, RunMarkedStep(context.job, context.fs_id, checkpoint.mark(), run));
+  OPENEFS_ASSIGN_OR_RETURN(const uint64_t mark,
+                           RunMarkedStep(context.job, context.fs_id, checkpoint.mark(), run));
   checkpoint.set_mark(mark);
   return checkpoint;
 }

@@ -20,12 +20,14 @@ absl::StatusOr<ShardMarks> CollectMarks(JobContext& job, FileSystemId fs, uint64
                                         const pb::Operation& operation) {
   std::vector<FileSystemId> shards;
   for (uint32_t shard = 0; shard < ShardCount(fs); ++shard) shards.push_back(ShardId(fs, shard));
-  OPENEFS_ASSIGN_OR_RETURN(const auto results, CallShards(job.metadata, job.signal, shards, operation));
+  OPENEFS_ASSIGN_OR_RETURN(const auto results,
+                           CallShards(job.metadata, job.signal, shards, operation));
   ShardMarks marks;
   for (const pb::OperationResult& result : results) {
     const pb::SnapshotHead& head = result.snapshots().head();
     if (head.restore_mark() < least) {
-      return absl::FailedPreconditionError("The destination went back to an earlier state during the restore. Start it again.");
+      return absl::FailedPreconditionError(
+          "The destination went back to an earlier state during the restore. Start it again.");
     }
     marks.highest = std::max(marks.highest, head.restore_mark());
     marks.recoveries.push_back(head.recoveries());

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/assign_or_return.h"
-#include "common/return_if_error.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 
 namespace openefs::control {
 
@@ -12,7 +12,8 @@ absl::Status ChunkMarker::MarkTree(const pb::TreeEntry& root) {
   const absl::Status marked = MarkRoot(root);
   if (absl::IsDataLoss(marked)) {
     Log(LogLevel::kWarning, "control.backup.packs_spared", {{"error", marked.ToString()}});
-    spared_generation_ = std::max<int64_t>(spared_generation_, GenerationOfPack(root.chunk().pack()));
+    spared_generation_ =
+        std::max<int64_t>(spared_generation_, GenerationOfPack(root.chunk().pack()));
     return absl::OkStatus();
   }
   OPENEFS_RETURN_IF_ERROR(marked);

@@ -29,7 +29,9 @@ class ChunkMarker {
 
   const Marks& marks() const { return marks_; }
   // A spared pack may have live chunks without a mark.
-  bool IsSpared(const std::string& pack) const { return GenerationOfPack(pack) <= spared_generation_; }
+  bool IsSpared(const std::string& pack) const {
+    return GenerationOfPack(pack) <= spared_generation_;
+  }
   bool IsDead(const std::string& pack) const { return !marks_.contains(pack) && !IsSpared(pack); }
 
  private:

@@ -26,7 +26,8 @@ std::string NewPackId(uint32_t generation) {
 }
 
 uint32_t GenerationOfPack(std::string_view id) {
-  if (id.size() != kPackIdBytes || !id.substr(0, kGenerationOffset).ends_with(kGenerationTag)) return 0;
+  if (id.size() != kPackIdBytes || !id.substr(0, kGenerationOffset).ends_with(kGenerationTag))
+    return 0;
   return FromBigEndian(id.substr(kGenerationOffset));
 }
 

@@ -21,7 +21,8 @@ inline constexpr size_t kMaxPackChunks = 8'192;
 inline constexpr size_t kMaxChunkBytes = size_t{2} << 20;
 
 // A pack's id may hold a generation, which is a logical clock: no tree refers to a pack of a higher
-// generation than that of its root. An id without one, as release 7d5d84a7 writes, has generation 0.
+// generation than that of its root. An id without one, as release 7d5d84a7 writes, has generation
+// 0.
 std::string NewPackId(uint32_t generation);
 uint32_t GenerationOfPack(std::string_view id);
 

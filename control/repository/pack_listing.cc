@@ -1,7 +1,7 @@
 #include "control/repository/pack_listing.h"
 
-#include <vector>
 #include <algorithm>
+#include <vector>
 
 #include "absl/strings/strip.h"
 #include "common/return_if_error.h"

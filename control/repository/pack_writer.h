@@ -1,6 +1,7 @@
 // Collects chunks into packs, and uploads full packs in the background.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <future>
@@ -9,7 +10,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-#include <algorithm>
 
 #include "control/repository/pack.h"
 

@@ -75,8 +75,8 @@ absl::Status MarkPlannedTrees(const Repository& repository, const PrunePlan& pla
   return absl::OkStatus();
 }
 
-absl::Status DeleteUnmarked(ObjectStore& store, const PrunePlan& plan,
-                            const ChunkMarker& marker, PruneResult& result) {
+absl::Status DeleteUnmarked(ObjectStore& store, const PrunePlan& plan, const ChunkMarker& marker,
+                            PruneResult& result) {
   std::vector<std::string> names;
   for (const auto& [id, bytes] : plan.packs.bytes) {
     if (marker.IsDead(id)) names.push_back(PackName(plan.file_system, id));
@@ -123,7 +123,8 @@ absl::Status RewriteSparsePacks(const Repository& repository, const PrunePlan& p
   for (const auto& [id, marked] : marks) {
     if (!plan.packs.IsHealthy(id, marked.bytes)) {
       ++damaged;
-    } else if (!marker.IsSpared(id) && 2 * marked.bytes + PackTableBytes(marked.live.size()) < plan.packs.bytes.at(id)) {
+    } else if (!marker.IsSpared(id) &&
+               2 * marked.bytes + PackTableBytes(marked.live.size()) < plan.packs.bytes.at(id)) {
       candidates.push_back(id);
     }
   }

@@ -62,7 +62,8 @@ absl::Status TreeWriter::Append(Change change) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root, RowObserver observer) {
+absl::StatusOr<pb::TreeEntry> TreeWriter::Commit(const pb::TreeEntry& old_root,
+                                                 RowObserver observer) {
   data_.StartUpload();
   RaiseGeneration(GenerationOfPack(old_root.chunk().pack()));
   observer_ = std::move(observer);

@@ -4,13 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
-#include <functional>
 
 #include "control/repository/pack_index.h"
 #include "control/repository/pack_writer.h"
@@ -41,7 +41,8 @@ class TreeWriter {
 
   // Returns the new tree, which is durable, and has a pack index if the old one has.
   // DATA_LOSS: the old tree is damaged.
-  absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root, RowObserver observer = nullptr);
+  absl::StatusOr<pb::TreeEntry> Commit(const pb::TreeEntry& old_root,
+                                       RowObserver observer = nullptr);
 
   size_t buffered_bytes() const { return buffered_bytes_; }
   uint64_t stored_bytes() const { return nodes_.stored_bytes() + data_.stored_bytes(); }

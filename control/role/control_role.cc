@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 #include "control/backup/jobs.h"
+#include "control/backup/store_prober.h"
 #include "control/groups/circuit_breaker.h"
 #include "control/groups/jobs.h"
 #include "control/keys/jobs.h"
@@ -15,7 +16,6 @@
 #include "control/snapshots/jobs.h"
 #include "control/status/rebalancing.h"
 #include "control/transfer/jobs.h"
-#include "control/backup/store_prober.h"
 
 namespace openefs::control {
 namespace {

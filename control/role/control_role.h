@@ -30,7 +30,8 @@ class ControlRole {
   ControlRole(metadata::MetadataClient* metadata, datastore::BlobClient* blobs,
               ConnectDataNode connect, RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
               const Clock* clock, RandomSource* random, JobRunnerOptions options = {},
-              std::string role_authority = "", ConnectReplicas replicas = nullptr, const StoreProber* stores = nullptr);
+              std::string role_authority = "", ConnectReplicas replicas = nullptr,
+              const StoreProber* stores = nullptr);
   ~ControlRole();  // stops
 
   // Ends within the time of a call's reply or sooner. Jobs go on where they were, here or

@@ -8,9 +8,9 @@
 #include "common/assign_or_return.h"
 #include "common/blob_ids.h"
 #include "common/shards.h"
+#include "control/records/typed_records.h"
 #include "control/transfer/shard_calls.h"
 #include "control/transfer/windowed_calls.h"
-#include "control/records/typed_records.h"
 #include "proto/efs.pb.h"
 
 namespace openefs::control {
@@ -22,9 +22,10 @@ struct ExtentFetch {
   pb::ChangeRow* row = nullptr;
 };
 
-// A key is recorded before it encrypts anything. So a version that a blob names, and that the record
-// lacks afterwards, was lost in a recovery. The keys of `context` may only be out of date.
-absl::StatusOr<size_t> FirstLostDataKey(const TransferContext& context, const std::string& record_key,
+// A key is recorded before it encrypts anything. So a version that a blob names, and that the
+// record lacks afterwards, was lost in a recovery. The keys of `context` may only be out of date.
+absl::StatusOr<size_t> FirstLostDataKey(const TransferContext& context,
+                                        const std::string& record_key,
                                         const std::vector<ExtentFetch>& fetches) {
   const auto lacks_key = [](const ExtentFetch& fetch) {
     return fetch.range.key != nullptr && fetch.range.id.data_key() >= fetch.range.key->size();
@@ -37,7 +38,8 @@ absl::StatusOr<size_t> FirstLostDataKey(const TransferContext& context, const st
 
 absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetch> fetches,
                           const std::string& record_key, bool allow_lost) {
-  OPENEFS_ASSIGN_OR_RETURN(const size_t first_lost_key, FirstLostDataKey(context, record_key, fetches));
+  OPENEFS_ASSIGN_OR_RETURN(const size_t first_lost_key,
+                           FirstLostDataKey(context, record_key, fetches));
   using Bytes = std::optional<BufferList>;  // without a value: lost
   const auto start = [&](size_t i, auto done) {
     const auto deliver = [done, allow_lost](absl::StatusOr<BufferList> read) {
@@ -66,7 +68,8 @@ absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetc
 }
 
 // Puts the bytes of extents in place of where they are stored.
-absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff, const std::string& record_key, bool allow_lost,
+absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff,
+                             const std::string& record_key, bool allow_lost,
                              pb::ChangeBatch* batch) {
   std::vector<ExtentFetch> fetches;
   for (pb::DiffResult::Row& found : *diff.mutable_rows()) {
@@ -158,7 +161,8 @@ absl::StatusOr<pb::ChangeBatch> ReadChangesOnce(const TransferContext& context,
   pb::ChangeBatch batch;
   batch.set_format(metadata::kChangeFormat);
   batch.set_after(range.after);
-  OPENEFS_RETURN_IF_ERROR(FillChangeBatch(context, std::move(page), range.record_key, allow_lost, &batch));
+  OPENEFS_RETURN_IF_ERROR(
+      FillChangeBatch(context, std::move(page), range.record_key, allow_lost, &batch));
   return batch;
 }
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "metadata/schema/keys.h"
-#include "metadata/state/cluster_table.h"
 #include "metadata/schema/snapshots.h"
+#include "metadata/state/cluster_table.h"
 
 namespace openefs::metadata {
 namespace {

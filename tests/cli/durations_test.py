@@ -57,6 +57,10 @@ class Durations(unittest.TestCase):
             self.assertIn("is not a duration", self.dev.run("snapshot", "create", self.fs, "--keep", wrong).stderr)
         self.assertIn("RetainMinutes", self.dev.run("snapshot", "create", self.fs, "--keep", "4000000000y").stderr)
 
+    def test_long_retention_is_spelled_in_years(self):
+        for keep, spelled in ("2555d", "7 years"), ("5y", "5 years"), ("400d", "1 year and 5 weeks"):
+            self.assertIn(f"deleted in {spelled}, at", self.must("snapshot", "create", self.fs, keep, "--keep", keep).stderr)
+
     def test_schedules(self):
         done = self.must("snapshot", "policy", self.fs, "--schedule", "oops:1m:12", "--schedule", "monthly:1mo:12")
         self.assertEqual([line.split() for line in done.stdout.splitlines()[1:3]], [["oops", "1m", "12"], ["monthly", "30d", "12"]])

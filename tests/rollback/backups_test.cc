@@ -2,11 +2,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "common/shards.h"
+#include "control/keys/change_data_key.h"
 #include "control/resources/network.h"
 #include "tests/common/temp_dir.h"
 #include "tests/control/backup_engine/test_store.h"
 #include "tests/rollback/checkers.h"
-#include "control/keys/change_data_key.h"
 
 namespace openefs::control::rollback_test {
 namespace {
@@ -23,9 +23,12 @@ struct SiteWithStore : Site {
 
   json::object BackUp() {
     Pass(kMinuteMs);
-    return ContinueBackup(Ok("StartBackupJob", {{"BackupVaultName", "Default"},
-                              {"ResourceArn", policy::FileSystemArn(network.region, caller.account, fs)},
-                              {"Lifecycle", {{"DeleteAfterDays", 1}}}}).as_object());
+    return ContinueBackup(
+        Ok("StartBackupJob",
+           {{"BackupVaultName", "Default"},
+            {"ResourceArn", policy::FileSystemArn(network.region, caller.account, fs)},
+            {"Lifecycle", {{"DeleteAfterDays", 1}}}})
+            .as_object());
   }
   json::object ContinueBackup(const json::object& job) {
     RunJob(MakeRunBackupsJob(jobs), 100);
@@ -33,11 +36,14 @@ struct SiteWithStore : Site {
   }
 
   json::object StartRestore(const json::object& where) {
-    json::object job = Ok("StartRestoreJob", {{"RecoveryPointArn", BackUp().at("RecoveryPointArn")}, {"Metadata", where}}).as_object();
+    json::object job = Ok("StartRestoreJob", {{"RecoveryPointArn", BackUp().at("RecoveryPointArn")},
+                                              {"Metadata", where}})
+                           .as_object();
     Settle();
     return job;
   }
-  json::object ContinueRestore(const json::object& job, int steps, metadata::MetadataClient* via = nullptr) {
+  json::object ContinueRestore(const json::object& job, int steps,
+                               metadata::MetadataClient* via = nullptr) {
     RunJob(MakeRunRestoresJob(jobs), steps, via);
     return Ok("DescribeRestoreJob", job).as_object();
   }
@@ -51,7 +57,8 @@ class WriteLosingClient final : public metadata::MetadataClient {
  public:
   explicit WriteLosingClient(Site& site) : site_(site) {}
 
-  void Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) override {
+  void Execute(std::unique_ptr<pb::SegmentRequest> request,
+               metadata::SegmentCallback done) override {
     MutexLock lock(mu_);
     if (!request->operations(0).has_write_commit() || std::exchange(has_lost, true))
       return site_.client.Execute(std::move(request), std::move(done));
@@ -98,14 +105,16 @@ TEST_CASE("a backup lists the files of a lost data key, and waits for any other"
   SiteWithStore site;
   const SealingKey root(std::string(32, 'r'));
   site.services.root_key = &root;
-  site.fs = Text(site.Ok("CreateFileSystem", {{"CreationToken", "secret"}, {"Encrypted", true}}), "FileSystemId");
+  site.fs = Text(site.Ok("CreateFileSystem", {{"CreationToken", "secret"}, {"Encrypted", true}}),
+                 "FileSystemId");
   site.Settle();
   site.jobs.find_home = [&](FileSystemId) { return metadata::DataHome{site.data_key}; };
   const auto know = [&](const Versions& keys) { site.data_key = std::make_shared<Versions>(keys); };
   know({"first"});
   site.Put("d/old", Large("old"));
   const Image image = site.TakeImage();
-  REQUIRE(ChangeDataKey(site.records, site.client, root, nullptr, site.caller.account, site.fs).ok());
+  REQUIRE(
+      ChangeDataKey(site.records, site.client, root, nullptr, site.caller.account, site.fs).ok());
   know({"first", "second"});
   site.Put("d/new", Large("new"));
   SECTION("lost") {
@@ -129,7 +138,8 @@ TEST_CASE("a restore fails if its destination loses any step") {
       {{1, "true", "[]"}, {2, "true", "[]"}, {1, "true", R"(["/"])"}, {1, "false", R"(["/"])"}}));
   SiteWithStore site(shards);
   site.Fill("d", 8);
-  const json::object job = site.StartRestore({{"newFileSystem", is_new}, {"ItemsToRestore", paths}});
+  const json::object job =
+      site.StartRestore({{"newFileSystem", is_new}, {"ItemsToRestore", paths}});
   const std::string arn = Text(job, "ResourceArn");
   const FileSystemId destination = site.Record(arn.substr(arn.rfind('/') + 1)).fs_id();
   int steps = 0;

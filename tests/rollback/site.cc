@@ -51,7 +51,9 @@ void Site::GoBack(const Image& image, Rollback how) {
 }
 
 void Site::GoBackInShard(const Image& image, FileSystemId shard) {
-  const auto is_of_shard = [&](const auto& row) { return row.first.starts_with(metadata::EncodeU64(shard)); };
+  const auto is_of_shard = [&](const auto& row) {
+    return row.first.starts_with(metadata::EncodeU64(shard));
+  };
   Image::Rows rows = client.groups.namespaces.Contents();
   std::erase_if(rows, is_of_shard);
   for (const auto& row : image.files) {
@@ -104,11 +106,12 @@ void Site::WriteBlob(const std::string& path, uint64_t offset, const std::string
   pb::WriteCommit& write = *operation.mutable_write_commit();
   write.mutable_stateid()->set_other(std::string(12, '\0'));
   write.set_offset(offset);
-  data.Write({Buffer::Copy(bytes)}, {data_key}, [&](const absl::StatusOr<datastore::WrittenBlob>& blob) {
-    *write.mutable_blob()->mutable_id() = ToProto(blob->id);
-    write.mutable_blob()->set_length(blob->length);
-    write.set_length(blob->length);
-  });
+  data.Write({Buffer::Copy(bytes)}, {data_key},
+             [&](const absl::StatusOr<datastore::WrittenBlob>& blob) {
+               *write.mutable_blob()->mutable_id() = ToProto(blob->id);
+               write.mutable_blob()->set_length(blob->length);
+               write.set_length(blob->length);
+             });
   REQUIRE(At(fs, path, operation).error() == pb::FS_OK);
 }
 

@@ -37,8 +37,9 @@ struct FaultyBlobs final : openefs::testing::NoBlobs {
   void Read(datastore::BlobRange range,
             absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) override {
     if (down) return done(absl::UnavailableError("the data nodes are down"));
-    if (const size_t version = range.id.data_key(); range.key != nullptr && (version >= range.key->size() || range.key->at(version).empty()))
- return done(absl::UnavailableError("the data key is not known here"));
+    if (const size_t version = range.id.data_key();
+        range.key != nullptr && (version >= range.key->size() || range.key->at(version).empty()))
+      return done(absl::UnavailableError("the data key is not known here"));
     if (lost.contains(range.id)) return done(absl::DataLossError("too few fragments remain"));
     stored->Read(std::move(range), std::move(done));
   }
@@ -95,7 +96,7 @@ struct Site : api_world::ApiWorld {
 
   std::string fs;
   FaultyBlobs data;
-  DataKey data_key;  // for WriteBlob
+  DataKey data_key;                                                          // for WriteBlob
   std::function<void(pb::ClusterMap&)> change_map = [](pb::ClusterMap&) {};  // that jobs see
 };
 

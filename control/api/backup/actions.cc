@@ -101,8 +101,7 @@ ApiResult ValidateAndRun(const ApiRequest& request, const Action& action) {
   // Jobs judge windows and schedules by the cluster's time, which may differ from this host's.
   const auto now_ms = ClusterTimeMs(request.services.metadata);
   if (!now_ms.ok()) return ErrorOf(now_ms.status());
-  const std::string fresh_id =
-      MakeBackupJobId(*now_ms, request.services.random.Bytes(16));
+  const std::string fresh_id = MakeBackupJobId(*now_ms, request.services.random.Bytes(16));
   return efs::RunAction(request, input, fresh_id, action.meaning, *now_ms);
 }
 

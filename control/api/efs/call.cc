@@ -15,12 +15,14 @@ ApiResult RunAction(const ApiRequest& request, const char* members, Meaning acti
   return RunAction(request, input, FreshId(request.services.random), action);
 }
 
-ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id, Meaning action, uint64_t cluster_time_ms) {
+ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,
+                    Meaning action, uint64_t cluster_time_ms) {
   ApiResult result;
   std::function<void()> after_commit;
   const absl::Status status = Decide(request.services.records, [&](Draft& records) {
     after_commit = nullptr;
-    result = action({request.services, request.caller, input, records, fresh_id, &after_commit, cluster_time_ms});
+    result = action({request.services, request.caller, input, records, fresh_id, &after_commit,
+                     cluster_time_ms});
     return std::holds_alternative<ApiReply>(result);
   });
   if (status.ok() && std::holds_alternative<ApiReply>(result) && after_commit) after_commit();

@@ -1,11 +1,11 @@
 // One request on its way through an action of EFS.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <utility>
-#include <cstdint>
 
 #include "control/api/efs/input.h"
 #include "control/records/draft.h"
@@ -35,6 +35,7 @@ inline ApiReply Reply(int status, boost::json::object body) { return {status, st
 // Reads the request's `members` (model.h) and runs the action as control/records/draft.h says.
 ApiResult RunAction(const ApiRequest& request, const char* members, Meaning action);
 // The same for members that were read already.
-ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id, Meaning action, uint64_t cluster_time_ms = 0);
+ApiResult RunAction(const ApiRequest& request, const Input& input, const std::string& fresh_id,
+                    Meaning action, uint64_t cluster_time_ms = 0);
 
 }  // namespace openefs::control::efs

@@ -127,6 +127,7 @@
 #include "metadata/ops/snapshots/note_data_key.h"
 #include "metadata/ops/snapshots/publish_snapshot.h"
 #include "metadata/ops/snapshots/purge_snapshot.h"
+#include "metadata/ops/snapshots/raise_restore_mark.h"
 #include "metadata/ops/snapshots/set_snapshot_directory.h"
 #include "metadata/ops/transfer/apply_rows.h"
 #include "metadata/ops/transfer/begin_transfer.h"
@@ -142,7 +143,6 @@
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
-#include "metadata/ops/snapshots/raise_restore_mark.h"
 
 namespace openefs::metadata {
 namespace {

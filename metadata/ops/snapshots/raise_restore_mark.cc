@@ -5,7 +5,7 @@
 namespace openefs::metadata {
 
 pb::FsError RaiseRestoreMarkOp::Apply(OperationContext& context, const Request& request,
-                                 pb::OperationResult* result) {
+                                      pb::OperationResult* result) {
   const FileSystemId fs = context.fs_id;
   if (!MayHaveSnapshots(context.txn, fs)) return pb::FS_STALE;
   pb::SnapshotHead head = LoadSnapshotHead(context.txn, fs);

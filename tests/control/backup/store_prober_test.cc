@@ -1,16 +1,16 @@
 #include "control/backup/store_prober.h"
 
+#include <atomic>
 #include <catch2/catch.hpp>
 #include <filesystem>
-#include <atomic>
 
 #include "control/backup/backup_health.h"
+#include "control/backup/record_keys.h"
 #include "control/backup_engine/store_admin.h"
+#include "control/records/typed_records.h"
+#include "control/scheduler/job_runner.h"
 #include "tests/common/wait.h"
 #include "tests/control/backup/world.h"
-#include "control/scheduler/job_runner.h"
-#include "control/backup/record_keys.h"
-#include "control/records/typed_records.h"
 #include "tests/control/backup_engine/test_store.h"
 
 namespace openefs::control::backup_test {
@@ -43,10 +43,12 @@ TEST_CASE_METHOD(World, "a store is refused unless every control node can use it
   CHECK(failed().at(0).node() == "keyless");
 }
 
-TEST_CASE_METHOD(World, "a node that cannot use a store leaves the jobs to one that can", "[backup]") {
+TEST_CASE_METHOD(World, "a node that cannot use a store leaves the jobs to one that can",
+                 "[backup]") {
   const auto key = std::make_shared<const SealingKey>(root);
   SetTestStore(records, directory / "sealed", key.get());
-  const std::string job = backup_keys::Key(backup_keys::kBackupJobs, kAccount, TextOf(StartBackup(), "BackupJobId"));
+  const std::string job =
+      backup_keys::Key(backup_keys::kBackupJobs, kAccount, TextOf(StartBackup(), "BackupJobId"));
   job_services.root_key = key;
   if (GENERATE(false, true)) {  // the job's store is no longer the current one
     RunBackups(1);
@@ -56,7 +58,9 @@ TEST_CASE_METHOD(World, "a node that cannot use a store leaves the jobs to one t
   metadata::RecordStore shared(&client);
 
   const StoreProber keyless(&client, nullptr, "keyless");
-  Await([&] { return !shared.Read(std::string(backup_keys::kStoreProbes) + "keyless")->value.empty(); });
+  Await([&] {
+    return !shared.Read(std::string(backup_keys::kStoreProbes) + "keyless")->value.empty();
+  });
   CHECK_FALSE(keyless.HasBetterPeer());
   const StoreProber able(&client, key, "able");
   Await([&] { return keyless.HasBetterPeer(); });
@@ -71,7 +75,8 @@ TEST_CASE_METHOD(World, "a node that cannot use a store leaves the jobs to one t
       ++rounds;
       return state;
     };
-    return JobRunner(std::move(jobs), &client, &blobs, nullptr, count_round, std::string(16, holder), SystemClock::Get(), {});
+    return JobRunner(std::move(jobs), &client, &blobs, nullptr, count_round,
+                     std::string(16, holder), SystemClock::Get(), {});
   };
   const JobRunner first = run_on(&keyless, nullptr, 'k');
   Await([&] { return rounds > 1; });

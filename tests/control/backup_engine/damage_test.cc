@@ -173,7 +173,8 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: later backups are pruned beside
   const bool has_generation = GENERATE(true, false);
   DeletePoint(has_generation ? "first" : "second");
   Must(RunPrune());
-  const std::string pack = PackName(kSourceId, (has_generation ? checkpoint.root() : first_root).chunk().pack());
+  const std::string pack =
+      PackName(kSourceId, (has_generation ? checkpoint.root() : first_root).chunk().pack());
   const std::string bytes = Must(store->Get(pack, 0, kMaxObjectBytes));
   Must(store->Put(pack, "damaged"));
   const PathSet before = Objects();
@@ -184,7 +185,8 @@ TEST_CASE_METHOD(BackupScenario, "backup damage: later backups are pruned beside
   CHECK(Objects() == before);
 
   Must(store->Put(pack, bytes));
-  CHECK(Must(Restore(has_generation ? "second" : "first")) == (has_generation ? second_tree : first_tree));
+  CHECK(Must(Restore(has_generation ? "second" : "first")) ==
+        (has_generation ? second_tree : first_tree));
 }
 
 }  // namespace openefs::control::repository_testing
