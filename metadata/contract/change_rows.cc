@@ -1,5 +1,7 @@
 #include "metadata/contract/change_rows.h"
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
@@ -59,6 +61,16 @@ bool ParseCanonical(const std::string& value, Record* record) {
   return record->SerializeAsString() == value;
 }
 
+// The same for the portable fields. It avoids DiscardUnknownFields, which is slow for many fields.
+bool ParsePortableInode(InodeId id, const std::string& value, pb::InodeRecord* record) {
+  const auto is_known = [](const google::protobuf::Message& part) {
+    return part.GetReflection()->GetUnknownFields(part).empty();
+  };
+  return record->ParseFromString(value) && is_known(record->atime()) && is_known(record->mtime()) &&
+         is_known(record->ctime()) && is_known(record->btime()) && is_known(record->device()) &&
+         std::ranges::all_of(record->cuts(), is_known) && PortableInode(id, *record).SerializeAsString() == value;
+}
+
 RowFault FaultOfStreamedDirectory(FileSystemId shard, InodeId id, const pb::InodeRecord& record) {
   if (record.nlink() < 2 || record.entries() > record.size()) return "impossible counts";
   if (!IsCookieOf(id, record.next_cookie())) return "an invalid cookie";
@@ -94,7 +106,7 @@ RowFault FaultOfStreamedInode(FileSystemId shard, InodeId id, const std::string&
   constexpr uint32_t kAllModeBits = 07777;
   constexpr uint32_t kSecondNs = 1'000'000'000;
   pb::InodeRecord record;
-  if (!ParseCanonical(value, &record) || PortableInode(id, record).ByteSizeLong() != value.size())
+  if (!ParsePortableInode(id, value, &record))
     return "a malformed inode";
   const pb::FileType type = record.type();
   if (type == pb::FILE_TYPE_NONE || !pb::FileType_IsValid(type)) return "an unknown file type";

@@ -1,5 +1,6 @@
 #include "metadata/contract/tree_checksum.h"
 
+#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include <algorithm>
@@ -10,8 +11,20 @@
 #include "common/shards.h"
 #include "metadata/contract/checksum_sum.h"
 #include "metadata/schema/keys.h"
+#include "common/check.h"
 
 namespace openefs::metadata {
+namespace {
+
+// OpenSSL's SHA256 looks the algorithm up in every call, which takes longer than hashing a fact.
+std::array<unsigned char, SHA256_DIGEST_LENGTH> DigestOfFact(const std::string& text) {
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  OPENEFS_CHECK(EVP_Digest(text.data(), text.size(), digest.data(), nullptr, algorithm, nullptr) == 1);
+  return digest;
+}
+
+}  // namespace
 
 void TreeChecksum::CountInode(InodeId id, const pb::InodeRecord& record, int64_t sign) {
   const uint64_t generation = record.generation();
@@ -60,8 +73,7 @@ void TreeChecksum::Add(Fact fact, std::initializer_list<uint64_t> numbers, absl:
   std::string text = key_ + static_cast<char>(fact);
   for (const uint64_t number : numbers) text += EncodeU64(number);
   text.append(name.data(), name.size());
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  const auto digest = DigestOfFact(text);
   KeyReader words(absl::string_view(reinterpret_cast<const char*>(digest.data()), digest.size()));
   for (const uint64_t amount : amounts) {
     const auto term = static_cast<uint64_t>(absl::uint128(words.U64()) * amount % kChecksumModulus);
