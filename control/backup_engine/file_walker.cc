@@ -72,6 +72,7 @@ absl::Status FileWalker::Select(const std::vector<std::string>& names) {
 }
 
 absl::Status FileWalker::Advance() {
+  if (has_read_ahead()) --calls_read_ahead_;
   absl::Status status = file_.has_value() ? AdvanceInFile() : AdvanceInDirectory();
   if (status.ok()) return status;
   file_.reset();
@@ -153,7 +154,8 @@ absl::Status FileWalker::ReadAhead(const pb::TreeEntry& first) {
   ahead.file_ = OpenFile{file_->file, /*wanted=*/false, file_->offset};
   std::vector<pb::TreeEntry> entries = {first};
   uint64_t bytes = 0;
-  for (int i = 0; i < kWalkAheadCalls && bytes < kWalkAheadBytes && !ahead.done(); ++i) {
+  int calls = 0;
+  for (; calls < kWalkAheadCalls && bytes < kWalkAheadBytes && !ahead.done(); ++calls) {
     if (ahead.file_.has_value()) {
       const auto next = files_.NextExtent(ahead.file_->file, ahead.file_->offset);
       if (next.ok() && next->has_value() && !(*next)->dead)
@@ -164,6 +166,7 @@ absl::Status FileWalker::ReadAhead(const pb::TreeEntry& first) {
   }
   OPENEFS_ASSIGN_OR_RETURN(std::vector<ChunkData> data, files_.packs().ReadData(entries));
   for (size_t i = 0; i < entries.size(); ++i) read_ahead_[entries[i].key()] = std::move(data[i]);
+  calls_read_ahead_ = calls;
   return absl::OkStatus();
 }
 

@@ -44,6 +44,8 @@ class FileWalker {
 
   bool done() const { return directories_.empty(); }
   bool is_in_file() const { return file_.has_value(); }
+  // Data was read for the next calls of Advance. A new walker would read it again.
+  bool has_read_ahead() const { return calls_read_ahead_ > 0; }
   // Of the entry that was handled last, as its owner named it.
   std::string path() const;
   pb::WalkCheckpoint checkpoint() const;
@@ -75,6 +77,7 @@ class FileWalker {
   std::vector<OpenDirectory> directories_;
   std::optional<OpenFile> file_;
   std::map<std::string, ChunkData> read_ahead_;  // by the extent's key
+  int calls_read_ahead_ = 0;
 };
 
 }  // namespace openefs::control

@@ -71,7 +71,7 @@ class FilesRestore {
       OPENEFS_RETURN_IF_ERROR(absl::IsDataLoss(status) && context_.allow_lost
                                   ? on_damage(walker.path(), status)
                                   : status);
-    } while (!walker.done() && !budget.IsSpent());
+    } while (!walker.done() && !(walker.has_read_ahead() ? budget.IsFull() : budget.IsSpent()));
     *position_.mutable_walk() = walker.checkpoint();
     return walker.done();
   }

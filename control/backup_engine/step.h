@@ -19,10 +19,8 @@ class StepBudget {
         end_bytes_(progress.bytes() + context.step_bytes),
         end_ms_(clock_.MonotonicMs() + context.step_ms) {}
 
-  bool IsSpent() const {
-    return progress_.rows() >= end_rows_ || progress_.bytes() >= end_bytes_ ||
-           clock_.MonotonicMs() >= end_ms_;
-  }
+  bool IsFull() const { return progress_.rows() >= end_rows_ || progress_.bytes() >= end_bytes_; }
+  bool IsSpent() const { return IsFull() || clock_.MonotonicMs() >= end_ms_; }
 
  private:
   const pb::BackupProgress& progress_;

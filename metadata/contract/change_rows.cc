@@ -68,7 +68,8 @@ bool ParsePortableInode(InodeId id, const std::string& value, pb::InodeRecord* r
   };
   return record->ParseFromString(value) && is_known(record->atime()) && is_known(record->mtime()) &&
          is_known(record->ctime()) && is_known(record->btime()) && is_known(record->device()) &&
-         std::ranges::all_of(record->cuts(), is_known) && PortableInode(id, *record).SerializeAsString() == value;
+         std::ranges::all_of(record->cuts(), is_known) &&
+         PortableInode(id, *record).SerializeAsString() == value;
 }
 
 RowFault FaultOfStreamedDirectory(FileSystemId shard, InodeId id, const pb::InodeRecord& record) {
@@ -106,8 +107,7 @@ RowFault FaultOfStreamedInode(FileSystemId shard, InodeId id, const std::string&
   constexpr uint32_t kAllModeBits = 07777;
   constexpr uint32_t kSecondNs = 1'000'000'000;
   pb::InodeRecord record;
-  if (!ParsePortableInode(id, value, &record))
-    return "a malformed inode";
+  if (!ParsePortableInode(id, value, &record)) return "a malformed inode";
   const pb::FileType type = record.type();
   if (type == pb::FILE_TYPE_NONE || !pb::FileType_IsValid(type)) return "an unknown file type";
   if (record.mode() > kAllModeBits) return "an invalid mode";

@@ -8,10 +8,10 @@
 #include <cstdlib>
 
 #include "absl/numeric/int128.h"
+#include "common/check.h"
 #include "common/shards.h"
 #include "metadata/contract/checksum_sum.h"
 #include "metadata/schema/keys.h"
-#include "common/check.h"
 
 namespace openefs::metadata {
 namespace {
@@ -20,7 +20,8 @@ namespace {
 std::array<unsigned char, SHA256_DIGEST_LENGTH> DigestOfFact(const std::string& text) {
   static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  OPENEFS_CHECK(EVP_Digest(text.data(), text.size(), digest.data(), nullptr, algorithm, nullptr) == 1);
+  OPENEFS_CHECK(EVP_Digest(text.data(), text.size(), digest.data(), nullptr, algorithm, nullptr) ==
+                1);
   return digest;
 }
 

@@ -20,7 +20,8 @@ TEST_CASE("a streamed inode has no unknown field in any of its parts") {
     pb::InodeRecord record = valid;
     google::protobuf::Message* part = &record;
     if (field->message_type() != nullptr)
-      part = field->is_repeated() ? fields->AddMessage(&record, field) : fields->MutableMessage(&record, field);
+      part = field->is_repeated() ? fields->AddMessage(&record, field)
+                                  : fields->MutableMessage(&record, field);
     part->GetReflection()->MutableUnknownFields(part)->AddVarint(999, 1);
     CAPTURE(field->name());
     CHECK_FALSE(passes(record));

@@ -156,4 +156,15 @@ TEST_CASE_METHOD(EngineWorld, "backup stores: a store follows the root key, and 
   CHECK(absl::IsUnavailable(OpenBackupStore(records, id, &new_key, job.signal).status()));
 }
 
+TEST_CASE_METHOD(BackupScenario,
+                 "backup engine: a step that is out of time writes what it has read") {
+  step_rows = 1'000;
+  BackupEngineContext context = ContextFor(source);
+  context.step_ms = 0;
+  pb::RestoreCheckpoint checkpoint;
+  while (checkpoint.progress().bytes() == 0)
+    checkpoint = Must(RunRestoreStep(context, {"job", {kSourceId, "first"}, "copy"}, checkpoint));
+  CHECK(checkpoint.progress().bytes() == checkpoint.progress().total_bytes());
+}
+
 }  // namespace openefs::control::repository_testing
