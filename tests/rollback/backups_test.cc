@@ -98,6 +98,10 @@ TEST_CASE("a backup of torn shards is partial, and replaces no good point") {
     site.RunJob(MakeVerifyBackupsJob(nullptr), 100);
     CHECK(site.Ok("DescribeRecoveryPoint", torn).at("Damaged") == true);
   }
+  const std::string copy = site.MakeFileSystem("copy");
+  const json::object job = site.ContinueRestore(site.StartRestore({{"file-system-id", copy}}), 200);
+  CHECK(job.at("Partial") == true);
+  CHECK(site.FilesOf(copy, Text(job, "Directory")).value().at("old1/f") == "old");
 }
 
 TEST_CASE("a backup lists the files of a lost data key, and waits for any other") {
