@@ -196,6 +196,10 @@ inline constexpr uint32_t kRulesKeptQuotas = 29;
 inline constexpr uint32_t kRulesSnapshotAncestry = 29;
 // No entry is applied differently, but front-ends honour EfsSettings.first_file_system_closed.
 inline constexpr uint32_t kRulesClosedFirstFileSystem = 29;
+// The system group stores an audit log.
+inline constexpr uint32_t kRulesAuditLog = 29;
+// No entry is applied differently, but API servers honour EfsFileSystem.deletion_protection.
+inline constexpr uint32_t kRulesDeletionProtection = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

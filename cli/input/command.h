@@ -16,6 +16,7 @@ void AddControlCommand(CLI::App& app, int* exit_code);
 
 void AddBenchCommand(CLI::App& app, int* exit_code);
 
+void AddAuditCommand(CLI::App& app, int* exit_code);
 void AddTopCommand(CLI::App& app, int* exit_code);
 void AddFsckCommand(CLI::App& app, int* exit_code);
 

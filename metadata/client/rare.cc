@@ -27,6 +27,8 @@ bool IsRareOperation(const pb::Operation& operation) {
     case pb::Operation::kSetResidence:
     case pb::Operation::kChangeRecords:
     case pb::Operation::kReadRecords:
+    case pb::Operation::kPutAuditEvent:
+    case pb::Operation::kReadAuditEvents:
     case pb::Operation::kListFrontEnds:
     case pb::Operation::kReadMeter:
     case pb::Operation::kListMonths:

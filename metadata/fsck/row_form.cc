@@ -6,6 +6,7 @@
 #include "metadata/schema/quotas.h"
 #include "metadata/schema/range_counts.h"
 #include "metadata/schema/versions.h"
+#include "metadata/state/audit_table.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
@@ -138,6 +139,12 @@ constexpr RowForm kForms[] = {
     {KeyTag::kRecord, true, 1, kMaxRecordKeyBytes, Parses<pb::RevisedRecord>},
     {KeyTag::kRecordChange, true, 8, 8, IsRecordKey},
     {KeyTag::kRecordRevision, true, 0, 0, IsNumber},
+    {KeyTag::kAuditEvent, true, 8, 8, Parses<pb::AuditEvent>},
+    {KeyTag::kAuditById, true, kAuditIdBytes, kAuditIdBytes, IsNumber},
+    {KeyTag::kAuditByAccount, true, kAuditAccountBytes + 8, kAuditAccountBytes + 8, IsEmpty},
+    {KeyTag::kAuditQueue, true, kAuditAccountBytes + 9, kAuditAccountBytes + 9, IsEmpty},
+    {KeyTag::kAuditQueueHead, true, kAuditAccountBytes + 1, kAuditAccountBytes + 1,
+     Parses<pb::AuditQueueHead>},
     {KeyTag::kResidence, true, 8, 8, Parses<pb::Residence>},
     {KeyTag::kDeparture, true, 0, 0, IsNumber},
     {KeyTag::kTransfer, true, 8, 8, Parses<pb::TransferRecord>},

@@ -107,6 +107,12 @@ enum class KeyTag : uint8_t {
   kFileSystemName = 0x6A,   // name                         -> file system, 8 bytes big-endian
   kFileSystemCount = 0x6B,  //                              -> 8 bytes big-endian
   kShardedSerial = 0x6C,    //                              -> 8 bytes big-endian
+  // System group: the audit log. An inverted time sorts the newest event first.
+  kAuditEvent = 0xB0,      // inverted time          -> AuditEvent
+  kAuditById = 0xB1,       // id                     -> time, 8 bytes big-endian
+  kAuditByAccount = 0xB2,  // account, inverted time -> empty
+  kAuditQueue = 0xB3,      // account, stage, time   -> empty
+  kAuditQueueHead = 0xB4,  // account, stage         -> AuditQueueHead
   // Cluster-wide: file systems that migrate.
   kResidence = 0x70,   // file system                      -> Residence
   kDeparture = 0x71,   //                                  -> the file system that leaves, 8 bytes

@@ -92,6 +92,7 @@ inline constexpr Shape kShapes[] = {
     {"GuaranteedMibps", Kind::kReal, 0, kMaxMibps},
     {"HighestMibps", Kind::kReal, 0, kMaxMibps},
     Choice("Limits", "on|off|default"),
+    Flag("DeletionProtection"),
     Text("Directory", 1, 4096),
     Whole("MaxBytes", 0, int64_t{1} << 60),
     Whole("MaxFiles", 0, int64_t{1} << 60),

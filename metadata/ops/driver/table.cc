@@ -19,8 +19,10 @@
 #include "metadata/ops/cluster/format_file_system.h"
 #include "metadata/ops/cluster/get_cluster_state.h"
 #include "metadata/ops/cluster/list_record_changes.h"
+#include "metadata/ops/cluster/put_audit_event.h"
 #include "metadata/ops/cluster/put_metadata_group.h"
 #include "metadata/ops/cluster/raise_rules.h"
+#include "metadata/ops/cluster/read_audit_events.h"
 #include "metadata/ops/cluster/read_records.h"
 #include "metadata/ops/cluster/register_data_node.h"
 #include "metadata/ops/cluster/remove_file_system.h"
@@ -238,12 +240,14 @@ using AllOperations = OperationList<
     PurgeFileSystemOp,
     PurgeOrphansOp,
     PurgeSnapshotOp,
+    PutAuditEventOp,
     PutFileOp,
     PutMetadataGroupOp,
     PutQuotaOp,
     PutRootOp,
     QueueRepairsOp,
     RaiseRulesOp,
+    ReadAuditEventsOp,
     ReadDiffOp,
     ReadDirOp,
     ReadLinkOp,
