@@ -15,10 +15,17 @@ class Clock {
   virtual int64_t MonotonicNs() const = 0;
   // The same, but goes on while the machine is suspended: for what others count on. Any thread.
   virtual int64_t BootNs() const { return MonotonicNs(); }
+  // Stands still while this process is paused: for judging the silence of others, never for a lease
+  // that this process holds. Not comparable with the readings above. Any thread.
+  virtual int64_t AwakeNs() const { return MonotonicNs(); }
+  // How long this process was paused within its last `window_ms` awake. A timeout of that length
+  // that is stored as a date ends so much later. Any thread.
+  virtual int64_t PausedMs(int64_t /*window_ms*/) const { return 0; }
   // Unix time; may jump. Any thread.
   virtual int64_t WallNs() const = 0;
 
   int64_t MonotonicMs() const { return MonotonicNs() / 1'000'000; }
+  int64_t AwakeMs() const { return AwakeNs() / 1'000'000; }
   int64_t WallMs() const { return WallNs() / 1'000'000; }
 };
 
@@ -35,10 +42,9 @@ class SystemClock final : public Clock {
   int64_t WallNs() const override {
     return Since(std::chrono::system_clock::now().time_since_epoch());
   }
-  static const SystemClock* Get() {
-    static const SystemClock clock;
-    return &clock;
-  }
+  int64_t AwakeNs() const override;
+  int64_t PausedMs(int64_t window_ms) const override;
+  static const SystemClock* Get();
 
  private:
   template <typename Duration>
@@ -54,6 +60,8 @@ class ShiftedClock final : public Clock {
 
   int64_t MonotonicNs() const override { return SystemClock::Get()->MonotonicNs(); }
   int64_t BootNs() const override { return SystemClock::Get()->BootNs(); }
+  int64_t AwakeNs() const override { return SystemClock::Get()->AwakeNs(); }
+  int64_t PausedMs(int64_t window_ms) const override { return SystemClock::Get()->PausedMs(window_ms); }
   int64_t WallNs() const override { return SystemClock::Get()->WallNs() + ahead_ns_; }
 
  private:

@@ -167,7 +167,7 @@ class Group {
   // What a failed barrier or proposal means to the caller.
   absl::Status Meaning(const absl::Status& failure) const;
 
-  int64_t NowMs() const { return parts_.clock->MonotonicMs(); }
+  int64_t NowMs() const { return parts_.clock->AwakeMs(); }
 
   // Constant.
   const Parts parts_;

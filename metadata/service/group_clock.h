@@ -28,6 +28,8 @@ class GroupClock final : public Clock {
 
   int64_t MonotonicNs() const override { return host_->MonotonicNs(); }
   int64_t BootNs() const override { return host_->BootNs(); }
+  int64_t AwakeNs() const override { return host_->AwakeNs(); }
+  int64_t PausedMs(int64_t window_ms) const override { return host_->PausedMs(window_ms); }
   // Each answer is at least the one before.
   int64_t WallNs() const override;
 

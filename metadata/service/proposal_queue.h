@@ -95,6 +95,7 @@ class ProposalQueue {
   UnloggedRows* const unlogged_;
 
   std::atomic<uint64_t> leading_since_ms_ = 0;
+  int64_t proposed_awake_ms_ = 0;  // of the latest entry; only while `proposing_`
 
   mutable Mutex mu_;
   FairQueue<Waiting> queue_ ABSL_GUARDED_BY(mu_);

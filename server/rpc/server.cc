@@ -92,7 +92,7 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
         budget(options.max_held_bytes),
         environment{nullptr,
                     options.limits,
-                    [clock] { return clock->MonotonicMs(); },
+                    [clock] { return clock->AwakeMs(); },
                     &budget,
                     options.proxy_protocol_from,
                     &balancer_log},
