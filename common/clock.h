@@ -61,7 +61,9 @@ class ShiftedClock final : public Clock {
   int64_t MonotonicNs() const override { return SystemClock::Get()->MonotonicNs(); }
   int64_t BootNs() const override { return SystemClock::Get()->BootNs(); }
   int64_t AwakeNs() const override { return SystemClock::Get()->AwakeNs(); }
-  int64_t PausedMs(int64_t window_ms) const override { return SystemClock::Get()->PausedMs(window_ms); }
+  int64_t PausedMs(int64_t window_ms) const override {
+    return SystemClock::Get()->PausedMs(window_ms);
+  }
   int64_t WallNs() const override { return SystemClock::Get()->WallNs() + ahead_ns_; }
 
  private:

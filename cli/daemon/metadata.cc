@@ -65,6 +65,7 @@ class MetadataRole final : public RunningRole {
     if (!root_key.ok()) return root_key.status();
     options.root_key = *root_key;
     options.lease_ms = config.lease_seconds * 1000;
+    options.election_timeout_ms = config.election_timeout_ms;
     options.read_leases = config.read_leases;
     options.cache_bytes = config.metadata_cache_bytes;
     options.reserve_bytes = config.reserve_bytes;

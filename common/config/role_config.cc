@@ -220,8 +220,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 42>& Keys() {
-  static const auto* keys = new std::array<Key, 42>{{
+const std::array<Key, 43>& Keys() {
+  static const auto* keys = new std::array<Key, 43>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -260,6 +260,8 @@ const std::array<Key, 42>& Keys() {
       {"lease_seconds", kOptional,
        IntegerInto(&RoleConfig::lease_seconds, kMinLeaseSeconds, kMaxLeaseSeconds)},
       {"read_leases", kOptional, Into(&RoleConfig::read_leases, &ParseBool)},
+      {"election_timeout_ms", kOptional,
+       IntegerInto(&RoleConfig::election_timeout_ms, kMinElectionTimeoutMs, kMaxElectionTimeoutMs)},
       {"joins", kOptional, Into(&RoleConfig::joins, &ParseBool)},
       {"metadata_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::metadata_cache_bytes, kMinMetadataCacheBytes, kMaxCacheBytes)},

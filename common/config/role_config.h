@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "common/config/api_limits.h"
 #include "common/config/kms_settings.h"
+#include "common/election_timeout.h"
 #include "common/ids.h"
 #include "common/log.h"
 #include "common/role.h"
@@ -89,6 +90,7 @@ struct RoleConfig {
   // metadata: only voters that have it on count towards a lease.
   bool read_leases = true;
   // metadata.
+  int64_t election_timeout_ms = kMinElectionTimeoutMs;
   bool joins = false;  // a new node makes itself a member; otherwise somebody else does
   uint64_t metadata_cache_bytes = kUsualMetadataCacheBytes;  // MetadataServiceOptions::cache_bytes
   // datanode.

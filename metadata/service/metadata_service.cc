@@ -184,6 +184,8 @@ class Service final : public MetadataService {
     node_options.address = options_.address;
     node_options.az = options_.az;
     node_options.on_fatal = options_.on_fatal;
+    node_options.election_ticks =
+        static_cast<int>(options_.election_timeout_ms / node_options.tick_ms);
     node_options.read_leases = options_.read_leases;
     node_options.shares_disk = options_.shares_disk;
     node_options.snapshot_reserve_bytes = options_.reserve_bytes;

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/clock.h"
 #include "common/crypto/root_key.h"
+#include "common/election_timeout.h"
 #include "common/fault_injection.h"
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
@@ -42,6 +43,7 @@ struct MetadataServiceOptions {
   std::function<void(absl::Status)> on_fatal;
   std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones
   int64_t lease_ms = 60'000;
+  int64_t election_timeout_ms = kMinElectionTimeoutMs;
   bool read_leases = false;  // as ReplicaNodeOptions::read_leases
   bool shares_disk = false;  // as ReplicaNodeOptions::shares_disk
   int read_threads = 2;

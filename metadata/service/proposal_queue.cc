@@ -83,7 +83,8 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   // Holders of delegations could not answer a paused leader, just as if there had been none.
   constexpr int64_t kOutageMs = 1'000;  // as long as an election
   const int64_t awake_ms = clock_->AwakeMs();
-  if (clock_->PausedMs(awake_ms - std::exchange(proposed_awake_ms_, awake_ms)) >= kOutageMs) BeginTerm();
+  if (clock_->PausedMs(awake_ms - std::exchange(proposed_awake_ms_, awake_ms)) >= kOutageMs)
+    BeginTerm();
   entry.set_leading_since_ms(leading_since_ms_);
   bool minds_lapsed = false;  // the others need not carry the list
   for (const Waiting& waiting : batch) {

@@ -8,6 +8,10 @@
 namespace openefs::replication::raft {
 namespace {
 
+// An election waits for the disks of its voters, so the timeout doubles with each one that fails.
+// Sixteen times the default covers syncs of several seconds.
+constexpr int kMaxElectionDoublings = 4;
+
 // splitmix64: the seed is the only randomness there is.
 uint64_t NextRandom(uint64_t& state) {
   uint64_t z = (state += 0x9e3779b97f4a7c15);
@@ -20,17 +24,34 @@ uint64_t NextRandom(uint64_t& state) {
 
 void Raft::TickElection() {
   ++ticks_since_leader_;
+  if (leader_ == 0 && !HardStateDurable()) {
+    // Nobody has heard of this replica's vote yet. A candidate expects its voters to be as slow:
+    // they finish one sync, and then need another.
+    const bool extends = role_ == Role::kCandidate &&
+                         election_timeout_ < options_.election_ticks << kMaxElectionDoublings;
+    if (extends) election_timeout_ += 2;
+    return;
+  }
   if (++election_elapsed_ < election_timeout_) return;
   leader_ = 0;
   if (!MayBeElected()) return ResetElectionTimer();
   Campaign();  // or with the first tick at which it can
 }
 
+void Raft::BeginTerm(uint64_t term) {
+  hard_.term = term;
+  hard_.voted_for = 0;
+  leaderless_terms_ = std::min(leaderless_terms_ + 1, kMaxElectionDoublings + 1);
+}
+
+// Pre-votes need no disk and disturb nobody, so they do not back off.
 void Raft::ResetElectionTimer() {
+  if (leader_ != 0) leaderless_terms_ = 0;
   election_elapsed_ = 0;
   election_timeout_ =
       options_.election_ticks +
       static_cast<int>(NextRandom(random_state_) % static_cast<uint64_t>(options_.election_ticks));
+  if (role_ != Role::kPreCandidate) election_timeout_ <<= std::max(leaderless_terms_ - 1, 0);
 }
 
 bool Raft::HeardFromLeaderLately() const {
@@ -39,10 +60,7 @@ bool Raft::HeardFromLeaderLately() const {
 
 void Raft::BecomeFollower(uint64_t term, NodeId leader) {
   OPENEFS_CHECK(term >= hard_.term);
-  if (term > hard_.term) {
-    hard_.term = term;
-    hard_.voted_for = 0;
-  }
+  if (term > hard_.term) BeginTerm(term);
   role_ = Role::kFollower;
   leader_ = leader;
   votes_.clear();
@@ -90,7 +108,7 @@ void Raft::BecomePreCandidate() {
 void Raft::BecomeCandidate(bool transfer) {
   role_ = Role::kCandidate;
   leader_ = 0;
-  ++hard_.term;
+  BeginTerm(hard_.term + 1);
   hard_.voted_for = options_.id;
   votes_.clear();
   GatherOwnVolatile();

@@ -40,8 +40,8 @@ uint64_t Raft::LeaseEndUs() const {
     return found == progress_.end() ? 0 : found->second.lease_time;
   });
   // The first of the ticks may come at once. One clock may be slow and another one fast.
-  const uint64_t promised_us =
-      options_.lease.tick_us * static_cast<uint64_t>(options_.election_ticks - 1);
+  const int ticks = std::min(options_.election_ticks, options_.lease.max_ticks);
+  const uint64_t promised_us = options_.lease.tick_us * static_cast<uint64_t>(ticks - 1);
   const uint64_t drift = options_.lease.max_drift_percent;
   return since == 0 ? 0 : since + promised_us * (100 - drift) / (100 + drift);
 }

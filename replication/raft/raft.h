@@ -40,7 +40,7 @@ enum class Role { kFollower, kPreCandidate, kCandidate, kLeader };
 
 // Read leases: a leader that a majority answered answers read barriers without another round for a
 // while, because that majority promised to elect nobody else until then. Off by default: it trusts
-// clocks. All replicas of a group must have the same settings; one without never vouches.
+// clocks. All replicas of a group must have the same LeaseOptions; one without never vouches.
 //
 // Safe as long as, measured over any span of the same length, the clocks (CLOCK_BOOTTIME, which
 // goes on in a suspended machine) that drive OnTime and Tick differ by less than the bound, and two
@@ -48,6 +48,8 @@ enum class Role { kFollower, kPreCandidate, kCandidate, kLeader };
 struct LeaseOptions {
   uint64_t tick_us = 0;            // 0: no leases
   uint64_t max_drift_percent = 5;  // of each clock from true time, either way
+  // Where election timeouts may differ: the shortest that any replica can have. No lease is longer.
+  int max_ticks = INT32_MAX;
 
   bool enabled() const { return tick_us != 0; }
 };
@@ -271,6 +273,7 @@ class Raft {
   void BecomePreCandidate();
   void BecomeCandidate(bool transfer);
   void BecomeLeader();
+  void BeginTerm(uint64_t term);
   void ResetElectionTimer();
   bool HeardFromLeaderLately() const;
   bool MayBeElected() const;
@@ -386,6 +389,7 @@ class Raft {
   int election_elapsed_ = 0;
   int heartbeat_elapsed_ = 0;
   int election_timeout_ = 0;
+  int leaderless_terms_ = 0;  // begun since a leader was known; they lengthen the timeout
   uint64_t random_state_;
   std::map<NodeId, bool> votes_;
   std::map<NodeId, Progress> progress_;  // leader only: the other members

@@ -13,6 +13,7 @@
 
 #include "common/check.h"
 #include "common/clock.h"
+#include "common/election_timeout.h"
 #include "replication/raft/raft.h"
 
 namespace openefs::replication {
@@ -27,7 +28,8 @@ inline constexpr uint64_t kMaxClockDriftPercent = 5;
 inline raft::LeaseOptions ReadLeaseFor(int64_t tick_ms) {
   OPENEFS_CHECK(tick_ms > 1);
   return {.tick_us = static_cast<uint64_t>(tick_ms - 1) * 1000,
-          .max_drift_percent = kMaxClockDriftPercent};
+          .max_drift_percent = kMaxClockDriftPercent,
+          .max_ticks = static_cast<int>(kMinElectionTimeoutMs / tick_ms)};
 }
 
 inline uint64_t ReadLeaseTimeUs(const Clock& clock) {

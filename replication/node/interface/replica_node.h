@@ -39,7 +39,7 @@ struct ReplicaNodeOptions {
   int heartbeat_ticks = 2;  // 100 ms
   int election_ticks = 10;  // 500 ms, and up to twice that by chance
   // Read barriers are answered without a round to the others while a lease holds: read_lease.h.
-  // Trusts clocks. Useful only if all nodes of a group have it, with the same ticks.
+  // Trusts clocks. Useful only if all nodes of a group have it, with the same tick_ms.
   bool read_leases = false;
   // The logs of all nodes lie on one disk, where each sync delays the others. An entry then goes at
   // once only to a majority (RaftOptions::spare_voters_lag).
