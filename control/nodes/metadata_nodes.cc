@@ -12,7 +12,7 @@ namespace {
 
 constexpr int64_t kAskMs = 2'000;
 // Beyond the timeout of a call, which ends it in any case.
-constexpr int64_t kTakeMs = kAskMs + 1'000;
+constexpr int64_t kTakeMarginMs = 1'000;
 
 using Answer = absl::StatusOr<pb::MetadataNodeStatus>;
 
@@ -63,7 +63,7 @@ std::map<NodeId, pb::MetadataNodeStatus> AskThroughPeers(
   std::map<NodeId, pb::MetadataNodeStatus> found;
   for (size_t i = 0; i < relays.size(); ++i) {
     pb::MetadataNodeStatus status;
-    const bool parses = status.ParseFromString(replies->Take(kTakeMs).value_or(""));
+    const bool parses = status.ParseFromString(replies->Take(kAskMs + kTakeMarginMs).value_or(""));
     if (parses && relays.contains(status.node_id())) found[status.node_id()] = status;
   }
   return found;
@@ -102,6 +102,10 @@ calls::Channel* MetadataNodes::ChannelTo(NodeId node) const {
 }
 
 void MetadataNodes::Refresh(const std::shared_ptr<StopSignal>& signal) {
+  RefreshWithin(kAskMs, signal);
+}
+
+void MetadataNodes::RefreshWithin(int64_t timeout_ms, const std::shared_ptr<StopSignal>& signal) {
   nodes_.clear();
   std::set<NodeId> asked;
   while (asked.size() < channels_.size()) {
@@ -109,12 +113,12 @@ void MetadataNodes::Refresh(const std::shared_ptr<StopSignal>& signal) {
     const size_t before = asked.size();
     for (const auto& [node, channel] : channels_) {
       if (!asked.insert(node).second) continue;
-      Ask(*channel, kAskMs, [answers, node = node](Answer answer) {
+      Ask(*channel, timeout_ms, [answers, node = node](Answer answer) {
         answers->Put({node, std::move(answer)});
       });
     }
     for (size_t i = before; i < asked.size(); ++i) {
-      auto answer = answers->Take(kTakeMs);
+      auto answer = answers->Take(timeout_ms + kTakeMarginMs);
       if (!answer) return;
       auto& [node, status] = *answer;
       if (!status.ok() || status->node_id() != node) continue;

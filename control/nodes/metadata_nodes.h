@@ -39,6 +39,8 @@ class MetadataNodes {
   // seconds if some do not answer, and four if such were named by others. Ends early, with fewer
   // answers, when `signal` says so.
   void Refresh(const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
+  // The same with another time limit for each answer.
+  void RefreshWithin(int64_t timeout_ms, const std::shared_ptr<StopSignal>& signal);
 
   // Those that have answered.
   const std::map<NodeId, pb::MetadataNodeStatus>& nodes() const { return nodes_; }

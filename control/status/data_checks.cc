@@ -29,6 +29,10 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
       absl::StrCat(where, "; if the disk has failed: openefs cluster replace-disk --node ", id);
   if (const auto sick = sick_.disks().find({Role::kDataNode, id}); sick != sick_.disks().end()) {
     Degrade(absl::StrCat(who, " has a sick disk: ", sick->second, "."), {"dmesg", or_replace});
+  } else if (const PortState port = PortOfDataNode(seen_, id);
+             port == PortState::kExpiredCertificate ||
+             (port == PortState::kOpen && node.status() != pb::NODE_UP)) {
+    ReportSilentNode(who, where, port);
   } else if (node.status() != pb::NODE_UP) {
     Degrade(who + " is down.", {"systemctl start openefs.target", or_replace});
   } else if (node.full()) {

@@ -94,10 +94,30 @@ void HealthChecks::CheckHost(const ClusterHost& host) {
     return IsGivenUp(map_, *FindDataNode(map_, id), seen_.state.time_ms());
   });
   const std::string replace = "openefs cluster replace-host " + AsShellWord(host.name);
+  if (PortsOfHost(seen_, host) == PortState::kClosed) {
+    return Degrade(
+        absl::StrCat("Host ", host.name, " is reachable, but its roles are down."),
+        {"systemctl start openefs.target",
+         absl::StrCat("on ", host.name,
+                      "; if they stay down, `journalctl -u 'openefs-*'` names the cause, such as "
+                      "an expired certificate; only if its disks are lost: ",
+                      replace)});
+  }
   Degrade(absl::StrCat("Host ", host.name, " in ", absl::StrJoin(host.zones, ", "), " is down."),
           is_given_up ? Remedy{replace, "unless the host can be started again"}
                       : Remedy{"systemctl restart openefs.target",
                                absl::StrCat("on ", host.name, "; if it is lost: ", replace)});
+}
+
+void HealthChecks::ReportSilentNode(const std::string& who, const std::string& where,
+                                    PortState port) {
+  if (port == PortState::kExpiredCertificate) {
+    return Degrade(who + " has an expired certificate.",
+                   {"openefs cluster certificates renew --help",
+                    where + "; check the clocks, then renew it with --root-key-file"});
+  }
+  Degrade(who + " runs, but does not answer: it is overloaded, stalled or cut off.",
+          {"journalctl -e -u 'openefs-*'", where + "; check its load, disks and network"});
 }
 
 void HealthChecks::CheckFrontEnds() {

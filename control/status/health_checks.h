@@ -37,6 +37,8 @@ class HealthChecks {
   // health_checks.cc
   void CheckSetUp();
   void CheckHost(const ClusterHost& host);
+  // For a node that runs but does not answer.
+  void ReportSilentNode(const std::string& who, const std::string& where, PortState port);
   void CheckFrontEnds();
   void CheckAdministration();
   void CheckFirstFileSystem();

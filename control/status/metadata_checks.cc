@@ -57,12 +57,24 @@ bool HasQuarantined(const pb::MetadataNodeStatus& node, GroupId group) {
   });
 }
 
+// Whether every group with files has served a read, while a node that runs gave no status.
+bool ServesSlowly(const Observation& seen) {
+  return seen.error.ok() && seen.backlog.uncounted.empty() && !seen.backlog.more &&
+         std::ranges::any_of(seen.metadata_locations, [&](const auto& node) {
+           return PortOfMetadataNode(seen, node.first) == PortState::kOpen;
+         });
+}
+
 }  // namespace
 
 void HealthChecks::CheckLeaders() {
   std::set<GroupId> leaderless = MetadataGroupsOf(seen_);
   std::erase_if(leaderless, [&](GroupId id) { return seen_.leaders.contains(id); });
-  if (!leaderless.empty()) {
+  if (!leaderless.empty() && ServesSlowly(seen_)) {
+    Add(Health::kDegraded, DataSafety::kUnknown,
+        absl::StrCat("The metadata serves, but no leader reported in time for ",
+                     Numbered("group", leaderless), "."));
+  } else if (!leaderless.empty()) {
     const auto waits = [&](const pb::FileSystem& fs) { return leaderless.contains(fs.groups(0)); };
     const bool clients_wait = !seen_.error.ok() || !IsPlacedGroup(*leaderless.begin()) ||
                               std::ranges::any_of(seen_.state.file_systems(), waits);
@@ -89,7 +101,9 @@ Remedy HealthChecks::RemedyForLeaderless(GroupId group) const {
     for (const NodeId id : host.metadata_nodes) {
       if (!voters.contains(id)) continue;
       const auto node = seen_.metadata_nodes.find(id);
-      if (node == seen_.metadata_nodes.end() || !node->second.failure().empty()) {
+      if (PortOfMetadataNode(seen_, id) >= PortState::kOpen) {
+        ++running;  // its own finding has the remedy
+      } else if (node == seen_.metadata_nodes.end() || !node->second.failure().empty()) {
         ++stopped;
         to_restart.insert(host.name);
       } else if (!HasQuarantined(node->second, group) && !HasLostDirectory(seen_, id)) {
@@ -111,6 +125,8 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   const std::string where = "on " + host.name;
   const std::string who = absl::StrCat("Metadata node ", id, " ", where);
   if (!seen_.metadata_nodes.contains(id)) {
+    const PortState port = PortOfMetadataNode(seen_, id);
+    if (port >= PortState::kOpen) return ReportSilentNode(who, where, port);
     return Degrade(who + " does not answer.", {"systemctl restart openefs-metadata", where});
   }
   const pb::MetadataNodeStatus& node = seen_.metadata_nodes.at(id);

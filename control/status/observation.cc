@@ -45,7 +45,28 @@ std::string RebalancingProgress(const Observation& seen) {
   return text + TimeLeftText(progress.SecondsLeft(seen.state.time_ms()));
 }
 
+PortState StateOfPort(const Observation& seen, const std::string& address) {
+  const auto found = seen.silent_ports.find(address);
+  return found == seen.silent_ports.end() ? PortState::kUnreachable : found->second;
+}
+
 }  // namespace
+
+PortState PortOfMetadataNode(const Observation& seen, NodeId id) {
+  const auto found = seen.metadata_locations.find(id);
+  return StateOfPort(seen, found == seen.metadata_locations.end() ? "" : found->second.address);
+}
+
+PortState PortOfDataNode(const Observation& seen, NodeId id) {
+  return StateOfPort(seen, FindDataNode(seen.state.map(), id)->address());
+}
+
+PortState PortsOfHost(const Observation& seen, const ClusterHost& host) {
+  PortState state = PortState::kUnreachable;
+  for (const NodeId id : host.metadata_nodes) state = std::max(state, PortOfMetadataNode(seen, id));
+  for (const NodeId id : host.data_nodes) state = std::max(state, PortOfDataNode(seen, id));
+  return state;
+}
 
 std::set<GroupId> MetadataGroupsOf(const Observation& seen) {
   std::set<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};
@@ -69,7 +90,7 @@ std::vector<ClusterHost> HostsOf(const Observation& seen) {
 HostState StateOfHost(const Observation& seen, const ClusterHost& host) {
   const SickParts sick(seen.metadata_nodes);
   size_t up = 0;
-  bool runs = !host.front_ends.empty();
+  bool runs = !host.front_ends.empty() || PortsOfHost(seen, host) >= PortState::kOpen;
   for (const NodeId id : host.metadata_nodes) up += seen.metadata_nodes.count(id);
   for (const NodeId id : host.data_nodes) {
     up += IsUp(seen.state.map(), id) ? 1 : 0;

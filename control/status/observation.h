@@ -14,6 +14,7 @@
 #include "control/keys/root_key_state.h"
 #include "control/nodes/hosts.h"
 #include "control/repair/repair_backlog.h"
+#include "control/status/port_probe.h"
 #include "control/status/rebalancing.h"
 #include "proto/datastore.pb.h"
 #include "proto/metadata.pb.h"
@@ -24,6 +25,7 @@ struct Observation {
   std::map<NodeId, NodeLocation> metadata_locations;
   std::map<NodeId, pb::MetadataNodeStatus> metadata_nodes;  // those that answered
   std::map<GroupId, pb::MetadataNodeStatus::Group> leaders;
+  PortStates silent_ports;  // of metadata and data nodes that did not answer
 
   // Why the system group could not be read. Unless it is OK, the members below are empty.
   absl::Status error;
@@ -48,6 +50,11 @@ struct Observation {
 
 // Includes the groups of which no replica answers.
 std::set<GroupId> MetadataGroupsOf(const Observation& seen);
+
+// Of nodes that did not answer. A host has the highest state of its nodes.
+PortState PortOfMetadataNode(const Observation& seen, NodeId id);
+PortState PortOfDataNode(const Observation& seen, NodeId id);
+PortState PortsOfHost(const Observation& seen, const ClusterHost& host);
 
 std::vector<ClusterHost> HostsOf(const Observation& seen);
 enum class HostState { kUp, kPartlyDown, kDown };

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/calls/channel.h"
+#include "common/timers.h"
 #include "control/status/observer.h"
 
 namespace openefs::control {
@@ -43,6 +44,26 @@ TEST_CASE("status: a moment without a leader is no loss of quorum") {
     seen = observer.Observe();
   }
   CHECK(seen.leaders.contains(kSystemGroup));
+}
+
+TEST_CASE("status: a node that is slow to answer is asked again with more patience") {
+  const auto server = calls::MakeServer();
+  server->Register(calls::Method::kMetadataStatus,
+                   [](const calls::Message&, calls::ReplyCallback reply) {
+                     pb::MetadataNodeStatus status;
+                     status.set_node_id(1);
+                     status.set_formed(true);
+                     status.add_groups()->set_is_leader(true);
+                     Timers::Get().RunAfter(2'500, [status, reply = std::move(reply)]() mutable {
+                       reply(calls::Message{status.SerializeAsString(), {}});
+                     });
+                   });
+  REQUIRE(server->Start("127.0.0.1:0").ok());
+  UnreadableSystemGroup client;
+  const std::map<NodeId, std::string> addresses = {
+      {1, "127.0.0.1:" + std::to_string(server->port())}};
+  ClusterObserver observer(&client, MetadataNodes(addresses), nullptr);
+  CHECK(observer.Observe().leaders.contains(kSystemGroup));
 }
 
 }  // namespace

@@ -54,6 +54,11 @@ struct Scene : Observation {
     metadata_nodes.erase(3);
     return StopData(3).StopFrontEnd();
   }
+  Scene& Silence(NodeId id, PortState port) {
+    metadata_nodes.erase(id);
+    silent_ports[metadata_locations[id].address] = port;
+    return *this;
+  }
   Scene& Wait() {
     state.set_time_ms(3'600'000);
     return *this;
@@ -129,6 +134,20 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.StopHost(); }},
     {"needs 1 more data node", "degraded, safe", "replace-host 10.0.0.3",
      [](Scene& s) { s.StopHost().Wait(); }},
+    {"its roles are down", "degraded, safe", "systemctl start",
+     [](Scene& s) { s.StopHost().Wait().Silence(3, PortState::kClosed); }},
+    {"expired certificate", "degraded, safe", "certificates renew",
+     [](Scene& s) { s.StopHost().Wait().Silence(3, PortState::kExpiredCertificate); }},
+    {"Data node 2 on 10.0.0.2 has an expired", "degraded, safe", "certificates renew",
+     [](Scene& s) {
+       s.StopData(2).silent_ports["10.0.0.2:7002"] = PortState::kExpiredCertificate;
+     }},
+    {"The metadata serves", "degraded, unknown", "journalctl",
+     [](Scene& s) { s.Silence(1, PortState::kOpen).leaders.clear(); }},
+    {"overloaded", "unavailable, unknown", "journalctl",
+     [](Scene& s) {
+       for (const NodeId id : {1, 2, 3}) s.LoseLeaders().Silence(id, PortState::kOpen);
+     }},
     {"Host a;b", "degraded, safe", "replace-host 'a;b'",
      [](Scene& s) { s.StopHost().Wait().Data(3).set_host("a;b"); }},
     {"az-3 has no front-end", "degraded, safe", "openefs-frontend",

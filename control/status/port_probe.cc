@@ -1,0 +1,70 @@
+#include "control/status/port_probe.h"
+
+#include <netdb.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <future>
+#include <memory>
+
+#include "absl/cleanup/cleanup.h"
+#include "common/host_port.h"
+#include "common/tls/openssl.h"
+
+namespace openefs::control {
+namespace {
+
+constexpr size_t kMaxProbedPorts = 64;  // each has a thread
+constexpr timeval kPortProbeTimeout = {.tv_sec = 1, .tv_usec = 0};
+
+bool ShowsExpiredCertificate(int socket, time_t now_s) {
+  const std::unique_ptr<SSL_CTX, tls::Free<SSL_CTX_free>> context(SSL_CTX_new(TLS_client_method()));
+  if (context == nullptr) return false;
+  tls::CertificatePtr shown;
+  // Ends the handshake before the server would log a caller without a certificate.
+  const auto keep_and_refuse = [](X509_STORE_CTX* chain, void* kept) {
+    static_cast<tls::CertificatePtr*>(kept)->reset(X509_dup(X509_STORE_CTX_get0_cert(chain)));
+    return 0;
+  };
+  SSL_CTX_set_cert_verify_callback(context.get(), keep_and_refuse, &shown);
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+  const std::unique_ptr<SSL, tls::Free<SSL_free>> session(SSL_new(context.get()));
+  if (session != nullptr && SSL_set_fd(session.get(), socket) == 1) SSL_connect(session.get());
+  return shown != nullptr && X509_cmp_time(X509_get0_notAfter(shown.get()), &now_s) < 0;
+}
+
+PortState ProbePort(const std::string& address, int64_t now_s) {
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, nullptr);  // OpenSSL's writes can raise SIGPIPE
+  const addrinfo hints = {.ai_socktype = SOCK_STREAM};
+  addrinfo* peer = nullptr;
+  if (::getaddrinfo(HostIn(address).c_str(), PortIn(address).c_str(), &hints, &peer) != 0)
+    return PortState::kUnreachable;
+  const absl::Cleanup free_peer = [peer] { ::freeaddrinfo(peer); };
+  const int socket = ::socket(peer->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return PortState::kUnreachable;
+  const absl::Cleanup close_socket = [socket] { ::close(socket); };
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})  // the first also limits connect
+    ::setsockopt(socket, SOL_SOCKET, option, &kPortProbeTimeout, sizeof kPortProbeTimeout);
+  if (::connect(socket, peer->ai_addr, peer->ai_addrlen) != 0)
+    return errno == ECONNREFUSED ? PortState::kClosed : PortState::kUnreachable;
+  return ShowsExpiredCertificate(socket, now_s) ? PortState::kExpiredCertificate : PortState::kOpen;
+}
+
+}  // namespace
+
+PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s) {
+  if (addresses.size() > kMaxProbedPorts) addresses.resize(kMaxProbedPorts);
+  std::map<std::string, std::future<PortState>> probes;
+  for (const std::string& address : addresses)
+    probes[address] = std::async(std::launch::async, ProbePort, address, now_s);
+  PortStates states;
+  for (auto& [address, probe] : probes) states[address] = probe.get();
+  return states;
+}
+
+}  // namespace openefs::control

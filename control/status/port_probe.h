@@ -1,0 +1,19 @@
+// Finds out why a node does not answer. The kernel accepts or refuses a connection however busy
+// the process is, and a TLS server shows its certificate to anybody.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace openefs::control {
+
+// Ordered by how much is known to run. It is unauthenticated, so it only selects advice.
+enum class PortState { kUnreachable, kClosed, kOpen, kExpiredCertificate };
+using PortStates = std::map<std::string, PortState>;  // by host:port
+
+// Probes the first few dozen addresses at once, for about two seconds at most.
+PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s);
+
+}  // namespace openefs::control
