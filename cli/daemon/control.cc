@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/api_role.h"
+#include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/host/node_location.h"
 #include "cli/input/command.h"
@@ -79,6 +80,10 @@ class ControlProcess final : public RunningRole {
         ListenAt(config.api_listen),
         metadata::CertificateSource{config.tls_certificate, config.tls_key});
     return api_->Start();
+  }
+
+  absl::Status Readiness(const std::shared_ptr<StopSignal>& signal) override {
+    return CheckClusterAnswers(*client_, signal);
   }
 
  private:

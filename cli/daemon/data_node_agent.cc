@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "control/records/system_client.h"
 
@@ -10,6 +11,8 @@ namespace {
 
 // A third of the time after which the map says DOWN (MetadataServiceOptions::data_node_timeout_ms).
 constexpr int64_t kHeartbeatMs = 1'000;
+// Longer than an election, or a stall that a disk recovers from.
+constexpr int64_t kUnreadyAfterMs = 10'000;
 constexpr int64_t kRegisterRetryMs = 200;
 
 }  // namespace
@@ -27,6 +30,14 @@ DataNodeAgent::DataNodeAgent(metadata::MetadataClient* client, std::string clust
 }
 
 DataNodeAgent::~DataNodeAgent() = default;
+
+absl::Status DataNodeAgent::Readiness() const {
+  const pb::DataNodeStatus status = status_();
+  if (status.failing() || status.disk_latency_ms() > kUnreadyAfterMs)
+    return absl::UnavailableError("the disk fails or hangs");
+  if (SystemClock::Get()->MonotonicMs() < accepted_until_ms_) return absl::OkStatus();
+  return absl::UnavailableError("the cluster does not answer or refuses this node: see its log");
+}
 
 // Tried again for ever: the cluster may not be set up yet. A lasting refusal, such as another disk
 // under this node's identity, is said once.
@@ -65,6 +76,7 @@ bool DataNodeAgent::Heartbeat() {
   heartbeat->set_capacity_bytes(status.capacity_bytes());
   const absl::Status heard =
       control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();
+  if (heard.ok()) accepted_until_ms_ = SystemClock::Get()->MonotonicMs() + kUnreadyAfterMs;
   if (absl::IsFailedPrecondition(heard)) return false;
   if (!heard.ok() && !worker_.signal()->Stopped()) {
     Log(LogLevel::kWarning, "datanode.heartbeat_failed",

@@ -2,6 +2,7 @@
 // alive, and whether it still takes anything. Registers it again when it becomes full or has room.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -18,13 +19,16 @@ class DataNodeAgent {
   using Status = std::function<pb::DataNodeStatus()>;
 
   // `client` must outlive the agent. `self` needs node_id, az, address and store_id, and keeps
-  // data of this cluster alone. `status` is called on the agent's thread.
+  // data of this cluster alone. `status` is called on any thread.
   DataNodeAgent(metadata::MetadataClient* client, std::string cluster_id, pb::DataNode self,
                 Status status);
   ~DataNodeAgent();  // stops; the map says DOWN after a while
 
   DataNodeAgent(const DataNodeAgent&) = delete;
   DataNodeAgent& operator=(const DataNodeAgent&) = delete;
+
+  // OK while the disk works and the system group accepts the heartbeats. Any thread.
+  absl::Status Readiness() const;
 
  private:
   bool Register();
@@ -35,6 +39,8 @@ class DataNodeAgent {
   const std::string cluster_id_;
   const pb::DataNode self_;
   const Status status_;
+
+  std::atomic<int64_t> accepted_until_ms_ = 0;
 
   // Agent's thread only
   std::string last_refusal_;

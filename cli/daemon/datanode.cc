@@ -47,6 +47,10 @@ class DataNodeRole final : public RunningRole {
     return absl::OkStatus();
   }
 
+  absl::Status Readiness(const std::shared_ptr<StopSignal>&) override {
+    return agent_->Readiness();
+  }
+
  private:
   std::unique_ptr<datastore::DataNode> node_;
   std::unique_ptr<calls::Server> server_;

@@ -14,12 +14,14 @@
 #include "cli/daemon/data_node_agent.h"
 #include "cli/daemon/dev_backup_store.h"
 #include "cli/daemon/front_end_patience.h"
+#include "cli/daemon/readiness_checks.h"
 #include "cli/input/zone_subnets.h"
 #include "cli/output/mount_line.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
+#include "common/metrics/readiness.h"
 #include "common/random.h"
 #include "common/store_directory.h"
 #include "control/backup/store_prober.h"
@@ -117,6 +119,7 @@ class EmbeddedClusterImpl final : public EmbeddedCluster {
   std::unique_ptr<control::StoreProber> store_prober_;
   std::unique_ptr<ApiRole> api_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
+  std::optional<metrics::ReadinessMonitor> readiness_;
 };
 
 std::string EmbeddedClusterImpl::RoleDirectory(int az, const std::string& role) const {
@@ -416,12 +419,15 @@ absl::Status EmbeddedClusterImpl::Start() {
   for (const Step step : kSteps) {
     if (absl::Status status = (this->*step)(); !status.ok()) return status;
   }
+  if (metrics_ != nullptr)
+    readiness_.emplace("dev", std::bind_front(CheckClusterAnswers, std::ref(*client_)));
   return absl::OkStatus();
 }
 
 void EmbeddedClusterImpl::Stop() {
   if (stopped_) return;
   stopped_ = true;
+  readiness_.reset();
   std::vector<std::thread> stopping;  // each waits for its own requests
   for (auto& front_end : front_ends_) stopping.emplace_back([&] { front_end->Stop(); });
   for (std::thread& thread : stopping) thread.join();

@@ -5,6 +5,7 @@
 
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/front_end_patience.h"
+#include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/host/node_location.h"
 #include "cli/input/command.h"
@@ -82,6 +83,10 @@ class FrontEndRole final : public RunningRole {
                                     SystemClock::Get());
     RegisterInBackground(registration_, client_.get(), config, security);
     return front_end_->Start();
+  }
+
+  absl::Status Readiness(const std::shared_ptr<StopSignal>& signal) override {
+    return CheckClusterAnswers(*client_, signal);
   }
 
  private:

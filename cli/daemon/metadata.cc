@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 #include <utility>
 
+#include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
@@ -97,6 +98,10 @@ class MetadataRole final : public RunningRole {
           std::make_unique<control::OwnReplica>(std::move(peers), config.node_id, security);
     }
     return absl::OkStatus();
+  }
+
+  absl::Status Readiness(const std::shared_ptr<StopSignal>&) override {
+    return CheckReplicasAreCurrent(service_->Status());
   }
 
  private:

@@ -13,6 +13,7 @@
 #include "common/config/members_file.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
+#include "common/metrics/readiness.h"
 #include "control/enrolment/renewal.h"
 #include "control/enrolment/revocation.h"
 
@@ -50,6 +51,9 @@ absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
   absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
   if (!role.ok()) return role.status();
   const auto renewal = Renew(config, *security);
+  std::optional<metrics::ReadinessMonitor> readiness;
+  if (metrics != nullptr)
+    readiness.emplace(RoleName(config.role), std::bind_front(&RunningRole::Readiness, role->get()));
   Log(LogLevel::kInfo, "cli.serving", {{"role", RoleName(config.role)}, {"node", config.node_id}});
   WaitForShutdownSignal();
   return (*role)->Failure();

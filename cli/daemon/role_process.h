@@ -12,6 +12,7 @@
 #include "common/calls/security.h"
 #include "common/config/role_config.h"
 #include "common/ids.h"
+#include "common/stop_signal.h"
 #include "metadata/client/metadata_client.h"
 
 namespace CLI {
@@ -26,6 +27,8 @@ class RunningRole {
   virtual ~RunningRole() = default;
   // Why it asked for the end of the process (RequestShutdown); OK if it did not.
   virtual absl::Status Failure() const { return absl::OkStatus(); }
+  // Why it cannot do its work now. May block for a few seconds, until the signal stops.
+  virtual absl::Status Readiness(const std::shared_ptr<StopSignal>&) { return absl::OkStatus(); }
 };
 
 using StartRole = std::function<absl::StatusOr<std::unique_ptr<RunningRole>>(

@@ -1,5 +1,6 @@
 #include "common/metrics/metrics_server.h"
 
+#include <CivetServer.h>
 #include <prometheus/collectable.h>
 #include <prometheus/exposer.h>
 #include <prometheus/metric_family.h>
@@ -14,6 +15,7 @@
 #include <map>
 #include "absl/strings/str_cat.h"
 #include "common/metrics/gauge_table.h"
+#include "common/metrics/readiness.h"
 #include "common/metrics/registry.h"
 
 namespace openefs::metrics {
@@ -108,10 +110,27 @@ class Nothing final : public prometheus::Collectable {
   std::vector<prometheus::MetricFamily> Collect() const override { return {}; }
 };
 
+// The exposer's own handlers always answer 200. Returns the status sent, or 0 for other paths.
+int AnswerReadinessProbe(mg_connection* connection) {
+  if (absl::NullSafeStringView(mg_get_request_info(connection)->local_uri) != "/readyz") return 0;
+  const absl::Status ready = CurrentReadiness();
+  const std::string body = absl::StrCat(ready.ok() ? "ready" : ready.message(), "\n");
+  mg_printf(connection,
+            "HTTP/1.1 %s\r\nContent-Type: text/plain\r\nContent-Length: %zu\r\n"
+            "Connection: close\r\n\r\n%s",
+            ready.ok() ? "200 OK" : "503 Service Unavailable", body.size(), body.c_str());
+  return ready.ok() ? 200 : 503;
+}
+
+struct ProbeCallbacks : CivetCallbacks {
+  ProbeCallbacks() { begin_request = AnswerReadinessProbe; }
+};
+
 class ExposerServer final : public MetricsServer {
  public:
   // Throws when the address cannot be bound.
-  explicit ExposerServer(const std::string& address) : exposer_(address, kServerThreads) {
+  explicit ExposerServer(const std::string& address)
+      : exposer_(address, kServerThreads, &callbacks_) {
     exposer_.RegisterCollectable(all_);
     exposer_.RegisterCollectable(nothing_, "/healthz");
   }
@@ -121,6 +140,7 @@ class ExposerServer final : public MetricsServer {
  private:
   const std::shared_ptr<AllMetrics> all_ = std::make_shared<AllMetrics>();
   const std::shared_ptr<Nothing> nothing_ = std::make_shared<Nothing>();
+  const ProbeCallbacks callbacks_;
   prometheus::Exposer exposer_;  // its threads end before all_ does
 };
 

@@ -15,6 +15,7 @@ class MetricsServer {
 };
 
 // /healthz answers 200 with nothing as long as the process does, for probes that speak HTTP alone.
+// /readyz answers 200, or 503 with the reason (readiness.h).
 // `address` is host:port with a numeric host (port 0: any). UNAVAILABLE in one clear line when it
 // cannot be bound.
 absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::string& address);

@@ -3,7 +3,7 @@
 groups:
   - name: openefs
     rules:
-      # The verdict of `openefs cluster status`. The best view counts, because a control node that is cut off sees an outage.
+      # The verdict of `openefs cluster status`. Every control node has its own; this one is unanimous.
       - alert: OpenefsClusterUnavailable
         expr: min(openefs_cluster_data_safety) and min(openefs_cluster_health) == 2
         for: 1m
@@ -12,8 +12,18 @@ groups:
           summary: "Cluster: unavailable. Data: {{ if eq $value 0.0 }}safe{{ else if eq $value 1.0 }}unknown{{ else if eq $value 2.0 }}at risk{{ else }}unreadable{{ end }}"
           what_to_do: "Run openefs cluster status: it names the cause and the next command"
 
+      - alert: OpenefsZoneUnavailable
+        expr: >-
+          (max by (az) (openefs_cluster_health) == 2 or max by (az) (openefs_ready{role="frontend"}) == 0)
+          unless on () min(openefs_cluster_health) == 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster is unavailable from zone {{ $labels.az }}"
+          what_to_do: "Run openefs cluster status there and in another zone, and check the network between them"
+
       - alert: OpenefsClusterDegraded
-        expr: min(openefs_cluster_data_safety) and min(openefs_cluster_health) == 1
+        expr: min(openefs_cluster_data_safety) and on () openefs_cluster_health == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -21,7 +31,7 @@ groups:
           what_to_do: "Run openefs cluster status: it names the cause and the next command"
 
       - alert: OpenefsDataAtRisk
-        expr: max(openefs_cluster_data_safety) == 2 and min(openefs_cluster_health) == 1
+        expr: max(openefs_cluster_data_safety) == 2 and on () openefs_cluster_health == 1
         for: 2m
         labels: {severity: page}
         annotations:

@@ -415,6 +415,39 @@ tests:
               what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
       - {alertname: OpenefsGroupsWithoutLeader, eval_time: 9m, exp_alerts: []}
 
+  - name: one zone sees a degraded cluster and then none, and the front-ends of another stop being ready
+    interval: 1m
+    input_series:
+      - {series: 'openefs_cluster_health{az="az-a"}', values: '0x29 2x9'}
+      - {series: 'openefs_cluster_data_safety{az="az-a"}', values: '0x39'}
+      - {series: 'openefs_cluster_health{az="az-b"}', values: '1x9 2x9 0x9 2x9'}
+      - {series: 'openefs_ready{role="frontend", az="az-c", instance="1"}', values: '0x39'}
+      - {series: 'openefs_ready{role="frontend", az="az-c", instance="2"}', values: '1x19 0x19'}
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: OpenefsClusterDegraded
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Cluster: degraded. Data: safe"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - {alertname: OpenefsZoneUnavailable, eval_time: 9m, exp_alerts: []}
+      - eval_time: 15m
+        alertname: OpenefsZoneUnavailable
+        exp_alerts:
+          - exp_labels: {severity: page, az: az-b}
+            exp_annotations:
+              summary: "The cluster is unavailable from zone az-b"
+              what_to_do: "Run openefs cluster status there and in another zone, and check the network between them"
+      - eval_time: 25m
+        alertname: OpenefsZoneUnavailable
+        exp_alerts:
+          - exp_labels: {severity: page, az: az-c}
+            exp_annotations:
+              summary: "The cluster is unavailable from zone az-c"
+              what_to_do: "Run openefs cluster status there and in another zone, and check the network between them"
+      - {alertname: OpenefsZoneUnavailable, eval_time: 35m, exp_alerts: []}
+
   - name: the verdict is healthy with one control node cut off, degraded, at risk, unavailable and then missing
     interval: 1m
     input_series:

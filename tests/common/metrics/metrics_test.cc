@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "common/metrics/metrics_server.h"
+#include "common/metrics/readiness.h"
 #include "tests/common/http_get.h"
+#include "tests/common/wait.h"
 
 namespace openefs::metrics {
 namespace {
@@ -98,6 +100,25 @@ TEST_CASE("/metrics shows every metric") {
   CHECK(Has(text, "openefs_test_seconds_count{op=\"x\"} 2"));
   CHECK(Has(text, "process_resident_memory_bytes "));
   CHECK(Has(HttpGet((*server)->port(), "/healthz"), "200 OK"));
+}
+
+TEST_CASE("/readyz follows the check of the role, and /healthz does not") {
+  const auto server = StartMetricsServer("127.0.0.1:0").value();
+  const auto says = [&](const char* text) { return Has(HttpGet(server->port(), "/readyz"), text); };
+  CHECK(says("HTTP/1.1 503"));
+  {
+    std::atomic<bool> works = false;
+    const ReadinessMonitor monitor("test", [&](const auto&) {
+      return works ? absl::OkStatus() : absl::UnavailableError("100%s broken");
+    });
+    REQUIRE(Eventually([&] { return says("\r\n\r\n100%s broken\n"); }));
+    CHECK(says("HTTP/1.1 503"));
+    CHECK(Has(HttpGet(server->port(), "/healthz"), "200 OK"));
+    works = true;
+    REQUIRE(Eventually([&] { return says("200 OK"); }));
+    CHECK(Has(HttpGet(server->port(), "/metrics"), "openefs_ready{role=\"test\"} 1"));
+  }
+  CHECK(says("stopping"));
 }
 
 TEST_CASE("an address in use or unusable is one clear error") {
