@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
 extern char** environ;
@@ -72,6 +73,18 @@ absl::Status Systemctl(std::vector<std::string> words, const std::vector<std::st
       absl::StrCat("systemctl: ", absl::StripAsciiWhitespace(ended.said)));
 }
 
+// The units restart without a limit, unless an operator has set one.
+bool KeepsFailing(const std::string& unit) {
+  constexpr int kToleratedRestarts = 3;
+  const auto show = [&](const char* property) {
+    return Run({"systemctl", "show", "--value", "--property", property, unit}).said;
+  };
+  const std::string state = show("SubState");
+  if (!state.starts_with("auto-restart")) return state == "failed\n";
+  int restarts = 0;
+  return absl::SimpleAtoi(show("NRestarts"), &restarts) && restarts > kToleratedRestarts;
+}
+
 }  // namespace
 
 bool SystemdRuns() {
@@ -82,6 +95,7 @@ bool SystemdRuns() {
 // Starting does not wait for the roles: whoever asks looks whether they serve.
 absl::Status EnableUnits(const std::vector<std::string>& units) {
   if (absl::Status read = Systemctl({"daemon-reload"}, {}); !read.ok()) return read;
+  (void)Systemctl({"reset-failed"}, units);  // restarts are counted anew
   std::vector<std::string> all = units;
   all.emplace_back(kTarget);
   return Systemctl({"enable", "--now", "--no-block", "--quiet"}, all);
@@ -105,7 +119,7 @@ absl::Status DisableUnits(const std::vector<std::string>& units) {
 }
 
 std::string WhyNotRunning(const std::string& unit) {
-  if (Run({"systemctl", "is-failed", "--quiet", unit}).code != 0) return "";
+  if (!KeepsFailing(unit)) return "";
   const Ended log = Run({"journalctl", "--unit", unit, "--lines", "1", "--output", "cat", "--quiet",
                          "_COMM=openefs"});
   const std::string line(absl::StripAsciiWhitespace(log.said));

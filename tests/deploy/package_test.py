@@ -30,6 +30,7 @@ NFS_PORT = 2049
 OLD_PROGRAM, OLD_UNIT = "/usr/local/bin/openefs", "/etc/systemd/system/openefs-control.service"
 GUEST = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "guest", "guest")
 SKIPPED = 77
+UNITS = ("openefs-metadata", "openefs-datanode@disk1", "openefs-control", "openefs-frontend")
 
 
 def make_package():
@@ -111,6 +112,7 @@ class PackageTest(unittest.TestCase):
             self.check_sees_no_secrets(host, "openefs-datanode@disk1", "datanode-disk1")
             self.check_sees_no_secrets(host, "openefs-frontend", "frontend")
         self.check_repeating(others[0], join)
+        self.check_late_address(others[0], first)
         disks = self.join_disks(first)
         self.take_root_key_as_credential(first)
         self.check_upgrade([*everybody, disks])
@@ -189,9 +191,23 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(elsewhere.returncode, 1)
         self.assertIn("already", elsewhere.stderr)
 
+    def check_late_address(self, host, first):
+        """The address comes after more failed starts than systemd allows by default."""
+        host.run("systemctl", "stop", *UNITS)
+        host.run("ip", "addr", "flush", "dev", "eth0")
+        host.run("systemctl", "start", *UNITS)
+        lab.wait_for(lambda: int(host.run("systemctl", "show", "-P", "NRestarts", UNITS[0]).stdout) > 5, "the role keeps trying")
+        host.run("ip", "addr", "add", host.address + "/16", "dev", "eth0")
+        for port in range(9101, 9105):
+            lab.wait_for(lambda: self.is_ready(host, port), "the role at port %d is ready" % port)
+        self.await_whole(first)
+
+    def is_ready(self, host, port):
+        ask = "import http.client as h; c = h.HTTPConnection('%s', %d); c.request('GET', '/readyz'); print(c.getresponse().status)"
+        return lab.run(*self.lab.outside(sys.executable, "-c", ask % (host.address, port)), check=False).stdout == "200\n"
+
     def pids(self, host):
-        units = ("openefs-metadata", "openefs-datanode@disk1", "openefs-control", "openefs-frontend")
-        return {pid for pid in host.run("systemctl", "show", "-P", "MainPID", *units).stdout.split() if pid != "0"}
+        return {pid for pid in host.run("systemctl", "show", "-P", "MainPID", *UNITS).stdout.split() if pid != "0"}
 
     def check_upgrade(self, everybody):
         """A client writes through the first host all the time; no operation of it fails."""
