@@ -195,6 +195,7 @@ resource "aws_efs_file_system_policy" "web" {
 }
 
 resource "aws_efs_file_system" "replica" {
+  encrypted = true
   protection { replication_overwrite = "DISABLED" }
   lifecycle { ignore_changes = [protection] }
 }
