@@ -58,7 +58,8 @@ void CheckCluster(const KvSnapshot& snapshot, Reporter* reporter) {
       reporter->Problem("placement group ", group.id(), " is stored under another number");
     }
     for (const uint32_t node : group.node_ids()) {
-      if (HasKey(snapshot, keys::Node(node))) continue;
+      const bool is_vacant = node == 0;  // until the slot is rebuilt
+      if (is_vacant || HasKey(snapshot, keys::Node(node))) continue;
       reporter->Problem("placement group ", group.id(), " is on node ", node,
                         ", which does not exist");
     }
