@@ -32,18 +32,27 @@ pb::FsError CheckNew(const Transaction& txn, const pb::DataNode& node) {
 
 // A node that comes back with another store has lost what it had: a new disk, or a directory that
 // was wiped. As long as it seems to be up, that is another process with the same id.
-pb::FsError TakeNewStore(Transaction& txn, const pb::DataNode& known, const pb::DataNode& node) {
+pb::FsError TakeNewStore(OperationContext& context, const pb::DataNode& known, pb::DataNode& node) {
+  Transaction& txn = context.txn;
   if (known.status() != pb::NODE_DOWN) return pb::FS_NOT_SAME;
   if (pb::FsError error = CheckNew(txn, node); error != pb::FS_OK) return error;
-  return LoseAllPlaces(txn, known.node_id()) ? pb::FS_OK : pb::FS_NOTEMPTY;
+  if (context.environment.rules < kRulesAdmittedDisks || !HasPlaces(txn, known.node_id())) {
+    return LoseAllPlaces(txn, known.node_id()) ? pb::FS_OK : pb::FS_NOTEMPTY;
+  }
+  // This group cannot tell which blobs need the old store: control/repair/admit_disks.cc decides.
+  node.set_offered_store_id(node.store_id());
+  node.set_store_id(known.store_id());
+  node.set_status(pb::NODE_DOWN);
+  node.set_down_since_ms(known.down_since_ms());
+  return pb::FS_OK;
 }
 
-pb::FsError CheckReturning(Transaction& txn, const pb::DataNode& known, const pb::DataNode& node,
+pb::FsError CheckReturning(OperationContext& context, const pb::DataNode& known, pb::DataNode& node,
                            bool places_move) {
   if (known.status() == pb::NODE_GONE) return pb::FS_STALE;
   if (known.az() != node.az()) return pb::FS_NOT_SAME;
   if (known.store_id() == node.store_id()) return pb::FS_OK;
-  return places_move ? TakeNewStore(txn, known, node) : pb::FS_NOT_SAME;
+  return places_move ? TakeNewStore(context, known, node) : pb::FS_NOT_SAME;
 }
 
 }  // namespace
@@ -58,14 +67,14 @@ pb::FsError RegisterDataNodeOp::Apply(OperationContext& context, const Request& 
   if (places_move && request.cluster_id() != head.cluster_id()) return pb::FS_NOT_SAME;
   if (!Valid(request.node())) return pb::FS_INVAL;
   const std::optional<pb::DataNode> known = FindNode(context.txn, request.node().node_id());
-  pb::FsError error = known.has_value()
-                          ? CheckReturning(context.txn, *known, request.node(), places_move)
-                          : CheckNew(context.txn, request.node());
-  if (error != pb::FS_OK) return error;
   pb::DataNode node = request.node();
   node.set_status(pb::NODE_UP);
   node.clear_down_since_ms();
   node.set_draining(known.has_value() && known->draining());
+  if (context.environment.rules >= kRulesAdmittedDisks) node.clear_offered_store_id();
+  const pb::FsError error = known.has_value() ? CheckReturning(context, *known, node, places_move)
+                                              : CheckNew(context.txn, node);
+  if (error != pb::FS_OK) return error;
   if (known.has_value() && SameRecord(*known, node)) return pb::FS_OK;
   context.txn.PutRecord(keys::Node(node.node_id()), node);
   BumpEpoch(context.txn);

@@ -27,6 +27,17 @@ pb::FsError GiveUpPlaces(OperationContext& context, const pb::DataNode& node,
   return lost ? pb::FS_OK : pb::FS_NOTEMPTY;
 }
 
+// Any change of status ends an offer. Only an admission replaces the store.
+pb::FsError EndStoreOffer(Transaction& txn, const pb::SetNodeStatus& request, pb::DataNode& node) {
+  if (request.status() == pb::NODE_UP && !request.admitted_store_id().empty()) {
+    if (request.admitted_store_id() != node.offered_store_id()) return pb::FS_STALE;
+    if (!LoseAllPlaces(txn, node.node_id())) return pb::FS_NOTEMPTY;
+    node.set_store_id(request.admitted_store_id());
+  }
+  node.clear_offered_store_id();
+  return pb::FS_OK;
+}
+
 }  // namespace
 
 pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& request,
@@ -40,6 +51,10 @@ pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& req
   if (places_move && request.status() == pb::NODE_GONE) {
     const pb::FsError given_up = GiveUpPlaces(context, *node, request);
     if (given_up != pb::FS_OK) return given_up;
+  }
+  if (context.environment.rules >= kRulesAdmittedDisks) {
+    const pb::FsError ended = EndStoreOffer(context.txn, request, *node);
+    if (ended != pb::FS_OK) return ended;
   }
   node->set_status(request.status());
   node->set_down_since_ms(
