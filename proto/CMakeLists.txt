@@ -2,7 +2,7 @@
 set(protos backup.proto common.proto cluster.proto raft.proto records.proto metadata.proto datastore.proto efs.proto calls.proto health.proto reflection.proto
   enrolment.proto meter.proto relay.proto repository.proto shard.proto snapshot.proto vault.proto)
 list(APPEND protos snapshot_catalog.proto replication.proto)
-list(APPEND protos changes.proto restore.proto transfer.proto)
+list(APPEND protos changes.proto reconciliation.proto restore.proto transfer.proto)
 list(APPEND protos audit.proto quota.proto)
 
 set(generated)

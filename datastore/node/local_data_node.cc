@@ -30,6 +30,9 @@ constexpr size_t kMaxQueuedReads = 4096;
 constexpr size_t kStoreIdBytes = 16;
 constexpr uint32_t kMaxListed = 10'000;
 constexpr size_t kMaxDeletes = 4096;  // per call: one batch of tombstones stays below a fragment
+// With more findings between two polls, reconciliation checks the whole node.
+constexpr size_t kMaxReportedDamage = 128;
+constexpr char kCleanStopFile[] = "/clean_stop";
 
 }  // namespace
 
@@ -83,6 +86,8 @@ absl::Status LocalDataNode::Start() {
   absl::StatusOr<Recovered> recovered = RecoverLog(&files_, store_id_, index_.get(), &segments_);
   if (!recovered.ok()) return recovered.status();
   corrupt_blocks_ = recovered->lost_records;
+  status = TakeCleanStop(recovered->lost_records);
+  if (!status.ok()) return status;
   index_->WaitForRoom(true);
 
   writer_ = std::make_unique<SegmentWriter>(
@@ -129,7 +134,38 @@ absl::Status LocalDataNode::LoadStoreId() {
   return absl::OkStatus();
 }
 
+// The file is removed before the first write, so that a crash of this run leaves none.
+absl::Status LocalDataNode::TakeCleanStop(uint64_t lost_records) {
+  const std::string path = options_.node.directory + kCleanStopFile;
+  const absl::StatusOr<std::string> stored = ReadSmallFile(path);
+  if (absl::IsNotFound(stored.status())) return absl::OkStatus();
+  const SegmentTotals totals = segments_.Totals();
+  pb::CleanStop stop;
+  if (stored.ok() && stop.ParseFromString(*stored) && lost_records == 0 &&
+      stop.fragments() == totals.fragments && stop.live_bytes() == totals.live_bytes) {
+    clean_stop_ = stop;
+  }
+  std::error_code error;
+  std::filesystem::remove(path, error);
+  if (error)
+    return absl::InternalError(absl::StrCat("cannot remove ", path, ": ", error.message()));
+  return SyncDirectory(options_.node.directory);
+}
+
+void LocalDataNode::RecordCleanStop() {
+  const SegmentTotals totals = segments_.Totals();
+  pb::CleanStop stop;
+  stop.set_restart_id(restart_id_);
+  stop.set_corrupt_blocks(corrupt_blocks_);
+  stop.set_fragments(totals.fragments);
+  stop.set_live_bytes(totals.live_bytes);
+  // Without the file, the next start counts as one after a crash.
+  WriteFileDurably(options_.node.directory + kCleanStopFile, stop.SerializeAsString())
+      .IgnoreError();
+}
+
 LocalDataNode::~LocalDataNode() {
+  const bool has_started = writer_ != nullptr;
   if (index_ != nullptr) index_->WaitForRoom(false);  // the next start replays what has none
   maintenance_.reset();
   pool_.reset();
@@ -138,6 +174,8 @@ LocalDataNode::~LocalDataNode() {
   const absl::Status flushed = index_->Flush(/*wait=*/true);
   if (!flushed.ok()) {  // the next start replays more
     Log(LogLevel::kWarning, "datastore.index_flush_failed", {{"error", flushed.ToString()}});
+  } else if (has_started && !health_.failing()) {
+    RecordCleanStop();
   }
 }
 
@@ -248,7 +286,16 @@ pb::DataNodeStatus LocalDataNode::Status() {
   const std::filesystem::space_info space =
       std::filesystem::space(options_.node.directory, unknown);
   if (!unknown) status.set_capacity_bytes(space.capacity);
-  status.set_corrupt_blocks(corrupt_blocks_);
+  if (clean_stop_.has_value()) *status.mutable_clean_stop() = *clean_stop_;
+  {
+    const MutexLock lock(damage_mu_);
+    status.set_corrupt_blocks(corrupt_blocks_);
+    for (const FragmentId& id : damaged_) {
+      pb::FragmentId* const damaged = status.add_damaged();
+      *damaged->mutable_blob() = ToProto(id.blob);
+      damaged->set_index(id.index);
+    }
+  }
   status.set_failing(health_.failing());
   status.set_full(writer_->full());
   low_space_ = IsLowOnSpace(status.free_bytes(), status.capacity_bytes(),
@@ -269,7 +316,12 @@ void LocalDataNode::OnFinding(const FragmentId& id, const Location& at,
                               FragmentReader::Finding finding) {
   const bool corrupt = finding != FragmentReader::Finding::kWhole;
   if (corrupt) {
-    ++corrupt_blocks_;
+    {
+      const MutexLock lock(damage_mu_);
+      ++corrupt_blocks_;
+      damaged_.push_back(id);
+      if (damaged_.size() > kMaxReportedDamage) damaged_.pop_front();
+    }
     const bool unreadable = finding == FragmentReader::Finding::kUnreadable;
     Log(LogLevel::kError,
         unreadable ? "datastore.fragment_unreadable" : "datastore.fragment_corrupt",

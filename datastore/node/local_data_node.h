@@ -4,12 +4,15 @@
 
 #include <atomic>
 #include <cstddef>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/disk/disk_probe.h"
 #include "common/disk/file_system.h"
+#include "common/mutex.h"
 #include "common/store_directory.h"
 #include "common/worker_pool.h"
 #include "datastore/node/adopted_places.h"
@@ -64,6 +67,8 @@ class LocalDataNode final : public DataNode {
   explicit LocalDataNode(LocalDataNodeOptions options);
   absl::Status Start();
   absl::Status LoadStoreId();
+  absl::Status TakeCleanStop(uint64_t lost_records);
+  void RecordCleanStop();
   void CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes);
   void OnFinding(const FragmentId& id, const Location& at, FragmentReader::Finding finding);
 
@@ -73,6 +78,7 @@ class LocalDataNode final : public DataNode {
   std::unique_ptr<StoreDirectory> directory_;
   std::string store_id_;
   uint64_t restart_id_ = 0;  // as in DataNodeStatus
+  std::optional<pb::CleanStop> clean_stop_;
   mutable std::atomic<bool> low_space_ = false;
   uint64_t volume_id_ = 0;
   std::unique_ptr<AdoptedPlaces> adopted_;
@@ -88,7 +94,9 @@ class LocalDataNode final : public DataNode {
   std::unique_ptr<DiskProbe> probe_;  // null without watch_disk
   std::unique_ptr<Maintenance> maintenance_;
 
+  Mutex damage_mu_;  // the count and the list change together
   std::atomic<uint64_t> corrupt_blocks_{0};
+  std::deque<FragmentId> damaged_ ABSL_GUARDED_BY(damage_mu_);
   std::atomic<bool> crash_{false};
 };
 
