@@ -3,20 +3,22 @@
 // miss a fragment that its node has forgotten, nor find one whose front-end died before its commit,
 // nor one whose node was down when its blob was collected.
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/test_scale.h"
 #include "control/repair/check_blobs.h"
 #include "control/repair/comparison.h"
 #include "control/repair/deletion_guard.h"
 #include "control/repair/jobs.h"
+#include "control/repair/node_sweeps.h"
 #include "control/repair/reconciled_nodes.h"
 #include "control/scheduler/job.h"
 
@@ -32,6 +34,10 @@ constexpr int64_t kAfterRebalancingMs = 10'000;
 // It rests so many times as long as it worked: nodes and metadata belong to the clients.
 constexpr int64_t kRest = 9;
 constexpr int64_t kMaxRestMs = 5'000;
+constexpr int64_t kPollAgainMs = 5'000;  // after a sweep, and while a node does not answer
+// Repeating fewer costs less than storing the progress.
+constexpr uint64_t kCheckpointFragments = 1'000;
+constexpr char kReconciliationKey[] = "reconciliation";
 
 class CompareJob final : public Job {
  public:
@@ -40,12 +46,24 @@ class CompareJob final : public Job {
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
-  void NoticeReturns(const pb::ClusterMap& map);
+  // The comparison of one placement group, and who waits for it.
+  struct Visit {
+    uint16_t group = 0;
+    bool in_pass = false;
+    std::set<NodeId> sweeps;
+  };
+
+  absl::Status Poll(JobContext& context);
+  void PollSoon(JobContext& context);
+  void Resume(const std::string& stored);
+  void Checkpoint(JobContext& context);
   void NoticeRebalancing(JobContext& context);
-  void NoticeDamage(JobContext& context);
-  absl::StatusOr<RoundEnd> CompareStretch(JobContext& context);
+  void RequestPass() { progress_.set_next_pass_ms(0); }
+  void BeginPassIfDue(JobContext& context);
+  void BeginVisit();
+  absl::Status CompareStretch(JobContext& context);
+  RoundEnd EndVisit(JobContext& context);
   void EndPass(JobContext& context);
-  void RecordChecked(JobContext& context);
   absl::Status QueueLacking(JobContext& context, const std::vector<Stretch::Lacking>& blobs);
   void NoticeApproval(JobContext& context);
   absl::Status DeleteGarbage(JobContext& context, const Stretch& stretch);
@@ -56,19 +74,16 @@ class CompareJob final : public Job {
   Comparison comparison_;
   DeletionGuard guard_;
   DeletionGuard::Decision decision_;  // of the last pass
-  bool passing_ = false;
-  bool heard_all_ = true;      // in this pass, of those that are up
-  bool brought_home_ = false;  // in this pass: what was copied is to be deleted where it was
-  int64_t began_ms_ = 0;       // the pass
-  int64_t rest_until_ms_ = 0;  // monotonic
-  int64_t next_pass_ms_ = 0;   // monotonic; 0: at once
-  int64_t next_damage_look_ms_ = 0;
-  LossMarks marks_;     // as the nodes last reported them; none that are 0
-  LossMarks checking_;  // from before this pass, of the nodes that it has heard throughout
-  LossMarks checked_;   // by an earlier pass, and not recorded yet
-  std::set<std::pair<NodeId, std::string>> up_;  // nodes and their stores, when it last looked
-  std::optional<uint64_t> memberships_;          // their sum over all placement groups
-  std::optional<int64_t> rebalanced_ms_;         // monotonic; unset once a pass is due for it
+  pb::ReconciliationProgress progress_;
+  NodeSweeps sweeps_{&progress_};
+  std::optional<Visit> visit_;
+  std::string stored_progress_;  // the records, as last read or written
+  std::set<uint64_t> stored_marks_;
+  uint64_t unstored_fragments_ = 0;       // compared since the last checkpoint
+  int64_t rest_until_ms_ = 0;             // monotonic
+  int64_t next_poll_ms_ = 0;              // monotonic
+  std::optional<uint64_t> memberships_;   // their sum over all placement groups
+  std::optional<int64_t> rebalanced_ms_;  // monotonic; unset once a pass is due for it
 
   metrics::Counter& fragments_ =
       metrics::GetCounter("openefs_compare_fragments_total", "Fragments checked by reconciliation");
@@ -86,39 +101,72 @@ class CompareJob final : public Job {
 };
 
 absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {
-  NoticeReturns(context.cluster->map());
+  if (sweeps_.NoticeMap(context.cluster->map())) next_poll_ms_ = 0;
+  if (context.clock.MonotonicMs() >= next_poll_ms_) OPENEFS_RETURN_IF_ERROR(Poll(context));
+  if (!sweeps_.AllAnswer()) PollSoon(context);
   NoticeRebalancing(context);
-  NoticeDamage(context);
   NoticeApproval(context);
   if (!decision_.to_delete.empty()) return DeleteDeferred(context);
-  if (!passing_ && context.clock.MonotonicMs() < next_pass_ms_) return RoundEnd::kIdle;
-  if (!passing_) {
-    passing_ = true;
-    heard_all_ = true;
-    brought_home_ = false;
-    checking_ = marks_;
-    began_ms_ = context.clock.MonotonicMs();
-    next_pass_ms_ = began_ms_ + kPassIntervalMs;
+  BeginPassIfDue(context);
+  if (!visit_.has_value()) BeginVisit();
+  if (!visit_.has_value()) {
+    percent_.Set(0);
+    return RoundEnd::kIdle;
   }
   const int64_t started_ms = context.clock.MonotonicMs();
   if (started_ms < rest_until_ms_) return RoundEnd::kMore;
-  const absl::StatusOr<RoundEnd> end = CompareStretch(context);
+  const absl::Status compared = CompareStretch(context);
   const int64_t ended_ms = context.clock.MonotonicMs();
   rest_until_ms_ = ended_ms + std::min((ended_ms - started_ms) * kRest, kMaxRestMs);
-  return end;
+  if (!compared.ok()) return compared;
+  return comparison_.HasFinished(visit_->group) ? EndVisit(context) : RoundEnd::kMore;
 }
 
-// A node that was away may have lost something, and has what was collected meanwhile.
-void CompareJob::NoticeReturns(const pb::ClusterMap& map) {
-  std::set<std::pair<NodeId, std::string>> up;
-  for (const pb::DataNode& node : map.data_nodes()) {
-    if (node.status() == pb::NODE_UP) up.emplace(node.node_id(), node.store_id());
+absl::Status CompareJob::Poll(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const absl::StatusOr<metadata::Record> stored = records.Read(kReconciliationKey);
+  if (stored.ok()) {
+    OPENEFS_ASSIGN_OR_RETURN(stored_marks_, ReadReconciledMarks(records));
+    if (stored->value != stored_progress_) Resume(stored->value);
+    if (const auto held = ReadHeldDeletion(records); held.ok() && held->unreferenced != 0)
+      decision_.held_blobs = held->unreferenced;
+    held_.Set(static_cast<int64_t>(decision_.held_blobs));
+  } else if (!absl::IsFailedPrecondition(stored.status())) {  // a feature version without records
+    return stored.status();
   }
-  if (!std::includes(up_.begin(), up_.end(), up.begin(), up.end())) {
-    next_pass_ms_ = 0;
-    next_damage_look_ms_ = 0;
+  sweeps_.Poll(context, comparison_.nodes(), stored_marks_,
+               [&](const auto& damage) { return QueueLacking(context, damage); });
+  next_poll_ms_ = context.clock.MonotonicMs() + ScaledWaitMs(kDamageLookMs);
+  Checkpoint(context);
+  return absl::OkStatus();
+}
+
+void CompareJob::PollSoon(JobContext& context) {
+  next_poll_ms_ = std::min(next_poll_ms_, context.clock.MonotonicMs() + ScaledWaitMs(kPollAgainMs));
+}
+
+// Another process has run the job. Without a valid record, everything is due.
+void CompareJob::Resume(const std::string& stored) {
+  stored_progress_ = stored;
+  if (!progress_.ParseFromString(stored)) progress_.Clear();
+  visit_.reset();
+  guard_ = DeletionGuard(progress_.pass().blobs_in_use(), progress_.pass().unreferenced_blobs());
+  decision_.held_blobs = 0;
+  memberships_ = progress_.memberships();
+  last_pass_.Set(progress_.last_pass_ms() / 1'000);
+}
+
+// The next poll repeats a write that fails. A stale checkpoint only makes a successor repeat work.
+void CompareJob::Checkpoint(JobContext& context) {
+  unstored_fragments_ = 0;
+  metadata::RecordStore records(&context.metadata, context.signal);
+  const std::string progress = progress_.SerializeAsString();
+  if (progress != stored_progress_ &&
+      records.Change(metadata::RecordChange().Put(kReconciliationKey, progress)).ok()) {
+    stored_progress_ = progress;
   }
-  up_ = std::move(up);
+  const std::set<uint64_t> marks = sweeps_.CheckedMarks();
+  if (marks != stored_marks_ && RecordReconciledMarks(records, marks).ok()) stored_marks_ = marks;
 }
 
 // A front-end with an older map may write to a slot's former node after the move has emptied it.
@@ -132,81 +180,103 @@ void CompareJob::NoticeRebalancing(JobContext& context) {
   memberships_ = memberships;
   if (!rebalanced_ms_.has_value() || now_ms < *rebalanced_ms_ + kAfterRebalancingMs) return;
   rebalanced_ms_.reset();
-  next_pass_ms_ = 0;
-}
-
-// Nodes count what reads and scrubbers find damaged, and what a start finds gone. A node that
-// restarts too quickly to be marked down may still have lost fragments.
-void CompareJob::NoticeDamage(JobContext& context) {
-  const int64_t now_ms = context.clock.MonotonicMs();
-  if (now_ms < next_damage_look_ms_) return;
-  next_damage_look_ms_ = now_ms + ScaledWaitMs(kDamageLookMs);
-  std::set<NodeId> nodes;
-  for (const auto& [node, store] : up_) nodes.insert(node);
-  for (const auto& [node, status] : comparison_.nodes().Status(context, nodes)) {
-    const uint64_t mark = LossMark(node, status);
-    if (mark != 0 && std::exchange(marks_[node], mark) != mark) next_pass_ms_ = 0;
-  }
-  RecordChecked(context);
-}
-
-void CompareJob::RecordChecked(JobContext& context) {
-  if (checked_.empty()) return;
-  metadata::RecordStore records(&context.metadata, context.signal);
-  if (RecordReconciledMarks(records, checked_, marks_).ok()) checked_.clear();
+  RequestPass();
 }
 
 void CompareJob::NoticeApproval(JobContext& context) {
-  if (passing_ || decision_.held_blobs == 0) return;
+  if (progress_.has_pass() || decision_.held_blobs == 0) return;
   metadata::RecordStore records(&context.metadata, context.signal);
   const absl::StatusOr<HeldDeletion> held = ReadHeldDeletion(records);
-  if (held.ok() && held->approved) next_pass_ms_ = 0;
+  if (held.ok() && held->approved) RequestPass();
 }
 
-absl::StatusOr<RoundEnd> CompareJob::CompareStretch(JobContext& context) {
-  const auto stretch = comparison_.Next(context);
-  if (!stretch.ok()) return stretch.status();
+void CompareJob::BeginPassIfDue(JobContext& context) {
+  const int64_t now_ms = context.clock.WallMs();
+  const int64_t wait_ms = progress_.next_pass_ms() - now_ms;
+  // A much longer wait than the interval comes from a wrong clock.
+  if (progress_.has_pass() || (wait_ms > 0 && wait_ms < 2 * kPassIntervalMs)) return;
+  progress_.mutable_pass()->set_next_group(0);
+  progress_.set_next_pass_ms(now_ms + kPassIntervalMs);
+  if (!rebalanced_ms_.has_value()) progress_.set_memberships(memberships_.value_or(0));
+}
+
+void CompareJob::BeginVisit() {
+  const auto of_pass = static_cast<uint16_t>(progress_.pass().next_group());
+  const std::optional<uint16_t> of_sweeps = sweeps_.NextGroup();
+  if (!of_sweeps.has_value() && !progress_.has_pass()) return;
+  const uint16_t group = of_sweeps.value_or(of_pass);
+  visit_ = Visit{group, progress_.has_pass() && group == of_pass, sweeps_.WaitingFor(group)};
+  comparison_.Seek(group);
+}
+
+absl::Status CompareJob::CompareStretch(JobContext& context) {
+  OPENEFS_ASSIGN_OR_RETURN(const Stretch stretch, comparison_.NextIn(context, visit_->group));
   const pb::ClusterMap& map = context.cluster->map();
   percent_.Set(comparison_.Percent(map));
-  if (!stretch->has_value()) {
-    EndPass(context);
-    return decision_.to_delete.empty() ? RoundEnd::kDone : RoundEnd::kMore;
+  fragments_.Add(stretch.fragments);
+  unstored_fragments_ += stretch.fragments;
+  absl::Status done = QueueLacking(context, stretch.lacking);
+  if (done.ok()) done = DeleteGarbage(context, stretch);
+  for (const auto& [node, fragments] : stretch.strays) {
+    const bool left = comparison_.nodes().Leave(context, node, fragments, stretch.membership);
+    if (left) garbage_.Add(fragments.size());  // otherwise the next pass finds them again
   }
-  fragments_.Add((*stretch)->fragments);
-  for (const auto& [node, blobs] : (*stretch)->unheard) {
-    heard_all_ &= !IsUp(map, node);
-    checking_.erase(node);
-  }
-  absl::Status done = QueueLacking(context, (*stretch)->lacking);
-  if (done.ok()) done = DeleteGarbage(context, **stretch);
-  for (const auto& [node, fragments] : (*stretch)->strays) {
-    const size_t count = fragments.size();
-    const bool left = comparison_.nodes().Leave(context, node, fragments, (*stretch)->membership);
-    if (left) garbage_.Add(count);  // otherwise the next pass finds them again
-  }
-  BringHome(context, (*stretch)->astray);
-  if (absl::IsCancelled(done)) return done;
-  if (!done.ok()) {
-    heard_all_ = false;
-    checking_.clear();
+  BringHome(context, stretch.astray);
+  if (!done.ok() && !absl::IsCancelled(done))
     Log(LogLevel::kWarning, "control.compare.failed", {{"error", done.ToString()}});
+  const auto is_up = [&](const auto& unheard) { return IsUp(map, unheard.first); };
+  if (visit_->in_pass && (!done.ok() || std::ranges::any_of(stretch.unheard, is_up)))
+    progress_.mutable_pass()->set_incomplete(true);
+  for (const NodeId node : std::exchange(visit_->sweeps, {})) {
+    if (done.ok() && !stretch.unheard.contains(node)) {
+      visit_->sweeps.insert(node);
+    } else {
+      sweeps_.Suspend(node);
+    }
   }
-  return RoundEnd::kMore;
+  return absl::OkStatus();
+}
+
+RoundEnd CompareJob::EndVisit(JobContext& context) {
+  const pb::ClusterMap& map = context.cluster->map();
+  const Visit visit = *std::exchange(visit_, std::nullopt);
+  bool sweep_ended = false;
+  for (const NodeId node : visit.sweeps) {
+    if (!comparison_.KnowsNextOf(node)) {
+      sweeps_.Suspend(node);
+      continue;
+    }
+    const std::optional<uint16_t> next = comparison_.NextGroup(map, node);
+    sweeps_.Advance(node, next);
+    sweep_ended |= !next.has_value();
+  }
+  if (sweep_ended) PollSoon(context);
+  const std::optional<uint16_t> next = comparison_.NextGroup(map);
+  const bool pass_ended = visit.in_pass && !next.has_value();
+  if (pass_ended) {
+    EndPass(context);
+  } else if (visit.in_pass) {
+    progress_.mutable_pass()->set_next_group(*next);
+    progress_.mutable_pass()->set_blobs_in_use(guard_.in_use());
+    progress_.mutable_pass()->set_unreferenced_blobs(guard_.unreferenced());
+  }
+  if (sweep_ended || pass_ended || unstored_fragments_ >= kCheckpointFragments) Checkpoint(context);
+  return pass_ended && decision_.to_delete.empty() ? RoundEnd::kDone : RoundEnd::kMore;
 }
 
 void CompareJob::EndPass(JobContext& context) {
-  passing_ = false;
   metadata::RecordStore records(&context.metadata, context.signal);
   decision_ = std::exchange(guard_, {}).Decide(records);
   held_.Set(static_cast<int64_t>(decision_.held_blobs));
-  checked_ = checking_;
-  RecordChecked(context);
-  if (brought_home_ || decision_.more) next_pass_ms_ = 0;
-  if (heard_all_) {
-    last_pass_.Set(context.clock.WallMs() / 1'000);
+  if (decision_.more) RequestPass();
+  const int64_t now_ms = context.clock.WallMs();
+  if (progress_.pass().incomplete()) {
+    progress_.set_next_pass_ms(std::min(progress_.next_pass_ms(), now_ms + ScaledWaitMs(kRetryMs)));
   } else {
-    next_pass_ms_ = std::min(next_pass_ms_, context.clock.MonotonicMs() + ScaledWaitMs(kRetryMs));
+    progress_.set_last_pass_ms(now_ms);
+    last_pass_.Set(now_ms / 1'000);
   }
+  progress_.clear_pass();
 }
 
 absl::Status CompareJob::QueueLacking(JobContext& context,
@@ -231,15 +301,21 @@ void CompareJob::BringHome(JobContext& context, const std::vector<Stretch::Astra
     brought += copied ? 1 : 0;
   }
   if (brought == 0) return;
-  brought_home_ = true;
+  RequestPass();  // which deletes them where they were
   context.items.Add(brought);
   Log(LogLevel::kInfo, "control.compare.brought_home", {{"fragments", brought}});
 }
 
 absl::Status CompareJob::DeleteGarbage(JobContext& context, const Stretch& stretch) {
   const absl::StatusOr<FragmentsByNode> garbage = FindGarbage(context, stretch.unknown);
-  if (garbage.ok()) Delete(context, guard_.Screen(context.cluster->map(), stretch, *garbage));
-  return garbage.status();
+  if (!garbage.ok()) return garbage.status();
+  // Only a pass has the totals over all groups, so a sweep leaves guarded blobs to one.
+  DeletionGuard of_sweep;
+  DeletionGuard& guard = visit_->in_pass ? guard_ : of_sweep;
+  Delete(context, guard.Screen(context.cluster->map(), stretch, *garbage));
+  const bool pass_follows = progress_.has_pass() && progress_.pass().next_group() <= visit_->group;
+  if (of_sweep.unreferenced() > 0 && !pass_follows) RequestPass();
+  return absl::OkStatus();
 }
 
 // The metadata is asked again, because it may have been recovered since the pass began.

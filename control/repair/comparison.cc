@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
 #include "control/repair/check_blobs.h"
@@ -150,16 +151,19 @@ int Comparison::Percent(const pb::ClusterMap& map) const {
 }
 
 // The one under way, or the first behind it that the map or a node knows of.
-std::optional<uint16_t> Comparison::NextGroup(const pb::ClusterMap& map) const {
+std::optional<uint16_t> Comparison::NextGroup(const pb::ClusterMap& map, NodeId node) const {
   std::optional<uint16_t> next;
   const auto consider = [&](uint32_t group) {
     if (group > std::numeric_limits<uint16_t>::max()) return;
     const auto id = static_cast<uint16_t>(group);
     if (LastBlobOf(id) > after_ && (!next.has_value() || id < *next)) next = id;
   };
-  for (const pb::PlacementGroup& group : map.placement_groups()) consider(group.id());
-  for (const auto& [node, blob] : next_of_) {
-    if (blob != kBehindAll) consider(blob.placement_group());
+  for (const pb::PlacementGroup& group : map.placement_groups()) {
+    if (node == 0 || std::ranges::count(PlacesOf(group), node, &FragmentPlace::node) > 0)
+      consider(group.id());
+  }
+  for (const auto& [holder, blob] : next_of_) {
+    if (blob != kBehindAll && (node == 0 || node == holder)) consider(blob.placement_group());
   }
   // Begins before all of them, so that every node says where its fragments begin.
   if (after_ == BlobId{}) next = 0;
@@ -276,7 +280,7 @@ Stretch Comparison::Compare(const pb::PlacementGroup* group, const PlacedBlobs& 
 }
 
 // A blob may have been collected since the metadata was asked for it, or have migrated.
-absl::Status Comparison::DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking) {
+absl::Status DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking) {
   if (lacking->empty()) return absl::OkStatus();
   std::vector<BlobId> ids;
   for (const Stretch::Lacking& blob : *lacking) ids.push_back(blob.id);
@@ -299,22 +303,34 @@ absl::StatusOr<std::optional<Stretch>> Comparison::Next(JobContext& context) {
     next_of_.clear();
     return std::optional<Stretch>();
   }
-  absl::StatusOr<PlacedBlobs> placed = ListPlaced(context, *group, after_);
+  OPENEFS_ASSIGN_OR_RETURN(Stretch stretch, NextIn(context, *group));
+  return std::optional<Stretch>(std::move(stretch));
+}
+
+void Comparison::Seek(uint16_t group) {
+  const BlobId before = group == 0 ? BlobId{} : LastBlobOf(static_cast<uint16_t>(group - 1));
+  if (before < after_) next_of_.clear();
+  after_ = before;
+}
+
+absl::StatusOr<Stretch> Comparison::NextIn(JobContext& context, uint16_t group) {
+  const pb::ClusterMap& map = context.cluster->map();
+  absl::StatusOr<PlacedBlobs> placed = ListPlaced(context, group, after_);
   if (!placed.ok()) return placed.status();
-  const Pages pages = nodes_.List(context, WhomToAsk(map, *group, placed->end),
-                                  std::max(after_, BlobId::Make(*group, 0, 0)));
+  const Pages pages = nodes_.List(context, WhomToAsk(map, group, placed->end),
+                                  std::max(after_, BlobId::Make(group, 0, 0)));
   if (context.signal->Stopped()) return absl::CancelledError("stopping");
   BlobId end = placed->end;
   for (const auto& [node, page] : pages) {
     if (!page.end) end = std::min(end, BlobOf(page.entries.back()));
   }
-  Stretch stretch = Compare(FindPlacementGroup(map, *group), *placed, pages, end);
-  stretch.placement_group = *group;
+  Stretch stretch = Compare(FindPlacementGroup(map, group), *placed, pages, end);
+  stretch.placement_group = group;
   const absl::Status checked = DropUnused(context, &stretch.lacking);
   if (!checked.ok()) return checked;
   RememberNext(pages, end);
   after_ = end;
-  return std::optional<Stretch>(std::move(stretch));
+  return stretch;
 }
 
 }  // namespace openefs::control

@@ -51,6 +51,9 @@ struct Stretch {
 // Has the metadata queue what was found missing. Doing so twice does no harm.
 absl::Status QueueRepairs(JobContext& context, const std::vector<Stretch::Lacking>& blobs);
 
+// Keeps the blobs that are still in use, and sets their groups.
+absl::Status DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking);
+
 // The part of `unknown` that nothing refers to and nothing ever will. A blob that some group knows,
 // or that may still be committed, is none. An error of any group is an error of all.
 absl::StatusOr<FragmentsByNode> FindGarbage(JobContext& context, const FragmentsByNode& unknown);
@@ -79,6 +82,17 @@ class Comparison {
   // not all groups of the metadata answered, and the next call tries the same stretch.
   absl::StatusOr<std::optional<Stretch>> Next(JobContext& context);
 
+  // For single placement groups in any order: Seek, then NextIn until HasFinished.
+  void Seek(uint16_t group);
+  absl::StatusOr<Stretch> NextIn(JobContext& context, uint16_t group);
+  bool HasFinished(uint16_t group) const { return after_ >= LastBlobOf(group); }
+  // The following group in which `node`, or else any node, has a slot or a fragment.
+  std::optional<uint16_t> NextGroup(const pb::ClusterMap& map, NodeId node = 0) const;
+  // Whether `node` has said where its following fragments are.
+  bool KnowsNextOf(NodeId node) const {
+    return next_of_.contains(node) && next_of_.at(node) > after_;
+  }
+
   // How far it is, of the placement groups.
   int Percent(const pb::ClusterMap& map) const;
 
@@ -87,12 +101,10 @@ class Comparison {
  private:
   using Pages = std::map<NodeId, DataNodes::Page>;
 
-  std::optional<uint16_t> NextGroup(const pb::ClusterMap& map) const;
   std::set<NodeId> WhomToAsk(const pb::ClusterMap& map, uint16_t group, BlobId end) const;
   static Stretch Compare(const pb::PlacementGroup* group, const PlacedBlobs& placed,
                          const Pages& pages, BlobId end);
   void RememberNext(const Pages& pages, BlobId end);
-  static absl::Status DropUnused(JobContext& context, std::vector<Stretch::Lacking>* lacking);
 
   DataNodes nodes_;
   BlobId after_;                      // all up to here are done

@@ -94,7 +94,7 @@ FragmentsByNode DeletionGuard::Screen(const pb::ClusterMap& map, const Stretch& 
   }
   in_use_ += stretch.blobs;
   unreferenced_ += counted.size();
-  overflowed_ = unreferenced_ > kMaxDeferredBlobs;
+  overflowed_ |= unreferenced_ > kMaxDeferredBlobs;
   if (!later.empty() && !overflowed_) deferred_.push_back(std::move(later));
   return now;
 }

@@ -29,6 +29,13 @@ absl::Status WriteHeldDeletion(metadata::RecordStore& records, const HeldDeletio
 // For one pass. One thread.
 class DeletionGuard {
  public:
+  DeletionGuard() = default;
+  // Continues a pass with its totals so far. Another pass deletes the blobs that those count.
+  DeletionGuard(uint64_t in_use, uint64_t unreferenced)
+      : in_use_(in_use), unreferenced_(unreferenced), overflowed_(unreferenced > 0) {}
+  uint64_t in_use() const { return in_use_; }
+  uint64_t unreferenced() const { return unreferenced_; }
+
   // Call it for every stretch. Returns the part of `garbage` that may be deleted at once.
   FragmentsByNode Screen(const pb::ClusterMap& map, const Stretch& stretch,
                          const FragmentsByNode& garbage);
@@ -45,7 +52,7 @@ class DeletionGuard {
   uint64_t in_use_ = 0;
   uint64_t unreferenced_ = 0;
   std::vector<FragmentsByNode> deferred_;
-  bool overflowed_ = false;
+  bool overflowed_ = false;  // `deferred_` lacks some of the unreferenced blobs
 };
 
 }  // namespace openefs::control

@@ -13,11 +13,24 @@ constexpr char kReconciledNodesKey[] = "reconciled-nodes";
 // With 14 hexadecimal digits each, the marks of 4,096 nodes fit in a record.
 constexpr uint64_t kLossMarkMask = (uint64_t{1} << 56) - 1;
 
+uint64_t MarkOfRun(NodeId node, uint64_t restart_id, uint64_t corrupt_blocks) {
+  if (restart_id == 0 && corrupt_blocks == 0) return 0;
+  return (restart_id + (corrupt_blocks << 32) + node) & kLossMarkMask;
+}
+
 }  // namespace
 
 uint64_t LossMark(NodeId node, const pb::DataNodeStatus& status) {
-  if (status.restart_id() == 0 && status.corrupt_blocks() == 0) return 0;
-  return (status.restart_id() + (status.corrupt_blocks() << 32) + node) & kLossMarkMask;
+  return MarkOfRun(node, status.restart_id(), status.corrupt_blocks());
+}
+
+bool IsReconciled(const std::set<uint64_t>& marks, NodeId node, const pb::DataNodeStatus& status) {
+  const auto is_checked = [&](uint64_t mark) { return mark == 0 || marks.contains(mark); };
+  if (is_checked(LossMark(node, status))) return true;
+  // An old image of the disk names an earlier run, whose mark has been replaced.
+  const pb::CleanStop& stop = status.clean_stop();
+  return status.has_clean_stop() && status.corrupt_blocks() == 0 &&
+         is_checked(MarkOfRun(node, stop.restart_id(), stop.corrupt_blocks()));
 }
 
 absl::StatusOr<std::set<uint64_t>> ReadReconciledMarks(metadata::RecordStore& records) {
@@ -30,17 +43,10 @@ absl::StatusOr<std::set<uint64_t>> ReadReconciledMarks(metadata::RecordStore& re
   return marks;
 }
 
-absl::Status RecordReconciledMarks(metadata::RecordStore& records, const LossMarks& checked,
-                                   const LossMarks& current) {
-  absl::StatusOr<std::set<uint64_t>> marks = ReadReconciledMarks(records);
-  if (!marks.ok()) return marks.status();
-  const size_t before = marks->size();
-  for (const auto& [node, mark] : checked) marks->insert(mark);
-  if (marks->size() == before) return absl::OkStatus();
+absl::Status RecordReconciledMarks(metadata::RecordStore& records,
+                                   const std::set<uint64_t>& marks) {
   std::string value;
-  for (const auto& [node, mark] : current) {
-    if (marks->contains(mark)) absl::StrAppend(&value, absl::Hex(mark), " ");
-  }
+  for (const uint64_t mark : marks) absl::StrAppend(&value, absl::Hex(mark), " ");
   return records.Change(metadata::RecordChange().Put(kReconciledNodesKey, value)).status();
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <set>
 
 #include "absl/status/statusor.h"
@@ -15,11 +14,10 @@ namespace openefs::control {
 
 // Changes whenever the node may have lost fragments. 0: it never has.
 uint64_t LossMark(NodeId node, const pb::DataNodeStatus& status);
-using LossMarks = std::map<NodeId, uint64_t>;
+// Whether all that the node lacks is known. A clean restart does not change that.
+bool IsReconciled(const std::set<uint64_t>& marks, NodeId node, const pb::DataNodeStatus& status);
 
 absl::StatusOr<std::set<uint64_t>> ReadReconciledMarks(metadata::RecordStore& records);
-// Adds the marks of `checked`, and drops all that are not `current`.
-absl::Status RecordReconciledMarks(metadata::RecordStore& records, const LossMarks& checked,
-                                   const LossMarks& current);
+absl::Status RecordReconciledMarks(metadata::RecordStore& records, const std::set<uint64_t>& marks);
 
 }  // namespace openefs::control

@@ -126,8 +126,7 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   seen.needs_upgrade = absl::IsFailedPrecondition(reconciled.status());
   if (!reconciled.ok()) return seen.needs_upgrade ? absl::OkStatus() : reconciled.status();
   for (const auto& [id, status] : seen.data_nodes) {
-    const uint64_t mark = LossMark(id, status);
-    if (mark != 0 && !reconciled->contains(mark) && PlacesOn(seen.state.map(), id) > 0) {
+    if (!IsReconciled(*reconciled, id, status) && PlacesOn(seen.state.map(), id) > 0) {
       seen.unreconciled.insert(id);
     }
   }
