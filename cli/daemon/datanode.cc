@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/daemon/data_node_agent.h"
+#include "cli/daemon/mount_watch.h"
 #include "cli/daemon/role_process.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
@@ -31,6 +32,7 @@ class DataNodeRole final : public RunningRole {
     absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
+    mount_watch_ = std::make_unique<MountWatch>(config.data_dir);
     server_ = calls::MakeServer(security);
     datastore::ServeDataNode(node_.get(), server_.get());
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
@@ -52,6 +54,7 @@ class DataNodeRole final : public RunningRole {
   }
 
  private:
+  std::unique_ptr<MountWatch> mount_watch_;
   std::unique_ptr<datastore::DataNode> node_;
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<metadata::MetadataClient> client_;
