@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/place_progress.h"
 #include "cli/connection/cluster_connection.h"
+#include "cli/connection/remote_blobs.h"
 #include "cli/host/drop_in.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
@@ -30,6 +31,7 @@
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
+#include "control/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {
@@ -152,6 +154,19 @@ class Leave {
     });
   }
 
+  // Only metadata and control nodes may list blobs. Other hosts rely on the cluster map's check.
+  absl::Status CheckBlobsWithoutHost() const {
+    const HostRole* role = FindHostRole(roles_, Role::kControl);
+    if (role == nullptr) role = FindHostRole(roles_, Role::kMetadata);
+    if (role == nullptr) return absl::OkStatus();
+    const auto cluster =
+        ConnectToCluster({.config = SpeakerConfig(options_.host.config_dir, *role)});
+    if (!cluster.ok()) return cluster.status();
+    return control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
+                                      {data_nodes_.begin(), data_nodes_.end()},
+                                      control::LossScan::Scope::kSlots);
+  }
+
   // With --force some have places yet: they are lost for the cluster once they are down.
   absl::Status RemoveDataNodes() {
     if (absl::Status stopped = Stop(Role::kDataNode); !stopped.ok()) return stopped;
@@ -169,10 +184,12 @@ class Leave {
       });
       if (!down.ok()) return down;
     }
-    const absl::Status removed = ForEachDataNode([this](auto& client, NodeId node) {
-      const absl::Status gone = control::RemoveDataNode(client, node, {.lost = options_.force});
-      return absl::IsNotFound(gone) ? absl::OkStatus() : gone;
-    });
+    absl::Status removed = options_.force ? CheckBlobsWithoutHost() : absl::OkStatus();
+    if (removed.ok())
+      removed = ForEachDataNode([this](auto& client, NodeId node) {
+        const absl::Status gone = control::RemoveDataNode(client, node, {.lost = options_.force});
+        return absl::IsNotFound(gone) ? absl::OkStatus() : gone;
+      });
     if (removed.ok()) return removed;
     // What it has is needed: it serves again, as does the front-end.
     const absl::Status back = StartRoles(options_.host, roles_);

@@ -3,10 +3,13 @@
 #include <cstdio>
 #include <memory>
 
+#include "absl/strings/str_cat.h"
 #include "cli/connection/cluster_connection.h"
+#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/membership/data_node_admin.h"
+#include "control/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {
@@ -21,8 +24,16 @@ struct RemoveNodeOptions {
 absl::Status Remove(const RemoveNodeOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
+  const auto check_blobs = [&] {
+    const absl::Status readable =
+        control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
+                                   {options.node}, control::LossScan::Scope::kFormerSlots);
+    if (!absl::IsFailedPrecondition(readable)) return readable;
+    return absl::FailedPreconditionError(
+        absl::StrCat(readable.message(), ". If none will return, pass --lost --accept-data-loss"));
+  };
   return control::RemoveDataNode(*cluster->client, options.node,
-                                 {options.lost, options.accept_data_loss});
+                                 {options.lost, options.accept_data_loss, check_blobs});
 }
 
 int RunRemove(const RemoveNodeOptions& options) {

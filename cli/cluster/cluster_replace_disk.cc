@@ -8,11 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "cli/cluster/place_progress.h"
 #include "cli/connection/cluster_connection.h"
+#include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
+#include "control/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {
@@ -44,6 +46,10 @@ absl::Status Replace(const ReplaceDiskOptions& options) {
   if (absl::Status whole = control::CheckDiskMayGo(state->map(), options.node); !whole.ok()) {
     return whole;
   }
+  const absl::Status readable =
+      control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
+                                 {options.node}, control::LossScan::Scope::kSlots);
+  if (!readable.ok()) return readable;
   const uint32_t had = control::PlacesOn(state->map(), options.node);
   std::printf(
       "now stop data node %u, install the new disk with an empty data directory, and start the "

@@ -68,9 +68,11 @@ absl::Status CheckHostIsReplaceable(const ReplaceHostOptions& options, const Hos
 // The cluster map does not show fragments that the surviving nodes never got, or found damaged.
 absl::StatusOr<control::DataCheck> ScanSurvivingFragments(const HostSurvey& survey,
                                                           const control::Inventory& host) {
+  // A node whose slots moved while it was down can still hold the last fragments of a blob.
   const auto stores = [&](const auto& each) {
-    return each.first.first == Role::kDataNode &&
-           control::PlacesOn(survey.state.map(), each.first.second) > 0;
+    const pb::DataNode* node = control::FindDataNode(survey.state.map(), each.first.second);
+    return each.first.first == Role::kDataNode && node != nullptr &&
+           node->status() != pb::NODE_GONE;
   };
   if (std::ranges::none_of(host, stores)) return control::DataCheck();
   SafePrintf("checking that all data is readable without this host\n");

@@ -89,11 +89,20 @@ absl::Status RemoveDataNode(metadata::MetadataClient& client, NodeId node, const
   const absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
   if (!state.ok()) return state.status();
   if (absl::Status may = CheckMayGo(state->map(), node, removal.lost); !may.ok()) return may;
+  const pb::DataNode& before = *FindDataNode(state->map(), node);
+  if (removal.check_blobs && !removal.accept_data_loss && before.status() == pb::NODE_DOWN) {
+    if (absl::Status readable = removal.check_blobs(); !readable.ok()) return readable;
+    const absl::StatusOr<pb::ClusterState> after = GetClusterState(client);
+    if (!after.ok()) return after.status();
+    const pb::DataNode* now = FindDataNode(after->map(), node);
+    if (now == nullptr || now->down_since_ms() != before.down_since_ms())
+      return Explain(pb::FS_STALE, node);
+  }
   pb::Operation operation;
   pb::SetNodeStatus* set = operation.mutable_set_node_status();
   set->set_node_id(node);
   set->set_status(pb::NODE_GONE);
-  set->set_store_id(FindDataNode(state->map(), node)->store_id());
+  set->set_store_id(before.store_id());
   set->set_accept_loss(removal.accept_data_loss);
   const auto result = ExecuteOne(client, kSystemGroup, std::move(operation));
   if (!result.ok()) return result.status();

@@ -1,6 +1,7 @@
 // Data nodes that come and go. They give their places to others first, unless they are lost.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -24,6 +25,8 @@ std::string MissingWithout(const pb::ClusterMap& map, const std::vector<NodeId>&
 struct Removal {
   bool lost = false;              // it is down and never comes back: what it had is rebuilt
   bool accept_data_loss = false;  // also if too little is left of some files by it
+  // Whether every blob is readable without the node. Called if it is down and no loss is accepted.
+  std::function<absl::Status()> check_blobs = nullptr;
 };
 // For good. FAILED_PRECONDITION, in one line: what must be done first.
 absl::Status RemoveDataNode(metadata::MetadataClient& client, NodeId node, const Removal& removal);

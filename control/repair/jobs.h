@@ -10,6 +10,7 @@ namespace openefs::control {
 std::unique_ptr<Job> MakeCollectJob();
 std::unique_ptr<Job> MakeRepairJob();
 std::unique_ptr<Job> MakeCompareJob();
+std::unique_ptr<Job> MakeAdmitDisksJob();
 // A data node that is silent for longer is given up, and what it had rebuilt elsewhere.
 std::unique_ptr<Job> MakeMovePlacesJob();
 

@@ -32,6 +32,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeRepairJob());
   jobs.push_back(MakePurgeOrphansJob());
   jobs.push_back(MakeCompareJob());
+  jobs.push_back(MakeAdmitDisksJob());
   jobs.push_back(MakeMovePlacesJob());
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
