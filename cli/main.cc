@@ -10,6 +10,7 @@
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
 #include "common/text.h"
+#include "cli/connection/command_audit.h"
 #include "control/enrolment/join_token.h"
 
 namespace {
@@ -205,6 +206,7 @@ int main(int argc, char** argv) {
   openefs::cli::AddBenchCommand(app, &exit_code);
 
   openefs::cli::AddTopCommand(app, &exit_code);
+  openefs::cli::AddAuditCommand(app, &exit_code);
   openefs::cli::AddFsckCommand(app, &exit_code);
 
   AddClusterCommands(app, &exit_code);
@@ -215,11 +217,13 @@ int main(int argc, char** argv) {
   AddQuotaCommands(app, &exit_code);
   AddExamples(app);
 
+  CommandAudit audit(&app);
   try {
     app.parse(TakeWords(argc, argv));
   } catch (const CLI::ParseError& error) {
     // --help is no error; everything else that cannot be parsed is exit code 1, as all our errors.
     return app.exit(error) == 0 ? 0 : 1;
   }
+  audit.Complete(exit_code);
   return exit_code;
 }

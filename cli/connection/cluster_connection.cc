@@ -14,6 +14,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/calls/channel.h"
 #include "common/config/members_file.h"
+#include "cli/connection/command_audit.h"
 #include "common/config/role_config.h"
 
 namespace openefs::cli {
@@ -85,7 +86,9 @@ absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& locati
   }
   metadata::MetadataClientOptions options;
   options.patience_ms = kPatienceMs;
-  cluster.client = FollowMetadataMembers(addresses, /*cluster_id=*/"", cluster.security, options);
+  const auto connect = [&] { return FollowMetadataMembers(addresses, /*cluster_id=*/"", cluster.security, options); };
+  cluster.client = connect();
+  CommandAudit::OnConnect(cluster.security, connect);
   return cluster;
 }
 

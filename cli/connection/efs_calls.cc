@@ -18,6 +18,9 @@
 #include "control/api/backup/actions.h"
 #include "control/resources/network.h"
 #include "control/resources/security_groups.h"
+#include "cli/connection/command_audit.h"
+#include "control/api/audit_fields.h"
+#include "control/audit/audit_log.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -52,6 +55,20 @@ const control::ApiAction& FindAction(const std::string& name) {
   const auto of_backup = absl::c_find_if(control::backup::AllActions(), has_name);
   if (of_backup != control::backup::AllActions().end()) return *of_backup;
   return *absl::c_find_if(control::OpenefsActions(), has_name);
+}
+
+control::ApiResult RunAudited(const control::ApiAction& action, const control::ApiRequest& request) {
+  if (control::IsReadOnlyAction(action.name)) return action.run(request);
+  control::AuditRecord record = NewHostAuditRecord(request.caller.account);
+  record.region = request.services.network.region;
+  control::AuditRestCall(request, action, record);
+  const auto checks = control::AccessChecksOfRestCall(request, action);
+  if (checks.ok()) control::AuditResources(*checks, record);
+  control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
+  control::ApiResult result = action.run(request);
+  control::AuditResult(result, record);
+  control::WriteAuditRecord(request.services.metadata, record).IgnoreError();
+  return result;
 }
 
 }  // namespace
@@ -97,7 +114,7 @@ absl::StatusOr<json::object> EfsCalls::Call(const std::string& name, const json:
   control::ApiRequest request{services, {account_, "admin", ""}, {}, {}, {}};
   const control::ApiAction& action = FindAction(name);
   Place(action, members, &request);
-  control::ApiResult result = action.run(request);
+  control::ApiResult result = RunAudited(action, request);
   if (const auto* error = std::get_if<control::ApiError>(&result)) {
     return absl::FailedPreconditionError(absl::StrCat(error->code, ": ", error->message));
   }

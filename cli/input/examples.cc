@@ -20,6 +20,8 @@ constexpr HelpExample kHelpExamples[] = {
     {"frontend", "--config /etc/openefs/frontend.yaml"},
     {"control", "--config /etc/openefs/control.yaml"},
     {"bench", "getattr small-write --server 127.0.0.1:2049 --seconds 30"},
+    {"audit", "--resource web --event DeleteFileSystem"},
+    {"audit", "--since 24h --limit 1000 --json"},
     {"top", "web --once"},
     {"fsck", "--config /etc/openefs/control.yaml"},
     {"fsck", "--data"},

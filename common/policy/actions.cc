@@ -72,11 +72,13 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "SyncReplication",
                                            "DeleteQuota",
                                            "DescribeQuotas",
-                                           "PutQuota",
+                                           "PutDeletionProtection",
+"PutQuota",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};
 
 // STS is missing because its one action needs no permission.
+// CloudTrail is missing so that stored policies which name it stay valid (see Statement::Match).
 constexpr const char* kOwnServices[] = {"backup", "cloudwatch", "ec2", "elasticfilesystem",
                                         "kms",    "openefs"};
 

@@ -32,8 +32,10 @@ bool Statement::MayApply() const {
 }
 
 Named Statement::Match(const Request& request) const {
-  if (!unsupported.empty()) return Named::kNot;
   const Named named = principals.Name(request.principal);
+  if (!unsupported.empty()) {
+    return !allows && actions.Match(absl::AsciiStrToLower(request.action)) ? named : Named::kNot;
+  }
   const bool about_it =
       named != Named::kNot && actions.Match(absl::AsciiStrToLower(request.action)) &&
       resources.Match(request.resource) &&

@@ -42,8 +42,8 @@ struct Statement {
   Patterns actions;  // in lower case, as IAM does not tell cases of actions apart
   Patterns resources;
   std::vector<Condition> conditions;  // all of them have to hold
-  // What cannot be evaluated, if anything. Such a statement matches no request, so it is accepted
-  // only where that cannot widen access.
+  // What cannot be evaluated, if anything. Such an Allow matches no request, and such a Deny
+  // matches every request for its actions.
   std::string unsupported;
 
   // False if the statement is only about services or principals that do not exist here.

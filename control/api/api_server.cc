@@ -39,6 +39,7 @@ void ApiServer::Stop() {
   if (http_ == nullptr) return;
   http_->Stop(kGraceMs);
   records_.Stop();  // frees the handlers that still wait, for which the server would wait in turn
+  for (Dispatcher& dispatcher : dispatchers_) dispatcher.Stop();
   http_.reset();
 }
 

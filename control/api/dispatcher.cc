@@ -12,16 +12,16 @@
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "control/api/auth/permission.h"
-#include "control/api/backup/access_checks.h"
 #include "control/api/backup/actions.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/ec2/access_checks.h"
-#include "control/api/efs/access_checks.h"
 #include "control/api/kms/kms.h"
 #include "control/api/protocol/protocol.h"
 #include "control/http/request_id.h"
 #include "control/http/signature.h"
 #include "control/http/uri.h"
+#include "control/api/audit_fields.h"
+#include "control/api/cloudtrail/lookup_events.h"
 #include "control/resources/metadata_error.h"
 
 namespace openefs::control {
@@ -41,6 +41,8 @@ constexpr char kTargetHeader[] = "x-amz-target";
 
 // Of a path in the log.
 constexpr size_t kMaxLoggedBytes = 200;
+
+constexpr size_t kAuditedKeyIdBytes = 20;
 
 ApiError BadRequest(std::string message) { return {400, "BadRequest", std::move(message), {}}; }
 
@@ -66,6 +68,7 @@ ApiError UnknownOperation(const HttpRequest& request) {
 
 std::optional<ApiError> CheckService(Protocol protocol, const std::string& service) {
   if (protocol == Protocol::kRestJson && service == backup::kService) return std::nullopt;
+  if (protocol == Protocol::kJson && service == cloudtrail::kService) return std::nullopt;
   // The protocol is told by more than the signature covers; the policy is asked about the service.
   const bool fits =
       (protocol == Protocol::kEc2) == (service == "ec2") &&
@@ -155,6 +158,9 @@ struct Dispatcher::Call {
   std::string service = {};
   AccessKeys::Key key = nullptr;
   Caller caller = {};
+  AuditRecord audit = {};
+  bool admitted = false;
+  bool written_ahead = false;  // its audit event
 };
 
 Dispatcher::Dispatcher(const ApiServices& services, const std::vector<ApiAction>& actions,
@@ -163,12 +169,18 @@ Dispatcher::Dispatcher(const ApiServices& services, const std::vector<ApiAction>
       router_(actions),
       forms_(std::move(forms)),
       keys_(&services.records, &services.clock, services.root_key),
-      log_gate_(&services.clock) {}
+      log_gate_(&services.clock),
+ auditor_(&services.metadata, &services.clock) {}
 
 HttpResponse Dispatcher::Handle(const HttpRequest& request) {
   const int64_t began_ns = services_.clock.MonotonicNs();
   Call call{request, ProtocolOf(request), NewRequestId(services_.random)};
+  call.audit.id = call.id;
+  call.audit.region = services_.network.region;
+  call.audit.caller.address = request.client;
+  if (const std::string* agent = request.Header("user-agent")) call.audit.user_agent = *agent;
   HttpResponse response = Answer(call);
+  Audit(call);
   AddRequestId(call.id, response);
   Count(call.action, response.status, services_.clock.MonotonicNs() - began_ns);
   return response;
@@ -176,12 +188,18 @@ HttpResponse Dispatcher::Handle(const HttpRequest& request) {
 
 HttpResponse Dispatcher::Answer(Call& call) {
   if (const auto error = Authenticate(call)) {
+    call.audit.error_code = error->code;  // the message may quote a session token
     LogRefusal(call, *error);
     return RenderError(call.protocol, *error, call.id);
   }
   const bool is_form = call.protocol == Protocol::kQuery || call.protocol == Protocol::kEc2;
-  if (is_form && call.service != kCloudWatch) return RunForm(call);
+  if (is_form && call.service != kCloudWatch) {
+    HttpResponse response = RunForm(call);
+    AuditXmlResult(response, call.audit);
+    return response;
+  }
   const ApiResult result = Run(call);
+  AuditResult(result, call.audit);
   if (const auto* reply = std::get_if<ApiReply>(&result)) {
     return is_form ? cloudwatch::RenderAsXml(call.action, *reply, call.id)
                    : RenderReply(call.protocol, *reply);
@@ -194,6 +212,7 @@ HttpResponse Dispatcher::Answer(Call& call) {
 
 ApiResult Dispatcher::Run(Call& call) {
   if (call.service == kCloudWatch) return RunCloudWatch(call);
+  if (call.service == cloudtrail::kService) return RunCloudTrail(call);
   return call.protocol == Protocol::kJson ? RunKms(call) : RunAction(call);
 }
 
@@ -205,6 +224,9 @@ std::optional<ApiError> Dispatcher::Authenticate(Call& call) {
   const Authorization& authorization = std::get<Authorization>(read);
   call.key_id = authorization.access_key;
   call.service = authorization.service;
+  call.audit.service = call.service;
+  // Anything else may be a secret that was given in the place of the id.
+  if (call.key_id.size() == kAuditedKeyIdBytes) call.audit.caller.access_key = call.key_id;
   if (const auto error = CheckTarget(call.protocol, authorization)) {
     return ErrorOf(call.protocol, *error);
   }
@@ -217,7 +239,17 @@ std::optional<ApiError> Dispatcher::Authenticate(Call& call) {
   call.key = *key;
   call.caller = {(*key)->account(), (*key)->user(), (*key)->id(), call.request.client,
                  (*key)->role()};
+  call.audit.caller = call.caller;
   return CheckService(call.protocol, call.service);
+}
+
+// The last step before every action. A change is audited first, so that a crash cannot hide it.
+std::optional<ApiError> Dispatcher::Admit(Call& call, const absl::StatusOr<AccessChecks>& checks) {
+  if (checks.ok()) AuditResources(*checks, call.audit);
+  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) return error;
+  call.admitted = true;
+  call.written_ahead = !call.audit.read_only && auditor_.WriteAhead(call.audit);
+  return std::nullopt;
 }
 
 // ---- Actions of EFS
@@ -233,10 +265,9 @@ ApiResult Dispatcher::RunAction(Call& call) {
   auto body = ParseBody(call.request.body);
   if (const auto* error = std::get_if<ApiError>(&body)) return *error;
   request.body = std::move(std::get<boost::json::object>(body));
-  const auto checks = std::string_view(match->action->service) == backup::kService
-                          ? backup::AccessChecksOf(request, *match->action)
-                          : efs::AccessChecksOf(request, *match->action);
-  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+  const auto checks = AccessChecksOfRestCall(request, *match->action);
+  AuditRestCall(request, *match->action, call.audit);
+  if (auto error = Admit(call, checks)) {
     return *error;
   }
   return match->action->run(request);
@@ -257,10 +288,23 @@ ApiResult Dispatcher::RunKms(Call& call) {
   }
   request.body = std::move(std::get<boost::json::object>(body));
   const auto checks = kms::AccessChecksOf(request, *action);
-  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+  AuditRequest(call.action, request.body, call.audit);
+  if (auto error = Admit(call, checks)) {
     return *error;
   }
   return kms::RunAction(request, *action);
+}
+
+// ---- Actions of CloudTrail
+
+ApiResult Dispatcher::RunCloudTrail(Call& call) {
+  if (!cloudtrail::IsLookupEvents(*call.request.Header(kTargetHeader))) return UnknownOperation(call.request);
+  call.action = "LookupEvents";
+  auto body = ParseBody(call.request.body);
+  if (const auto* error = std::get_if<ApiError>(&body)) return *error;
+  AuditRequest(call.action, {}, call.audit);
+  if (auto error = Admit(call, AccessChecks{{.action = "cloudtrail:LookupEvents"}})) return *error;
+  return cloudtrail::LookupEvents({services_, call.caller, {}, {}, std::move(std::get<boost::json::object>(body))});
 }
 
 // ---- Actions of CloudWatch
@@ -271,7 +315,8 @@ ApiResult Dispatcher::RunCloudWatch(Call& call) {
   auto& [action, body] = std::get<cloudwatch::Request>(decoded);
   call.action = action->name;
   const AccessChecks checks = {{.action = "cloudwatch:" + call.action}};
-  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+  AuditRequest(call.action, {}, call.audit);
+  if (auto error = Admit(call, checks)) {
     return *error;
   }
   return cloudwatch::RunAction({services_, call.caller, {}, {}, std::move(body)}, *action);
@@ -298,13 +343,25 @@ HttpResponse Dispatcher::RunForm(Call& call) {
   absl::StatusOr<AccessChecks> checks = AccessChecks{{.action = call.service + ":" + action}};
   if (call.protocol == Protocol::kEc2)
     checks = ec2::AccessChecksOf(Form(&form), call.caller, services_);
-  if (const auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) {
+  boost::json::object members;
+  for (const auto& [name, value] : form) members.emplace(name, value);
+  AuditRequest(action, members, call.audit);
+  if (const auto error = Admit(call, checks)) {
     LogRefusal(call, *error);
     return RenderError(call.protocol, *error, call.id);
   }
   HttpResponse response = forms_(call.request, form, call.caller);
   if (response.status < 400) call.action = action;
   return response;
+}
+
+void Dispatcher::Audit(Call& call) {
+  AuditRecord& record = call.audit;
+  if (call.admitted && record.read_only && record.error_code != "AccessDeniedException") return;
+  if (!call.admitted) record.stage = pb::AuditEvent::REFUSED;
+  if (record.name.empty()) AuditRequest(ClaimedAction(call.request, router_), {}, record);
+  if (record.service.empty()) record.service = "openefs";
+  auditor_.Complete(std::move(record), call.written_ahead);
 }
 
 // The query stays out of the log, and so do fields and body: they may hold what only the client

@@ -11,6 +11,8 @@
 #include "control/api/auth/access_keys.h"
 #include "control/api/protocol/router.h"
 #include "control/http/http.h"
+#include "control/api/auth/permission.h"
+#include "control/audit/api_auditor.h"
 #include "control/resources/action.h"
 
 namespace openefs::control {
@@ -29,16 +31,22 @@ class Dispatcher {
   // Blocks while the metadata service is asked; any thread.
   HttpResponse Handle(const HttpRequest& request);
 
+  // Requests stop waiting for the audit log.
+  void Stop() { auditor_.Stop(); }
+
  private:
   struct Call;
 
   HttpResponse Answer(Call& call);
   std::optional<ApiError> Authenticate(Call& call);
+  std::optional<ApiError> Admit(Call& call, const absl::StatusOr<AccessChecks>& checks);
   ApiResult Run(Call& call);
   ApiResult RunAction(Call& call);
   ApiResult RunKms(Call& call);
+  ApiResult RunCloudTrail(Call& call);
   ApiResult RunCloudWatch(Call& call);
   HttpResponse RunForm(Call& call);
+  void Audit(Call& call);
   void LogRefusal(const Call& call, const ApiError& error);
 
   const ApiServices services_;
@@ -46,6 +54,7 @@ class Dispatcher {
   const FormHandler forms_;
   AccessKeys keys_;
   LogGate log_gate_;
+  ApiAuditor auditor_;
 };
 
 }  // namespace openefs::control
