@@ -18,6 +18,7 @@
 #include "common/random.h"
 #include "common/text.h"
 #include "control/groups/group_choice.h"
+#include "control/records/typed_records.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -65,6 +66,7 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
 absl::Status Configure(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
   absl::Status status = ApplyLifecycle(calls, id, settings);
   if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
+  if (status.ok()) status = ApplyDeletionProtection(calls, id, settings);
   if (status.ok() || calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok()) return status;
   return {status.code(),
           absl::StrCat(id, " was created, but its settings were not applied: ", status.message())};
@@ -75,6 +77,18 @@ void WarnOfOneZone(const std::string& zone) {
                "One Zone: the data is in %s alone. It cannot be read or written while that zone is "
                "down, and it is lost if the zone's disks are lost.\n",
                EscapeUnprintable(zone).c_str());
+}
+
+// Reads the records, because DescribeFileSystems would wait for the size of every file system.
+void WarnOfDuplicateName(EfsCalls& calls, const std::string& id, const std::string& name) {
+  const auto is_name = [&](const pb::EfsTag& tag) { return tag.key() == "Name" && tag.value() == name; };
+  const auto all = control::ListTyped<pb::EfsFileSystem>(calls.records(), efs_keys::FileSystem(calls.account(), ""));
+  if (!all.ok()) return;
+  const auto other = std::ranges::find_if(*all, [&](const pb::EfsFileSystem& each) {
+    return each.id() != id && each.state() != pb::EFS_DELETING && std::ranges::any_of(each.tags(), is_name);
+  });
+  if (other == all->end()) return;
+  std::fprintf(stderr, "warning: %s is also named %s, so commands need the id of either\n", other->id().c_str(), EscapeUnprintable(name).c_str());
 }
 
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
@@ -93,6 +107,8 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   auto available = calls.AwaitFileSystem(id);
   if (!available.ok()) return available.status();
   if (absl::Status set = Configure(calls, id, options.settings); !set.ok()) return set;
+  if (options.settings.deletion_protection == "on") (*available)["DeletionProtection"] = true;
+  if (!options.name.empty()) WarnOfDuplicateName(calls, id, options.name);
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
   json::array targets;
   if (!options.no_mount_targets) {

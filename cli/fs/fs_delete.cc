@@ -1,9 +1,16 @@
 // `openefs fs delete`: a file system goes with all its files.
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>
 
 #include "cli/connection/efs_command.h"
+#include "cli/fs/meter_text.h"
+#include "cli/input/confirm.h"
+#include "cli/output/safe_printf.h"
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "cli/input/command.h"
 
 namespace openefs::cli {
@@ -12,6 +19,7 @@ namespace {
 struct DeleteFsOptions : EfsOptions {
   std::string file_system;
   bool mounted = false;
+  bool yes = false;
 };
 
 absl::Status DeleteMountTargets(EfsCalls& calls, const std::string& id) {
@@ -26,12 +34,30 @@ absl::Status DeleteMountTargets(EfsCalls& calls, const std::string& id) {
   return absl::OkStatus();
 }
 
+absl::Status ConfirmFsDeletion(EfsCalls& calls, const std::string& id) {
+  const boost::json::object which = {{"FileSystemId", id}};
+  OPENEFS_ASSIGN_OR_RETURN(const auto found, calls.List("DescribeFileSystems", "FileSystems", which));
+  const boost::json::value& file_system = found.at(0);
+  const boost::json::value& size = file_system.at("SizeInBytes");
+  const auto snapshots = calls.List("DescribeSnapshots", "Snapshots", which);
+  SafePrintf("This permanently deletes %s with all its files and snapshots.\n"
+             "  name           %s\n  size           %s\n  snapshots      %s\n  mount targets  %s\n",
+             id, TextOf(file_system, "Name"), size.as_object().contains("Timestamp") ? BytesOf(size, "Value") : "unknown",
+             snapshots.ok() ? std::to_string(snapshots->size()) : "unknown", TextOf(file_system, "NumberOfMountTargets"));
+  return ConfirmByTyping("delete");
+}
+
 absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   const auto id = calls.FindFileSystem(options.file_system);
   if (!id.ok()) return id.status();
-  if (options.mounted) {
-    const auto record = calls.ReadFileSystem(*id);
-    if (record.ok() && (record->replication_source() || record->replication_destination())) {
+  const auto record = calls.ReadFileSystem(*id);
+  if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
+  // Otherwise DeleteFileSystem gives the error, and the mount targets stay.
+  const bool deletable = record.ok() && !record->deletion_protection();
+  const bool interactive = ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO) && !options.json;
+  if (deletable && interactive && !options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));
+  if (deletable && options.mounted) {
+    if (record->replication_source() || record->replication_destination()) {
       return absl::FailedPreconditionError(*id +
                                            " replicates: run `openefs replication delete` first");
     }
@@ -51,6 +77,7 @@ void AddFsDeleteCommand(CLI::App& fs, int* exit_code) {
   remove->add_option("file-system", options->file_system, "Id or name")->required();
   remove->add_flag("--mounted", options->mounted,
                    "Also delete its mount targets, disconnecting their clients");
+  remove->add_flag("--yes", options->yes, "Do not ask for confirmation on a terminal");
   AddEfsOptions(*remove, options.get());
   remove->callback([options, exit_code] {
     *exit_code = RunEfsCommand(*options, [&](EfsCalls& calls) { return Delete(calls, *options); });

@@ -68,6 +68,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
              SizeOf(file_system), key.empty() ? "none, it is not encrypted" : key,
              TextOf(file_system, "Tags"));
   SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
+  if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());

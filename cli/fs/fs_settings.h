@@ -26,6 +26,7 @@ struct FsSettings {
   std::optional<uint32_t> ia_after_days;
   std::optional<uint32_t> archive_after_days;
   std::optional<bool> back_after_access;
+  std::string deletion_protection;  // "on" or "off"
 };
 void AddFsSettingsOptions(CLI::App& command, FsSettings* settings);
 
@@ -38,6 +39,7 @@ bool HasLifecycle(const FsSettings& settings);
 // Each makes one call of the API, unless none of its settings is given.
 absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings);
+absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,
                          const std::string& owner);
 

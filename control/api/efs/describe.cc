@@ -104,6 +104,8 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
       {"SizeInBytes", DescribeSize(call, usage)}};
   AddThroughput(file_system.throughput(), &description);
   AddZone(call, file_system.zone(), &description);
+  // Beyond EFS, so SDKs and Terraform drop it.
+  if (file_system.deletion_protection()) description["DeletionProtection"] = true;
   if (!file_system.master_key().empty()) {
     const std::string& key = file_system.master_key();  // an ARN where it is not the cluster's own
     // Terraform replaces a file system that reports encryption which it did not ask for.

@@ -13,6 +13,7 @@ constexpr char kAnyFileSystem[] = "FileSystemId";
 constexpr char kOneFileSystem[] = "FileSystemId!";
 constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
+constexpr char kDeletionProtection[] = "FileSystemId! DeletionProtection!";
 constexpr char kOneQuota[] = "FileSystemId! Directory AccessPointId Uid Gid QuotaId";
 constexpr char kQuotaLimits[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxBytes MaxFiles";
@@ -79,6 +80,7 @@ const std::vector<ApiAction>& OpenefsActions() {
                                                                    "GET", kGroupMembersUri),
       Action<api::DescribeQuotas, kQuotaPage>("DescribeQuotas", "GET", kQuotasUri),
       Action<api::DeleteQuota, kOneQuota>("DeleteQuota", "DELETE", kQuotasUri),
+      Action<api::PutDeletionProtection, kDeletionProtection>("PutDeletionProtection", "PUT", "/openefs/2026-12-01/file-systems/{FileSystemId}/deletion-protection"),
       Action<api::PutQuota, kQuotaLimits>("PutQuota", "PUT", kQuotasUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",

@@ -17,6 +17,7 @@ ApiResult DescribeMeter(const efs::Call& call);
 ApiResult DescribeQuotas(const efs::Call& call);
 ApiResult DescribeSecurityGroupMembers(const efs::Call& call);
 ApiResult GetCaller(const efs::Call& call);
+ApiResult PutDeletionProtection(const efs::Call& call);
 ApiResult PutQuota(const efs::Call& call);
 ApiResult PutSecurityGroupMembers(const efs::Call& call);
 ApiResult UpdateAccessPointLimits(const efs::Call& call);

@@ -1,0 +1,29 @@
+#include "control/api/efs/errors.h"
+#include "control/api/efs/resources.h"
+#include "control/api/openefs/actions.h"
+#include "control/groups/snapshot_coordinator.h"
+#include "control/resources/metadata_error.h"
+#include "metadata/rules.h"
+
+namespace openefs::control::api {
+
+ApiResult PutDeletionProtection(const efs::Call& call) {
+  const std::string id = call.input.Text("FileSystemId");
+  auto file_system = efs::FindFileSystem(call, id);
+  if (!file_system) return efs::FileSystemNotFound(id);
+  const bool enabled = call.input.Flag("DeletionProtection");
+  if (enabled) {
+    // A failed restore deletes the file system that it was still creating.
+    if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
+    const auto version = SnapshotCoordinator(&call.services.metadata, std::make_shared<StopSignal>(), file_system->fs_id()).FeatureVersion();
+    if (!version.ok()) return ErrorOf(version.status());
+    if (*version < metadata::kRulesDeletionProtection) {
+      return efs::BadRequest("Deletion protection needs `openefs cluster upgrade` first.");
+    }
+  }
+  file_system->set_deletion_protection(enabled);
+  efs::Store(call, *file_system);
+  return efs::Reply(200, {{"DeletionProtection", enabled}});
+}
+
+}  // namespace openefs::control::api
