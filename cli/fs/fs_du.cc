@@ -10,6 +10,9 @@
 #include "cli/input/command.h"
 #include "common/metering/storage.h"
 #include "control/api/openefs/storage_classes.h"
+#include "cli/output/safe_printf.h"
+#include "cli/output/table.h"
+#include "common/text.h"
 #include "control/metering/tree_usage.h"
 
 namespace openefs::cli {
@@ -19,6 +22,7 @@ struct DuOptions : EfsOptions {
   std::string file_system;
   std::string path = "/";
   std::string access_point;
+  size_t children = 20;
 };
 
 struct Tree {
@@ -43,13 +47,37 @@ absl::StatusOr<Tree> FindTree(EfsCalls& calls, const DuOptions& options) {
   return Tree{*id, options.path};
 }
 
-void PrintTree(const Tree& tree, const pb::UsageRecord& usage, bool as_json) {
+boost::json::object DescribeChild(const control::ChildUsage& child) {
+  return {{"Name", ToValidUtf8(child.name)}, {"Directory", child.is_directory},
+          {"Bytes", metering::TotalBytes(child.usage)},
+          {"Classes", control::api::DescribeStorageClasses(child.usage)}};
+}
+
+void PrintChildren(const control::TreeUsage& measured) {
+  if (measured.largest_children.empty()) return;
+  Table table({"SIZE", "NAME"});
+  for (const control::ChildUsage& child : measured.largest_children) {
+    table.Add({BytesOf(DescribeChild(child), "Bytes"), child.name + (child.is_directory ? "/" : "")});
+  }
+  SafePrintf("\n");
+  table.Print();
+  const uint64_t unlisted = measured.children - measured.largest_children.size();
+  if (unlisted > 0) SafePrintf("and %d more (see --children)\n", unlisted);
+}
+
+void PrintTree(const Tree& tree, const control::TreeUsage& measured, bool as_json) {
+  const pb::UsageRecord& usage = measured.total;
   const boost::json::array classes = control::api::DescribeStorageClasses(usage);
-  if (!as_json) return PrintStorageClasses(classes);
+  if (!as_json) {
+    PrintStorageClasses(classes);
+    return PrintChildren(measured);
+  }
+  boost::json::array children;
+  for (const auto& child : measured.largest_children) children.push_back(DescribeChild(child));
   PrintJson({{"FileSystemId", tree.file_system},
              {"Path", tree.path},
              {"Bytes", metering::TotalBytes(usage)},
-             {"Classes", classes}});
+             {"Classes", classes}, {"ChildCount", measured.children}, {"Children", children}});
 }
 
 absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
@@ -58,7 +86,7 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
   const auto file_system = calls.ReadFileSystem(tree->file_system);
   if (!file_system.ok()) return file_system.status();
   const auto usage =
-      control::MeasureTree(calls.metadata(), file_system->fs_id(), tree->path, ShutdownSignalled);
+      control::MeasureChildren(calls.metadata(), file_system->fs_id(), tree->path, options.children, ShutdownSignalled);
   if (!usage.ok()) {
     return {usage.status().code(), absl::StrCat(tree->path, ": ", usage.status().message())};
   }
@@ -71,12 +99,13 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
 void AddFsDuCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<DuOptions>();
   CLI::App* du =
-      fs.add_subcommand("du", "Count the bytes and objects of a directory tree by storage class");
+      fs.add_subcommand("du", "Measure a directory tree by storage class, and its largest children");
   CLI::Option* named = du->add_option("file-system", options->file_system, "Id or name");
   du->add_option("path", options->path, "Root of the directory tree")->capture_default_str();
   du->add_option("--access-point", options->access_point,
                  "Count the directory tree of this access point (fsap-...)")
       ->excludes(named);
+  du->add_option("--children", options->children, "Number of the largest entries to list")->check(CLI::Range(0, 1'000'000))->capture_default_str();
   AddEfsOptions(*du, options.get());
   du->callback([options, exit_code] {
     BlockShutdownSignals();

@@ -1,5 +1,7 @@
 #include "control/metering/tree_usage.h"
 
+#include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -52,58 +54,97 @@ absl::StatusOr<pb::Attributes> Resolve(metadata::MetadataClient& client, FileSys
   return found;
 }
 
+struct LargerChild {
+  bool operator()(const ChildUsage& left, const ChildUsage& right) const {
+    const auto left_bytes = metering::TotalBytes(left.usage);
+    const auto right_bytes = metering::TotalBytes(right.usage);
+    return left_bytes != right_bytes ? left_bytes > right_bytes : left.name < right.name;
+  }
+};
+
 // The walk goes depth first, so the pages that wait grow with the tree's depth, not its width.
 class Walk {
  public:
-  explicit Walk(const pb::Attributes& top) { Count(top); }
+  Walk(const pb::Attributes& top, size_t max_children) : max_children_(max_children) { Count(top, nullptr); }
 
   bool done() const { return waiting_.empty(); }
-  const pb::UsageRecord& usage() const { return usage_; }
+  TreeUsage usage() const { return {usage_, {largest_.begin(), largest_.end()}, children_}; }
 
   absl::Status Step(metadata::MetadataClient& client) {
     std::vector<pb::SegmentRequest> pages;
+    std::vector<Child> owners;
     for (; !done() && pages.size() < kPagesAtOnce; waiting_.pop_back()) {
-      pages.push_back(std::move(waiting_.back()));
+      pages.push_back(std::move(waiting_.back().request));
+ owners.push_back(std::move(waiting_.back().owner));
     }
     const auto results = ExecuteEachWithin(kPatienceMs, client, pages);
     for (size_t i = 0; i < pages.size(); ++i) {
-      if (absl::IsNotFound(results[i].status())) continue;  // the directory was removed meanwhile
-      if (!results[i].ok()) return results[i].status();
-      TakePage(pages[i].operations(0).put_file().file(), results[i]->read_dir());
+      if (results[i].ok()) {
+        TakePage(pages[i].operations(0).put_file().file(), results[i]->read_dir(), owners[i]);
+      } else if (!absl::IsNotFound(results[i].status())) {  // a directory may be removed meanwhile
+        return results[i].status();
+      }
+      Release(std::move(owners[i]));
     }
     return absl::OkStatus();
   }
 
  private:
-  void TakePage(const pb::FileRef& directory, const pb::ReadDirResult& page) {
-    if (page.resume_cookie() != 0) AskFor(directory, page.resume_cookie());
-    if (!page.end() && !page.entries().empty()) {
-      AskFor(directory, page.entries().rbegin()->cookie());
-    }
-    for (const pb::ReadDirResult::Entry& entry : page.entries()) Count(entry.attributes());
+  // Shared by the unread pages below one child. Null for the pages of the top directory.
+  using Child = std::shared_ptr<ChildUsage>;
+  struct UnreadPage {
+    pb::SegmentRequest request;
+    Child owner;
+  };
+
+  // A child is ranked when its last page has been read.
+  void Release(Child child) {
+    if (child.use_count() != 1) return;
+    ++children_;
+    largest_.insert(std::move(*child));
+    if (largest_.size() > max_children_) largest_.erase(std::prev(largest_.end()));
   }
 
-  void AskFor(const pb::FileRef& directory, uint64_t cookie) {
+  void TakePage(const pb::FileRef& directory, const pb::ReadDirResult& page, const Child& owner) {
+    if (page.resume_cookie() != 0) AskFor(directory, page.resume_cookie(), owner);
+    if (!page.end() && !page.entries().empty()) {
+      AskFor(directory, page.entries().rbegin()->cookie(), owner);
+    }
+    for (const pb::ReadDirResult::Entry& entry : page.entries()) {
+      Child child = owner;
+      if (child == nullptr) child = std::make_shared<ChildUsage>(ChildUsage{entry.name(), entry.attributes().type() == pb::DIRECTORY, {}});
+      Count(entry.attributes(), child);
+      Release(std::move(child));
+    }
+  }
+
+  void AskFor(const pb::FileRef& directory, uint64_t cookie, const Child& owner) {
+ waiting_.push_back({SegmentAt(directory), owner});
     pb::ReadDir* read =
-        waiting_.emplace_back(SegmentAt(directory)).add_operations()->mutable_read_dir();
+        waiting_.back().request.add_operations()->mutable_read_dir();
     read->set_cookie(cookie);
     read->set_max_entries(kPageEntries);
     read->set_max_bytes(kPageBytes);
     read->set_want_attributes(true);
   }
 
-  void Count(const pb::Attributes& object) {
+  void Count(const pb::Attributes& object, const Child& owner) {
     if (object.type() == pb::DIRECTORY) {
-      AskFor(object.file(), 0);
+      AskFor(object.file(), 0, owner);
     } else if (object.nlink() > 1 && !NoteName(object)) {
       return;
     }
+    Add(object, &usage_);
+    if (owner != nullptr) Add(object, &owner->usage);
+  }
+
+  static void Add(const pb::Attributes& object, pb::UsageRecord* usage) {
     metering::AddUsage(
         metering::UsageOfObject(object.space_used(), object.ia_bytes(), object.archive_bytes()), 1,
-        &usage_);
+usage);
     // A spread directory has an inode in every shard. Its attributes include their space.
     if (object.lacks_parts())
-      usage_.set_inodes(usage_.inodes() + ShardCount(object.file().fs_id()));
+      usage->set_inodes(usage->inodes() + ShardCount(object.file().fs_id()));
   }
 
   // Returns whether this is the file's first name. The file is forgotten with its last one.
@@ -113,24 +154,33 @@ class Walk {
     return seen == 1;
   }
 
-  std::vector<pb::SegmentRequest> waiting_;
+  const size_t max_children_;
+  std::multiset<ChildUsage, LargerChild> largest_;
+  uint64_t children_ = 0;
+  std::vector<UnreadPage> waiting_;
   absl::flat_hash_map<InodeId, uint32_t> names_seen_;
   pb::UsageRecord usage_;
 };
 
 }  // namespace
 
-absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id,
+absl::StatusOr<TreeUsage> MeasureChildren(metadata::MetadataClient& client, FileSystemId fs_id,
                                             const std::string& path,
-                                            absl::FunctionRef<bool()> stopped) {
+                                            size_t max_children, absl::FunctionRef<bool()> stopped) {
   const absl::StatusOr<pb::Attributes> top = Resolve(client, fs_id, path);
   if (!top.ok()) return top.status();
-  Walk walk(*top);
+  Walk walk(*top, max_children);
   while (!walk.done()) {
     if (stopped()) return absl::CancelledError("interrupted");
     if (absl::Status stepped = walk.Step(client); !stepped.ok()) return stepped;
   }
   return walk.usage();
+}
+
+absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id, const std::string& path, absl::FunctionRef<bool()> stopped) {
+  const auto measured = MeasureChildren(client, fs_id, path, /*max_children=*/0, stopped);
+  if (!measured.ok()) return measured.status();
+  return measured->total;
 }
 
 }  // namespace openefs::control
