@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "cli/connection/command_audit.h"
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
 #include "common/text.h"
-#include "cli/connection/command_audit.h"
 #include "control/enrolment/join_token.h"
 
 namespace {

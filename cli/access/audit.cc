@@ -29,12 +29,14 @@ std::string AuditSubjectOf(const boost::json::value& record) {
   std::vector<std::string> words;
   for (const boost::json::value& resource : record.at("resources").as_array()) {
     words.push_back(control::ResourceIdOfArn(TextOf(resource, "ARN")));
-    if (resource.as_object().contains("name")) words.push_back("(" + TextOf(resource, "name") + ")");
+    if (resource.as_object().contains("name"))
+      words.push_back("(" + TextOf(resource, "name") + ")");
   }
   if (words.empty() && record.at("requestParameters").is_object()) {
     for (const auto& [name, value] : record.at("requestParameters").get_object()) {
       const std::string text = ToText(value);
-      words.push_back(absl::StrCat(std::string(name), "=", text.size() > kMaxShownValueBytes ? "..." : text));
+      words.push_back(
+          absl::StrCat(std::string(name), "=", text.size() > kMaxShownValueBytes ? "..." : text));
     }
   }
   return absl::StrJoin(words, " ");
@@ -47,8 +49,9 @@ void PrintAuditTable(const boost::json::array& records) {
   Table table({"TIME", "ACCOUNT", "USER", "FROM", "EVENT", "RESULT", "SUBJECT"});
   for (const boost::json::value& record : records) {
     const boost::json::value& identity = record.at("userIdentity");
-    table.Add({TextOf(record, "eventTime"), text_or(identity, "accountId", "-"), text_or(identity, "userName", "-"),
-               TextOf(record, "sourceIPAddress"), TextOf(record, "eventName"), text_or(record, "errorCode", "ok"),
+    table.Add({TextOf(record, "eventTime"), text_or(identity, "accountId", "-"),
+               text_or(identity, "userName", "-"), TextOf(record, "sourceIPAddress"),
+               TextOf(record, "eventName"), text_or(record, "errorCode", "ok"),
                AuditSubjectOf(record)});
   }
   table.Print();
@@ -87,7 +90,9 @@ void AddAuditCommand(CLI::App& app, int* exit_code) {
   CLI::App* audit = app.add_subcommand("audit", "List changes and refused API calls, newest first");
   const auto add_filter = [&](const char* flag, const char* attribute, const char* help) {
     audit->add_option_function<std::string>(
-        flag, [=](const std::string& value) { options->query.attributes.emplace(attribute, value); }, help);
+        flag,
+        [=](const std::string& value) { options->query.attributes.emplace(attribute, value); },
+        help);
   };
   add_filter("--resource", "ResourceName", "Only events of the resource with this id, ARN or name");
   add_filter("--event", "EventName", "Only this API action or command, such as 'cluster drain'");
@@ -95,8 +100,11 @@ void AddAuditCommand(CLI::App& app, int* exit_code) {
   options->account.clear();
   AddAccountOption(*audit, options.get());
   audit->get_option("--account")->description("Only events of this account");
-  audit->add_option("--since", options->since, "Only events of this last period, such as 30m or 7d");
-  audit->add_option("--limit", options->query.limit, "Maximum number of events")->check(CLI::Range(1, 1'000'000))->capture_default_str();
+  audit->add_option("--since", options->since,
+                    "Only events of this last period, such as 30m or 7d");
+  audit->add_option("--limit", options->query.limit, "Maximum number of events")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
   AddClusterLocationOptions(*audit, &options->location);
   audit->add_flag("--json", options->json, "Print the records as a CloudTrail log file");
   audit->callback([options, exit_code] {

@@ -8,13 +8,13 @@
 #include <map>
 #include <utility>
 
+#include "cli/connection/command_audit.h"
 #include "cli/connection/dev_certificates.h"
 #include "cli/connection/metadata_members.h"
 #include "cli/connection/role_security.h"
 #include "cli/output/safe_printf.h"
 #include "common/calls/channel.h"
 #include "common/config/members_file.h"
-#include "cli/connection/command_audit.h"
 #include "common/config/role_config.h"
 
 namespace openefs::cli {
@@ -86,7 +86,9 @@ absl::StatusOr<ClusterConnection> ConnectToCluster(const ClusterLocation& locati
   }
   metadata::MetadataClientOptions options;
   options.patience_ms = kPatienceMs;
-  const auto connect = [&] { return FollowMetadataMembers(addresses, /*cluster_id=*/"", cluster.security, options); };
+  const auto connect = [&] {
+    return FollowMetadataMembers(addresses, /*cluster_id=*/"", cluster.security, options);
+  };
   cluster.client = connect();
   CommandAudit::OnConnect(cluster.security, connect);
   return cluster;

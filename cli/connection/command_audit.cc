@@ -1,13 +1,13 @@
 #include "cli/connection/command_audit.h"
 
+#include <pwd.h>
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
-#include <pwd.h>
 #include <string_view>
-#include <unistd.h>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -25,16 +25,20 @@ namespace {
 // A command has an event unless one of these words is part of its name.
 constexpr std::string_view kUnauditedWords[] = {
     // These only read.
-    "audit", "ca", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls", "status", "stores", "top", "usage", "verify",
+    "audit", "ca", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls", "status",
+    "stores", "top", "usage", "verify",
     // These change only through API calls, which have their own events.
-    "access-point", "jobs", "mount-target", "policy", "quota", "replication", "security-group", "snapshot"};
+    "access-point", "jobs", "mount-target", "policy", "quota", "replication", "security-group",
+    "snapshot"};
 
 // These may run while the system group cannot commit, so they start without waiting for it.
-constexpr std::string_view kRepairWords[] = {"add-node", "add-replica", "format", "init", "join", "leave", "remove-replica",
-    "replace-host", "replace-replica", "restart", "transfer"};
+constexpr std::string_view kRepairWords[] = {
+    "add-node",       "add-replica",  "format",          "init",    "join",    "leave",
+    "remove-replica", "replace-host", "replace-replica", "restart", "transfer"};
 
 // Most of these name a file, but a user may pass the secret itself by mistake.
-constexpr std::string_view kSecretOptions[] = {"credentials", "new-recovery-key", "passphrase-file", "recovery-key", "root-key-file", "token"};
+constexpr std::string_view kSecretOptions[] = {
+    "credentials", "new-recovery-key", "passphrase-file", "recovery-key", "root-key-file", "token"};
 
 CommandAudit* running_command_audit = nullptr;
 
@@ -73,7 +77,8 @@ void AuditCommandLine(const CLI::App& command, control::AuditRecord& record) {
 
 bool HasCommandWord(const std::string& command, const auto& words) {
   const std::vector<std::string> own = absl::StrSplit(command, ' ');
-  return std::ranges::any_of(own, [&](const std::string& word) { return std::ranges::count(words, word) > 0; });
+  return std::ranges::any_of(
+      own, [&](const std::string& word) { return std::ranges::count(words, word) > 0; });
 }
 
 }  // namespace
@@ -89,13 +94,17 @@ control::AuditRecord NewHostAuditRecord(const std::string& account) {
   return record;
 }
 
-CommandAudit::CommandAudit(const CLI::App* program) : program_(program) { running_command_audit = this; }
+CommandAudit::CommandAudit(const CLI::App* program) : program_(program) {
+  running_command_audit = this;
+}
 
 CommandAudit::~CommandAudit() { running_command_audit = nullptr; }
 
 void CommandAudit::OnConnect(const calls::SecurityPtr& security, const Connect& connect) {
   // Front-ends and data nodes may not write events, because they could forge them.
-  if (running_command_audit == nullptr || (security != nullptr && !NeedsRootKey(security->self().role))) return;
+  if (running_command_audit == nullptr ||
+      (security != nullptr && !NeedsRootKey(security->self().role)))
+    return;
   std::call_once(running_command_audit->begun_, [&] { running_command_audit->Begin(connect); });
 }
 
@@ -104,7 +113,8 @@ void CommandAudit::Begin(const Connect& connect) {
   AuditCommandLine(*program_, record_);
   if (HasCommandWord(record_.name, kUnauditedWords)) return;
   client_ = connect();
-  const int64_t patience_ms = HasCommandWord(record_.name, kRepairWords) ? 0 : control::kAuditPatienceMs;
+  const int64_t patience_ms =
+      HasCommandWord(record_.name, kRepairWords) ? 0 : control::kAuditPatienceMs;
   control::WriteAuditRecord(*client_, record_, patience_ms).IgnoreError();
 }
 

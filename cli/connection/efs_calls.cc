@@ -9,18 +9,18 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/connection/command_audit.h"
 #include "cli/connection/find_kms.h"
 #include "cli/connection/find_root_key.h"
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/text.h"
+#include "control/api/audit_fields.h"
 #include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
+#include "control/audit/audit_log.h"
 #include "control/resources/network.h"
 #include "control/resources/security_groups.h"
-#include "cli/connection/command_audit.h"
-#include "control/api/audit_fields.h"
-#include "control/audit/audit_log.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::cli {
@@ -57,7 +57,8 @@ const control::ApiAction& FindAction(const std::string& name) {
   return *absl::c_find_if(control::OpenefsActions(), has_name);
 }
 
-control::ApiResult RunAudited(const control::ApiAction& action, const control::ApiRequest& request) {
+control::ApiResult RunAudited(const control::ApiAction& action,
+                              const control::ApiRequest& request) {
   if (control::IsReadOnlyAction(action.name)) return action.run(request);
   control::AuditRecord record = NewHostAuditRecord(request.caller.account);
   record.region = request.services.network.region;

@@ -81,14 +81,19 @@ void WarnOfOneZone(const std::string& zone) {
 
 // Reads the records, because DescribeFileSystems would wait for the size of every file system.
 void WarnOfDuplicateName(EfsCalls& calls, const std::string& id, const std::string& name) {
-  const auto is_name = [&](const pb::EfsTag& tag) { return tag.key() == "Name" && tag.value() == name; };
-  const auto all = control::ListTyped<pb::EfsFileSystem>(calls.records(), efs_keys::FileSystem(calls.account(), ""));
+  const auto is_name = [&](const pb::EfsTag& tag) {
+    return tag.key() == "Name" && tag.value() == name;
+  };
+  const auto all = control::ListTyped<pb::EfsFileSystem>(calls.records(),
+                                                         efs_keys::FileSystem(calls.account(), ""));
   if (!all.ok()) return;
   const auto other = std::ranges::find_if(*all, [&](const pb::EfsFileSystem& each) {
-    return each.id() != id && each.state() != pb::EFS_DELETING && std::ranges::any_of(each.tags(), is_name);
+    return each.id() != id && each.state() != pb::EFS_DELETING &&
+           std::ranges::any_of(each.tags(), is_name);
   });
   if (other == all->end()) return;
-  std::fprintf(stderr, "warning: %s is also named %s, so commands need the id of either\n", other->id().c_str(), EscapeUnprintable(name).c_str());
+  std::fprintf(stderr, "warning: %s is also named %s, so commands need the id of either\n",
+               other->id().c_str(), EscapeUnprintable(name).c_str());
 }
 
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {

@@ -7,11 +7,11 @@
 
 #include "cli/connection/efs_command.h"
 #include "cli/fs/meter_text.h"
+#include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
-#include "cli/input/command.h"
 
 namespace openefs::cli {
 namespace {
@@ -36,14 +36,18 @@ absl::Status DeleteMountTargets(EfsCalls& calls, const std::string& id) {
 
 absl::Status ConfirmFsDeletion(EfsCalls& calls, const std::string& id) {
   const boost::json::object which = {{"FileSystemId", id}};
-  OPENEFS_ASSIGN_OR_RETURN(const auto found, calls.List("DescribeFileSystems", "FileSystems", which));
+  OPENEFS_ASSIGN_OR_RETURN(const auto found,
+                           calls.List("DescribeFileSystems", "FileSystems", which));
   const boost::json::value& file_system = found.at(0);
   const boost::json::value& size = file_system.at("SizeInBytes");
   const auto snapshots = calls.List("DescribeSnapshots", "Snapshots", which);
-  SafePrintf("This permanently deletes %s with all its files and snapshots.\n"
-             "  name           %s\n  size           %s\n  snapshots      %s\n  mount targets  %s\n",
-             id, TextOf(file_system, "Name"), size.as_object().contains("Timestamp") ? BytesOf(size, "Value") : "unknown",
-             snapshots.ok() ? std::to_string(snapshots->size()) : "unknown", TextOf(file_system, "NumberOfMountTargets"));
+  SafePrintf(
+      "This permanently deletes %s with all its files and snapshots.\n"
+      "  name           %s\n  size           %s\n  snapshots      %s\n  mount targets  %s\n",
+      id, TextOf(file_system, "Name"),
+      size.as_object().contains("Timestamp") ? BytesOf(size, "Value") : "unknown",
+      snapshots.ok() ? std::to_string(snapshots->size()) : "unknown",
+      TextOf(file_system, "NumberOfMountTargets"));
   return ConfirmByTyping("delete");
 }
 
@@ -55,7 +59,8 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   // Otherwise DeleteFileSystem gives the error, and the mount targets stay.
   const bool deletable = record.ok() && !record->deletion_protection();
   const bool interactive = ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO) && !options.json;
-  if (deletable && interactive && !options.yes) OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));
+  if (deletable && interactive && !options.yes)
+    OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));
   if (deletable && options.mounted) {
     if (record->replication_source() || record->replication_destination()) {
       return absl::FailedPreconditionError(*id +

@@ -8,11 +8,11 @@
 #include "cli/daemon/shutdown.h"
 #include "cli/fs/meter_text.h"
 #include "cli/input/command.h"
-#include "common/metering/storage.h"
-#include "control/api/openefs/storage_classes.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "common/metering/storage.h"
 #include "common/text.h"
+#include "control/api/openefs/storage_classes.h"
 #include "control/metering/tree_usage.h"
 
 namespace openefs::cli {
@@ -48,7 +48,8 @@ absl::StatusOr<Tree> FindTree(EfsCalls& calls, const DuOptions& options) {
 }
 
 boost::json::object DescribeChild(const control::ChildUsage& child) {
-  return {{"Name", ToValidUtf8(child.name)}, {"Directory", child.is_directory},
+  return {{"Name", ToValidUtf8(child.name)},
+          {"Directory", child.is_directory},
           {"Bytes", metering::TotalBytes(child.usage)},
           {"Classes", control::api::DescribeStorageClasses(child.usage)}};
 }
@@ -57,7 +58,8 @@ void PrintChildren(const control::TreeUsage& measured) {
   if (measured.largest_children.empty()) return;
   Table table({"SIZE", "NAME"});
   for (const control::ChildUsage& child : measured.largest_children) {
-    table.Add({BytesOf(DescribeChild(child), "Bytes"), child.name + (child.is_directory ? "/" : "")});
+    table.Add(
+        {BytesOf(DescribeChild(child), "Bytes"), child.name + (child.is_directory ? "/" : "")});
   }
   SafePrintf("\n");
   table.Print();
@@ -77,7 +79,9 @@ void PrintTree(const Tree& tree, const control::TreeUsage& measured, bool as_jso
   PrintJson({{"FileSystemId", tree.file_system},
              {"Path", tree.path},
              {"Bytes", metering::TotalBytes(usage)},
-             {"Classes", classes}, {"ChildCount", measured.children}, {"Children", children}});
+             {"Classes", classes},
+             {"ChildCount", measured.children},
+             {"Children", children}});
 }
 
 absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
@@ -85,8 +89,8 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
   if (!tree.ok()) return tree.status();
   const auto file_system = calls.ReadFileSystem(tree->file_system);
   if (!file_system.ok()) return file_system.status();
-  const auto usage =
-      control::MeasureChildren(calls.metadata(), file_system->fs_id(), tree->path, options.children, ShutdownSignalled);
+  const auto usage = control::MeasureChildren(calls.metadata(), file_system->fs_id(), tree->path,
+                                              options.children, ShutdownSignalled);
   if (!usage.ok()) {
     return {usage.status().code(), absl::StrCat(tree->path, ": ", usage.status().message())};
   }
@@ -98,14 +102,16 @@ absl::Status Measure(EfsCalls& calls, const DuOptions& options) {
 
 void AddFsDuCommand(CLI::App& fs, int* exit_code) {
   auto options = std::make_shared<DuOptions>();
-  CLI::App* du =
-      fs.add_subcommand("du", "Measure a directory tree by storage class, and its largest children");
+  CLI::App* du = fs.add_subcommand(
+      "du", "Measure a directory tree by storage class, and its largest children");
   CLI::Option* named = du->add_option("file-system", options->file_system, "Id or name");
   du->add_option("path", options->path, "Root of the directory tree")->capture_default_str();
   du->add_option("--access-point", options->access_point,
                  "Count the directory tree of this access point (fsap-...)")
       ->excludes(named);
-  du->add_option("--children", options->children, "Number of the largest entries to list")->check(CLI::Range(0, 1'000'000))->capture_default_str();
+  du->add_option("--children", options->children, "Number of the largest entries to list")
+      ->check(CLI::Range(0, 1'000'000))
+      ->capture_default_str();
   AddEfsOptions(*du, options.get());
   du->callback([options, exit_code] {
     BlockShutdownSignals();

@@ -60,7 +60,10 @@ json::object RateMembers(const RateOptions& options) {
 }
 
 void AddFsSettingsOptions(CLI::App& command, FsSettings* settings) {
-  command.add_option("--deletion-protection", settings->deletion_protection, "Refuse to delete the file system while this is on")->check(CLI::IsMember({"on", "off"}));
+  command
+      .add_option("--deletion-protection", settings->deletion_protection,
+                  "Refuse to delete the file system while this is on")
+      ->check(CLI::IsMember({"on", "off"}));
   command
       .add_option("--throughput-mode", settings->mode,
                   "EFS throughput mode; setting it also enforces its limits")
@@ -104,10 +107,13 @@ absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSett
   return calls.Call("PutLifecycleConfiguration", members).status();
 }
 
-absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id,
+                                     const FsSettings& settings) {
   if (settings.deletion_protection.empty()) return absl::OkStatus();
   const bool enabled = settings.deletion_protection == "on";
-  return calls.Call("PutDeletionProtection", {{"FileSystemId", id}, {"DeletionProtection", enabled}}).status();
+  return calls
+      .Call("PutDeletionProtection", {{"FileSystemId", id}, {"DeletionProtection", enabled}})
+      .status();
 }
 
 absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,

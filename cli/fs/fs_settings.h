@@ -39,7 +39,8 @@ bool HasLifecycle(const FsSettings& settings);
 // Each makes one call of the API, unless none of its settings is given.
 absl::Status ApplyMode(EfsCalls& calls, const std::string& id, const FsSettings& settings);
 absl::Status ApplyLifecycle(EfsCalls& calls, const std::string& id, const FsSettings& settings);
-absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id, const FsSettings& settings);
+absl::Status ApplyDeletionProtection(EfsCalls& calls, const std::string& id,
+                                     const FsSettings& settings);
 absl::Status ApplyLimits(EfsCalls& calls, const std::string& id, const FsSettings& settings,
                          const std::string& owner);
 

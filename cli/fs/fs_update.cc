@@ -75,7 +75,8 @@ std::vector<Step> StepsOf(EfsCalls& calls, const UpdateFsOptions& options, const
           lifecycle,
           {"limits", !settings.limits.empty(),
            [&] { return ApplyLimits(calls, id, settings, options.owner); }},
-{"deletion protection", !settings.deletion_protection.empty(), [&] { return ApplyDeletionProtection(calls, id, settings); }},
+          {"deletion protection", !settings.deletion_protection.empty(),
+           [&] { return ApplyDeletionProtection(calls, id, settings); }},
           {"data key", options.new_data_key, [&] { return ChangeKey(calls, options, id); }},
           {"name", options.name.has_value(), [&] { return Rename(calls, id, *options.name); }}};
 }

@@ -73,7 +73,7 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "DeleteQuota",
                                            "DescribeQuotas",
                                            "PutDeletionProtection",
-"PutQuota",
+                                           "PutQuota",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};
 

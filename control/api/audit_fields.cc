@@ -20,12 +20,17 @@ namespace openefs::control {
 namespace {
 
 // CloudTrail also counts the cryptographic operations of KMS as reads.
-constexpr const char* kReadOnlyVerbs[] = {"Describe", "Get", "List", "Lookup", "Decrypt", "Encrypt", "GenerateDataKey"};
+constexpr const char* kReadOnlyVerbs[] = {"Describe", "Get",     "List",           "Lookup",
+                                          "Decrypt",  "Encrypt", "GenerateDataKey"};
 
 // A form may carry the fields of a signature.
-constexpr const char* kSecretMemberPrefixes[] = {"Plaintext", "CiphertextBlob", "GrantTokens", "PeerRequest", "SecurityToken", "Signature", "X-Amz-"};
+constexpr const char* kSecretMemberPrefixes[] = {"Plaintext",   "CiphertextBlob", "GrantTokens",
+                                                 "PeerRequest", "SecurityToken",  "Signature",
+                                                 "X-Amz-"};
 
-bool IsBackupAction(const ApiAction& action) { return std::string_view(action.service) == backup::kService; }
+bool IsBackupAction(const ApiAction& action) {
+  return std::string_view(action.service) == backup::kService;
+}
 
 // CloudTrail writes "FileSystemId" as "fileSystemId".
 std::string LowerCamelCase(std::string name) {
@@ -36,7 +41,8 @@ std::string LowerCamelCase(std::string name) {
 bool EndsReplication(const boost::json::object& members) {
   std::string bytes;
   pb::PeerRequest request;
-  return absl::Base64Unescape(TextIn(members, "PeerRequest"), &bytes) && request.ParseFromString(bytes) && request.end();
+  return absl::Base64Unescape(TextIn(members, "PeerRequest"), &bytes) &&
+         request.ParseFromString(bytes) && request.end();
 }
 
 void AuditReplyIds(const boost::json::object& reply, AuditRecord& record) {
@@ -44,46 +50,60 @@ void AuditReplyIds(const boost::json::object& reply, AuditRecord& record) {
     if (key == "KeyMetadata") AuditReplyIds(value.as_object(), record);
     if (!value.is_string() || !(key.ends_with("Id") || key.ends_with("Arn"))) continue;
     record.response[LowerCamelCase(std::string(key))] = value;
-    if (key.ends_with("Arn")) record.resources.emplace(std::string(value.get_string()), TextIn(reply, "Name"));
+    if (key.ends_with("Arn"))
+      record.resources.emplace(std::string(value.get_string()), TextIn(reply, "Name"));
   }
 }
 
 }  // namespace
 
 bool IsReadOnlyAction(const std::string& name) {
-  return std::ranges::any_of(kReadOnlyVerbs, [&](const char* verb) { return name.starts_with(verb); });
+  return std::ranges::any_of(kReadOnlyVerbs,
+                             [&](const char* verb) { return name.starts_with(verb); });
 }
 
 std::string ClaimedAction(const HttpRequest& request, const Router& router) {
   constexpr size_t kFormHeadBytes = 100;  // SDKs send the action first
-  if (const std::string* target = request.Header("x-amz-target")) return target->substr(target->rfind('.') + 1);
-  if (const auto match = router.Find(request.method, PathOf(request.target))) return match->action->name;
-  const auto first = ParsePairs(request.body.substr(0, std::min(request.body.find('&'), kFormHeadBytes)));
-  return first && !first->empty() && first->front().first == "Action" ? first->front().second : "Unknown";
+  if (const std::string* target = request.Header("x-amz-target"))
+    return target->substr(target->rfind('.') + 1);
+  if (const auto match = router.Find(request.method, PathOf(request.target)))
+    return match->action->name;
+  const auto first =
+      ParsePairs(request.body.substr(0, std::min(request.body.find('&'), kFormHeadBytes)));
+  return first && !first->empty() && first->front().first == "Action" ? first->front().second
+                                                                      : "Unknown";
 }
 
-absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request, const ApiAction& action) {
-  return IsBackupAction(action) ? backup::AccessChecksOf(request, action) : efs::AccessChecksOf(request, action);
+absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request,
+                                                    const ApiAction& action) {
+  return IsBackupAction(action) ? backup::AccessChecksOf(request, action)
+                                : efs::AccessChecksOf(request, action);
 }
 
 void AuditRestCall(const ApiRequest& request, const ApiAction& action, AuditRecord& record) {
-  const boost::json::object members = IsBackupAction(action) ? backup::BackupModel().Find(request, action.members)
-                                                             : efs::FindMembers(request, action.members);
+  const boost::json::object members = IsBackupAction(action)
+                                          ? backup::BackupModel().Find(request, action.members)
+                                          : efs::FindMembers(request, action.members);
   record.service = action.service;
   AuditRequest(action.name, members, record);
   // A peer fetches every batch of changes with this action.
   if (record.name == "ReplicationRead") record.read_only = !EndsReplication(members);
 }
 
-void AuditRequest(const std::string& action, const boost::json::object& members, AuditRecord& record) {
+void AuditRequest(const std::string& action, const boost::json::object& members,
+                  AuditRecord& record) {
   record.name = action;
   record.read_only = IsReadOnlyAction(action);
   for (const auto& member : members) {
     const std::string key(member.key());
-    const auto begins_key = [&](const char* prefix) { return absl::StartsWithIgnoreCase(key, prefix); };
-    // No action reads a name in lower case, and it must not replace the member that the action read.
+    const auto begins_key = [&](const char* prefix) {
+      return absl::StartsWithIgnoreCase(key, prefix);
+    };
+    // No action reads a name in lower case, and it must not replace the member that the action
+    // read.
     if (member.value().is_null() || key == LowerCamelCase(key)) continue;
-    if (std::ranges::none_of(kSecretMemberPrefixes, begins_key)) record.parameters[LowerCamelCase(key)] = member.value();
+    if (std::ranges::none_of(kSecretMemberPrefixes, begins_key))
+      record.parameters[LowerCamelCase(key)] = member.value();
   }
 }
 
@@ -109,10 +129,14 @@ void AuditResult(const ApiResult& result, AuditRecord& record) {
 void AuditXmlResult(const HttpResponse& response, AuditRecord& record) {
   if (record.read_only && response.status < 400) return;
   const XmlFields xml(response.body);
-  record.request_id = xml.First(response.status < 400 ? "/" + record.name + "Response/requestId" : "/Response/RequestID");
+  record.request_id = xml.First(response.status < 400 ? "/" + record.name + "Response/requestId"
+                                                      : "/Response/RequestID");
   if (response.status >= 400) {
-    const std::string error = record.service == "ec2" ? "/Response/Errors/Error/" : "/ErrorResponse/Error/";
-    return AuditResult(ApiError{response.status, xml.First(error + "Code"), xml.First(error + "Message"), {}}, record);
+    const std::string error =
+        record.service == "ec2" ? "/Response/Errors/Error/" : "/ErrorResponse/Error/";
+    return AuditResult(
+        ApiError{response.status, xml.First(error + "Code"), xml.First(error + "Message"), {}},
+        record);
   }
   record.stage = pb::AuditEvent::FINISHED;
   const std::string group = xml.First("/CreateSecurityGroupResponse/groupId");

@@ -19,10 +19,12 @@ bool IsReadOnlyAction(const std::string& name);
 std::string ClaimedAction(const HttpRequest& request, const Router& router);
 
 // For an action of the rest-json protocol. Errors are those of RecordStore::Read.
-absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request, const ApiAction& action);
+absl::StatusOr<AccessChecks> AccessChecksOfRestCall(const ApiRequest& request,
+                                                    const ApiAction& action);
 void AuditRestCall(const ApiRequest& request, const ApiAction& action, AuditRecord& record);
 
-void AuditRequest(const std::string& action, const boost::json::object& members, AuditRecord& record);
+void AuditRequest(const std::string& action, const boost::json::object& members,
+                  AuditRecord& record);
 void AuditResources(const AccessChecks& checks, AuditRecord& record);
 // Of a reply, only ids and ARNs are kept.
 void AuditResult(const ApiResult& result, AuditRecord& record);

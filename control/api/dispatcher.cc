@@ -11,8 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/metrics/metrics.h"
+#include "control/api/audit_fields.h"
 #include "control/api/auth/permission.h"
 #include "control/api/backup/actions.h"
+#include "control/api/cloudtrail/lookup_events.h"
 #include "control/api/cloudwatch/cloudwatch.h"
 #include "control/api/ec2/access_checks.h"
 #include "control/api/kms/kms.h"
@@ -20,8 +22,6 @@
 #include "control/http/request_id.h"
 #include "control/http/signature.h"
 #include "control/http/uri.h"
-#include "control/api/audit_fields.h"
-#include "control/api/cloudtrail/lookup_events.h"
 #include "control/resources/metadata_error.h"
 
 namespace openefs::control {
@@ -170,7 +170,7 @@ Dispatcher::Dispatcher(const ApiServices& services, const std::vector<ApiAction>
       forms_(std::move(forms)),
       keys_(&services.records, &services.clock, services.root_key),
       log_gate_(&services.clock),
- auditor_(&services.metadata, &services.clock) {}
+      auditor_(&services.metadata, &services.clock) {}
 
 HttpResponse Dispatcher::Handle(const HttpRequest& request) {
   const int64_t began_ns = services_.clock.MonotonicNs();
@@ -246,7 +246,8 @@ std::optional<ApiError> Dispatcher::Authenticate(Call& call) {
 // The last step before every action. A change is audited first, so that a crash cannot hide it.
 std::optional<ApiError> Dispatcher::Admit(Call& call, const absl::StatusOr<AccessChecks>& checks) {
   if (checks.ok()) AuditResources(*checks, call.audit);
-  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks)) return error;
+  if (auto error = CheckAccess(call.protocol, call.caller, call.key->policy(), checks))
+    return error;
   call.admitted = true;
   call.written_ahead = !call.audit.read_only && auditor_.WriteAhead(call.audit);
   return std::nullopt;
@@ -298,13 +299,15 @@ ApiResult Dispatcher::RunKms(Call& call) {
 // ---- Actions of CloudTrail
 
 ApiResult Dispatcher::RunCloudTrail(Call& call) {
-  if (!cloudtrail::IsLookupEvents(*call.request.Header(kTargetHeader))) return UnknownOperation(call.request);
+  if (!cloudtrail::IsLookupEvents(*call.request.Header(kTargetHeader)))
+    return UnknownOperation(call.request);
   call.action = "LookupEvents";
   auto body = ParseBody(call.request.body);
   if (const auto* error = std::get_if<ApiError>(&body)) return *error;
   AuditRequest(call.action, {}, call.audit);
   if (auto error = Admit(call, AccessChecks{{.action = "cloudtrail:LookupEvents"}})) return *error;
-  return cloudtrail::LookupEvents({services_, call.caller, {}, {}, std::move(std::get<boost::json::object>(body))});
+  return cloudtrail::LookupEvents(
+      {services_, call.caller, {}, {}, std::move(std::get<boost::json::object>(body))});
 }
 
 // ---- Actions of CloudWatch

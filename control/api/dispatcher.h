@@ -9,10 +9,10 @@
 
 #include "common/log_gate.h"
 #include "control/api/auth/access_keys.h"
-#include "control/api/protocol/router.h"
-#include "control/http/http.h"
 #include "control/api/auth/permission.h"
+#include "control/api/protocol/router.h"
 #include "control/audit/api_auditor.h"
+#include "control/http/http.h"
 #include "control/resources/action.h"
 
 namespace openefs::control {

@@ -9,12 +9,16 @@ namespace openefs::control {
 namespace {
 
 void CountDroppedAuditEvent(const char* reason) {
-  metrics::GetCounter("openefs_audit_events_dropped_total", "API calls that the audit log may lack", {{"reason", reason}}).Add();
+  metrics::GetCounter("openefs_audit_events_dropped_total", "API calls that the audit log may lack",
+                      {{"reason", reason}})
+      .Add();
 }
 
 // The server's own log does not depend on the feature version or on a quorum.
 void LogAuditRecord(const AuditRecord& record, const std::string& result) {
-  const auto append_id = [](std::string* ids, const auto& resource) { *ids += ResourceIdOfArn(resource.first); };
+  const auto append_id = [](std::string* ids, const auto& resource) {
+    *ids += ResourceIdOfArn(resource.first);
+  };
   Log(LogLevel::kInfo, "control.audit",
       {{"action", record.name},
        {"resources", absl::StrJoin(record.resources, ",", append_id)},
@@ -34,7 +38,8 @@ ApiAuditor::Budget& ApiAuditor::BudgetOf(const AuditRecord& record) {
     std::erase_if(budgets_, [](const auto& each) { return each.second.dropped == 0; });
     for (auto& [key, budget] : budgets_) budget.refusals = 0;
   }
-  return budgets_[{record.caller.account.empty() ? "" : record.caller.access_key, record.read_only}];
+  return budgets_[{record.caller.account.empty() ? "" : record.caller.access_key,
+                   record.read_only}];
 }
 
 bool ApiAuditor::AdmitRefusal(AuditRecord& record, bool written_ahead) {
@@ -55,7 +60,8 @@ bool ApiAuditor::WriteAhead(const AuditRecord& record) {
     MutexLock lock(mu_);
     if (BudgetOf(record).refusals >= kRefusalsPerMinute) return false;
   }
-  if (!WriteAuditRecord(*client_, record, kAuditPatienceMs, signal_).ok()) LogAuditRecord(record, "started");
+  if (!WriteAuditRecord(*client_, record, kAuditPatienceMs, signal_).ok())
+    LogAuditRecord(record, "started");
   return true;
 }
 
@@ -66,7 +72,8 @@ void ApiAuditor::Complete(AuditRecord record, bool written_ahead) {
     if (!written_ahead) return WriteAuditRecord(*client_, record, /*patience_ms=*/0).IgnoreError();
   }
   LogAuditRecord(record, record.error_code.empty() ? "ok" : record.error_code);
-  if (!WriteAuditRecord(*client_, record, kAuditPatienceMs, signal_).ok()) CountDroppedAuditEvent("unavailable");
+  if (!WriteAuditRecord(*client_, record, kAuditPatienceMs, signal_).ok())
+    CountDroppedAuditEvent("unavailable");
 }
 
 }  // namespace openefs::control

@@ -21,7 +21,8 @@ class ApiAuditor {
   // For each access key, with reads and changes counted apart. Unidentified callers count as one.
   static constexpr int kRefusalsPerMinute = 60;
 
-  ApiAuditor(metadata::MetadataClient* client, const Clock* clock) : client_(client), clock_(clock) {}
+  ApiAuditor(metadata::MetadataClient* client, const Clock* clock)
+      : client_(client), clock_(clock) {}
 
   // Before an authorized change. Returns whether the event was sent, and so has to be completed.
   bool WriteAhead(const AuditRecord& record);

@@ -17,9 +17,11 @@ namespace json = boost::json;
 constexpr int kAuditPagesPerSearch = 20;  // keeps a worker of the API for a fraction of a second
 constexpr size_t kAuditRecordDepth = 64;  // a record nests a request, which has up to 32 levels
 
-absl::StatusOr<pb::OperationResult> RunAuditOperation(metadata::MetadataClient& client, pb::Operation operation,
-    int64_t patience_ms, std::shared_ptr<StopSignal> signal) {
-  auto result = ExecuteWithin(patience_ms, client, kSystemGroup, std::move(operation), std::move(signal));
+absl::StatusOr<pb::OperationResult> RunAuditOperation(metadata::MetadataClient& client,
+                                                      pb::Operation operation, int64_t patience_ms,
+                                                      std::shared_ptr<StopSignal> signal) {
+  auto result =
+      ExecuteWithin(patience_ms, client, kSystemGroup, std::move(operation), std::move(signal));
   // A leader of an earlier release takes the operation for a malformed one.
   if (absl::IsInvalidArgument(result.status()) || absl::IsUnimplemented(result.status())) {
     return absl::UnimplementedError("The audit log needs `openefs cluster upgrade` first.");
@@ -32,29 +34,33 @@ absl::StatusOr<json::object> DecodeAuditEvent(const pb::AuditEvent& event) {
   options.max_depth = kAuditRecordDepth;
   json::error_code error;
   json::value record = json::parse(event.record(), error, {}, options);
-  if (!record.is_object()) return absl::DataLossError("audit event " + event.id() + " is malformed");
+  if (!record.is_object())
+    return absl::DataLossError("audit event " + event.id() + " is malformed");
   record.get_object()["eventTime"] = absl::FormatTime(
-      "%Y-%m-%dT%H:%M:%SZ", absl::FromUnixNanos(static_cast<int64_t>(event.time_ns())), absl::UTCTimeZone());
+      "%Y-%m-%dT%H:%M:%SZ", absl::FromUnixNanos(static_cast<int64_t>(event.time_ns())),
+      absl::UTCTimeZone());
   return std::move(record.get_object());
 }
 
 bool HasTextMember(const json::value& members, const std::string& text) {
   return members.is_object() && std::ranges::any_of(members.get_object(), [&](const auto& member) {
-    return member.value().is_string() && member.value().get_string() == text;
-  });
+           return member.value().is_string() && member.value().get_string() == text;
+         });
 }
 
 // Mount targets and snapshots have no ARN, so parameters count too.
 bool MentionsResource(const json::object& record, const std::string& name) {
   const auto is_named = [&](const json::value& resource) {
-    return HasTextMember(resource, name) || ResourceIdOfArn(TextIn(resource.as_object(), "ARN")) == name;
+    return HasTextMember(resource, name) ||
+           ResourceIdOfArn(TextIn(resource.as_object(), "ARN")) == name;
   };
   return std::ranges::any_of(record.at("resources").as_array(), is_named) ||
          HasTextMember(record.at("requestParameters"), name) ||
          HasTextMember(record.at("responseElements"), name);
 }
 
-bool HasLookupAttribute(const json::object& record, const std::string& key, const std::string& value) {
+bool HasLookupAttribute(const json::object& record, const std::string& key,
+                        const std::string& value) {
   const json::object& identity = record.at("userIdentity").as_object();
   if (key == "AccessKeyId") return TextIn(identity, "accessKeyId") == value;
   if (key == "Username") return TextIn(identity, "userName") == value;
@@ -74,19 +80,25 @@ absl::Status WriteAuditRecord(metadata::MetadataClient& client, const AuditRecor
   return RunAuditOperation(client, std::move(put), patience_ms, std::move(signal)).status();
 }
 
-absl::StatusOr<AuditPage> SearchAuditLog(metadata::MetadataClient& client, const AuditQuery& query) {
+absl::StatusOr<AuditPage> SearchAuditLog(metadata::MetadataClient& client,
+                                         const AuditQuery& query) {
   AuditPage found{.records = {}, .next_ns = query.newest_ns};
   for (int page = 0; page < kAuditPagesPerSearch && found.next_ns; ++page) {
     pb::Operation read;
     read.mutable_read_audit_events()->set_account(query.account);
     read.mutable_read_audit_events()->set_newest_ns(*found.next_ns);
     read.mutable_read_audit_events()->set_oldest_ns(query.oldest_ns);
-    OPENEFS_ASSIGN_OR_RETURN(const auto result, RunAuditOperation(client, std::move(read), kApiPatienceMs, std::make_shared<StopSignal>()));
+    OPENEFS_ASSIGN_OR_RETURN(
+        const auto result,
+        RunAuditOperation(client, std::move(read), kApiPatienceMs, std::make_shared<StopSignal>()));
     for (const pb::AuditEvent& event : result.audit_events().events()) {
       if (found.records.size() == query.limit) return found;
       OPENEFS_ASSIGN_OR_RETURN(json::object record, DecodeAuditEvent(event));
-      const auto matches = [&](const auto& each) { return HasLookupAttribute(record, each.first, each.second); };
-      if (std::ranges::all_of(query.attributes, matches)) found.records.push_back(std::move(record));
+      const auto matches = [&](const auto& each) {
+        return HasLookupAttribute(record, each.first, each.second);
+      };
+      if (std::ranges::all_of(query.attributes, matches))
+        found.records.push_back(std::move(record));
       found.next_ns = event.time_ns() - 1;
     }
     if (result.audit_events().end()) found.next_ns.reset();
@@ -94,6 +106,8 @@ absl::StatusOr<AuditPage> SearchAuditLog(metadata::MetadataClient& client, const
   return found;
 }
 
-std::string ResourceIdOfArn(const std::string& arn) { return arn.substr(arn.find_last_of(":/") + 1); }
+std::string ResourceIdOfArn(const std::string& arn) {
+  return arn.substr(arn.find_last_of(":/") + 1);
+}
 
 }  // namespace openefs::control

@@ -31,7 +31,8 @@ json::value MembersWithin(const json::object& members, size_t max_bytes) {
   if (members.empty()) return nullptr;
   std::multimap<size_t, const json::key_value_pair*> by_size;
   for (const auto& member : members) {
-    const std::string text = ToValidUtf8(json::serialize(json::object{{member.key(), member.value()}}));
+    const std::string text =
+        ToValidUtf8(json::serialize(json::object{{member.key(), member.value()}}));
     if (text.size() > max_bytes) continue;
     // Boost reads 1e999 as infinity, and writes that as invalid JSON.
     json::error_code unreadable;
@@ -101,7 +102,8 @@ pb::AuditEvent EncodeAuditEvent(const AuditRecord& record) {
   json::object fields{
       {"eventVersion", "1.08"},
       {"userIdentity", UserIdentityOf(record.caller)},
-      {"eventSource", record.service == "openefs" ? record.service : AuditText(record.service) + ".amazonaws.com"},
+      {"eventSource",
+       record.service == "openefs" ? record.service : AuditText(record.service) + ".amazonaws.com"},
       {"eventName", AuditText(record.name)},
       {"awsRegion", AuditText(record.region)},
       {"sourceIPAddress", AuditText(record.caller.address)},

@@ -10,6 +10,10 @@ const METRIC_DATA = {
   service: 'monitoring',
   fields: { 'x-amz-target': 'GraniteServiceVersion20100801.GetMetricData' },
 };
+const LOOKUP_EVENTS = {
+  service: 'cloudtrail',
+  fields: { 'x-amz-target': 'CloudTrail_20131101.LookupEvents' },
+};
 const TRIES = 4; // of a request that changes something
 const PAGE = 100;
 
@@ -162,6 +166,8 @@ export class Api {
     this.#change('PUT', `${EFS}/file-systems/${id}/lifecycle-configuration`, {
       LifecyclePolicies: policies,
     });
+  putDeletionProtection = (id, on) =>
+    this.#change('PUT', `${OWN}/file-systems/${id}/deletion-protection`, { DeletionProtection: on });
   deleteFileSystem = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}`);
 
   mountTargets = async (id) => {
@@ -182,6 +188,7 @@ export class Api {
   deleteAccessPoint = (id) => this.#change('DELETE', `${EFS}/access-points/${id}`);
 
   metricData = (members) => this.#ask('POST', '/', {}, members, METRIC_DATA);
+  auditEvents = (members) => this.#ask('POST', '/', {}, members, LOOKUP_EVENTS);
 
   policy = (id) =>
     this.#ask('GET', `${EFS}/file-systems/${id}/policy`, {}).catch(nullIf('PolicyNotFound'));

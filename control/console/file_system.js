@@ -7,7 +7,7 @@ import { knownClients, nameOf } from './file_systems.js';
 import { History } from './history.js';
 import { useLive } from './live.js';
 import { MountTargets } from './mount_targets.js';
-import { Copyable, Field, FormDialog, LifeCycle, Problem } from './parts.js';
+import { Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem } from './parts.js';
 import { Policy } from './policy.js';
 import { Quotas } from './quotas.js';
 import { Replication } from './replication.js';
@@ -24,7 +24,9 @@ const CHANGING_MS = 500;
 const CLIENTS_MS = 2000;
 
 async function remove(api, id) {
-  for (const target of await api.mountTargets(id))
+  // If it was protected meanwhile, the refusal has to come before its mount targets are gone.
+  const { DeletionProtection: isProtected } = await api.fileSystem(id);
+  for (const target of isProtected ? [] : await api.mountTargets(id))
     await api.deleteMountTarget(target.MountTargetId);
   await api.deleteFileSystem(id);
   location.hash = '#/';
@@ -71,6 +73,7 @@ function Facts({ fileSystem }) {
       <span>${zone ? `One Zone, in ${zone}` : 'Regional'}</span>
       ${fileSystem.PerformanceMode === 'maxIO' && html`<span>Max I/O</span>`}
       ${isReplica && html`<span>read-only replica</span>`}
+      ${fileSystem.DeletionProtection && html`<span>deletion protection</span>`}
       <span>created ${day(fileSystem.CreationTime)}</span>
       <span title=${key}>${key ? 'encrypted' : 'in clear'}</span>
     </div>
@@ -83,14 +86,40 @@ function KeyProblem({ fileSystem }) {
   return html`<${Problem} error=${{ message: `No client reaches its files: ${problem}.` }} />`;
 }
 
+function ProtectionButton({ api, fileSystem, reload }) {
+  const { FileSystemId: id, DeletionProtection: isOn } = fileSystem;
+  const action = isOn ? 'Turn off' : 'Turn on';
+  return html`
+    <${DialogButton}
+      label=${isOn ? 'Unprotect' : 'Protect'}
+      dialog=${FormDialog}
+      title="${action} deletion protection?"
+      action=${action}
+      submit=${() => api.putDeletionProtection(id, !isOn).then(reload)}
+    >
+      <p>While it is on, nobody can delete the file system. Clients can still delete files.</p>
+    <//>
+  `;
+}
+
 // The cluster's first file system stays, and the button would be refused.
-function DeleteButton({ api, caller, fileSystem, clients }) {
+function DeleteButton({ api, caller, fileSystem, clients, reload }) {
   const [asking, setAsking] = useState(false);
   const { FileSystemId: id, LifeCycleState: state } = fileSystem;
   if (caller.FirstFileSystemId === id || state === 'deleting') return null;
   const close = () => setAsking(false);
   return html`
-    <button type="button" class="danger quiet" onClick=${() => setAsking(true)}>Delete</button>
+    <div class="actions">
+      <${ProtectionButton} api=${api} fileSystem=${fileSystem} reload=${reload} />
+      <button
+        type="button"
+        class="danger quiet"
+        disabled=${fileSystem.DeletionProtection}
+        onClick=${() => setAsking(true)}
+      >
+        Delete
+      </button>
+    </div>
     ${
       asking &&
       html`<${DeleteDialog}

@@ -1,6 +1,7 @@
 // The console: a page that is a client of the API like any other, with the access key of whoever
 // uses it.
 import { useActivity } from './activity.js';
+import { AuditLog } from './audit.js';
 import { AllBackups } from './backups.js';
 import { Cluster } from './cluster.js';
 import { FileSystem } from './file_system.js';
@@ -44,6 +45,7 @@ function useHeading(place) {
 function Page({ place, ...all }) {
   const [kind, id, tab] = place;
   if (kind === 'cluster' && all.caller.Administrator) return html`<${Cluster} ...${all} />`;
+  if (kind === 'audit') return html`<${AuditLog} ...${all} />`;
   if (kind === 'backups') return html`<${AllBackups} place=${place.slice(1)} ...${all} />`;
   if (kind === 'file-systems' && id) {
     return html`<${FileSystem} key=${id} id=${id} tab=${tab} ...${all} />`;
@@ -60,13 +62,15 @@ function Health({ cluster }) {
 function Bar({ caller, cluster, place, leave }) {
   const atCluster = place[0] === 'cluster';
   const atBackups = place[0] === 'backups';
+  const atAudit = place[0] === 'audit';
   const current = (here) => (here ? 'page' : undefined);
   return html`
     <header class="bar">
       <a class="brand" href="#/"><img src="icon.svg" alt="" width="22" height="22" />openefs</a>
       <nav aria-label="Pages">
-        <a href="#/" aria-current=${current(!atCluster && !atBackups)}>File systems</a>
+        <a href="#/" aria-current=${current(!atCluster && !atBackups && !atAudit)}>File systems</a>
         <a href="#/backups" aria-current=${current(atBackups)}>Backups</a>
+        <a href="#/audit" aria-current=${current(atAudit)}>Audit log</a>
         ${
           caller.Administrator &&
           html`<a href="#/cluster" aria-current=${current(atCluster)}>

@@ -65,7 +65,9 @@ struct LargerChild {
 // The walk goes depth first, so the pages that wait grow with the tree's depth, not its width.
 class Walk {
  public:
-  Walk(const pb::Attributes& top, size_t max_children) : max_children_(max_children) { Count(top, nullptr); }
+  Walk(const pb::Attributes& top, size_t max_children) : max_children_(max_children) {
+    Count(top, nullptr);
+  }
 
   bool done() const { return waiting_.empty(); }
   TreeUsage usage() const { return {usage_, {largest_.begin(), largest_.end()}, children_}; }
@@ -75,7 +77,7 @@ class Walk {
     std::vector<Child> owners;
     for (; !done() && pages.size() < kPagesAtOnce; waiting_.pop_back()) {
       pages.push_back(std::move(waiting_.back().request));
- owners.push_back(std::move(waiting_.back().owner));
+      owners.push_back(std::move(waiting_.back().owner));
     }
     const auto results = ExecuteEachWithin(kPatienceMs, client, pages);
     for (size_t i = 0; i < pages.size(); ++i) {
@@ -112,16 +114,17 @@ class Walk {
     }
     for (const pb::ReadDirResult::Entry& entry : page.entries()) {
       Child child = owner;
-      if (child == nullptr) child = std::make_shared<ChildUsage>(ChildUsage{entry.name(), entry.attributes().type() == pb::DIRECTORY, {}});
+      if (child == nullptr)
+        child = std::make_shared<ChildUsage>(
+            ChildUsage{entry.name(), entry.attributes().type() == pb::DIRECTORY, {}});
       Count(entry.attributes(), child);
       Release(std::move(child));
     }
   }
 
   void AskFor(const pb::FileRef& directory, uint64_t cookie, const Child& owner) {
- waiting_.push_back({SegmentAt(directory), owner});
-    pb::ReadDir* read =
-        waiting_.back().request.add_operations()->mutable_read_dir();
+    waiting_.push_back({SegmentAt(directory), owner});
+    pb::ReadDir* read = waiting_.back().request.add_operations()->mutable_read_dir();
     read->set_cookie(cookie);
     read->set_max_entries(kPageEntries);
     read->set_max_bytes(kPageBytes);
@@ -141,7 +144,7 @@ class Walk {
   static void Add(const pb::Attributes& object, pb::UsageRecord* usage) {
     metering::AddUsage(
         metering::UsageOfObject(object.space_used(), object.ia_bytes(), object.archive_bytes()), 1,
-usage);
+        usage);
     // A spread directory has an inode in every shard. Its attributes include their space.
     if (object.lacks_parts())
       usage->set_inodes(usage->inodes() + ShardCount(object.file().fs_id()));
@@ -165,8 +168,8 @@ usage);
 }  // namespace
 
 absl::StatusOr<TreeUsage> MeasureChildren(metadata::MetadataClient& client, FileSystemId fs_id,
-                                            const std::string& path,
-                                            size_t max_children, absl::FunctionRef<bool()> stopped) {
+                                          const std::string& path, size_t max_children,
+                                          absl::FunctionRef<bool()> stopped) {
   const absl::StatusOr<pb::Attributes> top = Resolve(client, fs_id, path);
   if (!top.ok()) return top.status();
   Walk walk(*top, max_children);
@@ -177,7 +180,9 @@ absl::StatusOr<TreeUsage> MeasureChildren(metadata::MetadataClient& client, File
   return walk.usage();
 }
 
-absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id, const std::string& path, absl::FunctionRef<bool()> stopped) {
+absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id,
+                                            const std::string& path,
+                                            absl::FunctionRef<bool()> stopped) {
   const auto measured = MeasureChildren(client, fs_id, path, /*max_children=*/0, stopped);
   if (!measured.ok()) return measured.status();
   return measured->total;

@@ -26,11 +26,14 @@ struct TreeUsage {
 // symbolic links are not followed. The result is no snapshot: an object that is renamed meanwhile
 // may be missed or counted twice. Blocks. NOT_FOUND: the path does not exist. INVALID_ARGUMENT: it
 // passes `..` or a symbolic link. CANCELLED: `stopped` said so.
-absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id, const std::string& path, absl::FunctionRef<bool()> stopped);
+absl::StatusOr<pb::UsageRecord> MeasureTree(metadata::MetadataClient& client, FileSystemId fs_id,
+                                            const std::string& path,
+                                            absl::FunctionRef<bool()> stopped);
 
 // Also lists up to `max_children` entries of the directory. A file with several names counts for
 // the first child in which the walk finds it.
 absl::StatusOr<TreeUsage> MeasureChildren(metadata::MetadataClient& client, FileSystemId fs_id,
-    const std::string& path, size_t max_children, absl::FunctionRef<bool()> stopped);
+                                          const std::string& path, size_t max_children,
+                                          absl::FunctionRef<bool()> stopped);
 
 }  // namespace openefs::control

@@ -23,7 +23,8 @@ namespace json = boost::json;
 constexpr int64_t kEndOfYear9999 = 253'402'300'799;
 
 constexpr Shape kLookupShapes[] = {
-    Choice("AttributeKey", "EventId|EventName|ReadOnly|Username|ResourceType|ResourceName|EventSource|AccessKeyId"),
+    Choice("AttributeKey",
+           "EventId|EventName|ReadOnly|Username|ResourceType|ResourceName|EventSource|AccessKeyId"),
     Text("AttributeValue", 1, 2'000),
     {"EndTime", Kind::kTime, 0, kEndOfYear9999},
     Choice("EventCategory", "insight"),
@@ -83,11 +84,14 @@ json::object DescribeEvent(const json::object& record) {
 }  // namespace
 
 // Some SDKs put a Java package before the name.
-bool IsLookupEvents(const std::string& target) { return absl::EndsWith(target, "CloudTrail_20131101.LookupEvents"); }
+bool IsLookupEvents(const std::string& target) {
+  return absl::EndsWith(target, "CloudTrail_20131101.LookupEvents");
+}
 
 ApiResult LookupEvents(const ApiRequest& request) {
   static const auto* model = new Model(kLookupShapes, "ValidationException");
-  const auto read = model->Read(request, "LookupAttributes StartTime EndTime EventCategory MaxResults NextToken");
+  const auto read =
+      model->Read(request, "LookupAttributes StartTime EndTime EventCategory MaxResults NextToken");
   if (const auto* error = std::get_if<ApiError>(&read)) return *error;
   const efs::Input input(&std::get<json::object>(read));
   if (input.Has("EventCategory")) {

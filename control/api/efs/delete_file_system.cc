@@ -14,7 +14,10 @@ ApiResult DeleteFileSystem(const Call& call) {
   if (!file_system) return FileSystemNotFound(id);
   if (file_system->deletion_protection()) {
     // Clients would retry FileSystemInUse.
-    return BadRequest(absl::StrCat("File system '", file_system->id(), "' has deletion protection; turn it off with `openefs fs update ", file_system->id(), " --deletion-protection off`."));
+    return BadRequest(
+        absl::StrCat("File system '", file_system->id(),
+                     "' has deletion protection; turn it off with `openefs fs update ",
+                     file_system->id(), " --deletion-protection off`."));
   }
   if (file_system->replication_source() || file_system->replication_destination()) {
     return ApiError{409,

@@ -80,7 +80,9 @@ const std::vector<ApiAction>& OpenefsActions() {
                                                                    "GET", kGroupMembersUri),
       Action<api::DescribeQuotas, kQuotaPage>("DescribeQuotas", "GET", kQuotasUri),
       Action<api::DeleteQuota, kOneQuota>("DeleteQuota", "DELETE", kQuotasUri),
-      Action<api::PutDeletionProtection, kDeletionProtection>("PutDeletionProtection", "PUT", "/openefs/2026-12-01/file-systems/{FileSystemId}/deletion-protection"),
+      Action<api::PutDeletionProtection, kDeletionProtection>(
+          "PutDeletionProtection", "PUT",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/deletion-protection"),
       Action<api::PutQuota, kQuotaLimits>("PutQuota", "PUT", kQuotasUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",

@@ -15,7 +15,9 @@ ApiResult PutDeletionProtection(const efs::Call& call) {
   if (enabled) {
     // A failed restore deletes the file system that it was still creating.
     if (file_system->state() != pb::EFS_AVAILABLE) return efs::NotAvailable(*file_system);
-    const auto version = SnapshotCoordinator(&call.services.metadata, std::make_shared<StopSignal>(), file_system->fs_id()).FeatureVersion();
+    const auto version = SnapshotCoordinator(&call.services.metadata,
+                                             std::make_shared<StopSignal>(), file_system->fs_id())
+                             .FeatureVersion();
     if (!version.ok()) return ErrorOf(version.status());
     if (*version < metadata::kRulesDeletionProtection) {
       return efs::BadRequest("Deletion protection needs `openefs cluster upgrade` first.");

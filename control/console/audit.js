@@ -1,0 +1,63 @@
+// The audit log: who changed what, and who was refused.
+import { dateAndTime } from './format.js';
+import { useLive } from './live.js';
+import { Field, Problem, Section, State, Table } from './parts.js';
+import { html, useState } from './vendor/preact.js';
+
+const EVERY_MS = 30_000;
+
+const resourcesOf = ({ Resources: resources, record }) =>
+  resources.map(({ ResourceName: id }, i) => [id, record.resources[i].name].join(' ')).join(', ');
+
+function Result({ errorCode: code, errorMessage: message }) {
+  return html`<span title=${message}><${State} tone=${code ? 'bad' : 'good'}>${code ?? 'ok'}<//></span>`;
+}
+
+const COLUMNS = [
+  ['Event', (event) => event.EventName],
+  ['Time', (event) => dateAndTime(event.EventTime)],
+  ['User', (event) => event.Username ?? 'unidentified'],
+  ['Account', ({ record }) => record.recipientAccountId ?? '–'],
+  ['From', ({ record }) => record.sourceIPAddress],
+  ['Resources', (event) => resourcesOf(event) || '–'],
+  ['Result', ({ record }) => html`<${Result} ...${record} />`],
+];
+
+export function AuditLog({ api }) {
+  const [typed, setTyped] = useState('');
+  const [query, setQuery] = useState({});
+  const { data, error } = useLive(
+    () => api.auditEvents(query),
+    () => EVERY_MS,
+    [api, query],
+  );
+  const search = (event) => {
+    event.preventDefault();
+    const attribute = { AttributeKey: 'ResourceName', AttributeValue: typed.trim() };
+    setQuery(typed.trim() ? { LookupAttributes: [attribute] } : {});
+  };
+  const turnTo = (label, token) =>
+    html`<button type="button" onClick=${() => setQuery({ ...query, NextToken: token })}>${label}</button>`;
+  const actions = [query.NextToken && turnTo('Newest'), data?.NextToken && turnTo('Older', data.NextToken)];
+  return html`
+    <header class="title"><h1 tabindex="-1">Audit log</h1></header>
+    <${Section} title="Events" actions=${actions}>
+      <form role="search" onSubmit=${search}>
+        <${Field}
+          label="Resource"
+          hint="An id or a name. Press Enter to search."
+          id="resource"
+          value=${typed}
+          change=${setTyped}
+        />
+      </form>
+      <${Problem} error=${error} />
+      <${Table}
+        columns=${COLUMNS}
+        rows=${data?.Events.map((event) => ({ ...event, record: JSON.parse(event.CloudTrailEvent) }))}
+        keyOf=${(event) => event.EventId}
+        empty=${data?.NextToken ? 'None so far. Older events remain to be searched.' : 'No events.'}
+      />
+    <//>
+  `;
+}
