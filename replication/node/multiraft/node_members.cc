@@ -13,6 +13,23 @@ namespace {
 // A replica that wants to be rebuilt says so every 5 s at least.
 constexpr int64_t kAskedLatelyMs = 15'000;
 
+pb::RaftMessage RebuildReply(const pb::RaftMessage& asked, NodeId self) {
+  pb::RaftMessage reply;
+  reply.set_type(pb::RaftMessage::REBUILD_REPLY);
+  reply.set_group(asked.group());
+  reply.set_from(self);
+  reply.set_to(asked.from());
+  reply.set_life(asked.life());
+  return reply;
+}
+
+pb::RaftMessage RefuseRebuild(const pb::RaftMessage& asked, NodeId self, absl::string_view why) {
+  pb::RaftMessage reply = RebuildReply(asked, self);
+  reply.set_reject(true);
+  reply.set_text(std::string(why));
+  return reply;
+}
+
 }  // namespace
 
 void NodeMembers::OnOpened(const Group& group) {
@@ -79,43 +96,29 @@ std::optional<pb::RaftMessage> NodeMembers::OnRebuildAsked(const pb::RaftMessage
                                                            Group* group) {
   if (peers_->identity().Find(asked.from()) == nullptr || asked.life() == 0) return std::nullopt;
   asked_[{asked.group(), asked.from()}] = {asked.life(), clock_->MonotonicMs()};
-  pb::RaftMessage reply;
-  reply.set_type(pb::RaftMessage::REBUILD_REPLY);
-  reply.set_group(asked.group());
-  reply.set_from(peers_->identity().node_id());
-  reply.set_to(asked.from());
-  reply.set_life(asked.life());
-  const absl::StatusOr<bool> demoted = DemoteFor(asked, group, &reply);
-  if (demoted.ok() && !*demoted) return std::nullopt;
-  if (!demoted.ok()) {
-    reply.set_reject(true);
-    reply.set_text(std::string(demoted.status().message()));
-  }
-  return reply;
-}
-
-absl::StatusOr<bool> NodeMembers::DemoteFor(const pb::RaftMessage& asked, Group* group,
-                                            pb::RaftMessage* reply) const {
-  if (group == nullptr) {
-    return absl::UnavailableError(
-        absl::StrCat("node ", peers_->identity().node_id(), " is to be rebuilt too"));
-  }
-  if (group->failed() || !group->core().leads()) return false;
-  const raft::Raft& core = group->core();
+  const NodeId self = peers_->identity().node_id();
+  if (group == nullptr) return RefuseRebuild(asked, self, absl::StrCat("node ", self, " is to be rebuilt too"));
   // The change needs a majority of the voters there are now, without that one: begun without it, it
   // would hold up the group.
-  if (core.configuration().IsIncomingVoter(asked.from())) {
-    const size_t voters = core.configuration().voters.size();
-    if (auto s = CheckQuorumWithout(*group, asked.from(), voters); !s.ok()) return s;
-  }
-  pb::ReplicaMember member = *peers_->identity().Find(asked.from());
+  const raft::Configuration& now = group->core().configuration();
+  const absl::Status spared = now.IsIncomingVoter(asked.from()) ? CheckQuorumWithout(*group, asked.from(), now.voters.size()) : absl::OkStatus();
+  return DemoteForRebuild(*group, asked, *peers_->identity().Find(asked.from()), spared);
+}
+
+std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked, pb::ReplicaMember member, const absl::Status& spared) {
+  const raft::Raft& core = group.core();
+  if (group.failed() || !core.leads()) return std::nullopt;
+  if (!spared.ok()) return RefuseRebuild(asked, core.id(), spared.message());
   member.set_life(asked.life());
-  const absl::StatusOr<bool> demoted = group->Demote(member);
-  if (!demoted.ok() || !*demoted) return demoted;
-  reply->set_term(core.term());
-  reply->set_log_index(core.configuration_index());
+  const absl::StatusOr<bool> demoted = group.Demote(member);
+  if (!demoted.ok()) return RefuseRebuild(asked, core.id(), demoted.status().message());
+  if (!*demoted) return std::nullopt;
+  pb::RaftMessage reply = RebuildReply(asked, core.id());
+  reply.set_term(core.term());
+  reply.set_log_index(core.configuration_index());
   const std::string configuration = raft::EncodeConfiguration(core.configuration());
-  return reply->mutable_configuration()->ParseFromString(configuration);
+  if (!reply.mutable_configuration()->ParseFromString(configuration)) return std::nullopt;
+  return reply;
 }
 
 // Placed groups come and go. A node that observes one of the others never hears of the rest.

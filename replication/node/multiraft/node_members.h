@@ -15,6 +15,10 @@
 
 namespace openefs::replication {
 
+// The leader's answer to `member`, which asks to be rebuilt: a grant once it is a learner by a
+// committed change. Nothing: it shall ask again. `spared`: whether the group can do without it.
+std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked, pb::ReplicaMember member, const absl::Status& spared);
+
 class NodeMembers {
  public:
   NodeMembers(const NodeGroups* groups, Peers* peers, const Clock* clock)
@@ -46,8 +50,6 @@ class NodeMembers {
     uint64_t life = 0;  // as it will be
     int64_t at_ms = 0;
   };
-  absl::StatusOr<bool> DemoteFor(const pb::RaftMessage& asked, Group* group,
-                                 pb::RaftMessage* reply) const;
   bool IsSound(const Group& group, NodeId voter) const;
   std::vector<const Group*> GroupsThatKnowPeers() const;
   std::vector<NodeId> TakeGone();

@@ -8,6 +8,7 @@
 #include "common/metrics/metrics.h"
 #include "replication/log/set_aside.h"
 #include "replication/node/multiraft/node_snapshots.h"
+#include "replication/node/rebuild/erase_replica.h"
 
 namespace openefs::replication {
 namespace {
@@ -38,15 +39,6 @@ bool IsObserver(const NodeGroups& groups) {
     const raft::Raft& core = each.second->core();
     return !each.second->failed() && replication::IsObserver(core.configuration(), core.id());
   });
-}
-
-// They would keep an old root key in use for ever.
-absl::Status RemoveFilesOf(GroupId group, const std::string& directory) {
-  const std::string opens = absl::StrCat(directory, "/volatile-", group);
-  for (const std::string& path : {SnapshotPaths(directory, group).base(), opens, opens + ".new"}) {
-    if (absl::Status removed = RemoveTree(path); !removed.ok()) return removed;
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -201,25 +193,8 @@ absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, StateMachine* mac
   // It fed the state machine; what it did not tell it any more is told here.
   if (old != nullptr) old->StopApplying();
   machine->OnFollower();
-  const auto configuration = raft::DecodeConfiguration(mark.configuration().SerializeAsString());
-  if (!configuration.has_value()) return absl::DataLossError("the rebuild marker is damaged");
-  const auto log = store_->Load(mark.group(), UINT64_MAX);  // no entries are read
-  if (!log.ok()) return log.status();
-  GroupWrite reset;
-  reset.group = mark.group();
-  reset.reset = raft::SnapshotMeta{0, 0, *configuration};
-  reset.hard_state = HardStateAfter(mark, log->hard_state);
-  absl::Status status = Reached(RebuildStep::kGranted);
-  // A snapshot that was about to be installed goes with the rest.
-  if (status.ok()) status = FinishInstall(SnapshotPaths(options_.directory, mark.group()));
-  if (status.ok()) status = Reached(RebuildStep::kIntentGone);
-  if (status.ok() && mark.step() == pb::GroupRebuild::LEAVES) {
-    status = RemoveFilesOf(mark.group(), options_.directory);
-  }
-  if (status.ok()) status = machine->Clear();
-  if (status.ok()) status = Reached(RebuildStep::kCleared);
-  if (status.ok()) status = writer_->WriteAndWait(std::move(reset));
-  return status.ok() ? Reached(RebuildStep::kLogReset) : status;
+  const auto write_log = [this](GroupWrite write) { return writer_->WriteAndWait(std::move(write)); };
+  return EraseReplica(mark, {options_.directory, machine, store_, write_log}, options_.rebuild_fault);
 }
 
 void NodeRebuilds::OnReset(const GroupReset& reset) {

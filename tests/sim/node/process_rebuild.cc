@@ -1,8 +1,9 @@
-// Rebuilding a damaged replica, as NodeRebuilds and NodeMembers do it. A replica that is granted a
+// Drives production's steps of rebuilding a damaged replica. A replica that is granted a
 // rebuild is emptied by the next start, as in production after a crash at that step.
 #include <utility>
 
-#include "replication/node/snapshot/snapshot_files.h"
+#include "replication/node/multiraft/node_members.h"
+#include "replication/node/rebuild/erase_replica.h"
 #include "tests/sim/kernel/violation.h"
 #include "tests/sim/node/process.h"
 
@@ -21,19 +22,8 @@ absl::Status Process::ResumeRebuilds() {
 }
 
 absl::Status Process::EmptyReplica(const pb::GroupRebuild& mark) {
-  const auto members =
-      replication::raft::DecodeConfiguration(mark.configuration().SerializeAsString());
-  if (!members.has_value()) return absl::DataLossError("the grant has no configuration");
-  const auto log = machine_.log->store()->Load(mark.group(), UINT64_MAX);
-  if (!log.ok()) return log.status();
-  replication::GroupWrite reset;
-  reset.group = mark.group();
-  reset.reset = replication::raft::SnapshotMeta{0, 0, *members};
-  reset.hard_state = replication::HardStateAfter(mark, log->hard_state);
-  absl::Status status = replication::FinishInstall(
-      replication::SnapshotPaths(machine_.log->directory(), mark.group()));
-  if (status.ok()) status = Find(mark.group()).machine().Clear();
-  return status.ok() ? machine_.log->Write({&reset, 1}) : status;
+  const auto write_log = [this](const replication::GroupWrite& write) { return machine_.log->Write({&write, 1}); };
+  return replication::EraseReplica(mark, {machine_.log->directory(), &Find(mark.group()).machine(), machine_.log->store(), write_log}, nullptr);
 }
 
 // A heartbeat from before the demotion that the network has held back makes an emptied learner
@@ -64,19 +54,8 @@ void Process::AskForRebuilds() {
 
 // Production also waits until a quorum of the others is up, which safety must not depend on.
 void Process::OnRebuildAsked(const pb::RaftMessage& asked) {
-  replication::Group& group = Find(asked.group()).group();
-  const replication::raft::Raft& core = group.core();
-  if (group.failed() || !core.leads()) return;
-  if (!group.Demote(MemberRecord(asked.from(), asked.life())).value_or(false)) return;
-  pb::RaftMessage reply = asked;
-  reply.set_type(pb::RaftMessage::REBUILD_REPLY);
-  reply.set_from(machine_.id);
-  reply.set_to(asked.from());
-  reply.set_term(core.term());
-  reply.set_log_index(core.configuration_index());
-  reply.mutable_configuration()->ParseFromString(
-      replication::raft::EncodeConfiguration(core.configuration()));
-  outbox_.Add(std::move(reply));
+  auto reply = replication::DemoteForRebuild(Find(asked.group()).group(), asked, MemberRecord(asked.from(), 0), absl::OkStatus());
+  if (reply.has_value()) outbox_.Add(*std::move(reply));
 }
 
 void Process::OnRebuildReply(const pb::RaftMessage& reply) {
