@@ -12,18 +12,18 @@ namespace openefs::replication {
 namespace {
 
 // Every mutation waits for the leader's disk. No working disk stays this slow.
-constexpr int64_t kSlowLogDiskMs = 500;
+constexpr int64_t kSlowLogDiskMs = 250;
 // Ten signs of life.
 constexpr int64_t kDiskReportLifeMs = 1'000;
 // A transfer that fails refuses proposals for an election timeout.
-constexpr int64_t kTransferRetryMs = 2'000;
-// Several election timeouts. If no healthy node has won by then, a sick leader is better than none.
-constexpr int64_t kAbstainMs = 3'000;
+constexpr int64_t kTransferRetryTimeouts = 4;
+// If no healthy node has won after so many election timeouts, a sick leader is better than none.
+constexpr int64_t kAbstainTimeouts = 6;
 
 }  // namespace
 
-NodeHealth::NodeHealth(NodeId self)
-    : self_(self),
+NodeHealth::NodeHealth(NodeId self, int64_t election_timeout_ms)
+    : self_(self), election_timeout_ms_(election_timeout_ms),
       sick_metric_(metrics::GetGauge("openefs_raft_disk_sick",
                                      "1 while this node avoids leadership because of its disk.",
                                      {{"node", std::to_string(self)}})),
@@ -90,7 +90,7 @@ void NodeHealth::MaybeHandOver(Group& group) {
   };
   if (latency_ms_ < kSlowLogDiskMs || !raft::HasQuorum(group.core().configuration(), is_better))
     return;
-  next_transfer_ms_[group.id()] = now_ms_ + kTransferRetryMs;
+  next_transfer_ms_[group.id()] = now_ms_ + kTransferRetryTimeouts * election_timeout_ms_;
   const NodeId to = FindSuccessor(group);
   Log(LogLevel::kWarning, "raft.sick_leader_hands_over",
       {{"node", self_}, {"group", group.id()}, {"to", to}});
@@ -101,10 +101,11 @@ bool NodeHealth::Ignores(const pb::RaftMessage& message) {
   if (!sick() || message.group() >= kGroupIdLimit) return false;
   if (message.type() == pb::RaftMessage::TIMEOUT_NOW) return true;
   if (message.type() != pb::RaftMessage::PRE_VOTE_REPLY || message.reject()) return false;
+  const int64_t abstain_ms = kAbstainTimeouts * election_timeout_ms_;
   Candidacy& candidacy = candidacies_[message.group()];
-  if (now_ms_ - candidacy.last_ms > kAbstainMs) candidacy.first_ms = now_ms_;
+  if (now_ms_ - candidacy.last_ms > abstain_ms) candidacy.first_ms = now_ms_;
   candidacy.last_ms = now_ms_;
-  return now_ms_ - candidacy.first_ms < kAbstainMs;
+  return now_ms_ - candidacy.first_ms < abstain_ms;
 }
 
 absl::Status NodeHealth::SteerTransfer(const Group& group, MemberRequest* request) const {

@@ -18,7 +18,7 @@ namespace openefs::replication {
 
 class NodeHealth {
  public:
-  explicit NodeHealth(NodeId self);
+  NodeHealth(NodeId self, int64_t election_timeout_ms);
 
   // With every tick.
   void Observe(int64_t latency_ms, int64_t now_ms);
@@ -52,6 +52,7 @@ class NodeHealth {
   NodeId FindSuccessor(const Group& group) const;  // 0: none
 
   const NodeId self_;
+  const int64_t election_timeout_ms_;
   metrics::Gauge& sick_metric_;
   metrics::Gauge& latency_metric_;
   SickDiskDetector detector_;

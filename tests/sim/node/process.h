@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/worker_pool.h"
+#include "common/election_timeout.h"
 #include "replication/node/group/event_loop.h"
 #include "replication/node/group/voter_clocks.h"
 #include "replication/node/interface/replica_node.h"
@@ -127,7 +128,7 @@ class Process final : public replication::ReplicaNode,
   std::vector<replication::WriteTask> writing_;
   bool failed_ = false;
   IoTimer write_timer_;
-  replication::NodeHealth health_{machine_.id};
+  replication::NodeHealth health_{machine_.id, kMinElectionTimeoutMs};
 
   uint64_t turns_ = 0;  // that the event loop took
 
