@@ -80,7 +80,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
   const auto draining = ReadDrainingNodes(records);
   if (!draining.ok()) return draining.status();
   return Place(context,
-               survey_.Take(*nodes_, *context.cluster, *draining, context.clock.MonotonicMs()));
+               survey_.Take(*nodes_, *context.cluster, *draining, context.clock.AwakeMs()));
 }
 
 absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout layout) {

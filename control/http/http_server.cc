@@ -351,7 +351,7 @@ void Engine::Enter(Connection& connection, State state) {
   Line& line = LineOf(state);
   line.splice(line.end(), LineOf(standing.state), standing.place);
   standing.state = state;
-  standing.since_ms = clock_->MonotonicMs();
+  standing.since_ms = clock_->AwakeMs();
 }
 
 void Engine::Hold(Connection& connection, size_t bytes) {
@@ -385,7 +385,7 @@ bool Engine::CloseOldest() {
 }
 
 void Engine::CloseOlder(State state, int64_t limit_ms) {
-  const int64_t since_ms = clock_->MonotonicMs() - limit_ms;
+  const int64_t since_ms = clock_->AwakeMs() - limit_ms;
   Line& line = LineOf(state);
   while (!line.empty() && line.front()->standing.since_ms < since_ms) {
     if (state != State::kIdle) cut_off_.Add();

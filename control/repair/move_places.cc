@@ -73,7 +73,7 @@ class MovePlacesJob final : public Job {
   absl::StatusOr<bool> CleanOne(JobContext& context, const pb::PlacementGroup& group);
 
   DataNodes nodes_;
-  uint64_t now_ms_ = 0;             // the system group's time at the beginning of the round
+  uint64_t now_ms_ = 0;             // the system group's time of this round, less recent pauses
   std::map<uint32_t, Wait> waits_;  // by placement group
 
   metrics::Gauge& waiting_ =
@@ -99,7 +99,10 @@ absl::Status Advance(JobContext& context, const Groups& groups, pb::PlaceMove::S
 absl::StatusOr<RoundEnd> MovePlacesJob::RunRound(JobContext& context) {
   const absl::StatusOr<uint64_t> now_ms = TakeNewestState(context);
   if (!now_ms.ok()) return now_ms.status();
-  now_ms_ = *now_ms;
+  const uint64_t configured_ms = context.cluster->map().rebuild_after_ms();
+  const auto patience_ms = static_cast<int64_t>(configured_ms != 0 ? configured_ms : kUsualRebuildAfterMs);
+  // A node that is down may have been paused with this process, and had no time to return.
+  now_ms_ = *now_ms - static_cast<uint64_t>(context.clock.PausedMs(patience_ms));
   if (absl::Status begun = Begin(context); !begun.ok()) return begun;
   using Step = absl::StatusOr<Groups> (MovePlacesJob::*)(JobContext&, const Groups&);
   constexpr std::pair<pb::PlaceMove::Step, Step> kSteps[] = {

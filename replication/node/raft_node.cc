@@ -344,7 +344,7 @@ std::string RaftNode::DescribeDisk() const {
 
 void RaftNode::TickHealth() {
   tick_timer_.Begin(SystemClock::Get()->MonotonicMs());
-  health_.Observe(DiskLatencyMs(), clock_->MonotonicMs());
+  health_.Observe(DiskLatencyMs(), clock_->AwakeMs());
   if (!health_.sick()) return;
   for (const GroupId id : LedGroups()) {
     if (Group* const group = groups_->Touch(id)) health_.MaybeHandOver(*group);
@@ -391,7 +391,7 @@ void RaftNode::OnLocalNews(LoopInput& in) {
 }
 
 void RaftNode::OnPeers(LoopInput& in) {
-  const int64_t now_ms = clock_->MonotonicMs();
+  const int64_t now_ms = clock_->AwakeMs();
   const auto accepts = [&](const pb::RaftMessageBatch& batch) {
     return !gave_up_ && peers_->Accept(batch, now_ms);
   };
@@ -499,7 +499,7 @@ void RaftNode::OnPlacement(const GroupPlacement& placement) {
 }
 
 void RaftNode::TickPeers() {
-  const int64_t now_ms = clock_->MonotonicMs();
+  const int64_t now_ms = clock_->AwakeMs();
   peers_->Tick(
       now_ms, [this](NodeId peer) { return quiet_->VouchFor(peer); }, health_.Report());
   for (const NodeId peer : peers_->TakeLost()) {

@@ -165,7 +165,7 @@ void Session::DropKept(Slot& slot) {
 }
 
 void SessionTable::Touch(Session& session) const {
-  session.last_used_ms.store(clock_->MonotonicMs(), std::memory_order_relaxed);
+  session.last_used_ms.store(clock_->AwakeMs(), std::memory_order_relaxed);
   if (!session.used.load(std::memory_order_relaxed)) {
     session.used.store(true, std::memory_order_relaxed);
   }
@@ -266,7 +266,7 @@ std::vector<std::shared_ptr<Session>> SessionTable::TakeUsed() {
 }
 
 void SessionTable::EvictIdle(int64_t idle_ms) {
-  const int64_t oldest = clock_->MonotonicMs() - idle_ms;
+  const int64_t oldest = clock_->AwakeMs() - idle_ms;
   MutexLock lock(mu_);
   absl::erase_if(sessions_, [oldest](const auto& entry) {
     // A session that somebody holds may have a request running: its slots must stay one.

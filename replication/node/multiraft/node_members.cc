@@ -80,13 +80,13 @@ bool NodeMembers::IsSound(const Group& group, NodeId voter) const {
   if (!peers_->Alive(voter)) return false;
   const auto asked = asked_.find({group.id(), voter});
   const bool lately =
-      asked != asked_.end() && clock_->MonotonicMs() - asked->second.at_ms < kAskedLatelyMs;
+      asked != asked_.end() && clock_->AwakeMs() - asked->second.at_ms < kAskedLatelyMs;
   // A voter in the life it asked for has been rebuilt since.
   return !lately || group.LifeOf(voter) >= asked->second.life;
 }
 
 bool NodeMembers::AsksForRebuild(NodeId node) const {
-  const int64_t since_ms = clock_->MonotonicMs() - kAskedLatelyMs;
+  const int64_t since_ms = clock_->AwakeMs() - kAskedLatelyMs;
   return std::ranges::any_of(asked_, [&](const auto& asked) {
     return asked.first.second == node && asked.second.at_ms > since_ms;
   });
@@ -95,7 +95,7 @@ bool NodeMembers::AsksForRebuild(NodeId node) const {
 std::optional<pb::RaftMessage> NodeMembers::OnRebuildAsked(const pb::RaftMessage& asked,
                                                            Group* group) {
   if (peers_->identity().Find(asked.from()) == nullptr || asked.life() == 0) return std::nullopt;
-  asked_[{asked.group(), asked.from()}] = {asked.life(), clock_->MonotonicMs()};
+  asked_[{asked.group(), asked.from()}] = {asked.life(), clock_->AwakeMs()};
   const NodeId self = peers_->identity().node_id();
   if (group == nullptr) return RefuseRebuild(asked, self, absl::StrCat("node ", self, " is to be rebuilt too"));
   // The change needs a majority of the voters there are now, without that one: begun without it, it

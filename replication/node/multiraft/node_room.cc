@@ -35,11 +35,11 @@ void NodeRoom::OnHeartbeatReply(const pb::RaftMessage& message) {
 bool NodeRoom::HasRoom(NodeId node, const Peers& peers) const {
   if (node == options_.node_id) return !full_;
   const int64_t heard_ms = std::max(peers.HeardMs(node), began_ms_);
-  return !full_peers_.contains(node) && clock_->MonotonicMs() - heard_ms < kAbsentMs;
+  return !full_peers_.contains(node) && clock_->AwakeMs() - heard_ms < kAbsentMs;
 }
 
 void NodeRoom::Judge(const Group& group, const Peers& peers) {
-  if (began_ms_ == 0) began_ms_ = clock_->MonotonicMs();
+  if (began_ms_ == 0) began_ms_ = clock_->AwakeMs();
   const bool all_have_room = !full_ && full_peers_.empty();
   const bool lacks = !all_have_room && !group.failed() && group.core().leads() &&
                      !raft::HasQuorum(group.core().configuration(),
@@ -80,7 +80,7 @@ void NodeRoom::LimitLogs(const LogStore& log, NodeGroups& groups) const {
 // have not flushed is needed for a restart, so they flush, and what they deleted leaves their
 // memory too.
 void NodeRoom::GiveBackLog(const LogStore& log, NodeGroups& groups) {
-  const int64_t now_ms = clock_->MonotonicMs();
+  const int64_t now_ms = clock_->AwakeMs();
   if (now_ms - gave_back_ms_ < kGiveBackMs) return;
   gave_back_ms_ = now_ms;
   const uint64_t keep = options_.flush_log_bytes;

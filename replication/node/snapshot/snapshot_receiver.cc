@@ -38,7 +38,7 @@ void SnapshotReceiver::Start() {
     std::error_code error;
     const SnapshotPaths paths(options_.log_directory, group);
     if (!fs::exists(paths.Incoming(), error)) continue;
-    incoming_[group].touched_ms = clock_->MonotonicMs();  // of an earlier run; may go on
+    incoming_[group].touched_ms = clock_->AwakeMs();  // of an earlier run; may go on
   }
 }
 
@@ -64,7 +64,7 @@ void SnapshotReceiver::Release(GroupId group) {
 }
 
 void SnapshotReceiver::Tick() {
-  const int64_t now_ms = clock_->MonotonicMs();
+  const int64_t now_ms = clock_->AwakeMs();
   if (now_ms < next_look_ms_) return;
   next_look_ms_ = now_ms + kLookForIdleMs;
   WorkerPool::Job job = [this](bool) { DropIdle(); };
@@ -78,7 +78,7 @@ void SnapshotReceiver::Carry(SnapshotArrival arrival) {
   Incoming* incoming = Find(request);
   if (incoming == nullptr)
     return arrival.reply(absl::AbortedError("no such transfer: begin again"));
-  incoming->touched_ms = clock_->MonotonicMs();
+  incoming->touched_ms = clock_->AwakeMs();
   if (request.step() == pb::SnapshotRequest::HAVE) {
     return arrival.reply(ProgressFrom(*incoming, request.file()));
   }
@@ -125,7 +125,7 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::Begin(const SnapshotArrival&
   incoming.manifest = request.manifest();
   incoming.leader_term = request.leader_term();
   incoming.transfer = request.transfer();
-  incoming.touched_ms = clock_->MonotonicMs();
+  incoming.touched_ms = clock_->AwakeMs();
   for (int i = 0; i < incoming.manifest.files_size(); ++i) {
     std::error_code error;
     const std::string path = PathOf(group, incoming, i);
@@ -162,7 +162,7 @@ absl::StatusOr<pb::SnapshotReply> SnapshotReceiver::TakePage(SnapshotArrival& ar
   if (listing.transfer != request.transfer() || std::cmp_not_equal(files.size(), request.file())) {
     return absl::AbortedError("snapshot: manifest page out of order");
   }
-  listing.touched_ms = clock_->MonotonicMs();
+  listing.touched_ms = clock_->AwakeMs();
   listing.bytes += request.manifest().ByteSizeLong();
   files.MergeFrom(request.manifest().files());
   if (listing.bytes > kMaxManifestBytes || std::cmp_greater(files.size(), request.total_files())) {
@@ -358,7 +358,7 @@ void SnapshotReceiver::Drop(GroupId group) {
 }
 
 void SnapshotReceiver::DropIdle() {
-  const int64_t now_ms = clock_->MonotonicMs();
+  const int64_t now_ms = clock_->AwakeMs();
   std::vector<GroupId> idle;
   for (const auto& [group, incoming] : incoming_) {
     if (!incoming.offered && now_ms - incoming.touched_ms > options_.idle_ms) idle.push_back(group);

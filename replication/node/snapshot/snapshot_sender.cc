@@ -89,7 +89,7 @@ void SnapshotSender::Submit(SnapshotJob job) {
 }
 
 void SnapshotSender::Carry(const SnapshotJob& job) {
-  const int64_t begin_ms = clock_->MonotonicMs();
+  const int64_t begin_ms = clock_->AwakeMs();
   const absl::Status status = Send(job);
   if (pacer_.Stopped()) return;
   const absl::Status removed = RemoveWhole(job.directory);
@@ -102,7 +102,7 @@ void SnapshotSender::Carry(const SnapshotJob& job) {
        {"group", job.group},
        {"to", job.follower},
        {"index", job.meta.index},
-       {"ms", clock_->MonotonicMs() - begin_ms},
+       {"ms", clock_->AwakeMs() - begin_ms},
        {"outcome", status.ToString()}});
   SnapshotNews news;
   news.group = job.group;
@@ -142,7 +142,7 @@ absl::Status SnapshotSender::Send(const SnapshotJob& job) {
 
 absl::Status SnapshotSender::SendPatiently(const SnapshotJob& job,
                                            const pb::SnapshotManifest& manifest) {
-  int64_t progress_ms = clock_->MonotonicMs();
+  int64_t progress_ms = clock_->AwakeMs();
   int damaged = 0;
   while (true) {
     if (auto status = GoOn(job); !status.ok()) return status;
@@ -150,7 +150,7 @@ absl::Status SnapshotSender::SendPatiently(const SnapshotJob& job,
     if (status.ok() || absl::IsAlreadyExists(status)) return absl::OkStatus();
     if (!WorthAnotherTry(status)) return status;
     if (absl::IsDataLoss(status) && ++damaged >= kMaxDamaged) return status;
-    if (clock_->MonotonicMs() - progress_ms > options_.snapshot_patience_ms) return status;
+    if (clock_->AwakeMs() - progress_ms > options_.snapshot_patience_ms) return status;
     (void)pacer_.Sleep(kRetryMs);
   }
 }
@@ -176,7 +176,7 @@ absl::Status SnapshotSender::Attempt(const SnapshotJob& job, const pb::SnapshotM
   end.set_step(pb::SnapshotRequest::END);
   Call(transfer, std::move(end), {});
   const auto ended = AwaitFlight(transfer, 0);
-  if (ended.ok()) *progress_ms = clock_->MonotonicMs();
+  if (ended.ok()) *progress_ms = clock_->AwakeMs();
   return ended.status();
 }
 
@@ -255,17 +255,17 @@ void SnapshotSender::Call(const Transfer& transfer, pb::SnapshotRequest request,
 absl::StatusOr<pb::SnapshotReply> SnapshotSender::AwaitFlight(const Transfer& transfer,
                                                               size_t under_way) {
   Flight& flight = *transfer.flight;
-  const int64_t begin_ms = clock_->MonotonicMs();
+  const int64_t begin_ms = clock_->AwakeMs();
   MutexLock lock(flight.mu);
   while (flight.under_way > under_way && flight.error.ok()) {
     if (auto status = GoOn(*transfer.job); !status.ok()) return status;
-    if (clock_->MonotonicMs() - begin_ms > kLostAnswerMs) {
+    if (clock_->AwakeMs() - begin_ms > kLostAnswerMs) {
       return absl::DeadlineExceededError("snapshot: no answer");
     }
     flight.landed.WaitForMs(flight.mu, kLookMs);
   }
   if (!flight.error.ok()) return flight.error;
-  if (flight.parts_taken > 0) *transfer.progress_ms = clock_->MonotonicMs();
+  if (flight.parts_taken > 0) *transfer.progress_ms = clock_->AwakeMs();
   return flight.reply;
 }
 
