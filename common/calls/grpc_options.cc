@@ -25,15 +25,15 @@ constexpr int kKeepaliveTimeoutMs = 3'000;
 // restarts its timer, so an idle connection carries one ping instead of two.
 constexpr int kServerPingLagMs = 250;
 // The pause between attempts to connect stays below half a second, so a process that comes back is
-// found soon. An attempt includes its handshake. If a busy peer had only a second for that, callers
-// would keep it busy with handshakes that never end.
+// found soon.
 constexpr int kFirstPauseMs = 50;
 constexpr int kLastPauseMs = 500;
-constexpr int kAttemptMs = 5'000;
 constexpr int kResolveMs = 1'000;
-// A connection that has not become one by then is closed: whoever opens it has proven nothing yet.
-constexpr int kHandshakeMs = 10'000;
-// The same for one that nothing is asked on. Roles have a stream all the time, so it is a
+// Both ends give a handshake so long. A server works on all its handshakes in turns, so callers
+// that give up on an overloaded one keep it busy with new ones, and none ever ends. An unreachable
+// host does not take this long: gRPC sets TCP_USER_TIMEOUT to the keepalive timeout.
+constexpr int kHandshakeMs = 30'000;
+// A connection that nothing is asked on is closed. Roles have a stream all the time, so it is a
 // stranger's, who could open others until this process can open no file.
 constexpr int kUnusedMs = 10'000;
 // A role has one stream and a few unary calls under way. Further calls wait at the caller.
@@ -82,7 +82,7 @@ std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const
   args.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstPauseMs);
   args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastPauseMs);
-  args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kAttemptMs);
+  args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kHandshakeMs);
   args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveMs);
   args.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, kMaxBatchBytes);
   args.SetInt(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, kMaxBatchBytes);

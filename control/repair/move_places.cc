@@ -100,7 +100,8 @@ absl::StatusOr<RoundEnd> MovePlacesJob::RunRound(JobContext& context) {
   const absl::StatusOr<uint64_t> now_ms = TakeNewestState(context);
   if (!now_ms.ok()) return now_ms.status();
   const uint64_t configured_ms = context.cluster->map().rebuild_after_ms();
-  const auto patience_ms = static_cast<int64_t>(configured_ms != 0 ? configured_ms : kUsualRebuildAfterMs);
+  const auto patience_ms =
+      static_cast<int64_t>(configured_ms != 0 ? configured_ms : kUsualRebuildAfterMs);
   // A node that is down may have been paused with this process, and had no time to return.
   now_ms_ = *now_ms - static_cast<uint64_t>(context.clock.PausedMs(patience_ms));
   if (absl::Status begun = Begin(context); !begun.ok()) return begun;

@@ -142,7 +142,7 @@ class RaftNode final : public ReplicaNode, private EventLoop {
   bool gave_up_ = false;
   bool groups_opened_ = false;
   std::unique_ptr<Outbox> outbox_;
-  NodeHealth health_{options_.node_id, options_.election_ticks * options_.tick_ms};
+  NodeHealth health_{options_.node_id, options_.election_ticks* options_.tick_ms};
   absl::Status log_failure_;
   std::map<GroupId, absl::Status> store_failures_;
 

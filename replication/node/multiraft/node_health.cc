@@ -23,7 +23,8 @@ constexpr int64_t kAbstainTimeouts = 6;
 }  // namespace
 
 NodeHealth::NodeHealth(NodeId self, int64_t election_timeout_ms)
-    : self_(self), election_timeout_ms_(election_timeout_ms),
+    : self_(self),
+      election_timeout_ms_(election_timeout_ms),
       sick_metric_(metrics::GetGauge("openefs_raft_disk_sick",
                                      "1 while this node avoids leadership because of its disk.",
                                      {{"node", std::to_string(self)}})),

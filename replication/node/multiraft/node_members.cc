@@ -97,15 +97,20 @@ std::optional<pb::RaftMessage> NodeMembers::OnRebuildAsked(const pb::RaftMessage
   if (peers_->identity().Find(asked.from()) == nullptr || asked.life() == 0) return std::nullopt;
   asked_[{asked.group(), asked.from()}] = {asked.life(), clock_->AwakeMs()};
   const NodeId self = peers_->identity().node_id();
-  if (group == nullptr) return RefuseRebuild(asked, self, absl::StrCat("node ", self, " is to be rebuilt too"));
+  if (group == nullptr)
+    return RefuseRebuild(asked, self, absl::StrCat("node ", self, " is to be rebuilt too"));
   // The change needs a majority of the voters there are now, without that one: begun without it, it
   // would hold up the group.
   const raft::Configuration& now = group->core().configuration();
-  const absl::Status spared = now.IsIncomingVoter(asked.from()) ? CheckQuorumWithout(*group, asked.from(), now.voters.size()) : absl::OkStatus();
+  const absl::Status spared = now.IsIncomingVoter(asked.from())
+                                  ? CheckQuorumWithout(*group, asked.from(), now.voters.size())
+                                  : absl::OkStatus();
   return DemoteForRebuild(*group, asked, *peers_->identity().Find(asked.from()), spared);
 }
 
-std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked, pb::ReplicaMember member, const absl::Status& spared) {
+std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked,
+                                                pb::ReplicaMember member,
+                                                const absl::Status& spared) {
   const raft::Raft& core = group.core();
   if (group.failed() || !core.leads()) return std::nullopt;
   if (!spared.ok()) return RefuseRebuild(asked, core.id(), spared.message());

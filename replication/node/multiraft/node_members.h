@@ -17,7 +17,9 @@ namespace openefs::replication {
 
 // The leader's answer to `member`, which asks to be rebuilt: a grant once it is a learner by a
 // committed change. Nothing: it shall ask again. `spared`: whether the group can do without it.
-std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked, pb::ReplicaMember member, const absl::Status& spared);
+std::optional<pb::RaftMessage> DemoteForRebuild(Group& group, const pb::RaftMessage& asked,
+                                                pb::ReplicaMember member,
+                                                const absl::Status& spared);
 
 class NodeMembers {
  public:

@@ -22,7 +22,9 @@ absl::Status RemoveFilesOf(GroupId group, const std::string& directory) {
 
 absl::Status EraseReplica(const pb::GroupRebuild& mark, const ReplicaStorage& storage,
                           const RebuildFaultHook& fault) {
-  const auto reached = [&fault](RebuildStep step) { return fault ? fault(step) : absl::OkStatus(); };
+  const auto reached = [&fault](RebuildStep step) {
+    return fault ? fault(step) : absl::OkStatus();
+  };
   const auto configuration = raft::DecodeConfiguration(mark.configuration().SerializeAsString());
   if (!configuration.has_value()) return absl::DataLossError("the rebuild marker is damaged");
   const auto log = storage.log->Load(mark.group(), UINT64_MAX);  // no entries are read

@@ -19,7 +19,8 @@ struct ReplicaStorage {
   std::function<absl::Status(GroupWrite)> write_log;  // returns once the write is durable
 };
 
-// Nothing may apply entries meanwhile. After an error or a crash, call it again. `fault` may be null.
+// Nothing may apply entries meanwhile. After an error or a crash, call it again. `fault` may be
+// null.
 absl::Status EraseReplica(const pb::GroupRebuild& mark, const ReplicaStorage& storage,
                           const RebuildFaultHook& fault);
 

@@ -193,8 +193,11 @@ absl::Status NodeRebuilds::Empty(const pb::GroupRebuild& mark, StateMachine* mac
   // It fed the state machine; what it did not tell it any more is told here.
   if (old != nullptr) old->StopApplying();
   machine->OnFollower();
-  const auto write_log = [this](GroupWrite write) { return writer_->WriteAndWait(std::move(write)); };
-  return EraseReplica(mark, {options_.directory, machine, store_, write_log}, options_.rebuild_fault);
+  const auto write_log = [this](GroupWrite write) {
+    return writer_->WriteAndWait(std::move(write));
+  };
+  return EraseReplica(mark, {options_.directory, machine, store_, write_log},
+                      options_.rebuild_fault);
 }
 
 void NodeRebuilds::OnReset(const GroupReset& reset) {

@@ -218,15 +218,15 @@ TEST_CASE("a host with a token gets no stream") {
   CHECK_FALSE(channel->IsUp());
 }
 
-// Callers that gave up after a second kept a busy node busy with handshakes that never ended.
-TEST_CASE("a server is reached that takes two seconds for every handshake") {
+// Callers that gave up early kept a busy node busy with handshakes that never ended.
+TEST_CASE("a server is reached that takes eleven seconds for every handshake") {
   std::vector<std::jthread> relays;  // they end when the server has closed its connections
   const Enrolling server;
   UnprovenConnections unproven;
   const auto slow = Listener::Open("127.0.0.1:0").value();
   slow->Start(&unproven, [&](int caller) {
     relays.emplace_back([caller, onward = ConnectFrom(INADDR_LOOPBACK, server.port())] {
-      std::this_thread::sleep_for(std::chrono::seconds(2));
+      std::this_thread::sleep_for(std::chrono::seconds(11));
       Relay(caller, onward);
       ::close(caller);
       ::close(onward);

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "common/worker_pool.h"
 #include "common/election_timeout.h"
+#include "common/worker_pool.h"
 #include "replication/node/group/event_loop.h"
 #include "replication/node/group/voter_clocks.h"
 #include "replication/node/interface/replica_node.h"

@@ -22,8 +22,13 @@ absl::Status Process::ResumeRebuilds() {
 }
 
 absl::Status Process::EmptyReplica(const pb::GroupRebuild& mark) {
-  const auto write_log = [this](const replication::GroupWrite& write) { return machine_.log->Write({&write, 1}); };
-  return replication::EraseReplica(mark, {machine_.log->directory(), &Find(mark.group()).machine(), machine_.log->store(), write_log}, nullptr);
+  const auto write_log = [this](const replication::GroupWrite& write) {
+    return machine_.log->Write({&write, 1});
+  };
+  return replication::EraseReplica(
+      mark,
+      {machine_.log->directory(), &Find(mark.group()).machine(), machine_.log->store(), write_log},
+      nullptr);
 }
 
 // A heartbeat from before the demotion that the network has held back makes an emptied learner
@@ -54,7 +59,8 @@ void Process::AskForRebuilds() {
 
 // Production also waits until a quorum of the others is up, which safety must not depend on.
 void Process::OnRebuildAsked(const pb::RaftMessage& asked) {
-  auto reply = replication::DemoteForRebuild(Find(asked.group()).group(), asked, MemberRecord(asked.from(), 0), absl::OkStatus());
+  auto reply = replication::DemoteForRebuild(Find(asked.group()).group(), asked,
+                                             MemberRecord(asked.from(), 0), absl::OkStatus());
   if (reply.has_value()) outbox_.Add(*std::move(reply));
 }
 
