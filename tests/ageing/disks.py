@@ -37,6 +37,15 @@ class Disk:
                 if error.errno != errno.ENOSPC:  # the node has written meanwhile
                     raise
 
+    @contextlib.contextmanager
+    def hidden(self):
+        """An empty file system takes the disk's place, as the root file system does if a mount fails."""
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.size}", "tmpfs", self.path], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["umount", "--lazy", self.path], check=True)
+
     def wipe(self):
         subprocess.run(["find", self.path, "-mindepth", "1", "-delete"], check=True)
 

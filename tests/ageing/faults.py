@@ -7,6 +7,7 @@ import math
 import subprocess
 import typing
 
+import checks
 import disks
 from cluster import CONTROL_NODES, DATA_NODES, FRONT_ENDS, NODES, ZONES, zone_of
 
@@ -137,7 +138,21 @@ def lost_data_disk(run, node):
     with killed(run, node):
         run.cluster.disks[node].wipe()
         yield
+    run.wait_for(lambda: "down" not in symptoms(run, node), "the new disk is admitted")
+    checks.metadata_is_consistent(run, None)
     run.wait_for(lambda: run.cluster.disks[node].fullness() > 0.4, "the new disk is being filled")
+
+
+@contextlib.contextmanager
+def unmounted_data_disk(run, node):
+    run.unsampled.add(node)
+    with killed(run, node):
+        with run.cluster.disks[node].hidden():
+            run.cluster.script("start", node)
+            run.wait_for(lambda: "down" not in symptoms(run, node), "the empty directory is admitted")
+            yield
+        run.wait_for(lambda: not run.cluster.runs(node), "the node notices its disk")
+        run.wait_for(lambda: "down" in symptoms(run, node), "status reports the node")
 
 
 @contextlib.contextmanager
@@ -177,6 +192,7 @@ FAULTS = {
     "flipped-data": Fault(flipped_data, rotting_node),
     "flipped-metadata": Fault(flipped_metadata, leader),
     "lost-data-disk": Fault(lost_data_disk, data_node),
+    "unmounted-data-disk": Fault(unmounted_data_disk, data_node),
     # deploy/local/cluster has addresses for nine replacements.
     "lost-metadata-disk": Fault(lost_metadata_disk, leader, max_times=9),
     "kill-data-node": Fault(killed, data_node),

@@ -20,6 +20,7 @@ import threading
 import time
 import unittest
 
+import nfs
 from ports import free_port
 from waiting import wait_for
 
@@ -71,6 +72,15 @@ class Cluster:
             process = subprocess.Popen([OPENEFS, role, "--config", config], stdout=log, stderr=log)
         self.processes[role, node] = process
         return process
+
+    def start_stateless(self, role, *settings):
+        with open(self.config("metadata", 1, (1, 2, 3))) as file:
+            shared = [line for line in file if not line.startswith(("node_id", "data_dir", "calls_listen"))]
+        config = os.path.join(self.directory, role + ".yaml")
+        with open(config, "w") as file:
+            file.write("".join(shared) + "\n".join(settings))
+        with open(self.log_path(role, 1), "a") as log:
+            self.processes[role, 1] = subprocess.Popen([OPENEFS, role, "--config", config], stdout=log, stderr=log)
 
     def stop(self, role, node, number=signal.SIGTERM):
         process = self.processes.pop((role, node))
@@ -337,6 +347,47 @@ class ReplicasTest(unittest.TestCase):
         listed = re.findall("AKIA[A-Z0-9]+", self.cluster.run("access", "list").stdout)
         self.assertEqual(len(listed), len(set(listed)))
         self.assertLessEqual(set(self.load.names), set(listed))
+
+    def test_the_disk_with_the_last_copy_is_not_given_up(self):
+        cluster, port, data = self.cluster, free_port(), os.urandom(65536)
+        self.form()
+        cluster.start_stateless("frontend", "nfs_listen: [127.0.0.1]", "nfs_port: %d" % port)
+        with nfs.mount("127.0.0.1", port) as client:
+            wait_for(lambda: client.write(b"file", data) == nfs.OK, "the file is written")
+
+        def await_nodes(*states):
+            def look():
+                status = json.loads(cluster.run("cluster", "status", "--json").stdout)
+                return tuple(node["status"] for node in status.get("data_nodes", [])) == states
+            wait_for(look, "the data nodes are %s" % (states,))
+
+        def assert_refused(*command):
+            wait_for(lambda: "would be unreadable" in cluster.run("cluster", *command, "--node", "1").stderr,
+                     command[0] + " is refused", limit_s=30)
+
+        wait_for(lambda: cluster.run("fsck", "--data").returncode == 0, "all three copies are stored")
+        for node in (2, 3):  # no control node runs, so nothing is repaired
+            cluster.stop("datanode", node)
+            shutil.rmtree(os.path.join(cluster.data_dir("datanode", node), "segments"))
+            cluster.start("datanode", node)
+        assert_refused("replace-disk")
+        cluster.stop("datanode", 1)
+        await_nodes("down", "up", "up")
+        assert_refused("remove", "--lost")
+
+        disk = cluster.data_dir("datanode", 1)
+        os.rename(disk, disk + ".unmounted")
+        on_empty_disk = cluster.start("datanode", 1)
+        cluster.start_stateless("control")
+        wait_for(lambda: "would be unreadable" in cluster.log("control", 1), "the empty disk is refused")
+        self.assertIn("empty or different disk", cluster.status())
+        os.rename(disk, disk + ".mount-point")
+        os.rename(disk + ".unmounted", disk)
+        self.assertEqual(on_empty_disk.wait(timeout=LIMIT_SECONDS), 1)
+        cluster.start("datanode", 1)
+        await_nodes("up", "up", "up")
+        with nfs.mount("127.0.0.1", port) as client:
+            self.assertTrue(client.read(b"file", len(data)) == data)
 
 
 if __name__ == "__main__":

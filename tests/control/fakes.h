@@ -132,7 +132,7 @@ class FakeDataNode final : public datastore::DataNodeClient {
     MutexLock lock(mu_);
     if (silent) return;
     if (!error.ok()) return done(error);
-    pb::DataNodeStatus status;
+    pb::DataNodeStatus status = reported;
     status.set_corrupt_blocks(damage);
     status.set_restart_id(restart_id);
     done(status);
@@ -162,7 +162,8 @@ class FakeDataNode final : public datastore::DataNodeClient {
   std::set<BlobId> corrupt;  // of those
   uint64_t damage = 0;       // as it counts it
   uint64_t restart_id = 0;
-  uint32_t page = ~0u;  // never lists more at once
+  pb::DataNodeStatus reported;  // the rest of its status
+  uint32_t page = ~0u;          // never lists more at once
   std::function<void()> on_list;
   absl::Status error;   // of every call
   bool silent = false;  // never answers

@@ -3,6 +3,7 @@
 #include <map>
 #include <thread>
 
+#include "common/blob_ids.h"
 #include "datastore/node/record.h"
 #include "tests/datastore/node_driver.h"
 
@@ -248,6 +249,9 @@ TEST_CASE("a flipped bit is DATA_LOSS where it is, found by scrubbing, and can b
   const uint64_t before = node->Status().corrupt_blocks();
   Scrub(*node);
   CHECK(node->Status().corrupt_blocks() == before + 1);
+  const pb::DataNodeStatus status = node->Status();
+  REQUIRE(static_cast<uint64_t>(status.damaged_size()) == before + 1);
+  CHECK(FromProto(status.damaged().rbegin()->blob()) == Fragment(2).blob);
 
   REQUIRE(Put(*node, Fragment(1), bytes).ok());
   CHECK(Get(*node, Fragment(1), 0, 60'000).value() == bytes);
@@ -489,6 +493,23 @@ TEST_CASE("many threads put, get and delete while segments are compacted") {
   compaction.join();
   CHECK(wrong == 0);
   CHECK(node->Status().fragments() == 120);
+}
+
+TEST_CASE("a node reports a clean stop only if it has lost nothing since") {
+  TestDirectory directory;
+  const LocalDataNodeOptions options = NodeOptions(directory.path());
+  CHECK_FALSE(OpenNode(options)->Status().has_clean_stop());
+  auto node = OpenNode(options);
+  for (uint64_t i = 0; i < 15; ++i) REQUIRE(Put(*node, Fragment(i), TestBytes(50'000, i)).ok());
+  const uint64_t run = node->Status().restart_id();
+  node.reset();
+  CHECK(OpenNode(options)->Status().clean_stop().restart_id() == run);
+  SECTION("a crash") { OpenNode(options)->CrashOnDestruction(); }
+  SECTION("a segment is gone, and the index that would miss it") {
+    REQUIRE(std::filesystem::remove(SegmentPath(directory, 1)));
+    std::filesystem::remove_all(directory.path() + "/index");
+  }
+  CHECK_FALSE(OpenNode(options)->Status().has_clean_stop());
 }
 
 }  // namespace openefs::datastore

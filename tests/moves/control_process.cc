@@ -241,6 +241,7 @@ void ControlProcess::Start() {
   jobs_.push_back(control::MakeRepairJob());
   jobs_.push_back(control::MakeCollectJob());
   jobs_.push_back(control::MakeCompareJob());
+  jobs_.push_back(control::MakeAdmitDisksJob());
   signal_ = std::make_shared<StopSignal>();
   metadata_ = std::make_unique<Metadata>(world_, signal_.get());
   blobs_ = std::make_unique<Blobs>(world_);
@@ -249,8 +250,10 @@ void ControlProcess::Start() {
 void ControlProcess::Step() {
   if (busy_) return;
   if (state_ == nullptr || world_->Chance(0.5)) state_ = world_->NewestState();
+  control::Job& admission = *jobs_.back();
+  if (admission.HasWork(*state_) && world_->Chance(0.3)) return RunRound(admission);
   // Most of what happens is about moves.
-  RunRound(*jobs_[world_->Chance(0.6) ? 0 : world_->Below(jobs_.size())]);
+  RunRound(*jobs_[world_->Chance(0.6) ? 0 : world_->Below(jobs_.size() - 1)]);
 }
 
 void ControlProcess::RunAll() {

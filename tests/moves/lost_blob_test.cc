@@ -1,6 +1,7 @@
 // One blob has lost too many fragments; its placement group lives on.
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <utility>
 #include <vector>
 
 #include "control/placement/fragment_places.h"
@@ -52,6 +53,19 @@ class Scenario {
     node(id).up = up;
     world_.SayStatuses();
   }
+
+  // Restarts the node on another disk, and returns the one that it had.
+  DataNodeState Mount(const DataNodeState& disk) {
+    SetUp(disk.id, false);
+    DataNodeState before = std::exchange(node(disk.id), disk);
+    SetUp(disk.id, true);
+    return before;
+  }
+  DataNodeState Unmount(NodeId id) {
+    return Mount(
+        {id, node(id).az, std::string(16, static_cast<char>('a' + id)), true, false, {}, {}});
+  }
+  bool IsUp(NodeId id) { return control::IsUp(world_.NewestState()->map(), id); }
 
   // All jobs, again and again, for as long as it may take them to notice and to be done.
   void RunForMinutes(int minutes = 10) {
@@ -135,6 +149,46 @@ TEST_CASE("an outage of more nodes than a code can lose is waited for, however l
   CHECK(scenario.Fragments(blob) == 6);
   for (const NodeId node : dead) scenario.SetUp(node, true);
   scenario.RunForMinutes();
+  CHECK(scenario.Fragments(blob) == 6);
+}
+
+TEST_CASE("empty disks wait while a blob needs the old ones, even if no repair is queued") {
+  Scenario scenario;
+  const BlobId blob = scenario.Write(0);
+  for (const int place : {4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  const DataNodeState first = scenario.Unmount(scenario.Holder(0));
+  const DataNodeState second = scenario.Unmount(scenario.Holder(1));
+  scenario.RunForMinutes(3);
+  CHECK_FALSE(scenario.IsUp(first.id));
+  CHECK_FALSE(scenario.IsUp(second.id));
+  CHECK(scenario.Holder(0) == first.id);
+  scenario.Mount(first);
+  CHECK(scenario.IsUp(first.id));
+  scenario.RunForMinutes(3);
+  CHECK(scenario.IsUp(second.id));
+  CHECK(scenario.Fragments(blob) == 6);
+}
+
+TEST_CASE("a data node that is up but silent does not vouch for an empty disk") {
+  Scenario scenario;
+  scenario.Write(0);
+  for (const int place : {4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  const NodeId empty = scenario.Unmount(scenario.Holder(0)).id;
+  const bool answers = GENERATE(false, true);
+  scenario.node(scenario.Holder(1)).up = answers;
+  scenario.RunForMinutes(1);
+  CHECK(scenario.IsUp(empty) == answers);
+}
+
+TEST_CASE("the original disk replaces an admitted one if it has a blob's missing fragment") {
+  Scenario scenario;
+  const BlobId blob = scenario.Write(0);
+  const DataNodeState original = scenario.Unmount(scenario.Holder(0));
+  scenario.RunForMinutes(3);
+  REQUIRE(scenario.IsUp(original.id));
+  for (const int place : {3, 4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  scenario.Mount(original);
+  scenario.RunForMinutes(3);
   CHECK(scenario.Fragments(blob) == 6);
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/placement/placement_plan.h"
 #include "datastore/codes/code_table.h"
+#include "metadata/fsck/check.h"
 #include "metadata/rules.h"
 #include "tests/moves/control_process.h"
 #include "tests/moves/writer.h"
@@ -316,7 +317,7 @@ void World::SayStatuses() {
   for (const pb::DataNode& known : NewestState()->map().data_nodes()) {
     const DataNodeState& node = nodes_.at(known.node_id());
     if (known.status() == pb::NODE_GONE) continue;
-    if (!node.up && known.status() == pb::NODE_UP) {
+    if ((!node.up || node.store_id != known.store_id()) && known.status() == pb::NODE_UP) {
       pb::Operation down;
       down.mutable_set_node_status()->set_node_id(node.id);
       down.mutable_set_node_status()->set_status(pb::NODE_DOWN);
@@ -423,6 +424,7 @@ void World::Settle() {
   for (int round = 0; round < kSettleRounds && !failed(); ++round) {
     if (WhatIsLeft().empty()) return;
     controls_[0]->RunAll();
+    SayStatuses();
     Advance(round < 200 ? 1'000 : 600'000);  // until orphans are old enough to be one
   }
   Fail(absl::StrCat("it does not come to rest: ", WhatIsLeft()));
@@ -430,6 +432,9 @@ void World::Settle() {
 
 std::string World::Run() {
   for (int i = 0; i < options_.events && !failed(); ++i) RandomEvent();
+  // Slots are vacant or moving now.
+  const metadata::CheckReport fsck = metadata::CheckStore(*group(kSystemGroup).Snapshot(), {});
+  if (!fsck.problems.empty()) Fail("fsck: " + fsck.problems.front());
   if (!failed()) Settle();
   return failure_;
 }

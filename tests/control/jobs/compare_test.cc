@@ -118,6 +118,56 @@ struct CompareFixture {
   uint64_t now_ms = 0;
 };
 
+// 48 nodes. Each of 16 placement groups has six of them and 200 blobs. One pass has finished.
+struct WideCompareFixture : CompareFixture {
+  static constexpr uint16_t kGroups = 16;
+  static constexpr uint64_t kGroupBlobs = 200;
+  static constexpr uint64_t kGroupFragments = 6 * kGroupBlobs;
+
+  static std::shared_ptr<pb::ClusterState> Map() {
+    auto cluster = Cluster(std::vector<pb::NodeStatus>(48, kUp));
+    cluster->mutable_map()->clear_placement_groups();
+    for (uint32_t id = 1; id <= kGroups; ++id) {
+      pb::PlacementGroup* group = cluster->mutable_map()->add_placement_groups();
+      group->set_id(id);
+      group->set_code(pb::RS_3_3);
+      for (uint32_t slot = 0; slot < 6; ++slot) group->add_node_ids(id % 8 * 6 + slot + 1);
+    }
+    return cluster;
+  }
+  WideCompareFixture() : CompareFixture(Map()) {
+    for (auto& [id, node] : job.nodes) node->fragment %= 6;
+    for (const pb::PlacementGroup& group : records.cluster->map().placement_groups()) {
+      for (uint64_t i = 1; i <= kGroupBlobs; ++i) {
+        const BlobId id = Old(i, static_cast<uint16_t>(group.id()));
+        records.blobs[1][id] = 100;
+        for (const NodeId node : group.node_ids()) job.nodes[node]->blobs.insert(id);
+      }
+    }
+    records.page = kGroupBlobs / 2;
+    Pass();
+    REQUIRE(Compared() == kGroups * kGroupFragments);
+    before = compared.Value();
+    job.clock.AdvanceMs(60'000);
+  }
+
+  uint64_t Compared() const { return compared.Value() - before; }
+  void RunUntilCompared(uint64_t fragments) {
+    while (Compared() < fragments) REQUIRE(job.Run().value() == RoundEnd::kMore);
+  }
+  bool Reconciled(NodeId node) {
+    pb::DataNodeStatus status;
+    job.nodes[node]->Status([&](const auto& reply) { status = reply.value(); });
+    return IsReconciled(ReadReconciledMarks(store).value(), node, status);
+  }
+
+  metadata::RecordStore store{&job.metadata};
+  FakeDataNode& first = *job.nodes[1];  // in groups 8 and 16
+  metrics::Counter& compared =
+      metrics::GetCounter("openefs_compare_fragments_total", "Fragments checked by reconciliation");
+  uint64_t before = compared.Value();
+};
+
 using Queued = std::map<BlobId, uint32_t>;
 
 }  // namespace
@@ -430,6 +480,81 @@ TEST_CASE("compare: a restarted node counts as reconciled only after a pass that
   node.error = absl::OkStatus();
   fixture.PassLater();
   CHECK(is_reconciled());
+}
+
+TEST_CASE_METHOD(WideCompareFixture,
+                 "compare: a crash of one node of 48 costs an eighth of a pass") {
+  first.restart_id = 1'000;
+  first.corrupt.insert(Old(1, 16));
+  const bool is_pass_due = GENERATE(false, true);
+  if (is_pass_due) job.clock.AdvanceMs(24 * 3'600 * 1'000);
+  RunUntilCompared(kGroupFragments);
+  CHECK_FALSE(Reconciled(1));
+  job.job = MakeCompareJob();
+  RunUntilCompared(2 * kGroupFragments);
+  CHECK(Reconciled(1));
+  CHECK(records.queued == Queued{{Old(1, 16), 1}});
+  Pass();
+  CHECK(Compared() == (is_pass_due ? 2u + kGroups : 2u) * kGroupFragments);
+}
+
+TEST_CASE_METHOD(WideCompareFixture, "compare: a new worker repeats only the unfinished group") {
+  job.clock.AdvanceMs(24 * 3'600 * 1'000);
+  RunUntilCompared(5 * kGroupFragments + kGroupFragments / 2);
+  job.job = MakeCompareJob();
+  Pass();
+  CHECK(Compared() == kGroups * kGroupFragments + kGroupFragments / 2);
+}
+
+TEST_CASE_METHOD(WideCompareFixture, "compare: the deletion guard counts over groups and workers") {
+  for (uint16_t group = 1; group <= kGroups; ++group) {
+    for (uint64_t i = 1; i <= 5; ++i) records.blobs[1].erase(Old(i, group));
+  }
+  first.restart_id = 1'000;
+  RunUntilCompared(10 * kGroupFragments);
+  job.job = MakeCompareJob();
+  Pass();
+  CHECK(Deleted() == 0);
+  HeldDeletion held = ReadHeldDeletion(store).value();
+  CHECK(held.unreferenced == 80);
+  CHECK(held.in_use == kGroups * kGroupBlobs - 80);
+  held.approved = true;
+  REQUIRE(WriteHeldDeletion(store, held).ok());
+  job.job = MakeCompareJob();
+  RunUntilCompared(Compared() + 8 * kGroupFragments);
+  job.job = MakeCompareJob();
+  Pass();
+  Pass();
+  CHECK(Deleted() == 6 * 80);
+}
+
+TEST_CASE_METHOD(WideCompareFixture, "compare: damage that a node names needs no listing") {
+  *first.reported.add_damaged()->mutable_blob() = ToProto(Old(1, 8));
+  first.corrupt.insert(Old(1, 8));
+  first.damage = GENERATE(1u, 2u);  // the second finding has no name
+  Pass();
+  CHECK(records.queued == Queued{{Old(1, 8), 1}});
+  CHECK(Compared() == (first.damage == 1 ? 0 : 2 * kGroupFragments));
+  CHECK(Reconciled(1));
+}
+
+TEST_CASE_METHOD(WideCompareFixture,
+                 "compare: a clean restart is trusted, and an old image is not") {
+  first.restart_id = 1'000;
+  Pass();
+  first.error = absl::UnavailableError("the control node boots first");
+  job.job = MakeCompareJob();
+  job.nodes[2]->restart_id = 5'000;
+  Pass();
+  first.error = absl::OkStatus();
+  first.restart_id = 2'000;
+  first.reported.mutable_clean_stop()->set_restart_id(1'000);
+  CHECK(Reconciled(1));
+  job.clock.AdvanceMs(60'000);
+  Pass();
+  CHECK(Reconciled(1));
+  first.restart_id = 3'000;
+  CHECK_FALSE(Reconciled(1));
 }
 
 }  // namespace openefs::control

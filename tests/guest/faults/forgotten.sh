@@ -3,11 +3,8 @@
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
 
-# When everything had last been compared, in Unix seconds, whichever control node did it.
-last_comparison() {
-  local zone
-  for zone in a b c; do metric "control-$zone" openefs_compare_last_pass_timestamp_seconds; done | sort -n | tail -n 1
-}
+times_missed() { cat "$LAB_DIR"/cluster/log/control-*.log | grep -c 'control.compare.fragments_missing'; }
+is_reconciled() { [[ $(openefs_cluster status --json) == *'"unreconciled_data_nodes":[]'* ]]; }
 
 load_start 1
 load_progress 60
@@ -21,17 +18,16 @@ said=$(fsck_data)
 (( $? == 2 )) || fault_fail "fsck --data with a node down: $said"
 segments=("$LAB_DIR"/cluster/data/datanode-b1/segments/*)
 rm -f "${segments[0]}" || exit
+missed_before=$(times_missed)
 cluster start datanode-b1
 until [[ $(data_nodes_down 10.77.2.21) == 0 ]]; do sleep 0.3; done
-back_at=$(date +%s)
 
 # Nothing but the background comparison looks for it: fsck would queue what it finds for repair itself.
 deadline=$((SECONDS + 3 * RECOVERY_LIMIT_S))
-until (( $(last_comparison) > back_at )); do
+until (( $(times_missed) > missed_before )) && is_reconciled; do
   (( SECONDS < deadline )) || fault_fail "nobody has compared what datanode-b1 holds since it is back"
   sleep 0.3
 done
-grep -qh 'control.compare.fragments_missing' "$LAB_DIR"/cluster/log/control-*.log || fault_fail "nobody missed anything"
 wait_whole "after segment files were lost"
 check_clean
 

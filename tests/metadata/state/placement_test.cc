@@ -1,6 +1,7 @@
 // Places of placement groups on their way from one data node to another.
 #include <catch2/catch.hpp>
 
+#include "metadata/fsck/check.h"
 #include "tests/metadata/state/test_group.h"
 
 namespace openefs::metadata::testing {
@@ -23,9 +24,15 @@ pb::Operation SetStatus(uint32_t node_id, pb::NodeStatus status) {
   return operation;
 }
 
+pb::Operation AdmitStore(uint32_t node_id, char store) {
+  pb::Operation operation = SetStatus(node_id, pb::NODE_UP);
+  operation.mutable_set_node_status()->set_admitted_store_id(std::string(16, store));
+  return operation;
+}
+
 // Nodes 1 to 5, of which 1 to 3 hold three copies.
 struct Cluster : TestGroup {
-  Cluster() : TestGroup(kSystemGroup) {
+  explicit Cluster(uint32_t rules = kNewestRules) : TestGroup(kSystemGroup, rules) {
     pb::Operation format;
     format.mutable_format_cluster()->set_cluster_id(std::string(16, 'c'));
     format.mutable_format_cluster()->mutable_secrets()->set_handle_key(std::string(16, 'k'));
@@ -156,7 +163,8 @@ TEST_CASE("a move that is given up leaves the place where it was") {
 }
 
 TEST_CASE("a node that comes back empty has lost its places, and only then") {
-  Cluster cluster;
+  const uint32_t rules = kRulesAdmittedDisks - GENERATE(0u, 1u);
+  Cluster cluster(rules);
   const uint64_t first = cluster.Now().membership();
   CHECK(cluster.Run({Register(2, 'x')}).error() == pb::FS_NOT_SAME);  // somebody is there
   REQUIRE(cluster.Run({SetStatus(2, pb::NODE_DOWN)}).error() == pb::FS_OK);
@@ -164,6 +172,13 @@ TEST_CASE("a node that comes back empty has lost its places, and only then") {
   CHECK(cluster.Run({Register(2, 'b')}).error() == pb::FS_EXIST);  // another node's store
   CHECK(cluster.Holders() == Nodes{1, 2, 3});
   REQUIRE(cluster.Run({Register(2, 'x')}).error() == pb::FS_OK);
+  if (rules == kRulesAdmittedDisks) {
+    CHECK(cluster.Holders() == Nodes{1, 2, 3});
+    CHECK(cluster.Map().data_nodes(1).status() == pb::NODE_DOWN);
+    CHECK(cluster.Run({AdmitStore(2, 'y')}).error() == pb::FS_STALE);
+    REQUIRE(cluster.Run({AdmitStore(2, 'x')}).error() == pb::FS_OK);
+  }
+  CHECK(CheckStore(*cluster.Snapshot(), {}).problems == std::vector<std::string>{});
   CHECK(cluster.Holders() == Nodes{1, 0, 3});
   CHECK(cluster.Now().membership() == first + 1);
   CHECK(cluster.Map().data_nodes(1).status() == pb::NODE_UP);
@@ -184,7 +199,7 @@ TEST_CASE("what is left to read by is not given away") {
   }
   CHECK(cluster.Holders() == Nodes{0, 0, 3});
   REQUIRE(cluster.Run({SetStatus(3, pb::NODE_DOWN)}).error() == pb::FS_OK);
-  CHECK(cluster.Run({Register(3, 'x')}).error() == pb::FS_NOTEMPTY);
+  CHECK(cluster.Run({Register(3, 'x'), AdmitStore(3, 'x')}).error() == pb::FS_NOTEMPTY);
   CHECK(cluster.Run({SetStatus(3, pb::NODE_GONE)}).error() == pb::FS_NOTEMPTY);
   CHECK(cluster.Holders() == Nodes{0, 0, 3});
 }
@@ -224,9 +239,9 @@ TEST_CASE("places on nodes that are down are not counted on when another one is 
   for (const uint32_t id : {1u, 2u, 3u}) {
     REQUIRE(cluster.Run({SetStatus(id, pb::NODE_DOWN)}).error() == pb::FS_OK);
   }
-  CHECK(cluster.Run({Register(2, 'x')}).error() == pb::FS_NOTEMPTY);
+  CHECK(cluster.Run({Register(2, 'x'), AdmitStore(2, 'x')}).error() == pb::FS_NOTEMPTY);
   REQUIRE(cluster.Run({SetStatus(1, pb::NODE_UP)}).error() == pb::FS_OK);
-  CHECK(cluster.Run({Register(2, 'x')}).error() == pb::FS_OK);
+  CHECK(cluster.Run({Register(2, 'x'), AdmitStore(2, 'x')}).error() == pb::FS_OK);
 }
 
 TEST_CASE("a node that is lost while it takes or gives a place") {
