@@ -33,6 +33,16 @@ absl::Status ToStatus(absl::string_view what, const absl::StatusOr<pb::Operation
   return absl::FailedPreconditionError(absl::StrCat(what, ": ", pb::FsError_Name(result->error())));
 }
 
+// On busy hosts, the first handshakes and elections outlast the timeout of one call.
+absl::Status FormatOnceLed(metadata::MetadataClient& client, const std::string& cluster_id, int64_t deadline_ms) {
+  while (true) {
+    absl::Status status = FormatCluster(client, cluster_id);
+    const bool may_pass = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsUnknown(status);
+    if (!may_pass || SystemClock::Get()->MonotonicMs() > deadline_ms) return status;
+    std::this_thread::sleep_for(kPollInterval);
+  }
+}
+
 absl::StatusOr<pb::ClusterState> WaitForDataNodes(metadata::MetadataClient& client, int wanted,
                                                   int64_t deadline_ms) {
   while (true) {
@@ -109,7 +119,7 @@ absl::Status RaiseRules(metadata::MetadataClient& client, GroupId group, uint32_
 absl::StatusOr<pb::FileSystem> Bootstrap(metadata::MetadataClient& client,
                                          const BootstrapOptions& options) {
   const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + options.patience_ms;
-  if (absl::Status status = FormatCluster(client, options.cluster_id); !status.ok()) return status;
+  OPENEFS_RETURN_IF_ERROR(FormatOnceLed(client, options.cluster_id, deadline_ms));
   absl::StatusOr<pb::ClusterState> state =
       WaitForDataNodes(client, options.data_nodes, deadline_ms);
   if (!state.ok()) return state.status();
