@@ -83,6 +83,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(bit_rots),
     OPENEFS_SIM_FIELD(damaged_stores),
     OPENEFS_SIM_FIELD(lasting_fault),
+    OPENEFS_SIM_FIELD(unseen_pauses),
 };
 #undef OPENEFS_SIM_FIELD
 
@@ -198,7 +199,7 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
 }
 
 SimOptions SimOptions::SickFromSeed(uint64_t seed) {
-  constexpr auto kLastingKinds = static_cast<int64_t>(LastingFault::kDeafLeader);
+  constexpr auto kLastingKinds = static_cast<int64_t>(LastingFault::kPausedEverywhere);
   Swarm swarm(Mix(seed) ^ 0x51c);
   SimOptions options = FromSeed(seed);
   if (seed % 2 == 0) options.lasting_fault = options.seed / 2 % kLastingKinds + 1;

@@ -97,6 +97,7 @@ struct SimOptions {
   // A LastingFault (faults/lasting.h) that comes before all others. With it, nodes also watch their
   // disks for the whole run.
   int64_t lasting_fault = 0;
+  int64_t unseen_pauses = 0;  // 1: an injected bug, by which nodes count their pauses as time awake
 
   static SimOptions FromSeed(uint64_t seed);
   // The same with a lighter load, replicas to rebuild and, for every other seed, a lasting fault.

@@ -10,6 +10,7 @@
 
 #include "metadata/service/group.h"
 #include "metadata/state/client_id.h"
+#include "tests/common/pausable_clock.h"
 #include "tests/metadata/service/fake_node.h"
 #include "tests/metadata/state/test_group.h"
 #include "tests/metadata/watched_kv.h"
@@ -79,7 +80,7 @@ class Harness {
 
   WatchedKv* store = nullptr;
   FakeNode node;
-  ManualClock clock;
+  PausableClock clock;
   SeededRandom random{1};
   WorkerPool workers{1, 100};
   std::unique_ptr<Group> group;

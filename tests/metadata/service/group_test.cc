@@ -271,6 +271,24 @@ TEST_CASE("leases run out by the leader's clock, and a lapsed client yields") {
   CHECK(open(silent, 2) == pb::FS_BADSESSION);
 }
 
+TEST_CASE("a pause of the leader does not count against a client's lease") {
+  Harness h;
+  h.node.Lead();
+  pb::Operation format;
+  format.mutable_format_file_system()->set_fs_id(kFs);
+  REQUIRE(h.One(format).error() == pb::FS_OK);
+  const auto open_as = [&h](const std::string& client) {
+    pb::SegmentRequest request = WithSlot(h.Connect(client), 1, PutRoot());
+    *request.add_operations() = Open("f", 3, "o", pb::Open::UNCHECKED, 3);
+    return h.Run(std::move(request)).value()->results(1).error();
+  };
+  REQUIRE(open_as("holder") == pb::FS_OK);
+  h.clock.PauseMs(95'000);
+  CHECK(open_as("early") == pb::FS_SHARE_DENIED);
+  h.clock.AdvanceMs(1'500);
+  CHECK(open_as("late") == pb::FS_OK);
+}
+
 TEST_CASE("a lapsed client's share reservation does not stop writes without an open") {
   Harness h;
   h.node.Lead();

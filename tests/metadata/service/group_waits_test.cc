@@ -260,6 +260,12 @@ TEST_CASE("a job lease is refused without a log entry") {
   CHECK(acquires("b"));
   CHECK_FALSE(acquires("a"));
   CHECK(h.node.proposals == before + 2);
+
+  // The leader's own pause does not count against the holder.
+  h.clock.PauseMs(95'000);
+  CHECK_FALSE(acquires("a"));
+  h.clock.AdvanceMs(1'000);
+  CHECK(acquires("a"));
 }
 
 }  // namespace

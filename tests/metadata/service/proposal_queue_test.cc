@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 #include <map>
 
+#include "tests/common/pausable_clock.h"
+
 namespace openefs::metadata {
 namespace {
 
@@ -23,7 +25,7 @@ struct Proposed {
 struct Harness {
   std::deque<Proposed> log;
   std::vector<uint64_t> lapsed;
-  ManualClock clock;
+  PausableClock clock;
   SeededRandom random{1};
   ProposalQueue queue{[this](std::string data, std::shared_ptr<SegmentProposal> proposal) {
                         Proposed& proposed = log.emplace_back();
@@ -67,6 +69,23 @@ TEST_CASE("what comes while an entry is in flight waits for it, and goes togethe
   REQUIRE(h.answers.size() == 11);
   for (const auto& [tag, answer] : h.answers) CHECK(*answer == tag);
   CHECK(h.queue.queued() == 0);
+}
+
+TEST_CASE("after a pause of the leader, entries tell recalls that nobody was served") {
+  Harness h;
+  h.queue.BeginTerm();
+  const auto serving_ms = [&h](uint32_t tag) {
+    h.Push(tag);
+    h.log.back().Apply();
+    return h.clock.WallMs() - static_cast<int64_t>(h.log.back().entry.leading_since_ms());
+  };
+  h.clock.AdvanceMs(5'000);
+  CHECK(serving_ms(1) == 5'000);
+  h.clock.PauseMs(95'000);
+  h.clock.AdvanceMs(1);
+  CHECK(serving_ms(2) == 0);
+  h.clock.AdvanceMs(5'000);
+  CHECK(serving_ms(3) == 5'000);
 }
 
 TEST_CASE("many, or long ones, do not wait for the entry in flight") {

@@ -11,6 +11,30 @@ namespace {
 
 constexpr int64_t kLongestClientWait = 10 * kSecond;
 constexpr int64_t kLastingFaultStep = 100 * kMs;
+constexpr int64_t kLongestSlowElection = 30 * kSecond;
+constexpr int64_t kLongerThanLease = 95 * kSecond;
+
+void ElectOnSlowDisks(Cluster& cluster, SimNode& leader) {
+  Environment& env = cluster.env();
+  for (const auto& node : cluster.nodes()) node->sickness.extra_ns = kSecond;
+  leader.Crash();
+  leader.Start();
+  const auto commits = [&cluster](const auto& group) {
+    const SimNode* const node = cluster.Leader(group.first);
+    if (node == nullptr) return false;
+    const replication::raft::Raft& core = node->process()->core(group.first);
+    return core.commit_index() >= core.term_start();
+  };
+  const int64_t end_ns = env.scheduler.now_ns() + kLongestSlowElection;
+  while (!std::ranges::all_of(env.checkers, commits)) {
+    if (env.scheduler.now_ns() > end_ns) throw Violation("liveness: slow disks elect no leader");
+    env.scheduler.RunUntil(env.scheduler.now_ns() + kLastingFaultStep);
+  }
+}
+
+bool DeposesLeader(LastingFault fault) {
+  return fault == LastingFault::kStalledLog || fault == LastingFault::kStalledStore || fault == LastingFault::kSlowDisk || fault == LastingFault::kThrottledDisk || fault == LastingFault::kDeafLeader;
+}
 
 void InjectLasting(Cluster& cluster, LastingFault fault, SimNode& leader) {
   Environment& env = cluster.env();
@@ -35,6 +59,15 @@ void InjectLasting(Cluster& cluster, LastingFault fault, SimNode& leader) {
       return env.network.Cut(follower, leader.id());
     case LastingFault::kDeafLeader:
       for (const auto& node : cluster.nodes()) env.network.Cut(node->id(), leader.id());
+      return;
+    case LastingFault::kThrottledDisk:
+      leader.sickness.extra_ns = 400 * kMs;
+      return;
+    case LastingFault::kSlowElection:
+      return ElectOnSlowDisks(cluster, leader);
+    case LastingFault::kPausedEverywhere:
+      for (const auto& node : cluster.nodes()) node->PauseFor(kLongerThanLease);
+      env.scheduler.RunUntil(env.scheduler.now_ns() + kLongerThanLease);
       return;
   }
   throw Violation("there is no such lasting_fault");
@@ -74,11 +107,12 @@ void RunLastingFault(Cluster& cluster) {
   const auto fault = static_cast<LastingFault>(env.options.lasting_fault);
   SimNode* const victim = cluster.Leader();
   if (victim == nullptr) throw Violation("liveness: a healthy cluster has no leader");
-  uint64_t elected = env.counts["leaders elected"];
   InjectLasting(cluster, fault, *victim);
+  uint64_t elected = env.counts["leaders elected"];
   ProgressWatch watch(cluster);
   watch.RunFor(kLongestClientWait);
-  if (fault != LastingFault::kSlowEverywhere && fault != LastingFault::kPartialPartition) {
+  if (env.counts["clients taken for silent"] != 0) throw Violation("a live client's lease expired");
+  if (DeposesLeader(fault)) {
     if (victim->leads_any()) throw Violation("liveness: the sick node still leads");
     elected = env.counts["leaders elected"];
     // As a leader balancer that knows nothing of the fault.
@@ -89,7 +123,8 @@ void RunLastingFault(Cluster& cluster) {
   watch.RunFor(kLongestClientWait / 2);
   if (env.counts["leaders elected"] != elected) throw Violation("leadership flaps");
   // Where all disks are slow, so are clients.
-  if (fault != LastingFault::kSlowEverywhere && watch.longest_ns() > kLongestClientWait) {
+  const bool all_slow = fault == LastingFault::kSlowEverywhere || fault == LastingFault::kSlowElection;
+  if (!all_slow && watch.longest_ns() > kLongestClientWait) {
     throw Violation(absl::StrCat("liveness: a client waited ", watch.longest_ns() / kMs, " ms"));
   }
   for (const auto& node : cluster.nodes()) {

@@ -12,6 +12,9 @@ enum class LastingFault {
   kSlowEverywhere,
   kPartialPartition,  // the leader and one follower lose each other
   kDeafLeader,        // it sends to all and hears no replica
+  kThrottledDisk,  // the leader's syncs take 400 ms
+  kSlowElection,  // the leader restarts while all syncs take a second
+  kPausedEverywhere,  // for longer than a lease
 };
 
 // Injects SimOptions::lasting_fault, checks liveness and that leadership does not flap, and ends

@@ -118,6 +118,7 @@ void Process::TickHealth() {
 
 void Process::Tick() {
   machine_.post(machine_.clock->TrueNs(kTickMs * kMs), [this] { Tick(); });
+  machine_.clock->Beat();
   if (machine_.options->lasting_fault != 0) TickHealth();
   AskForRebuilds();
   for (const auto& replica : replicas_) {
@@ -320,6 +321,9 @@ void Process::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::Seg
 
 void Process::Propose(GroupId group, std::string data,
                       std::shared_ptr<replication::ProposalContext> context) {
+  if (pb::MetadataEntry entry; machine_.options->lasting_fault != 0 && entry.ParseFromString(data)) {
+    machine_.counts->Add("clients taken for silent", entry.lapsed_clients().size());
+  }
   replication::Proposal proposal;
   proposal.group = group;
   proposal.ticket = in_flight_.Take(data.size());

@@ -25,6 +25,7 @@ SimNode::SimNode(NodeId id, std::vector<NodeId> voters, const std::string& direc
       env_(env),
       find_(std::move(find)) {
   for (const auto& [group, checkers] : env->checkers) stores.try_emplace(group);
+  clock.sees_pauses = env->options.unseen_pauses == 0;
   if (env->options.damaged_stores == 0) return;
   log.on_damage = [this](const absl::Status& damage) {
     if (!rotten) return damage;
