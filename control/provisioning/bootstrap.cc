@@ -34,10 +34,12 @@ absl::Status ToStatus(absl::string_view what, const absl::StatusOr<pb::Operation
 }
 
 // On busy hosts, the first handshakes and elections outlast the timeout of one call.
-absl::Status FormatOnceLed(metadata::MetadataClient& client, const std::string& cluster_id, int64_t deadline_ms) {
+absl::Status FormatOnceLed(metadata::MetadataClient& client, const std::string& cluster_id,
+                           int64_t deadline_ms) {
   while (true) {
     absl::Status status = FormatCluster(client, cluster_id);
-    const bool may_pass = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsUnknown(status);
+    const bool may_pass =
+        absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsUnknown(status);
     if (!may_pass || SystemClock::Get()->MonotonicMs() > deadline_ms) return status;
     std::this_thread::sleep_for(kPollInterval);
   }

@@ -76,7 +76,8 @@ class SlowVoters {
 
 TEST_CASE("slow election: a leader commits within a minute, after few terms") {
   using Ticks = std::vector<int>;  // of 50 ms
-  const Ticks syncs = GENERATE(Ticks{20, 20, 20}, Ticks{20, 20}, Ticks{60, 60, 60}, Ticks{1, 40}, Ticks{1, 60, 60});
+  const Ticks syncs =
+      GENERATE(Ticks{20, 20, 20}, Ticks{20, 20}, Ticks{60, 60, 60}, Ticks{1, 40}, Ticks{1, 60, 60});
   for (uint64_t seed = 0; seed < 50; ++seed) {
     CAPTURE(syncs, seed);
     RaftOptions options;

@@ -196,7 +196,8 @@ TEST_CASE("what is wrong is told with line and key") {
   CHECK(ErrorWith("2050", "[2050]") == "9: nfs_port: must be a whole number from 1 to 65535");
   CHECK(ErrorWith(": 15", ": 0") == "10: lease_seconds: must be a whole number from 1 to 3600");
   CHECK(ErrorWith("leases: false", "leases: yes") == "11: read_leases: must be true or false");
-  CHECK(ErrorWith("read_leases: false", "election_timeout_ms: 499") == "11: election_timeout_ms: must be a whole number from 500 to 5000");
+  CHECK(ErrorWith("read_leases: false", "election_timeout_ms: 499") ==
+        "11: election_timeout_ms: must be a whole number from 500 to 5000");
   CHECK(ErrorWith("00112233", "0011223") == "2: cluster_id: must be 32 hex digits");
   CHECK(ErrorWith("00112233", "0011223g") == "2: cluster_id: must be 32 hex digits");
   CHECK(ErrorWith("/var", "var") == "5: data_dir: must be an absolute path");

@@ -33,7 +33,9 @@ void ElectOnSlowDisks(Cluster& cluster, SimNode& leader) {
 }
 
 bool DeposesLeader(LastingFault fault) {
-  return fault == LastingFault::kStalledLog || fault == LastingFault::kStalledStore || fault == LastingFault::kSlowDisk || fault == LastingFault::kThrottledDisk || fault == LastingFault::kDeafLeader;
+  return fault == LastingFault::kStalledLog || fault == LastingFault::kStalledStore ||
+         fault == LastingFault::kSlowDisk || fault == LastingFault::kThrottledDisk ||
+         fault == LastingFault::kDeafLeader;
 }
 
 void InjectLasting(Cluster& cluster, LastingFault fault, SimNode& leader) {
@@ -123,7 +125,8 @@ void RunLastingFault(Cluster& cluster) {
   watch.RunFor(kLongestClientWait / 2);
   if (env.counts["leaders elected"] != elected) throw Violation("leadership flaps");
   // Where all disks are slow, so are clients.
-  const bool all_slow = fault == LastingFault::kSlowEverywhere || fault == LastingFault::kSlowElection;
+  const bool all_slow =
+      fault == LastingFault::kSlowEverywhere || fault == LastingFault::kSlowElection;
   if (!all_slow && watch.longest_ns() > kLongestClientWait) {
     throw Violation(absl::StrCat("liveness: a client waited ", watch.longest_ns() / kMs, " ms"));
   }

@@ -12,8 +12,8 @@ enum class LastingFault {
   kSlowEverywhere,
   kPartialPartition,  // the leader and one follower lose each other
   kDeafLeader,        // it sends to all and hears no replica
-  kThrottledDisk,  // the leader's syncs take 400 ms
-  kSlowElection,  // the leader restarts while all syncs take a second
+  kThrottledDisk,     // the leader's syncs take 400 ms
+  kSlowElection,      // the leader restarts while all syncs take a second
   kPausedEverywhere,  // for longer than a lease
 };
 

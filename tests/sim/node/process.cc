@@ -321,7 +321,8 @@ void Process::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::Seg
 
 void Process::Propose(GroupId group, std::string data,
                       std::shared_ptr<replication::ProposalContext> context) {
-  if (pb::MetadataEntry entry; machine_.options->lasting_fault != 0 && entry.ParseFromString(data)) {
+  if (pb::MetadataEntry entry;
+      machine_.options->lasting_fault != 0 && entry.ParseFromString(data)) {
     machine_.counts->Add("clients taken for silent", entry.lapsed_clients().size());
   }
   replication::Proposal proposal;
