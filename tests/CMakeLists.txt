@@ -169,6 +169,7 @@ if(NOT OPENEFS_SANITIZE)
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/browse_test.py $<TARGET_FILE:openefs> -v)
   system_test("cli: S3 region" ${waiting_slots} 600
     ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_region_test.py $<TARGET_FILE:openefs> -v)
+  openefs_cli_test(audit_test 300)
   openefs_cli_test(copy_access_test 600)
   openefs_cli_test(dns_test 600)
   openefs_cli_test(durations_test 300)

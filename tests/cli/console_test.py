@@ -190,6 +190,20 @@ class ConsoleTest(unittest.TestCase):
         self.fill_in("Remove the schedule hourly")
         self.see("No schedules")
 
+    def test_deletion_protection_shows_in_the_audit_log(self):
+        self.open_new("guarded", "Tags")
+        self.press("Protect")
+        self.press("Turn on", "dialog")
+        self.see("deletion protection", ".facts")
+        self.assertFalse(self.browser.find_element(By.XPATH, "//button[normalize-space()='Delete']").is_enabled())
+        self.press("Unprotect")
+        self.press("Turn off", "dialog")
+        self.gone("deletion protection")
+        self.click("//nav[@aria-label='Pages']/a[.='Audit log']")
+        self.see("PutDeletionProtection", "[aria-label='Events']")
+        self.browser.find_element(By.ID, "resource").send_keys("no-such-name" + Keys.ENTER)
+        self.see("No events.")
+
     def test_backups_outlive_their_file_system(self):
         _, target = self.open_new("archived", "Backups")
         with self.mount(target) as client:

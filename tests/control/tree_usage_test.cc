@@ -43,6 +43,14 @@ TEST_CASE("a tree is measured page by page, and a file with two names counts onc
   CHECK(absl::IsNotFound(measure("/none/below").status()));
   CHECK(absl::IsInvalidArgument(measure("/wide/..").status()));
   CHECK(absl::IsCancelled(measure("/", true).status()));
+
+  run({PutRoot(), Lookup("wide"), Lookup("1099"), Make(pb::FIFO, "g")});
+  const TreeUsage wide = MeasureChildren(groups, kFs, "wide", 2, [] { return false; }).value();
+  CHECK(wide.children == 1'101);
+  REQUIRE(wide.largest_children.size() == 2);
+  CHECK(wide.largest_children[0].name == "1099");
+  CHECK(wide.largest_children[0].usage.inodes() == 3);
+  CHECK(wide.largest_children[1].name == "0");
 }
 
 }  // namespace openefs::control
