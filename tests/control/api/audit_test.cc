@@ -27,10 +27,13 @@ struct AuditedApi : KmsFixture {
     AddUser("ANN", kAccount);
     AddUser("BOB", "210987654321");
     AddUser("ADMIN", efs_keys::kUsualAccount);
-    AddUser("GUEST", kAccount, R"({"Statement": {"Effect": "Allow", "Action": "*:Client*", "Resource": "*"}})");
+    AddUser("GUEST", kAccount,
+            R"({"Statement": {"Effect": "Allow", "Action": "*:Client*", "Resource": "*"}})");
   }
 
-  static std::string KeyOf(const std::string& user) { return "AKIA" + user + std::string(16 - user.size(), 'X'); }
+  static std::string KeyOf(const std::string& user) {
+    return "AKIA" + user + std::string(16 - user.size(), 'X');
+  }
 
   void AddUser(const std::string& user, const std::string& account, const char* policy = "") {
     pb::EfsAccessKey key;
@@ -39,10 +42,14 @@ struct AuditedApi : KmsFixture {
     key.set_user(user);
     key.set_secret("secret");
     key.set_policy(policy);
-    REQUIRE(records.Change(metadata::RecordChange().Put(efs_keys::AccessKey(key.id()), key.SerializeAsString())).value());
+    REQUIRE(records
+                .Change(metadata::RecordChange().Put(efs_keys::AccessKey(key.id()),
+                                                     key.SerializeAsString()))
+                .value());
   }
 
-  HttpResponse Send(const std::string& user, const std::string& text, const char* service = "elasticfilesystem", const char* secret = "secret") {
+  HttpResponse Send(const std::string& user, const std::string& text,
+                    const char* service = "elasticfilesystem", const char* secret = "secret") {
     HttpRequest request = ParseRequest(text);
     request.client = "192.0.2.7";
     SignRequest(request, KeyOf(user), secret, clock.WallMs() / 1'000, service);
@@ -69,13 +76,15 @@ struct AuditedApi : KmsFixture {
   }
   // "ACTION:ERROR" for each event, newest first.
   std::string Outcomes(const std::string& user, const json::object& members = {}) {
-    return absl::StrJoin(Events(user, members), " ", [](std::string* out, const json::object& event) {
-      absl::StrAppend(out, TextIn(event, "eventName"), ":", TextIn(event, "errorCode"));
-    });
+    return absl::StrJoin(
+        Events(user, members), " ", [](std::string* out, const json::object& event) {
+          absl::StrAppend(out, TextIn(event, "eventName"), ":", TextIn(event, "errorCode"));
+        });
   }
 
   const std::string fs = CreateFileSystem("one");
-  Dispatcher dispatcher{services, EfsActions(),
+  Dispatcher dispatcher{
+      services, EfsActions(),
       [this](const HttpRequest& request, const Form::Fields& form, const Caller& who) {
         return HandleQuery(request, form, who, services);
       }};
@@ -91,7 +100,8 @@ json::object WithAttribute(const char* key, const std::string& value) {
 
 TEST_CASE("a deletion names its caller, to its own account and to administrators", "[api][audit]") {
   AuditedApi api;
-  api.Ok("TagResource", {{"ResourceId", api.fs}, {"Tags", json::parse(R"([{"Key": "Name", "Value": "web"}])")}});
+  api.Ok("TagResource",
+         {{"ResourceId", api.fs}, {"Tags", json::parse(R"([{"Key": "Name", "Value": "web"}])")}});
   CHECK(api.Send("ANN", "GET /2015-02-01/file-systems HTTP/1.1\n").status == 200);
   CHECK(api.Delete("GUEST", api.fs) == 403);
   CHECK(api.Delete("BOB", api.fs) == 404);
@@ -124,7 +134,8 @@ TEST_CASE("a lookup checks its permission, times and token", "[api][audit]") {
   CHECK(api.Outcomes("ANN", {{"StartTime", time}, {"EndTime", time}}) == "DeleteFileSystem:");
   CHECK(api.Outcomes("ANN", {{"StartTime", time + 1}}) == "LookupEvents:AccessDeniedException");
   CHECK(api.Lookup("GUEST").at("__type") == "AccessDeniedException");
-  CHECK(api.Lookup("ANN", {{"StartTime", 2}, {"EndTime", 1}}).at("__type") == "InvalidTimeRangeException");
+  CHECK(api.Lookup("ANN", {{"StartTime", 2}, {"EndTime", 1}}).at("__type") ==
+        "InvalidTimeRangeException");
   CHECK(api.Lookup("ANN", {{"NextToken", "x"}}).at("__type") == "InvalidNextTokenException");
   CHECK(api.Lookup("ANN", WithAttribute("Colour", "x")).at("__type") == "ValidationException");
 }
@@ -140,8 +151,10 @@ TEST_CASE("an event is stored before its change", "[api][audit]") {
 
 TEST_CASE("KMS, EC2 and bad signatures are audited without secrets", "[api][audit]") {
   AuditedApi api;
-  const std::string kms = "POST / HTTP/1.1\nX-Amz-Security-Token: HUSH\nX-Amz-Target: TrentService.";
-  const std::string group = "POST / HTTP/1.1\nContent-Type: application/x-www-form-urlencoded\n\n"
+  const std::string kms =
+      "POST / HTTP/1.1\nX-Amz-Security-Token: HUSH\nX-Amz-Target: TrentService.";
+  const std::string group =
+      "POST / HTTP/1.1\nContent-Type: application/x-www-form-urlencoded\n\n"
       "Action=CreateSecurityGroup&GroupName=a&GroupDescription=d&SecurityToken=HUSH";
   api.Send("ANN", kms + "CreateKey\n\n{}", "kms");
   api.Send("GUEST", kms + "Encrypt\n\n" + R"({"KeyId": "k", "Plaintext": "HUSH"})", "kms");
@@ -149,7 +162,8 @@ TEST_CASE("KMS, EC2 and bad signatures are audited without secrets", "[api][audi
   api.Send("ANN", group, "ec2");
   api.Send("ANN", kms + "DisableKey\n\n{}", "kms", "wrong");
 
-  const std::string own = "CreateSecurityGroup:InvalidGroup.Duplicate CreateSecurityGroup: "
+  const std::string own =
+      "CreateSecurityGroup:InvalidGroup.Duplicate CreateSecurityGroup: "
       "Encrypt:AccessDeniedException CreateKey:";
   CHECK(api.Outcomes("ANN") == own);
   CHECK(api.Outcomes("ADMIN") == "DisableKey:InvalidSignatureException " + own);
@@ -160,9 +174,11 @@ TEST_CASE("KMS, EC2 and bad signatures are audited without secrets", "[api][audi
 
 TEST_CASE("no request makes its event too large or unreadable", "[api][audit]") {
   AuditedApi api;
-  const std::string head = "PUT /2015-02-01/file-systems/" + api.fs + "/policy HTTP/1.1\nUser-Agent: " + std::string(20'000, '\xff') + "\n\n";
+  const std::string head = "PUT /2015-02-01/file-systems/" + api.fs +
+                           "/policy HTTP/1.1\nUser-Agent: " + std::string(20'000, '\xff') + "\n\n";
   const std::string policies[] = {"1e999", '"' + std::string(30'000, 'a') + '"'};
-  for (const std::string& policy : policies) api.Send("ANN", head + R"({"Policy": )" + policy + "}");
+  for (const std::string& policy : policies)
+    api.Send("ANN", head + R"({"Policy": )" + policy + "}");
   api.Delete("ANN", "%ff%1b%e2");
   CHECK(api.Events("ANN").size() == 3);
   CHECK(api.Events("ANN", WithAttribute("ResourceName", api.fs)).size() == 2);
@@ -204,7 +220,8 @@ TEST_CASE("a full audit queue evicts only its own oldest events", "[api][audit]"
     put(id, 'a', pb::AuditEvent::REFUSED);
   }
   CHECK(group.Contents().size() == rows + 1);  // the head of the STARTED queue
-  for (const auto& [key, value] : group.Contents()) REQUIRE(metadata::FaultOfRow(key, value).empty());
+  for (const auto& [key, value] : group.Contents())
+    REQUIRE(metadata::FaultOfRow(key, value).empty());
 
   std::vector<pb::AuditEvent> kept;
   const metadata::Transaction txn(group.Snapshot());
@@ -227,7 +244,9 @@ TEST_CASE("a change goes ahead where the leader has no audit log", "[api][audit]
     }
   } leader;
   AuditedApi api;
-  Dispatcher dispatcher({api.records, api.network, api.limits, api.clock, api.services.random, leader}, EfsActions(), nullptr);
+  Dispatcher dispatcher(
+      {api.records, api.network, api.limits, api.clock, api.services.random, leader}, EfsActions(),
+      nullptr);
   HttpRequest request = ParseRequest("DELETE /2015-02-01/file-systems/" + api.fs + " HTTP/1.1\n");
   SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);
   CHECK(dispatcher.Handle(request).status == 204);
@@ -237,12 +256,15 @@ TEST_CASE("a change goes ahead where the leader has no audit log", "[api][audit]
 TEST_CASE("deletion protection adds one member and refuses the deletion", "[api][audit]") {
   EfsFixture api;
   const std::string id = api.CreateFileSystem("one");
-  const auto describe = [&] { return api.Ok("DescribeFileSystems", {}).at("FileSystems").at(0).as_object(); };
+  const auto describe = [&] {
+    return api.Ok("DescribeFileSystems", {}).at("FileSystems").at(0).as_object();
+  };
   const json::object on = {{"FileSystemId", id}, {"DeletionProtection", true}};
   json::object expected = describe();
   CHECK(expected.emplace("DeletionProtection", true).second);
   api.cluster.before_change = [&] { api.Ok("PutDeletionProtection", on); };
-  CHECK_THAT(api.Error("DeleteFileSystem", {{"FileSystemId", id}}).message, Catch::Contains("has deletion protection"));
+  CHECK_THAT(api.Error("DeleteFileSystem", {{"FileSystemId", id}}).message,
+             Catch::Contains("has deletion protection"));
   CHECK(describe() == expected);
   api.Ok("PutDeletionProtection", {{"FileSystemId", id}, {"DeletionProtection", false}});
   api.Ok("DeleteFileSystem", {{"FileSystemId", id}}, 204);
@@ -251,15 +273,19 @@ TEST_CASE("deletion protection adds one member and refuses the deletion", "[api]
 
 TEST_CASE("deletion protection waits until no API server would ignore it", "[api][audit]") {
   struct OldGroup : metadata::MetadataClient {
-    void Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::SegmentCallback done) override {
+    void Execute(std::unique_ptr<pb::SegmentRequest> request,
+                 metadata::SegmentCallback done) override {
       if (request->operations(0).has_put_audit_event()) return done(absl::UnimplementedError(""));
       done(std::make_unique<pb::SegmentResponse>(group.Apply(*request)));
     }
-    metadata::testing::TestGroup group{kFirstNamespaceGroup, metadata::kRulesDeletionProtection - 1};
+    metadata::testing::TestGroup group{kFirstNamespaceGroup,
+                                       metadata::kRulesDeletionProtection - 1};
   } old;
   AuditedApi api;
-  Dispatcher dispatcher({api.records, api.network, api.limits, api.clock, api.services.random, old}, OpenefsActions(), nullptr);
-  HttpRequest request = ParseRequest("PUT /openefs/2026-12-01/file-systems/" + api.fs + "/deletion-protection?DeletionProtection=true HTTP/1.1\n");
+  Dispatcher dispatcher({api.records, api.network, api.limits, api.clock, api.services.random, old},
+                        OpenefsActions(), nullptr);
+  HttpRequest request = ParseRequest("PUT /openefs/2026-12-01/file-systems/" + api.fs +
+                                     "/deletion-protection?DeletionProtection=true HTTP/1.1\n");
   SignRequest(request, AuditedApi::KeyOf("ANN"), "secret", api.clock.WallMs() / 1'000);
   CHECK_THAT(dispatcher.Handle(request).body, Catch::Contains("protection needs `openefs cluster"));
 }

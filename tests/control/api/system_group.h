@@ -50,7 +50,8 @@ class SystemGroup final : public metadata::MetadataClient {
  private:
   pb::SegmentResponse Run(const pb::SegmentRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const pb::Operation& first = request.operations(0);
-    const bool reads = first.has_read_records() || first.has_list_record_changes() || first.has_read_audit_events();
+    const bool reads = first.has_read_records() || first.has_list_record_changes() ||
+                       first.has_read_audit_events();
     return reads ? group_.Read(request) : group_.Apply(request);
   }
 
