@@ -177,6 +177,8 @@ TEST_CASE_METHOD(Placing, "an observer takes the place of a voter") {
 
 TEST_CASE_METHOD(Placing,
                  "an observer becomes a voter when it is asked for, not by being rebuilt") {
+  // A node that has not joined yet has no replica to rebuild.
+  REQUIRE(Eventually([&] { return cluster.node(4).Status(kGroup).applied_index > 0; }));
   cluster.node(4).Rebuild(kGroup, absl::DataLossError("planted"));
   REQUIRE(Eventually([&] {
     const GroupStatus status = cluster.node(4).Status(kGroup);
