@@ -3,7 +3,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/resources/metadata_error.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control::api {
 
