@@ -327,7 +327,7 @@ class JoinTest(Hosts):
 
     def check_a_dead_zone_is_reported(self, host):
         config = host.path("etc/control.yaml")
-        problems = f"Host {self.hosts[2].address} in az-c is down", "Zone az-c has no front-end", "has no redundancy left"
+        problems = f"Host {self.hosts[2].address} is reachable, but its roles are down", "Zone az-c has no front-end", "has no redundancy left"
         for problem in problems:
             wait_for(lambda: problem in str(host.status().get("findings")), problem)
         made = subprocess.run([OPENEFS, "fs", "create", "late", "--config", config], capture_output=True, text=True, timeout=LIMIT_SECONDS)
