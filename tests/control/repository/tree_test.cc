@@ -146,10 +146,11 @@ TEST_CASE_METHOD(TestRepository, "repository: loops, bombs and newer formats are
   pb::TreeNode loop;
   loop.set_level(1);
   loop.add_entries()->mutable_chunk()->set_pack(pack.id());
+  Must(store->Put(PackName(kSourceId, std::string(kPackIdBytes, 'q')), EncodePack({"hidden"})));
   Must(store->Put(pack.name(), EncodePack({pack.SealChunk(0, loop.SerializeAsString())})));
   Publish("loop", loop.entries(0));
   CHECK(absl::IsDataLoss(ReadPoint("loop").status()));
-  CHECK(absl::IsDataLoss(RunPrune().status()));
+  CHECK(RunPrune().value().deleted_packs == 0);
 
   CHECK(absl::IsDataLoss(
       pack.OpenChunk(0, pack.SealChunk(0, std::string(kMaxChunkBytes + 1, 'z'))).status()));
