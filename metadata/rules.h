@@ -198,10 +198,14 @@ inline constexpr uint32_t kRulesSnapshotAncestry = 29;
 inline constexpr uint32_t kRulesClosedFirstFileSystem = 29;
 // The system group stores an audit log.
 inline constexpr uint32_t kRulesAuditLog = 29;
+// File systems can have a file audit log.
+inline constexpr uint32_t kRulesFileAudit = 29;
 // No entry is applied differently, but API servers honour EfsFileSystem.deletion_protection.
 inline constexpr uint32_t kRulesDeletionProtection = 29;
 // A data node with slots gets another store only after a control node has checked every blob.
 inline constexpr uint32_t kRulesAdmittedDisks = 29;
+// No entry is applied differently, but leaders list clients and what they hold.
+inline constexpr uint32_t kRulesListedHolders = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

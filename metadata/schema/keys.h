@@ -49,6 +49,10 @@ enum class KeyTag : uint8_t {
   kUnlabelled = 0x92,        // label, directory             -> empty: see state/quota_trees.h
   kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
   kTransferState = 0x2E,     //                              -> TransferState
+  // Per file system: the file audit log. An inverted number sorts the newest event first.
+  kFileAuditHead = 0xB8,     //                 -> FileAuditHead
+  kFileAuditEvent = 0xB9,    // inverted number -> FileAuditEvent
+  kFileAuditRemoval = 0xBA,  // directory       -> number of its removal, 8 bytes big-endian
   // Cluster-wide: data.
   kBlob = 0x30,            // blob                          -> BlobRecord
   kCollectQueue = 0x31,    // Unix ms when queued, blob     -> empty

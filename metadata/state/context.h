@@ -77,6 +77,8 @@ struct OperationContext {
   FileSystemId fs_id = 0;             // to which the segment was addressed; 0: to the group
   ShardVisit* visit = nullptr;        // null: that is no shard of a Max I/O file system
   RecallWait* recall_wait = nullptr;  // null: the operation must not wait for a recall
+  // Null: changes are not audited (metadata/state/file_audit.h).
+  const pb::FileAuditRequest* audit = nullptr;
 };
 
 }  // namespace openefs::metadata

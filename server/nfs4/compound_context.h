@@ -48,6 +48,7 @@ struct CompoundContext {
   pb::Credentials credentials;
   // As the client gives them: for operations on clients in NFSv4.0, which may stand beside others.
   pb::Credentials claimed;
+  uint32_t claimed_uid = 0;  // in any minor version
 
   // What the COMPOUND's WRITEs have stored, in their order; and what they had stored when the same
   // request was left undecided, to be used again.

@@ -14,6 +14,7 @@
 #include "common/shards.h"
 #include "proto/cluster.pb.h"
 #include "proto/common.pb.h"
+#include "proto/file_audit.pb.h"
 #include "proto/nfs4.h"
 #include "server/nfs4/file_handle.h"
 #include "server/nfs4/siphash.h"
@@ -52,6 +53,7 @@ struct Export {
   DataKey data_key = nullptr;               // of its blobs
   std::string zone;                         // of its blobs; empty: all
   traffic::FlowSettings flow;
+  std::optional<pb::FileAuditRequest> audit;  // unset: changes are not audited
   // NFS4ERR_DELAY: its data waits for its key; NFS4ERR_IO: that is gone. No file is reached then.
   nfsstat4 data_status = NFS4_OK;
   std::string data_reason;                      // of that
