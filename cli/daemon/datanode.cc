@@ -29,10 +29,10 @@ class DataNodeRole final : public RunningRole {
     options.segment_bytes = config.segment_bytes;
     options.reserve_bytes = config.reserve_bytes;
     options.watch_disk = true;
+    mount_watch_ = std::make_unique<MountWatch>(config.data_dir);
     absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
-    mount_watch_ = std::make_unique<MountWatch>(config.data_dir);
     server_ = calls::MakeServer(security);
     datastore::ServeDataNode(node_.get(), server_.get());
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;

@@ -23,13 +23,15 @@ std::optional<std::pair<dev_t, ino_t>> DeviceAndInode(const std::string& path) {
 }  // namespace
 
 MountWatch::MountWatch(const std::string& directory) {
-  worker_.StartEvery("mount-watch", kMountWatchMs, [directory, opened = DeviceAndInode(directory)] {
+  auto watch = [directory, opened = DeviceAndInode(directory)]() mutable {
     const auto now = DeviceAndInode(directory);
+    if (!opened.has_value()) opened = now;  // the store has created it
     if (!now.has_value() || now == opened) return;
     // An orderly shutdown would flush the open store into the other one's directory.
     std::_Exit(ReportError(absl::AbortedError("another disk or directory has appeared at " +
                                               directory + ": start the node again")));
-  });
+  };
+  worker_.StartEvery("mount-watch", kMountWatchMs, std::move(watch));
 }
 
 }  // namespace openefs::cli

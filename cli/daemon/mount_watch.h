@@ -1,5 +1,5 @@
 // Ends the process when another directory appears at a path, as when a disk is mounted late. The
-// service manager then starts it on that disk.
+// service manager then starts it on that disk. Construct it before opening the store.
 #pragma once
 
 #include <string>

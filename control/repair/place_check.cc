@@ -49,7 +49,8 @@ absl::StatusOr<std::set<NodeId>> HoldersAwaited(const pb::ClusterMap& map,
   bool all = true;
   for (const FragmentPlace& held : PlacesOf(group)) {
     const pb::DataNode* node = FindDataNode(map, held.node);
-    if (node != nullptr && IsGivenUp(map, *node, now_ms)) {
+    // A node that offers another store is alive, and its own disk may only be unmounted.
+    if (node != nullptr && IsGivenUp(map, *node, now_ms) && node->offered_store_id().empty()) {
       all = false;
       continue;
     }

@@ -169,6 +169,19 @@ TEST_CASE("empty disks wait while a blob needs the old ones, even if no repair i
   CHECK(scenario.Fragments(blob) == 6);
 }
 
+TEST_CASE("an unmounted disk that a blob needs keeps its slot, so that readers wait for it") {
+  Scenario scenario;
+  const BlobId blob = scenario.Write(0);
+  for (const int place : {3, 4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  const DataNodeState disk = scenario.Unmount(scenario.Holder(0));
+  scenario.world().AddNode(disk.az);
+  scenario.RunForMinutes();
+  CHECK(scenario.Holder(0) == disk.id);
+  scenario.Mount(disk);
+  scenario.RunForMinutes(3);
+  CHECK(scenario.Fragments(blob) == 6);
+}
+
 TEST_CASE("a data node that is up but silent does not vouch for an empty disk") {
   Scenario scenario;
   scenario.Write(0);
