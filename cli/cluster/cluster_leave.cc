@@ -39,6 +39,7 @@ namespace {
 struct LeaveOptions {
   HostOptions host;
   bool force = false;
+  bool skip_data_check = false;
 };
 
 // The root key stays, and all data: whoever is sure removes them.
@@ -135,7 +136,13 @@ class Leave {
     if (!state.ok()) return state.status();
     const std::string missing =
         control::MissingWithout(state->map(), data_nodes_, static_cast<uint64_t>(state->time_ms()));
-    if (!missing.empty() && options_.force) return absl::OkStatus();
+    if (!missing.empty() && options_.force) {
+      if (options_.skip_data_check || RoleThatListsBlobs() != nullptr) return absl::OkStatus();
+      return absl::FailedPreconditionError(
+          "this host has no metadata or control node, so it cannot check that its data is readable "
+          "elsewhere. Stop its roles and run `openefs cluster replace-host` on a host that has "
+          "one, or add --skip-data-check");
+    }
     if (!missing.empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
           "cannot drain this host: no eligible data node remains. Data nodes needed: ", missing,
@@ -154,11 +161,14 @@ class Leave {
     });
   }
 
-  // Only metadata and control nodes may list blobs. Other hosts rely on the cluster map's check.
+  const HostRole* RoleThatListsBlobs() const {
+    const HostRole* control = FindHostRole(roles_, Role::kControl);
+    return control != nullptr ? control : FindHostRole(roles_, Role::kMetadata);
+  }
+
   absl::Status CheckBlobsWithoutHost() const {
-    const HostRole* role = FindHostRole(roles_, Role::kControl);
-    if (role == nullptr) role = FindHostRole(roles_, Role::kMetadata);
-    if (role == nullptr) return absl::OkStatus();
+    const HostRole* role = RoleThatListsBlobs();
+    if (role == nullptr || options_.skip_data_check) return absl::OkStatus();  // see EmptyDataNodes
     const auto cluster =
         ConnectToCluster({.config = SpeakerConfig(options_.host.config_dir, *role)});
     if (!cluster.ok()) return cluster.status();
@@ -244,6 +254,9 @@ void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code) {
   leave->add_flag(
       "--force", options->force,
       "Leave even if it cannot be drained, provided that its data is readable elsewhere");
+  leave->add_flag("--skip-data-check", options->skip_data_check,
+                  "With --force, trust the cluster map instead of checking every blob. Blobs that "
+                  "await repair may be lost");
   leave->add_option("--config-dir", options->host.config_dir, "Configuration directory")
       ->capture_default_str();
   leave->callback([options, exit_code] { *exit_code = RunClusterLeave(*options); });

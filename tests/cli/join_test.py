@@ -502,11 +502,26 @@ class JoinTest(Hosts):
                                      capture_output=True, text=True, timeout=LIMIT_SECONDS).stderr
             self.assertIn("may not", refused)
             self.assertNotIn("no leader", refused)
+        self.check_it_cannot_leave_unchecked(host, node)
         left = subprocess.run([OPENEFS, "cluster", "leave", "--config-dir", host.path("etc")], capture_output=True, text=True, timeout=LIMIT_SECONDS)
         self.assertEqual(left.returncode, 0, left.stderr)
         self.assertEqual([each["status"] for each in self.hosts[0].status()["data_nodes"] if each["id"] == node], ["gone"])
         host.stop()
         self.assertEqual(self.read_configurations(host), {})
+
+    def check_it_cannot_leave_unchecked(self, host, node):
+        """While no other node of its zone takes data, a host that may not list blobs cannot be forced out."""
+        def drain(*options):
+            for other in self.hosts[0].status()["data_nodes"]:
+                if other["az"] == ZONES[1] and other["id"] != node:
+                    subprocess.run([OPENEFS, "cluster", "drain", "--node", str(other["id"]), *options, "--config",
+                                    self.hosts[0].path("etc/control.yaml")], check=True, capture_output=True, timeout=LIMIT_SECONDS)
+        drain("--no-wait")
+        forced = subprocess.run([OPENEFS, "cluster", "leave", "--force", "--config-dir", host.path("etc")],
+                                capture_output=True, text=True, timeout=LIMIT_SECONDS)
+        self.assertEqual(forced.returncode, 1)
+        self.assertIn("--skip-data-check", forced.stderr)
+        drain("--undo")
 
     def check_a_host_of_a_front_end(self, host, token):
         """It serves the encrypted file system without the root key, and cannot get at that key."""
