@@ -233,6 +233,7 @@ awaitable<CompoundAnswer> RunCompound(Services& services, CompoundCall call) {
   CompoundContext context;
   context.services = &services;
   context.minor_version = compound->minor_version;
+  context.claimed_uid = call.credentials.uid();
   context.exported = std::move(call.exported);
   context.client = std::move(call.client);
   context.tunnel_client = call.tunnel_client;

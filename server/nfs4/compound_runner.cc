@@ -12,6 +12,7 @@
 #include "metadata/client/routing.h"
 #include "server/nfs4/expected_io.h"
 #include "server/nfs4/export.h"
+#include "server/nfs4/file_audit.h"
 #include "server/nfs4/find_session.h"
 #include "server/nfs4/operation_metrics.h"
 #include "server/nfs4/services.h"
@@ -275,6 +276,7 @@ void CompoundRunner::FillRequest() {
   metadata::RouteToFileSystem(first_shard_, request_.get());
   const bool claims = context_.minor_version == 0 && !run_has_slot_;
   *request_->mutable_credentials() = claims ? context_.claimed : context_.credentials;
+  RequestFileAudit(context_, request_.get());
   if (context_.session == nullptr) request_->set_host(context_.requester.client);
   if (context_.minor_version == 0) {
     for (pb::Operation& operation : *request_->mutable_operations()) {

@@ -412,6 +412,8 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
                            replay.reclaim_until_ms()};
   context.counts_owners = IsReplayKey(request.slot());
   context.fs_id = request.fs_id();
+  if (request.has_audit() && request.fs_id() != 0 && environment.rules >= kRulesFileAudit)
+    context.audit = &request.audit();
   std::optional<ShardVisit> visit;
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, false});
   const size_t mark = txn.Mark();

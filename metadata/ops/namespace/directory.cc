@@ -9,6 +9,7 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/versions.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/foreign_names.h"
 #include "metadata/state/parts.h"
 #include "metadata/state/quota_limits.h"
@@ -201,6 +202,8 @@ pb::FsError CreateEntry(OperationContext& context, Inode* directory, absl::strin
   AddEntry(context, directory, name, *child);
   if (context.visit != nullptr) WatchGrowth(context, directory);
   StoreInode(context.txn, directory);
+  AuditEntry(context, pb::FileAuditEvent::CREATE,
+             {.directory = directory->id, .name = name, .file = child});
   return CheckQuotasOfNewInode(context, *child);
 }
 

@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/quota_trees.h"
 #include "metadata/state/snapshot_directory.h"
 
@@ -50,6 +51,8 @@ pb::FsError LinkOp::Apply(OperationContext& context, const Request& request,
   StoreInode(context.txn, &file);
   StoreInode(context.txn, &directory);
   SetChange(before, directory, result->mutable_change());
+  AuditEntry(context, pb::FileAuditEvent::LINK,
+             {.directory = directory.id, .name = request.new_name(), .file = &file});
   return pb::FS_OK;
 }
 

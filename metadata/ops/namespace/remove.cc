@@ -3,6 +3,7 @@
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/file_audit.h"
 
 namespace openefs::metadata {
 
@@ -24,6 +25,8 @@ pb::FsError RemoveOp::Apply(OperationContext& context, const Request& request,
   DropLink(context, &victim.inode);
   StoreInode(context.txn, &directory);
   SetChange(before, directory, result->mutable_change());
+  AuditEntry(context, pb::FileAuditEvent::REMOVE,
+             {.directory = directory.id, .name = request.name(), .file = &victim.inode});
   return pb::FS_OK;
 }
 

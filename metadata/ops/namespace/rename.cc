@@ -5,6 +5,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/rules.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/quota_trees.h"
 
 namespace openefs::metadata {
@@ -120,6 +121,10 @@ void Renaming::Move() {
   StoreInode(context_.txn, &moved_.inode);
   StoreInode(context_.txn, &source_);
   if (target_ != &source_) StoreInode(context_.txn, target_);
+  AuditRename(context_,
+              {.directory = source_.id, .name = request_.old_name(), .file = &moved_.inode},
+              {.directory = target_->id, .name = request_.new_name(), .file = &moved_.inode},
+              replaces_ ? &old_.inode : nullptr);
 }
 
 void Renaming::Report(pb::RenameResult* result) const {

@@ -4,6 +4,7 @@
 #include "metadata/ops/namespace/permission.h"
 #include "metadata/state/access_check.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/quota_limits.h"
 
 namespace openefs::metadata {
@@ -29,12 +30,14 @@ pb::FsError SetAttrOp::Apply(OperationContext& context, const Request& request,
                              pb::OperationResult*) {
   Inode inode;
   if (pb::FsError error = LoadCurrent(context, &inode); error != pb::FS_OK) return error;
+  const pb::FileAuditEvent::Permissions before = PermissionsOf(inode);
   // Size first: a mode in the same request has the last word on the set-id bits.
   if (request.change().has_size()) {
     if (pb::FsError error = SetSize(context, request, &inode); error != pb::FS_OK) return error;
   }
   pb::FsError error = ChangeAttributes(context, request.change(), &inode);
   if (error == pb::FS_OK) error = YieldDelegations(context, &inode);
+  if (error == pb::FS_OK) AuditPermissions(context, before, inode);
   // A larger size counts dead extents again, in whose place the client could then write unchecked.
   return error == pb::FS_OK ? StoreWithinQuotas(context, &inode) : error;
 }

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "metadata/state/client_table.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/replay_key.h"
 
 namespace openefs::metadata {
@@ -34,6 +35,7 @@ pb::FsError ConfirmClientIdOp::Apply(OperationContext& context, const Request& r
     const std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
     if (clash.has_value()) *result->mutable_name_clash() = *clash;
     AddClientOfAddress(context.txn, client->replay_address());
+    AuditClient(context, pb::FileAuditEvent::MOUNT, *client);
   }
   client->set_confirmed_by(request.verifier());
   client->set_to_confirm(0);

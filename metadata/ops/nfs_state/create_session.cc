@@ -7,6 +7,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/file_audit.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/tunnel_clients.h"
 
@@ -78,6 +79,7 @@ pb::FsError CreateSessionOp::Apply(OperationContext& context, const Request& req
     std::optional<pb::NameClash> clash = ConfirmIncarnation(context, &*client);
     if (client->has_tunnel_suffix()) RemoveEarlierBoots(context, &*client, &clash);
     if (clash.has_value()) *answer.mutable_name_clash() = *clash;
+    AuditClient(context, pb::FileAuditEvent::MOUNT, *client);
   }
   MakeSession(context, request, &*client, &answer);
   *client->mutable_last_create_session() = answer;

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "metadata/state/client_table.h"
+#include "metadata/state/file_audit.h"
 
 namespace openefs::metadata {
 
@@ -14,6 +15,7 @@ pb::FsError DestroyClientIdOp::Apply(OperationContext& context, const Request& r
     return pb::FS_CLIENTID_BUSY;
   }
   RemoveClient(context, request.client_id());
+  if (client->confirmed()) AuditClient(context, pb::FileAuditEvent::UNMOUNT, *client);
   return pb::FS_OK;
 }
 
