@@ -204,8 +204,12 @@ inline constexpr uint32_t kRulesFileAudit = 29;
 inline constexpr uint32_t kRulesDeletionProtection = 29;
 // A data node with slots gets another store only after a control node has checked every blob.
 inline constexpr uint32_t kRulesAdmittedDisks = 29;
+// Every leader passes requests for NFS probes on to the front-ends.
+inline constexpr uint32_t kRulesNfsProbes = 29;
 // No entry is applied differently, but leaders list clients and what they hold.
 inline constexpr uint32_t kRulesListedHolders = 29;
+// A data node that other zones cannot reach may stay up for the One Zone groups of its own.
+inline constexpr uint32_t kRulesUpInOwnZone = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

@@ -27,6 +27,7 @@
 #include "server/nfs4/nfs_program.h"
 #include "server/nfs4/recaller.h"
 #include "server/nfs4/services.h"
+#include "server/probe/nfs_probe.h"
 #include "server/rpc/server.h"
 #include "server/traffic/grant_agent.h"
 #include "server/traffic/meter_agent.h"
@@ -72,6 +73,7 @@ class FrontEndImpl final : public FrontEnd {
     server_ = nullptr;
     lease_keeper_ = nullptr;
     recaller_ = nullptr;
+    probe_ = nullptr;
     watcher_ = nullptr;
   }
 
@@ -91,6 +93,7 @@ class FrontEndImpl final : public FrontEnd {
     meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
     if (absl::Status status = StartDns(); !status.ok()) return status;
     server_->Serve(program_.get());
+    probe_ = std::make_unique<NfsProbe>(services(), io_);
     agent_ = MakeAgent();
     Log(LogLevel::kInfo, "server.started", {{"az", options_.az}, {"port", server_->port()}});
     return absl::OkStatus();
@@ -108,6 +111,7 @@ class FrontEndImpl final : public FrontEnd {
     stop_->Stop();
     if (lease_keeper_ != nullptr) lease_keeper_->Stop();
     if (recaller_ != nullptr) recaller_->Stop();
+    if (probe_ != nullptr) probe_->Stop();
     server_->Stop(options_.stop_grace_ms);
     if (holds) keeper_->DropAll();
     grants_ = nullptr;
@@ -202,6 +206,7 @@ class FrontEndImpl final : public FrontEnd {
         [this](const pb::FrontEndsResult& answer) {
           names_->SetLiveZones({answer.live_zones().begin(), answer.live_zones().end()});
           if (keeper_ != nullptr) KeepAddresses(answer);
+          if (answer.want_probe()) probe_->Begin();
         });
   }
 
@@ -231,6 +236,7 @@ class FrontEndImpl final : public FrontEnd {
     self->mutable_load()->set_written_bytes(load.written_bytes);
     self->mutable_load()->set_connections(static_cast<uint32_t>(server_->connections()));
     services()->name_clashes().Tell(self);
+    *self->mutable_probe() = probe_->Report();
     if (!with_clients) return;
     program_->clients().Tell(kMaxToldClients, self);
     program_->flows().Tell(self);
@@ -282,6 +288,7 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<NfsProgram> program_;
   std::unique_ptr<LeaseKeeper> lease_keeper_;
   std::unique_ptr<Recaller> recaller_;  // null: clients get no delegations
+  std::unique_ptr<NfsProbe> probe_;
   std::unique_ptr<rpc::TcpServer> server_;
   std::unique_ptr<AddressKeeper> keeper_;  // null: this host has the addresses that it has
   std::shared_ptr<StandbyZones> standby_;  // null without a keeper

@@ -7,6 +7,7 @@
 namespace openefs::metadata {
 
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
+constexpr bool HasNfsProbes(uint32_t rules) { return rules >= kRulesNfsProbes; }
 
 // What front-ends and holders of job leases say of their build (`known_rules`). The first builds
 // with placed groups say 1, and earlier ones 0.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include "metadata/contract/features.h"
 #include "metadata/rules.h"
 
@@ -55,6 +56,7 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     const bool shares = other.told.holds_addresses() && other.told.az() == self.az();
     if (shares && !other.left) result.mutable_front_ends()->add_front_ends()->set_id(id);
   }
+  result.mutable_front_ends()->set_want_probe(std::exchange(entry.wants_probe, false));
   AddOrphanedZones(self, now_ms, result.mutable_front_ends());
   if (now_ms - reset_ms_ >= kOrphanedMs) AddLiveZones(result.mutable_front_ends());
   return result;
@@ -87,6 +89,12 @@ void FrontEndTable::AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms
       if (stands_by && other.told.holds_addresses() && !other.left) orphaned->add_standbys(id);
     }
   }
+}
+
+void FrontEndTable::RequestProbe(uint64_t id) {
+  MutexLock lock(mu_);
+  const auto found = front_ends_.find(id);
+  if (found != front_ends_.end()) found->second.wants_probe = true;
 }
 
 void FrontEndTable::NoteControlNode(int64_t now_ms) {

@@ -39,6 +39,8 @@ class FrontEndTable {
   pb::OperationResult Hear(const pb::FrontEndHeartbeat& heartbeat, int64_t now_ms,
                            uint32_t rules = 0);
   pb::OperationResult List(int64_t now_ms, bool with_clients = true);
+  // The answer to this front-end's next heartbeat asks for an NFS probe. Unknown ids are ignored.
+  void RequestProbe(uint64_t id);
   // A control node has asked for a job lease. Lists report how long ago that was.
   void NoteControlNode(int64_t now_ms);
 
@@ -48,6 +50,7 @@ class FrontEndTable {
     int64_t until_ms = 0;
     // It has said that it stops. A late copy of an earlier heartbeat must not bring it back.
     bool left = false;
+    bool wants_probe = false;
   };
 
   void ForgetSilent(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -13,6 +13,9 @@ namespace {
 constexpr int64_t kHoldingMs = 300;
 // Of who is only looked at: an idle cluster shall cost next to nothing.
 constexpr int64_t kServingMs = 2'000;
+// Status waits for the result of a probe, so heartbeats are faster while a young one runs.
+constexpr int64_t kProbingMs = 100;
+constexpr uint64_t kPromptProbeMs = 2'000;
 
 // Others take the addresses without a farewell, too, only later.
 constexpr int64_t kFarewellMs = 1'000;
@@ -28,6 +31,7 @@ FrontEndAgent::FrontEndAgent(metadata::MetadataClient* client, const Clock* cloc
       on_answer_(std::move(on_answer)) {
   worker_.Start("front-heartbeat", 0, [this] {
     Tell();
+    if (std::exchange(expects_probe_result_, false)) return kProbingMs;
     return self_.holds_addresses() ? kHoldingMs : kServingMs;
   });
 }
@@ -51,6 +55,7 @@ void FrontEndAgent::Tell() {
   pb::FrontEnd* self = operation.mutable_front_end_heartbeat()->mutable_self();
   *self = self_;
   describe_(want_clients_, self);
+  const uint64_t probing_ms = self->probe().running_ms();
   const int64_t told_ms = clock_->MonotonicMs();
   const auto result =
       metadata::ExecuteOne(worker_.signal(), *client_, kSystemGroup, std::move(operation));
@@ -63,6 +68,7 @@ void FrontEndAgent::Tell() {
   last_refusal_.clear();
   const pb::FrontEndsResult& answer = result->front_ends();
   want_clients_ = answer.want_clients();
+  expects_probe_result_ = answer.want_probe() || (probing_ms > 0 && probing_ms < kPromptProbeMs);
   // After a lease the others may have divided the addresses anew.
   const bool fresh = clock_->MonotonicMs() - told_ms < answer.lease_ms();
   if (fresh) on_answer_(answer);

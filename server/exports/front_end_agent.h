@@ -45,6 +45,7 @@ class FrontEndAgent {
 
   // The agent's thread only.
   bool want_clients_ = false;
+  bool expects_probe_result_ = false;
   std::string last_refusal_;
 
   PeriodicWorker worker_;  // last: it uses the rest

@@ -38,6 +38,21 @@ TEST_CASE("a front-end hears of those that share the addresses of its zone") {
   CHECK(table.Hear(Heartbeat(1), 0).front_ends().front_ends(1).az().empty());  // ids alone
 }
 
+TEST_CASE("a request for a probe reaches that front-end, once") {
+  FrontEndTable table;
+  table.Reset(0);
+  const auto wants_probe = [&](uint64_t id) {
+    return table.Hear(Heartbeat(id), 0).front_ends().want_probe();
+  };
+  table.RequestProbe(1);  // not known yet
+  CHECK_FALSE(wants_probe(1));
+  CHECK_FALSE(wants_probe(2));
+  table.RequestProbe(1);
+  CHECK_FALSE(wants_probe(2));
+  CHECK(wants_probe(1));
+  CHECK_FALSE(wants_probe(1));
+}
+
 TEST_CASE("for one lease a new leader does not know whether it has heard all") {
   FrontEndTable table;
   table.Reset(10'000);
