@@ -19,6 +19,7 @@
 #include "control/status/phrases.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
+#include "control/status/zone_health.h"
 
 namespace openefs::cli {
 namespace {
@@ -96,10 +97,12 @@ Table HostTable(const Observation& seen) {
 Table FrontEndTable(const Observation& seen) {
   std::multimap<std::string, const pb::FrontEnd*> by_zone;
   for (const pb::FrontEnd& each : seen.front_ends.front_ends()) by_zone.emplace(each.az(), &each);
-  Table table({"FRONT-END", "ZONE", "ADDRESS", "CONNECTIONS"});
+  Table table({"FRONT-END", "ZONE", "ADDRESS", "CONNECTIONS", "NFS"});
   for (const auto& [zone, front_end] : by_zone) {
+    const control::ZoneHealth health = control::JudgeProbe(*front_end);
     table.Add({front_end->host(), zone, ListCell(front_end->listen()),
-               absl::StrCat(front_end->load().connections())});
+               absl::StrCat(front_end->load().connections()),
+               absl::StrCat(control::ZoneStateName(health.state), ": ", health.detail)});
   }
   return table;
 }

@@ -6,6 +6,7 @@
 #include <prometheus/metric_family.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cmath>
 #include <cstdio>
 #include <exception>
@@ -14,6 +15,7 @@
 
 #include <map>
 #include "absl/strings/str_cat.h"
+#include "common/clock.h"
 #include "common/metrics/gauge_table.h"
 #include "common/metrics/readiness.h"
 #include "common/metrics/registry.h"
@@ -22,6 +24,8 @@ namespace openefs::metrics {
 namespace {
 
 constexpr size_t kServerThreads = 2;  // a scraper and a person looking
+
+std::atomic<int64_t> last_scrape_ms = INT64_MIN;  // monotonic
 
 prometheus::MetricType TypeOf(const Series& series) {
   if (series.counter != nullptr) return prometheus::MetricType::Counter;
@@ -96,6 +100,7 @@ prometheus::MetricFamily ResidentMemory() {
 class AllMetrics final : public prometheus::Collectable {
  public:
   std::vector<prometheus::MetricFamily> Collect() const override {
+    last_scrape_ms = SystemClock::Get()->MonotonicMs();
     std::vector<prometheus::MetricFamily> families;
     VisitMetrics([&families](const FamilyView& view) { families.push_back(ToFamily(view)); });
     AddGaugeTables(&families);
@@ -153,6 +158,10 @@ absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::str
     return absl::UnavailableError(
         absl::StrCat("cannot serve metrics on ", address, ": not a free local address"));
   }
+}
+
+bool WasScrapedWithin(int64_t ms) {
+  return last_scrape_ms >= SystemClock::Get()->MonotonicMs() - ms;
 }
 
 }  // namespace openefs::metrics

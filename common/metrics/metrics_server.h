@@ -1,6 +1,7 @@
 // Serves /metrics of the whole process over HTTP.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -19,5 +20,8 @@ class MetricsServer {
 // `address` is host:port with a numeric host (port 0: any). UNAVAILABLE in one clear line when it
 // cannot be bound.
 absl::StatusOr<std::unique_ptr<MetricsServer>> StartMetricsServer(const std::string& address);
+
+// Whether anybody has read this process's /metrics in the last `ms`. Any thread.
+bool WasScrapedWithin(int64_t ms);
 
 }  // namespace openefs::metrics

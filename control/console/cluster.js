@@ -18,6 +18,8 @@ function dataState(node) {
   return node.draining ? ['busy', 'draining'] : ['good', 'up'];
 }
 
+const NFS_TONES = { serving: 'good', slow: 'busy', unknown: 'busy' };
+
 function Node({ name, state: [tone, word], title, children }) {
   return html`
     <li title=${title}>
@@ -78,9 +80,17 @@ function Zone({ zone, status, activity }) {
         ${loadOf(activity.data.each.get(one.FrontEndId))}
       <//>`,
   );
+  const probe = status.zones?.find(here);
   return html`
     <section class="panel zone-card" aria-label="Zone ${zone}">
       <h2>${zone}</h2>
+      ${
+        probe &&
+        html`<p>
+          NFS: <${State} tone=${NFS_TONES[probe.nfs] ?? 'bad'}>${probe.nfs}<//>
+          <span class="note"> (${probe.detail})</span>
+        </p>`
+      }
       <${Nodes}
         title="Front-ends"
         nodes=${serving}

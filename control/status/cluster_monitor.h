@@ -27,7 +27,9 @@ class ClusterMonitor {
   // Older ones are not told any more, also where a new one is long in coming.
   static constexpr int64_t kOldMs = 60'000;
 
-  explicit ClusterMonitor(ClusterObserver observer) : observer_(std::move(observer)) {}
+  explicit ClusterMonitor(ClusterObserver observer) : observer_(std::move(observer)) {
+    observer_.set_probe_policy({.mode = ProbePolicy::kInBackground});  // the console asks again
+  }
 
   // As control/status/cluster_status.h describes it. One caller at a time gathers it, for some
   // seconds where nodes do not answer; the others get what was known last, and UNAVAILABLE if

@@ -13,6 +13,7 @@
 #include "control/status/name_clashes.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
+#include "control/status/zone_health.h"
 
 namespace openefs::control {
 namespace {
@@ -249,7 +250,12 @@ void DescribeHosts(const Observation& seen, json::object& status) {
     front_ends.push_back({{"host", front_end.host()},
                           {"az", front_end.az()},
                           {"addresses", AsJsonArray(front_end.listen())},
-                          {"connections", front_end.load().connections()}});
+                          {"connections", front_end.load().connections()},
+                          {"nfs", ZoneStateName(JudgeProbe(front_end).state)}});
+  }
+  json::array& zones = status["zones"].emplace_array();
+  for (const auto& [az, health] : JudgeZones(seen.front_ends)) {
+    zones.push_back({{"az", az}, {"nfs", ZoneStateName(health.state)}, {"detail", health.detail}});
   }
 }
 

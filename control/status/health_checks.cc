@@ -45,6 +45,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckPools();
   CheckWritablePools();
   CheckRepairs();
+  CheckZones();
   AdviseOnStorage();
   CheckBackups();
   CheckFirstFileSystem();

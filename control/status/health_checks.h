@@ -31,6 +31,9 @@ class HealthChecks {
   void CheckRepairs();
   void AdviseOnStorage();
 
+  // zone_checks.cc
+  void CheckZones();
+
   // backup_checks.cc
   void CheckBackups();
 

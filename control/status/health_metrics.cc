@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/metrics/metrics.h"
+#include "common/metrics/metrics_server.h"
 #include "control/records/test_scale.h"
 #include "control/status/verdict.h"
 
@@ -12,6 +13,9 @@ namespace {
 
 // An alert waits for at least two observations in a row.
 constexpr int64_t kExportVerdictMs = 30'000;
+// Probes cost writes, so a cluster that nobody monitors runs none.
+constexpr int64_t kMonitoredWithinMs = 5 * 60'000;
+constexpr uint64_t kMonitoredProbeAgeMs = 20'000;
 
 // The gauges do not exist before the first verdict, because 0 would mean healthy.
 void ExportVerdict(const ClusterVerdict& verdict) {
@@ -39,15 +43,34 @@ void ExportBackupHealth(const BackupHealth& backups) {
 }  // namespace
 
 HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes metadata,
-                             ClusterObserver::Connect connect) {
+                             ClusterObserver::Connect connect)
+    : zone_gauges_("zone", {{"openefs_zone_nfs_state",
+                             "0: serving, 1: slow, 2: full, 3: stalled, 4: failing"}}) {
   ClusterObserver observer(client, std::move(metadata), std::move(connect), worker_.signal());
   const int64_t pause_ms = ScaledWaitMs(kExportVerdictMs);
   worker_.Start("health", pause_ms, [this, pause_ms, observer = std::move(observer)]() mutable {
+    const bool is_monitored = metrics::WasScrapedWithin(kMonitoredWithinMs);
+    observer.set_probe_policy({.mode = is_monitored ? ProbePolicy::kAwait : ProbePolicy::kNever,
+                               .max_age_ms = kMonitoredProbeAgeMs});
     const Observation seen = observer.Observe();
     if (!worker_.signal()->Stopped()) ExportVerdict(JudgeCluster(seen));
     if (seen.error.ok()) ExportBackupHealth(seen.backups);
+    ExportZones(seen);
     return pause_ms;
   });
+}
+
+void HealthMetrics::ExportZones(const Observation& seen) {
+  std::map<std::string, ZoneHealth> zones = JudgeZones(seen.front_ends);
+  std::erase_if(zones, [](const auto& zone) { return zone.second.state == ZoneState::kUnknown; });
+  zone_gauges_.ShowForMs(4 * kExportVerdictMs);
+  for (const auto& [zone, health] : exported_zones_) {
+    if (!zones.contains(zone)) zone_gauges_.Remove(zone);
+  }
+  for (const auto& [zone, health] : zones) {
+    zone_gauges_.Set(zone, {static_cast<double>(health.state)});
+  }
+  exported_zones_ = std::move(zones);
 }
 
 }  // namespace openefs::control

@@ -2,6 +2,10 @@
 // because the verdict matters most when there is no quorum to grant one.
 #pragma once
 
+#include <map>
+#include <string>
+
+#include "common/metrics/gauge_table.h"
 #include "common/periodic_worker.h"
 #include "control/status/observer.h"
 
@@ -14,6 +18,10 @@ class HealthMetrics {
                 ClusterObserver::Connect connect);
 
  private:
+  void ExportZones(const Observation& seen);
+
+  metrics::GaugeTable zone_gauges_;
+  std::map<std::string, ZoneHealth> exported_zones_;  // the worker's thread only
   PeriodicWorker worker_;
 };
 

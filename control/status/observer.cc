@@ -16,6 +16,7 @@
 #include "control/replication/configuration.h"
 #include "control/replication/lag.h"
 #include "control/status/front_end_list.h"
+#include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -150,6 +151,15 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   return FindUnusedZones(records, seen);
 }
 
+// A probe needs a cluster that stores files, and it commits in the first namespace group.
+bool CanProbe(const Observation& seen) {
+  const auto knows_probes = [&](GroupId id) {
+    return seen.leaders.contains(id) && metadata::HasNfsProbes(seen.leaders.at(id).rules());
+  };
+  return !seen.state.map().placement_groups().empty() && seen.missing_hosts.empty() &&
+         knows_probes(kSystemGroup) && knows_probes(kFirstNamespaceGroup);
+}
+
 }  // namespace
 
 Observation ClusterObserver::Observe(bool await_leader) {
@@ -174,6 +184,7 @@ Observation ClusterObserver::Observe(bool await_leader) {
   seen.metadata_nodes = metadata_.nodes();
   seen.leaders = metadata_.LeadersViews();
   if (!signal_->Stopped()) seen.silent_ports = ProbeSilentNodes(metadata_, seen);
+  if (CanProbe(seen)) RefreshProbes(probe_policy_, signal_, *client_, seen.front_ends);
   // At feature version 1 records read as absent, and reconciliation cannot write its own.
   if (seen.leaders.contains(kSystemGroup) && seen.leaders.at(kSystemGroup).rules() == 1) {
     seen.needs_upgrade = true;

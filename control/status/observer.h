@@ -12,6 +12,7 @@
 #include "common/stop_signal.h"
 #include "control/nodes/metadata_nodes.h"
 #include "control/status/observation.h"
+#include "control/status/zone_health.h"
 #include "datastore/client/data_node_client.h"
 #include "metadata/client/metadata_client.h"
 
@@ -33,6 +34,7 @@ class ClusterObserver {
   // Takes some seconds if nodes do not answer. With `await_leader` it waits for an election as long
   // as the client does.
   Observation Observe(bool await_leader = false);
+  void set_probe_policy(ProbePolicy policy) { probe_policy_ = policy; }
   // Counts the repair queues. The rate comes from the difference to the previous count.
   absl::Status CountBacklog(Observation& seen);
 
@@ -46,6 +48,7 @@ class ClusterObserver {
   MetadataNodes metadata_;
   Connect connect_;
   std::shared_ptr<StopSignal> signal_;
+  ProbePolicy probe_policy_;
   // By address and store.
   std::map<std::pair<std::string, std::string>, std::shared_ptr<datastore::DataNodeClient>>
       data_clients_;

@@ -22,6 +22,14 @@ groups:
           summary: "The cluster is unavailable from zone {{ $labels.az }}"
           what_to_do: "Run openefs cluster status there and in another zone, and check the network between them"
 
+      - alert: OpenefsZoneNotServing
+        expr: max by (zone) (openefs_zone_nfs_state) >= 2 unless on () min(openefs_cluster_health) == 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "NFS in zone {{ $labels.zone }} is {{ if eq $value 2.0 }}full{{ else if eq $value 3.0 }}stalled{{ else }}failing{{ end }}"
+          what_to_do: "Run openefs cluster status: it names the front-end and what its probe waits for"
+
       - alert: OpenefsClusterDegraded
         expr: min(openefs_cluster_data_safety) and on () openefs_cluster_health == 1
         for: 5m

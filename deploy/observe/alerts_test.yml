@@ -448,6 +448,23 @@ tests:
               what_to_do: "Run openefs cluster status there and in another zone, and check the network between them"
       - {alertname: OpenefsZoneUnavailable, eval_time: 35m, exp_alerts: []}
 
+  - name: the probe of one zone is slow, stalls, and then the whole cluster is unavailable
+    interval: 1m
+    input_series:
+      - {series: 'openefs_zone_nfs_state{zone="az-a", instance="c1"}', values: '0x29'}
+      - {series: 'openefs_zone_nfs_state{zone="az-b", instance="c1"}', values: '1x9 3x19'}
+      - {series: 'openefs_cluster_health{instance="c1"}', values: '1x19 2x9'}
+    alert_rule_test:
+      - {alertname: OpenefsZoneNotServing, eval_time: 9m, exp_alerts: []}
+      - eval_time: 15m
+        alertname: OpenefsZoneNotServing
+        exp_alerts:
+          - exp_labels: {severity: page, zone: az-b}
+            exp_annotations:
+              summary: "NFS in zone az-b is stalled"
+              what_to_do: "Run openefs cluster status: it names the front-end and what its probe waits for"
+      - {alertname: OpenefsZoneNotServing, eval_time: 25m, exp_alerts: []}
+
   - name: the verdict is healthy with one control node cut off, degraded, at risk, unavailable and then missing
     interval: 1m
     input_series:

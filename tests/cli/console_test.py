@@ -443,6 +443,7 @@ class ConsoleTest(unittest.TestCase):
         for zone in ("az-a", "az-b", "az-c"):
             self.see(zone, ".zone-card")
         self.see("in service", ".zone-card")
+        self.see("the probe took", ".zone-card")
         self.see("Repair: nothing to repair")
         self.see("Healthy", ".verdict")
         self.see("Data: at risk. All copies are on one host.", ".verdict")

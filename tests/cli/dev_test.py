@@ -92,8 +92,9 @@ class DevTest(unittest.TestCase):
             status = subprocess.run([OPENEFS, "cluster", "status", "--data-dir", self.data_dir],
                                     capture_output=True, text=True, timeout=START_SECONDS)
             self.assertEqual(status.returncode, 0, status.stderr)
-            return status.stdout.startswith("Cluster: HEALTHY\nData:    at risk. All copies are on one host.\n")
-        wait_for(healthy, "status begins with the verdict")
+            return (status.stdout.startswith("Cluster: HEALTHY\nData:    at risk. All copies are on one host.\n")
+                    and status.stdout.count("serving: the probe took") == 3)
+        wait_for(healthy, "status begins with the verdict, and has probed each zone")
         dev.process.send_signal(signal.SIGSTOP)  # fsck waits for a slow handshake
         threading.Timer(1.5, dev.process.send_signal, [signal.SIGCONT]).start()
         code, said, errors = self.fsck("--data-dir", self.data_dir)

@@ -338,6 +338,8 @@ class JoinTest(Hosts):
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         wait_for(lambda: b"\nopenefs_cluster_data_safety 2\n" in direct.open(f"http://{host.address}:9104/metrics").read(),
                  "the alerts get the verdict")
+        wait_for(lambda: re.search(rb'\nopenefs_zone_nfs_state{zone="az-a"} [13]\n', direct.open(f"http://{host.address}:9104/metrics").read()),
+                 "the alerts learn that the probe waits, as writes do with three data nodes")
 
     def test_a_cluster_that_has_grown_is_widened(self):
         first = self.hosts[0]
@@ -361,6 +363,7 @@ class JoinTest(Hosts):
         for host, zone in zip(self.hosts[1:3], ZONES[1:]):
             self.join(host, token, zone)
         wait_for(lambda: (now := first.status())["whole"] and now["verdict"] == "healthy", "nothing is missing")
+        wait_for(lambda: [zone["nfs"] for zone in first.status().get("zones", [])] == ["serving"] * 3, "each zone passes its probe")
         for host in self.hosts[:2]:
             wait_for(lambda: serves_nfs(host.address), "the first file system is exported")
         overhead(b"before")

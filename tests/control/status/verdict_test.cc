@@ -59,6 +59,24 @@ struct Scene : Observation {
     silent_ports[metadata_locations[id].address] = port;
     return *this;
   }
+  pb::NfsProbeReport& Probe(int id) {
+    return *front_ends.mutable_front_ends(id - 1)->mutable_probe();
+  }
+  Scene& StallProbes(uint64_t ms) {
+    for (const int id : {1, 2, 3}) Probe(id).set_running_ms(ms);
+    return *this;
+  }
+  // Zones 1 and 2 cannot reach host 3.
+  Scene& CutOffHost(bool drops_large_packets) {
+    for (const bool is_data_node : {false, true}) {
+      auto* const node = metadata_nodes[1].add_cut_off_nodes();
+      node->set_is_data_node(is_data_node);
+      node->set_node_id(3);
+      for (const char* zone : {"az-1", "az-2"}) node->add_from_zones(zone);
+      node->set_drops_large_packets(drops_large_packets);
+    }
+    return *this;
+  }
   Scene& Wait() {
     state.set_time_ms(3'600'000);
     return *this;
@@ -155,12 +173,41 @@ constexpr VerdictCase kVerdictCases[] = {
     {"has reported", "degraded, safe", "cluster status", [](Scene& s) { s.front_ends.Clear(); }},
     {"No front-end", "unavailable, safe", "openefs-frontend",
      [](Scene& s) { s.front_ends.clear_front_ends(); }},
+    {"az-2 is stalled: the probe has waited 30 s for data nodes", "degraded, safe", "journalctl",
+     [](Scene& s) { s.Probe(2).set_running_ms(30'000); }},
+    {"az-1 is stalled", "unavailable, safe", "journalctl", [](Scene& s) { s.StallProbes(30'000); }},
+    {"az-1 is stalled", "unavailable, safe", "dmesg",
+     [](Scene& s) { s.StallProbes(30'000).metadata_nodes[2].set_sick_disk("hangs"); }},
+    {"az-1 is stalled", "degraded, safe", "journalctl",
+     [](Scene& s) { s.StallProbes(30'000).Probe(3).Clear(); }},
+    {"az-1 is slow", "degraded, safe", "journalctl", [](Scene& s) { s.StallProbes(6'000); }},
+    {"full redundancy", "healthy, safe", "", [](Scene& s) { s.StallProbes(900); }},
+    {"az-1 is slow: the probe took 30000 ms", "healthy, safe", "",
+     [](Scene& s) {
+       s.Probe(1).set_outcome(pb::NfsProbeReport::PASSED);
+       s.Probe(1).set_took_ms(30'000);
+     }},
+    {"az-1 is full", "degraded, safe", "token create",
+     [](Scene& s) { s.Probe(1).set_outcome(pb::NfsProbeReport::NO_SPACE); }},
+    {"az-1 is failing", "degraded, safe", "journalctl",
+     [](Scene& s) { s.Probe(1).set_outcome(pb::NfsProbeReport::FAILED); }},
+    {"full redundancy", "healthy, safe", "",
+     [](Scene& s) {
+       s.Probe(1).set_outcome(pb::NfsProbeReport::FAILED);
+       s.Probe(1).set_age_ms(600'000);
+     }},
     {"No control node", "degraded, safe", "openefs-control",
      [](Scene& s) { s.front_ends.set_control_silent_ms(61'000); }},
     {"sick disk: hangs", "degraded, safe", "dmesg",
      [](Scene& s) { s.metadata_nodes[2].set_sick_disk("hangs"); }},
     {"Broken link", "degraded, safe", "ip route",
      [](Scene& s) { s.metadata_nodes[2].add_relayed_links(); }},
+    {"large packets are lost. RPCs are relayed", "degraded, safe", "ip link",
+     [](Scene& s) { s.metadata_nodes[2].add_relayed_links()->set_drops_large_packets(true); }},
+    {"Data node 3 in az-3 is cut off from az-1 and az-2: connections fail", "degraded, safe",
+     "nft list", [](Scene& s) { s.CutOffHost(false).StopData(3).metadata_nodes.erase(3); }},
+    {"large packets are lost. Large writes may wait", "degraded, safe", "ip link",
+     [](Scene& s) { s.CutOffHost(true); }},
     {"9 s behind", "degraded, safe", "timedatectl",
      [](Scene& s) { s.metadata_nodes[2].set_clock_off_ms(-9'000); }},
     {"too few voters", "degraded, safe", "token create",
