@@ -12,16 +12,20 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "cli/connection/command_audit.h"
 #include "cli/connection/role_security.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "cli/output/table.h"
+#include "control/audit/pending_events.h"
 #include "control/nodes/metadata_nodes.h"
 #include "metadata/rules.h"
 #include "metadata/service/offline_recovery.h"
+#include "proto/efs_keys.h"
 
 namespace openefs::cli {
 namespace {
@@ -174,6 +178,26 @@ absl::Status RecoverGroups(metadata::OfflineRecovery& node, const std::vector<Gr
   return absl::OkStatus();
 }
 
+// The audit log may be in a group that has no quorum, so the event waits for the node to start.
+absl::Status RecoverAndAudit(metadata::OfflineRecovery& node, const RoleConfig& config,
+                             const std::vector<GroupId>& groups, bool force) {
+  control::AuditRecord record = NewHostAuditRecord(efs_keys::kUsualAccount);
+  record.name = "cluster recover";
+  record.parameters = {
+      {"node", config.node_id},
+      {"groups", absl::StrJoin(groups, " ")},
+      {"force", force},
+      {"startedAt", absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone())}};
+  control::SavePendingAuditEvent(config.data_dir, record).IgnoreError();
+  absl::Status recovered = RecoverGroups(node, groups);
+  record.stage = pb::AuditEvent::FINISHED;
+  record.response["exitCode"] = recovered.ok() ? 0 : 1;
+  if (!recovered.ok()) record.error_code = "CommandFailed";
+  if (!control::SavePendingAuditEvent(config.data_dir, record).ok())
+    std::fputs("warning: the audit log may lack this command or its result\n", stderr);
+  return recovered;
+}
+
 absl::Status RunRecover(const RecoverOptions& options) {
   const absl::StatusOr<RoleConfig> config = LoadRoleConfig(Role::kMetadata, options.config);
   if (!config.ok()) return config.status();
@@ -201,7 +225,7 @@ absl::Status RunRecover(const RecoverOptions& options) {
       config->node_id, chosen.size() == 1 ? "" : "s", absl::StrJoin(chosen, ", ").c_str());
   if (options.dry_run) return absl::OkStatus();
   const absl::Status confirmed = options.yes ? absl::OkStatus() : ConfirmByTyping("recover");
-  return confirmed.ok() ? RecoverGroups(*node, chosen) : confirmed;
+  return confirmed.ok() ? RecoverAndAudit(*node, *config, chosen, options.force) : confirmed;
 }
 
 }  // namespace

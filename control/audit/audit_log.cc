@@ -75,8 +75,13 @@ bool HasLookupAttribute(const json::object& record, const std::string& key,
 
 absl::Status WriteAuditRecord(metadata::MetadataClient& client, const AuditRecord& record,
                               int64_t patience_ms, std::shared_ptr<StopSignal> signal) {
+  return WriteAuditEvent(client, EncodeAuditEvent(record), patience_ms, std::move(signal));
+}
+
+absl::Status WriteAuditEvent(metadata::MetadataClient& client, pb::AuditEvent event,
+                             int64_t patience_ms, std::shared_ptr<StopSignal> signal) {
   pb::Operation put;
-  *put.mutable_put_audit_event()->mutable_event() = EncodeAuditEvent(record);
+  *put.mutable_put_audit_event()->mutable_event() = std::move(event);
   return RunAuditOperation(client, std::move(put), patience_ms, std::move(signal)).status();
 }
 

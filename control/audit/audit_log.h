@@ -25,6 +25,10 @@ absl::Status WriteAuditRecord(metadata::MetadataClient& client, const AuditRecor
                               int64_t patience_ms = kAuditPatienceMs,
                               std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());
 
+// The same for an event that is already encoded.
+absl::Status WriteAuditEvent(metadata::MetadataClient& client, pb::AuditEvent event,
+                             int64_t patience_ms, std::shared_ptr<StopSignal> signal);
+
 struct AuditQuery {
   std::string account;  // empty: all accounts
   uint64_t newest_ns = UINT64_MAX;
