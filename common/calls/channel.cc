@@ -97,6 +97,7 @@ class ChannelCore final : public StreamOwner,
   void Call(Method method, Message request, int64_t timeout_ms, ReplyCallback done);
   void Send(Method method, Message request);
   bool IsUp();
+  uint64_t LostConnections() const { return lost_connections_; }
   void Close();
 
   void OnRevocation() override;
@@ -129,6 +130,8 @@ class ChannelCore final : public StreamOwner,
   const PeerRights rights_;
   const std::shared_ptr<PendingCalls> calls_;  // its lock is taken under mu_
   const std::shared_ptr<UnaryCalls> unary_;
+
+  std::atomic<uint64_t> lost_connections_{0};
 
   Mutex mu_;
   grpc::GenericStub stub_ ABSL_GUARDED_BY(mu_);
@@ -274,6 +277,7 @@ void ChannelCore::OnClosed(Stream& stream) {
     const int64_t lasted_ms = SystemClock::Get()->MonotonicMs() - up_since_ms_;
     if (lasted_ms >= kLastedMs) pause_ms_ = kFirstPauseMs;
     state_ = State::kDown;
+    ++lost_connections_;
     calls_->FailStreamed(lost);
   }
   calls_->RunReady();
@@ -324,6 +328,7 @@ class GrpcChannel final : public Channel {
   }
   void Send(Method method, Message request) override { core_->Send(method, std::move(request)); }
   bool IsUp() const override { return core_->IsUp(); }
+  uint64_t LostConnections() const override { return core_->LostConnections(); }
 
  private:
   const std::shared_ptr<ChannelCore> core_;

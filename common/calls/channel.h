@@ -48,6 +48,8 @@ enum class Method : uint32_t {
   kDataNodeStatus = 24,   // empty -> DataNodeStatus
   kRelay = 30,            // RelayRequest + bytes -> RelayReply + bytes
   kRelayProbe = 31,       // RelayProbe -> RelayProbe
+  kLinkProbe = 32,        // bytes -> the same bytes; every server answers it
+  kLinkReport = 33,       // LinkReport -> LinkReport
 };
 
 // For logs and metrics; "unknown" for other numbers.
@@ -101,7 +103,11 @@ class Caller {
 // calls end so. Calls under way end with CANCELLED when it is destroyed, before that returns, and
 // no callback runs after it (but one that destroys its own channel is finished first). Hold no lock
 // then that a callback takes.
-class Channel : public Caller {};
+class Channel : public Caller {
+ public:
+  // How often its connection has broken. A new connection may follow too soon for IsUp to show it.
+  virtual uint64_t LostConnections() const { return 0; }
+};
 
 // The stream on which a message came, at the end that did not connect.
 class Origin {

@@ -19,6 +19,7 @@ constexpr unsigned kNewHost = 1u << 31;
 constexpr char kExecute[] = "/openefs.pb.Metadata/Execute";
 constexpr char kExchange[] = "/openefs.pb.Replication/Exchange";
 constexpr char kTransfer[] = "/openefs.pb.DataNodes/Transfer";
+constexpr char kAnyStream[] = "";
 
 struct Row {
   Method method;
@@ -45,6 +46,8 @@ constexpr std::array kTable = {
     Row{Method::kSnapshot, "snapshot", kExchange, kMetadata},
     Row{Method::kRelay, "relay", kExecute, kEveryRole},
     Row{Method::kRelayProbe, "relay_probe", kExecute, kEveryRole},
+    Row{Method::kLinkReport, "link_report", kExecute, kMetadata},
+    Row{Method::kLinkProbe, "link_probe", kAnyStream, kEveryRole},
     // Metadata nodes put and get fragments as relays.
     Row{Method::kPutFragment, "put_fragment", kTransfer, kMetadata | kFrontend | kControl},
     Row{Method::kGetFragment, "get_fragment", kTransfer, kMetadata | kFrontend | kControl},

@@ -11,7 +11,7 @@
 namespace openefs::calls {
 
 // gRPC's path of the unary call or of the stream, such as /openefs.pb.Metadata/Status. Empty for an
-// unknown method.
+// unknown method, and for one that every stream carries.
 const char* PathOf(Method method);
 bool IsUnary(Method method);
 bool IsStreamPath(std::string_view path);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/calls/parse.h"
+#include "common/calls/probed_link.h"
 #include "common/calls/relayed_call.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -20,7 +21,7 @@
 namespace openefs::calls {
 namespace {
 
-// Keepalives notice a broken link within 5 s, and finding a relay takes two rounds.
+// Keepalives notice a broken link within 5 s, and finding a relay takes a few rounds.
 constexpr int64_t kRoutingRoundMs = 500;
 // Dead nodes stay dead for long. When nothing has changed for a while, probes become rarer.
 constexpr uint64_t kEagerRounds = 20;
@@ -31,7 +32,7 @@ struct Route {
   // Constant.
   std::string address;
   ExpectedPeer peer;
-  std::shared_ptr<Channel> direct;
+  std::shared_ptr<ProbedLink> direct;
 
   // Changed under the router's mutex.
   std::atomic<NodeId> relay{0};  // 0: none
@@ -68,7 +69,7 @@ class OverlayRouter final : public Router, public std::enable_shared_from_this<O
 
   // Null: calls go directly.
   std::shared_ptr<Channel> DetourOf(const Route& route) {
-    if (route.relay == 0 || route.direct->IsUp()) return nullptr;
+    if (route.relay == 0 || route.direct->IsUsable()) return nullptr;
     MutexLock lock(mu_);
     return route.relay == 0 ? nullptr : route.detours.at(route.relay);
   }
@@ -84,16 +85,18 @@ class OverlayRouter final : public Router, public std::enable_shared_from_this<O
 
  private:
   using Channels = std::map<NodeId, std::shared_ptr<Channel>>;
+  using Relays = std::map<NodeId, std::shared_ptr<ProbedLink>>;
+  using Unreachable = std::map<Target, bool>;  // whether the link drops large packets
 
   void RunRound();
-  void Probe(const Channels& relays, const std::set<Target>& unreachable);
+  void Probe(const Relays& relays, const Unreachable& unreachable);
   void OnProbed(NodeId relay, const Message& reply);
 
   Mutex mu_;
   std::list<Route> routes_ ABSL_GUARDED_BY(mu_);
 
   // The timers' thread only.
-  std::set<Target> unreachable_;
+  Unreachable unreachable_;
   uint64_t unchanged_rounds_ = 0;
 };
 
@@ -106,14 +109,16 @@ class RoutedChannel final : public Channel {
   void Call(Method method, Message request, int64_t timeout_ms, ReplyCallback done) override {
     const std::shared_ptr<Channel> detour = router_->DetourOf(*route_);
     if (detour == nullptr || !MayRelay(method, route_->peer.role)) {
-      return route_->direct->Call(method, std::move(request), timeout_ms, std::move(done));
+      return route_->direct->channel().Call(method, std::move(request), timeout_ms,
+                                            std::move(done));
     }
     CallThrough(*detour, route_->target(), method, std::move(request), timeout_ms, std::move(done));
   }
   void Send(Method method, Message request) override {
-    route_->direct->Send(method, std::move(request));
+    route_->direct->channel().Send(method, std::move(request));
   }
-  bool IsUp() const override { return route_->direct->IsUp(); }
+  bool IsUp() const override { return route_->direct->channel().IsUp(); }
+  uint64_t LostConnections() const override { return route_->direct->channel().LostConnections(); }
 
  private:
   const std::shared_ptr<OverlayRouter> router_;
@@ -122,7 +127,8 @@ class RoutedChannel final : public Channel {
 
 std::shared_ptr<Channel> OverlayRouter::Connect(const std::string& address,
                                                 const ExpectedPeer& peer) {
-  std::shared_ptr<Channel> direct = MakeChannel(address, nullptr, peer);
+  auto direct = std::make_shared<ProbedLink>(
+      [address, peer] { return MakeChannel(address, nullptr, peer); }, SystemClock::Get());
   MutexLock lock(mu_);
   const auto route = routes_.emplace(routes_.end());
   route->address = address;
@@ -133,14 +139,15 @@ std::shared_ptr<Channel> OverlayRouter::Connect(const std::string& address,
 
 void OverlayRouter::RunRound() {
   const int64_t now_ms = SystemClock::Get()->MonotonicMs();
-  Channels relays;
-  std::set<Target> unreachable;
+  Relays relays;
+  Unreachable unreachable;
   std::vector<Channels> unused;  // closed after the lock
   {
     MutexLock lock(mu_);
     for (const Route& route : routes_) {
-      if (!route.direct->IsUp()) {
-        unreachable.insert(route.target());
+      route.direct->Tend();
+      if (!route.direct->IsUsable()) {
+        unreachable[route.target()] = route.direct->DropsLargePackets();
       } else if (route.peer.role == Role::kMetadata) {
         relays[route.peer.node_id] = route.direct;
       }
@@ -148,7 +155,7 @@ void OverlayRouter::RunRound() {
     for (Route& route : routes_) {
       if (route.detours.empty()) continue;
       if (route.relay != 0) route.relayed_ms = now_ms;
-      if (route.direct->IsUp() || !relays.contains(route.relay)) SetRelay(route, 0);
+      if (route.direct->IsUsable() || !relays.contains(route.relay)) SetRelay(route, 0);
       if (now_ms - route.relayed_ms > kMaxRelayedCallMs) unused.emplace_back().swap(route.detours);
     }
   }
@@ -159,21 +166,25 @@ void OverlayRouter::RunRound() {
   if (is_due && !unreachable_.empty()) Probe(relays, unreachable_);
 }
 
-void OverlayRouter::Probe(const Channels& relays, const std::set<Target>& unreachable) {
+void OverlayRouter::Probe(const Relays& relays, const Unreachable& unreachable) {
   pb::RelayProbe probe;
-  for (const Target& target : unreachable) {
-    if (probe.targets_size() < kMaxProbedTargets) EncodeTarget(target, probe.add_targets());
+  for (const auto& [target, drops_large_packets] : unreachable) {
+    if (probe.targets_size() == kMaxProbedTargets) break;
+    pb::RelayTarget* const added = probe.add_targets();
+    EncodeTarget(target, added);
+    added->set_drops_large_packets(drops_large_packets);
   }
-  for (const auto& [id, channel] : relays) {
-    channel->Call(Method::kRelayProbe, {probe.SerializeAsString(), {}}, kRelayProbeTimeoutMs,
-                  [weak = weak_from_this(), relay = id](const absl::StatusOr<Message>& reply) {
-                    if (const auto self = weak.lock())
-                      self->OnProbed(relay, reply.value_or(Message()));
-                  });
+  for (const auto& [id, link] : relays) {
+    link->channel().Call(
+        Method::kRelayProbe, {probe.SerializeAsString(), {}}, kRelayProbeTimeoutMs,
+        [weak = weak_from_this(), relay = id](const absl::StatusOr<Message>& reply) {
+          if (const auto self = weak.lock()) self->OnProbed(relay, reply.value_or(Message()));
+        });
   }
 }
 
-// A route takes the first relay that reaches its peer, and keeps it for as long as it does.
+// A route takes the first relay that reaches its peer, and keeps it for as long as it does. The
+// link to the relay may have the same fault as the route's, so it has to pass a probe first.
 void OverlayRouter::OnProbed(NodeId relay, const Message& reply) {
   pb::RelayProbe probe;
   if (!Parse(reply.header, &probe)) probe.Clear();
@@ -182,10 +193,12 @@ void OverlayRouter::OnProbed(NodeId relay, const Message& reply) {
   MutexLock lock(mu_);
   const auto to_relay = std::ranges::find(routes_, Target(Role::kMetadata, relay), &Route::target);
   if (to_relay == routes_.end()) return;
+  if (!reached.empty()) to_relay->direct->Refresh();
+  const bool is_proven = to_relay->direct->IsFresh();
   for (Route& route : routes_) {
     if (!reached.contains(route.target())) {
       if (route.relay == relay) SetRelay(route, 0);
-    } else if (route.relay == 0 && !route.direct->IsUp()) {
+    } else if (is_proven && route.relay == 0 && !route.direct->IsUsable()) {
       std::shared_ptr<Channel>& detour = route.detours[relay];
       if (detour == nullptr) detour = MakeChannel(to_relay->address, nullptr, to_relay->peer);
       route.relayed_ms = SystemClock::Get()->MonotonicMs();

@@ -1,9 +1,10 @@
 // One-hop overlay routing around broken links.
 //
-//   front-end a ---x--- data node b          While a channel has no connection, the router asks the
+//   front-end a ---x--- data node b          While a channel's link is broken, the router asks the
 //          \             /                   metadata nodes which of them reach its peer, and
 //          metadata node c                   sends the channel's calls through one that does.
 //
+// A link is broken from the loss of its connection until a full-sized probe passes (probed_link.h).
 // The same peers get the same calls, so no quorum or durability rule knows about it. No relay
 // reaches a dead peer, and calls to it fail as on a plain channel.
 #pragma once

@@ -356,7 +356,10 @@ void Accepted::Stop() {
 class GrpcServer final : public Server {
  public:
   explicit GrpcServer(const SecurityPtr& security)
-      : security_(security), accepted_(std::make_shared<Accepted>(security)) {}
+      : security_(security), accepted_(std::make_shared<Accepted>(security)) {
+    Register(Method::kLinkProbe,
+             [](Message request, ReplyCallback reply) { reply(std::move(request)); });
+  }
   ~GrpcServer() override { Stop(); }
 
   void Register(Method method, Handler handler) override {

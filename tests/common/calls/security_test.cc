@@ -35,7 +35,7 @@ const std::vector<Method> kMethods = {
     Method::kPutFragment,     Method::kGetFragment,    Method::kDeleteFragments,
     Method::kListFragments,   Method::kAdoptPlaces,    Method::kDataNodeStatus,
     Method::kVault,           Method::kMetadataRun,    Method::kRelay,
-    Method::kRelayProbe};
+    Method::kRelayProbe,      Method::kLinkReport};
 
 Credential NewAuthority() {
   absl::StatusOr<Credential> made = tls::MakeAuthority("openefs");
@@ -129,7 +129,7 @@ TEST_CASE("every cell of the table of who may call what") {
       {Method::kListFragments, "y--y-"},   {Method::kAdoptPlaces, "---y-"},
       {Method::kDataNodeStatus, "y--y-"},  {Method::kVault, "--y--"},
       {Method::kMetadataRun, "yyyy-"},     {Method::kRelay, "yyyy-"},
-      {Method::kRelayProbe, "yyyy-"}};
+      {Method::kRelayProbe, "yyyy-"},      {Method::kLinkReport, "y----"}};
   REQUIRE(expected.size() == kMethods.size());
   const Credential authority = NewAuthority();
   const Member server_files(authority, kServer);
