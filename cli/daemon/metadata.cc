@@ -14,6 +14,7 @@
 #include "control/keys/vault_service.h"
 #include "control/membership/own_replica.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/service/link_monitor.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/relay_service.h"
 #include "replication/node/interface/transport.h"
@@ -28,6 +29,7 @@ constexpr int64_t kHandOverMs = 2'000;
 class MetadataRole final : public RunningRole {
  public:
   ~MetadataRole() override {
+    if (links_) links_->Stop();
     own_replica_ = nullptr;
     watcher_ = nullptr;
     revocations_ = nullptr;
@@ -77,13 +79,16 @@ class MetadataRole final : public RunningRole {
         metadata::MakeMetadataService(std::move(options), transport_.get(), SystemClock::Get());
     relay_ = std::make_unique<metadata::RelayService>(
         security, [this](calls::Target target) { return Locate(target); }, SystemClock::Get());
+    links_ = std::make_unique<metadata::LinkMonitor>(config.node_id, security, service_.get(),
+                                                     relay_.get(), SystemClock::Get());
     metadata::ServeMetadata(service_.get(), relay_.get(), server_.get(),
-                            security != nullptr ? &security->revocations() : nullptr);
+                            security != nullptr ? &security->revocations() : nullptr, links_.get());
     if (security != nullptr) ServeEnrolment(config, security);
     // No key is told in clear, or to somebody who has not proven who it is.
     if (security != nullptr) vault_ = std::make_unique<control::VaultService>(*server_);
     if (absl::Status status = service_->Start(); !status.ok()) return status;
     if (absl::Status status = server_->Start(config.calls_listen); !status.ok()) return status;
+    links_->Start();
     client_ = ConnectToMetadata(config, security);
     if (security != nullptr) revocations_ = control::WatchRevokedNodes(client_.get(), security);
     if (vault_) vault_->Open(metadata::MakeVault(client_.get(), *root_key));
@@ -149,6 +154,7 @@ class MetadataRole final : public RunningRole {
   std::unique_ptr<control::EnrolmentService> enrolment_;  // null: calls are in clear
   std::unique_ptr<control::VaultService> vault_;          // null: the same
   std::unique_ptr<metadata::RelayService> relay_;
+  std::unique_ptr<metadata::LinkMonitor> links_;
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<replication::Transport> transport_;
   std::unique_ptr<metadata::MetadataService> service_;

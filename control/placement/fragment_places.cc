@@ -58,8 +58,10 @@ uint32_t PlacesOnOrTo(const pb::ClusterMap& map, NodeId node) {
 
 int PlacesUp(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
   const std::vector<FragmentPlace> places = PlacesOf(group);
-  return static_cast<int>(std::count_if(places.begin(), places.end(), [&map](const auto& place) {
-    return place.role == FragmentPlace::kHolds && IsUp(map, place.node);
+  return static_cast<int>(std::count_if(places.begin(), places.end(), [&](const auto& place) {
+    const pb::DataNode* const node = FindDataNode(map, place.node);
+    if (place.role != FragmentPlace::kHolds || node == nullptr) return false;
+    return node->status() == pb::NODE_UP || (node->up_in_own_zone() && !group.zone().empty());
   }));
 }
 

@@ -17,6 +17,7 @@ Nodes ConnectNodes(const pb::ClusterMap& map, const Placement::Connect& connect,
   for (const pb::DataNode& node : map.data_nodes()) {
     GroupMember& member = nodes[node.node_id()];
     member = {node.node_id(), node.store_id(), node.az(), node.status(), node.full(), nullptr};
+    member.up_in_own_zone = node.up_in_own_zone();
     if (node.status() == pb::NODE_GONE) continue;
     const std::tuple key{node.node_id(), node.address(), node.store_id()};
     const auto known = connections->find(key);
@@ -58,9 +59,13 @@ PlacementGroup MakeGroup(const pb::PlacementGroup& group, const Nodes& nodes) {
   for (const uint32_t node_id : group.node_ids()) {
     const auto node = nodes.find(node_id);
     const uint32_t place = uint32_t{1} << made.members.size();
-    if (node != nodes.end() && node->second.status == pb::NODE_UP) made.up_mask |= place;
-    if (node != nodes.end() && node->second.full) made.full_mask |= place;
-    made.members.push_back(node == nodes.end() ? GroupMember{} : node->second);
+    GroupMember& member =
+        made.members.emplace_back(node == nodes.end() ? GroupMember{} : node->second);
+    if (member.status == pb::NODE_DOWN && member.up_in_own_zone && !group.zone().empty()) {
+      member.status = pb::NODE_UP;
+    }
+    if (member.status == pb::NODE_UP) made.up_mask |= place;
+    if (member.full) made.full_mask |= place;
   }
   AddMove(group, nodes, &made);
   return made;

@@ -29,6 +29,7 @@ struct GroupMember {
   pb::NodeStatus status = pb::NODE_GONE;
   bool full = false;
   std::shared_ptr<DataNodeClient> client;  // null when GONE
+  bool up_in_own_zone = false;
 };
 
 struct PlacementGroup {

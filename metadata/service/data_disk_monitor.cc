@@ -25,20 +25,16 @@ int64_t LatencyOfPeers(const pb::DataNode& node, const std::vector<pb::DataNode>
   return SickDiskDetector::Median(std::move(others));
 }
 
-// Whether each placement group that has a slow node still takes writes without the `absent` nodes,
-// which include the slow ones.
-bool WritesGoOnWithout(const std::set<NodeId>& slow, const std::set<NodeId>& absent,
-                       const std::vector<pb::PlacementGroup>& groups) {
-  return std::ranges::all_of(groups, [&](const pb::PlacementGroup& group) {
-    const auto count = [&group](const std::set<NodeId>& nodes) {
-      const auto is_in = [&nodes](NodeId id) { return nodes.contains(id); };
-      return std::ranges::count_if(group.node_ids(), is_in);
-    };
-    return count(slow) == 0 || count(absent) <= SpareNodesOf(group.code());
-  });
-}
-
 }  // namespace
+
+bool WritesGoOnWithout(const std::set<NodeId>& avoided, const std::set<NodeId>& absent,
+                       const pb::PlacementGroup& group) {
+  const auto count = [&group](const std::set<NodeId>& nodes) {
+    const auto is_in = [&nodes](NodeId id) { return nodes.contains(id); };
+    return std::ranges::count_if(group.node_ids(), is_in);
+  };
+  return count(avoided) == 0 || count(absent) <= SpareNodesOf(group.code());
+}
 
 // A test holds this to datastore/codes/code_table.h, which the metadata may not include.
 int SpareNodesOf(pb::Code code) {
@@ -95,7 +91,8 @@ std::set<NodeId> DataDiskMonitor::Judge(const std::vector<pb::DataNode>& nodes,
     absent.insert(node.node_id());
   }
   // Slow writes are better than none.
-  if (!slow.empty() && (!groups || WritesGoOnWithout(slow, absent, groups()))) avoided.merge(slow);
+  const auto goes_on = [&](const auto& group) { return WritesGoOnWithout(slow, absent, group); };
+  if (!slow.empty() && (!groups || std::ranges::all_of(groups(), goes_on))) avoided.merge(slow);
   return avoided;
 }
 

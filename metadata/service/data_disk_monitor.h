@@ -15,11 +15,16 @@
 
 namespace openefs::metadata {
 
-// Called only while a disk is slow. Null: there are none.
+// Called only while a disk is slow or a node is cut off. Null: there are none.
 using ReadPlacementGroups = std::function<std::vector<pb::PlacementGroup>()>;
 
 // How many nodes of a placement group may be down while it takes writes.
 int SpareNodesOf(pb::Code code);
+
+// Whether a group that has one of the `avoided` nodes still takes writes without the `absent`
+// nodes, which include the avoided ones. True for any other group.
+bool WritesGoOnWithout(const std::set<NodeId>& avoided, const std::set<NodeId>& absent,
+                       const pb::PlacementGroup& group);
 
 // Not thread-safe.
 class DataDiskMonitor {

@@ -108,6 +108,11 @@ class Service final : public MetadataService {
 
   void FollowPlacement(const pb::ClusterState& state) override { groups_.SetPlacement(state); }
 
+  void NoteCutOffDataNodes(const std::set<NodeId>& nodes) override {
+    if (!serving_.load(std::memory_order_acquire)) return;
+    if (Group* group = groups_.Find(kSystemGroup)) group->NoteCutOffDataNodes(nodes);
+  }
+
   MetadataStatus Status() const override {
     MetadataStatus status;
     status.node_id = options_.node_id;
@@ -125,7 +130,10 @@ class Service final : public MetadataService {
       replication::GroupStatus group = node_->Status(entry->id);
       if (IsPlacedGroup(entry->id) && !group.placed) continue;  // its life is not known yet
       status.groups.push_back(std::move(group));
-      if (entry->id == kSystemGroup) status.sick_data_disks = entry->group->SickDataDisks();
+      if (entry->id == kSystemGroup) {
+        status.sick_data_disks = entry->group->SickDataDisks();
+        status.cut_off_data_nodes = entry->group->CutOffDataNodes();
+      }
       (status.machines[entry->id] = entry->group->Machine()).store_bytes = entry->store_bytes;
     }
     return status;

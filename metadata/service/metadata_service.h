@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ class Server;
 
 namespace openefs::metadata {
 
+class LinkMonitor;
 class RelayService;
 
 struct MetadataServiceOptions {
@@ -80,6 +82,7 @@ struct MetadataStatus {
   uint64_t free_bytes = 0;
   size_t root_keys = 0;  // that its files need: 2 while the root key is being changed
   std::map<NodeId, std::string> sick_data_disks;  // and why, if it leads the system group
+  std::set<NodeId> cut_off_data_nodes;            // whose heartbeats arrive, if it leads that group
 };
 
 class MetadataService {
@@ -98,6 +101,10 @@ class MetadataService {
   // Brings this node the placed groups that the state gives it, and takes the others away, in the
   // background. No state is older than the one before. Any thread.
   virtual void FollowPlacement(const pb::ClusterState&) {}
+
+  // The data nodes that several zones cannot reach (link_monitor.h). Replaces the set of the call
+  // before. Any thread.
+  virtual void NoteCutOffDataNodes(const std::set<NodeId>&) {}
 
   virtual MetadataStatus Status() const = 0;
 
@@ -121,9 +128,10 @@ std::unique_ptr<MetadataService> MakeMetadataService(MetadataServiceOptions opti
 // Registers kMetadataExecute, kMetadataRun, kMetadataStatus, kMetadataCheck and kMetadataAdmin;
 // `service` must outlive the server.
 void ServeMetadata(MetadataService* service, calls::Server* server);
-// The same for a node that also relays calls. `relay` must outlive the server too.
+// The same for a node that also relays calls. `relay` and `links` must outlive the server too.
 // Status replies carry `revocations`, unless that is null.
 void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
-                   const calls::RevocationList* revocations = nullptr);
+                   const calls::RevocationList* revocations = nullptr,
+                   LinkMonitor* links = nullptr);
 
 }  // namespace openefs::metadata

@@ -33,28 +33,74 @@ std::map<NodeId, std::string> NodeMonitor::SickDisks() {
   return sick;
 }
 
+void NodeMonitor::NoteCutOff(const std::set<NodeId>& nodes) {
+  MutexLock lock(mu_);
+  cut_off_ = nodes;
+}
+
+std::set<NodeId> NodeMonitor::CutOffNodes() {
+  MutexLock lock(mu_);
+  std::set<NodeId> alive = cut_off_;
+  std::erase_if(alive, [&latencies = latencies_ms_](NodeId id) { return !latencies.contains(id); });
+  return alive;
+}
+
+// All or none: a write needs every node that is up, so it gains nothing if only some are DOWN.
+std::map<NodeId, bool> NodeMonitor::JudgeCutOff(std::set<NodeId> absent,
+                                                const ReadPlacementGroups& groups,
+                                                bool spares_own_zone) {
+  std::set<NodeId> avoided;
+  std::map<NodeId, bool> up_in_own_zone;
+  for (const NodeId id : cut_off_) {
+    if (!absent.insert(id).second) continue;
+    avoided.insert(id);
+    up_in_own_zone[id] = false;
+  }
+  if (avoided.empty() || !groups) return up_in_own_zone;
+  absent.insert(0);  // a slot that nobody holds
+  for (const pb::PlacementGroup& group : groups()) {
+    if (WritesGoOnWithout(avoided, absent, group)) continue;
+    if (group.zone().empty() || !spares_own_zone) return {};
+    for (const NodeId id : group.node_ids()) {
+      if (avoided.contains(id)) up_in_own_zone[id] = true;
+    }
+  }
+  return up_in_own_zone;
+}
+
 std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode>& nodes,
-                                                  int64_t now_ms,
-                                                  const ReadPlacementGroups& groups) {
+                                                  int64_t now_ms, const ReadPlacementGroups& groups,
+                                                  bool spares_own_zone) {
   MutexLock lock(mu_);
   std::erase_if(failing_ms_, [&](const auto& each) { return now_ms - each.second > timeout_ms_; });
   for (const auto& [node, ms] : heard_ms_) {
     if (now_ms - ms > timeout_ms_) latencies_ms_.erase(node);
   }
-  const std::set<NodeId> avoided = disks_.Judge(nodes, latencies_ms_, now_ms, groups);
+  std::set<NodeId> absent = disks_.Judge(nodes, latencies_ms_, now_ms, groups);
+  std::set<NodeId> awaited;  // DOWN, and this term has not heard them yet
+  for (const pb::DataNode& node : nodes) {
+    const NodeId id = node.node_id();
+    const auto heard = heard_ms_.find(id);
+    const int64_t known_ms = known_ms_.try_emplace(id, judged_ms_).first->second;
+    const int64_t since_ms = heard == heard_ms_.end() ? known_ms : heard->second;
+    const bool silent = now_ms - since_ms > timeout_ms_;
+    if (!silent && heard == heard_ms_.end() && node.status() == pb::NODE_DOWN) awaited.insert(id);
+    if (silent || awaited.contains(id) || node.status() == pb::NODE_GONE) absent.insert(id);
+  }
+  const std::map<NodeId, bool> cut_off = JudgeCutOff(absent, groups, spares_own_zone);
   std::vector<pb::SetNodeStatus> changes;
   for (const pb::DataNode& node : nodes) {
-    if (node.status() == pb::NODE_GONE) continue;
-    auto heard = heard_ms_.find(node.node_id());
-    const int64_t known_ms = known_ms_.try_emplace(node.node_id(), judged_ms_).first->second;
-    const int64_t since_ms = heard == heard_ms_.end() ? known_ms : heard->second;
-    const bool silent = now_ms - since_ms > timeout_ms_ || avoided.contains(node.node_id());
-    const bool down = node.status() == pb::NODE_DOWN;
-    const bool changed = down ? heard != heard_ms_.end() && !silent : silent;
-    if (!changed) continue;
+    const NodeId id = node.node_id();
+    if (node.status() == pb::NODE_GONE || awaited.contains(id)) continue;
+    const bool down = absent.contains(id) || cut_off.contains(id);
+    const bool up_in_own_zone = cut_off.contains(id) && cut_off.at(id);
+    if (down == (node.status() == pb::NODE_DOWN) && up_in_own_zone == node.up_in_own_zone()) {
+      continue;
+    }
     pb::SetNodeStatus& change = changes.emplace_back();
-    change.set_node_id(node.node_id());
-    change.set_status(down ? pb::NODE_UP : pb::NODE_DOWN);
+    change.set_node_id(id);
+    change.set_status(down ? pb::NODE_DOWN : pb::NODE_UP);
+    change.set_up_in_own_zone(up_in_own_zone);
   }
   judged_ms_ = now_ms;
   return changes;

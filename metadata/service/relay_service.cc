@@ -78,15 +78,22 @@ RelayService::Connection RelayService::ConnectTo(calls::Target target) {
   if (stopped_) return {};
   auto known = connections_.find(target);
   // A node that does not answer may have a new address.
-  if (known == connections_.end() || !known->second.channel->IsUp()) {
+  if (known == connections_.end() || !known->second.link->channel().IsUp()) {
     const std::optional<Location> location = locate_(target);
-    if (!location.has_value() || location->address.empty()) return {};
+    if (!location.has_value() || location->address.empty()) {
+      if (known != connections_.end()) replaced = std::move(connections_.extract(known).mapped());
+      return {};
+    }
     known = connections_.try_emplace(target).first;
     if (known->second.location.address != location->address) {
       calls::ExpectedPeer peer{security_, target.first, target.second};
       if (peer.role == Role::kDataNode) peer.stream_of = calls::Method::kPutFragment;
-      replaced = std::exchange(known->second,
-                               {*location, calls::MakeChannel(location->address, nullptr, peer)});
+      auto link = std::make_shared<calls::ProbedLink>(
+          [address = location->address, peer] {
+            return calls::MakeChannel(address, nullptr, peer);
+          },
+          clock_);
+      replaced = std::exchange(known->second, {*location, std::move(link)});
     }
   }
   known->second.used_ms = clock_->MonotonicMs();
@@ -102,13 +109,13 @@ void RelayService::Forward(calls::Message message, calls::ReplyCallback reply,
   if (absl::Status allowed = CheckRelayedCall(request, caller); !allowed.ok())
     return reply(allowed);
   const Connection connection = ConnectTo(calls::DecodeTarget(request.target()));
-  if (connection.channel == nullptr) {
+  if (connection.link == nullptr) {
     return reply(calls::WrapOutcome(
         calls::NotSent(absl::UnavailableError("the relay has no route to that node"))));
   }
   const auto method = static_cast<calls::Method>(request.method());
   const Role role = caller.identity() != nullptr ? caller.identity()->role : Role::kControl;
-  connection.channel->Call(
+  connection.link->channel().Call(
       method, {std::move(*request.mutable_header()), std::move(message.payload)},
       std::clamp<int64_t>(request.timeout_ms(), 1, calls::kMaxRelayedCallMs),
       [method, role, reply = std::move(reply)](absl::StatusOr<calls::Message> outcome) mutable {
@@ -130,42 +137,80 @@ absl::StatusOr<calls::Message> RelayService::AnswerProbe(const calls::Message& m
   for (const pb::RelayTarget& each : asked.targets()) {
     const calls::Target target = calls::DecodeTarget(each);
     const Connection connection = ConnectTo(target);
-    if (connection.channel == nullptr || !connection.channel->IsUp()) continue;
+    if (connection.link == nullptr) continue;
+    NoteAsked(target);
+    connection.link->Refresh();
+    if (!connection.link->IsFresh()) continue;
     *reached.add_targets() = each;
-    NoteOutage({from, tls::Describe({.az = connection.location.az,
-                                     .role = target.first,
-                                     .node_id = target.second})});
+    NoteOutage(
+        {from, tls::Describe(
+                   {.az = connection.location.az, .role = target.first, .node_id = target.second})},
+        each.drops_large_packets());
   }
   return calls::Message{reached.SerializeAsString(), {}};
 }
 
-void RelayService::NoteOutage(const Link& link) {
+void RelayService::NoteAsked(calls::Target target) {
+  MutexLock lock(mu_);
+  if (asked_ms_.insert_or_assign(target, clock_->MonotonicMs()).second) new_trouble_ = true;
+}
+
+bool RelayService::TakeNewTrouble() {
+  MutexLock lock(mu_);
+  return std::exchange(new_trouble_, false);
+}
+
+void RelayService::Watch(calls::Target target) {
+  if (const Connection connection = ConnectTo(target); connection.link != nullptr) {
+    connection.link->Refresh();
+  }
+}
+
+LinkFaults RelayService::TendLinks() {
+  const int64_t now_ms = clock_->MonotonicMs();
+  std::map<calls::Target, Connection> all;  // idle ones are closed after the lock
+  {
+    MutexLock lock(mu_);
+    all = connections_;
+    std::erase_if(connections_, [now_ms](const auto& each) {
+      return now_ms - each.second.used_ms > 2 * calls::kMaxRelayedCallMs;
+    });
+    std::erase_if(asked_ms_,
+                  [now_ms](const auto& each) { return now_ms - each.second > kLinkHealedAfterMs; });
+  }
+  LinkFaults faults;
+  for (const auto& [target, connection] : all) {
+    connection.link->Tend();
+    const std::optional<calls::LinkFault> fault = connection.link->Fault();
+    // Callers stop asking for a node that is DOWN, so a failing link counts as used. It ends when
+    // its node moves or is removed.
+    if (fault.has_value() && ConnectTo(target).link == connection.link) faults[target] = *fault;
+  }
+  return faults;
+}
+
+void RelayService::NoteOutage(const Link& link, bool drops_large_packets) {
   const int64_t now_ms = clock_->MonotonicMs();
   MutexLock lock(mu_);
   if (outages_.size() >= kMaxListedLinks && !outages_.contains(link)) return;
   Outage& outage = outages_.try_emplace(link, Outage{now_ms, now_ms}).first->second;
   if (now_ms - outage.last_ms > kLinkHealedAfterMs) outage = {.first_ms = now_ms};
   outage.last_ms = now_ms;
+  outage.drops_large_packets = drops_large_packets;
   if (outage.confirmed || now_ms - outage.first_ms < kLinkBrokenAfterMs) return;
   outage.confirmed = true;
   Log(LogLevel::kWarning, "metadata.link_broken", {{"from", link.first}, {"to", link.second}});
 }
 
-std::vector<RelayService::Link> RelayService::BrokenLinks() {
+std::map<RelayService::Link, bool> RelayService::BrokenLinks() {
   const int64_t now_ms = clock_->MonotonicMs();
-  std::map<calls::Target, Connection> idle;  // closed after the lock
   MutexLock lock(mu_);
-  for (auto next = connections_.begin(); next != connections_.end();) {
-    const auto each = next++;
-    if (now_ms - each->second.used_ms > 2 * calls::kMaxRelayedCallMs)
-      idle.insert(connections_.extract(each));
-  }
   std::erase_if(outages_, [now_ms](const auto& each) {
     return now_ms - each.second.last_ms > kLinkHealedAfterMs;
   });
-  std::vector<Link> links;
+  std::map<Link, bool> links;
   for (const auto& [link, outage] : outages_) {
-    if (outage.confirmed) links.push_back(link);
+    if (outage.confirmed) links[link] = outage.drops_large_packets;
   }
   return links;
 }

@@ -13,6 +13,7 @@
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
 #include "metadata/service/leader_hints.h"
+#include "metadata/service/link_monitor.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/operation_rights.h"
 #include "metadata/service/relay_service.h"
@@ -122,15 +123,31 @@ void FillFaults(const MetadataStatus& status, RelayService* relay, pb::MetadataN
     disk->set_why(why);
   }
   if (relay == nullptr) return;
-  for (const auto& [from, to] : relay->BrokenLinks()) {
+  for (const auto& [ends, drops_large_packets] : relay->BrokenLinks()) {
     pb::MetadataNodeStatus::BrokenLink* link = answer->add_relayed_links();
-    link->set_from(from);
-    link->set_to(to);
+    link->set_from(ends.first);
+    link->set_to(ends.second);
+    link->set_drops_large_packets(drops_large_packets);
   }
 }
 
-void ServeStatus(const MetadataService* service, RelayService* relay, const LeaderHints& hints,
-                 const calls::RevocationList* revocations, calls::ReplyCallback reply) {
+// Only the leader of the system group can tell a data node that is cut off from a dead one.
+void FillCutOffNodes(const MetadataStatus& status, const LinkMonitor& links,
+                     pb::MetadataNodeStatus* answer) {
+  for (const auto& [node, why] : links.cut_off()) {
+    const bool is_data_node = node.first == Role::kDataNode;
+    if (is_data_node && !status.cut_off_data_nodes.contains(node.second)) continue;
+    pb::MetadataNodeStatus::CutOffNode* added = answer->add_cut_off_nodes();
+    added->set_is_data_node(is_data_node);
+    added->set_node_id(node.second);
+    for (const std::string& zone : why.zones) added->add_from_zones(zone);
+    added->set_drops_large_packets(why.drops_large_packets);
+  }
+}
+
+void ServeStatus(const MetadataService* service, RelayService* relay, const LinkMonitor* links,
+                 const LeaderHints& hints, const calls::RevocationList* revocations,
+                 calls::ReplyCallback reply) {
   const MetadataStatus status = service->Status();
   pb::MetadataNodeStatus answer;
   answer.set_node_id(status.node_id);
@@ -143,6 +160,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Lead
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
   FillFaults(status, relay, &answer);
+  if (links != nullptr) FillCutOffNodes(status, *links, &answer);
   answer.set_max_rules(kNewestRules);
   if (revocations != nullptr)
     answer.set_revoked_nodes(calls::FormatNodeNames(revocations->nodes()));
@@ -191,8 +209,8 @@ replication::MemberChange ChangeOf(const pb::MetadataAdminRequest& request) {
   return change;
 }
 
-void ServeAdmin(MetadataService* service, LeaderHints& hints, const calls::Message& message,
-                calls::ReplyCallback reply) {
+void ServeAdmin(MetadataService* service, const LinkMonitor* links, LeaderHints& hints,
+                const calls::Message& message, calls::ReplyCallback reply) {
   pb::MetadataAdminRequest request;
   const bool parsed = request.ParseFromString(message.header);
   if (!parsed || request.what_case() == pb::MetadataAdminRequest::WHAT_NOT_SET) {
@@ -203,6 +221,9 @@ void ServeAdmin(MetadataService* service, LeaderHints& hints, const calls::Messa
     reply(calls::Message());
   };
   if (request.has_transfer()) {
+    const absl::Status reachable =
+        links == nullptr ? absl::OkStatus() : links->CheckTransfer(request.transfer().to());
+    if (!reachable.ok()) return done(reachable);
     hints.NoteTransfer(request.group(), request.transfer());
     service->TransferLeadership(request.group(), request.transfer().to(), std::move(done));
   } else {
@@ -217,9 +238,10 @@ void ServeMetadata(MetadataService* service, calls::Server* server) {
 }
 
 void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server* server,
-                   const calls::RevocationList* revocations) {
+                   const calls::RevocationList* revocations, LinkMonitor* links) {
   const auto hints = std::make_shared<LeaderHints>(SystemClock::Get());
   if (relay != nullptr) relay->Serve(server);
+  if (links != nullptr) links->Serve(server);
   for (const auto method : {calls::Method::kMetadataExecute, calls::Method::kMetadataRun}) {
     server->RegisterWithOrigin(
         method, [service, hints, method](calls::Message message, calls::ReplyCallback reply,
@@ -228,12 +250,12 @@ void ServeMetadata(MetadataService* service, RelayService* relay, calls::Server*
         });
   }
   server->Register(calls::Method::kMetadataAdmin,
-                   [service, hints](calls::Message message, calls::ReplyCallback reply) {
-                     ServeAdmin(service, *hints, message, std::move(reply));
+                   [service, links, hints](calls::Message message, calls::ReplyCallback reply) {
+                     ServeAdmin(service, links, *hints, message, std::move(reply));
                    });
-  server->Register(calls::Method::kMetadataStatus, [service, relay, hints, revocations](
+  server->Register(calls::Method::kMetadataStatus, [service, relay, links, hints, revocations](
                                                        calls::Message, calls::ReplyCallback reply) {
-    ServeStatus(service, relay, *hints, revocations, std::move(reply));
+    ServeStatus(service, relay, links, *hints, revocations, std::move(reply));
   });
   server->Register(calls::Method::kMetadataCheck,
                    [service](calls::Message message, calls::ReplyCallback reply) {

@@ -72,6 +72,7 @@ pb::FsError RegisterDataNodeOp::Apply(OperationContext& context, const Request& 
   node.clear_down_since_ms();
   node.set_draining(known.has_value() && known->draining());
   if (context.environment.rules >= kRulesAdmittedDisks) node.clear_offered_store_id();
+  if (context.environment.rules >= kRulesUpInOwnZone) node.clear_up_in_own_zone();
   const pb::FsError error = known.has_value() ? CheckReturning(context, *known, node, places_move)
                                               : CheckNew(context.txn, node);
   if (error != pb::FS_OK) return error;

@@ -38,6 +38,12 @@ pb::FsError EndStoreOffer(Transaction& txn, const pb::SetNodeStatus& request, pb
   return pb::FS_OK;
 }
 
+pb::FsError StoreNode(Transaction& txn, const pb::DataNode& node) {
+  txn.PutRecord(keys::Node(node.node_id()), node);
+  BumpEpoch(txn);
+  return pb::FS_OK;
+}
+
 }  // namespace
 
 pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& request,
@@ -45,7 +51,13 @@ pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& req
   if (!pb::NodeStatus_IsValid(request.status())) return pb::FS_INVAL;
   std::optional<pb::DataNode> node = FindNode(context.txn, request.node_id());
   if (!node.has_value()) return pb::FS_NOENT;
-  if (node->status() == request.status()) return pb::FS_OK;
+  const bool up_in_own_zone = context.environment.rules >= kRulesUpInOwnZone &&
+                              request.status() == pb::NODE_DOWN && request.up_in_own_zone();
+  if (node->status() == request.status()) {
+    if (node->up_in_own_zone() == up_in_own_zone) return pb::FS_OK;
+    node->set_up_in_own_zone(up_in_own_zone);
+    return StoreNode(context.txn, *node);
+  }
   if (node->status() == pb::NODE_GONE) return pb::FS_STALE;
   const bool places_move = context.environment.rules >= kRulesMovingPlaces;
   if (places_move && request.status() == pb::NODE_GONE) {
@@ -59,9 +71,8 @@ pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& req
   node->set_status(request.status());
   node->set_down_since_ms(
       places_move && request.status() == pb::NODE_DOWN ? NowMs(context.environment) : 0);
-  context.txn.PutRecord(keys::Node(request.node_id()), *node);
-  BumpEpoch(context.txn);
-  return pb::FS_OK;
+  node->set_up_in_own_zone(up_in_own_zone);
+  return StoreNode(context.txn, *node);
 }
 
 }  // namespace openefs::metadata

@@ -192,6 +192,19 @@ TEST_CASE("a node that comes back empty has lost its places, and only then") {
   CHECK_FALSE(cluster.Now().has_move());  // nobody has anything to forget
 }
 
+TEST_CASE("a node that is down may stay up in its own zone") {
+  const uint32_t rules = GENERATE(kRulesUpInOwnZone - 1, kRulesUpInOwnZone);
+  Cluster cluster(rules);
+  pb::Operation cut_off = SetStatus(2, pb::NODE_DOWN);
+  cut_off.mutable_set_node_status()->set_up_in_own_zone(true);
+  for (const pb::NodeStatus next : {pb::NODE_DOWN, pb::NODE_UP}) {
+    REQUIRE(cluster.Run({cut_off}).error() == pb::FS_OK);
+    CHECK(cluster.Map().data_nodes(1).up_in_own_zone() == (rules >= kRulesUpInOwnZone));
+    REQUIRE(cluster.Run({SetStatus(2, next)}).error() == pb::FS_OK);
+    CHECK_FALSE(cluster.Map().data_nodes(1).up_in_own_zone());
+  }
+}
+
 TEST_CASE("what is left to read by is not given away") {
   Cluster cluster;
   for (const uint32_t id : {1u, 2u}) {
