@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/status/cut_off_findings.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 
@@ -125,6 +126,7 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   const std::string where = "on " + host.name;
   const std::string who = absl::StrCat("Metadata node ", id, " ", where);
   if (!seen_.metadata_nodes.contains(id)) {
+    if (sick_.IsCutOff(Role::kMetadata, id)) return;
     const PortState port = PortOfMetadataNode(seen_, id);
     if (port >= PortState::kOpen) return ReportSilentNode(who, where, port);
     return Degrade(who + " does not answer.", {"systemctl restart openefs-metadata", where});
@@ -201,11 +203,13 @@ void HealthChecks::CheckVoters() {
 }
 
 void HealthChecks::CheckLinks() {
+  for (HealthFinding& finding : FindCutOffNodes(seen_)) findings_.push_back(std::move(finding));
   const Remedy remedy = {"ip route", "at both ends; check their firewalls too"};
   for (const auto& [from, peers] : sick_.links()) {
+    const bool drops_large = sick_.DropsLargePackets(from);
     Degrade(absl::StrCat("Broken link: ", from, " cannot reach ", absl::StrJoin(peers, ", "),
-                         ". RPCs are relayed."),
-            remedy);
+                         drops_large ? ": large packets are lost" : "", ". RPCs are relayed."),
+            drops_large ? LargePacketRemedy() : remedy);
   }
   const auto is_member = [&](NodeId id) {
     const auto node = seen_.metadata_nodes.find(id);

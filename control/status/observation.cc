@@ -91,10 +91,13 @@ HostState StateOfHost(const Observation& seen, const ClusterHost& host) {
   const SickParts sick(seen.metadata_nodes);
   size_t up = 0;
   bool runs = !host.front_ends.empty() || PortsOfHost(seen, host) >= PortState::kOpen;
-  for (const NodeId id : host.metadata_nodes) up += seen.metadata_nodes.count(id);
+  for (const NodeId id : host.metadata_nodes) {
+    up += seen.metadata_nodes.count(id);
+    runs |= sick.IsCutOff(Role::kMetadata, id);
+  }
   for (const NodeId id : host.data_nodes) {
     up += IsUp(seen.state.map(), id) ? 1 : 0;
-    runs |= sick.disks().contains({Role::kDataNode, id});
+    runs |= sick.disks().contains({Role::kDataNode, id}) || sick.IsCutOff(Role::kDataNode, id);
   }
   if (up == host.metadata_nodes.size() + host.data_nodes.size()) return HostState::kUp;
   return up > 0 || runs ? HostState::kPartlyDown : HostState::kDown;
