@@ -12,7 +12,7 @@ packages=(
 )
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
-  user-mode-linux nfs-common iproute2 tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
+  user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
   chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython systemd procps libarchive-tools qemu-utils
 )
 lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Leadership follows a client. Zone c loses its front-end for a while. Zones a and b lose their link while zone a leads.
-Then a data disk fails as well.
+"""Leadership follows a client. Zone c loses its front-end for a while, and is then only half reachable.
+Zones a and b lose their link while zone a leads. Then a data disk fails as well.
 
 usage: partition_test.py OPENEFS_BINARY
 
@@ -26,6 +26,7 @@ from waiting import wait_for
 CLUSTER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy", "local", "cluster")
 OPENEFS = ""
 SIZE = 65536  # too large to be stored inline
+INLINE_SIZE = 16384  # travels in a Raft entry
 
 
 class PartitionTest(unittest.TestCase):
@@ -46,9 +47,9 @@ class PartitionTest(unittest.TestCase):
     def status(self):
         return json.loads(self.admin("status", "--json") or "{}")
 
-    def zone_a_leads(self):
-        self.admin("transfer", "--to", "1")
-        return {group["leader"] for group in self.status().get("groups", [])} == {1}
+    def leads(self, node):
+        self.admin("transfer", "--to", str(node))
+        return {group["leader"] for group in self.status().get("groups", [])} == {node}
 
     def cluster(self, command, *words, check=True):
         return subprocess.run([CLUSTER, command, self.directory, *words], stdout=subprocess.PIPE, text=True, check=check)
@@ -96,11 +97,70 @@ class PartitionTest(unittest.TestCase):
             wait_for(lambda: call(lambda client: client.read(b"kept", 4)) == b"data", "it serves the same file system")
             print(f"the mount target had moved {time.monotonic() - began:.1f} s after the {verb}")
 
+    def drop(self, links="", packets=""):
+        """Drops these packets on links such as "ac", from zone a to zone c. Ends the fault before."""
+        rules = "".join(f'iifname "az-{a}" oifname "az-{b}" ether type ip {packets} drop\n' for a, b in links.split())
+        table = "table bridge faults {\nchain forward {\ntype filter hook forward priority 0;\n" + rules + "}\n}\n"
+        subprocess.run(["nft", "-f", "-"], input="flush ruleset\n" + table, text=True, check=True)
+
+    def check_writes_go_on(self, fault, zone):
+        def writes(size):
+            name, data = b"%s %d" % (fault.encode(), size), random.Random(size).randbytes(size)
+            try:
+                with nfs.Client(f"10.77.{zone}.31", 2049) as client:
+                    return client.write(name, data) == nfs.OK and client.read(name, size) == data
+            except (OSError, struct.error, AssertionError):  # an overloaded machine takes longer than the client waits
+                return False
+        began = time.monotonic()
+        for size in INLINE_SIZE, 4 * SIZE:
+            wait_for(lambda: writes(size), f"{size} bytes are written despite {fault}")
+        print(f"{fault}: a client went on after {time.monotonic() - began:.1f} s")
+
+    def check_zone_c_is_cut_off(self, cause, command):
+        def named():
+            status = self.status()
+            nodes = {(node["role"], node["id"], *node["from"], node["cause"]) for node in status.get("cut_off_nodes", [])}
+            down = [node["id"] for node in status.get("data_nodes", []) if node["status"] == "down"]
+            wanted = {(*node, "az-a", "az-b", cause) for node in (("metadata", 3), ("datanode", 5), ("datanode", 6))}
+            return status if nodes == wanted and down == [5, 6] else None
+        findings = wait_for(named, "status names zone c and the cause")["findings"]
+        self.assertEqual({each["command"] for each in findings if "in az-c" in each["text"] and "cut off from" in each["text"]}, {command})
+        self.assertEqual([each for each in findings if "replace-" in each["command"] + each["hint"]], [])
+
+    def all_data_nodes_are_up(self):
+        return {node["status"] for node in self.status().get("data_nodes", [])} == {"up"}
+
+    def check_half_reachable_zones(self):
+        """Heartbeats pass in all of these, and each begins with the leaders on the far side of the fault."""
+        def link_is_named():
+            links = {(link["from"].split()[0], link["to"], link["cause"]) for link in self.status().get("broken_links", [])}
+            return ("frontend", "metadata 1 of az-a", "large packets") in links
+        wait_for(lambda: self.leads(3), "zone c leads")
+        self.drop("ac bc", "tcp dport 7400")
+        self.check_writes_go_on("a one-way firewall", zone=1)
+        self.check_zone_c_is_cut_off("no connection", "nft list ruleset")
+        self.drop()
+        wait_for(self.all_data_nodes_are_up, "zone c returns")
+
+        wait_for(lambda: self.leads(3), "zone c leads again")
+        self.drop("ac ca bc cb", "ip length > 1500")
+        self.check_writes_go_on("an uplink with a small MTU", zone=1)
+        self.check_zone_c_is_cut_off("large packets", "ip link")
+        self.drop()
+        wait_for(self.all_data_nodes_are_up, "zone c returns again")
+
+        wait_for(lambda: self.leads(1), "zone a leads")
+        self.drop("ab ba", "ip length > 8950")
+        self.check_writes_go_on("a link with a small MTU", zone=2)
+        wait_for(link_is_named, "status names the link and the cause")
+        self.drop()
+
     def test_clients_go_on_and_status_names_the_faults(self):
         self.check_leadership_follows()
         self.check_another_zone_takes_a_mount_target()
+        self.check_half_reachable_zones()
         clients = [self.enterContext(nfs.mount(f"10.77.{zone}.31", 2049)) for zone in (1, 2)]
-        wait_for(self.zone_a_leads, "zone a leads")
+        wait_for(lambda: self.leads(1), "zone a leads")
         # One direction only: packets from zone a to zone b vanish.
         for node in "metadata-a", "datanode-a1", "datanode-a2", "frontend-a", "control-a":
             host, = glob.glob("/run/netns/*-" + node)
