@@ -26,10 +26,10 @@ namespace {
 constexpr std::string_view kUnauditedWords[] = {
     // These only read.
     "audit", "ca", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls", "status",
-    "stores", "top", "usage", "verify",
+    "stores", "top", "usage", "verify", "clients", "locks",
     // These change only through API calls, which have their own events.
-    "access-point", "jobs", "mount-target", "policy", "quota", "replication", "security-group",
-    "snapshot"};
+    "access-point", "evict", "jobs", "mount-target", "policy", "quota", "replication",
+    "security-group", "snapshot"};
 
 // These may run while the system group cannot commit, so they start without waiting for it.
 constexpr std::string_view kRepairWords[] = {

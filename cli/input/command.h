@@ -56,6 +56,9 @@ void AddFsDescribeCommand(CLI::App& fs, int* exit_code);
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code);
 void AddFsUsageCommand(CLI::App& fs, int* exit_code);
 void AddFsDuCommand(CLI::App& fs, int* exit_code);
+void AddFsLocksCommand(CLI::App& fs, int* exit_code);
+void AddFsClientsCommand(CLI::App& fs, int* exit_code);
+void AddFsEvictCommand(CLI::App& fs, int* exit_code);
 void AddFsDeleteCommand(CLI::App& fs, int* exit_code);
 
 void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code);

@@ -48,7 +48,10 @@ bool EndsReplication(const boost::json::object& members) {
 void AuditReplyIds(const boost::json::object& reply, AuditRecord& record) {
   for (const auto& [key, value] : reply) {
     if (key == "KeyMetadata") AuditReplyIds(value.as_object(), record);
-    if (!value.is_string() || !(key.ends_with("Id") || key.ends_with("Arn"))) continue;
+    // Nobody can look up the id of an NFS client after its eviction.
+    const bool identifies = key.ends_with("Id") || key.ends_with("Arn") || key == "ClientName" ||
+                            key == "ClientAddress";
+    if (!value.is_string() || !identifies) continue;
     record.response[LowerCamelCase(std::string(key))] = value;
     if (key.ends_with("Arn"))
       record.resources.emplace(std::string(value.get_string()), TextIn(reply, "Name"));

@@ -285,6 +285,13 @@ export class Api {
       ReplicationOverwriteProtection: on ? 'ENABLED' : 'DISABLED',
     });
 
+  locks = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/locks`, query);
+  nfsClients = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/nfs-clients`, query);
+  evictClient = (id, client) =>
+    this.#change('DELETE', `${OWN}/file-systems/${id}/nfs-clients/${client}`).catch(
+      nullIf('ClientNotFound'),
+    );
+
   quotas = (id, token) =>
     this.#ask('GET', `${OWN}/file-systems/${id}/quotas`, token ? { NextToken: token } : {});
   putQuota = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/quotas`, members);

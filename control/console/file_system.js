@@ -6,6 +6,7 @@ import { bytes, day, several } from './format.js';
 import { knownClients, nameOf } from './file_systems.js';
 import { History } from './history.js';
 import { useLive } from './live.js';
+import { Locks } from './locks.js';
 import { MountTargets } from './mount_targets.js';
 import { Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem } from './parts.js';
 import { Policy } from './policy.js';
@@ -154,6 +155,7 @@ const TABS = [
   { path: 'backups', label: 'Backups', page: Backups },
   { path: 'replication', label: 'Replication', page: Replication },
   { path: 'quotas', label: 'Quotas', page: Quotas },
+  { path: 'locks', label: 'Locks', page: Locks },
   { path: 'policy', label: 'Policy', page: Policy },
   { path: 'security-groups', label: 'Security groups', page: SecurityGroups },
   { path: 'tags', label: 'Tags', page: Tags },

@@ -1,9 +1,8 @@
 #include "control/quotas/quota_paths.h"
 
-#include "absl/strings/str_split.h"
-#include "common/limits.h"
 #include "common/text.h"
 #include "control/metering/top_activity.h"
+#include "control/records/look_up_path.h"
 #include "control/records/system_client.h"
 #include "metadata/client/shards/settlement.h"
 
@@ -13,12 +12,6 @@ namespace {
 constexpr int64_t kQuotaPathTimeoutMs = 10'000;
 // Of the directories above an access point's root, as front-ends create them.
 constexpr uint32_t kAccessPointParentMode = 0755;
-
-std::vector<std::string> SplitQuotaPath(const std::string& path) {
-  std::vector<std::string> names = absl::StrSplit(path, '/', absl::SkipEmpty());
-  std::erase(names, ".");
-  return names;
-}
 
 pb::SegmentRequest SegmentAtRoot(FileSystemId fs) {
   pb::Operation root;
@@ -31,34 +24,21 @@ pb::SegmentRequest SegmentAtRoot(FileSystemId fs) {
 absl::StatusOr<pb::QuotaId> FindQuotaOfPath(metadata::MetadataClient& client, FileSystemId fs,
                                             const std::string& path,
                                             const std::shared_ptr<StopSignal>& signal) {
-  const std::vector<std::string> names = SplitQuotaPath(path);
-  if (names.empty()) return pb::QuotaId();
-  pb::SegmentRequest walk = SegmentAtRoot(fs);
-  pb::FileRef directory;
-  for (const std::string& name : names) {
-    walk.add_operations()->mutable_lookup()->set_name(name);
-    if (&name != &names.back() && walk.operations_size() + 1 < static_cast<int>(kMaxOperations))
-      continue;
-    walk.add_operations()->mutable_get_attr();
-    const auto found = ExecuteEachWithin(kQuotaPathTimeoutMs, client, {walk}, signal).front();
-    const bool is_missing =
-        found.ok() ? found->attributes().type() != pb::DIRECTORY ||
-                         found->attributes().file().snapshot() != 0
-                   : absl::IsNotFound(found.status()) || absl::IsFailedPrecondition(found.status());
-    if (is_missing) return absl::NotFoundError("there is no directory " + path);
-    if (!found.ok()) return found.status();
-    directory = found->attributes().file();
-    walk.clear_operations();
-    *walk.add_operations()->mutable_put_file()->mutable_file() = directory;
-  }
-  return MakeQuotaId(pb::QuotaId::DIRECTORY, directory.inode());
+  if (SplitPathIntoNames(path).empty()) return pb::QuotaId();
+  const auto found = LookUpPath(client, fs, path, signal);
+  const bool is_missing =
+      found.ok() ? found->type() != pb::DIRECTORY || found->file().snapshot() != 0
+                 : absl::IsNotFound(found.status()) || absl::IsFailedPrecondition(found.status());
+  if (is_missing) return absl::NotFoundError("there is no directory " + path);
+  if (!found.ok()) return found.status();
+  return MakeQuotaId(pb::QuotaId::DIRECTORY, found->file().inode());
 }
 
 absl::Status CreateAccessPointRoot(metadata::MetadataClient& client, FileSystemId fs,
                                    const pb::EfsAccessPoint& access_point) {
   if (!access_point.has_creation_info()) return absl::OkStatus();
   const pb::EfsCreationInfo& info = access_point.creation_info();
-  const std::vector<std::string> names = SplitQuotaPath(access_point.root_path());
+  const std::vector<std::string> names = SplitPathIntoNames(access_point.root_path());
   pb::SegmentRequest walk = SegmentAtRoot(fs);
   std::string path;
   for (const std::string& name : names) {

@@ -32,6 +32,8 @@ bool IsRareOperation(const pb::Operation& operation) {
     case pb::Operation::kListFrontEnds:
     case pb::Operation::kReadMeter:
     case pb::Operation::kListMonths:
+    case pb::Operation::kListHolders:
+    case pb::Operation::kListHoldings:
     case pb::Operation::kFindDirectories:
       return true;
     default:

@@ -204,6 +204,17 @@ class ConsoleTest(unittest.TestCase):
         self.browser.find_element(By.ID, "resource").send_keys("no-such-name" + Keys.ENTER)
         self.see("No events.")
 
+    def test_a_lock_is_found_and_its_holder_evicted(self):
+        _, target = self.open_new("locked", "Locks")
+        self.see("No client has a lease.")
+        holder = Client((target["IpAddress"], self.dev.nfs_port))
+        holder.lock(*holder.open(holder.mount(), "<i>held"))
+        self.browser.find_element(By.ID, "locked-file").send_keys("/<i>held" + Keys.ENTER)
+        self.see("/<i>held lock for write, bytes 0 to 99", "[aria-label='Locks and open files']")
+        self.fill_in("Evict")
+        self.see("Nothing is held.")
+        self.assert_quiet()
+
     def test_backups_outlive_their_file_system(self):
         _, target = self.open_new("archived", "Backups")
         with self.mount(target) as client:

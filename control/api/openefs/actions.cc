@@ -19,6 +19,9 @@ constexpr char kQuotaLimits[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxBytes MaxFiles";
 constexpr char kQuotaPage[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxResults NextToken";
+constexpr char kLockPage[] = "FileSystemId! FilePath ClientId MaxResults NextToken";
+constexpr char kNfsClientPage[] = "FileSystemId! MaxResults NextToken";
+constexpr char kOneNfsClient[] = "FileSystemId! ClientId!";
 constexpr char kOneSecurityGroup[] = "SecurityGroup!";
 constexpr char kGroupMembers[] = "SecurityGroup! Members!";
 
@@ -74,6 +77,14 @@ const std::vector<ApiAction>& OpenefsActions() {
                                                    "/openefs/2026-12-01/clients"),
       Action<api::DescribeCluster>("DescribeCluster", "GET", "/openefs/2026-12-01/cluster"),
       Action<api::DescribeFrontEnds>("DescribeFrontEnds", "GET", "/openefs/2026-12-01/front-ends"),
+      Action<api::DescribeLocks, kLockPage>(
+          "DescribeLocks", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/locks"),
+      Action<api::DescribeNfsClients, kNfsClientPage>(
+          "DescribeNfsClients", "GET",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/nfs-clients"),
+      Action<api::EvictClient, kOneNfsClient>(
+          "EvictClient", "DELETE",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/nfs-clients/{ClientId}"),
       Action<api::DescribeMeter, kOneFileSystem>(
           "DescribeMeter", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/meter"),
       Action<api::DescribeSecurityGroupMembers, kOneSecurityGroup>("DescribeSecurityGroupMembers",

@@ -92,6 +92,8 @@
 #include "metadata/ops/nfs_state/expire_client.h"
 #include "metadata/ops/nfs_state/free_stateid.h"
 #include "metadata/ops/nfs_state/get_session.h"
+#include "metadata/ops/nfs_state/list_holders.h"
+#include "metadata/ops/nfs_state/list_holdings.h"
 #include "metadata/ops/nfs_state/list_recalls.h"
 #include "metadata/ops/nfs_state/lock.h"
 #include "metadata/ops/nfs_state/lock_test.h"
@@ -216,6 +218,8 @@ using AllOperations = OperationList<
     LinkOp,
     ListCollectableOp,
     ListDueFilesOp,
+    ListHoldersOp,
+    ListHoldingsOp,
     ListMergesOp,
     ListMonthsOp,
     ListOldDataOp,
