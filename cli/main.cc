@@ -139,6 +139,7 @@ void AddFileSystemCommands(CLI::App& app, int* exit_code) {
   AddFsUpdateCommand(*fs, exit_code);
   AddFsUsageCommand(*fs, exit_code);
   AddFsDuCommand(*fs, exit_code);
+  AddFsAuditCommand(*fs, exit_code);
   AddFsLocksCommand(*fs, exit_code);
   AddFsClientsCommand(*fs, exit_code);
   AddFsEvictCommand(*fs, exit_code);

@@ -9,6 +9,7 @@
 #include "common/calls/channel.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "control/audit/pending_events.h"
 #include "control/enrolment/enrolment_service.h"
 #include "control/enrolment/revocation.h"
 #include "control/keys/vault_service.h"
@@ -30,6 +31,7 @@ class MetadataRole final : public RunningRole {
  public:
   ~MetadataRole() override {
     if (links_) links_->Stop();
+    pending_audit_ = nullptr;
     own_replica_ = nullptr;
     watcher_ = nullptr;
     revocations_ = nullptr;
@@ -97,6 +99,8 @@ class MetadataRole final : public RunningRole {
       MutexLock lock(mu_);
       cluster_ = state;
     });
+    pending_audit_ =
+        std::make_unique<control::PendingAuditDelivery>(client_.get(), config.data_dir);
     if (config.joins) {
       for (const auto& node : config.metadata_nodes) peers[node.id] = node.address;
       own_replica_ =
@@ -161,6 +165,7 @@ class MetadataRole final : public RunningRole {
   std::unique_ptr<metadata::MetadataClient> client_;
   std::unique_ptr<metadata::ClusterWatcher> watcher_;
   std::unique_ptr<metadata::RecordWatcher> revocations_;
+  std::unique_ptr<control::PendingAuditDelivery> pending_audit_;
   std::unique_ptr<control::OwnReplica> own_replica_;  // null: it is a member, or somebody adds it
 };
 

@@ -56,6 +56,7 @@ void AddFsDescribeCommand(CLI::App& fs, int* exit_code);
 void AddFsUpdateCommand(CLI::App& fs, int* exit_code);
 void AddFsUsageCommand(CLI::App& fs, int* exit_code);
 void AddFsDuCommand(CLI::App& fs, int* exit_code);
+void AddFsAuditCommand(CLI::App& fs, int* exit_code);
 void AddFsLocksCommand(CLI::App& fs, int* exit_code);
 void AddFsClientsCommand(CLI::App& fs, int* exit_code);
 void AddFsEvictCommand(CLI::App& fs, int* exit_code);

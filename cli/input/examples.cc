@@ -85,6 +85,8 @@ constexpr HelpExample kHelpExamples[] = {
     {"fs update", "web --throughput-mode provisioned --provisioned-mibps 200"},
     {"fs usage", "--month 2026-12 --csv"},
     {"fs du", "web /projects"},
+    {"fs audit", "web --enable"},
+    {"fs audit", "web --path /projects/report.odt --since 7d"},
     {"fs locks", "web /db/data.sqlite"},
     {"fs clients", "web"},
     {"fs evict", "web 1c2f03a9b7d45e61"},

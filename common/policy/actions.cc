@@ -76,6 +76,8 @@ constexpr const char* kOpenefsActions[] = {"DescribeActivity",
                                            "DeleteQuota",
                                            "DescribeQuotas",
                                            "PutDeletionProtection",
+                                           "PutFileAudit",
+                                           "ListFileEvents",
                                            "PutQuota",
                                            "UpdateAccessPointLimits",
                                            "UpdateFileSystemLimits"};

@@ -168,6 +168,8 @@ export class Api {
     });
   putDeletionProtection = (id, on) =>
     this.#change('PUT', `${OWN}/file-systems/${id}/deletion-protection`, { DeletionProtection: on });
+  putFileAudit = (id, members) => this.#change('PUT', `${OWN}/file-systems/${id}/file-audit`, members);
+  fileEvents = (id, query) => this.#ask('GET', `${OWN}/file-systems/${id}/file-events`, query);
   deleteFileSystem = (id) => this.#change('DELETE', `${EFS}/file-systems/${id}`);
 
   mountTargets = async (id) => {

@@ -2,6 +2,7 @@
 import { AccessPoints } from './access_points.js';
 import { Backups } from './backups.js';
 import { Clients } from './clients.js';
+import { FileAudit } from './file_audit.js';
 import { bytes, day, several } from './format.js';
 import { knownClients, nameOf } from './file_systems.js';
 import { History } from './history.js';
@@ -156,6 +157,7 @@ const TABS = [
   { path: 'replication', label: 'Replication', page: Replication },
   { path: 'quotas', label: 'Quotas', page: Quotas },
   { path: 'locks', label: 'Locks', page: Locks },
+  { path: 'file-audit', label: 'File audit', page: FileAudit },
   { path: 'policy', label: 'Policy', page: Policy },
   { path: 'security-groups', label: 'Security groups', page: SecurityGroups },
   { path: 'tags', label: 'Tags', page: Tags },

@@ -29,6 +29,8 @@ bool IsRareOperation(const pb::Operation& operation) {
     case pb::Operation::kReadRecords:
     case pb::Operation::kPutAuditEvent:
     case pb::Operation::kReadAuditEvents:
+    case pb::Operation::kReadFileAudit:
+    case pb::Operation::kLocateDirectories:
     case pb::Operation::kListFrontEnds:
     case pb::Operation::kReadMeter:
     case pb::Operation::kListMonths:

@@ -215,6 +215,23 @@ class ConsoleTest(unittest.TestCase):
         self.see("Nothing is held.")
         self.assert_quiet()
 
+    def test_the_file_audit_log_is_searched_by_path(self):
+        _, target = self.open_new("watched", "File audit")
+        self.press("Start recording")
+        self.press("Turn on", "dialog")
+        self.see("Recording, up to 64 MiB.")
+        names = (b"<i>%d" % number for number in range(10**6))
+
+        def is_recorded():
+            with self.mount(target) as client:
+                self.assertEqual(client.write(next(names), b""), nfs.OK)
+            return "create" in self.dev.run("fs", "audit", "watched").stdout
+        dev.wait(is_recorded)
+        self.browser.find_element(By.ID, "path").send_keys("/" + Keys.ENTER)
+        self.see("/<i>", "[aria-label='File events']")
+        self.browser.find_element(By.ID, "path").send_keys("other" + Keys.ENTER)
+        self.see("No events.")
+
     def test_backups_outlive_their_file_system(self):
         _, target = self.open_new("archived", "Backups")
         with self.mount(target) as client:

@@ -115,6 +115,13 @@ inline constexpr Shape kShapes[] = {
     Text("ToSnapshotId", 1, 255),
     Flag("WithAccessPoints"),
     Flag("WithEmptySourceGroups"),
+    Text("ClientAddress", 1, 64),
+    Flag("Enabled"),
+    Choice("FileEvent", "mount|unmount|create|link|remove|rename|permissions"),
+    Bytes("FilePathBytes", 1, 8'192),
+    Text("Inode", 1, 20, "[0-9]+", "an inode number"),
+    Whole("SizeMib", 1, 1'024),
+    {"StartTime", Kind::kTime, 0, int64_t{1} << 33},
 };
 
 }  // namespace openefs::control::efs

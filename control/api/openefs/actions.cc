@@ -14,6 +14,10 @@ constexpr char kOneFileSystem[] = "FileSystemId!";
 constexpr char kAccessPointLimits[] = "AccessPointId! GuaranteedMibps HighestMibps";
 constexpr char kFileSystemLimits[] = "FileSystemId! OwnerId Limits GuaranteedMibps HighestMibps";
 constexpr char kDeletionProtection[] = "FileSystemId! DeletionProtection!";
+constexpr char kFileAuditSettings[] = "FileSystemId! Enabled SizeMib";
+constexpr char kFileEventPage[] =
+    "FileSystemId! FilePath FilePathBytes FileEvent Uid ClientAddress Inode StartTime MaxResults "
+    "NextToken";
 constexpr char kOneQuota[] = "FileSystemId! Directory AccessPointId Uid Gid QuotaId";
 constexpr char kQuotaLimits[] =
     "FileSystemId! Directory AccessPointId Uid Gid QuotaId MaxBytes MaxFiles";
@@ -94,6 +98,10 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::PutDeletionProtection, kDeletionProtection>(
           "PutDeletionProtection", "PUT",
           "/openefs/2026-12-01/file-systems/{FileSystemId}/deletion-protection"),
+      Action<api::PutFileAudit, kFileAuditSettings>(
+          "PutFileAudit", "PUT", "/openefs/2026-12-01/file-systems/{FileSystemId}/file-audit"),
+      Action<api::ListFileEvents, kFileEventPage>(
+          "ListFileEvents", "GET", "/openefs/2026-12-01/file-systems/{FileSystemId}/file-events"),
       Action<api::PutQuota, kQuotaLimits>("PutQuota", "PUT", kQuotasUri),
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",

@@ -7,6 +7,8 @@
 #include "common/log.h"
 #include "google/protobuf/descriptor.h"
 // Sorted: one include and one line of the list for each operation.
+#include "metadata/ops/audit/locate_directories.h"
+#include "metadata/ops/audit/read_file_audit.h"
 #include "metadata/ops/cluster/acquire_job_lease.h"
 #include "metadata/ops/cluster/advance_moves.h"
 #include "metadata/ops/cluster/begin_moves.h"
@@ -230,6 +232,7 @@ using AllOperations = OperationList<
     ListRepairsOp,
     ListSnapshotsOp,
     ListXattrsOp,
+    LocateDirectoriesOp,
     LockOp,
     LockTestOp,
     LookupOp,
@@ -254,6 +257,7 @@ using AllOperations = OperationList<
     ReadAuditEventsOp,
     ReadDiffOp,
     ReadDirOp,
+    ReadFileAuditOp,
     ReadLinkOp,
     ReadMeterOp,
     ReadPlanOp,
