@@ -35,6 +35,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterJoinCommand(*cluster, exit_code);
   AddClusterLeaveCommand(*cluster, exit_code);
   AddClusterRestartCommand(*cluster, exit_code);
+  AddClusterMaintenanceCommands(*cluster, exit_code);
   AddClusterFormatCommand(*cluster, exit_code);
   AddClusterDrainCommand(*cluster, exit_code);
   AddClusterRemoveCommand(*cluster, exit_code);

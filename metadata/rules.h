@@ -210,6 +210,8 @@ inline constexpr uint32_t kRulesNfsProbes = 29;
 inline constexpr uint32_t kRulesListedHolders = 29;
 // A data node that other zones cannot reach may stay up for the One Zone groups of its own.
 inline constexpr uint32_t kRulesUpInOwnZone = 29;
+// No entry is applied differently, but all control nodes and front-ends heed maintenance.
+inline constexpr uint32_t kRulesMaintenance = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

@@ -172,6 +172,8 @@ inline std::string MetadataPlaces() { return "metadata-places"; }
 inline std::string DrainingMetadataNodes() { return "draining-metadata-node/"; }
 // The host and the role that did not come back after a restart, as text.
 inline std::string HaltedRestart() { return "halted-restart"; }
+// Maintenance (proto/maintenance.proto); none: no host is in maintenance.
+inline std::string Maintenance() { return "maintenance"; }
 // Not a record, but the name of the lease by which hosts take turns to restart.
 inline constexpr char kRestartLease[] = "restart_host";
 

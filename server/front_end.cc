@@ -14,6 +14,7 @@
 #include "common/text.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
+#include "metadata/client/maintenance_windows.h"
 #include "metadata/contract/features.h"
 #include "server/dns/name_server.h"
 #include "server/dns/name_table.h"
@@ -226,6 +227,8 @@ class FrontEndImpl final : public FrontEnd {
   void Describe(bool with_clients, pb::FrontEnd* self) const {
     // Otherwise the others take its part.
     self->set_holds_addresses(keeper_ != nullptr && keeper_->MayHold());
+    if (keeper_ != nullptr) self->set_held_addresses(static_cast<uint32_t>(keeper_->held()));
+    self->set_in_maintenance(metadata::HasFrontEnd(exports()->Maintenance(), *self));
     if (standby_ != nullptr) {
       for (const std::string& zone : standby_->zones()) self->add_standby_zones(zone);
     }

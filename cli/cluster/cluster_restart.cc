@@ -25,6 +25,7 @@
 #include "control/membership/cluster_lease.h"
 #include "control/membership/restart_halt.h"
 #include "control/nodes/readiness.h"
+#include "control/records/maintenance_record.h"
 #include "control/records/system_client.h"
 #include "proto/efs_keys.h"
 
@@ -94,6 +95,30 @@ absl::Status CheckOtherHosts(metadata::RecordStore& records, const std::string& 
                    "there; --anyway overrides this"));
 }
 
+bool IsRoleInWindow(const control::MaintenanceWindow& window, const RoleConfig& role) {
+  const auto& nodes = role.role == Role::kMetadata ? window.metadata_nodes() : window.data_nodes();
+  const bool stores = role.role == Role::kMetadata || role.role == Role::kDataNode;
+  return stores && std::ranges::count(nodes, role.node_id) > 0;
+}
+
+// Such a host was told that it may stop at any moment.
+absl::Status CheckOtherMaintenance(metadata::RecordStore& records,
+                                   const std::vector<HostRole>& roles) {
+  const absl::StatusOr<pb::Maintenance> maintenance = control::ReadMaintenance(records);
+  // A leader of an earlier release refuses a data node this record, and has none.
+  if (absl::IsPermissionDenied(maintenance.status())) return absl::OkStatus();
+  if (!maintenance.ok()) return maintenance.status();
+  for (const control::MaintenanceWindow& window : maintenance->windows()) {
+    const auto is_own = [&](const HostRole& role) { return IsRoleInWindow(window, role.config); };
+    const bool stores_nothing = window.metadata_nodes().empty() && window.data_nodes().empty();
+    if (stores_nothing || std::ranges::any_of(roles, is_own)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("host ", window.host(), " is in maintenance: repeat `openefs cluster ",
+                     "restart` when that has ended; --anyway overrides this"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Restart(const RestartOptions& options) {
   const absl::StatusOr<std::vector<HostRole>> all = ReadHostRoles(options.host.config_dir);
   if (!all.ok()) return all.status();
@@ -114,6 +139,7 @@ absl::Status Restart(const RestartOptions& options) {
   const std::string host = HostIn(roles.front().role.config.metrics_listen);
   if (!options.anyway) {
     if (absl::Status well = CheckOtherHosts(records, host); !well.ok()) return well;
+    if (absl::Status alone = CheckOtherMaintenance(records, *all); !alone.ok()) return alone;
   }
   for (const RoleToRestart& each : roles) {
     if (each.runs) {
@@ -145,7 +171,7 @@ void AddClusterRestartCommand(CLI::App& cluster, int* exit_code) {
       "restart",
       "Restart this host's roles one by one. A cluster-wide lock admits one host at a time");
   restart->add_flag("--anyway", options->anyway,
-                    "Continue even if a restart has failed on another host");
+                    "Continue even if another host is in maintenance, or its restart has failed");
   restart
       ->add_option("--wait", options->host.patience_s, "Startup timeout of each role, in seconds")
       ->check(CLI::Range(1, 86'400))

@@ -16,6 +16,7 @@
 #include "common/shards.h"
 #include "control/groups/migration.h"
 #include "control/placement/fragment_places.h"
+#include "control/status/maintenance_status.h"
 #include "control/status/phrases.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
@@ -89,7 +90,8 @@ Table HostTable(const Observation& seen) {
     table.Add({host.name, ListCell(host.zones), ListCell(host.metadata_nodes),
                ListCell(host.data_nodes), is_known ? ByteSizeText(capacity.used_bytes) : "-",
                is_known ? ByteSizeText(capacity.free_bytes) : "-",
-               kStates[static_cast<int>(control::StateOfHost(seen, host))]});
+               absl::StrCat(kStates[static_cast<int>(control::StateOfHost(seen, host))],
+                            control::IsInMaintenance(seen, host) ? ", in maintenance" : "")});
   }
   return table;
 }

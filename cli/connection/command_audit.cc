@@ -25,8 +25,8 @@ namespace {
 // A command has an event unless one of these words is part of its name.
 constexpr std::string_view kUnauditedWords[] = {
     // These only read.
-    "audit", "ca", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls", "status",
-    "stores", "top", "usage", "verify", "clients", "locks",
+    "audit", "ca", "check", "describe", "du", "extract", "find", "fsck", "inspect", "list", "ls",
+    "status", "stores", "top", "usage", "verify", "clients", "locks",
     // These change only through API calls, which have their own events.
     "access-point", "evict", "jobs", "mount-target", "policy", "quota", "replication",
     "security-group", "snapshot"};

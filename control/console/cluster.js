@@ -128,7 +128,13 @@ function Storage({ status: { capacity, progress } }) {
   `;
 }
 
+function hostState(host) {
+  if (host.in_maintenance) return ['busy', `${host.state}, in maintenance`];
+  return [host.state === 'up' ? 'good' : 'bad', host.state];
+}
+
 function Host({ host }) {
+  const [tone, word] = hostState(host);
   const size = (value) => (host.capacity.total_bytes > 0 ? bytes(value) : '–');
   return html`<tr>
     <td>${host.name}</td>
@@ -137,7 +143,7 @@ function Host({ host }) {
     <td>${host.data_ids.join(', ') || '–'}</td>
     <td>${size(host.capacity.used_bytes)}</td>
     <td>${size(host.capacity.free_bytes)}</td>
-    <td><${State} tone=${host.state === 'up' ? 'good' : 'bad'}>${host.state}<//></td>
+    <td><${State} tone=${tone}>${word}<//></td>
   </tr>`;
 }
 

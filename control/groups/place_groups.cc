@@ -5,12 +5,15 @@
 #include <utility>
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
+#include "common/assign_or_return.h"
 #include "common/log.h"
 #include "control/groups/draining.h"
 #include "control/groups/group_survey.h"
 #include "control/groups/jobs.h"
 #include "control/groups/leader_affinity.h"
+#include "control/groups/leader_evacuation.h"
 #include "control/groups/prepare_group.h"
+#include "control/records/maintenance_record.h"
 #include "control/scheduler/job.h"
 #include "metadata/contract/features.h"
 
@@ -69,6 +72,8 @@ class PlaceGroupsJob final : public Job {
 
 // The state comes first, so that no view is older than the record that it is compared with.
 absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  OPENEFS_ASSIGN_OR_RETURN(const pb::Maintenance maintenance, ReadMaintenance(records));
   if (const auto fresh = TakeNewestState(context); !fresh.ok()) return fresh.status();
   if (nodes_ == nullptr) nodes_ = connect_(context.signal);
   nodes_->Refresh(context.signal);
@@ -76,15 +81,15 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
   if (!views_.contains(kSystemGroup) || !metadata::HasPlacedGroups(views_[kSystemGroup].rules())) {
     return RoundEnd::kIdle;
   }
-  metadata::RecordStore records(&context.metadata, context.signal);
   const auto draining = ReadDrainingNodes(records);
   if (!draining.ok()) return draining.status();
-  return Place(context,
-               survey_.Take(*nodes_, *context.cluster, *draining, context.clock.AwakeMs()));
+  GroupLayout layout = survey_.Take(*nodes_, *context.cluster, *draining, context.clock.AwakeMs());
+  HoldReplicas(maintenance, layout);
+  is_busy_ = EvacuateLeaders(*nodes_, maintenance);
+  return Place(context, std::move(layout));
 }
 
 absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout layout) {
-  is_busy_ = false;
   std::map<GroupId, pb::MetadataGroup> changed;
   for (const pb::MetadataGroup& stored : context.cluster->metadata_groups()) {
     pb::MetadataGroup& record = layout.groups.at(stored.id()).record;

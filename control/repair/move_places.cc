@@ -10,10 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/log.h"
 #include "control/nodes/data_nodes.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/records/maintenance_record.h"
 #include "control/repair/jobs.h"
 #include "control/repair/place_check.h"
 #include "control/scheduler/job.h"
@@ -54,6 +56,7 @@ class MovePlacesJob final : public Job {
     int64_t recheck_ms = 0;  // monotonic
   };
 
+  absl::StatusOr<RoundEnd> Move(JobContext& context);
   absl::Status Begin(JobContext& context);
   absl::Status BeginMoves(JobContext& context, const std::vector<pb::BeginMoves::Move>& moves);
   Groups Due(JobContext& context, pb::PlaceMove::Step step);
@@ -96,7 +99,22 @@ absl::Status Advance(JobContext& context, const Groups& groups, pb::PlaceMove::S
   return Execute(context.signal, context.metadata, kSystemGroup, std::move(operation)).status();
 }
 
+// Nodes in maintenance are awaited for as long as it lasts. They count as down even before they
+// stop, so that they get no new slots and the load is not evened out.
+metadata::ClusterStatePtr WithMaintenance(pb::ClusterState state,
+                                          const pb::Maintenance& maintenance, uint64_t now_ms) {
+  for (pb::DataNode& node : *state.mutable_map()->mutable_data_nodes()) {
+    if (node.status() == pb::NODE_UP && metadata::HasDataNode(maintenance, node.node_id())) {
+      node.set_status(pb::NODE_DOWN);
+    }
+  }
+  HoldRebuildTimers(maintenance, now_ms, *state.mutable_map());
+  return std::make_shared<const pb::ClusterState>(std::move(state));
+}
+
 absl::StatusOr<RoundEnd> MovePlacesJob::RunRound(JobContext& context) {
+  metadata::RecordStore records(&context.metadata, context.signal);
+  OPENEFS_ASSIGN_OR_RETURN(const pb::Maintenance maintenance, ReadMaintenance(records));
   const absl::StatusOr<uint64_t> now_ms = TakeNewestState(context);
   if (!now_ms.ok()) return now_ms.status();
   const uint64_t configured_ms = context.cluster->map().rebuild_after_ms();
@@ -104,6 +122,13 @@ absl::StatusOr<RoundEnd> MovePlacesJob::RunRound(JobContext& context) {
       static_cast<int64_t>(configured_ms != 0 ? configured_ms : kUsualRebuildAfterMs);
   // A node that is down may have been paused with this process, and had no time to return.
   now_ms_ = *now_ms - static_cast<uint64_t>(context.clock.PausedMs(patience_ms));
+  if (maintenance.windows().empty()) return Move(context);
+  JobContext held = context;
+  held.cluster = WithMaintenance(*context.cluster, maintenance, now_ms_);
+  return Move(held);
+}
+
+absl::StatusOr<RoundEnd> MovePlacesJob::Move(JobContext& context) {
   if (absl::Status begun = Begin(context); !begun.ok()) return begun;
   using Step = absl::StatusOr<Groups> (MovePlacesJob::*)(JobContext&, const Groups&);
   constexpr std::pair<pb::PlaceMove::Step, Step> kSteps[] = {

@@ -8,6 +8,7 @@
 #include "control/groups/jobs.h"
 #include "control/keys/jobs.h"
 #include "control/lifecycle/jobs.h"
+#include "control/maintenance/jobs.h"
 #include "control/metering/jobs.h"
 #include "control/provisioning/jobs.h"
 #include "control/quotas/jobs.h"
@@ -34,6 +35,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeCompareJob());
   jobs.push_back(MakeAdmitDisksJob());
   jobs.push_back(MakeMovePlacesJob());
+  jobs.push_back(MakeExpireMaintenanceJob());
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());

@@ -10,6 +10,7 @@
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
@@ -238,11 +239,13 @@ void DescribeHosts(const Observation& seen, json::object& status) {
     described.push_back({{"name", host.name},
                          {"zones", AsJsonArray(host.zones)},
                          {"state", kStates[static_cast<int>(StateOfHost(seen, host))]},
+                         {"in_maintenance", IsInMaintenance(seen, host)},
                          {"metadata_ids", AsJsonArray(host.metadata_nodes)},
                          {"data_ids", AsJsonArray(host.data_nodes)},
                          {"front_ends", host.front_ends.size()},
                          {"capacity", DescribeCapacity(CapacityOf(seen, {host}))}});
   }
+  status["maintenance"] = DescribeMaintenance(seen);
   status["hosts"] = std::move(described);
   status["capacity"] = DescribeCapacity(CapacityOf(seen, hosts));
   json::array& front_ends = status["front_ends"].emplace_array();

@@ -4,15 +4,14 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
 #include "control/provisioning/host_access.h"
 #include "control/status/front_end_list.h"
+#include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
 #include "control/status/phrases.h"
 
@@ -22,20 +21,12 @@ namespace {
 // Control nodes ask for job leases every ten seconds, or every thirty after failures.
 constexpr uint64_t kControlSilenceMs = 60'000;
 
-// A host's name comes from its configuration, and operators paste the command into a shell.
-std::string AsShellWord(const std::string& word) {
-  const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':';
-  };
-  if (std::ranges::all_of(word, is_plain)) return word;
-  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
-}
-
 }  // namespace
 
 std::vector<HealthFinding> HealthChecks::Run() && {
   CheckLeaders();
   CheckSetUp();
+  for (HealthFinding& each : MaintenanceFindings(seen_)) findings_.push_back(std::move(each));
   for (const ClusterHost& host : hosts_) CheckHost(host);
   CheckLinks();
   if (!seen_.error.ok()) return std::move(findings_);
@@ -91,6 +82,7 @@ void HealthChecks::CheckHost(const ClusterHost& host) {
     for (const NodeId id : host.data_nodes) CheckDataNode(host, id);
     return;
   }
+  if (IsInMaintenance(seen_, host)) return;
   const bool is_given_up = std::ranges::any_of(host.data_nodes, [&](NodeId id) {
     return IsGivenUp(map_, *FindDataNode(map_, id), seen_.state.time_ms());
   });

@@ -17,6 +17,7 @@
 #include "control/status/port_probe.h"
 #include "control/status/rebalancing.h"
 #include "proto/datastore.pb.h"
+#include "proto/maintenance.pb.h"
 #include "proto/metadata.pb.h"
 
 namespace openefs::control {
@@ -30,6 +31,7 @@ struct Observation {
   // Why the system group could not be read. Unless it is OK, the members below are empty.
   absl::Status error;
   pb::ClusterState state;
+  pb::Maintenance maintenance;  // `state` shows its data nodes as awaited
   RepairBacklog backlog;
   Rebalancing rebalancing;
   std::map<NodeId, pb::DataNodeStatus> data_nodes;  // those that answered

@@ -9,6 +9,7 @@
 #include "control/placement/fragment_places.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/provisioning/host_access.h"
+#include "control/records/maintenance_record.h"
 #include "control/records/system_client.h"
 #include "control/records/typed_records.h"
 #include "control/repair/deletion_guard.h"
@@ -131,6 +132,8 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
       seen.unreconciled.insert(id);
     }
   }
+  OPENEFS_ASSIGN_OR_RETURN(seen.maintenance, ReadMaintenance(records));
+  HoldRebuildTimers(seen.maintenance, seen.state.time_ms(), *seen.state.mutable_map());
   const auto held = ReadHeldDeletion(records);
   if (!held.ok()) return held.status();
   seen.held_blobs = held->approved ? 0 : held->unreferenced;

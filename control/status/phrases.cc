@@ -1,10 +1,13 @@
 #include "control/status/phrases.h"
 
+#include <algorithm>
 #include <iterator>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 
 namespace openefs::control {
 
@@ -29,6 +32,14 @@ std::string TimeLeftText(uint64_t seconds) {
   if (seconds < 120) return absl::StrCat("about ", seconds, " s left");
   if (seconds < 7'200) return absl::StrCat("about ", seconds / 60, " min left");
   return absl::StrCat("about ", seconds / 3'600, " h left");
+}
+
+std::string AsShellWord(const std::string& word) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == ':';
+  };
+  if (std::ranges::all_of(word, is_plain)) return word;
+  return absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 }  // namespace openefs::control

@@ -12,4 +12,7 @@ std::string Numbered(const std::string& noun, const std::set<uint32_t>& ids);  /
 std::string ByteSizeText(uint64_t bytes);                                      // "1.5 GiB"
 std::string TimeLeftText(uint64_t seconds);                                    // 0: not known
 
+// A host's name comes from its configuration, and operators paste the command into a shell.
+std::string AsShellWord(const std::string& word);
+
 }  // namespace openefs::control

@@ -6,6 +6,7 @@
 
 namespace openefs::metadata {
 
+constexpr bool HasMaintenance(uint32_t rules) { return rules >= kRulesMaintenance; }
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
 constexpr bool HasNfsProbes(uint32_t rules) { return rules >= kRulesNfsProbes; }
 

@@ -39,7 +39,11 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     return full;
   }
   Entry& entry = front_ends_[self.id()];
+  Successor successor = Successor::kNone;
   if (!entry.left) {
+    // A farewell repeats only the front-end's configuration.
+    const bool yields =
+        self.holds_addresses() && (heartbeat.leaving() ? entry.told : self).in_maintenance();
     entry.left = heartbeat.leaving();
     entry.told = self;
     // An old build that comes back after an upgrade would fail the NFSv4.2 mounts that it took
@@ -49,9 +53,18 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
     if (is_outdated) entry.told.set_holds_addresses(false);
     const bool short_lease = self.holds_addresses() && !entry.left;
     entry.until_ms = now_ms + (short_lease ? kLeaseMs : kForgetMs);
-    if (!HasLostLink(self) && !is_outdated) zone_heard_ms_[self.az()] = now_ms;
+    if (yields) successor = FindSuccessor(self.az());
+    if (successor != Successor::kNone) entry.told.set_holds_addresses(false);
+    if (successor == Successor::kStandby) zone_heard_ms_.erase(self.az());
+    // A new leader may not have heard the successor yet.
+    const bool stays = !yields || (successor == Successor::kNone && now_ms - reset_ms_ >= kLeaseMs);
+    if (stays && !HasLostLink(self) && !is_outdated) zone_heard_ms_[self.az()] = now_ms;
   }
   pb::OperationResult result = Answer(now_ms);
+  // Standbys take nothing from a new leader's answer, so nothing may be given up either.
+  if (successor == Successor::kStandby && now_ms - reset_ms_ < kOrphanedMs) {
+    result.mutable_front_ends()->set_complete(false);
+  }
   for (const auto& [id, other] : front_ends_) {
     const bool shares = other.told.holds_addresses() && other.told.az() == self.az();
     if (shares && !other.left) result.mutable_front_ends()->add_front_ends()->set_id(id);
@@ -60,6 +73,19 @@ pb::OperationResult FrontEndTable::Hear(const pb::FrontEndHeartbeat& heartbeat, 
   AddOrphanedZones(self, now_ms, result.mutable_front_ends());
   if (now_ms - reset_ms_ >= kOrphanedMs) AddLiveZones(result.mutable_front_ends());
   return result;
+}
+
+FrontEndTable::Successor FrontEndTable::FindSuccessor(const std::string& zone) const {
+  bool is_served = false;
+  bool has_standby = false;
+  for (const auto& [id, other] : front_ends_) {
+    const pb::FrontEnd& told = other.told;
+    if (other.left || told.in_maintenance() || HasLostLink(told)) continue;
+    if (told.az() == zone && told.holds_addresses()) return Successor::kPeer;
+    is_served |= told.az() == zone;
+    has_standby |= std::ranges::count(told.standby_zones(), zone) > 0;
+  }
+  return has_standby && !is_served ? Successor::kStandby : Successor::kNone;
 }
 
 void FrontEndTable::AddLiveZones(pb::FrontEndsResult* answer) const {

@@ -53,6 +53,10 @@ class FrontEndTable {
     bool wants_probe = false;
   };
 
+  // Who takes the addresses of a front-end in maintenance: others of its zone, or of another one.
+  enum class Successor { kNone, kPeer, kStandby };
+
+  Successor FindSuccessor(const std::string& zone) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ForgetSilent(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddOrphanedZones(const pb::FrontEnd& standby, int64_t now_ms, pb::FrontEndsResult* answer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

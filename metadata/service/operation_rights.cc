@@ -29,7 +29,8 @@ bool IsPartOfRestart(const pb::Operation& operation) {
       return operation.acquire_job_lease().job() == efs_keys::kRestartLease;
     case pb::Operation::kReadRecords:
       return operation.read_records().keys_size() == 1 &&
-             operation.read_records().keys(0) == efs_keys::HaltedRestart();
+             (operation.read_records().keys(0) == efs_keys::HaltedRestart() ||
+              operation.read_records().keys(0) == efs_keys::Maintenance());
     case pb::Operation::kChangeRecords:
       return std::ranges::all_of(operation.change_records().changes(), IsAboutHalt);
     default:
@@ -118,7 +119,7 @@ bool FrontEndMayRead(const std::string& key) {
       efs_keys::Addresses(),         efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
       efs_keys::AllSecurityGroups(), efs_keys::AllAccessPoints(), efs_keys::KmsKeys(),
       efs_keys::Network(),           efs_keys::Settings(),        efs_keys::AwaitedHosts(),
-      efs_keys::HaltedRestart()};
+      efs_keys::HaltedRestart(),     efs_keys::Maintenance()};
   return std::ranges::any_of(*kPrefixes,
                              [&](const std::string& each) { return key.starts_with(each); });
 }

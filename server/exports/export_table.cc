@@ -62,7 +62,7 @@ ExportTable::ExportTable(Services* services, metadata::Vault* vault,
           &services->metadata(),
           {efs_keys::Addresses(), efs_keys::AllMountTargets(), efs_keys::AllFileSystems(),
            efs_keys::AllSecurityGroups(), efs_keys::AccessKeys(), efs_keys::KmsKeys(),
-           efs_keys::Network(), efs_keys::Settings()},
+           efs_keys::Network(), efs_keys::Settings(), efs_keys::Maintenance()},
           [this, on_records = std::move(on_records)](const std::vector<metadata::Record>& news) {
             own_keys_.Take(news);
             metadata::ForgetDeletedFileSystems(news, outside_kms_.get());
@@ -93,6 +93,10 @@ void ExportTable::SetCluster(const pb::ClusterState& cluster) {
   ++version_;
 }
 
+pb::Maintenance ExportTable::Maintenance() const {
+  return FindRecord<pb::Maintenance>(records_, efs_keys::Maintenance()).value_or(pb::Maintenance());
+}
+
 void ExportTable::Stop() {
   stopping_ = true;
   records_.Stop();
@@ -105,6 +109,7 @@ uint64_t ExportTable::version() const {
 }
 
 bool ExportTable::Matters(const metadata::Record& record) {
+  if (record.key == efs_keys::Maintenance()) return false;
   if (record.key.starts_with(efs_keys::AllFileSystems())) return file_systems_.Take(record);
   MutexLock lock(mu_);
   if (record.revision == 0) {

@@ -20,6 +20,7 @@
 #include "metadata/client/key_service.h"
 #include "metadata/client/record_watcher.h"
 #include "proto/efs.pb.h"
+#include "proto/maintenance.pb.h"
 #include "proto/metadata.pb.h"
 #include "server/exports/client_identity.h"
 #include "server/exports/policy_cache.h"
@@ -49,6 +50,8 @@ class ExportTable final : public ExportSource {
 
   // Whether Find can answer. Before, it would take a mount target's address for any other.
   bool complete() const { return records_.complete(); }
+  // The hosts in maintenance, as last heard of.
+  pb::Maintenance Maintenance() const;
   // As RecordWatcher's.
   void Stop();
   void Join() { records_.Join(); }
