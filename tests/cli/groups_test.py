@@ -114,11 +114,25 @@ class GroupsTest(join_test.Hosts):
     def lose_a_node_and_get_it_back(self):
         self.add_metadata_node(7)
         self.openefs("cluster", "set", "--rebuild-after", "10s")
-        self.hosts[3].stop(signal.SIGKILL)
+        self.await_expiry_of_maintenance(self.hosts[3], 4)
         self.await_groups("node 4 is replaced", lambda groups: not any(4 in voters for voters in groups), whole=False)
         self.openefs("cluster", "set", "--rebuild-after", "15m")
         self.hosts[3].restart()
         self.await_groups("node 4 has its share again", lambda groups: sum(4 in voters for voters in groups) >= 2)
+
+    def await_expiry_of_maintenance(self, host, node):
+        """The host dies and is forgotten. It keeps its replicas beyond --rebuild-after, until the maintenance expires."""
+        self.openefs("cluster", "maintenance", "start", host.address, "--wait", 100)
+        self.await_groups("it leads no group", lambda _: all(each["leader"] != node for each in self.status["groups"]))
+        held = {each["id"] for each in self.status["groups"] if node in each["voters"]}
+        self.openefs("cluster", "maintenance", "start", host.address, "--wait", 100, "--for", "20s")
+        host.stop(signal.SIGKILL)
+        def has_expired():
+            groups = self.hosts[0].status().get("groups", [])
+            if (windows := self.hosts[0].status().get("maintenance")):  # read later, so it was in force before
+                self.assertEqual([each for each in groups if each["id"] in held and node not in each.get("voters", [node])], [])
+            return windows == []
+        wait_for(has_expired, "the maintenance expires")
 
     def remove_a_first_node(self):
         self.openefs("cluster", "remove-replica", "--node", 1)
@@ -126,10 +140,12 @@ class GroupsTest(join_test.Hosts):
         self.assertEqual(self.status["groups"][1]["voters"], [2, 3, 4])
 
     def check_after_a_restart(self, load):
+        self.openefs("cluster", "maintenance", "start", "--all")
         for host in self.hosts[1:]:
             host.stop(signal.SIGKILL)
         for host in self.hosts[1:]:
             host.restart()
+        self.assertIn("not in maintenance", self.openefs("cluster", "maintenance", "end", "--all", "--wait", 100))
         self.await_groups("everything is back", bool)
         self.assertEqual(load.once().returncode, 0)
         self.assertIn("node 7 group", self.openefs("fsck"))

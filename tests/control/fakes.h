@@ -128,6 +128,9 @@ class FakeDataNode final : public datastore::DataNodeClient {
                   absl::AnyInvocable<void(absl::Status)> done) override {
     Delete(std::move(ids), std::move(done));
   }
+  void Adopt(pb::AdoptPlacesRequest, absl::AnyInvocable<void(absl::Status)> done) override {
+    done(absl::OkStatus());
+  }
   void Status(absl::AnyInvocable<void(absl::StatusOr<pb::DataNodeStatus>)> done) override {
     MutexLock lock(mu_);
     if (silent) return;

@@ -219,6 +219,7 @@ TEST_CASE("control role: every background job has its turn") {
                                   "compare",
                                   "end_abandoned_transfers",
                                   "expire_backups",
+                                  "expire_maintenance",
                                   "lifecycle",
                                   "merge_extents",
                                   "move_places",

@@ -113,6 +113,7 @@ class PackageTest(unittest.TestCase):
             self.check_sees_no_secrets(host, "openefs-frontend", "frontend")
         self.check_repeating(others[0], join)
         self.check_late_address(others[0], first)
+        self.check_maintenance(first, others[:2])
         disks = self.join_disks(first)
         self.take_root_key_as_credential(first)
         self.check_upgrade([*everybody, disks])
@@ -201,6 +202,40 @@ class PackageTest(unittest.TestCase):
         for port in range(9101, 9105):
             lab.wait_for(lambda: self.is_ready(host, port), "the role at port %d is ready" % port)
         self.await_whole(first)
+
+    def check_maintenance(self, admin, rivals):
+        """Two operators start at once. One host gives up its leaders and its zone's address, stops, and returns."""
+        def maintenance(*words):
+            return admin.command("openefs", "cluster", "maintenance", *words, "--json")
+
+        number = {host.zone: host.number for host in rivals}
+        admin.run("openefs", "cluster", "add-subnet", *("%s=%s.%d.0/24" % (zone, lab.NET, n) for zone, n in number.items()))
+        file_system = self.status(admin)["file_systems"][0]
+        for zone in number:
+            create = ["openefs", "mount-target", "create", file_system, "--zone", zone]
+            lab.wait_for(lambda: admin.run(*create, check=False).returncode == 0, "the zone has a mount target")
+        for host in rivals:
+            lab.run(*maintenance("check", host.address, "--wait", "120"))
+        starts = [subprocess.Popen(maintenance("start", host.address, "--wait", "3"), stdout=subprocess.PIPE, text=True) for host in rivals]
+        answers = [start.communicate(timeout=lab.PATIENCE_S)[0] for start in starts]
+        self.assertEqual(sorted(start.returncode for start in starts), [0, 2], answers)
+        host, other = rivals if starts[0].returncode == 0 else reversed(rivals)
+        self.assertIn("is in maintenance", other.run("openefs", "cluster", "restart", check=False).stderr)
+
+        def is_evacuated():
+            now = self.status(admin)
+            ids = [each["metadata_ids"][0] for each in now.get("hosts", []) if each["in_maintenance"]]
+            holders = [each for each in self.lab.hosts if " %s.%d." % (lab.NET, number[host.zone]) in each.run("ip", "-o", "addr").stdout]
+            return ids and all(each["leader"] not in (0, *ids) for each in now["groups"]) and holders and host not in holders
+        lab.wait_for(is_evacuated, "other hosts lead, and have the address")
+        host.run("systemctl", "stop", *UNITS)
+        refused = lab.run(*maintenance("end", host.address), check=False)
+        self.assertEqual(refused.returncode, 2, refused.stdout + refused.stderr)
+        self.assertNotIn("replace-host", str(self.status(admin)))
+        host.run("systemctl", "start", *UNITS)
+        lab.run(*maintenance("end", host.address, "--wait", "120"))
+        self.assertEqual(self.await_whole(admin)["maintenance"], [])
+        self.assertIn("cluster maintenance start", admin.run("openefs", "audit").stdout)
 
     def is_ready(self, host, port):
         ask = "import http.client as h; c = h.HTTPConnection('%s', %d); c.request('GET', '/readyz'); print(c.getresponse().status)"

@@ -93,7 +93,10 @@ TEST_CASE("a data node takes its turn in a restart, and learns no secret by that
   restart.add_operations()->mutable_acquire_job_lease()->set_job(efs_keys::kRestartLease);
   pb::ReadRecords* const read = restart.add_operations()->mutable_read_records();
   read->add_keys(efs_keys::HaltedRestart());
+  restart.add_operations()->mutable_read_records()->add_keys(efs_keys::Maintenance());
   CHECK(MayRun(kDataNode, restart));
+  CHECK_FALSE(MayRun(kDataNode, Put(efs_keys::Maintenance())));
+  CHECK_FALSE(MayRun(kFrontEnd, Put(efs_keys::Maintenance())));
   read->add_keys(efs_keys::KmsKey("1"));
   CHECK_FALSE(MayRun(kDataNode, restart));
   CHECK_FALSE(MayRun(kDataNode, Put(efs_keys::MountTarget("1", "fsmt-1"))));
