@@ -47,6 +47,15 @@ void GrantRights(policy::MountRights rights, Export* exported) {
   exported->reason = std::move(rights.reason);
 }
 
+void SetFileAudit(const pb::EfsFileSystem& file_system, const Arrival& arrival, Export* exported) {
+  if (!file_system.file_audit()) return;
+  pb::FileAuditRequest& audit = exported->audit.emplace();
+  audit.set_log_bytes(uint64_t{file_system.file_audit_mib()} << 20);
+  audit.mutable_client()->set_address(arrival.peer);
+  audit.mutable_client()->set_access_point(arrival.access_point);
+  audit.mutable_client()->set_principal(arrival.principal);
+}
+
 }  // namespace
 
 ExportTable::ExportTable(Services* services, metadata::Vault* vault,
@@ -203,6 +212,7 @@ std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
   exported->identity = arrival.identity;
   SetDataKey(to->file_system, exported.get());
   SetTraffic(to->file_system, exported.get());
+  SetFileAudit(to->file_system, arrival, exported.get());
   GrantRights(std::move(rights), exported.get());
   // A mount target, like a client's certificate, stands for one file system.
   if (exported->may_mount && exported->mount_target.empty() && arrival.file_system == 0) {
@@ -270,6 +280,7 @@ std::shared_ptr<const Export> ExportTable::FindLegacyPath(const Arrival& arrival
   exported->flow.fs_id = file_system;
   SetDataKey(fs, exported.get());
   SetTraffic(fs, exported.get());
+  SetFileAudit(fs, arrival, exported.get());
   GrantRights(IsShutOut(arrival, name) ? policy::MountRights{.reason = "no mount target of " +
                                                                        name + " admits the client"}
                                        : RightsOf(arrival, fs, {}),
