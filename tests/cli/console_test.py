@@ -137,6 +137,8 @@ class ConsoleTest(unittest.TestCase):
 
     def open_new(self, name, tab):
         """Returns the id of a new file system and its first mount target."""
+        taken = [each.get("Name") for each in self.dev.client("efs").describe_file_systems()["FileSystems"]]
+        self.assertNotIn(name, taken, "the link below would lead to another test's file system")
         made = json.loads(self.dev.run("fs", "create", name, "--json").stdout)
         self.sign_in()
         self.click(f"//a[normalize-space()='{name}']")
@@ -191,7 +193,7 @@ class ConsoleTest(unittest.TestCase):
         self.see("No schedules")
 
     def test_deletion_protection_shows_in_the_audit_log(self):
-        self.open_new("guarded", "Tags")
+        self.open_new("protected", "Tags")
         self.press("Protect")
         self.press("Turn on", "dialog")
         self.see("deletion protection", ".facts")
