@@ -103,6 +103,12 @@ class Service final : public MetadataService {
     if (absl::Status sound = CheckRequest(*request, bytes); !sound.ok()) return done(sound);
     Group* const group = groups_.Find(request->group());
     if (group == nullptr) return done(groups_.Elsewhere(request->group()));
+    // The file audit log must not take the space that is left for clients.
+    if (request->has_audit() && (low_space_ || node_->LacksRoom(request->group()))) {
+      auto marked = std::make_shared<pb::SegmentRequest>(*request);
+      marked->mutable_audit()->set_lacks_room(true);
+      request = std::move(marked);
+    }
     group->Execute(std::move(request), bytes, std::move(done));
   }
 
