@@ -40,8 +40,10 @@ void NodeMonitor::NoteCutOff(const std::set<NodeId>& nodes) {
 
 std::set<NodeId> NodeMonitor::CutOffNodes() {
   MutexLock lock(mu_);
-  std::set<NodeId> alive = cut_off_;
-  std::erase_if(alive, [&latencies = latencies_ms_](NodeId id) { return !latencies.contains(id); });
+  std::set<NodeId> alive;
+  for (const NodeId id : cut_off_) {
+    if (latencies_ms_.contains(id)) alive.insert(id);
+  }
   return alive;
 }
 
