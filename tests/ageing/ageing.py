@@ -15,10 +15,11 @@ import sys
 import tempfile
 import time
 
-from checks import CHECKS, space_ratio
+from checks import CHECKS, SPACE_CHECKS, space_ratio
 from cluster import Cluster
 from faults import FAULTS
 from snapshots import Snapshots
+from status_watch import StatusWatch
 from supervisor import WAIT_LIMIT_S, Supervisor
 from workload import FILL_BELOW, Loop, Workload
 
@@ -84,7 +85,7 @@ def apply_faults(run, workload, options, stalls):
             run.say(f"{name}: {node}")
             with FAULTS[name].inject(run, node):
                 time.sleep(hold_s)
-                run.wait_for(workload.watch_progress(), "the clients go on despite the fault")
+                run.wait_for(workload.watch_progress(run.cut_off), "the clients go on despite the fault")
         has_progressed = workload.watch_progress()
         run.wait_for(lambda: has_progressed() and run.cluster.has_recovered(), f"the cluster recovers from {name}")
         run.unsampled.clear()
@@ -126,20 +127,23 @@ def age(options, directory):
     for fullness in FILL_BELOW / 3, FILL_BELOW * 2 / 3, FILL_BELOW:
         run.wait_for(lambda: workload.fullness() >= fullness, "the disks fill")
     sampler, stalls = Sampler(run, workload), collections.defaultdict(list)
-    snapshots = Snapshots(workload)
+    snapshots, status_watch = Snapshots(workload), StatusWatch(run, workload)
     snapshot_loop = Loop(snapshots.step, run.fail)
     with run.recording_failure("faults"):
         apply_faults(run, workload, options, stalls)
     for name in filter(stalls.get, FAULTS):
         run.say(f"{name:24} {len(stalls[name]):2} times, longest stall {max(stalls[name]):5.1f} s")
+    run.stop_loops(status_watch.loop)  # before the clients, which it would find stalled
     run.stop_loops(sampler.loop, snapshot_loop, *workload.worker_loops)
+    with run.recording_failure("status"):
+        status_watch.report()
     with run.recording_failure("snapshots"):
         run.say(f"snapshots: {snapshots.verified} of {snapshots.tried} were taken and read as they were")
         assert snapshots.verified > 0
         run.wait_for(snapshots.delete_all, "all snapshots are gone")
     with run.recording_failure("disk fullness"):
         sampler.report()
-    for check in CHECKS:
+    for check in CHECKS + ([] if options.no_space_checks else SPACE_CHECKS):
         with run.recording_failure(check.__name__), watchdog():
             check(run, workload)
     seconds = time.monotonic() - began
@@ -171,6 +175,8 @@ def main():
     parser.add_argument("--seed", type=int, default=1, help="decides faults, operations and contents (1)")
     parser.add_argument("--faults", nargs="+", choices=FAULTS, default=list(FAULTS), metavar="FAULT",
                         help="only some of: " + ", ".join(FAULTS))
+    parser.add_argument("--no-space-checks", action="store_true",
+                        help="leave out the last checks, which wait five minutes for garbage collection")
     parser.add_argument("--keep", action="store_true", help="keep the logs of a run that passes")
     options = parser.parse_args()
     if not os.access(options.openefs, os.X_OK):

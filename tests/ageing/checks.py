@@ -118,6 +118,6 @@ def slow_log_is_compact(run, workload):
     assert ratio <= TARGET_RATIO
 
 
-CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete,
-          space_is_within_target, deleting_frees_space, slow_log_is_compact, sliding_writes_are_compact,
-          metadata_is_consistent]
+CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete]
+SPACE_CHECKS = [space_is_within_target, deleting_frees_space, slow_log_is_compact, sliding_writes_are_compact,
+                metadata_is_consistent]

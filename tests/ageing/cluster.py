@@ -83,6 +83,9 @@ class Cluster:
     def network(self, node):
         return next(PRIVATE.glob("netns/*-" + node))
 
+    def ip(self, node, *words):
+        subprocess.run(["nsenter", f"--net={self.network(node)}", "ip", *words], check=True)
+
     def setting(self, node, key):
         return re.search(f"^{key}: (.*)", (self.directory / f"nodes/{node}.yaml").read_text(), re.M)[1]
 

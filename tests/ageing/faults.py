@@ -4,12 +4,17 @@ import contextlib
 import dataclasses
 import functools
 import math
+import re
 import subprocess
+import time
 import typing
 
 import checks
 import disks
 from cluster import CONTROL_NODES, DATA_NODES, FRONT_ENDS, NODES, ZONES, zone_of
+from status_watch import MAX_DISAGREEMENT_S, STALLED, claim
+
+ADMISSION_S = 10  # admit_disks has looked at a new disk by then
 
 
 def leader(run):
@@ -68,14 +73,58 @@ def partition(run, node, both_ways):
         for source, target in [zones, zones[::-1]] if both_ways else [zones]:
             subnet = run.cluster.address("frontend-" + target).rsplit(".", 1)[0] + ".0/24"
             for host in (each for each in NODES if zone_of(each) == source):
-                subprocess.run(["nsenter", f"--net={run.cluster.network(host)}",
-                                "ip", "route", verb, "blackhole", subnet], check=True)
+                run.cluster.ip(host, "route", verb, "blackhole", subnet)
     change_routes("add")
     try:
         run.wait_for(lambda: (run.cluster.status() or {}).get("broken_links"), "status reports the link")
         yield
     finally:
         change_routes("delete")
+
+
+def nft(script):
+    return subprocess.run(["nft", "-f", "-"], input=script, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+
+@contextlib.contextmanager
+def dropping(run, links, packets):
+    """Filters the bridge between the zones. Clients and status are on that bridge, and pass."""
+    rules = "".join(f'iifname "az-{source}" oifname "az-{target}" ether type ip {packets} counter drop\n'
+                    for source, target in links)
+    nft("table bridge fault {\nchain links {\ntype filter hook forward priority 0;\n" + rules + "}\n}\n")
+    try:
+        run.wait_for(lambda: re.search("counter packets [1-9]", nft("list table bridge fault")), "packets are dropped")
+        yield
+    finally:
+        nft("delete table bridge fault")
+
+
+def links_into(zone):
+    return [(other, zone) for other in ZONES if other != zone]
+
+
+def firewalled_zone(run, node):
+    """The zone can call the others, but they cannot call it."""
+    port = run.cluster.setting(node, "rpc_listen").split(":")[1]
+    return dropping(run, links_into(zone_of(node)), "tcp dport " + port)
+
+
+def short_mtu_link(run, node):
+    link = run.random.choice(links_into(zone_of(node)))
+    return dropping(run, [link, link[::-1]], "ip length > 8950")
+
+
+@contextlib.contextmanager
+def short_mtu_zone(run, node):
+    """Heartbeats leave the zone, but no fragment does. It lasts until status would be caught lying about that."""
+    links = links_into(zone_of(node))
+    run.cut_off.add(zone_of(node))
+    try:
+        with dropping(run, links + [link[::-1] for link in links], "ip length > 1500"):
+            time.sleep(MAX_DISAGREEMENT_S)
+            yield
+    finally:
+        run.cut_off.clear()
 
 
 @contextlib.contextmanager
@@ -156,6 +205,49 @@ def unmounted_data_disk(run, node):
 
 
 @contextlib.contextmanager
+def unmounted_data_disks(run, node):
+    """All but two. None may be admitted, and clients must wait instead of getting EIO."""
+    nodes = [node, *run.random.sample([each for each in DATA_NODES if each != node], len(DATA_NODES) - 3)]
+
+    def are_refused():
+        status = run.cluster.status() or {}
+        return (str(status.get("findings")).count("empty or different disk") == len(nodes)
+                and all(claim(status, zone) == STALLED for zone in ZONES))
+    run.unsampled.update(nodes)
+    with run.downtime(*nodes, restart=False):
+        run.kill(*nodes)
+        with contextlib.ExitStack() as stack:
+            for each in nodes:
+                stack.enter_context(run.cluster.disks[each].hidden())
+            run.cluster.script("start", *nodes)
+            run.wait_for(are_refused, "status reports the empty disks and the outage")
+            time.sleep(ADMISSION_S)
+            run.wait_for(are_refused, "the empty disks are still refused")
+        run.wait_for(lambda: not any(map(run.cluster.runs, nodes)), "the nodes notice their disks")
+    yield
+
+
+@contextlib.contextmanager
+def late_addresses(run, node):
+    """After a power cut, a zone's disk nodes start without their addresses. They exit, and systemd would retry."""
+    cluster = run.cluster
+    late = [each for each in cluster.disks if zone_of(each) == zone_of(node)]
+    with run.downtime(*late, restart=False):
+        try:
+            with run.downtime(*(each for each in NODES if each not in late)):
+                run.kill(*NODES)
+                for each in late:
+                    cluster.ip(each, "-4", "address", "flush", "dev", "net0")
+            cluster.script("start", *late)
+            run.wait_for(lambda: not any(map(cluster.runs, late)), "the nodes without an address exit")
+            run.wait_for(lambda: "down" in symptoms(run, node), "status reports the node")
+            yield
+        finally:
+            for each in late:
+                cluster.ip(each, "address", "replace", cluster.address(each) + "/16", "dev", "net0")
+
+
+@contextlib.contextmanager
 def lost_metadata_disk(run, node):
     run.unsampled.add(node)
     with run.downtime(node, restart=False):
@@ -189,10 +281,14 @@ FAULTS = {
     "full-metadata-disk": Fault(full_disk, leader),
     "one-way-partition": Fault(functools.partial(partition, both_ways=False), leader),
     "partial-partition": Fault(functools.partial(partition, both_ways=True), leader),
+    "firewalled-zone": Fault(firewalled_zone, data_node),
+    "short-mtu-link": Fault(short_mtu_link, data_node),
+    "short-mtu-zone": Fault(short_mtu_zone, data_node),
     "flipped-data": Fault(flipped_data, rotting_node),
     "flipped-metadata": Fault(flipped_metadata, leader),
     "lost-data-disk": Fault(lost_data_disk, data_node),
     "unmounted-data-disk": Fault(unmounted_data_disk, data_node),
+    "unmounted-data-disks": Fault(unmounted_data_disks, data_node),
     # deploy/local/cluster has addresses for nine replacements.
     "lost-metadata-disk": Fault(lost_metadata_disk, leader, max_times=9),
     "kill-data-node": Fault(killed, data_node),
@@ -200,4 +296,5 @@ FAULTS = {
     "kill-control-node": Fault(killed, one_of(CONTROL_NODES)),
     "kill-front-end": Fault(restarted, one_of(FRONT_ENDS)),
     "kill-all": Fault(restarted, one_of(["all"])),
+    "late-addresses": Fault(late_addresses, data_node),
 }

@@ -20,6 +20,7 @@ class Supervisor:
         self.failures = []
         self.may_be_down = set()
         self.unsampled = set()  # nodes whose disk the current fault has filled or emptied
+        self.cut_off = set()  # zones whose client may have to wait for the end of the current fault
 
     def say(self, text):
         line = f"{time.strftime('%T')} {text}"

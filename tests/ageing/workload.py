@@ -12,7 +12,7 @@ import traceback
 import typing
 
 from client import MAX_IO, Client, NoSpace
-from cluster import DATA_NODES, FRONT_ENDS
+from cluster import DATA_NODES, FRONT_ENDS, ZONES
 
 KIB = 1 << 10
 MAX_INLINE = 16 * KIB
@@ -268,10 +268,11 @@ class Workload:
     def file_bytes(self):
         return sum(len(file.content) for file in self.all_files)
 
-    def watch_progress(self):
+    def watch_progress(self, but_zones=()):
         """Returns a test of whether every client has since begun and ended a read and a blob write."""
         before = [(worker.counts, kind, worker.counts[kind])
-                  for worker in self.workers for kind in ("read", "blob write")]
+                  for zone, worker in zip(ZONES, self.workers) if zone not in but_zones
+                  for kind in ("read", "blob write")]
         return lambda: all(counts[kind] >= count + 2 for counts, kind, count in before)
 
     def take_longest_stall(self):
