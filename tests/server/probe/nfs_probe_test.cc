@@ -34,8 +34,8 @@ struct ProbeRig {
 
   FastForwardClock clock;
   rpc::IoPool io{1};
-  testing::MemoryBlobs blobs;
-  testing::LocalMetadata metadata{std::vector<std::string>()};
+  openefs::testing::MemoryBlobs blobs;
+  openefs::testing::LocalMetadata metadata{std::vector<std::string>()};
   Services services{&metadata, &blobs, &clock, 60'000, Secrets()};
   NfsProbe probe{&services, &io};
 };
@@ -80,13 +80,13 @@ TEST_CASE("probe: it reads its blob back from the data nodes") {
     const pb::Operation& operation = request.operations(0);
     if (operation.has_write_commit()) blob = FromProto(operation.write_commit().blob().id());
     if (operation.has_read_plan()) rig.blobs.Delete({blob}, [](const absl::Status&) {});
-    return testing::LocalMetadata::Fate::kServe;
+    return openefs::testing::LocalMetadata::Fate::kServe;
   });
   CHECK(rig.Run().failure() == "READ returned NFS error 5");
 }
 
 TEST_CASE("probe: it waits like a client, says for what, and gives up at last") {
-  using Fate = testing::LocalMetadata::Fate;
+  using Fate = openefs::testing::LocalMetadata::Fate;
   ProbeRig rig;
   rig.metadata.SetFate([](const pb::SegmentRequest&) { return Fate::kHold; });
   rig.blobs.FailWrites(absl::UnavailableError("no quorum"));
