@@ -46,6 +46,7 @@ struct MaintenanceOptions {
   control::MaintenanceRequest request;
   int64_t duration_s = 3'600;
   int64_t wait_s = 0;
+  bool all = false;
   bool json = false;
 };
 
@@ -163,7 +164,7 @@ void AddMaintenanceStep(CLI::App& command, MaintenanceStep step, int* exit_code)
   CLI::Option* host =
       command.add_option("host", request.host, "Its name in `cluster status`, or its address")
           ->check(NotEmpty);
-  CLI::Option* all = command.add_flag("--all", "The whole cluster")->excludes(host);
+  command.add_flag("--all", options->all, "The whole cluster")->excludes(host);
   if (step == MaintenanceStep::kStart) {
     command
         .add_option("--for", options->duration_s,
@@ -184,9 +185,9 @@ void AddMaintenanceStep(CLI::App& command, MaintenanceStep step, int* exit_code)
   command.add_option("--wait", options->wait_s, "Keep trying for this many seconds")
       ->check(CLI::Range(0, 86'400));
   command.add_flag("--json", options->json, "One line of JSON, for programs");
-  command.callback([options, all, exit_code] {
+  command.callback([options, exit_code] {
     // An empty host means the whole cluster, which must never be the default.
-    *exit_code = options->request.host.empty() && all->count() == 0
+    *exit_code = options->request.host.empty() && !options->all
                      ? ReportError(absl::InvalidArgumentError("name a host, or pass --all"))
                      : RunMaintenance(*options);
   });
