@@ -36,7 +36,8 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
   } else if (const auto sick = sick_.disks().find({Role::kDataNode, id});
              sick != sick_.disks().end()) {
     Degrade(absl::StrCat(who, " has a sick disk: ", sick->second, "."), {"dmesg", or_replace});
-  } else if (sick_.IsCutOff(Role::kDataNode, id)) {
+  } else if (sick_.IsCutOff(Role::kDataNode, id) &&
+             PortOfDataNode(seen_, id) != PortState::kExpiredCertificate) {
     return;  // CheckLinks reports it
   } else if (const PortState port = PortOfDataNode(seen_, id);
              port == PortState::kExpiredCertificate ||

@@ -126,8 +126,8 @@ void HealthChecks::CheckMetadataNode(const ClusterHost& host, NodeId id) {
   const std::string where = "on " + host.name;
   const std::string who = absl::StrCat("Metadata node ", id, " ", where);
   if (!seen_.metadata_nodes.contains(id)) {
-    if (sick_.IsCutOff(Role::kMetadata, id)) return;
     const PortState port = PortOfMetadataNode(seen_, id);
+    if (sick_.IsCutOff(Role::kMetadata, id) && port != PortState::kExpiredCertificate) return;
     if (port >= PortState::kOpen) return ReportSilentNode(who, where, port);
     return Degrade(who + " does not answer.", {"systemctl restart openefs-metadata", where});
   }

@@ -112,12 +112,12 @@ void LinkMonitor::RunRound() {
 }
 
 void LinkMonitor::FollowMembers(const MetadataStatus& status) {
-  std::map<NodeId, std::string> zones;
+  std::map<NodeId, std::string> zones = {{self_, status.az}};  // the record has only the others
   for (const pb::ReplicaMember& member : status.node.members) {
     if (member.removed()) continue;
     const NodeId id = member.node_id();
     zones[id] = member.az();
-    if (id == self_ || member.address().empty() || peers_[id].address == member.address()) continue;
+    if (member.address().empty() || peers_[id].address == member.address()) continue;
     peers_[id] = {member.address(),
                   calls::MakeChannel(member.address(), nullptr, {security_, Role::kMetadata, id})};
   }

@@ -93,7 +93,9 @@ RelayService::Connection RelayService::ConnectTo(calls::Target target) {
             return calls::MakeChannel(address, nullptr, peer);
           },
           clock_);
-      replaced = std::exchange(known->second, {*location, std::move(link)});
+      replaced = std::exchange(
+          known->second,
+          {*location, std::move(link), std::make_shared<calls::TcpCheck>(location->address)});
     }
   }
   known->second.used_ms = clock_->MonotonicMs();
@@ -184,7 +186,10 @@ LinkFaults RelayService::TendLinks() {
     const std::optional<calls::LinkFault> fault = connection.link->Fault();
     // Callers stop asking for a node that is DOWN, so a failing link counts as used. It ends when
     // its node moves or is removed.
-    if (fault.has_value() && ConnectTo(target).link == connection.link) faults[target] = *fault;
+    if (!fault.has_value() || ConnectTo(target).link != connection.link) continue;
+    const bool handshake_stalls =
+        *fault == calls::LinkFault::kNoConnection && connection.tcp->Accepts(now_ms);
+    faults[target] = handshake_stalls ? calls::LinkFault::kDropsLargePackets : *fault;
   }
   return faults;
 }

@@ -12,6 +12,7 @@
 
 #include "common/calls/probed_link.h"
 #include "common/calls/relayed_call.h"
+#include "common/calls/tcp_check.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "metadata/service/link_reports.h"
@@ -45,13 +46,15 @@ class RelayService {
   void Watch(calls::Target target);
   // Whether a caller has lost a node since the last call that nobody had asked about lately.
   bool TakeNewTrouble();
-  // About twice a second: probes the links in doubt and closes idle ones. Returns those that fail.
+  // About twice a second, from one thread: probes the links in doubt and closes idle ones. Returns
+  // those that fail.
   LinkFaults TendLinks();
 
  private:
   struct Connection {
     Location location;
     std::shared_ptr<calls::ProbedLink> link;  // null: no such node
+    std::shared_ptr<calls::TcpCheck> tcp;     // only TendLinks uses it
     int64_t used_ms = 0;
   };
   struct Outage {

@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
+#include "common/calls/tcp_check.h"
 #include "tests/common/wait.h"
 
 namespace openefs::calls {
@@ -104,6 +105,15 @@ TEST_CASE("every server answers link probes, and a channel counts its lost conne
   server = nullptr;
   Await([&] { return link.channel().LostConnections() > before; });
   CHECK_FALSE(link.IsUsable());
+}
+
+TEST_CASE("a TCP check follows a port that opens and closes") {
+  std::unique_ptr<Server> server = MakeServer();
+  REQUIRE(server->Start("127.0.0.1:0").ok());
+  TcpCheck check("127.0.0.1:" + std::to_string(server->port()));
+  CHECK(Eventually([&check] { return check.Accepts(0); }));
+  server = nullptr;
+  CHECK(Eventually([&check] { return !check.Accepts(5'000); }));
 }
 
 }  // namespace
