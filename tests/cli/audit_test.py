@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""The audit log, the guards against deletion and `fs du`, on `openefs dev`.
+"""The audit logs, the guards against deletion and `fs du`, on `openefs dev`.
 
 usage: audit_test.py OPENEFS_BINARY
 """
 
+import base64
+import contextlib
 import json
 import os
 import socket
@@ -14,7 +16,8 @@ import unittest
 import dev
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import Client
+from client import ANONYMOUS, Client, mode_attribute, putfh
+from shared import opaque, u32
 
 
 class AuditTest(unittest.TestCase):
@@ -74,6 +77,77 @@ class AuditTest(unittest.TestCase):
                          [("cluster token revoke", "CommandFailed"), ("cluster set", None)])
         self.assertEqual(records[0]["requestParameters"]["id"], "HIDDEN_DUE_TO_SECURITY_REASONS")
         self.assertIn("rebuild-after", records[1]["requestParameters"])
+
+    def file_events(self, *arguments):
+        return [json.loads(line) for line in self.must("fs", "audit", *arguments, "--json").stdout.splitlines()]
+
+    def audited_client(self, fs, address):
+        """Turns the log on, and waits until the front-end knows."""
+        self.assertEqual(self.ask("fs", "audit", fs, "--enable"), {"Enabled": True, "SizeMib": 64})
+
+        def mount():
+            client = Client((address, self.dev.nfs_port))
+            return self.file_events(fs, "--event", "mount") and client
+        return dev.wait(mount)
+
+    def test_who_deleted_this_file(self):
+        made = self.ask("fs", "create", "files")
+        address = made["MountTargets"][0]["IpAddress"]
+        early = Client((address, self.dev.nfs_port))
+        a = early.mkdir(early.mount(), "a")
+        self.assertIn("is off", self.must("fs", "audit", "files").stderr)
+        client = self.audited_client("files", address)
+        root = client.mount()
+        b = client.mkdir(a, "confidential")
+        client.put(b, "c", b"data")
+        client.call(putfh(client.put(a, "kept", b"")), u32(34) + ANONYMOUS + mode_attribute(0o600))
+        early.remove(b, "c")  # a connection from before it was turned on
+        client.remove(a, "confidential")
+        client.call(putfh(root), u32(6, 2) + opaque(b"\xff\x1b") + mode_attribute(0o700))
+        client.rename(root, "a", root, "z")
+
+        events = self.file_events("files", "--path", "a//confidential/c/", "--since", "1h")
+        self.assertEqual([(event["Event"], event["Path"]) for event in events],
+                         [("rename", "/a"), ("remove", "/a/confidential/c"), ("create", "/a/confidential/c")])
+        self.assertEqual((events[1]["Uid"], events[1]["ClientAddress"]), (0, early.connection.getsockname()[0]))
+        self.assertEqual(self.file_events("files", "--inode", events[1]["Inode"], "--limit", "1"), [events[1]])
+        self.assertEqual(self.file_events("files", "--uid", "7"), [])
+        self.assertEqual(self.file_events("files", "--client", "192.0.2.1"), [])
+        [odd] = self.file_events("files", "--path", b"/\xff\x1b")
+        self.assertEqual(base64.b64decode(odd["PathBytes"]), b"/\xff\x1b")
+        self.assertRegex(self.must("fs", "audit", "files").stdout,
+                         r"(?s)create +/\\xff\\x1b\n.*permissions +/a/kept \(0644 0:0 -> 0600 0:0\)")
+        for arguments, error in [(("--path", "/a/../b"), "`..`"), (("--uid", "me"), "Uid must"), (("--size-mib", "0"), "SizeMib must"),
+                                 (("--enable", "--path", "/a"), "excludes"), (("--account", "111111111111"), "FileSystemNotFound"),
+                                 (("--account", "111111111111", "--disable"), "FileSystemNotFound")]:
+            self.assertIn(error, self.dev.run("fs", "audit", made["FileSystemId"], *arguments).stderr)
+
+        self.must("fs", "audit", "files", "--disable")
+
+        def is_unrecorded():
+            before = self.file_events("files")
+            client.mkdir(root, f"unrecorded{len(before)}")
+            return self.file_events("files") == before
+        dev.wait(is_unrecorded)
+        self.assertEqual(self.file_events("files", "--path", "/a/confidential/c"), events)
+        status = self.ask("fs", "audit", "files", "--status")
+        self.assertEqual((status["Enabled"], status["DroppedEvents"]), (False, 0))
+        for folder, _, names in os.walk(self.dev.directory):
+            for name in names:
+                with contextlib.suppress(OSError), open(os.path.join(folder, name), "rb") as file:
+                    self.assertFalse(b"confidential" in file.read(), f"{folder}/{name} has a name in clear")
+
+    def test_file_events_through_an_access_point(self):
+        fs = self.ask("fs", "create", "shared", "--no-mount-targets")["FileSystemId"]
+        point = self.dev.client("efs").create_access_point(
+            FileSystemId=fs, PosixUser={"Uid": 1001, "Gid": 1002},
+            RootDirectory={"Path": "/home/app", "CreationInfo": {"OwnerUid": 1001, "OwnerGid": 1002, "Permissions": "755"}})["AccessPointId"]
+        self.must("mount-target", "create", fs, "--access-point", point)
+        client = self.audited_client(fs, self.ask("mount-target", "list", fs)[0]["IpAddress"])
+        client.mkdir(client.mount(), "made")
+        [event] = self.file_events(fs, "--event", "create", "--uid", "0")
+        self.assertEqual([event[member] for member in ("Path", "Uid", "Gid", "ClaimedUid", "AccessPointId")],
+                         ["/home/app/made", 1001, 1002, 0, point])
 
     def test_du_lists_the_children_of_a_sharded_directory(self):
         address = self.ask("fs", "create", "wide", "--max-io", "--shards", "4")["MountTargets"][0]["IpAddress"]

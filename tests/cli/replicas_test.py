@@ -273,6 +273,13 @@ class ReplicasTest(unittest.TestCase):
 
         cluster.start("metadata", 1)
         wait_for(lambda: key in cluster.run("access", "list").stdout, "the last key is back")
+
+        def recoveries():
+            listed = cluster.run("audit", "--event", "cluster recover", "--json")
+            return listed.returncode == 0 and json.loads(listed.stdout)["Records"]
+        wait_for(recoveries, "the recovery is in the audit log")
+        self.assertEqual([(record["requestParameters"]["groups"], record["responseElements"]) for record in recoveries()],
+                         [("0 1", {"exitCode": 0})])
         self.assertIn("no deletion waits", cluster.run("cluster", "approve-deletion").stdout)
         for node in ("2", "3"):
             removed = cluster.run("cluster", "remove-replica", "--node", node)

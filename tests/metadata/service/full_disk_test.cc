@@ -63,6 +63,8 @@ class Client {
     return Send(std::move(operations));
   }
   pb::OperationResult Repeat() { return Last(Run(*client_, last_)); }
+  // From now on it asks for its changes to be audited.
+  void Audit() { audited_ = true; }
 
  private:
   static pb::OperationResult Last(const Answer& answer) {
@@ -76,6 +78,10 @@ class Client {
   pb::OperationResult Send(std::vector<pb::Operation> operations) {
     last_.Clear();
     last_.set_group(kFirstNamespaceGroup);
+    if (audited_) {
+      last_.set_fs_id(kFs);
+      last_.mutable_audit()->set_log_bytes(kLittle);
+    }
     if (sequence_ > 0) {
       last_.mutable_slot()->set_session_id(session_);
       last_.mutable_slot()->set_sequence_id(sequence_);
@@ -88,6 +94,7 @@ class Client {
   const std::unique_ptr<MetadataClient> client_;
   std::string session_;
   uint32_t sequence_ = 0;
+  bool audited_ = false;
   pb::SegmentRequest last_;
 };
 
@@ -155,6 +162,37 @@ TEST_CASE("jobs stop adding rows before clients have to") {
   CHECK(client.Run({MakeDirectory("of a client")}).error() == pb::FS_OK);
   leave_free(UINT64_MAX, false);
   CHECK(client.Run({of_restore}).error() == pb::FS_OK);
+}
+
+TEST_CASE("file events are dropped and counted while space is low, and clients go on") {
+  TestCluster cluster;
+  Client client(&cluster);
+  pb::SegmentRequest format;  // segments for a file system are routed by the cluster's state
+  pb::FormatCluster& empty = *format.add_operations()->mutable_format_cluster();
+  empty.set_cluster_id(std::string(16, 'c'));
+  empty.mutable_secrets()->set_handle_key(std::string(16, 'k'));
+  empty.mutable_secrets()->set_write_verifier(std::string(8, 'v'));
+  empty.mutable_secrets()->set_server_owner("o");
+  REQUIRE(Run(*cluster.MakeClient(), format).ok());
+  client.Audit();
+  const auto leave_free = [&](uint64_t bytes, bool is_low) {
+    for (auto& free_bytes : cluster.free_bytes) free_bytes = bytes;
+    for (NodeId node = 1; node <= TestCluster::kNodes; ++node)
+      Await([&] { return cluster.StatusOf(node).low_space == is_low; });
+  };
+  leave_free(MetadataServiceOptions().reserve_bytes + kLittle, true);
+  CHECK(client.Run({MakeDirectory("dropped")}).error() == pb::FS_OK);
+  CHECK(client.Run({Remove("dropped")}).error() == pb::FS_OK);
+  CHECK(client.Repeat().error() == pb::FS_OK);
+  leave_free(UINT64_MAX, false);
+  CHECK(client.Run({MakeDirectory("kept")}).error() == pb::FS_OK);
+  pb::Operation read;
+  read.mutable_read_file_audit()->set_newest_ns(UINT64_MAX);
+  read.mutable_read_file_audit()->set_limit(10);
+  const pb::FileAuditResult log = client.Run({read}).file_audit();
+  CHECK(log.head().dropped() == 2);
+  REQUIRE(log.events_size() == 1);
+  CHECK(log.events(0).path().names() == "/kept");
 }
 
 TEST_CASE("what was refused for want of room stays refused, what was done stays done") {
