@@ -200,10 +200,11 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
   segments_.fetch_add(1, std::memory_order_relaxed);
   auto observed = [this, client = ClientOfSession(request->slot().session_id()),
-                   kinds = KindsOf(*request), start_ns = parts_.clock->MonotonicNs(),
+                   front_end = request->front_end(), kinds = KindsOf(*request),
+                   start_ns = parts_.clock->MonotonicNs(),
                    done = std::move(done)](Response response) mutable {
     ObserveSegment(kinds, parts_.clock->MonotonicNs() - start_ns);
-    if (response.ok()) NoteClients(client, **response);
+    if (response.ok()) NoteClients(client, front_end, **response);
     done(std::move(response));
   };
   if (request->operations_size() == 1 && request->operations(0).has_acquire_job_lease()) {
@@ -296,6 +297,10 @@ void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* respon
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment = EnvironmentOf(request, &lapsed);
   ReadSegment(txn, environment, request, response);
+  if (response->results_size() != 1 || !response->results(0).has_holders()) return;
+  for (pb::Holder& holder : *response->mutable_results(0)->mutable_holders()->mutable_holders()) {
+    leases_.Describe(NowMs(), &holder);
+  }
 }
 
 ApplyEnvironment Group::EnvironmentOf(const pb::SegmentRequest& request,
@@ -333,6 +338,7 @@ void Group::Submit(SegmentCallback done, absl::AnyInvocable<void(SegmentCallback
 // it comes where reads come, behind a proof that this node leads.
 void Group::AnswerAboutFrontEnds(const pb::Operation& operation, pb::OperationResult* result) {
   if (parts_.id != kSystemGroup) return result->set_error(pb::FS_NOTSUPP);
+  for (const uint64_t id : operation.list_front_ends().probe()) front_ends_.RequestProbe(id);
   *result = operation.has_list_front_ends()
                 ? front_ends_.List(NowMs(), !operation.list_front_ends().without_clients())
                 : front_ends_.Hear(operation.front_end_heartbeat(), NowMs(), machine_.rules());
@@ -345,7 +351,10 @@ void Group::AnswerFromMemory(SharedRequest request, SegmentCallback done) {
   const pb::Operation& operation = request->operations(0);
   if (operation.has_renew_leases()) {
     const int64_t now_ms = NowMs();
-    for (uint64_t client : operation.renew_leases().client_ids()) leases_.Renew(client, now_ms);
+    leases_.HearFrontEnd(request->front_end(), now_ms);
+    for (uint64_t client : operation.renew_leases().client_ids()) {
+      leases_.Renew(client, now_ms, request->front_end());
+    }
     return done(OneResult(pb::FS_OK));
   }
   if (operation.has_share_throughput()) {
@@ -394,6 +403,11 @@ pb::FsError Group::OnHeartbeat(const pb::DataNodeHeartbeat& heartbeat) {
 std::map<NodeId, std::string> Group::SickDataDisks() {
   if (!leads() || !parts_.node->Status(parts_.id).is_leader) return {};
   return monitor_.SickDisks();
+}
+
+std::set<NodeId> Group::CutOffDataNodes() {
+  if (!leads() || !parts_.node->Status(parts_.id).is_leader) return {};
+  return monitor_.CutOffNodes();
 }
 
 // The others elect a leader without this replica if it led, and give it their state anew.
@@ -488,7 +502,9 @@ void Group::Tend(size_t sharing) {
   if (parts_.id != kSystemGroup) return;
   const Transaction txn(machine_.Snapshot());
   const auto groups = [&txn] { return AllPlacementGroups(txn); };
-  for (const pb::SetNodeStatus& change : monitor_.Judge(AllNodes(txn), NowMs(), groups)) {
+  const bool spares_own_zone = machine_.rules() >= kRulesUpInOwnZone;
+  for (const pb::SetNodeStatus& change :
+       monitor_.Judge(AllNodes(txn), NowMs(), groups, spares_own_zone)) {
     Log(LogLevel::kWarning, "metadata.data_node_status",
         {{"node", change.node_id()}, {"status", pb::NodeStatus_Name(change.status())}});
     pb::Operation operation;
@@ -545,18 +561,18 @@ void Group::Propose(std::vector<pb::Operation> operations,
   });
 }
 
-void Group::NoteClients(uint64_t client, const pb::SegmentResponse& response) {
+void Group::NoteClients(uint64_t client, uint64_t front_end, const pb::SegmentResponse& response) {
   const int64_t now_ms = NowMs();
   for (const pb::OperationResult& result : response.results()) {
     if (result.error() == pb::FS_BADSESSION || result.error() == pb::FS_MOVED) return;
     if (result.error() != pb::FS_OK) continue;
     if (result.has_exchange_id()) leases_.Grant(result.exchange_id().client_id(), now_ms);
     if (result.has_create_session()) {
-      leases_.Renew(ClientOfSession(result.create_session().session_id()), now_ms);
+      leases_.Renew(ClientOfSession(result.create_session().session_id()), now_ms, front_end);
     }
   }
-  if (client != 0) leases_.Renew(client, now_ms);
-  if (response.client_id() != 0) leases_.Renew(response.client_id(), now_ms);
+  if (client != 0) leases_.Renew(client, now_ms, front_end);
+  if (response.client_id() != 0) leases_.Renew(response.client_id(), now_ms, front_end);
 }
 
 absl::Status Group::NotLeader() const {

@@ -96,6 +96,9 @@ class Group {
   bool leads() const { return leading_; }
   // Empty unless this replica leads the system group. Any thread.
   std::map<NodeId, std::string> SickDataDisks();
+  std::set<NodeId> CutOffDataNodes();
+  // As MetadataService's. Any thread.
+  void NoteCutOffDataNodes(const std::set<NodeId>& nodes) { monitor_.NoteCutOff(nodes); }
 
  private:
   using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
@@ -157,7 +160,7 @@ class Group {
                std::function<void(const pb::SegmentResponse&)> applied = nullptr);
 
   // What the outcome says about clients: whoever got through is alive. `client` is the session's.
-  void NoteClients(uint64_t client, const pb::SegmentResponse& response);
+  void NoteClients(uint64_t client, uint64_t front_end, const pb::SegmentResponse& response);
 
   int64_t ReadTimeNs() const;
   void WatchTime(bool leading);

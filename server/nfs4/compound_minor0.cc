@@ -7,6 +7,8 @@
 #include "server/nfs4/compound_reply.h"
 #include "server/nfs4/compound_runner.h"
 #include "server/nfs4/export.h"
+#include "server/nfs4/services.h"
+#include "server/nfs4/session_table.h"
 #include "server/rpc/message.h"
 
 namespace openefs::nfs4 {
@@ -29,6 +31,7 @@ pb::SlotRef ReplayKeyOf(const CompoundContext& context, const DecodedCompound& c
 boost::asio::awaitable<CompoundAnswer> RunMinorZero(CompoundContext& context,
                                                     DecodedCompound& compound) {
   context.minor_version = 0;
+  context.services->sessions().NoteMinorZeroUse(context.exported->fs_id());
   context.credentials = context.exported->CredentialsFor(context.claimed);
   CompoundReply reply(compound.tag);
   // RFC 7530 13.1.3.4: more operations than the server takes, so none is done.

@@ -3,6 +3,8 @@
 #include <thread>
 #include <utility>
 
+#include "common/random.h"
+
 namespace openefs::nfs4 {
 namespace {
 
@@ -21,9 +23,13 @@ void CallGate::Close() {
   while (state_.load(std::memory_order_acquire) != kClosed) std::this_thread::yield();
 }
 
+GatedMetadata::GatedMetadata(metadata::MetadataClient* client, CallGate* gate)
+    : client_(client), gate_(gate), front_end_(SystemRandom::Get()->Next64() | 1) {}
+
 void GatedMetadata::Execute(std::unique_ptr<pb::SegmentRequest> request,
                             metadata::SegmentCallback done) {
   if (!gate_->Enter()) return done(Stopped());
+  request->set_front_end(front_end_);
   client_->Execute(std::move(request), std::move(done));
   gate_->Leave();
 }

@@ -27,10 +27,10 @@ class CallGate {
   std::atomic<int64_t> state_{0};  // calls being made, and kClosed
 };
 
-// Ends with CANCELLED what comes after Close.
+// Ends with CANCELLED what comes after Close. Adds the front-end's id to every request.
 class GatedMetadata final : public metadata::MetadataClient {
  public:
-  GatedMetadata(metadata::MetadataClient* client, CallGate* gate) : client_(client), gate_(gate) {}
+  GatedMetadata(metadata::MetadataClient* client, CallGate* gate);
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override;
@@ -39,6 +39,7 @@ class GatedMetadata final : public metadata::MetadataClient {
  private:
   metadata::MetadataClient* const client_;
   CallGate* const gate_;
+  const uint64_t front_end_;  // never 0
 };
 
 class GatedBlobs final : public datastore::BlobClient {

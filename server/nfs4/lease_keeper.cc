@@ -24,6 +24,11 @@ using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 constexpr size_t kClientsPerReport = 1000;
 constexpr size_t kSessionsPerQuestion = 64;
 
+// A leader extends the leases behind a front-end that it does not hear. So reports go on, without
+// clients, until the lease of the last client must have ended (metadata/service/lease_table.h).
+constexpr int64_t kRoundsAfterLastUse = 2 * LeaseKeeper::kRoundsPerLease;
+using RoundsLeft = std::map<FileSystemId, int64_t>;
+
 awaitable<Response> Execute(Services& services, GroupId group,
                             std::unique_ptr<pb::SegmentRequest> request) {
   request->set_group(group);
@@ -45,6 +50,12 @@ awaitable<void> RenewLeases(Services& services, GroupId group, Sessions used) {
     // A report that fails is made up for by the next one.
     (void)co_await Execute(services, group, std::move(request));
   }
+}
+
+awaitable<void> ReportNoClients(Services& services, GroupId group) {
+  auto request = std::make_unique<pb::SegmentRequest>();
+  request->add_operations()->mutable_renew_leases();
+  (void)co_await Execute(services, group, std::move(request));
 }
 
 // Asks about sessions[begin] and on. Returns how many were answered for: the metadata stops at the
@@ -78,12 +89,25 @@ awaitable<void> DropGoneSessions(Services& services, GroupId group, Sessions use
   }
 }
 
-void RunRound(Services& services, Rounds& rounds) {
+void RunRound(Services& services, Rounds& rounds, RoundsLeft& left) {
   std::map<GroupId, Sessions> used;
   for (auto& session : services.sessions().TakeUsed()) {
     used[services.metadata().GroupOf(session->fs_id)].push_back(session);
+    left[session->fs_id] = kRoundsAfterLastUse;
   }
+  for (const FileSystemId fs_id : services.sessions().TakeMinorZeroUses()) {
+    left[fs_id] = kRoundsAfterLastUse;
+  }
+  for (auto& [fs_id, count] : left) {
+    used.try_emplace(services.metadata().GroupOf(fs_id));
+    --count;
+  }
+  std::erase_if(left, [](const auto& each) { return each.second == 0; });
   for (const auto& [group, sessions] : used) {
+    if (sessions.empty()) {
+      rounds.Spawn(ReportNoClients(services, group));
+      continue;
+    }
     rounds.Spawn(RenewLeases(services, group, sessions));
     rounds.SpawnFor(group, DropGoneSessions(services, group, sessions));
   }
@@ -93,9 +117,11 @@ void RunRound(Services& services, Rounds& rounds) {
 }  // namespace
 
 LeaseKeeper::LeaseKeeper(Services* services, rpc::IoPool* io)
-    : rounds_(std::make_unique<Rounds>(
-          io->at(0), std::max<int64_t>(1, services->lease_ms() / kRoundsPerLease),
-          [services](Rounds& rounds) { RunRound(*services, rounds); })) {}
+    : rounds_(std::make_unique<Rounds>(io->at(0),
+                                       std::max<int64_t>(1, services->lease_ms() / kRoundsPerLease),
+                                       [services, left = RoundsLeft()](Rounds& rounds) mutable {
+                                         RunRound(*services, rounds, left);
+                                       })) {}
 
 LeaseKeeper::~LeaseKeeper() = default;
 

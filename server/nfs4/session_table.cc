@@ -265,6 +265,16 @@ std::vector<std::shared_ptr<Session>> SessionTable::TakeUsed() {
   return used;
 }
 
+void SessionTable::NoteMinorZeroUse(FileSystemId fs_id) {
+  MutexLock lock(mu_);
+  minor_zero_uses_.insert(fs_id);
+}
+
+absl::flat_hash_set<FileSystemId> SessionTable::TakeMinorZeroUses() {
+  MutexLock lock(mu_);
+  return std::exchange(minor_zero_uses_, {});
+}
+
 void SessionTable::EvictIdle(int64_t idle_ms) {
   const int64_t oldest = clock_->AwakeMs() - idle_ms;
   MutexLock lock(mu_);

@@ -224,6 +224,10 @@ class SessionTable {
   // Sessions with a request since the last call: whose leases to renew, and who to ask about.
   std::vector<std::shared_ptr<Session>> TakeUsed() ABSL_LOCKS_EXCLUDED(mu_);
 
+  // NFSv4.0 has no sessions, so only the file systems of its requests are noted.
+  void NoteMinorZeroUse(FileSystemId fs_id) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::flat_hash_set<FileSystemId> TakeMinorZeroUses() ABSL_LOCKS_EXCLUDED(mu_);
+
   // Forgets sessions without a request for this long. What they kept is gone, a retry runs again.
   void EvictIdle(int64_t idle_ms) ABSL_LOCKS_EXCLUDED(mu_);
 
@@ -237,6 +241,7 @@ class SessionTable {
 
   mutable Mutex mu_;
   absl::flat_hash_map<std::string, std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<FileSystemId> minor_zero_uses_ ABSL_GUARDED_BY(mu_);
   // Of the holders, and until the next EvictIdle of some that were.
   absl::flat_hash_set<FileSystemId> held_file_systems_ ABSL_GUARDED_BY(mu_);
   absl::AnyInvocable<void()> on_holders_grown_ ABSL_GUARDED_BY(mu_);

@@ -1,6 +1,7 @@
 // Operations that make, find and end clients and sessions, over TCP.
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <set>
 #include <string>
 #include <thread>
 #include <tuple>
@@ -392,6 +393,28 @@ TEST_CASE("TEST_STATEID and FREE_STATEID") {
     writer.U32(2000);
     for (int i = 0; i < 2000; ++i) writer.FixedOpaque(unknown);
   })) == NFS4ERR_REQ_TOO_BIG);
+}
+
+TEST_CASE("a front-end goes on reporting under its id after its clients have fallen silent") {
+  LocalServer server(1, {"fs-1"}, 300);
+  NfsClient client(server.port());
+  if (GENERATE(true, false)) {
+    client.Mount();
+  } else {
+    REQUIRE(client.Run(Compound("", /*minor_version=*/0).PutRootFh()).status == NFS4_OK);
+  }
+  std::set<uint64_t> senders;
+  Await([&] {
+    int empty_reports = 0;
+    for (const pb::SegmentRequest& request : server.metadata->requests()) {
+      const pb::Operation& first = request.operations(0);
+      if (first.has_renew_leases() && first.renew_leases().client_ids().empty()) ++empty_reports;
+      if (first.has_renew_leases() || request.has_slot()) senders.insert(request.front_end());
+    }
+    return empty_reports >= 10;  // more than a lease and a half
+  });
+  CHECK(senders.size() == 1);
+  CHECK(!senders.contains(0));
 }
 
 TEST_CASE("SECINFO and SECINFO_NO_NAME name the flavors and use up the current file") {
