@@ -6,6 +6,7 @@ usage: locks_test.py OPENEFS_BINARY
 
 import json
 import os
+import re
 import sys
 import unittest
 
@@ -65,20 +66,21 @@ class LocksTest(unittest.TestCase):
         fs, holder, waiter = self.create("shared", *options)
         root = holder.mount()
         directories = [holder.mkdir(root, f"d{i}") for i in range(4)]  # with Max I/O, in different shards
-        files = [holder.open(directory, "f\x1b") for directory in directories]
+        names = ["f\x1b", "f", "f", "f"]
+        files = list(map(holder.open, directories, names))
         for file in files:
             holder.lock(*file)
         deleted, _ = holder.open(root, "deleted")
         waiter.remove(root, "deleted")
-        wanted = [waiter.open(directory, "f\x1b") for directory in directories]
+        wanted = list(map(waiter.open, directories, names))
         self.assertEqual(status_of(waiter.lock, *wanted[1]), DENIED)
 
-        lock, *opens = self.ask("fs", "locks", fs, "d1//f\x1b")["Locks"]
-        self.assertEqual([lock[name] for name in ("Type", "Mode", "Start", "End", "Path")], ["LOCK", "WRITE", "0", "99", "/d1/f\x1b"])
+        lock, *opens = self.ask("fs", "locks", fs, "d1//f")["Locks"]
+        self.assertEqual([lock[name] for name in ("Type", "Mode", "Start", "End", "Path")], ["LOCK", "WRITE", "0", "99", "/d1/f"])
         self.assertEqual([each["Mode"] for each in opens], ["READ_WRITE"] * 2)
         client = lock["Client"]["ClientId"]
-        self.assertRegex(self.must("fs", "locks", fs), rf"lock +write 0-99 +{client} +127\.\S+ +[0-9a-f]{{32}} +active +/d1/f\\x1b\n")
-        paths = [f"/d{i}/f\x1b" for i in range(4)]
+        self.assertRegex(self.must("fs", "locks", fs), rf"lock +write 0-99 +{client} +127\.\S+ +[0-9a-f]{{32}} +active +/d0/f\\x1b\n")
+        paths = [f"/d{i}/{name}" for i, name in enumerate(names)]
         self.assertEqual(self.held(fs, "--client", client), [("LOCK", path) for path in paths] + [("OPEN", path) for path in ["", *paths]])
         self.assertIn("(deleted, inode ", self.must("fs", "locks", fs, "--client", client))
         for limit, truncated in (12, True), (13, False):
@@ -124,8 +126,7 @@ class LocksTest(unittest.TestCase):
         holder.lock(*holder.open(root, "file"))
         holder.symlink(root, "link", "/")
         client = self.ask("fs", "locks", fs)["Locks"][0]["Client"]["ClientId"]
-        made = self.ask("access", "create", "--account", "111111111111", "tenant")
-        key = made["AccessKeyId"], made["SecretAccessKey"]
+        key = re.findall(r"=(\S+)", self.must("access", "create", "--account", "111111111111", "tenant"))
         own = self.dev.client("efs", aws_access_key_id=key[0], aws_secret_access_key=key[1]).create_file_system()["FileSystemId"]
         dev.wait(lambda: self.api("GET", f"{own}/nfs-clients", key) == {"Clients": []})
         for method, route, code in (("GET", f"{fs}/locks", "FileSystemNotFound"),
