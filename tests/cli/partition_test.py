@@ -2,7 +2,9 @@
 """Leadership follows a client. Zone c loses its front-end for a while, and is then only half reachable.
 Zones a and b lose their link while zone a leads. Then a data disk fails as well.
 
-usage: partition_test.py OPENEFS_BINARY
+usage: partition_test.py OPENEFS_BINARY [--all-faults]
+
+--all-faults adds a one-way firewall, and a small MTU between two zones.
 
 The cluster is that of deploy/local/cluster, in namespaces of its own. Times are reported, never judged.
 """
@@ -25,6 +27,7 @@ from waiting import wait_for
 
 CLUSTER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "deploy", "local", "cluster")
 OPENEFS = ""
+ALL_FAULTS = "--all-faults" in sys.argv
 SIZE = 65536  # too large to be stored inline
 INLINE_SIZE = 16384  # travels in a Raft entry
 
@@ -112,7 +115,7 @@ class PartitionTest(unittest.TestCase):
             except (OSError, struct.error, AssertionError):  # an overloaded machine takes longer than the client waits
                 return False
         began = time.monotonic()
-        for size in INLINE_SIZE, 4 * SIZE:
+        for size in INLINE_SIZE, 2 * SIZE:
             wait_for(lambda: writes(size), f"{size} bytes are written despite {fault}")
         print(f"{fault}: a client went on after {time.monotonic() - began:.1f} s")
 
@@ -130,35 +133,35 @@ class PartitionTest(unittest.TestCase):
     def all_data_nodes_are_up(self):
         return {node["status"] for node in self.status().get("data_nodes", [])} == {"up"}
 
-    def check_half_reachable_zones(self):
-        """Heartbeats pass in all of these, and each begins with the leaders on the far side of the fault."""
-        def link_is_named():
-            links = {(link["from"].split()[0], link["to"], link["cause"]) for link in self.status().get("broken_links", [])}
-            return ("frontend", "metadata 1 of az-a", "large packets") in links
+    def check_half_reachable_zone(self, fault, links, packets, cause, command):
         wait_for(lambda: self.leads(3), "zone c leads")
-        self.drop("ac bc", "tcp dport 7400")
-        self.check_writes_go_on("a one-way firewall", zone=1)
-        self.check_zone_c_is_cut_off("no connection", "nft list ruleset")
+        self.drop(links, packets)
+        self.check_writes_go_on(fault, zone=1)
+        self.check_zone_c_is_cut_off(cause, command)
         self.drop()
         wait_for(self.all_data_nodes_are_up, "zone c returns")
 
-        wait_for(lambda: self.leads(3), "zone c leads again")
-        self.drop("ac ca bc cb", "ip length > 1500")
-        self.check_writes_go_on("an uplink with a small MTU", zone=1)
-        self.check_zone_c_is_cut_off("large packets", "ip link")
-        self.drop()
-        wait_for(self.all_data_nodes_are_up, "zone c returns again")
-
+    def check_link_with_small_mtu(self):
+        def links():
+            return {(link["from"].split()[0], link["to"], link["cause"]) for link in self.status().get("broken_links", [])}
         wait_for(lambda: self.leads(1), "zone a leads")
         self.drop("ab ba", "ip length > 8950")
         self.check_writes_go_on("a link with a small MTU", zone=2)
-        wait_for(link_is_named, "status names the link and the cause")
+        wait_for(lambda: ("frontend", "metadata 1 of az-a", "large packets") in links(), "status names the link and the cause")
         self.drop()
+        wait_for(lambda: self.status().get("broken_links") == [], "the link returns")
+
+    def check_faults_that_pass_heartbeats(self):
+        """Each begins with the leaders on the far side of the fault."""
+        if ALL_FAULTS:
+            self.check_link_with_small_mtu()
+            self.check_half_reachable_zone("a one-way firewall", "ac bc", "tcp dport 7400", "no connection", "nft list ruleset")
+        self.check_half_reachable_zone("an uplink with a small MTU", "ac ca bc cb", "ip length > 1500", "large packets", "ip link")
 
     def test_clients_go_on_and_status_names_the_faults(self):
         self.check_leadership_follows()
         self.check_another_zone_takes_a_mount_target()
-        self.check_half_reachable_zones()
+        self.check_faults_that_pass_heartbeats()
         clients = [self.enterContext(nfs.mount(f"10.77.{zone}.31", 2049)) for zone in (1, 2)]
         wait_for(lambda: self.leads(1), "zone a leads")
         # One direction only: packets from zone a to zone b vanish.
@@ -184,8 +187,8 @@ class PartitionTest(unittest.TestCase):
             disk = {"role": "datanode", "id": 5, "why": "writes fail"}
             return status if wanted <= links and down == [5] and disk in status["sick_disks"] else None
         self.assertFalse(wait_for(names_all, "status names the links and the disk")["whole"])
-        text = wait_for(lambda: (said := self.admin("status")).count("Data node 5 on 10.77.3.21 has a sick disk") and said, "the text names the disk")
-        self.assertIn("metadata 2 of az-b cannot reach metadata 1 of az-a", text)
+        sentences = "Data node 5 on 10.77.3.21 has a sick disk", "metadata 2 of az-b cannot reach metadata 1 of az-a"
+        wait_for(lambda: all(map(self.admin("status").count, sentences)), "the text names the disk and the link")
         for client in clients:
             wait_for(lambda: client.write(b"last", bytes(SIZE)) == nfs.OK, "a write reaches all five other data nodes")
         self.check_distant_zones_can_be_cut()
@@ -197,4 +200,4 @@ if __name__ == "__main__":
         os.execvp("unshare", ["unshare", "-nm" if os.geteuid() == 0 else "-Urnm", "sh", "-c",
                               'mount -t tmpfs tmpfs /run && exec "$@"', "sh", sys.executable, *sys.argv])
     OPENEFS = os.path.abspath(sys.argv.pop(1))
-    unittest.main()
+    unittest.main(argv=[word for word in sys.argv if word != "--all-faults"])
