@@ -114,15 +114,19 @@ TEST_CASE("maintenance: a host may stop only if the others keep every quorum") {
 
 TEST_CASE("maintenance: a quorum needs a leader, links, and both sides of a joint configuration") {
   HostsScene scene;
-  SECTION("no leader") { scene.leaders.erase(1); }
+  SECTION("no leader") {
+    scene.leaders.erase(1);
+    CHECK(scene.Blockers(1) == "There is no leader in metadata group 1.");
+  }
   SECTION("the other two are connected only through this host") {
     scene.metadata_nodes[2].mutable_peers(0)->set_connected(false);
     scene.metadata_nodes[3].mutable_peers(1)->set_connected(false);
+    CHECK(scene.Blockers(1) == "Metadata groups 0, 1 would have no quorum.");
   }
   SECTION("the outgoing voters include a lost node") {
     for (const NodeId id : {1, 2, 9}) scene.leaders[1].add_voters_outgoing(id);
+    CHECK(scene.Blockers(1) == "Metadata group 1 would have no quorum.");
   }
-  CHECK_THAT(scene.Blockers(1), Contains("etadata group 1"));
 }
 
 TEST_CASE("maintenance: every placement group keeps a fragment to spare") {
