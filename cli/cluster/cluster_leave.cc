@@ -30,6 +30,7 @@
 #include "control/membership/restart_halt.h"
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
+#include "control/records/maintenance_record.h"
 #include "control/records/system_client.h"
 #include "control/repair/loss_scan.h"
 
@@ -80,6 +81,7 @@ class Leave {
   }
 
   absl::Status Run() {
+    if (absl::Status alone = CheckMaintenance(); !alone.ok()) return alone;
     if (absl::Status may = CheckReplicas(); !may.ok()) return may;
     if (absl::Status empty = EmptyDataNodes(); !empty.ok()) return empty;
     // Front-ends hand their addresses over when they are stopped.
@@ -120,6 +122,22 @@ class Leave {
   absl::Status EndOwnHalt() const {
     metadata::RecordStore records(cluster_.client.get());
     return control::ResumeRestarts(records, HostIn(roles_.front().config.metrics_listen));
+  }
+
+  absl::Status CheckMaintenance() const {
+    const NodeId replica = OwnReplica();
+    if (replica == 0 && data_nodes_.empty()) return absl::OkStatus();
+    metadata::RecordStore records(cluster_.client.get());
+    return control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+      return std::ranges::count(window.metadata_nodes(), replica) > 0 ||
+             std::ranges::find_first_of(data_nodes_, window.data_nodes()) != data_nodes_.end();
+    });
+  }
+
+  // 0: the host has none.
+  NodeId OwnReplica() const {
+    const HostRole* own = FindHostRole(roles_, Role::kMetadata);
+    return own == nullptr ? 0 : own->config.node_id;
   }
 
   absl::Status CheckReplicas() const {

@@ -1,5 +1,6 @@
 // `openefs cluster remove-replica`: a metadata node gives its groups away and goes.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -10,6 +11,7 @@
 #include "cli/output/report.h"
 #include "control/groups/draining.h"
 #include "control/membership/metadata_places.h"
+#include "control/records/maintenance_record.h"
 
 namespace openefs::cli {
 namespace {
@@ -29,8 +31,14 @@ int RunRemoveReplica(const RemoveReplicaOptions& options) {
   }
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return ReportError(cluster.status());
-  absl::Status status = control::DrainAndRemove(*admin, *cluster->client, options.node);
   metadata::RecordStore records(cluster->client.get());
+  absl::Status status = absl::OkStatus();
+  if (admin->IsHeard(options.node)) {
+    status = control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+      return std::ranges::count(window.metadata_nodes(), options.node) > 0;
+    });
+  }
+  if (status.ok()) status = control::DrainAndRemove(*admin, *cluster->client, options.node);
   // The next host of its zone that joins gets a replica.
   if (status.ok()) status = control::LeaveMetadataPlace(records, place);
   if (!status.ok()) return ReportError(status);

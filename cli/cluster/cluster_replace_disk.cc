@@ -1,6 +1,7 @@
 // `openefs cluster replace-disk`: guides through the change of a data node's disk, and waits until
 // everything that was on the old one is on the new one.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -13,6 +14,7 @@
 #include "cli/output/report.h"
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
+#include "control/records/maintenance_record.h"
 #include "control/records/system_client.h"
 #include "control/repair/loss_scan.h"
 
@@ -50,6 +52,13 @@ absl::Status Replace(const ReplaceDiskOptions& options) {
       control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
                                  {options.node}, control::LossScan::Scope::kSlots);
   if (!readable.ok()) return readable;
+  if (node->status() == pb::NODE_UP) {
+    metadata::RecordStore records(cluster->client.get());
+    const absl::Status alone = control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+      return std::ranges::count(window.data_nodes(), options.node) > 0;
+    });
+    if (!alone.ok()) return alone;
+  }
   const uint32_t had = control::PlacesOn(state->map(), options.node);
   std::printf(
       "now stop data node %u, install the new disk with an empty data directory, and start the "

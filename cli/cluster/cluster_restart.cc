@@ -101,22 +101,14 @@ bool IsRoleInWindow(const control::MaintenanceWindow& window, const RoleConfig& 
   return stores && std::ranges::count(nodes, role.node_id) > 0;
 }
 
-// Such a host was told that it may stop at any moment.
 absl::Status CheckOtherMaintenance(metadata::RecordStore& records,
                                    const std::vector<HostRole>& roles) {
-  const absl::StatusOr<pb::Maintenance> maintenance = control::ReadMaintenance(records);
-  // A leader of an earlier release refuses a data node this record, and has none.
-  if (absl::IsPermissionDenied(maintenance.status())) return absl::OkStatus();
-  if (!maintenance.ok()) return maintenance.status();
-  for (const control::MaintenanceWindow& window : maintenance->windows()) {
-    const auto is_own = [&](const HostRole& role) { return IsRoleInWindow(window, role.config); };
-    const bool stores_nothing = window.metadata_nodes().empty() && window.data_nodes().empty();
-    if (stores_nothing || std::ranges::any_of(roles, is_own)) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("host ", window.host(), " is in maintenance: repeat `openefs cluster ",
-                     "restart` when that has ended; --anyway overrides this"));
-  }
-  return absl::OkStatus();
+  const absl::Status alone = control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+    return std::ranges::any_of(
+        roles, [&](const HostRole& role) { return IsRoleInWindow(window, role.config); });
+  });
+  if (!absl::IsFailedPrecondition(alone)) return alone;
+  return absl::FailedPreconditionError(absl::StrCat(alone.message(), "; --anyway overrides this"));
 }
 
 absl::Status Restart(const RestartOptions& options) {

@@ -38,6 +38,21 @@ absl::StatusOr<pb::Maintenance> ReadMaintenance(metadata::RecordStore& records) 
   return read;
 }
 
+absl::Status CheckNoOtherMaintenance(metadata::RecordStore& records,
+                                     const std::function<bool(const MaintenanceWindow&)>& is_own) {
+  const absl::StatusOr<pb::Maintenance> maintenance = ReadMaintenance(records);
+  // A leader of an earlier release refuses a data node this record, and has none.
+  if (absl::IsPermissionDenied(maintenance.status())) return absl::OkStatus();
+  if (!maintenance.ok()) return maintenance.status();
+  for (const MaintenanceWindow& window : maintenance->windows()) {
+    const bool stores_nothing = window.metadata_nodes().empty() && window.data_nodes().empty();
+    if (stores_nothing || is_own(window)) continue;
+    return absl::FailedPreconditionError("host " + window.host() +
+                                         " is in maintenance: try again when that has ended");
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> OpenWindow(metadata::RecordStore& records, const MaintenanceWindow& window,
                                 const pb::Maintenance& assessed) {
   bool is_current = false;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,11 @@ using metadata::MaintenanceWindow;
 // Empty if the feature version has no records. Read it before looking at the nodes: a window ends
 // when its nodes are back, so in the other order they could seem down and outside any window.
 absl::StatusOr<pb::Maintenance> ReadMaintenance(metadata::RecordStore& records);
+
+// For commands that take a working node away. FAILED_PRECONDITION: a host with metadata or data,
+// other than those of which `is_own` holds, was told that it may stop at any moment.
+absl::Status CheckNoOtherMaintenance(metadata::RecordStore& records,
+                                     const std::function<bool(const MaintenanceWindow&)>& is_own);
 
 // Adds the window, or renews that of its host. False: another host has got one that `assessed`
 // lacks, so the decision has to be made again.

@@ -220,7 +220,8 @@ class PackageTest(unittest.TestCase):
         answers = [start.communicate(timeout=lab.PATIENCE_S)[0] for start in starts]
         self.assertEqual(sorted(start.returncode for start in starts), [0, 2], answers)
         host, other = rivals if starts[0].returncode == 0 else reversed(rivals)
-        self.assertIn("is in maintenance", other.run("openefs", "cluster", "restart", check=False).stderr)
+        for command in "restart", "leave":
+            self.assertIn("is in maintenance", other.run("openefs", "cluster", command, check=False).stderr)
 
         def is_evacuated():
             now = self.status(admin)
