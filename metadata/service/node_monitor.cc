@@ -1,11 +1,20 @@
 #include "metadata/service/node_monitor.h"
 
+#include <utility>
+
 namespace openefs::metadata {
+namespace {
+
+// Reports from a node's outage last until its peers have connected, probed and reported again.
+constexpr int64_t kStaleReportMs = 6'000;
+
+}  // namespace
 
 void NodeMonitor::Reset(int64_t now_ms) {
   MutexLock lock(mu_);
   judged_ms_ = now_ms;
   heard_ms_.clear();
+  returned_ms_.clear();
   known_ms_.clear();
   latencies_ms_.clear();
   failing_ms_.clear();
@@ -14,7 +23,8 @@ void NodeMonitor::Reset(int64_t now_ms) {
 
 void NodeMonitor::Heard(uint32_t node_id, int64_t now_ms, int64_t disk_latency_ms) {
   MutexLock lock(mu_);
-  heard_ms_[node_id] = now_ms;
+  const auto heard = heard_ms_.try_emplace(node_id, now_ms).first;
+  if (now_ms - std::exchange(heard->second, now_ms) > timeout_ms_) returned_ms_[node_id] = now_ms;
   latencies_ms_[node_id] = disk_latency_ms;
   failing_ms_.erase(node_id);
 }
@@ -42,7 +52,7 @@ std::set<NodeId> NodeMonitor::CutOffNodes() {
   MutexLock lock(mu_);
   std::set<NodeId> alive;
   for (const NodeId id : cut_off_) {
-    if (latencies_ms_.contains(id)) alive.insert(id);
+    if (latencies_ms_.contains(id) && !returned_ms_.contains(id)) alive.insert(id);
   }
   return alive;
 }
@@ -54,7 +64,7 @@ std::map<NodeId, bool> NodeMonitor::JudgeCutOff(std::set<NodeId> absent,
   std::set<NodeId> avoided;
   std::map<NodeId, bool> up_in_own_zone;
   for (const NodeId id : cut_off_) {
-    if (!absent.insert(id).second) continue;
+    if (returned_ms_.contains(id) || !absent.insert(id).second) continue;
     avoided.insert(id);
     up_in_own_zone[id] = false;
   }
@@ -75,6 +85,8 @@ std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode
                                                   bool spares_own_zone) {
   MutexLock lock(mu_);
   std::erase_if(failing_ms_, [&](const auto& each) { return now_ms - each.second > timeout_ms_; });
+  std::erase_if(returned_ms_,
+                [&](const auto& each) { return now_ms - each.second > kStaleReportMs; });
   for (const auto& [node, ms] : heard_ms_) {
     if (now_ms - ms > timeout_ms_) latencies_ms_.erase(node);
   }
@@ -82,6 +94,8 @@ std::vector<pb::SetNodeStatus> NodeMonitor::Judge(const std::vector<pb::DataNode
   std::set<NodeId> awaited;  // DOWN, and this term has not heard them yet
   for (const pb::DataNode& node : nodes) {
     const NodeId id = node.node_id();
+    // Only a restart registers a node as UP. Heartbeats alone may return over a broken link.
+    if (node.status() != pb::NODE_UP) returned_ms_.erase(id);
     const auto heard = heard_ms_.find(id);
     const int64_t known_ms = known_ms_.try_emplace(id, judged_ms_).first->second;
     const int64_t since_ms = heard == heard_ms_.end() ? known_ms : heard->second;

@@ -56,6 +56,7 @@ class NodeMonitor {
   absl::flat_hash_map<uint32_t, int64_t> heard_ms_ ABSL_GUARDED_BY(mu_);
   std::map<NodeId, int64_t> latencies_ms_ ABSL_GUARDED_BY(mu_);  // of nodes that are not silent
   std::map<NodeId, int64_t> failing_ms_ ABSL_GUARDED_BY(mu_);    // when each said so last
+  std::map<NodeId, int64_t> returned_ms_ ABSL_GUARDED_BY(mu_);   // lately, after a silence
   std::set<NodeId> cut_off_ ABSL_GUARDED_BY(mu_);
   DataDiskMonitor disks_ ABSL_GUARDED_BY(mu_);
 };

@@ -124,6 +124,18 @@ TEST_CASE("data nodes that are cut off are down despite their heartbeats") {
   CHECK(cluster.Run() == "......");
 }
 
+TEST_CASE("reports from a data node's outage do not take it down after its restart") {
+  CutOffZone cluster;
+  CHECK(cluster.Run({6}) == "....DD");
+  const bool has_registered = GENERATE(false, true);
+  if (has_registered) cluster.nodes.back().set_status(pb::NODE_UP);
+  cluster.monitor.Heard(6, cluster.now_ms);
+  CHECK(cluster.monitor.Judge(cluster.nodes, cluster.now_ms).empty());
+  CHECK(cluster.monitor.CutOffNodes().contains(6) == !has_registered);
+  cluster.Run();
+  CHECK(cluster.Run() == "....DD");
+}
+
 TEST_CASE("data nodes that are cut off stay up while a placement group needs them") {
   CutOffZone cluster;
   SECTION("another node dies") {
