@@ -127,11 +127,16 @@ void HealthChecks::CheckFrontEnds() {
                {"systemctl restart openefs-frontend", "on a host in each zone"});
   }
   for (const std::string& zone : zones) {
+    // Its front-ends probably run, and CheckLinks names the remedy.
+    const bool is_cut_off = std::ranges::any_of(map_.data_nodes(), [&](const pb::DataNode& node) {
+      return node.az() == zone && sick_.IsCutOff(Role::kDataNode, node.node_id());
+    });
     Degrade(absl::StrCat("Zone ", zone, " has no front-end. ",
                          HasStandbyFor(seen_.front_ends, zone)
                              ? "Another zone takes over its mount targets."
                              : "Its clients wait, because no other zone can take its addresses."),
-            {"systemctl restart openefs-frontend", "on a host in " + zone});
+            is_cut_off ? Remedy()
+                       : Remedy{"systemctl restart openefs-frontend", "on a host in " + zone});
   }
 }
 

@@ -288,6 +288,16 @@ TEST_CASE("status: the verdict, the safety of data and the next command") {
   }
 }
 
+TEST_CASE("status: no restart is advised for the front-end of a zone that is cut off") {
+  Scene scene;
+  scene.CutOffHost(true).front_ends.mutable_front_ends()->RemoveLast();
+  const std::vector<HealthFinding> findings = JudgeCluster(scene).findings;
+  const auto missing = std::ranges::find_if(
+      findings, [](const auto& each) { return each.text.starts_with("Zone az-3 has no"); });
+  REQUIRE(missing != findings.end());
+  CHECK(missing->remedy.command.empty());
+}
+
 TEST_CASE("status: the roles at one address are one host, named by its data nodes") {
   Scene scene;
   scene.Data(2).set_host("rack-2");
