@@ -138,7 +138,7 @@ class LocksTest(unittest.TestCase):
                                     ("GET", f"{own}/nfs-clients?NextToken=x", "BadRequest")):
             self.assertEqual(self.api(method, route, key).get("ErrorCode"), code, route)
         for arguments, why in ((["/missing"], "no file /missing"), (["/"], "not a regular file"), (["/link/file"], "not followed"),
-                               (["--client", "0" * 16], "hexadecimal"), (["--client", "10.0.0.1"], "ClientId")):
+                               (["--client", "0" * 16], "hexadecimal"), (["--client", "10.0.0.1"], "hexadecimal")):
             self.assertIn(why, self.dev.run("fs", "locks", fs, *arguments).stderr)
         self.assertEqual(self.held(fs), [("LOCK", "/file"), ("OPEN", "/file")])
 

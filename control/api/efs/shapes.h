@@ -92,7 +92,7 @@ inline constexpr Shape kShapes[] = {
     {"GuaranteedMibps", Kind::kReal, 0, kMaxMibps},
     {"HighestMibps", Kind::kReal, 0, kMaxMibps},
     Choice("Limits", "on|off|default"),
-    Text("ClientId", 16, 16, "(?!0{16})[0-9a-f]+", "the 16 hexadecimal digits of a client's id"),
+    Text("ClientId", 1, 256, "(?!0{16})[0-9a-f]{16}", "the 16 hexadecimal digits of a client's id"),
     Flag("DeletionProtection"),
     Text("Directory", 1, 4096),
     Text("FilePath", 1, 4096),
