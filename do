@@ -28,7 +28,7 @@ usage() {
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
-                       guests, quotas, s3, ageing, asan, tsan, fuzz, lab, kubernetes
+                       guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab, kubernetes
 ./do setup             install the packages that building needs (dev and test do it by themselves)
 ./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage
 ./do unit [PRESET]     build and run the unit tests of a preset
@@ -93,7 +93,7 @@ fuzz() {
   done
 }
 
-long_parts=(benches upgrade defaults hosts simulators guests quotas s3 ageing asan tsan fuzz lab kubernetes)
+long_parts=(benches upgrade defaults hosts simulators guests quotas partition s3 ageing asan tsan fuzz lab kubernetes)
 
 long_part() {  # PART [CTEST_ARGUMENT...]
   local part=$1; shift
