@@ -126,6 +126,7 @@ TEST_CASE("data nodes that are cut off are down despite their heartbeats") {
 
 TEST_CASE("reports from a data node's outage do not take it down after its restart") {
   CutOffZone cluster;
+  cluster.Run();
   CHECK(cluster.Run({6}) == "....DD");
   const bool has_registered = GENERATE(false, true);
   if (has_registered) cluster.nodes.back().set_status(pb::NODE_UP);
