@@ -1,5 +1,4 @@
 # A C project built with make: it builds once, stays built, and notices a changed header.
-# quick: dev
 # needs: project
 # limit: 300
 must cp -r "$FIXTURES/project" project

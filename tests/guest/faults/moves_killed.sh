@@ -1,5 +1,4 @@
 # Places move between data nodes under load, and whoever takes part is killed in the middle of every step.
-# quick: cluster
 # limit: 3600
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"

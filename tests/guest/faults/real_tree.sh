@@ -1,5 +1,4 @@
 # The host's /usr/include and /usr/share/doc, and a SQLite file written in small synced pieces, read back right after a restart.
-# quick: dev
 # limit: 7200
 # targets: dev
 # shellcheck shell=bash source=/dev/null

@@ -1,5 +1,4 @@
 # Clients in two zones mount one DNS name with EFS's fstab line, and each gets the mount target of its own zone.
-# quick: cluster
 # targets: cluster
 # shellcheck shell=bash
 openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/control-a.yaml"; }

@@ -1,5 +1,4 @@
 # After a random workload under a throughput limit, du, df and SizeInBytes are what a model of EFS's metering says.
-# quick: cluster
 # targets: cluster
 need_guest client 0 || exit
 

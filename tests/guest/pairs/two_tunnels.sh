@@ -1,5 +1,4 @@
 # Two TLS mounts of one access point on one client are independent, and keep their locks through a renewal and a failover.
-# quick: cluster
 # limit: 900
 # targets: cluster
 # shellcheck shell=bash
