@@ -12,6 +12,9 @@
 namespace openefs::control {
 namespace {
 
+// On a busy host, the first handshakes can outlast the usual timeout of a status call.
+constexpr int64_t kBusyNodeAskMs = 10'000;
+
 // The leader itself gives up after 10 s.
 constexpr int64_t kAskTimeoutMs = 15'000;
 constexpr int kMaxAsks = 60;
@@ -69,6 +72,7 @@ ReplicaAdmin::ReplicaAdmin(const std::map<NodeId, std::string>& addresses,
 
 absl::Status ReplicaAdmin::Find() {
   Refresh(signal_);
+  if (nodes().empty()) RefreshWithin(kBusyNodeAskMs, signal_);
   if (!Groups().empty()) return absl::OkStatus();
   return absl::UnavailableError("no metadata replica that is in service answers");
 }
