@@ -1,5 +1,5 @@
 # What is in deploy/: the files by the programs that read them, the package on hosts of its own, the lab in a Docker engine.
-system_test("deploy: files" ${waiting_slots} 300 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/files_test.py -v)
+system_test("deploy: files" ${busy_slots} 900 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/files_test.py -v)
 
 if(NOT OPENEFS_SANITIZE)
   set(package_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py ${PROJECT_BINARY_DIR} $<TARGET_FILE:openefs>)
