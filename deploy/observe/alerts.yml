@@ -1,5 +1,5 @@
 # What is worth waking somebody up for (severity page), and what can wait until the morning (ticket).
-# alerts_test.yml shows each of them fire and stay silent: promtool test rules alerts_test.yml
+# The tests show each of them fire and stay silent: promtool test rules alerts*_test.yml
 groups:
   - name: openefs
     rules:

@@ -22,6 +22,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 DEPLOY = os.path.join(ROOT, "deploy")
 OBSERVE = os.path.join(DEPLOY, "observe")
 LIMIT_SECONDS = 280
+ALERT_TESTS = ("alerts_test.yml", "alerts_days_test.yml")
 SKIPPED = 77
 METRIC = re.compile(r"\bopenefs_[a-z_]+")
 # What Prometheus adds to the name of a histogram.
@@ -60,7 +61,7 @@ class FilesTest(unittest.TestCase):
 
     def test_every_alert_is_tested(self):
         alerts = set(re.findall(r"- alert: (\w+)", read(OBSERVE, "alerts.yml")))
-        test = read(OBSERVE, "alerts_test.yml")
+        test = "".join(read(OBSERVE, name) for name in ALERT_TESTS)
         fires = set(re.findall(r"alertname: (\w+)\n\s+exp_alerts:\n", test))
         silent = set(re.findall(r"alertname: (\w+), (?:eval_time: \w+, )?exp_alerts: \[\]", test))
         self.assertEqual(alerts - fires, set(), "never seen to fire")
@@ -78,7 +79,7 @@ class FilesTest(unittest.TestCase):
         promtool = os.path.join(directory.strip(), "bin", "promtool")
         checked = run(promtool, "check", "config", "prometheus.yml", cwd=OBSERVE)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
-        tested = run(promtool, "test", "rules", "alerts_test.yml", cwd=OBSERVE)
+        tested = run(promtool, "test", "rules", *ALERT_TESTS, cwd=OBSERVE)
         self.assertEqual(tested.returncode, 0, tested.stdout + tested.stderr)
 
     def test_prometheus_asks_every_container(self):
