@@ -13,8 +13,12 @@ absl::StatusOr<StoreCluster> ConnectForStores(const ClusterLocation& location) {
   if (!connection.ok()) return connection.status();
   const absl::StatusOr<pb::ClusterState> state = control::GetClusterState(*connection->client);
   if (!state.ok()) return state.status();
-  const absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location);
+  absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location);
   if (!replicas.ok()) return replicas.status();
+  // A leader that has not answered says nothing about the feature version.
+  if (!replicas->LeadersViews().contains(kSystemGroup)) {
+    if (absl::Status led = replicas->AwaitLeaders(); !led.ok()) return led;
+  }
   if (replicas->LeadersViews()[kSystemGroup].rules() < metadata::kRulesSnapshots) {
     return absl::FailedPreconditionError(
         "backups need a finalized upgrade: run `openefs cluster upgrade`");
