@@ -2,7 +2,7 @@
 file(GLOB_RECURSE generator CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/generator/*.cc)
 add_library(openefs_bench STATIC ${generator})
 target_include_directories(openefs_bench PUBLIC ${PROJECT_SOURCE_DIR})
-target_compile_options(openefs_bench PRIVATE -Wall -Wextra -Werror -Wthread-safety)
+target_compile_options(openefs_bench PRIVATE ${OPENEFS_WARNINGS})
 target_link_libraries(openefs_bench PUBLIC openefs_server)
 openefs_precompile(openefs_bench <bench/generator/client.h>)
 openefs_unity(openefs_bench ${OPENEFS_BATCH_BYTES})

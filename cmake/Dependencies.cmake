@@ -1,4 +1,4 @@
-# Every library the product uses, all from Debian 12. The lists at the end say which folder may link what.
+# Every library the product uses, all from the distribution. The lists at the end say which folder may link what.
 
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
@@ -25,7 +25,7 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
 if(OPENEFS_TESTS)
-  find_package(Catch2 2 CONFIG REQUIRED)
+  find_package(Catch2 CONFIG REQUIRED)
 endif()
 
 set(OPENEFS_COMMON_DEPS

@@ -3,6 +3,13 @@
 # Debian's own Python, because it has Debian's boto3 and selenium.
 set(python /usr/bin/python3)
 
+# The tests are written for Catch2 2. Catch2 3 has other headers, and fails by itself when a filter matches no case.
+if(Catch2_VERSION VERSION_LESS 3)
+  set(fail_without_cases --warn NoTests)
+else()
+  include_directories(${PROJECT_SOURCE_DIR}/tests/harness/catch2_v3)
+endif()
+
 add_executable(cpu_time ${PROJECT_SOURCE_DIR}/tests/harness/cpu_time.c)
 add_dependencies(openefs cpu_time)
 
@@ -32,7 +39,7 @@ function(catch_tests program prefix label filter)
   # Catch2 puts this property in front of each command.
   set_target_properties(${program} PROPERTIES CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_BINARY_DIR}/cpu_time)
   add_dependencies(${program} cpu_time)
-  # CMake splits a name at a semicolon. Without the warning, both halves would match nothing and pass.
-  catch_discover_tests(${program} TEST_SPEC ${filter} TEST_PREFIX "${prefix}: " EXTRA_ARGS --warn NoTests
+  # CMake splits a name at a semicolon. Both halves then match no case, which must not pass.
+  catch_discover_tests(${program} TEST_SPEC ${filter} TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_cases}
     PROPERTIES TIMEOUT 900 LABELS ${label} PROCESSORS ${busy_slots} SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()

@@ -2,8 +2,10 @@
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   message(FATAL_ERROR
-    "g++ ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++20 coroutines; use clang 16 (cmake --preset release)")
+    "g++ ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++20 coroutines; use clang 16 or newer")
 endif()
+
+string(REGEX MATCH "^[0-9]+" OPENEFS_COMPILER_MAJOR "${CMAKE_CXX_COMPILER_VERSION}")
 
 option(OPENEFS_TESTS "Build the tests" ON)
 option(OPENEFS_FUZZ "Build the libFuzzer targets" OFF)
@@ -17,7 +19,29 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 # NDEBUG concerns the assertions of libraries, which the other presets keep. OPENEFS_CHECK is always on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -gline-tables-only")
 
-add_compile_options(-fno-omit-frame-pointer -march=x86-64-v2)
+# Newer compilers and libraries bring new warnings, which must not stop a user's build. So warnings are errors only
+# with the toolchain of CI.
+cmake_host_system_information(RESULT distribution QUERY DISTRIB_VERSION_CODENAME)
+string(COMPARE EQUAL "${distribution} ${CMAKE_CXX_COMPILER_ID} ${OPENEFS_COMPILER_MAJOR}" "bookworm Clang 16" is_toolchain_of_ci)
+option(OPENEFS_WERROR "Treat warnings as errors" ${is_toolchain_of_ci})
+set(OPENEFS_TEST_WARNINGS -Wall -Wextra)
+if(OPENEFS_WERROR)
+  list(APPEND OPENEFS_TEST_WARNINGS -Werror)
+endif()
+if(OPENEFS_COMPILER_MAJOR GREATER_EQUAL 18)
+  # A designated initializer leaves out the fields that keep their defaults.
+  list(APPEND OPENEFS_TEST_WARNINGS -Wno-missing-field-initializers)
+endif()
+set(OPENEFS_WARNINGS ${OPENEFS_TEST_WARNINGS} -Wthread-safety)
+
+add_compile_options(-fno-omit-frame-pointer)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-march=x86-64-v2)
+else()
+  # Replicas on different processors must compute the same values. On x86-64-v2, char is signed and a multiplication
+  # is never fused with an addition.
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 # A small request allocates many objects and often calls shared libraries. jemalloc frees an object
 # faster when it is told the size, and it keeps more coroutine frames at hand than Asio's cache of two.
 add_compile_options(-fPIE -fno-plt -fsized-deallocation)

@@ -22,7 +22,7 @@ endif()
 function(test_headers name optimization)
   file(CONFIGURE OUTPUT empty.cc CONTENT "")
   add_library(${name}_headers OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/empty.cc)
-  target_compile_options(${name}_headers PRIVATE -Wall -Wextra -Werror ${optimization})
+  target_compile_options(${name}_headers PRIVATE ${OPENEFS_TEST_WARNINGS} ${optimization})
   target_link_libraries(${name}_headers PRIVATE openefs_common)
   openefs_precompile(${name}_headers ${ARGN})
 endfunction()
@@ -142,7 +142,7 @@ long_test("simulators: migration" env OPENEFS_SEEDS=2000 $<TARGET_FILE:migration
 long_test("simulators: shards" env OPENEFS_SEEDS=20000 $<TARGET_FILE:shards_test> [seeds])
 long_test("simulators: transfers" env OPENEFS_SEEDS=400 $<TARGET_FILE:transfer_test> [model])
 long_test("simulators: rollbacks" env OPENEFS_SEEDS=200 $<TARGET_FILE:rollback_test> [seeds])
-long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_FILE:control_test> --warn NoTests
+long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_FILE:control_test> ${fail_without_cases}
   "life cycle: every file is in the right class*")
 long_test("s3: radosgw" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnRadosgw)
 long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnSeaweedFs)
