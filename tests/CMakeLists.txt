@@ -230,4 +230,6 @@ add_subdirectory(net)
 
 add_subdirectory(releases)
 
+add_subdirectory(portability)
+
 add_subdirectory(lint)
