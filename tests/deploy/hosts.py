@@ -101,8 +101,8 @@ class Host:
         os.makedirs(self.cgroup, exist_ok=True)
         for name in ("up", "work", "root"):
             os.makedirs(os.path.join(self.directory, name))
-        run("mount", "-t", "overlay", "overlay", "-o", "lowerdir=/,upperdir=%s/up,workdir=%s/work" % (self.directory, self.directory),
-            self.root)
+        run("mount", "-t", "overlay", "overlay", "-o",
+            "lowerdir=%s,upperdir=%s/up,workdir=%s/work" % (self.hosts.system, self.directory, self.directory), self.root)
         # Its first process is the child of unshare, which ends with it.
         enter = 'echo $$ >"$1/cgroup.procs"; shift; exec "$@"'
         self.process = subprocess.Popen(
@@ -136,7 +136,11 @@ class Host:
     def install(self, package):
         name = os.path.join("/var/tmp", os.path.basename(package))
         self.copy(package, name)
-        return self.run("dpkg", "-i", name)
+        if name.endswith(".deb"):
+            return self.run("dpkg", "-i", name)
+        if name.endswith(".rpm"):
+            return self.run("rpm", "--upgrade", name)
+        return self.run("sh", "-ec", 'umask 077; mkdir "$0.d"; cd "$0.d"; tar -xf "$0"; openefs-*/install; rm -r "$0.d"', name)
 
     def copy(self, source, target):
         with open(source, "rb") as file:
@@ -174,9 +178,10 @@ class Host:
 
 
 class Hosts:
-    """A network with hosts; clients live in the namespace `net`."""
+    """A network with hosts; clients live in the namespace `net`. The hosts start with the files of the root `system`."""
 
-    def __init__(self):
+    def __init__(self, system="/"):
+        self.system = system
         self.net = "efst%d" % os.getpid()
         self.directory = tempfile.mkdtemp(prefix="openefs-hosts-", dir="/var/tmp")
         run("mount", "-t", "tmpfs", "tmpfs", self.directory)
