@@ -8,6 +8,7 @@ if(Catch2_VERSION VERSION_LESS 3)
   set(fail_without_cases --warn NoTests)
 else()
   include_directories(${PROJECT_SOURCE_DIR}/tests/harness/catch2_v3)
+  set(keep_skip_code SKIP_IS_FAILURE)  # or Catch2 replaces SKIP_RETURN_CODE by its own
 endif()
 
 add_executable(cpu_time ${PROJECT_SOURCE_DIR}/tests/harness/cpu_time.c)
@@ -39,7 +40,10 @@ function(catch_tests program prefix label filter)
   # Catch2 puts this property in front of each command.
   set_target_properties(${program} PROPERTIES CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_BINARY_DIR}/cpu_time)
   add_dependencies(${program} cpu_time)
+  if(sanitizer_env)
+    set(environment ENVIRONMENT ${sanitizer_env})
+  endif()
   # CMake splits a name at a semicolon. Both halves then match no case, which must not pass.
-  catch_discover_tests(${program} TEST_SPEC ${filter} TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_cases}
-    PROPERTIES TIMEOUT 900 LABELS ${label} PROCESSORS ${busy_slots} SKIP_RETURN_CODE 77 ${ARGN})
+  catch_discover_tests(${program} ${keep_skip_code} TEST_SPEC ${filter} TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_cases}
+    PROPERTIES TIMEOUT 900 LABELS ${label} PROCESSORS ${busy_slots} SKIP_RETURN_CODE 77 ${environment})
 endfunction()
