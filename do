@@ -1,41 +1,49 @@
 #!/usr/bin/env bash
-# One-word commands for everything. `./do dev` and `./do test` work on a fresh Debian 12 as root or with sudo.
+# One-word commands for everything. `./do dev` and `./do test` work on a fresh Debian 12 or 13 as root or with sudo.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-packages=(
-  build-essential cmake ninja-build pkg-config ccache mold clang-16 clang-format-16 libclang-rt-16-dev rpcsvc-proto
-  libboost1.81-dev libboost-context1.81-dev libtirpc-dev libgssapi-krb5-2 libkrb5-dev librocksdb-dev libgrpc++-dev
-  protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev catch2 libisal-dev libssl-dev
-  prometheus-cpp-dev libspdlog-dev libfmt-dev libcli11-dev libyaml-cpp-dev libjemalloc-dev
-  libcurl4-openssl-dev libboost-url1.81-dev libmnl-dev libldns-dev libcbor-dev libexpat1-dev libzstd-dev
+# Packages are written as in a Depends field. The unversioned clang and Boost of Debian 12 are too old.
+tools=(
+  build-essential cmake ninja-build pkg-config ccache mold rpcsvc-proto protobuf-compiler protobuf-compiler-grpc
+  'clang (>= 1:16) | clang-16'
 )
+libraries=(
+  'libboost-dev (>= 1.81) | libboost1.81-dev' 'libboost-context-dev (>= 1.81) | libboost-context1.81-dev'
+  'libboost-url-dev (>= 1.81) | libboost-url1.81-dev'
+  libtirpc-dev libkrb5-dev librocksdb-dev libgrpc++-dev libprotobuf-dev libabsl-dev libisal-dev libssl-dev
+  prometheus-cpp-dev libspdlog-dev libfmt-dev libyaml-cpp-dev libjemalloc-dev
+  libcurl4-openssl-dev libmnl-dev libldns-dev libcbor-dev libexpat1-dev libzstd-dev
+)
+packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2 'libclang-rt-dev (>= 1:16) | libclang-rt-16-dev')
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
   user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
   chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython systemd procps libarchive-tools qemu-utils
 )
-lint_packages=(clang-tidy-16 shellcheck pyflakes3 mypy git)
+format_package='clang-format-16 | clang-format (>= 1:16)'
+lint_packages=('clang-tidy (>= 1:16) | clang-tidy-16' "$format_package" shellcheck pyflakes3 mypy git)
 # Another build of Node.js brings its own npm, and conflicts with Debian's.
 command -v npm >/dev/null || lint_packages+=(nodejs npm)
 test_packages+=("${lint_packages[@]}")
 
-# What makes the package, and finds out which others it needs.
-package_packages=(dpkg-dev file)
+# What makes the packages.
+package_packages=(dpkg-dev python3 rpm)
 
 usage() {
   cat <<'USAGE'
 ./do dev [OPTION...]   build, then run a cluster of three zones in one process, serving NFS (openefs dev)
 ./do test [OPTION...]  build, then unit tests, simulators, API clients and real Linux clients; options go to ctest
 ./do test-long [PART]  the checks before a release, which take hours: benches, upgrade, defaults, hosts, simulators,
-                       guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab, kubernetes
-./do setup             install the packages that building needs (dev and test do it by themselves)
-./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage
+                       guests, quotas, partition, s3, ageing, asan, tsan, fuzz, lab, kubernetes, packages,
+                       debian13, rocksdb, arm64
+./do setup [build]     install what building and testing need, or only building (dev and test do it by themselves)
+./do build [PRESET]    build a preset: release (default), debug, asan, tsan, fuzz, coverage; arm64 cross-builds
 ./do unit [PRESET]     build and run the unit tests of a preset
 ./do guest [CASE...]   build and run tests of a real Linux client in a guest
 ./do lab-test          build and run the lab's own test: Docker containers, a zone that dies under a real client
 ./do fuzz [SECONDS]    build and run every fuzzer, SECONDS each (60)
-./do package [pgo]     build the Debian package: program, systemd units, manual page; pgo builds it with
+./do package [PRESET]  build the release as tar, DEB and RPM; arm64 cross-builds it, and pgo builds it with
                        profile-guided optimization, which takes twice as long and needs root
 ./do format            format the sources; ./do format check only tells
 ./do lint [FILE...]    lint the given files, or all that tests/lint/exempt.txt does not list
@@ -43,17 +51,47 @@ usage() {
 USAGE
 }
 
-as_root() { if [[ $(id -u) == 0 ]]; then "$@"; else sudo "$@"; fi; }
+fail() {
+  echo "./do: $*" >&2
+  exit 1
+}
+
+as_root() {
+  if [[ $(id -u) == 0 ]]; then "$@"
+  elif command -v sudo >/dev/null; then sudo "$@"
+  else fail "installing packages needs root or sudo. Run ./do setup as root"; fi
+}
+
+is_installed() {  # 'NAME [(>= VERSION)] [| ALTERNATIVE]...'
+  local name least version
+  while read -r name _ least; do
+    version=$(dpkg-query -W -f='${db:Status-Status} ${Version}\n' "$name" 2>/dev/null | sed -n '/^installed /{s///p;q}') || true
+    if [[ $version ]] && dpkg --compare-versions "$version" ge "${least%)}"; then return 0; fi
+  done <<<"${1//|/$'\n'}"
+  return 1
+}
 
 install_missing() {
-  local missing=() name
-  for name in "$@"; do
-    dpkg-query -W -f='${Status}' "$name" 2>/dev/null | grep -q 'install ok installed' || missing+=("$name")
-  done
+  command -v apt-get >/dev/null ||
+    fail "this system has no apt. Build in a container instead: docker build -t openefs ."
+  local missing=() package output
+  for package in "$@"; do is_installed "$package" || missing+=("$package"); done
   ((${#missing[@]})) || return 0
-  echo "installing: ${missing[*]}"
-  as_root apt-get update -qq
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  echo "installing: ${missing[*]%% *}"
+  # One unreachable source fails the update, though the others may have all that is missing.
+  as_root apt-get update -qq || echo "./do: apt-get update failed; trying the package lists that are there" >&2
+  output=$(as_root env DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -q --no-install-recommends "${missing[@]}" 2>&1) && return
+  tail -n 20 <<<"$output" >&2
+  fail "apt could not install the packages. docs/operators/platforms.md lists the supported systems"
+}
+
+# Several of these libraries conflict with their native packages, so cross-build in a container.
+install_arm64() {
+  [[ $(dpkg --print-architecture) != arm64 ]] || fail "the preset arm64 is a cross build. On this machine, run ./do build"
+  local foreign
+  mapfile -t foreign < <(printf '%s\n' "${libraries[@]}" | sed 's/-dev\b/&:arm64/g')
+  dpkg --print-foreign-architectures | grep -qx arm64 || as_root dpkg --add-architecture arm64
+  install_missing "${tools[@]}" "${foreign[@]}" libcli11-dev crossbuild-essential-arm64 qemu-user-static
 }
 
 setup() {
@@ -62,9 +100,22 @@ setup() {
 
 build() {
   local preset=${1:-release}; shift || true
-  install_missing "${packages[@]}"
+  if [[ $preset == arm64 ]]; then install_arm64; else install_missing "${packages[@]}"; fi
   [[ -f build/$preset/build.ninja ]] || cmake --preset "$preset" >/dev/null
   ninja -C "build/$preset" "$@"
+}
+
+# Other versions break lines differently, so they only format the files that have changed.
+format() {  # [check]
+  local options=(-i)
+  [[ ${1:-} != check ]] || options=(--dry-run -Werror)
+  install_missing "$format_package"
+  if command -v clang-format-16 >/dev/null; then
+    git ls-files '*.h' '*.cc' | xargs clang-format-16 "${options[@]}"
+  else
+    echo "./do: there is no clang-format-16, which CI uses; looking only at uncommitted changes" >&2
+    git diff --name-only --diff-filter=d HEAD '*.h' '*.cc' | xargs -r clang-format "${options[@]}"
+  fi
 }
 
 run_tests() {  # PRESET RUN_NAME [CTEST_ARGUMENT...]
@@ -93,13 +144,14 @@ fuzz() {
   done
 }
 
-long_parts=(benches upgrade defaults hosts simulators guests quotas partition s3 ageing asan tsan fuzz lab kubernetes)
+long_parts=(benches upgrade defaults hosts simulators guests quotas partition s3 ageing asan tsan fuzz lab kubernetes packages debian13 rocksdb arm64)
 
 long_part() {  # PART [CTEST_ARGUMENT...]
   local part=$1; shift
   [[ " ${long_parts[*]} " == *" $part "* ]] || { echo "test-long: no part '$part'. The parts are: ${long_parts[*]}" >&2; exit 2; }
   setup
   [[ $part != kubernetes ]] || install_missing qemu-system-x86
+  [[ " packages debian13 rocksdb arm64 " != *" $part "* ]] || install_missing debootstrap file
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;
@@ -137,9 +189,12 @@ long_run() {
 
 command=${1:-help}; shift || true
 case $command in
-  setup) setup ;;
+  setup) if [[ ${1:-} == build ]]; then install_missing "${packages[@]}"; else setup; fi ;;
   build) build "$@" ;;
-  dev) build release openefs >&2 && exec build/release/cli/openefs dev "$@" ;;
+  dev)
+    build release openefs >&2
+    exec build/release/cli/openefs dev "$@"
+    ;;
   unit) unit "$@" ;;
   test)
     setup
@@ -156,19 +211,17 @@ case $command in
     ;;
   lab-test) long_part lab ;;
   package)
-    install_missing "${packages[@]}" "${package_packages[@]}"
+    [[ ${1:-} == arm64 ]] || install_missing "${packages[@]}"
+    install_missing "${package_packages[@]}"
     if [[ ${1:-} == pgo ]]; then
-      install_missing llvm-16 lld-16 python3 iproute2
+      install_missing 'llvm (>= 1:16) | llvm-16' 'lld (>= 1:16) | lld-16' python3 iproute2
       deploy/package/train
     fi
     build "${1:-release}" openefs_package_files
-    (cd "build/${1:-release}" && cpack >/dev/null && ls "$PWD"/openefs_*.deb)
+    deploy/package/pack "build/${1:-release}" "build/${1:-release}" tar deb rpm
     ;;
   fuzz) fuzz "$@" ;;
-  format)
-    if [[ ${1:-} == check ]]; then git ls-files '*.h' '*.cc' | xargs clang-format-16 --dry-run -Werror
-    else git ls-files '*.h' '*.cc' | xargs clang-format-16 -i; fi
-    ;;
+  format) format "$@" ;;
   lint)
     install_missing "${packages[@]}" "${lint_packages[@]}"
     tests/lint/lint.py "$@"

@@ -10,12 +10,13 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-PROGRAM = "clang-tidy-16"
+PROGRAM = shutil.which("clang-tidy-16") or "clang-tidy"
 CONFIG = Path(".clang-tidy")
 BUILD = Path("build/release")
 CACHE = Path("build/lint/clang-tidy")
