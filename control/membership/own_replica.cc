@@ -4,72 +4,101 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/membership/metadata_places.h"
 #include "control/nodes/replica_admin.h"
+#include "control/placement/growth.h"
+#include "control/records/system_client.h"
 
 namespace openefs::control {
 namespace {
 
 constexpr int64_t kAgainMs = 1'000;
 
+using SystemView = pb::MetadataNodeStatus::Group;
+
 // A learner becomes a voter by itself. One that was made a learner again, to be rebuilt, is none of
 // ours.
-bool IsMemberEverywhere(const ReplicaAdmin& admin, NodeId node) {
-  auto views = admin.LeadersViews();
-  return absl::c_linear_search(views[kSystemGroup].observers(), node) ||
-         absl::c_all_of(admin.FirstGroups(),
-                        [&](GroupId id) { return MembersOf(views[id]).contains(node); });
+bool IsMemberEverywhere(const ReplicaAdmin& admin, const SystemView& system, NodeId node) {
+  return absl::c_linear_search(system.observers(), node) ||
+         absl::c_all_of(admin.FirstGroups(), [&](GroupId id) {
+           const auto view = admin.LeadersView(id);
+           return view.ok() && MembersOf(*view).contains(node);
+         });
 }
 
 // More voters would only slow the first groups down.
-bool IsOneMore(const ReplicaAdmin& admin) {
-  const pb::MetadataNodeStatus::Group system = admin.LeadersViews()[kSystemGroup];
+bool IsOneMore(const ReplicaAdmin& admin, const SystemView& system) {
   std::set<std::string> zones;
   for (const NodeId voter : system.voters()) zones.insert(admin.AzOf(voter));
-  return admin.TakesObservers() && zones.size() >= kMetadataPlaces;
+  return ReplicaAdmin::TakesObservers(system) && zones.size() >= kMetadataPlaces;
 }
 
-absl::Status Look(ReplicaAdmin& admin) {
-  if (absl::Status found = admin.Find(); !found.ok()) return found;
+absl::StatusOr<SystemView> Look(ReplicaAdmin& admin) {
+  OPENEFS_RETURN_IF_ERROR(admin.Find());
   // Only a leader knows whether this node is a member already.
-  return admin.Serve() ? absl::OkStatus() : absl::UnavailableError("a group has no leader");
+  if (!admin.Serve()) return absl::UnavailableError("a group has no leader");
+  return admin.LeadersView(kSystemGroup);
 }
 
 // As an observer of its zone this node can inherit its votes, so that the groups never have fewer.
-absl::Status RemovePredecessor(ReplicaAdmin& admin, NodeId predecessor, NodeId self) {
-  absl::Status status;
-  const bool votes =
-      absl::c_linear_search(admin.LeadersViews()[kSystemGroup].voters(), predecessor);
-  if (votes && admin.TakesObservers() && admin.AzOf(self) == admin.AzOf(predecessor)) {
-    status = admin.AddObserver(self, "");
-    if (status.ok()) status = Look(admin);
-    if (status.ok() && !admin.IsHeard(self)) status = absl::UnavailableError("it does not answer");
+absl::Status RemovePredecessor(ReplicaAdmin& admin, const SystemView& system, NodeId predecessor,
+                               NodeId self) {
+  if (absl::c_linear_search(system.voters(), predecessor) && ReplicaAdmin::TakesObservers(system) &&
+      admin.AzOf(self) == admin.AzOf(predecessor)) {
+    OPENEFS_RETURN_IF_ERROR(admin.AddObserver(self, ""));
+    OPENEFS_RETURN_IF_ERROR(Look(admin).status());
+    if (!admin.IsHeard(self)) return absl::UnavailableError("it does not answer");
   }
-  if (status.ok()) status = admin.Remove(predecessor);
-  return status.ok() ? Look(admin) : status;
+  return admin.Remove(predecessor);
 }
 
-absl::Status Join(ReplicaAdmin& admin, NodeId self) {
-  absl::Status status = Look(admin);
-  const NodeId predecessor = admin.FindPredecessor(self);
-  if (status.ok() && predecessor != 0) status = RemovePredecessor(admin, predecessor, self);
-  if (!status.ok() || IsMemberEverywhere(admin, self)) return status;
-  const bool has_begun = MembersOf(admin.LeadersViews()[kSystemGroup]).contains(self);
-  return !has_begun && IsOneMore(admin) ? admin.AddObserver(self, "") : admin.Add(self, "");
+// Group 1 gets a new member after the system group, so it tells also after an interrupted join.
+absl::StatusOr<bool> ServesOnOneHost(const ReplicaAdmin& admin, metadata::MetadataClient& client,
+                                     const std::shared_ptr<StopSignal>& signal) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto first, admin.LeadersView(kFirstNamespaceGroup));
+  if (first.voters_size() != 1) return false;
+  const absl::StatusOr<pb::ClusterState> state = GetClusterState(client, signal);
+  if (absl::IsFailedPrecondition(state.status())) return false;  // not formatted
+  if (!state.ok()) return state.status();
+  return NeedsFirstHost(state->map());
+}
+
+// The three voters to be must be in three zones.
+bool IsSecondInZone(const ReplicaAdmin& admin, const SystemView& system, NodeId self) {
+  const auto shares_zone = [&](NodeId node) { return admin.AzOf(node) == admin.AzOf(self); };
+  return absl::c_any_of(system.voters(), shares_zone) ||
+         absl::c_any_of(system.learners(), shares_zone);
+}
+
+absl::Status Join(ReplicaAdmin& admin, NodeId self, metadata::MetadataClient& client,
+                  const std::shared_ptr<StopSignal>& signal) {
+  OPENEFS_ASSIGN_OR_RETURN(SystemView system, Look(admin));
+  if (const NodeId predecessor = admin.FindPredecessor(self); predecessor != 0) {
+    OPENEFS_RETURN_IF_ERROR(RemovePredecessor(admin, system, predecessor, self));
+    OPENEFS_ASSIGN_OR_RETURN(system, Look(admin));
+  }
+  if (IsMemberEverywhere(admin, system, self)) return absl::OkStatus();
+  OPENEFS_ASSIGN_OR_RETURN(const bool grows, ServesOnOneHost(admin, client, signal));
+  const bool is_extra = grows ? IsSecondInZone(admin, system, self) : IsOneMore(admin, system);
+  if (is_extra && !MembersOf(system).contains(self)) return admin.AddObserver(self, "");
+  return grows ? admin.AddStandby(self) : admin.Add(self, "");
 }
 
 }  // namespace
 
 OwnReplica::OwnReplica(std::map<NodeId, std::string> addresses, NodeId self,
-                       calls::SecurityPtr security) {
+                       calls::SecurityPtr security, metadata::MetadataClient* client) {
   // All tries share their connections. Roles that still call a predecessor at this address
   // keep this node busy with handshakes, so that its own may take longer than one try.
   auto admin = std::make_unique<ReplicaAdmin>(std::move(addresses), std::move(security), nullptr,
                                               worker_.signal());
   worker_.Start(
-      "replica-join", 0, [this, self, admin = std::move(admin), said = std::string()]() mutable {
-        const absl::Status joined = Join(*admin, self);
+      "replica-join", 0,
+      [this, self, client, admin = std::move(admin), said = std::string()]() mutable {
+        const absl::Status joined = Join(*admin, self, *client, worker_.signal());
         if (joined.ok() || worker_.signal()->Stopped()) return PeriodicWorker::kFinished;
         if (std::exchange(said, joined.ToString()) != joined.ToString()) {
           Log(LogLevel::kWarning, "control.replica_waits_to_join", {{"node", self}, {"why", said}});

@@ -6,14 +6,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/calls/channel.h"
+#include "common/return_if_error.h"
 #include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
-
-// On a busy host, the first handshakes can outlast the usual timeout of a status call.
-constexpr int64_t kBusyNodeAskMs = 10'000;
 
 // The leader itself gives up after 10 s.
 constexpr int64_t kAskTimeoutMs = 15'000;
@@ -33,6 +32,9 @@ bool Has(const google::protobuf::RepeatedField<uint32_t>& nodes, NodeId node) {
 std::string Missing(const pb::MetadataNodeStatus::Group& group, NodeId node, NodeId replaced) {
   const auto match = group.match_index().find(node);
   const uint64_t have = match == group.match_index().end() ? 0 : match->second;
+  if (Has(group.standbys(), node) && group.learners_size() == 1 && replaced == 0) {
+    return absl::StrCat("node ", node, " is a standby, and votes once a third node has joined");
+  }
   if (Has(group.learners(), node)) {
     return absl::StrCat("node ", node, " is catching up: at entry ", have, " of ",
                         group.last_index(),
@@ -72,7 +74,7 @@ ReplicaAdmin::ReplicaAdmin(const std::map<NodeId, std::string>& addresses,
 
 absl::Status ReplicaAdmin::Find() {
   Refresh(signal_);
-  if (nodes().empty()) RefreshWithin(kBusyNodeAskMs, signal_);
+  AwaitSlowNodes(signal_);
   if (!Groups().empty()) return absl::OkStatus();
   return absl::UnavailableError("no metadata replica that is in service answers");
 }
@@ -85,6 +87,11 @@ absl::Status ReplicaAdmin::AwaitLeaders() {
     Refresh(signal_);
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<pb::MetadataNodeStatus::Group> ReplicaAdmin::AwaitSystemGroup() {
+  if (!LeadersViews().contains(kSystemGroup)) OPENEFS_RETURN_IF_ERROR(AwaitLeaders());
+  return LeadersView(kSystemGroup);
 }
 
 absl::StatusOr<pb::MetadataNodeStatus> ReplicaAdmin::FindNewNode(NodeId node,
@@ -192,12 +199,20 @@ absl::Status ReplicaAdmin::Add(NodeId node, const std::string& address) {
   add.set_node_id(node);
   if (absl::Status asked = AskToAdd({kSystemGroup}, address, add); !asked.ok()) return asked;
   Refresh(signal_);
-  if (Has(LeadersViews()[kSystemGroup].observers(), node)) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto system, AwaitSystemGroup());
+  if (Has(system.observers(), node)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "node ", node, " stays an observer: the leader of group 0 runs an older build"));
   }
   if (absl::Status asked = AskToAdd({kFirstNamespaceGroup}, "", add); !asked.ok()) return asked;
   return WaitUntil(FirstGroups(), [&](const auto& group) { return Missing(group, node, 0); });
+}
+
+absl::Status ReplicaAdmin::AddStandby(NodeId node) {
+  pb::MetadataAdminRequest::Add add;
+  add.set_node_id(node);
+  add.set_standby(true);
+  return AskToAdd({kSystemGroup, kFirstNamespaceGroup}, "", add);
 }
 
 // As a placed group moves: the heir learns, and votes from the change on in which the other goes.
@@ -220,17 +235,18 @@ absl::Status ReplicaAdmin::Replace(NodeId node, NodeId with, const std::string& 
   return MoveVotes(node, with);
 }
 
-bool ReplicaAdmin::TakesObservers() const {
-  return metadata::HasPlacedGroups(LeadersViews()[kSystemGroup].rules());
+bool ReplicaAdmin::TakesObservers(const pb::MetadataNodeStatus::Group& system) {
+  return metadata::HasPlacedGroups(system.rules());
 }
 
 absl::Status ReplicaAdmin::AddObserver(NodeId node, const std::string& address) {
   if (absl::Status led = AwaitLeaders(); !led.ok()) return led;
-  if (!TakesObservers()) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto system, LeadersView(kSystemGroup));
+  if (!TakesObservers(system)) {
     return absl::FailedPreconditionError(
         "this needs `openefs cluster upgrade` first; add-replica does not");
   }
-  if (MembersOf(LeadersViews()[kSystemGroup]).contains(node)) return absl::OkStatus();
+  if (MembersOf(system).contains(node)) return absl::OkStatus();
   pb::MetadataAdminRequest::Add add;
   add.set_node_id(node);
   add.set_observer(true);
@@ -267,6 +283,8 @@ absl::Status ReplicaAdmin::AwaitWithout(const std::vector<GroupId>& groups, Node
 }
 
 NodeId ReplicaAdmin::FindPredecessor(NodeId node) const {
+  // A node that has moved may have taken the address of one that has yet to tell its new one.
+  if (HasMoved(node)) return 0;
   for (const auto& [group, view] : LeadersViews()) {
     if (IsPlacedGroup(group)) continue;
     for (const NodeId member : MembersOf(view)) {
@@ -277,14 +295,14 @@ NodeId ReplicaAdmin::FindPredecessor(NodeId node) const {
 }
 
 // 0: there is none. An heir that an interrupted try has brought into the first namespace stays it.
-NodeId ReplicaAdmin::FindHeir(NodeId voter) const {
-  auto views = LeadersViews();
-  if (!Has(views[kSystemGroup].voters(), voter)) return 0;
+absl::StatusOr<NodeId> ReplicaAdmin::FindHeir(NodeId voter) const {
+  OPENEFS_ASSIGN_OR_RETURN(const auto system, LeadersView(kSystemGroup));
+  OPENEFS_ASSIGN_OR_RETURN(const auto first, LeadersView(kFirstNamespaceGroup));
   NodeId heir = 0;
-  for (const NodeId node : MembersOf(views[kSystemGroup])) {
-    const bool fits =
-        !Has(views[kSystemGroup].voters(), node) && IsHeard(node) && AzOf(node) == AzOf(voter);
-    if (fits && (heir == 0 || MembersOf(views[kFirstNamespaceGroup]).contains(node))) heir = node;
+  if (!Has(system.voters(), voter)) return heir;
+  for (const NodeId node : MembersOf(system)) {
+    const bool fits = !Has(system.voters(), node) && IsHeard(node) && AzOf(node) == AzOf(voter);
+    if (fits && (heir == 0 || MembersOf(first).contains(node))) heir = node;
   }
   return heir;
 }
@@ -292,7 +310,8 @@ NodeId ReplicaAdmin::FindHeir(NodeId voter) const {
 absl::Status ReplicaAdmin::Remove(NodeId node) {
   if (absl::Status led = AwaitLeaders(); !led.ok()) return led;
   if (absl::Status may = CheckMajoritiesWithout(node); !may.ok()) return may;
-  if (const NodeId heir = FindHeir(node); heir != 0) return MoveVotes(node, heir);
+  OPENEFS_ASSIGN_OR_RETURN(const NodeId heir, FindHeir(node));
+  if (heir != 0) return MoveVotes(node, heir);
   for (const GroupId group : {kFirstNamespaceGroup, kSystemGroup}) {
     pb::MetadataAdminRequest request;
     request.set_group(group);

@@ -28,15 +28,21 @@ class ReplicaAdmin : public MetadataNodes {
                Tell tell = nullptr,
                std::shared_ptr<StopSignal> signal = std::make_shared<StopSignal>());
 
-  // Asks everybody. UNAVAILABLE: none that is in service answers.
+  // Asks everybody, and waits for slow nodes. UNAVAILABLE: none that is in service answers.
   absl::Status Find();
   // Waits for an election in the first groups to end. UNAVAILABLE: it does not.
   absl::Status AwaitLeaders();
+  // The system group as its leader sees it, after an election if need be. Errors as above.
+  absl::StatusOr<pb::MetadataNodeStatus::Group> AwaitSystemGroup();
 
   // Makes a new node, or an observer, one more voter of the first groups. `address`: where it is,
   // if none of the others says so. Errors, one line each: it does not answer, is another node or of
   // another cluster.
   absl::Status Add(NodeId node, const std::string& address);
+
+  // Makes a new node a learner of the first groups, and does not wait for its vote: a group with
+  // one voter promotes it only together with another learner. Errors as above.
+  absl::Status AddStandby(NodeId node);
 
   // Gives the votes of `node` in the first groups to a new node, and removes `node`. Errors as
   // above.
@@ -45,7 +51,7 @@ class ReplicaAdmin : public MetadataNodes {
   // Makes a new node one that observes the system group and gets placed groups. Errors as above.
   absl::Status AddObserver(NodeId node, const std::string& address);
   // Whether the rules of the system group know observers.
-  bool TakesObservers() const;
+  static bool TakesObservers(const pb::MetadataNodeStatus::Group& system);
 
   // A host that lost its disks and joins again comes under a new id. This is the member of the
   // first groups that had its address before; 0: there is none.
@@ -78,7 +84,7 @@ class ReplicaAdmin : public MetadataNodes {
                         pb::MetadataAdminRequest::Add add);
   absl::Status MoveVotes(NodeId from, NodeId heir);
   std::vector<std::vector<GroupId>> StagesWithout(NodeId node) const;
-  NodeId FindHeir(NodeId voter) const;
+  absl::StatusOr<NodeId> FindHeir(NodeId voter) const;
   absl::Status WaitUntil(const std::vector<GroupId>& groups, const Progress& progress);
 
   const Tell tell_;

@@ -10,6 +10,7 @@
 #include "common/calls/peer_rights.h"
 #include "common/calls/revocation_list.h"
 #include "common/text.h"
+#include "common/this_build.h"
 #include "metadata/client/file_bytes.h"
 #include "metadata/rules.h"
 #include "metadata/service/leader_hints.h"
@@ -76,6 +77,7 @@ void FillGroup(const replication::GroupStatus& status, pb::MetadataNodeStatus::G
                                            members.voters_outgoing.end());
   for (const NodeId node : members.learners) {
     replication::IsObserver(members, node) ? group->add_observers(node) : group->add_learners(node);
+    if (replication::IsStandby(members, node)) group->add_standbys(node);
   }
   group->set_life(status.life);
   group->set_configuration_committed(status.configuration_committed);
@@ -93,6 +95,7 @@ void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
     pb::MetadataNodeStatus::Peer& peer = peers[member.node_id()];
     peer.set_node_id(member.node_id());
     peer.set_address(member.address());
+    peer.set_address_generation(member.address_generation());
     peer.set_az(member.az());
     peer.set_removed(member.removed());
   }
@@ -109,6 +112,7 @@ void FillNode(const MetadataStatus& status, pb::MetadataNodeStatus* answer) {
     pb::MetadataNodeStatus::Peer& self = peers[member.node_id()];
     self.set_node_id(member.node_id());
     self.set_address(member.address());
+    self.set_address_generation(member.address_generation());
     self.set_az(member.az());
     self.set_connected(true);
   }
@@ -162,6 +166,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   FillFaults(status, relay, &answer);
   if (links != nullptr) FillCutOffNodes(status, *links, &answer);
   answer.set_max_rules(kNewestRules);
+  *answer.mutable_build() = ThisBuild();
   if (revocations != nullptr)
     answer.set_revoked_nodes(calls::FormatNodeNames(revocations->nodes()));
   for (const replication::GroupStatus& group : status.groups) {
@@ -201,6 +206,7 @@ replication::MemberChange ChangeOf(const pb::MetadataAdminRequest& request) {
     change.add.set_address(request.add().address());
     change.add.set_az(request.add().az());
     change.add.set_observer(request.add().observer());
+    change.add.set_standby(request.add().standby());
     change.add.set_life(request.add().life());
     change.add.set_replaces(request.add().replaces());
   } else {

@@ -80,6 +80,39 @@ TEST_CASE("what a change makes of a configuration") {
   }
 }
 
+TEST_CASE("beside a standby, one voter becomes three in one step") {
+  const auto all = [](NodeId) { return true; };
+  MemberChange standby = Add(2);
+  standby.add.set_standby(true);
+  const raft::Configuration two = **TargetOf({{1}, {}, {}}, standby);
+  CHECK(IsStandby(two, 2));
+  CHECK_FALSE(Promoted(two, all).has_value());
+
+  const raft::Configuration three = **TargetOf(two, Add(3));
+  for (const NodeId late : {2, 3}) {
+    CHECK_FALSE(Promoted(three, [late](NodeId id) { return id != late; }).has_value());
+  }
+  CHECK(ToString(*Promoted(three, all)) == "1,2,3");
+  CHECK_FALSE(IsStandby(*Promoted(three, all), 2));
+
+  SECTION("an observer is no partner") {
+    MemberChange observer = Add(3);
+    observer.add.set_observer(true);
+    CHECK_FALSE(Promoted(**TargetOf(two, observer), all).has_value());
+  }
+  SECTION("a standby that is rebuilt stays one") {
+    MemberChange again = Add(2);
+    again.add.set_life(1);
+    CHECK_FALSE(Promoted(**TargetOf(two, again), all).has_value());
+  }
+  SECTION("it can replace the voter") {
+    CHECK(ToString(*Promoted(**TargetOf(two, Add(2, 1)), all)) == "2");
+  }
+  SECTION("any other learner votes alone") {
+    CHECK(ToString(*Promoted(**TargetOf({{1}, {}, {}}, Add(2)), all)) == "1,2");
+  }
+}
+
 // Adds, replaces, rebuilds, removes and promotes at random, as leaders do one after the other.
 TEST_CASE("whatever is asked for, whoever is replaced goes and nobody is two things at once") {
   std::mt19937 random(7);

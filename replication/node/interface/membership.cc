@@ -103,11 +103,27 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
   return Finish(std::move(now));
 }
 
+void Promote(raft::Configuration& configuration, NodeId learner) {
+  Erase(configuration, learner);
+  if (std::optional<pb::ReplicaMember> note = NoteOf(configuration, learner)) {
+    if (note->replaces() != 0) Erase(configuration, note->replaces());
+    note->clear_replaces();
+    note->clear_standby();
+    configuration.notes[learner] = note->SerializeAsString();
+  }
+  configuration.voters.push_back(learner);
+}
+
 }  // namespace
 
 bool IsObserver(const raft::Configuration& configuration, NodeId node) {
   const std::optional<pb::ReplicaMember> note = NoteOf(configuration, node);
   return note.has_value() && note->observer();
+}
+
+bool IsStandby(const raft::Configuration& configuration, NodeId node) {
+  const std::optional<pb::ReplicaMember> note = NoteOf(configuration, node);
+  return note.has_value() && note->standby();
 }
 
 Target TargetOf(const raft::Configuration& now, const MemberChange& change) {
@@ -116,17 +132,14 @@ Target TargetOf(const raft::Configuration& now, const MemberChange& change) {
 
 std::optional<raft::Configuration> Promoted(const raft::Configuration& now,
                                             const std::function<bool(NodeId)>& caught_up) {
+  const auto is_standby = [&now](NodeId node) { return IsStandby(now, node); };
+  const bool avoids_two = now.voters.size() == 1 && std::ranges::any_of(now.learners, is_standby);
+  std::optional<raft::Configuration> target;
   for (const NodeId learner : now.learners) {
     if (IsObserver(now, learner) || !caught_up(learner)) continue;
-    raft::Configuration target = now;
-    Erase(target, learner);
-    if (std::optional<pb::ReplicaMember> note = NoteOf(now, learner)) {
-      if (note->replaces() != 0) Erase(target, note->replaces());
-      note->clear_replaces();
-      target.notes[learner] = note->SerializeAsString();
-    }
-    target.voters.push_back(learner);
-    return raft::Normalized(std::move(target));
+    if (!target.has_value()) target = now;
+    Promote(*target, learner);
+    if (!avoids_two || target->voters.size() != 2) return raft::Normalized(*std::move(target));
   }
   return std::nullopt;
 }
@@ -147,6 +160,7 @@ std::vector<pb::ReplicaMember> MembersIn(const raft::Configuration& configuratio
     if (!member || member->node_id() != node) continue;
     member->clear_replaces();
     member->clear_observer();
+    member->clear_standby();
     member->clear_life();  // each group has its own
     members.push_back(*std::move(member));
   }

@@ -25,7 +25,8 @@ struct MemberChange {
   // A replica that has nothing yet: becomes a learner, and by itself a voter when it has caught up.
   // Where a group moves, the voter that it `replaces` goes in the same step. A member that is named
   // in a later `life` is rebuilt (group_rebuild.h). An `observer` stays a learner until it is added
-  // again as none.
+  // again as none. A `standby` waits for a second learner while the group has one voter, because
+  // two voters are less available than one.
   pb::ReplicaMember add;
   NodeId remove = 0;  // 0: nobody
 };
@@ -106,12 +107,15 @@ absl::StatusOr<std::optional<raft::Configuration>> TargetOf(const raft::Configur
                                                             const MemberChange& change);
 
 // The configuration in which a learner of `now` that has caught up, as `caught_up` says, is a voter
-// in place of whom it replaces. Nothing: none has.
+// in place of whom it replaces. Beside a standby, a sole voter gets two more at once. Nothing: none
+// has, or only one of those two.
 std::optional<raft::Configuration> Promoted(const raft::Configuration& now,
                                             const std::function<bool(NodeId)>& caught_up);
 
 // Whether the node is a learner that is not to become a voter.
 bool IsObserver(const raft::Configuration& configuration, NodeId node);
+// Whether the node is a learner that was added as a standby.
+bool IsStandby(const raft::Configuration& configuration, NodeId node);
 
 // What the configuration says of its members.
 std::vector<pb::ReplicaMember> MembersIn(const raft::Configuration& configuration);
