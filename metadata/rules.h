@@ -212,6 +212,10 @@ inline constexpr uint32_t kRulesListedHolders = 29;
 inline constexpr uint32_t kRulesUpInOwnZone = 29;
 // No entry is applied differently, but all control nodes and front-ends heed maintenance.
 inline constexpr uint32_t kRulesMaintenance = 29;
+// No entry is applied differently, but all front-ends serve RPC-with-TLS (RFC 9289).
+inline constexpr uint32_t kRulesRpcWithTls = 29;
+// A placement group of three copies may begin with one or two, and gain the others by moves.
+inline constexpr uint32_t kRulesShortGroups = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

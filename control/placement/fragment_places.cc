@@ -1,6 +1,7 @@
 #include "control/placement/fragment_places.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace openefs::control {
 
@@ -70,7 +71,8 @@ uint32_t PlacesUnderWay(const pb::ClusterMap& map) {
   for (const pb::PlacementGroup& group : map.placement_groups()) {
     const auto& holders = group.node_ids();
     const auto lost = std::count(holders.begin(), holders.end(), uint32_t{0});
-    const bool filling = group.has_move() && group.move().from() == 0;
+    const bool filling = group.has_move() && group.move().from() == 0 &&
+                         std::cmp_less(group.move().place(), holders.size());
     places += static_cast<uint32_t>(lost);
     if (group.has_move() && !filling) ++places;
   }

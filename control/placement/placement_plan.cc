@@ -9,12 +9,16 @@
 #include "absl/strings/str_cat.h"
 #include "common/limits.h"
 #include "control/placement/fragment_places.h"
+#include "control/placement/growth.h"
 #include "control/placement/placement_view.h"
 #include "control/records/test_scale.h"
 #include "datastore/client/placement.h"
 
 namespace openefs::control {
 namespace {
+
+// A third copy on the same host would cost more than it protects: the metadata there has one.
+constexpr size_t kCopiesOnOneHost = 2;
 
 // The code that survives a zone and a node more where the nodes allow it. A wider one takes
 // less room and more nodes for each read and repair, so colder classes get the wider ones.
@@ -43,12 +47,13 @@ std::vector<const Record*> Pointers(const google::protobuf::RepeatedPtrField<Rec
   return pointers;
 }
 
-// A place that shall have another holder.
+// A place that shall have another holder, or that a short group can gain.
 struct Homeless {
   const pb::PlacementGroup* group;
   size_t place;
   // Further places that the group can lose. INT_MAX: this one is not lost, or cannot be rebuilt.
   int spare;
+  bool is_new = false;
 };
 
 using Groups = std::vector<const pb::PlacementGroup*>;
@@ -98,18 +103,21 @@ class MovePlanner {
     for (const pb::PlacementGroup* group : groups_) {
       if (group->has_move()) GiveUpIfPointless(*group);
       FindHomeless(*group, found);
+      if (IsShortGroup(*group)) FindNewPlace(*group, found);
     }
   }
 
   // Second step, for each of those places.
   void FindHome(const Homeless& homeless) {
-    ++plan_.places_waiting;
     const pb::PlacementGroup& group = *homeless.group;
-    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    if (homeless.is_new) members.push_back(0);
     const bool data = HoldsData(group.code(), homeless.place);
     PlacementView::Node* to = view_.Choose(members, homeless.place, data);
+    // A host with one disk lacks nothing.
+    if (to != nullptr || !homeless.is_new || view_.has_three_zones()) ++plan_.places_waiting;
     if (to == nullptr) {
-      ++unplaced_[view_.ZoneInNeed(members, homeless.place)][group.id()];
+      if (!homeless.is_new) ++unplaced_[view_.ZoneInNeed(members, homeless.place)][group.id()];
       return;
     }
     home_found_ = true;
@@ -181,13 +189,22 @@ class MovePlanner {
   void FindHomeless(const pb::PlacementGroup& group, std::vector<Homeless>* found) {
     const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
     const datastore::CodeSpec* code = datastore::FindCode(group.code());
-    const int spare = (code == nullptr ? 0 : code->m) - Missing(group);
+    const int spare = (code == nullptr ? 0 : group.node_ids_size() - code->k) - Missing(group);
     for (size_t place = 0; place < members.size(); ++place) {
       const bool lost = Lost(members[place]);
       const bool leaves = !lost && (view_.Find(members[place])->record->draining() ||
                                     !view_.MayKeep(members, place));
       if (lost || leaves) found->push_back({&group, place, lost && spare >= 0 ? spare : INT_MAX});
     }
+  }
+
+  // One host keeps two copies, and three zones keep three. All groups get their second copy before
+  // any gets its third.
+  void FindNewPlace(const pb::PlacementGroup& group, std::vector<Homeless>* found) {
+    const size_t places = PlacementView::MembersToBe(group).size();
+    const size_t wanted = view_.has_three_zones() ? datastore::kAzs : kCopiesOnOneHost;
+    if (places >= wanted || Missing(group) == group.node_ids_size()) return;
+    found->push_back({&group, places, static_cast<int>(places), true});
   }
 
   // A zone needs as many nodes as the group that lacks most there.
@@ -207,7 +224,8 @@ class MovePlanner {
     plan_.moves.push_back(std::move(move));
     begun_.insert(group.id());
     const bool data = HoldsData(group.code(), place);
-    PlacementView::Node* from = view_.Find(PlacementView::MembersToBe(group)[place]);
+    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    PlacementView::Node* from = place < members.size() ? view_.Find(members[place]) : nullptr;
     if (from != nullptr) {
       --from->places;
       from->data_places -= data ? 1 : 0;
@@ -287,6 +305,30 @@ absl::Status TooFewNodes(const Pool& pool, const datastore::CodeSpec& code) {
                    " requires for class ", pool.Name()));
 }
 
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanGroupsOfSize(PlacementView& view,
+                                                                 uint32_t count, const Pool& pool,
+                                                                 const datastore::CodeSpec& code,
+                                                                 size_t places) {
+  std::vector<pb::PlacementGroup> plan;
+  for (uint32_t id = 1; id <= count; ++id) {
+    std::vector<uint32_t> members(places, 0);
+    for (size_t place = 0; place < members.size(); ++place) {
+      const bool data = HoldsData(code.code, place);
+      PlacementView::Node* node = view.Choose(members, place, data);
+      if (node == nullptr) return TooFewNodes(pool, code);
+      ++node->places;
+      node->data_places += data ? 1 : 0;
+      members[place] = node->record->node_id();
+    }
+    pb::PlacementGroup& group = plan.emplace_back();
+    group.set_id(id);
+    group.set_code(code.code);
+    group.set_zone(pool.zone);
+    group.mutable_node_ids()->Add(members.begin(), members.end());
+  }
+  return plan;
+}
+
 // Zones share the ids of a class. Two planners may give one id to different pools; then one of
 // those stays short of a group, and gets another id next time.
 absl::Status GiveFreeIds(const pb::ClusterMap& map, const Pool& pool,
@@ -305,13 +347,29 @@ absl::Status GiveFreeIds(const pb::ClusterMap& map, const Pool& pool,
                    " zones can have One Zone file systems, and one that was widened counts twice"));
 }
 
+// Over the disks of the first host that has any for the pool.
+absl::StatusOr<std::vector<pb::PlacementGroup>> PlanShortGroups(
+    const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool) {
+  std::vector<const pb::DataNode*> disks;
+  for (const pb::DataNode& node : nodes) {
+    if (node.status() == pb::NODE_GONE || node.draining() || !Serves(node, pool)) continue;
+    if (disks.empty() || HostOf(node) == HostOf(*disks.front())) disks.push_back(&node);
+  }
+  if (disks.empty()) return absl::InvalidArgumentError("no data node takes class " + pool.Name());
+  PlacementView view(disks, {}, pool);
+  return PlanGroupsOfSize(view, count, pool, *datastore::FindCode(pb::RS_1_2),
+                          std::min(disks.size(), kCopiesOnOneHost));
+}
+
 // So many of its groups with `code` are `there`.
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanRest(const pb::ClusterMap& map,
                                                          const Pool& pool, pb::Code code,
-                                                         ptrdiff_t there) {
+                                                         ptrdiff_t there, bool is_short = false) {
   const uint32_t wanted = GroupsOfLayout(pool);
   if (there >= wanted) return std::vector<pb::PlacementGroup>();
-  auto plan = PlanPlacementGroups(NodesAsIfUp(map), wanted, pool, code);
+  const std::vector<pb::DataNode> nodes = NodesAsIfUp(map);
+  auto plan = is_short ? PlanShortGroups(nodes, wanted, pool)
+                       : PlanPlacementGroups(nodes, wanted, pool, code);
   if (!plan.ok()) return plan;
   plan->erase(plan->begin(), plan->begin() + there);
   if (absl::Status given = GiveFreeIds(map, pool, &*plan); !given.ok()) return given;
@@ -322,7 +380,7 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanRest(const pb::ClusterMap& m
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
     const std::vector<pb::DataNode>& nodes, uint32_t count, const Pool& pool, pb::Code wanted) {
-  if (nodes.size() < 3) {
+  if (nodes.size() < 3 && pool.zone.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "at least 3 data nodes are needed to keep data safe, there are ", nodes.size()));
   }
@@ -331,24 +389,7 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
   PlacementView view(pointers, {}, pool);
   const datastore::CodeSpec& code =
       *datastore::FindCode(wanted != pb::CODE_UNSPECIFIED ? wanted : ChooseCode(nodes, pool));
-  std::vector<pb::PlacementGroup> plan;
-  for (uint32_t id = 1; id <= count; ++id) {
-    std::vector<uint32_t> members(static_cast<size_t>(code.n()), 0);
-    for (size_t place = 0; place < members.size(); ++place) {
-      const bool data = HoldsData(code.code, place);
-      PlacementView::Node* node = view.Choose(members, place, data);
-      if (node == nullptr) return TooFewNodes(pool, code);
-      ++node->places;
-      node->data_places += data ? 1 : 0;
-      members[place] = node->record->node_id();
-    }
-    pb::PlacementGroup& group = plan.emplace_back();
-    group.set_id(id);
-    group.set_code(code.code);
-    group.set_zone(pool.zone);
-    group.mutable_node_ids()->Add(members.begin(), members.end());
-  }
-  return plan;
+  return PlanGroupsOfSize(view, count, pool, code, static_cast<size_t>(code.n()));
 }
 
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool) {
@@ -360,14 +401,18 @@ absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool)
 }
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
-                                                                  const Pool& pool) {
-  return PlanRest(map, pool, pb::CODE_UNSPECIFIED, std::ssize(GroupsByPool(map)[pool]));
+                                                                  const Pool& pool, bool one_host) {
+  std::map<Pool, Groups> pools = GroupsByPool(map);
+  one_host |= std::ranges::any_of(pools[Pool()], [](auto* group) { return IsShortGroup(*group); });
+  const bool is_short = one_host && pool.zone.empty() && !HasThreeZones(map, pool);
+  return PlanRest(map, pool, pb::CODE_UNSPECIFIED, std::ssize(pools[pool]), is_short);
 }
 
 std::map<Pool, pb::Code> FindWiderCodes(const pb::ClusterMap& map) {
   std::map<Pool, pb::Code> wider;
   const std::vector<pb::DataNode> nodes = NodesAsIfUp(map);
   for (const auto& [pool, groups] : GroupsByPool(map)) {
+    if (std::ranges::any_of(groups, [](auto* group) { return IsShortGroup(*group); })) continue;
     const datastore::CodeSpec& widest = WidestCode(groups);
     const datastore::CodeSpec& allowed = *datastore::FindCode(ChooseCode(nodes, pool));
     const auto there = std::ranges::count(groups, widest.code, &pb::PlacementGroup::code);

@@ -32,9 +32,11 @@ inline constexpr uint32_t kPoolGroups = 128;
 // The widest code that `pool` has, or would get now (docs/operators/sizing.md). INVALID_ARGUMENT
 // with a sentence for people: the data nodes are not enough for it.
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool);
-// The groups that `pool` lacks, under ids that are free. Errors as above.
+// The groups that `pool` lacks, under ids that are free. Without three zones they are short
+// (growth.h) if the cluster begins on `one_host`, or has short groups already. Errors as above.
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
-                                                                  const Pool& pool);
+                                                                  const Pool& pool,
+                                                                  bool one_host = false);
 
 // The pools for which there are data nodes enough by now for a code that takes less room, and those
 // that have only a part of their groups with it.
@@ -67,8 +69,8 @@ struct MovePlan {
 };
 
 // What to begin next. Places that were lost come first, those of the groups that have fewest left
-// before the others; then places of nodes that drain; then, once nothing is missing, what makes the
-// load even.
+// before the others; then the copies that short groups can gain; then places of nodes that drain;
+// then, once nothing is missing, what makes the load even.
 MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy);
 
 }  // namespace openefs::control

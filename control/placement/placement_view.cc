@@ -1,6 +1,7 @@
 #include "control/placement/placement_view.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,12 @@ bool Serves(const pb::DataNode& node, const Pool& pool) {
   return of_class && (pool.zone.empty() || pool.zone == node.az());
 }
 
+bool HasThreeZones(const pb::ClusterMap& map, const Pool& pool) {
+  std::vector<const pb::DataNode*> nodes;
+  for (const pb::DataNode& node : map.data_nodes()) nodes.push_back(&node);
+  return PlacementView(nodes, {}, pool).has_three_zones();
+}
+
 bool HoldsData(pb::Code code, size_t place) {
   const datastore::CodeSpec* spec = datastore::FindCode(code);
   return spec != nullptr && place < static_cast<size_t>(spec->k);
@@ -26,13 +33,16 @@ bool HoldsData(pb::Code code, size_t place) {
 std::vector<uint32_t> PlacementView::MembersToBe(const pb::PlacementGroup& group) {
   std::vector<uint32_t> members(group.node_ids().begin(), group.node_ids().end());
   const bool under_way = group.has_move() && group.move().step() != pb::PlaceMove::CLEANING;
-  if (under_way) members[group.move().place()] = group.move().to();
+  if (!under_way) return members;
+  if (group.move().place() == members.size()) members.push_back(0);  // a short group grows
+  members[group.move().place()] = group.move().to();
   return members;
 }
 
 PlacementView::PlacementView(const std::vector<const pb::DataNode*>& nodes,
-                             const std::vector<const pb::PlacementGroup*>& groups,
-                             const Pool& pool) {
+                             const std::vector<const pb::PlacementGroup*>& groups, const Pool& pool)
+    : is_regional_(pool.zone.empty()) {
+  std::set<std::string> serving_zones;
   for (const pb::DataNode* node : nodes) {
     // A zone counts also if none of its nodes takes the class: the others must not get its places.
     if (!pool.zone.empty() && node->az() != pool.zone) continue;
@@ -41,7 +51,9 @@ PlacementView::PlacementView(const std::vector<const pb::DataNode*>& nodes,
     if (here == 0) continue;
     const auto capacity = static_cast<double>(node->capacity_bytes());
     nodes_[node->node_id()] = {node, Serves(*node, pool), capacity > 0 ? capacity : 1, 0, 0};
+    if (Serves(*node, pool) && !node->draining()) serving_zones.insert(node->az());
   }
+  has_three_zones_ = serving_zones.size() >= datastore::kAzs;
   for (const pb::PlacementGroup* group : groups) {
     const std::vector<uint32_t> members = MembersToBe(*group);
     for (size_t place = 0; place < members.size(); ++place) {
@@ -56,6 +68,23 @@ PlacementView::PlacementView(const std::vector<const pb::DataNode*>& nodes,
 PlacementView::Node* PlacementView::Find(uint32_t node_id) {
   const auto found = nodes_.find(node_id);
   return found == nodes_.end() ? nullptr : &found->second;
+}
+
+// No Regional code has fewer fragments than there are zones.
+bool PlacementView::IsShort(const std::vector<uint32_t>& members) const {
+  return is_regional_ && members.size() < datastore::kAzs;
+}
+
+// Whether the node is another disk of a host that the group is on. One without holders has no host.
+bool PlacementView::MayShareHost(const pb::DataNode& node, const std::vector<uint32_t>& members,
+                                 size_t place) const {
+  std::set<std::string> hosts;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (i != place && members[i] == node.node_id()) return false;
+    const auto holder = nodes_.find(members[i]);
+    if (holder != nodes_.end()) hosts.insert(HostOf(*holder->second.record));
+  }
+  return hosts.empty() || hosts.contains(HostOf(node));
 }
 
 // Of `places` as many in each of the zones that have nodes that three zones make a code's promise
@@ -82,6 +111,7 @@ bool PlacementView::MayTake(const Node& node, const std::vector<uint32_t>& membe
   const pb::DataNode& record = *node.record;
   if (!node.of_pool) return false;
   if (record.status() != pb::NODE_UP || record.draining() || record.full()) return false;
+  if (IsShort(members) && !has_three_zones_) return MayShareHost(record, members, place);
   for (size_t i = 0; i < members.size(); ++i) {
     const auto holder = nodes_.find(members[i]);
     if (i == place || holder == nodes_.end()) continue;
@@ -92,6 +122,7 @@ bool PlacementView::MayTake(const Node& node, const std::vector<uint32_t>& membe
 
 bool PlacementView::MayKeep(const std::vector<uint32_t>& members, size_t place) const {
   if (!nodes_.at(members[place]).of_pool) return false;
+  if (IsShort(members)) return true;  // it gains its third copy first
   const pb::DataNode& holder = *nodes_.at(members[place]).record;
   int before_in_zone = 0;
   for (size_t i = 0; i < place; ++i) {

@@ -30,7 +30,11 @@ class PlacementView {
   Node* Find(uint32_t node_id);
   std::map<uint32_t, Node>& nodes() { return nodes_; }
 
-  // Whether a node that is there may take `place` of a group, where `members` hold the others.
+  // Whether three zones have nodes that the pool can keep.
+  bool has_three_zones() const { return has_three_zones_; }
+
+  // Whether a node that is there may take `place` of a group, where `members` hold the others. A
+  // short group (growth.h) stays on the disks of its host until there are three zones.
   bool MayTake(const Node& node, const std::vector<uint32_t>& members, size_t place) const;
 
   // Whether the holder of `place` may keep it. Of two places that must not be together the later
@@ -47,11 +51,16 @@ class PlacementView {
   static std::vector<uint32_t> MembersToBe(const pb::PlacementGroup& group);
 
  private:
+  bool IsShort(const std::vector<uint32_t>& members) const;
+  bool MayShareHost(const pb::DataNode& node, const std::vector<uint32_t>& members,
+                    size_t place) const;
   int MaxInZone(size_t places) const;
   int InZone(const std::string& az, const std::vector<uint32_t>& members, size_t place) const;
 
   std::map<uint32_t, Node> nodes_;    // those that are not gone
   std::map<std::string, int> zones_;  // nodes in each; 0: all of them are gone
+  bool is_regional_ = true;
+  bool has_three_zones_ = false;
 };
 
 // What fails as a whole: the host of a data node. A node that names none is one of its own.
@@ -59,6 +68,9 @@ std::string HostOf(const pb::DataNode& node);
 
 // Whether the node is in the pool's zone and takes its class.
 bool Serves(const pb::DataNode& node, const Pool& pool);
+
+// As PlacementView::has_three_zones.
+bool HasThreeZones(const pb::ClusterMap& map, const Pool& pool);
 
 // A place that holds data of its blobs, not parity.
 bool HoldsData(pb::Code code, size_t place);

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "common/log.h"
+#include "common/return_if_error.h"
+#include "control/provisioning/bootstrap.h"
 #include "control/provisioning/first_file_system.h"
 #include "control/provisioning/jobs.h"
 #include "control/scheduler/job.h"
@@ -13,6 +15,13 @@ namespace {
 constexpr int64_t kIntervalMs = 1'000;
 // A cluster is told what to wait for when its jobs run already.
 constexpr int64_t kIdleIntervalMs = 5'000;
+
+// The job's view of the cluster may lack a disk that has registered just now.
+absl::Status BeginOnOneHost(JobContext& context) {
+  OPENEFS_RETURN_IF_ERROR(TakeNewestState(context).status());
+  OPENEFS_RETURN_IF_ERROR(DefineOneHostGroups(context.metadata, *context.cluster, context.signal));
+  return TakeNewestState(context).status();
+}
 
 class BeginClusterJob final : public Job {
  public:
@@ -29,6 +38,7 @@ class BeginClusterJob final : public Job {
     if (!awaited.ok()) return awaited.status();
     if (*awaited == 0) return RoundEnd::kIdle;
     if (!MissingHosts(context.cluster->map(), *awaited).empty()) return RoundEnd::kDone;
+    if (*awaited == 1) OPENEFS_RETURN_IF_ERROR(BeginOnOneHost(context));
     const auto begun =
         BeginFileSystems(context.metadata, *context.cluster, {root_key_.get(), outside_kms_.get()},
                          context.clock, *random_, context.signal);

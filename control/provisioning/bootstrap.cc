@@ -106,6 +106,11 @@ absl::Status DefinePlacementGroups(metadata::MetadataClient& client, const pb::C
   return Define(client, PlanMissingGroups(state.map(), pool), signal);
 }
 
+absl::Status DefineOneHostGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
+                                 const std::shared_ptr<StopSignal>& signal) {
+  return Define(client, PlanMissingGroups(state.map(), Pool(), /*one_host=*/true), signal);
+}
+
 absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code) {
   const absl::StatusOr<pb::ClusterState> state = GetClusterState(client);
   if (!state.ok()) return state.status();

@@ -31,6 +31,10 @@ absl::Status DefinePlacementGroups(
     metadata::MetadataClient& client, const pb::ClusterState& state, const Pool& pool = {},
     const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
+// The same for the Standard pool of a cluster that begins on one host: placement/growth.h.
+absl::Status DefineOneHostGroups(metadata::MetadataClient& client, const pb::ClusterState& state,
+                                 const std::shared_ptr<StopSignal>& signal);
+
 // Gives `pool` groups with a `code` that FindWiderCodes has named (placement_plan.h), beside those
 // that it has. It may be repeated. Errors as above.
 absl::Status WidenPool(metadata::MetadataClient& client, const Pool& pool, pb::Code code);

@@ -51,9 +51,9 @@ absl::Status CheckKeys(metadata::RecordStore& records, const KeySource& keys) {
 
 absl::Status AwaitHosts(metadata::RecordStore& records, uint32_t hosts) {
   return Decide(records, [&](Draft& draft) {
-    const bool begun = !draft.FindText(efs_keys::AwaitedHosts()).empty() ||
-                       !draft.FindText(efs_keys::FirstFileSystem()).empty();
-    if (begun) return false;
+    const bool waits = !draft.FindText(efs_keys::AwaitedHosts()).empty();
+    const bool begun = !draft.FindText(efs_keys::FirstFileSystem()).empty();
+    if (begun || (waits && hosts != 1)) return false;
     draft.PutText(efs_keys::AwaitedHosts(), absl::StrCat(hosts));
     return true;
   });
@@ -76,7 +76,8 @@ std::string MissingHosts(const pb::ClusterMap& map, uint32_t awaited) {
     hosts.insert(HostOf(node));
     zones.insert(node.az());
   }
-  const size_t new_zones = kFewestHosts - std::min<size_t>(zones.size(), kFewestHosts);
+  const size_t wanted_zones = awaited == 1 ? 1 : kFewestHosts;
+  const size_t new_zones = wanted_zones - std::min(zones.size(), wanted_zones);
   const size_t more = std::max(new_zones, awaited - std::min<size_t>(hosts.size(), awaited));
   if (more == 0) return "";
   const std::string text = absl::StrCat(more, more == 1 ? " more host" : " more hosts");

@@ -1,5 +1,5 @@
-// A cluster that begins with one host cannot keep data yet. It says how many hosts it waits for;
-// when these are there it gets placement groups and its first file system, by a background job.
+// A new cluster says how many hosts it waits for: one, or three and more. When these are there it
+// gets placement groups and its first file system, by a background job.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@ namespace openefs::control {
 // Fewer hosts, or hosts of fewer zones, could lose data by a single fault.
 inline constexpr uint32_t kFewestHosts = 3;
 
-// From now on the cluster waits for that many hosts with data nodes, in three zones at least.
-// Nothing changes if it waits already or has a file system.
+// From now on the cluster waits for that many hosts with data nodes: one, or else in three zones at
+// least. Nothing changes if it has a file system, or waits already and `hosts` is not 1.
 absl::Status AwaitHosts(metadata::RecordStore& records, uint32_t hosts);
 
 // How many it waits for; 0: for none, as it has begun or was set up otherwise (Bootstrap).

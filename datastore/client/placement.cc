@@ -36,7 +36,9 @@ void AddMove(const pb::PlacementGroup& group, const Nodes& nodes, PlacementGroup
   if (!group.has_move() || group.move().step() == pb::PlaceMove::CLEANING) return;
   pb::PlacementGroup to_be = group;
   to_be.clear_move();
-  to_be.set_node_ids(static_cast<int>(group.move().place()), group.move().to());
+  const auto place = static_cast<int>(group.move().place());
+  if (place == to_be.node_ids_size()) to_be.add_node_ids(0);  // a short group grows
+  to_be.set_node_ids(place, group.move().to());
   made->moving = group.move().place();
   made->next = std::make_shared<const PlacementGroup>(MakeGroup(to_be, nodes));
   if (made->target(made->members.size()).full) {
@@ -48,10 +50,9 @@ void AddMove(const pb::PlacementGroup& group, const Nodes& nodes, PlacementGroup
 PlacementGroup MakeGroup(const pb::PlacementGroup& group, const Nodes& nodes) {
   PlacementGroup made;
   const CodeSpec* spec = FindCode(group.code());
-  if (spec == nullptr || group.node_ids_size() != spec->n() ||
-      group.id() > std::numeric_limits<uint16_t>::max()) {
-    return made;
-  }
+  if (spec == nullptr || group.id() > std::numeric_limits<uint16_t>::max()) return made;
+  const int fewest_places = group.code() == pb::RS_1_2 ? 1 : spec->n();
+  if (group.node_ids_size() < fewest_places || group.node_ids_size() > spec->n()) return made;
   made.id = static_cast<uint16_t>(group.id());
   made.membership = group.membership();
   made.pool = Pool::Of(group);
@@ -64,9 +65,11 @@ PlacementGroup MakeGroup(const pb::PlacementGroup& group, const Nodes& nodes) {
     if (member.status == pb::NODE_DOWN && member.up_in_own_zone && !group.zone().empty()) {
       member.status = pb::NODE_UP;
     }
+    made.place_mask |= place;
     if (member.status == pb::NODE_UP) made.up_mask |= place;
     if (member.full) made.full_mask |= place;
   }
+  made.members.resize(static_cast<size_t>(spec->n()));
   AddMove(group, nodes, &made);
   return made;
 }
@@ -101,7 +104,7 @@ bool PlacementGroup::SurvivesAnyAz(uint32_t durable) const {
 // In One Zone, and in a lab with fewer than three AZs, no quorum survives one; there, everything
 // must be durable.
 bool PlacementGroup::IsEnoughOfAll(uint32_t durable) const {
-  if (durable == spec->AllMask()) return true;
+  if (durable == place_mask) return true;
   return std::popcount(durable) >= spec->WriteQuorum() && SurvivesAnyAz(durable);
 }
 
@@ -118,10 +121,10 @@ uint32_t PlacementGroup::AsNext(uint32_t durable) const {
 
 // A node that is down and loses its place is not waited for.
 uint32_t PlacementGroup::MissingWith(uint32_t durable) const {
-  const uint32_t missing = spec->AllMask() & ~durable;
+  const uint32_t missing = place_mask & ~durable;
   if (next == nullptr) return missing;
   const uint32_t left_behind = (uint32_t{1} << moving) & ~up_mask;
-  return (missing & ~left_behind) | (spec->AllMask() & ~AsNext(durable));
+  return (missing & ~left_behind) | (next->place_mask & ~AsNext(durable));
 }
 
 const GroupMember& PlacementGroup::Holder(size_t place, bool other) const {
@@ -133,19 +136,25 @@ const GroupMember& PlacementGroup::Holder(size_t place, bool other) const {
 
 bool PlacementGroup::Acknowledges(uint32_t durable) const {
   if (next == nullptr) return AcknowledgesAlone(durable);
-  return AcknowledgesAlone(durable & spec->AllMask()) && next->AcknowledgesAlone(AsNext(durable));
+  if (!AcknowledgesAlone(durable & place_mask)) return false;
+  // A copy that a short group only gains must not stop its writes by being full.
+  const bool gains_full_node = next->place_mask != place_mask && (full_mask >> members.size()) != 0;
+  return gains_full_node || next->AcknowledgesAlone(AsNext(durable));
 }
 
 bool PlacementGroup::AcknowledgesAlone(uint32_t durable) const {
   if (AllUp()) return IsEnoughOfAll(durable);
   // What nodes that are down have does not count: they may be gone for good.
-  return (durable & up_mask) == up_mask && std::popcount(up_mask) >= spec->DegradedQuorum();
+  // Like a mirror, a short group goes on with one disk.
+  const int fewest = IsShort() ? 1 : spec->DegradedQuorum();
+  return (durable & up_mask) == up_mask && std::popcount(up_mask) >= fewest;
 }
 
 Placement::Placement(const pb::ClusterMap& map, const Connect& connect, Connections* connections) {
-  const Nodes nodes = ConnectNodes(map, connect, connections);
+  const auto nodes = std::make_shared<const Nodes>(ConnectNodes(map, connect, connections));
   for (const pb::PlacementGroup& group : map.placement_groups()) {
-    PlacementGroup made = MakeGroup(group, nodes);
+    PlacementGroup made = MakeGroup(group, *nodes);
+    made.all_nodes = nodes;
     if (made.spec == nullptr) {
       Log(LogLevel::kError, "datastore.placement_group_unusable", {{"group", group.id()}});
       continue;

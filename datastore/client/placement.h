@@ -38,15 +38,19 @@ struct PlacementGroup {
   uint64_t membership = 0;  // the number of these members; commits name it
   const CodeSpec* spec = nullptr;
   std::vector<GroupMember> members;  // one per fragment
-  uint32_t up_mask = 0;              // bit i: the node of fragment i is up
-  uint32_t full_mask = 0;            // bit i: target i has no room for more
+  uint32_t place_mask = 0;  // bit i: the group has place i; in a short one, others are GONE
+  uint32_t up_mask = 0;     // bit i: the node of fragment i is up
+  uint32_t full_mask = 0;   // bit i: target i has no room for more
 
   // While a place is on its way to another node: the group as it will be. New blobs must be safe
   // with these members alone and with those alone, whichever of them will hold in the end.
   std::shared_ptr<const PlacementGroup> next;
   size_t moving = 0;  // the place in which the two differ
 
-  bool AllUp() const { return up_mask == spec->AllMask(); }
+  // All nodes of the map. A former member may still have fragments.
+  std::shared_ptr<const std::map<NodeId, GroupMember>> all_nodes;
+
+  bool AllUp() const { return up_mask == place_mask; }
 
   // Whom the fragments of a new blob go to: the members, and behind them, while a place moves, the
   // node that takes it. Masks of targets have a bit for each.
@@ -70,14 +74,13 @@ struct PlacementGroup {
   // Whether a blob can be stored now.
   bool Takes() const { return Acknowledges(UpTargets() & ~full_mask); }
   // Whether it could not be stored either if all nodes were up, with these having no room.
-  bool IsFull(uint32_t without_room) const {
-    return !IsEnoughOfAll(spec->AllMask() & ~without_room);
-  }
+  bool IsFull(uint32_t without_room) const { return !IsEnoughOfAll(place_mask & ~without_room); }
 
   // A blob that these targets have durably may be acknowledged (BlobClient::Write).
   bool Acknowledges(uint32_t durable) const;
 
  private:
+  bool IsShort() const { return place_mask != spec->AllMask(); }
   bool AcknowledgesAlone(uint32_t durable) const;
   uint32_t AsNext(uint32_t durable) const;
   bool SurvivesAnyAz(uint32_t durable) const;

@@ -33,7 +33,9 @@ bool WritesGoOnWithout(const std::set<NodeId>& avoided, const std::set<NodeId>& 
     const auto is_in = [&nodes](NodeId id) { return nodes.contains(id); };
     return std::ranges::count_if(group.node_ids(), is_in);
   };
-  return count(avoided) == 0 || count(absent) <= SpareNodesOf(group.code());
+  // A short group needs one node.
+  const int spare = std::min(SpareNodesOf(group.code()), group.node_ids_size() - 1);
+  return count(avoided) == 0 || count(absent) <= spare;
 }
 
 // A test holds this to datastore/codes/code_table.h, which the metadata may not include.

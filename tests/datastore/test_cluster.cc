@@ -133,7 +133,7 @@ TestCluster::TestCluster(Options options)
     pb::DataNode* node = map_.add_data_nodes();
     node->set_node_id(static_cast<uint32_t>(i + 1));
     node->set_az(absl::StrCat("az", i % options.azs));
-    if (i < n) group->add_node_ids(node->node_id());
+    if (i < n && i < options.places) group->add_node_ids(node->node_id());
   }
   for (int i = 0; i < all; ++i) {
     nodes_.push_back(OpenNode(OptionsOf(i)));
@@ -207,7 +207,7 @@ void TestCluster::Move(int place, int to) {
   pb::PlacementGroup* group = map_.mutable_placement_groups(0);
   group->set_membership(group->membership() + 2);
   group->mutable_move()->set_place(static_cast<uint32_t>(place));
-  group->mutable_move()->set_from(group->node_ids(place));
+  group->mutable_move()->set_from(place < group->node_ids_size() ? group->node_ids(place) : 0);
   group->mutable_move()->set_to(static_cast<uint32_t>(to + 1));
   Publish();
 }

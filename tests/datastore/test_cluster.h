@@ -92,7 +92,8 @@ class TestCluster {
   struct Options {
     pb::Code code = pb::RS_3_3;
     int azs = 3;
-    int spares = 0;  // nodes that hold no fragment at first
+    int places = kMaxFragments;  // fewer than the code has: a short group
+    int spares = 0;              // nodes that hold no fragment at first
     BlobClientOptions client{.patience_ms = 20'000, .hedge_ms = 10'000};
     std::unique_ptr<Wiring> wiring = MakeDirectWiring();
     FileSystem* files = PosixFileSystem();  // that all segments lie in

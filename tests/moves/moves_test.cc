@@ -36,6 +36,23 @@ TEST_CASE("places move under faults, and nothing acknowledged is out of reach", 
   CHECK(counts.jobs_killed > 0);
 }
 
+// OPENEFS_SEEDS gives more of them.
+TEST_CASE("one host grows to three zones under faults, and loses nothing", "[seeds][growth]") {
+  SetLogLevel(LogLevel::kError);
+  Counts counts;
+  for (uint64_t seed = 1; seed <= NumberFromEnvironment("OPENEFS_SEEDS", 30); ++seed) {
+    CAPTURE(seed);
+    World world({.seed = seed, .events = 800, .first_host_disks = 1 + static_cast<int>(seed % 3)});
+    REQUIRE(world.Run() == "");
+    counts.Add(world.counts());
+  }
+  INFO(counts.ToString());
+  CHECK(counts.writes > 0);
+  CHECK(counts.moves > 0);
+  CHECK(counts.disks_lost > 0);
+  CHECK(counts.jobs_killed > 0);
+}
+
 // A node holds two fragments of one blob, the second of them left behind by a place that moved
 // away, and a page of its list is full after the first. Whoever lists must meet the second one all
 // the same.

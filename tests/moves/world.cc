@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "control/placement/growth.h"
 #include "control/placement/placement_plan.h"
 #include "datastore/codes/code_table.h"
 #include "metadata/fsck/check.h"
@@ -94,11 +95,7 @@ void World::Setup() {
   pb::Operation patience;
   patience.mutable_set_rebuild_time()->set_rebuild_after_ms(60'000);
   group(kSystemGroup).Run({patience});
-  const size_t per_zone = Chance(0.3) ? 1 : 2;  // three copies, or RS 3+3
-  for (size_t i = 0; i < 3 * per_zone; ++i) AddNode(kZones[i % 3]);
-  const auto& nodes = NewestState()->map().data_nodes();
-  auto plan = control::PlanPlacementGroups({nodes.begin(), nodes.end()}, kPlacementGroups);
-  for (pb::PlacementGroup& planned : *plan) {
+  for (pb::PlacementGroup& planned : AddFirstNodes()) {
     pb::Operation define;
     *define.mutable_define_placement_group()->mutable_group() = std::move(planned);
     group(kSystemGroup).Run({define});
@@ -116,14 +113,27 @@ void World::Setup() {
   }
 }
 
-NodeId World::AddNode(const std::string& az) {
+std::vector<pb::PlacementGroup> World::AddFirstNodes() {
+  if (options_.first_host_disks > 0) {
+    for (int i = 0; i < options_.first_host_disks; ++i) AddNode(kZones[0], "first");
+    auto plan = control::PlanMissingGroups(NewestState()->map(), {}, /*one_host=*/true);
+    return {plan->begin(), plan->begin() + kPlacementGroups};
+  }
+  const size_t per_zone = Chance(0.3) ? 1 : 2;  // three copies, or RS 3+3
+  for (size_t i = 0; i < 3 * per_zone; ++i) AddNode(kZones[i % 3]);
+  const auto& nodes = NewestState()->map().data_nodes();
+  return *control::PlanPlacementGroups({nodes.begin(), nodes.end()}, kPlacementGroups);
+}
+
+NodeId World::AddNode(const std::string& az, const std::string& host) {
   const auto id = static_cast<NodeId>(nodes_.size() + 1);
-  nodes_[id] = {id, az, StoreId(random_()), true, false, {}, {}};
+  nodes_[id] = {id, az, StoreId(random_()), true, false, {}, {}, host};
   pb::Operation add;
   add.mutable_register_data_node()->set_cluster_id(std::string(16, 'c'));
   pb::DataNode* node = add.mutable_register_data_node()->mutable_node();
   node->set_node_id(id);
   node->set_az(az);
+  node->set_host(host);
   node->set_store_id(nodes_[id].store_id);
   group(kSystemGroup).Run({add});
   return id;
@@ -211,8 +221,12 @@ void World::CheckQuorums(const pb::PlacementGroup& group, const BlobId& id) {
   for (const NodeId holder : {group.move().from(), group.move().to()}) {
     pb::PlacementGroup alone = group;
     alone.clear_move();
-    alone.set_node_ids(static_cast<int>(group.move().place()), holder);
-    if (ReadableIn(alone, id) < datastore::FindCode(group.code())->DegradedQuorum()) {
+    const auto place = static_cast<int>(group.move().place());
+    if (place == alone.node_ids_size() && holder != 0) alone.add_node_ids(0);
+    if (place < alone.node_ids_size()) alone.set_node_ids(place, holder);
+    const int quorum =
+        control::IsShortGroup(alone) ? 1 : datastore::FindCode(group.code())->DegradedQuorum();
+    if (ReadableIn(alone, id) < quorum) {
       Fail("a blob was acknowledged without the quorum of the old or of the new members");
     }
   }
@@ -221,7 +235,8 @@ void World::CheckQuorums(const pb::PlacementGroup& group, const BlobId& id) {
 void World::Acknowledge(GroupId file, uint32_t slot, const BlobId& id, uint32_t length) {
   const pb::PlacementGroup* group = GroupNow(id.placement_group());
   const int readable = ReadableIn(*group, id);
-  blobs_[{file, slot}] = {id, length, readable, TakerLacks(*group, id)};
+  blobs_[{file, slot}] = {
+      id, length, readable, TakerLacks(*group, id), false, group->node_ids_size()};
   CheckQuorums(*group, id);
   const datastore::CodeSpec& code = *datastore::FindCode(group->code());
   if (readable < code.k) Fail("a blob was acknowledged that nobody can read");
@@ -232,6 +247,8 @@ void World::Check(const char* after, bool lost) {
     const pb::PlacementGroup* group = GroupNow(blob.id.placement_group());
     const int readable = ReadableIn(*group, blob.id);
     const int needed = datastore::FindCode(group->code())->k;
+    // A place that a short group has gained has every blob.
+    blob.readable += group->node_ids_size() - std::exchange(blob.places, group->node_ids_size());
     const int expected = lost ? needed : std::max(needed, blob.readable - (blob.behind ? 1 : 0));
     blob.away = readable < expected && IsAway(blob, expected);
     if (readable < needed && !blob.away) {
@@ -328,6 +345,7 @@ void World::SayStatuses() {
       pb::DataNode* self = back.mutable_register_data_node()->mutable_node();
       self->set_node_id(node.id);
       self->set_az(node.az);
+      self->set_host(node.host);
       self->set_store_id(node.store_id);
       group(kSystemGroup).Run({back});
     }
@@ -371,6 +389,8 @@ std::string World::WhatIsLeft() {
   const pb::ClusterMap& map = NewestState()->map();
   for (const pb::PlacementGroup& group : map.placement_groups()) {
     if (group.has_move()) return absl::StrCat("a place of group ", group.id(), " moves");
+    if (control::IsUnspread(map, group))
+      return absl::StrCat("group ", group.id(), " is not spread");
   }
   size_t wanted = 0;
   for (const auto& [place, blob] : blobs_) {

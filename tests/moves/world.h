@@ -34,6 +34,7 @@ struct Options {
   uint64_t seed = 1;
   int events = 400;
   Planted planted = Planted::kNothing;
+  int first_host_disks = 0;  // not 0: the cluster begins on one host with so many
 };
 
 // What happened, for a run that met nothing proves nothing.
@@ -63,6 +64,7 @@ struct DataNodeState {
   bool removed = false;
   std::set<FragmentId> fragments;
   std::map<uint32_t, uint64_t> adopted;  // memberships by placement group
+  std::string host = {};                 // empty: one of its own
 };
 
 class World {
@@ -92,7 +94,7 @@ class World {
   // Time for everybody: background jobs, and the metadata's groups.
   void Advance(int64_t ms);
   // A new node joins; its id.
-  NodeId AddNode(const std::string& az);
+  NodeId AddNode(const std::string& az, const std::string& host = "");
   // What heartbeats and the agents of nodes tell the metadata: who is up, by DataNodeState::up.
   void SayStatuses();
 
@@ -122,9 +124,11 @@ class World {
     // moved on without them, because too few others were there to rebuild them from. The comparison
     // brings them home when that node returns.
     bool away = false;
+    int places = 0;  // of its group
   };
 
   void Setup();
+  std::vector<pb::PlacementGroup> AddFirstNodes();
   void RandomEvent();
   void DeliverLate();
   void Operate();

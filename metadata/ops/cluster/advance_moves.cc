@@ -12,7 +12,11 @@ namespace {
 // The place stays with `holder`; the other node has to forget what it got, if it is there to do so.
 void Settle(const Transaction& txn, uint32_t holder, uint32_t other, pb::PlacementGroup* group) {
   pb::PlaceMove* move = group->mutable_move();
-  group->set_node_ids(static_cast<int>(move->place()), holder);
+  if (const auto place = static_cast<int>(move->place()); place < group->node_ids_size()) {
+    group->set_node_ids(place, holder);
+  } else if (holder != 0) {
+    group->add_node_ids(holder);  // a short group grows
+  }
   const std::optional<pb::DataNode> node = FindNode(txn, other);
   if (!node.has_value() || node->status() == pb::NODE_GONE) return group->clear_move();
   move->set_from(other);

@@ -22,13 +22,14 @@ bool Begin(OperationContext& context, const pb::BeginMoves::Move& wanted) {
   Transaction& txn = context.txn;
   std::optional<pb::PlacementGroup> group = FindPlacementGroup(txn, wanted.placement_group());
   if (!group.has_value() || group->membership() != wanted.membership()) return false;
-  if (group->has_move() || wanted.place() >= static_cast<uint32_t>(group->node_ids_size())) {
-    return false;
-  }
+  const auto places = static_cast<uint32_t>(group->node_ids_size());
+  const bool is_short = group->node_ids_size() < ShapeOf(group->code()).places;
+  const bool adds = is_short && wanted.place() == places;
+  if (group->has_move() || (wanted.place() >= places && !adds)) return false;
   if (!CanTake(context, wanted.to(), *group)) return false;
   pb::PlaceMove* move = group->mutable_move();
   move->set_place(wanted.place());
-  move->set_from(group->node_ids(static_cast<int>(wanted.place())));
+  move->set_from(adds ? 0 : group->node_ids(static_cast<int>(wanted.place())));
   move->set_to(wanted.to());
   move->set_step(pb::PlaceMove::WRITING_BOTH);
   StoreChangedMembers(txn, *std::move(group));

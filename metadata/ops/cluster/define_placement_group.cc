@@ -12,10 +12,15 @@
 namespace openefs::metadata {
 namespace {
 
+bool HasValidSize(const OperationContext& context, const pb::PlacementGroup& group) {
+  const int places = ShapeOf(group.code()).places;
+  const bool may_be_short = context.environment.rules >= kRulesShortGroups &&
+                            group.code() == pb::RS_1_2 && group.zone().empty();
+  const int size = group.node_ids_size();
+  return size > 0 && (size == places || (may_be_short && size < places));
+}
+
 pb::FsError CheckNodes(const Transaction& txn, const pb::PlacementGroup& group) {
-  if (group.node_ids_size() == 0 || group.node_ids_size() != ShapeOf(group.code()).places) {
-    return pb::FS_INVAL;
-  }
   absl::flat_hash_set<uint32_t> seen;
   for (uint32_t id : group.node_ids()) {
     if (!seen.insert(id).second) return pb::FS_INVAL;
@@ -46,7 +51,7 @@ bool SameNodes(const pb::PlacementGroup& a, const pb::PlacementGroup& b) {
 pb::FsError DefinePlacementGroupOp::Apply(OperationContext& context, const Request& request,
                                           pb::OperationResult*) {
   const pb::PlacementGroup& group = request.group();
-  if (!HasValidId(context, group)) return pb::FS_INVAL;
+  if (!HasValidId(context, group) || !HasValidSize(context, group)) return pb::FS_INVAL;
   pb::FsError error = CheckNodes(context.txn, group);
   if (error != pb::FS_OK) return error;
   if (const auto known = FindPlacementGroup(context.txn, group.id())) {

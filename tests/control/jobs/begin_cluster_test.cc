@@ -84,6 +84,22 @@ TEST_CASE("a beginning that was interrupted is carried on") {
   FAIL("it takes more calls than expected");
 }
 
+TEST_CASE("a cluster of one host begins at once, also after it has waited for three") {
+  Fixture fixture;
+  fixture.Join(1, "az-a", "one");
+  fixture.Join(2, "az-a", "one");
+  if (GENERATE(false, true)) REQUIRE(AwaitHosts(fixture.records, 3).ok());
+  REQUIRE(AwaitHosts(fixture.records, 1).ok());
+  fixture.groups.calls_left = GENERATE(-1, 3, 6);
+  fixture.Run().IgnoreError();
+  fixture.groups.calls_left = -1;
+  REQUIRE(fixture.Run().ok());
+  CHECK(fixture.FileSystems() == 1);
+  const auto state = fixture.groups.State();
+  CHECK(std::ranges::count(state->map().placement_groups(), 2,
+                           &pb::PlacementGroup::node_ids_size) == kPlacementGroups);
+}
+
 TEST_CASE("a cluster that waits for nobody is left alone") {
   Fixture fixture;
   for (uint32_t id = 1; id <= 3; ++id) {
