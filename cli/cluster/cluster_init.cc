@@ -1,5 +1,5 @@
 // `openefs cluster init`: begins a cluster on its first host, which does everything that a host
-// can, and prints the line that makes another host part of it.
+// can. It prints the line that makes another host part of it, or with `--hosts 1` how to mount.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -9,11 +9,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/cluster/first_mount.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/host/addresses.h"
 #include "cli/host/floating_addresses.h"
+#include "cli/host/host_address.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/root_key_file.h"
@@ -24,11 +27,13 @@
 #include "cli/input/zone_ranges.h"
 #include "cli/legacy/init.h"
 #include "cli/output/report.h"
+#include "common/assign_or_return.h"
 #include "common/crypto/root_key.h"
 #include "common/files.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "common/return_if_error.h"
 #include "common/text.h"
 #include "control/enrolment/join_tokens.h"
 #include "control/membership/metadata_places.h"
@@ -93,6 +98,15 @@ absl::Status CheckNewRoles(const std::vector<HostRole>& roles) {
   return absl::OkStatus();
 }
 
+absl::Status CheckHasAllRoles(const std::vector<HostRole>& roles) {
+  for (const Role role : {Role::kDataNode, Role::kControl, Role::kFrontend}) {
+    if (FindHostRole(roles, role) != nullptr) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("a single host needs all roles: add ", RoleName(role), " to --roles"));
+  }
+  return absl::OkStatus();
+}
+
 // If this host loses its disks it must not begin another cluster of the same name, to which the
 // others would listen: from now on its metadata node is one that joins.
 absl::Status EndBeginning(const InitOptions& options, HostRole metadata) {
@@ -121,7 +135,7 @@ void Complete(const InitOptions& options, const FirstHost& first, HostRole* role
   if (config.role == Role::kControl) config.subnets = first.subnets;
   if (config.role == Role::kFrontend) {
     config.mount_target_interface =
-        ChooseFloatingInterface(options.host, config.nfs_listen.front(), !first.subnets.empty());
+        ChooseFloatingInterface(options.host, config, !first.subnets.empty());
   }
 }
 
@@ -168,20 +182,16 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   const absl::StatusOr<std::vector<SubnetConfig>> subnets = ParseZoneRanges(options.subnets);
   if (!subnets.ok()) return subnets.status();
   first.subnets = *subnets;
-  std::string address = options.host.address;
+  const absl::StatusOr<std::string> chosen = ChooseHostAddress(options.host, *roles, /*peer=*/"");
+  if (!chosen.ok()) return chosen.status();
+  const std::string& address = *chosen;
   if (!roles->empty()) {
     first.cluster_id = roles->front().config.cluster_id;
     first.metadata = roles->front().config.metadata_nodes.front();
-    address = HostIn(first.metadata.address);
   } else {
-    const absl::StatusOr<std::string> found =
-        address.empty() ? FindOwnAddress("") : absl::StatusOr<std::string>(address);
-    if (!found.ok()) return found.status();
-    address = *found;
     first.cluster_id = SystemRandom::Get()->Bytes(kClusterIdBytes);
     first.metadata = {1, options.host.az, HostPort(address, kMetadataPort)};
   }
-  if (absl::Status fit = CheckHostAddress(address); !fit.ok()) return fit;
   if (absl::Status added = AddMetadataRole(options.host, address, &*roles); !added.ok()) {
     return added;
   }
@@ -189,6 +199,7 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
     return added;
   }
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
+  if (options.hosts == 1) OPENEFS_RETURN_IF_ERROR(CheckHasAllRoles(*roles));
   if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;
   const absl::StatusOr<std::string> key = MakeRootKeyForRoles(options.host.config_dir);
   if (!key.ok()) return key.status();
@@ -232,36 +243,70 @@ absl::Status SetUpNetwork(const InitOptions& options, const RoleConfig& config,
 }
 
 // What the cluster must know before anybody joins.
-absl::StatusOr<std::string> SetUpCluster(const InitOptions& options, const HostRole& metadata) {
-  const RoleConfig& config = metadata.config;
-  const std::string path = ConfigPath(options.host.config_dir, metadata.name);
-  absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = path});
-  if (!cluster.ok()) return cluster.status();
-  const absl::Status formatted = control::FormatCluster(*cluster->client, config.cluster_id);
-  if (!formatted.ok()) return formatted;
-  metadata::RecordStore records(cluster->client.get());
+absl::Status SetUpCluster(const InitOptions& options, const RoleConfig& config,
+                          metadata::MetadataClient& client) {
+  OPENEFS_RETURN_IF_ERROR(control::FormatCluster(client, config.cluster_id));
+  metadata::RecordStore records(&client);
   const std::string& address = config.metadata_nodes.front().address;
-  const auto place = control::TakeMetadataPlace(records, config.az, address, {});
-  if (!place.ok()) return place.status();
-  if (absl::Status told = control::AwaitHosts(records, options.hosts); !told.ok()) return told;
-  if (absl::Status told = SetUpNetwork(options, config, *cluster->client); !told.ok()) return told;
-  const absl::StatusOr<uint32_t> awaited = control::AwaitedHosts(records);
-  if (!awaited.ok()) return awaited.status();
-  if (options.host.given_flags.contains("--hosts") && *awaited != options.hosts) {
+  OPENEFS_RETURN_IF_ERROR(control::TakeMetadataPlace(records, config.az, address, {}).status());
+  if (options.hosts > 1) OPENEFS_RETURN_IF_ERROR(control::AwaitHosts(records, options.hosts));
+  return SetUpNetwork(options, config, client);
+}
+
+// All disks have registered by now, so the first placement groups use them all.
+absl::Status ServeAlone(const InitOptions& options, const std::vector<HostRole>& roles,
+                        metadata::MetadataClient& client) {
+  metadata::RecordStore records(&client);
+  OPENEFS_ASSIGN_OR_RETURN(const uint32_t awaited, control::AwaitedHosts(records));
+  if (awaited > 1) {
+    const std::string config = SpeakerConfig(options.host.config_dir, roles.front());
+    OPENEFS_ASSIGN_OR_RETURN(const auto nodes, ConnectToReplicas({.config = config}));
+    if (nodes.addresses().size() > 1) {
+      return absl::FailedPreconditionError(
+          "--hosts 1: another host has joined already. Add the remaining hosts, or run `openefs "
+          "cluster leave` there first");
+    }
+  }
+  OPENEFS_RETURN_IF_ERROR(control::AwaitHosts(records, 1));
+  return PrintFirstMount(options.host.config_dir, *FindHostRole(roles, Role::kFrontend));
+}
+
+absl::StatusOr<control::JoinToken> CreateFirstToken(const InitOptions& options,
+                                                    const HostRole& metadata,
+                                                    metadata::MetadataClient& client) {
+  const RoleConfig& config = metadata.config;
+  OPENEFS_ASSIGN_OR_RETURN(const std::string authority, ReadSmallFile(config.cluster_ca));
+  OPENEFS_ASSIGN_OR_RETURN(const RootKeyPtr root_key, LoadRootKey(config.root_key_file));
+  if (root_key == nullptr) {
+    return absl::FailedPreconditionError(ConfigPath(options.host.config_dir, metadata.name) +
+                                         " names no root_key_file");
+  }
+  return control::CreateJoinToken(
+      client, *root_key, authority, {config.metadata_nodes.front().address},
+      {.lasts_ms = options.token_hours * kHourMs, .hosts = options.hosts - 1});
+}
+
+absl::Status InviteHosts(const InitOptions& options, const HostRole& metadata,
+                         metadata::MetadataClient& client) {
+  metadata::RecordStore records(&client);
+  OPENEFS_ASSIGN_OR_RETURN(const uint32_t awaited, control::AwaitedHosts(records));
+  if (options.host.given_flags.contains("--hosts") && awaited != options.hosts) {
     std::fprintf(stderr,
                  "warning: the initial size of the cluster is already set, so --hosts only limits "
                  "the new token\n");
   }
-  const absl::StatusOr<std::string> authority = ReadSmallFile(config.cluster_ca);
-  if (!authority.ok()) return authority.status();
-  const absl::StatusOr<RootKeyPtr> root_key = LoadRootKey(config.root_key_file);
-  if (!root_key.ok()) return root_key.status();
-  if (*root_key == nullptr) return absl::FailedPreconditionError(path + " names no root_key_file");
-  const absl::StatusOr<control::JoinToken> token = control::CreateJoinToken(
-      *cluster->client, **root_key, *authority, {address},
-      {.lasts_ms = options.token_hours * kHourMs, .hosts = options.hosts - 1});
-  if (!token.ok()) return token.status();
-  return token->ToString();
+  OPENEFS_ASSIGN_OR_RETURN(const auto token, CreateFirstToken(options, metadata, client));
+  if (awaited > 1) {
+    std::fprintf(stderr,
+                 "The cluster stores no files until all hosts have joined. To serve on this host "
+                 "alone and grow later, repeat this command with --hosts 1.\n");
+  }
+  std::fprintf(stderr,
+               "On each of the %u other hosts, within %lld hours, with its own zone "
+               "(for more hosts: `openefs cluster token create`):\n",
+               options.hosts - 1, static_cast<long long>(options.token_hours));
+  std::printf("openefs cluster join %s --az AZ\n", token.ToString().c_str());
+  return absl::OkStatus();
 }
 
 absl::Status Init(const InitOptions& options) {
@@ -277,20 +322,25 @@ absl::Status Init(const InitOptions& options) {
   if (absl::Status started = StartRoles(options.host, *roles); !started.ok()) return started;
   const HostRole& metadata = *FindHostRole(*roles, Role::kMetadata);
   if (absl::Status serves = AwaitRole(options.host, metadata); !serves.ok()) return serves;
-  const absl::StatusOr<std::string> token = SetUpCluster(options, metadata);
-  if (!token.ok()) return token.status();
+  OPENEFS_ASSIGN_OR_RETURN(
+      const ClusterConnection cluster,
+      ConnectToCluster({.config = ConfigPath(options.host.config_dir, metadata.name)}));
+  OPENEFS_RETURN_IF_ERROR(SetUpCluster(options, metadata.config, *cluster.client));
   if (absl::Status ended = EndBeginning(options, metadata); !ended.ok()) return ended;
   for (const HostRole& role : *roles) {
     if (absl::Status serves = AwaitRole(options.host, role); !serves.ok()) return serves;
   }
   std::fprintf(stderr,
-               "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n"
-               "On each of the %u other hosts, within %lld hours, with its own zone "
-               "(for more hosts: `openefs cluster token create`):\n",
-               EscapeUnprintable(metadata.config.root_key_file).c_str(), options.hosts - 1,
-               static_cast<long long>(options.token_hours));
-  std::printf("openefs cluster join %s --az AZ\n", token->c_str());
-  return absl::OkStatus();
+               "Everything is encrypted with %s: save a copy where no disk of the cluster is.\n",
+               EscapeUnprintable(metadata.config.root_key_file).c_str());
+  return options.hosts == 1 ? ServeAlone(options, *roles, *cluster.client)
+                            : InviteHosts(options, metadata, *cluster.client);
+}
+
+std::string CheckHostCount(const std::string& text) {
+  uint32_t hosts = 0;
+  const bool is_two = absl::SimpleAtoi(text, &hosts) && hosts == 2;
+  return is_two ? "two hosts have no majority without each other: use 1, or 3 and more" : "";
 }
 
 int RunClusterInit(const InitOptions& options) {
@@ -304,19 +354,21 @@ int RunClusterInit(const InitOptions& options) {
 
 void AddClusterInitCommand(CLI::App& cluster, int* exit_code) {
   auto options = std::make_shared<InitOptions>();
-  CLI::App* init =
-      cluster.add_subcommand("init",
-                             "Create a cluster on this host and print the join command for other "
-                             "hosts. Repeat it if it is interrupted");
+  CLI::App* init = cluster.add_subcommand(
+      "init",
+      "Create a cluster on this host and print the join command for other "
+      "hosts, or serve alone with --hosts 1. Repeat it if it is interrupted");
   AddHostOptions(*init, &options->host);
   init->add_option("--subnet", options->subnets,
                    "Unused address range for a zone's mount targets, such as az-a=10.0.1.128/25; "
                    "repeat for each zone");
   init->add_option(
           "--hosts", options->hosts,
-          "Initial number of hosts. The first file system is created when all have joined. With "
-          "two or more per zone, files take twice their size instead of three times")
-      ->check(CLI::Range(control::kFewestHosts, 1'000u))
+          "Initial number of hosts. 1 serves at once and can grow later. Otherwise the first file "
+          "system is created when all have joined. With two or more per zone, files take twice "
+          "their size instead of three times")
+      ->check(CLI::Range(1u, 1'000u))
+      ->check(CheckHostCount)
       ->capture_default_str();
   init->add_option("--region", options->region, "Region name in the EFS API")
       ->check(CheckUtf8Option)

@@ -16,7 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/cluster/open_notice.h"
+#include "cli/cluster/first_mount.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
 #include "cli/connection/role_certificate.h"
@@ -24,16 +24,15 @@
 #include "cli/daemon/role_process.h"
 #include "cli/host/addresses.h"
 #include "cli/host/floating_addresses.h"
+#include "cli/host/host_address.h"
 #include "cli/host/host_options.h"
 #include "cli/host/host_roles.h"
 #include "cli/host/node_location.h"
-#include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
 #include "cli/host/start_roles.h"
 #include "cli/host/unused_flags.h"
 #include "cli/input/command.h"
 #include "cli/legacy/join.h"
-#include "cli/output/mount_line.h"
 #include "cli/output/report.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
@@ -45,8 +44,6 @@
 #include "control/enrolment/enrol.h"
 #include "control/membership/metadata_places.h"
 #include "control/nodes/metadata_nodes.h"
-#include "control/provisioning/first_file_system.h"
-#include "control/records/system_client.h"
 #include "control/resources/network.h"
 
 namespace openefs::cli {
@@ -55,9 +52,6 @@ namespace {
 // Certificates are dated, and whoever looks for a fault compares logs.
 constexpr int64_t kMaxClockOffMs = 60'000;
 constexpr int64_t kAskMs = 10'000;
-// The first file system is made by a background job, a moment after the last host that it takes.
-constexpr int64_t kFileSystemMs = 30'000;
-constexpr int64_t kLookAgainMs = 300;
 
 struct JoinOptions {
   HostOptions host;
@@ -214,11 +208,9 @@ class Join {
     roles_ = *std::move(roles);
     if (absl::Status same = CheckSameAuthority(roles_, token_); !same.ok()) return same;
     const absl::StatusOr<std::string> address =
-        options_.host.address.empty() ? FindOwnAddress(token_.members.front())
-                                      : absl::StatusOr<std::string>(options_.host.address);
+        ChooseHostAddress(options_.host, roles_, token_.members.front());
     if (!address.ok()) return address.status();
     address_ = *address;
-    if (absl::Status fit = CheckHostAddress(address_); !fit.ok()) return fit;
     return AddMissingRoles(options_.host, address_, &roles_);
   }
 
@@ -263,9 +255,9 @@ class Join {
     if (config.role == Role::kMetadata) {
       config.joins = true;
       std::erase_if(config.metadata_nodes, [&](const MetadataNodeConfig& node) {
-        return node.address == config.calls_listen;  // of this host before it lost its disks
+        return node.address == config.calls_advertise;  // of this host before it lost its disks
       });
-      config.metadata_nodes.push_back({config.node_id, config.az, config.calls_listen});
+      config.metadata_nodes.push_back({config.node_id, config.az, config.calls_advertise});
     }
     if (NeedsRootKey(config.role)) {
       const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);
@@ -289,7 +281,7 @@ class Join {
     }
     if (config.role == Role::kFrontend) {
       config.mount_target_interface =
-          ChooseFloatingInterface(options_.host, address_, !config.subnets.empty());
+          ChooseFloatingInterface(options_.host, config, !config.subnets.empty());
       ReportZonesWithoutFailover(config, *network);
     }
     return absl::OkStatus();
@@ -315,8 +307,9 @@ class Join {
 
   // Those that vote now: the configuration may name some that are gone.
   static absl::StatusOr<std::vector<MetadataNodeConfig>> FindMembers(const std::string& config) {
-    const auto nodes = ConnectToReplicas({.config = config});
+    auto nodes = ConnectToReplicas({.config = config});
     if (!nodes.ok()) return nodes.status();
+    if (absl::Status led = nodes->AwaitLeaders(); !led.ok()) return led;
     return control::FirstVoters(*nodes);
   }
 
@@ -352,47 +345,7 @@ class Join {
                 absl::StrJoin(names, ", ").c_str());
     const HostRole* front_end = FindHostRole(roles_, Role::kFrontend);
     if (front_end == nullptr) return absl::OkStatus();
-    const absl::StatusOr<std::string> missing =
-        AwaitFileSystem(SpeakerConfig(options_.host.config_dir, *front_end), front_end->config);
-    if (!missing.ok()) return missing.status();
-    if (missing->empty()) {
-      std::printf("%s\n", MountLine(address_, front_end->config.nfs_port).c_str());
-      PrintOpenFirstFileSystemNotice();
-    } else {
-      std::printf("the first file system waits for %s\n", missing->c_str());
-    }
-    return absl::OkStatus();
-  }
-
-  // "": it is there; otherwise which hosts are missing for it.
-  static absl::StatusOr<std::string> AwaitFileSystem(const std::string& config,
-                                                     const RoleConfig& front_end) {
-    const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster({.config = config});
-    if (!cluster.ok()) return cluster.status();
-    metadata::RecordStore records(cluster->client.get());
-    const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kFileSystemMs;
-    StopSignal pause;
-    while (true) {
-      const auto state = control::GetClusterState(*cluster->client);
-      const auto awaited = control::AwaitedHosts(records);
-      if (!state.ok()) return state.status();
-      if (!awaited.ok()) return awaited.status();
-      const bool mountable =
-          AskNfs(front_end.nfs_listen.front(), front_end.nfs_port) == NfsAnswer::kServes;
-      if (mountable) return std::string();
-      pb::ClusterMap joined = state->map();  // also who is silent for a moment
-      for (pb::DataNode& node : *joined.mutable_data_nodes()) {
-        if (node.status() == pb::NODE_DOWN) node.set_status(pb::NODE_UP);
-      }
-      const std::string missing = control::MissingHosts(joined, *awaited);
-      if (*awaited > 0 && !missing.empty()) return missing;
-      if (SystemClock::Get()->MonotonicMs() > deadline_ms) {
-        return absl::UnavailableError(
-            "all hosts have joined, but there is no file system yet: check that a control node is "
-            "running");
-      }
-      pause.Sleep(kLookAgainMs);
-    }
+    return PrintFirstMount(options_.host.config_dir, *front_end);
   }
 
   const bool names_roles_;  // the command does; otherwise `options_` gets those of the token

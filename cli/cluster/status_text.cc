@@ -17,6 +17,7 @@
 #include "control/groups/migration.h"
 #include "control/placement/fragment_places.h"
 #include "control/status/maintenance_status.h"
+#include "control/status/node_builds.h"
 #include "control/status/phrases.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
@@ -109,6 +110,17 @@ Table FrontEndTable(const Observation& seen) {
   return table;
 }
 
+Table BuildTable(const Observation& seen) {
+  Table table({"VERSION", "COMMIT", "SUPPORTS", "METADATA IDS", "DATA IDS", "FRONT-ENDS"});
+  for (const control::NodesOfBuild& build : control::BuildsOf(seen)) {
+    table.Add(
+        {build.version, build.commit.empty() ? "-" : build.commit,
+         build.feature_version == 0 ? "-" : absl::StrCat("feature version ", build.feature_version),
+         ListCell(build.metadata_nodes), ListCell(build.data_nodes), ListCell(build.front_ends)});
+  }
+  return table;
+}
+
 const char* MetadataNodeCell(const pb::MetadataNodeStatus& node) {
   if (!node.failure().empty()) return "OUT OF SERVICE";
   if (!node.formed()) return "waits for its peers, or to be added";
@@ -136,6 +148,7 @@ std::string GroupStateCell(const pb::MetadataNodeStatus::Group& group) {
     text += ", changing members";
   }
   if (!group.learners().empty()) text += ", learners " + ListCell(group.learners());
+  if (group.learners_size() == 1 && !group.standbys().empty()) text += " (standby)";
   if (!group.observers().empty()) text += ", observers " + ListCell(group.observers());
   const std::map<NodeId, uint64_t> sorted(group.match_index().begin(), group.match_index().end());
   for (const auto& [node, index] : sorted) {
@@ -194,7 +207,9 @@ Table PoolTable(const Observation& seen) {
   Table table({"POOL", "CODE", "PLACEMENT GROUPS", "NODES TO SPARE", "STATE"});
   for (const auto& [key, pool] : control::PoolsOf(seen.state.map())) {
     const char* const problem = pool.spare < 0 ? "UNREADABLE" : "DEGRADED";
-    table.Add({key.first.Name(), pb::Code_Name(key.second), absl::StrCat(pool.groups),
+    std::string code = pb::Code_Name(key.second);
+    if (pool.short_copies > 0) absl::StrAppend(&code, ", ", pool.short_copies, " of 3 copies");
+    table.Add({key.first.Name(), code, absl::StrCat(pool.groups),
                absl::StrCat(std::max(pool.spare, 0)), pool.degraded == 0 ? "healthy" : problem});
   }
   return table;
@@ -225,6 +240,7 @@ void PrintClusterStatus(const Observation& seen) {
     PrintSection(HostTable(seen));
     PrintSection(FrontEndTable(seen));
   }
+  PrintSection(BuildTable(seen));
   PrintSection(MetadataNodeTable(seen));
   PrintSection(MetadataGroupTable(seen));
   if (!seen.error.ok()) return;

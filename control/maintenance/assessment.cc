@@ -131,6 +131,7 @@ class Assessor {
     if (window_.metadata_nodes().empty()) return;
     std::set<GroupId> leaderless;
     std::set<GroupId> stopped;
+    bool has_only_voter = false;
     for (const GroupId id : MetadataGroupsOf(seen_)) {
       const auto found = seen_.leaders.find(id);
       if (found == seen_.leaders.end()) {
@@ -138,13 +139,15 @@ class Assessor {
       } else if (!KeepsQuorum(found->second, found->second.voters()) ||
                  !KeepsQuorum(found->second, found->second.voters_outgoing())) {
         stopped.insert(id);
+        has_only_voter |= found->second.voters_size() == 1;
       }
     }
     if (!leaderless.empty()) {
       Block(absl::StrCat("There is no leader in ", Numbered("metadata group", leaderless), "."));
     }
     if (!stopped.empty()) {
-      Block(absl::StrCat(Numbered("Metadata group", stopped), " would have no quorum."));
+      Block(absl::StrCat(Numbered("Metadata group", stopped), " would have no quorum.",
+                         has_only_voter ? " Pass --all to stop the whole cluster." : ""));
     }
   }
 

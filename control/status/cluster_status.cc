@@ -10,8 +10,10 @@
 #include "control/groups/group_plan.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/status/growth_status.h"
 #include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
+#include "control/status/node_builds.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
 #include "control/status/zone_health.h"
@@ -64,6 +66,7 @@ json::array DescribeGroups(const MetadataNodes& metadata) {
                       {"time_ms", group.time_ms()},
                       {"voters", Ids(group.voters())},
                       {"learners", Ids(group.learners())},
+                      {"standbys", Ids(group.standbys())},
                       {"observers", Ids(group.observers())},
                       {"store_bytes", group.store_bytes()},
                       {"need_snapshot", Ids(group.need_snapshot())},
@@ -132,10 +135,11 @@ bool ReplicasFollow(const MetadataNodes& metadata) {
 
 // Every placed group is where its record says, on nodes that answer.
 bool GroupsRest(const MetadataNodes& metadata, const pb::ClusterState& state) {
-  auto views = metadata.LeadersViews();
+  const auto views = metadata.LeadersViews();
   return std::ranges::all_of(state.metadata_groups(), [&](const pb::MetadataGroup& record) {
     const auto answers = [&](NodeId node) { return metadata.nodes().contains(node); };
-    return record.ready() && record.leaving().empty() && IsAsRecorded(record, views[record.id()]) &&
+    return record.ready() && record.leaving().empty() && views.contains(record.id()) &&
+           IsAsRecorded(record, views.at(record.id())) &&
            std::ranges::all_of(record.nodes(), answers);
   });
 }
@@ -271,6 +275,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   status["whole"] = seen.error.ok() && IsWhole(metadata, *state, seen.backlog);
   status["metadata_nodes"] = DescribeMetadataNodes(metadata);
   status["groups"] = DescribeGroups(metadata);
+  status["builds"] = DescribeBuilds(seen);
   SickParts(metadata.nodes()).AddTo(status);
   if (!seen.error.ok()) return status;
   DescribeHosts(seen, status);
@@ -282,6 +287,9 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   status["data_nodes"] = DescribeDataNodes(state->map());
   status["placement_groups"] = DescribePlacementGroups(state->map());
   DescribeMoves(*state, status);
+  const GrowthProgress growth = MeasureGrowth(seen);
+  status["growth"] = {{"placement_groups_left", growth.placement_groups_left},
+                      {"metadata_groups_left", growth.metadata_groups_left}};
   DescribeRepairs(seen.backlog, status);
   json::array file_systems;
   for (const pb::FileSystem& fs : state->file_systems()) {

@@ -4,8 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/placement/fragment_places.h"
+#include "control/placement/growth.h"
 #include "control/placement/headroom.h"
 #include "control/placement/placement_plan.h"
+#include "control/placement/placement_view.h"
+#include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 #include "datastore/client/placement.h"
@@ -57,10 +60,12 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
 
 void HealthChecks::CheckPools() {
   const MovePlan plan = PlanMoves(map_, {.now_ms = seen_.state.time_ms()});
+  const bool is_on_one_host = NeedsFirstHost(map_) && !HasThreeZones(map_, Pool());
   for (const auto& [zone, nodes] : plan.nodes_needed) {
     Degrade(absl::StrCat("Zone ", zone, " needs ", Counted(nodes, "more data node"),
                          " to take over lost or draining slots."),
-            AddHosts("a new host in " + zone));
+            AddHosts(is_on_one_host ? "the first host, with --disk for a new disk"
+                                    : "a new host in " + zone));
   }
   for (const auto& [key, pool] : PoolsOf(map_)) {
     if (seen_.unused_zones.contains(key.first.zone)) continue;
@@ -69,7 +74,7 @@ void HealthChecks::CheckPools() {
       Add(Health::kUnavailable, DataSafety::kUnreadable,
           title + " has files that cannot be read until data nodes return.",
           {"systemctl start openefs.target", "on the hosts of those nodes; keep their disks"});
-    } else if (pool.spare == 0) {
+    } else if (pool.spare == 0 && pool.degraded > 0) {
       Add(Health::kDegraded, DataSafety::kAtRisk, title + " has no redundancy left.");
     } else if (pool.degraded > 0) {
       Degrade(absl::StrCat(title, " lacks a data node in ", pool.degraded, " of ",
@@ -132,7 +137,9 @@ void HealthChecks::CheckRepairs() {
 
 void HealthChecks::AdviseOnStorage() {
   const auto stores_data = [](const ClusterHost& host) { return !host.data_nodes.empty(); };
-  if (std::ranges::count_if(hosts_, stores_data) == 1) {
+  const std::vector<HealthFinding> growth = GrowthFindings(seen_);
+  findings_.insert(findings_.end(), growth.begin(), growth.end());
+  if (growth.empty() && std::ranges::count_if(hosts_, stores_data) == 1) {
     Add(Health::kHealthy, DataSafety::kAtRisk, "All copies are on one host.");
   }
   if (map_.placement_groups().empty()) return;

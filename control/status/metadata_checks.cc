@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/status/cut_off_findings.h"
+#include "control/status/growth_status.h"
 #include "control/status/health_checks.h"
 #include "control/status/phrases.h"
 
@@ -178,6 +179,7 @@ void HealthChecks::CheckVoters() {
   const auto is_full = [&](NodeId id) {
     return seen_.metadata_nodes.contains(id) && seen_.metadata_nodes.at(id).full();
   };
+  const std::set<GroupId> unspread = FindUnspreadMetadataGroups(seen_);
   std::set<GroupId> full, catching_up, too_few, single;
   for (const auto& [id, group] : seen_.leaders) {
     if (2 * std::ranges::count_if(group.voters(), is_full) > group.voters_size()) full.insert(id);
@@ -185,10 +187,11 @@ void HealthChecks::CheckVoters() {
       const bool votes = std::ranges::count(group.voters(), node) > 0;
       if (votes && seen_.metadata_nodes.contains(node)) catching_up.insert(id);
     }
-    if (hosts_.size() == 1) continue;  // more voters on the same host would gain nothing
+    if (hosts_.size() == 1) continue;     // more voters on the same host would gain nothing
+    if (unspread.contains(id)) continue;  // GrowthFindings reports it
     if (group.voters_size() == 1) single.insert(id);
     if (group.voters_size() >= std::max(wanted[id], kFewestSafeVoters)) continue;
-    (group.learners().empty() ? too_few : catching_up).insert(id);
+    (group.learners_size() == group.standbys_size() ? too_few : catching_up).insert(id);
   }
   const auto report = [&](const std::set<GroupId>& groups, HealthFinding finding) {
     if (groups.empty()) return;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/placement/fragment_places.h"
+#include "control/placement/growth.h"
 #include "control/placement/placement_plan.h"
 #include "control/status/phrases.h"
 #include "control/status/sick_parts.h"
@@ -128,6 +129,7 @@ std::map<std::pair<Pool, pb::Code>, PoolState> PoolsOf(const pb::ClusterMap& map
     PoolState& pool = pools[{Pool::Of(group), group.code()}];
     pool.spare = pool.groups == 0 ? spare : std::min(pool.spare, spare);
     pool.degraded += up < group.node_ids_size() ? 1 : 0;
+    if (IsShortGroup(group) && pool.short_copies != 1) pool.short_copies = group.node_ids_size();
     ++pool.groups;
   }
   return pools;

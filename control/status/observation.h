@@ -13,8 +13,8 @@
 #include "control/backup/backup_health.h"
 #include "control/keys/root_key_state.h"
 #include "control/nodes/hosts.h"
+#include "control/nodes/port_probe.h"
 #include "control/repair/repair_backlog.h"
-#include "control/status/port_probe.h"
 #include "control/status/rebalancing.h"
 #include "proto/datastore.pb.h"
 #include "proto/maintenance.pb.h"
@@ -73,8 +73,9 @@ Capacity CapacityOf(const Observation& seen, const std::vector<ClusterHost>& hos
 
 struct PoolState {
   int groups = 0;
-  int degraded = 0;  // groups with a slot whose node is not up
-  int spare = 0;     // nodes that the worst group can still lose; negative: it is unreadable
+  int degraded = 0;      // groups with a slot whose node is not up
+  int spare = 0;         // nodes that the worst group can still lose; negative: it is unreadable
+  int short_copies = 0;  // the fewest that a short group keeps; 0: none is short
 };
 std::map<std::pair<Pool, pb::Code>, PoolState> PoolsOf(const pb::ClusterMap& map);
 

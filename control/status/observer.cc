@@ -30,8 +30,6 @@ constexpr char kEveryFileSystemPrefix[] = "file-system/";  // of efs_keys::FileS
 // Nodes answer at different moments, so even a planned transfer can show a group without a leader.
 constexpr int64_t kElectionPatienceMs = 4'000;
 constexpr int64_t kElectionPollMs = 200;
-// For nodes that run but are too busy for a prompt handshake or answer.
-constexpr int64_t kSlowNodePatienceMs = 8'000;
 
 // Whether a group has no leader, although a quorum of its voters answers.
 bool IsAnyGroupElecting(const MetadataNodes& metadata) {
@@ -56,34 +54,13 @@ void RefreshPastElections(MetadataNodes& metadata, const std::shared_ptr<StopSig
 }
 
 // Metadata nodes come first, because the number of probes is limited.
-PortStates ProbeSilentNodes(const MetadataNodes& metadata, const Observation& seen = {}) {
-  std::vector<std::string> addresses;
-  for (const auto& [id, address] : metadata.addresses()) {
-    if (!metadata.nodes().contains(id)) addresses.push_back(address);
-  }
+PortStates ProbeSilentNodes(const MetadataNodes& metadata, const Observation& seen) {
+  std::vector<std::string> addresses = metadata.SilentAddresses();
   for (const pb::DataNode& node : seen.state.map().data_nodes()) {
     if (node.status() != pb::NODE_GONE && !seen.data_nodes.contains(node.node_id()))
       addresses.push_back(node.address());
   }
   return ProbePorts(std::move(addresses), SystemClock::Get()->WallMs() / 1'000);
-}
-
-// Asks again while a leader is missing and may be among the silent nodes that run.
-// Returns whether that is still so.
-bool AwaitSlowNodes(MetadataNodes& metadata, const std::shared_ptr<StopSignal>& signal) {
-  const auto misses_leader = [&] {
-    return metadata.nodes().size() < metadata.addresses().size() &&
-           (!metadata.Serve() || metadata.LeadersViews().size() < metadata.Groups().size());
-  };
-  const auto runs = [](const auto& port) { return port.second == PortState::kOpen; };
-  if (!misses_leader() || signal->Stopped()) return false;
-  if (std::ranges::none_of(ProbeSilentNodes(metadata), runs)) return false;
-  const int64_t deadline_ms = SystemClock::Get()->MonotonicMs() + kSlowNodePatienceMs;
-  do {
-    metadata.RefreshWithin(kSlowNodePatienceMs, signal);
-  } while (misses_leader() && SystemClock::Get()->MonotonicMs() < deadline_ms &&
-           signal->Sleep(kElectionPollMs));
-  return misses_leader();
 }
 
 // A pool outlasts its file systems. They are listed only while a One Zone pool is degraded.
@@ -167,7 +144,7 @@ bool CanProbe(const Observation& seen) {
 
 Observation ClusterObserver::Observe(bool await_leader) {
   RefreshPastElections(metadata_, signal_);
-  const bool is_slow = AwaitSlowNodes(metadata_, signal_);  // then only a real read can tell
+  const bool is_slow = metadata_.AwaitSlowNodes(signal_);  // then only a real read can tell
   Observation seen;
   absl::Status error;
   if (metadata_.Groups().empty() && !is_slow) {
@@ -178,7 +155,7 @@ Observation ClusterObserver::Observe(bool await_leader) {
     error = ReadSystemGroup(seen);
     if (error.ok() != metadata_.Serve()) {  // leaders have changed
       metadata_.Refresh(signal_);
-      if (!is_slow) AwaitSlowNodes(metadata_, signal_);
+      if (!is_slow) metadata_.AwaitSlowNodes(signal_);
     }
   }
   if (!error.ok()) seen = Observation();

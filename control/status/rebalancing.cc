@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/placement/placement_plan.h"
+#include "control/placement/placement_view.h"
 #include "control/scheduler/job.h"
 #include "datastore/codes/code_table.h"
 
@@ -14,6 +15,12 @@ namespace {
 
 constexpr char kRebalancingKey[] = "rebalancing";
 constexpr int64_t kMeasureRebalancingMs = 5'000;
+
+void FinishMove(pb::PlacementGroup& group) {
+  const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+  group.mutable_node_ids()->Assign(members.begin(), members.end());
+  group.clear_move();
+}
 
 class MeasureRebalancingJob final : public Job {
  public:
@@ -57,8 +64,7 @@ uint64_t CountSlotsToMove(pb::ClusterMap map, uint64_t now_ms) {
   for (pb::PlacementGroup& group : *map.mutable_placement_groups()) {
     groups[group.id()] = &group;
     if (!group.has_move()) continue;
-    group.set_node_ids(static_cast<int>(group.move().place()), group.move().to());
-    group.clear_move();
+    FinishMove(group);
     ++slots;
   }
   // A plan moves at most one slot of each placement group.
@@ -66,7 +72,10 @@ uint64_t CountSlotsToMove(pb::ClusterMap map, uint64_t now_ms) {
     const MovePlan plan = PlanMoves(map, {.now_ms = now_ms, .max_moves = groups.size()});
     if (plan.moves.empty()) break;
     for (const pb::BeginMoves::Move& move : plan.moves) {
-      groups.at(move.placement_group())->set_node_ids(static_cast<int>(move.place()), move.to());
+      pb::PlacementGroup& group = *groups.at(move.placement_group());
+      group.mutable_move()->set_place(move.place());
+      group.mutable_move()->set_to(move.to());
+      FinishMove(group);
     }
     slots += plan.moves.size();
   }

@@ -120,6 +120,34 @@ struct Scene : Observation {
       group->add_nodes(id);
     }
   }
+  // The cluster began on host 1 with `disks`, which are the data nodes from 4 on. The first `hosts`
+  // have joined, and nothing has spread yet.
+  Scene& BeginOnOneHost(int disks, int hosts = 1) {
+    Data(1).set_status(pb::NODE_GONE);
+    pb::PlacementGroup& group = *state.mutable_map()->mutable_placement_groups(0);
+    group.clear_node_ids();
+    for (int id = 4; id < 4 + disks; ++id) {
+      AddDataNode(id, "az-1", "10.0.0.1");
+      Data(id).set_host("10.0.0.1");
+      data_nodes[id].set_volume_id(id);
+      group.add_node_ids(id);
+    }
+    for (int id = 3; id > hosts; --id) {
+      Data(id).set_status(pb::NODE_GONE);
+      metadata_locations.erase(id);
+      metadata_nodes.erase(id);
+      StopFrontEnd();
+    }
+    return AddStandbys(hosts - 1);
+  }
+  Scene& AddStandbys(int count) {
+    for (auto& [id, leader] : leaders) {
+      leader.mutable_voters()->Truncate(1);
+      for (int node = 2; node < 2 + count; ++node) leader.add_learners(node);
+      *leader.mutable_standbys() = leader.learners();
+    }
+    return *this;
+  }
   void MoveToOneHost() {
     for (const int id : {1, 2, 3}) {
       Data(id).set_address("127.0.0.1:1");
@@ -146,6 +174,25 @@ constexpr VerdictCase kVerdictCases[] = {
      [](Scene& s) { s.backups.late.file_systems = 1; }},
     {"no backup", "healthy, safe", "backup-keys", [](Scene& s) { s.root_key.encrypts = true; }},
     {"on one host", "healthy, at risk", "", [](Scene& s) { s.MoveToOneHost(); }},
+    {"not survive the loss of that host or of a disk", "healthy, at risk", "",
+     [](Scene& s) { s.BeginOnOneHost(1); }},
+    {"survives the loss of a data disk, but not of the metadata disk", "healthy, at risk", "",
+     [](Scene& s) { s.BeginOnOneHost(2); }},
+    {"or of a disk", "healthy, at risk", "",
+     [](Scene& s) { s.BeginOnOneHost(2).data_nodes[5].set_volume_id(4); }},
+    {"no redundancy left", "degraded, at risk", "start openefs.target",
+     [](Scene& s) { s.BeginOnOneHost(2).StopData(5); }},
+    {"until there are three zones", "healthy, at risk", "token create",
+     [](Scene& s) { s.BeginOnOneHost(2, 2); }},
+    {"1 of 1 placement group and 2 metadata groups are left", "healthy, at risk", "",
+     [](Scene& s) { s.BeginOnOneHost(1, 3); }},
+    {"1 of 1 placement group and", "healthy, at risk", "",
+     [](Scene& s) {
+       s.BeginOnOneHost(2, 3).state.mutable_map()->mutable_placement_groups(0)->add_node_ids(2);
+     }},
+    {"0 of 1 placement group and 2 metadata groups are left", "healthy, at risk", "",
+     [](Scene& s) { s.AddStandbys(2); }},
+    {"too few voters", "degraded, at risk", "token create", [](Scene& s) { s.AddStandbys(1); }},
     {"needs 2 more hosts", "unavailable, safe", "token create",
      [](Scene& s) { s.missing_hosts = "2 more hosts"; }},
     {"Host 10.0.0.3 in az-3 is down", "degraded, safe", "restart openefs.target",

@@ -1,0 +1,102 @@
+#include "control/status/growth_status.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "control/placement/fragment_places.h"
+#include "control/placement/growth.h"
+#include "control/placement/placement_view.h"
+#include "control/status/phrases.h"
+
+namespace openefs::control {
+namespace {
+
+size_t CountHostsWithSlots(const pb::ClusterMap& map) {
+  std::set<std::string> hosts;
+  for (const pb::DataNode& node : map.data_nodes()) {
+    if (PlacesOn(map, node.node_id()) > 0) hosts.insert(HostOf(node));
+  }
+  return hosts.size();
+}
+
+// Directories on one file system are one disk.
+bool SurvivesDataDisk(const Observation& seen) {
+  const pb::ClusterMap& map = seen.state.map();
+  return std::ranges::all_of(map.placement_groups(), [&](const pb::PlacementGroup& group) {
+    std::set<uint64_t> volumes;
+    for (const NodeId id : group.node_ids()) {
+      const auto node = seen.data_nodes.find(id);
+      if (node != seen.data_nodes.end() && IsUp(map, id)) volumes.insert(node->second.volume_id());
+    }
+    return volumes.size() > 1;
+  });
+}
+
+HealthFinding RiskNote(std::string text, Remedy remedy = {}) {
+  return {Health::kHealthy, DataSafety::kAtRisk, std::move(text), std::move(remedy)};
+}
+
+std::vector<HealthFinding> OneHostFindings(const Observation& seen, const Remedy& add_zones) {
+  std::vector<HealthFinding> findings = {RiskNote(absl::StrCat(
+      "All data is on one host. ",
+      SurvivesDataDisk(seen)
+          ? "It survives the loss of a data disk, but not of the metadata disk or the host."
+          : "It does not survive the loss of that host or of a disk."))};
+  if (HostsOf(seen).size() > 1) {
+    findings.push_back(
+        {.text = "The other hosts store no file data and do not vote until there are three zones.",
+         .remedy = add_zones});
+  }
+  return findings;
+}
+
+}  // namespace
+
+std::set<GroupId> FindUnspreadMetadataGroups(const Observation& seen) {
+  const bool needs_first_host = NeedsFirstHost(seen.state.map());
+  std::set<GroupId> groups;
+  for (const auto& [id, group] : seen.leaders) {
+    const bool has_one_voter = group.voters_size() == 1 || group.voters_outgoing_size() == 1;
+    const bool gains_two = !group.standbys().empty() && group.learners_size() > 1;
+    if (has_one_voter && (needs_first_host || gains_two)) groups.insert(id);
+  }
+  return groups;
+}
+
+GrowthProgress MeasureGrowth(const Observation& seen) {
+  GrowthProgress progress;
+  for (const pb::PlacementGroup& group : seen.state.map().placement_groups()) {
+    progress.placement_groups += group.zone().empty() ? 1 : 0;
+    progress.placement_groups_left += IsUnspread(seen.state.map(), group) ? 1 : 0;
+  }
+  progress.metadata_groups_left = static_cast<int>(FindUnspreadMetadataGroups(seen).size());
+  return progress;
+}
+
+std::vector<HealthFinding> GrowthFindings(const Observation& seen) {
+  const pb::ClusterMap& map = seen.state.map();
+  const Remedy add_zones = {"openefs cluster token create",
+                            "then run `openefs cluster join` on a host in each missing zone"};
+  std::vector<HealthFinding> findings;
+  for (const auto& [pool, groups] : CountUnspreadGroups(map)) {
+    if (HasThreeZones(map, pool)) continue;
+    if (pool == Pool() && CountHostsWithSlots(map) == 1) return OneHostFindings(seen, add_zones);
+    findings.push_back(
+        RiskNote(absl::StrCat("Pool ", pool.Name(),
+                              " does not survive the loss of a host: fewer than three ",
+                              "zones have data nodes for it."),
+                 add_zones));
+  }
+  const GrowthProgress left = MeasureGrowth(seen);
+  if (!findings.empty() || left.placement_groups_left + left.metadata_groups_left == 0) {
+    return findings;
+  }
+  return {RiskNote(absl::StrCat(
+      "Spreading over three zones: ", left.placement_groups_left, " of ",
+      Counted(left.placement_groups, "placement group"), " and ",
+      Counted(left.metadata_groups_left, "metadata group"),
+      " are left. Until then, the cluster does not survive the loss of its first host."))};
+}
+
+}  // namespace openefs::control
