@@ -2,16 +2,20 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdio>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "cli/build_stamp.h"
 #include "cli/connection/command_audit.h"
 #include "cli/daemon/shutdown.h"
 #include "cli/input/command.h"
 #include "cli/input/examples.h"
 #include "common/text.h"
+#include "common/this_build.h"
 #include "control/enrolment/join_token.h"
+#include "metadata/rules.h"
 
 namespace {
 
@@ -26,6 +30,22 @@ void RaiseOpenFilesLimit() {
 
 using namespace openefs::cli;
 
+openefs::pb::Build StampedBuild() {
+  openefs::pb::Build build;
+  build.set_version(kVersion);
+  build.set_commit(kCommit);
+  build.set_feature_version(openefs::metadata::kNewestRules);
+  return build;
+}
+
+// Scripts take all of standard output for the name and the number, so the rest goes beside it.
+void PrintVersion(const openefs::pb::Build& build) {
+  std::printf("openefs %s\n", build.version().c_str());
+  std::fflush(stdout);
+  std::fprintf(stderr, "commit %s, feature version %u\n", build.commit().c_str(),
+               build.feature_version());
+}
+
 // `openefs cluster ...`
 void AddClusterCommands(CLI::App& app, int* exit_code) {
   CLI::App* cluster = app.add_subcommand("cluster", "Set up, inspect and change a cluster");
@@ -35,6 +55,7 @@ void AddClusterCommands(CLI::App& app, int* exit_code) {
   AddClusterJoinCommand(*cluster, exit_code);
   AddClusterLeaveCommand(*cluster, exit_code);
   AddClusterRestartCommand(*cluster, exit_code);
+  AddClusterSetAddressCommand(*cluster, exit_code);
   AddClusterMaintenanceCommands(*cluster, exit_code);
   AddClusterFormatCommand(*cluster, exit_code);
   AddClusterDrainCommand(*cluster, exit_code);
@@ -192,10 +213,11 @@ std::vector<std::string> TakeWords(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   RaiseOpenFilesLimit();
+  openefs::SetThisBuild(StampedBuild());
   openefs::cli::BlockBrokenPipes();
   CLI::App app{"openefs: a distributed NFSv4 file service"};
   app.name("openefs");
-  app.set_version_flag("--version", "openefs " OPENEFS_VERSION);
+  app.set_version_flag("--version", std::string(kVersion));
   app.require_subcommand(1);
   app.failure_message([](const CLI::App* failed, const CLI::Error& error) {
     return CLI::FailureMessage::simple(
@@ -225,6 +247,9 @@ int main(int argc, char** argv) {
   CommandAudit audit(&app);
   try {
     app.parse(TakeWords(argc, argv));
+  } catch (const CLI::CallForVersion&) {
+    PrintVersion(openefs::ThisBuild());
+    return 0;
   } catch (const CLI::ParseError& error) {
     // --help is no error; everything else that cannot be parsed is exit code 1, as all our errors.
     return app.exit(error) == 0 ? 0 : 1;

@@ -17,6 +17,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/random.h"
+#include "common/this_build.h"
 #include "datastore/node/recovery.h"
 
 namespace openefs::datastore {
@@ -278,6 +279,7 @@ pb::DataNodeStatus LocalDataNode::Status() {
   status.set_restart_id(restart_id_);
   status.set_volume_id(volume_id_);
   status.set_az(options_.node.az);
+  *status.mutable_build() = ThisBuild();
   status.set_fragments(totals.fragments);
   status.set_live_bytes(totals.live_bytes);
   status.set_dead_bytes(totals.size - std::min(totals.size, totals.live_bytes));
