@@ -1,6 +1,7 @@
 #include "control/http/http_client.h"
 
 #include <curl/curl.h>
+#include <unistd.h>
 
 #include <utility>
 
@@ -13,6 +14,24 @@ namespace openefs::control {
 namespace {
 
 constexpr long kConnectMs = 3'000;
+
+// Where distributions keep the certificates that they trust. A bundled libcurl knows only the place
+// of the system that built it.
+constexpr const char* kSystemTrustStores[] = {
+    "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Ubuntu, Alpine, Arch
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // RHEL, Fedora, Amazon Linux
+    "/etc/pki/tls/certs/ca-bundle.crt",                   // their traditional name for it
+    "/etc/ssl/ca-bundle.pem",                             // SUSE
+    "/etc/ssl/cert.pem",                                  // OpenSSL's default
+};
+
+// Without any, the first is named, and libcurl's error says that it is missing.
+const char* FindSystemTrustStore() {
+  for (const char* path : kSystemTrustStores) {
+    if (::access(path, F_OK) == 0) return path;
+  }
+  return kSystemTrustStores[0];
+}
 
 struct ResponseBody {
   std::string& bytes;
@@ -76,8 +95,10 @@ absl::StatusOr<HttpResponse> HttpClient::Send(const std::string& origin,
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE, static_cast<long>(request.body.size()));
     curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
   }
-  if (!authorities_.empty()) curl_easy_setopt(curl_, CURLOPT_CAINFO, authorities_.c_str());
-  if (!options_.ca_pem.empty()) {
+  if (options_.ca_pem.empty()) {
+    curl_easy_setopt(curl_, CURLOPT_CAINFO,
+                     authorities_.empty() ? FindSystemTrustStore() : authorities_.c_str());
+  } else {
     std::string pem = options_.ca_pem;
     curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
     curl_easy_setopt(curl_, CURLOPT_CAINFO_BLOB, &blob);
