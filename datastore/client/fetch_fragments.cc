@@ -79,6 +79,11 @@ void FetchFragments::Wake() {
     context_->RefreshMap(
         [self, this, membership = step.membership](bool fresh) { OnMap(membership, fresh); });
   }
+  if (step.search) {
+    FindMisplacedFragments(
+        *step.placement->Find(id_.placement_group()), id_, requester_,
+        [self, this](MisplacedFragments misplaced) { OnSearched(std::move(misplaced)); });
+  }
   if (step.leave) context_->reads.Leave(turn_bytes_);
   if (step.done) step.done(std::move(step.result));
   if (step.corrupt != 0) StartRepair(step.corrupt);
@@ -98,18 +103,22 @@ FetchFragments::Step FetchFragments::Plan() {
     if (MissingMask() == 0) Answer(Collect(), &step);
   }
   if (!answered_ && stripe_.spec->n() - LostCount(group) < stripe_.spec->k) {
-    JudgeLoss(group->membership, &step);
+    JudgeLoss(*group, &step);
   }
   const bool give_up = group == nullptr || map_unknown_ || NowMs() >= deadline_ms_;
   if (!answered_ && (give_up || context_->stopping())) {
     Answer(absl::UnavailableError("not enough data nodes to read a blob"), &step);
   }
   if (!answered_) PlanTimer(&step);
-  step.ended = answered_ && in_flight_ == 0;
+  step.ended = answered_ && in_flight_ == 0 && search_ != Search::kRunning;
   return step;
 }
 
 const GroupMember& FetchFragments::HolderOf(const PlacementGroup& group, size_t place) const {
+  if (const auto found = misplaced_.holders.find(place); found != misplaced_.holders.end()) {
+    const auto node = group.all_nodes->find(found->second);
+    if (node != group.all_nodes->end()) return node->second;
+  }
   return group.Holder(place, slots_[place].other);
 }
 
@@ -217,6 +226,7 @@ void FetchFragments::Ask(const PlacementGroup& group, uint32_t index, const Colu
   slot.bytes = Buffer();
   slot.sent_ms = NowMs();
   slot.store_id = HolderOf(group, index).store_id;
+  slot.misplaced = misplaced_.holders.contains(index);
   slot.ask = ++last_ask_;
   ++in_flight_;
   step->fetches.push_back({HolderOf(group, index).client, index, range, slot.ask});
@@ -248,14 +258,24 @@ void FetchFragments::Rebuild(uint32_t targets, uint32_t sources, const ColumnRan
   }
 }
 
-// Fragments that are not where the map says may have moved since the map was made. Only the newest
-// one tells that they are lost.
-void FetchFragments::JudgeLoss(uint64_t membership, Step* step) {
-  if (newest_membership_ == membership) {
-    return Answer(absl::DataLossError("too few fragments remain to read the blob"), step);
+// Fragments that are not where the map says may have moved since the map was made, or have stayed
+// on a former member. A blob is lost only once every node that may have them has denied it.
+void FetchFragments::JudgeLoss(const PlacementGroup& group, Step* step) {
+  if (newest_membership_ != group.membership) {
+    step->refresh_map = !std::exchange(map_asked_, true);
+    step->membership = group.membership;
+  } else if (search_ == Search::kNotBegun) {
+    search_ = Search::kRunning;
+    step->search = true;
+  } else if (search_ == Search::kEnded) {
+    const bool may_return = std::ranges::any_of(misplaced_.unheard, [&](NodeId id) {
+      const auto node = group.all_nodes->find(id);
+      return node != group.all_nodes->end() && node->second.status != pb::NODE_GONE;
+    });
+    Answer(may_return ? absl::UnavailableError("a data node that may have the blob is down")
+                      : absl::DataLossError("too few fragments remain to read the blob"),
+           step);
   }
-  step->refresh_map = !std::exchange(map_asked_, true);
-  step->membership = membership;
 }
 
 void FetchFragments::OnMap(uint64_t membership, bool fresh) {
@@ -264,6 +284,20 @@ void FetchFragments::OnMap(uint64_t membership, bool fresh) {
     map_asked_ = false;
     if (fresh) newest_membership_ = membership;  // unless the new map has another one
     map_unknown_ = !fresh;
+  }
+  Wake();
+}
+
+// Reconciliation deletes a misplaced fragment only after copying it to its slot. The search may
+// have come too late for it, so the slots are asked again.
+void FetchFragments::OnSearched(MisplacedFragments misplaced) {
+  {
+    MutexLock lock(mu_);
+    search_ = Search::kEnded;
+    misplaced_ = std::move(misplaced);
+    for (Slot& slot : slots_) {
+      if (slot.state == Slot::kIdle && slot.lost) slot = Slot();
+    }
   }
   Wake();
 }
@@ -355,8 +389,11 @@ void FetchFragments::OnGet(uint32_t index, uint64_t ask, absl::StatusOr<Buffer> 
         slot.failures = 0;
       } else {
         slot.state = Slot::kIdle;
-        slot.lost =
-            absl::IsNotFound(status) || absl::IsDataLoss(status) || absl::IsOutOfRange(status);
+        slot.lost = DeniesFragment(status);
+        if (slot.lost && slot.misplaced) {  // its slot may have it by now
+          misplaced_.holders.erase(index);
+          slot.lost = false;
+        }
         slot.corrupt = absl::IsDataLoss(status);
         slot.retry_at_ms = NowMs() + BackoffMs(slot.failures++);
       }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "datastore/client/find_misplaced.h"
 #include "datastore/client/operation.h"
 #include "datastore/codes/stripe.h"
 
@@ -60,9 +61,10 @@ class FetchFragments final : public Operation {
     std::string store_id;  // where it was asked for last
     int failures = 0;      // in a row, but for lost
     int64_t retry_at_ms = 0;
-    bool lost = false;     // the node says that it does not have it, or not whole
-    bool corrupt = false;  // not whole
-    bool other = false;    // of the two nodes of a place that moves, the second one is asked
+    bool lost = false;       // the node says that it does not have it, or not whole
+    bool corrupt = false;    // not whole
+    bool other = false;      // of the two nodes of a place that moves, the second one is asked
+    bool misplaced = false;  // a node without this slot was asked
   };
   struct Step {
     std::shared_ptr<const Placement> placement;  // by which it was planned; goes without the lock
@@ -81,6 +83,7 @@ class FetchFragments final : public Operation {
     uint32_t corrupt = 0;      // fragments that are worth a repair
     bool refresh_map = false;  // to be sure of a loss
     uint64_t membership = 0;   // by which it looks like one
+    bool search = false;       // for misplaced fragments
   };
 
   void Admitted();
@@ -102,8 +105,9 @@ class FetchFragments final : public Operation {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Rebuild(uint32_t targets, uint32_t sources, const ColumnRange& columns)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void JudgeLoss(uint64_t membership, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void JudgeLoss(const PlacementGroup& group, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnMap(uint64_t membership, bool fresh);
+  void OnSearched(MisplacedFragments misplaced);
   void PlanTimer(Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Somebody has to: nothing else may notice a corrupt fragment for a long time.
   void StartRepair(uint32_t corrupt);
@@ -134,6 +138,9 @@ class FetchFragments final : public Operation {
   bool map_unknown_ ABSL_GUARDED_BY(mu_) = false;  // nobody could tell the newest one
   // The members of the blob's placement group by a map that was the newest when it was asked for.
   std::optional<uint64_t> newest_membership_ ABSL_GUARDED_BY(mu_);
+  enum class Search { kNotBegun, kRunning, kEnded };
+  Search search_ ABSL_GUARDED_BY(mu_) = Search::kNotBegun;
+  MisplacedFragments misplaced_ ABSL_GUARDED_BY(mu_);
   std::array<Slot, kMaxFragments> slots_ ABSL_GUARDED_BY(mu_);
   Done done_ ABSL_GUARDED_BY(mu_);  // until answered
   bool answered_ ABSL_GUARDED_BY(mu_) = false;

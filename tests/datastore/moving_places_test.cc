@@ -132,6 +132,53 @@ TEST_CASE("data is called lost by the newest map alone") {
   CHECK(absl::IsDataLoss(cluster.Read(*blob).status()));
 }
 
+// Node 0 has one of the blob's last three fragments, and its slot has moved on without it.
+TEST_CASE("readers wait for a former member that is down, and read from it when it returns") {
+  TestCluster cluster(WithSpare());
+  const std::string bytes = Bytes(200'000);
+  const auto blob = cluster.Write(bytes);
+  REQUIRE(blob.ok());
+  cluster.AwaitDurable(blob->id, kAll);
+  for (const int node : {1, 2, 3}) cluster.Wipe(node);
+  cluster.way(0).Cut();
+  cluster.SetStatus(0, pb::NODE_DOWN);
+  cluster.SetMember(0, kTo);
+  CHECK(absl::IsUnavailable(cluster.Read(*blob).status()));
+
+  SECTION("it returns") {
+    cluster.SetStatus(0, pb::NODE_UP);
+    CHECK(absl::IsUnavailable(cluster.Read(*blob).status()));  // it does not answer yet
+    cluster.way(0).Release();
+    CHECK(cluster.Read(*blob).value() == bytes);
+    CHECK(cluster.Read(*blob, 150'000, 10).value() == bytes.substr(150'000, 10));
+    CHECK(cluster.Repair(*blob, 0b1111).value() == 0b1111);
+    cluster.SetStatus(0, pb::NODE_GONE);
+    CHECK(cluster.Read(*blob).value() == bytes);
+  }
+  SECTION("it is removed") {
+    cluster.SetStatus(0, pb::NODE_GONE);
+    CHECK(absl::IsDataLoss(cluster.Read(*blob).status()));
+  }
+  SECTION("it gets a new disk") {
+    cluster.Wipe(0);
+    cluster.SetStatus(0, pb::NODE_UP);
+    CHECK(absl::IsDataLoss(cluster.Read(*blob).status()));
+  }
+}
+
+TEST_CASE("a lost One Zone blob waits only for the nodes of its zone") {
+  TestCluster::Options options;
+  options.code = pb::RS_1_1;
+  options.spares = 5;
+  TestCluster cluster(std::move(options));
+  cluster.AddGroup(2, {0, 3}, "az0");
+  const WrittenBlob absent = {.id = BlobId::Make(2, 1, 1), .length = 1'000};
+  cluster.SetStatus(1, pb::NODE_DOWN);
+  CHECK(absl::IsDataLoss(cluster.Read(absent).status()));
+  cluster.SetStatus(6, pb::NODE_DOWN);
+  CHECK(absl::IsUnavailable(cluster.Read(absent).status()));
+}
+
 TEST_CASE("what left a node may go, unless the place has come back since") {
   TestCluster cluster(WithSpare());
   const auto blob = cluster.Write(Bytes(50'000));
