@@ -22,8 +22,8 @@
 #include "cli/input/command.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
-#include "common/host_port.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/groups/draining.h"
 #include "control/membership/data_node_admin.h"
 #include "control/membership/metadata_places.h"
@@ -121,7 +121,7 @@ class Leave {
   // Other hosts would wait for ever for a restart here that has failed.
   absl::Status EndOwnHalt() const {
     metadata::RecordStore records(cluster_.client.get());
-    return control::ResumeRestarts(records, HostIn(roles_.front().config.metrics_listen));
+    return control::ResumeRestarts(records, AdvertisedHost(roles_.front().config));
   }
 
   absl::Status CheckMaintenance() const {
@@ -143,8 +143,9 @@ class Leave {
   absl::Status CheckReplicas() const {
     const HostRole* own = FindHostRole(roles_, Role::kMetadata);
     if (own == nullptr) return absl::OkStatus();
-    const auto nodes = ConnectToReplicas({.config = config_});
+    auto nodes = ConnectToReplicas({.config = config_});
     if (!nodes.ok()) return nodes.status();
+    OPENEFS_RETURN_IF_ERROR(nodes->AwaitLeaders());
     return control::CheckReplicaMayLeave(*nodes, own->config.node_id);
   }
 
@@ -190,13 +191,15 @@ class Leave {
     const auto cluster =
         ConnectToCluster({.config = SpeakerConfig(options_.host.config_dir, *role)});
     if (!cluster.ok()) return cluster.status();
-    return control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
-                                      {data_nodes_.begin(), data_nodes_.end()},
-                                      control::LossScan::Scope::kSlots);
+    return control::LossScanRunner(*cluster->client, RemoteDataNodes(cluster->security),
+                                   {.nodes = {data_nodes_.begin(), data_nodes_.end()}})
+        .Run();
   }
 
   // With --force some have places yet: they are lost for the cluster once they are down.
   absl::Status RemoveDataNodes() {
+    // A node that was down for long has no places, but may have the last fragments of a blob.
+    if (!options_.force) OPENEFS_RETURN_IF_ERROR(CheckBlobsWithoutHost());
     if (absl::Status stopped = Stop(Role::kDataNode); !stopped.ok()) return stopped;
     if (options_.force) {
       if (!UnitsAreMeant(options_.host) && !data_nodes_.empty()) {
@@ -234,7 +237,7 @@ class Leave {
         control::DrainAndRemove(*nodes, *cluster_.client, own->config.node_id);
     if (!removed.ok()) return removed;
     metadata::RecordStore records(cluster_.client.get());
-    return control::LeaveMetadataPlace(records, own->config.calls_listen);
+    return control::LeaveMetadataPlace(records, own->config.az);
   }
 
   const LeaveOptions& options_;
@@ -273,7 +276,7 @@ void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code) {
       "--force", options->force,
       "Leave even if it cannot be drained, provided that its data is readable elsewhere");
   leave->add_flag("--skip-data-check", options->skip_data_check,
-                  "With --force, trust the cluster map instead of checking every blob. Blobs that "
+                  "Trust the cluster map instead of checking every blob. Blobs that "
                   "await repair may be lost");
   leave->add_option("--config-dir", options->host.config_dir, "Configuration directory")
       ->capture_default_str();

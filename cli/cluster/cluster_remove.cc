@@ -26,8 +26,9 @@ absl::Status Remove(const RemoveNodeOptions& options) {
   if (!cluster.ok()) return cluster.status();
   const auto check_blobs = [&] {
     const absl::Status readable =
-        control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
-                                   {options.node}, control::LossScan::Scope::kFormerSlots);
+        control::LossScanRunner(*cluster->client, RemoteDataNodes(cluster->security),
+                                {.nodes = {options.node}})
+            .Run();
     if (!absl::IsFailedPrecondition(readable)) return readable;
     return absl::FailedPreconditionError(
         absl::StrCat(readable.message(), ". If none will return, pass --lost --accept-data-loss"));

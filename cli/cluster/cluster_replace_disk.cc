@@ -12,6 +12,7 @@
 #include "cli/connection/remote_blobs.h"
 #include "cli/input/command.h"
 #include "cli/output/report.h"
+#include "common/return_if_error.h"
 #include "control/nodes/readiness.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/maintenance_record.h"
@@ -36,6 +37,14 @@ absl::StatusOr<uint32_t> PlacesToFill(const pb::ClusterMap& map, NodeId node,
   return now->store_id() == old_store ? had : control::PlacesUnderWay(map);
 }
 
+absl::Status CheckMayStop(metadata::MetadataClient& client, const pb::DataNode& node) {
+  if (node.status() != pb::NODE_UP) return absl::OkStatus();
+  metadata::RecordStore records(&client);
+  return control::CheckNoOtherMaintenance(records, [&](const auto& window) {
+    return std::ranges::count(window.data_nodes(), node.node_id()) > 0;
+  });
+}
+
 absl::Status Replace(const ReplaceDiskOptions& options) {
   absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
@@ -48,17 +57,13 @@ absl::Status Replace(const ReplaceDiskOptions& options) {
   if (absl::Status whole = control::CheckDiskMayGo(state->map(), options.node); !whole.ok()) {
     return whole;
   }
+  OPENEFS_RETURN_IF_ERROR(CheckMayStop(*cluster->client, *node));
   const absl::Status readable =
-      control::CheckBlobsWithout(*cluster->client, RemoteDataNodes(cluster->security),
-                                 {options.node}, control::LossScan::Scope::kSlots);
+      control::LossScanRunner(*cluster->client, RemoteDataNodes(cluster->security),
+                              {.nodes = {options.node}, .keeps_offered_stores = true})
+          .Run();
   if (!readable.ok()) return readable;
-  if (node->status() == pb::NODE_UP) {
-    metadata::RecordStore records(cluster->client.get());
-    const absl::Status alone = control::CheckNoOtherMaintenance(records, [&](const auto& window) {
-      return std::ranges::count(window.data_nodes(), options.node) > 0;
-    });
-    if (!alone.ok()) return alone;
-  }
+  OPENEFS_RETURN_IF_ERROR(CheckMayStop(*cluster->client, *node));  // the scan may take hours
   const uint32_t had = control::PlacesOn(state->map(), options.node);
   std::printf(
       "now stop data node %u, install the new disk with an empty data directory, and start the "

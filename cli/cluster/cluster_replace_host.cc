@@ -12,19 +12,19 @@
 #include "cli/cluster/host_survey.h"
 #include "cli/cluster/issue_token.h"
 #include "cli/connection/remote_blobs.h"
-#include "cli/host/probe.h"
 #include "cli/input/command.h"
 #include "cli/input/confirm.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/host_port.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/membership/data_node_admin.h"
-#include "control/membership/loss_check.h"
 #include "control/membership/metadata_places.h"
 #include "control/membership/restart_halt.h"
+#include "control/nodes/port_probe.h"
 #include "control/placement/fragment_places.h"
-#include "control/repair/data_check.h"
+#include "control/repair/loss_scan.h"
 
 namespace openefs::cli {
 namespace {
@@ -44,7 +44,8 @@ absl::Status CheckHostIsDead(const HostSurvey& survey, const control::Inventory&
   for (const auto& [node, entry] : host) {
     if (entry.removed || survey.revoked.contains(node)) continue;
     const bool is_peer = node.first == Role::kMetadata && survey.replicas.IsHeard(node.second);
-    if (!is_peer && (entry.address.empty() || !AcceptsConnections(entry.address))) continue;
+    if (!is_peer && (entry.address.empty() || !control::AcceptsConnections(entry.address)))
+      continue;
     return absl::FailedPreconditionError(
         absl::StrCat(entry.host, " still answers (", calls::FormatNodeName(node),
                      "): run `openefs cluster leave` there, or switch it off. If it was stolen, "
@@ -65,21 +66,20 @@ absl::Status CheckHostIsReplaceable(const ReplaceHostOptions& options, const Hos
   return CheckDispensable(survey, control::NamesOf(host), options.accept_one_zone_loss);
 }
 
+control::DiskLoss DisksOf(const ReplaceHostOptions& options, const control::Inventory& host) {
+  control::DiskLoss loss = {.nodes = {}, .gives_up_one_zone_data = options.accept_one_zone_loss};
+  for (const auto& [node, entry] : host) {
+    if (node.first == Role::kDataNode) loss.nodes.insert(node.second);
+  }
+  return loss;
+}
+
 // The cluster map does not show fragments that the surviving nodes never got, or found damaged.
-absl::StatusOr<control::DataCheck> ScanSurvivingFragments(const HostSurvey& survey,
-                                                          const control::Inventory& host) {
-  // A node whose slots moved while it was down can still hold the last fragments of a blob.
-  const auto stores = [&](const auto& each) {
-    const pb::DataNode* node = control::FindDataNode(survey.state.map(), each.first.second);
-    return each.first.first == Role::kDataNode && node != nullptr &&
-           node->status() != pb::NODE_GONE;
-  };
-  if (std::ranges::none_of(host, stores)) return control::DataCheck();
-  SafePrintf("checking that all data is readable without this host\n");
-  std::fflush(stdout);
-  const calls::SecurityPtr& security = survey.cluster.security;
-  return control::CheckData(*survey.cluster.client, *MakeRemoteBlobClient(security),
-                            RemoteDataNodes(security));
+absl::Status CheckBlobsSurvive(control::LossScanRunner& scan) {
+  const absl::Status readable = scan.Run();
+  if (!absl::IsFailedPrecondition(readable)) return readable;
+  return absl::FailedPreconditionError(absl::StrCat(
+      readable.message(), ". If these blobs are unreadable for good, pass --skip-data-check"));
 }
 
 absl::Status RemoveDeadNode(const ReplaceHostOptions& options, HostSurvey& survey,
@@ -91,14 +91,16 @@ absl::Status RemoveDeadNode(const ReplaceHostOptions& options, HostSurvey& surve
     return control::RemoveDataNode(
         client, id, {.lost = true, .accept_data_loss = options.accept_one_zone_loss});
   }
-  auto views = survey.replicas.LeadersViews();
   // The control nodes move its replicas of all other groups.
-  if (!survey.replicas.Serve() || control::MembersOf(views[kSystemGroup]).contains(id) ||
-      control::MembersOf(views[kFirstNamespaceGroup]).contains(id)) {
+  const auto may_be_in = [&, id = id](GroupId group) {
+    const auto view = survey.replicas.LeadersView(group);
+    return !view.ok() || control::MembersOf(*view).contains(id);
+  };
+  if (may_be_in(kSystemGroup) || may_be_in(kFirstNamespaceGroup)) {
     if (absl::Status removed = survey.replicas.Remove(id); !removed.ok()) return removed;
   }
   metadata::RecordStore records(&client);
-  return control::LeaveMetadataPlace(records, entry.address);
+  return control::LeaveMetadataPlace(records, entry.az);
 }
 
 // Revocation comes last, so that a node whose removal is refused can still return.
@@ -154,14 +156,15 @@ absl::Status ReplaceHost(const ReplaceHostOptions& options) {
   if (!host.ok()) return host.status();
   absl::Status safe = CheckHostIsReplaceable(options, *before, *host);
   if (!safe.ok()) return safe;
-  absl::StatusOr<control::DataCheck> scan = control::DataCheck();
-  if (!options.skip_data_check) scan = ScanSurvivingFragments(*before, *host);
-  if (!scan.ok()) return scan.status();
-  const auto check_scan = [&](const HostSurvey& now) {
-    return control::CheckScanWithout(*scan, now.state.map(), control::NamesOf(*host),
-                                     options.accept_one_zone_loss);
-  };
-  if (safe = check_scan(*before); !safe.ok()) return safe;
+  const control::DiskLoss disks = DisksOf(options, *host);
+  const bool checks_data = !options.skip_data_check && !disks.nodes.empty();
+  control::LossScanRunner scan(*before->cluster.client, RemoteDataNodes(before->cluster.security),
+                               disks);
+  if (checks_data) {
+    SafePrintf("checking that all data is readable without this host\n");
+    std::fflush(stdout);
+    OPENEFS_RETURN_IF_ERROR(CheckBlobsSurvive(scan));
+  }
   if (before->CanRevoke()) NoteUnregisteredRoles(*host);
   if (!options.yes) {
     PrintNodes(*before, *host);
@@ -169,10 +172,10 @@ absl::Status ReplaceHost(const ReplaceHostOptions& options) {
     if (absl::Status confirmed = ConfirmByTyping("replace"); !confirmed.ok()) return confirmed;
   }
   // The data check and the prompt may have taken hours.
+  if (checks_data) OPENEFS_RETURN_IF_ERROR(CheckBlobsSurvive(scan));
   absl::StatusOr<HostSurvey> survey = SurveyHosts(options.location);
   if (!survey.ok()) return survey.status();
   if (safe = CheckHostIsReplaceable(options, *survey, *host); !safe.ok()) return safe;
-  if (safe = check_scan(*survey); !safe.ok()) return safe;
   if (absl::Status removed = RemoveDeadHost(options, *survey, *host); !removed.ok()) return removed;
   PrintJoinCommand(options, *survey, *host);
   return absl::OkStatus();

@@ -90,7 +90,7 @@ absl::Status RemoveDataNode(metadata::MetadataClient& client, NodeId node, const
   if (!state.ok()) return state.status();
   if (absl::Status may = CheckMayGo(state->map(), node, removal.lost); !may.ok()) return may;
   const pb::DataNode& before = *FindDataNode(state->map(), node);
-  if (removal.check_blobs && !removal.accept_data_loss && before.status() == pb::NODE_DOWN) {
+  if (removal.check_blobs && !removal.accept_data_loss && before.status() != pb::NODE_GONE) {
     if (absl::Status readable = removal.check_blobs(); !readable.ok()) return readable;
     const absl::StatusOr<pb::ClusterState> after = GetClusterState(client);
     if (!after.ok()) return after.status();

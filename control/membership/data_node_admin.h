@@ -25,7 +25,7 @@ std::string MissingWithout(const pb::ClusterMap& map, const std::vector<NodeId>&
 struct Removal {
   bool lost = false;              // it is down and never comes back: what it had is rebuilt
   bool accept_data_loss = false;  // also if too little is left of some files by it
-  // Whether every blob is readable without the node. Called if it is down and no loss is accepted.
+  // Whether every blob is readable without the node. Not called if a loss is accepted.
   std::function<absl::Status()> check_blobs = nullptr;
 };
 // For good. FAILED_PRECONDITION, in one line: what must be done first.

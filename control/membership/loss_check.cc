@@ -5,7 +5,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "control/placement/fragment_places.h"
-#include "control/repair/data_check.h"
 #include "datastore/codes/code_table.h"
 
 namespace openefs::control {
@@ -73,29 +72,6 @@ absl::Status CheckReadableWithout(const pb::ClusterMap& map, const calls::NodeNa
                      ": bring that zone's data nodes back, or pass --accept-one-zone-loss"));
   }
   return except_one_zone ? absl::OkStatus() : one_zone;
-}
-
-absl::Status CheckScanWithout(const DataCheck& scan, pb::ClusterMap map,
-                              const calls::NodeNames& lost, bool except_one_zone) {
-  if (scan.unreadable > 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        scan.unreadable,
-        " blobs are unreadable, and this host may have their last copy: bring it or the other data "
-        "nodes back, or give them up with --skip-data-check"));
-  }
-  for (pb::DataNode& node : *map.mutable_data_nodes()) {
-    const NodeId id = node.node_id();
-    if (scan.lacking > 0 && IsUp(scan.map, id) && node.status() != pb::NODE_UP) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("data node ", id, " has failed since the data check: repeat the command"));
-    }
-    // A scan finds nothing missing on a node that does not answer.
-    if (scan.unheard.contains(id)) node.set_status(pb::NODE_DOWN);
-  }
-  if (CheckReadableWithout(map, lost, except_one_zone).ok()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "too few data nodes answered the data check, so this host may hold the last readable copy: "
-      "see `openefs cluster status`");
 }
 
 }  // namespace openefs::control

@@ -10,8 +10,6 @@
 
 namespace openefs::control {
 
-struct DataCheck;
-
 // Every metadata group in which they vote keeps a quorum of healthy replicas. `answers` are those
 // of the metadata nodes that are up.
 absl::Status CheckQuorumsWithout(const std::map<NodeId, pb::MetadataNodeStatus>& answers,
@@ -21,9 +19,5 @@ absl::Status CheckQuorumsWithout(const std::map<NodeId, pb::MetadataNodeStatus>&
 // `except_one_zone`, that is required of Regional data only.
 absl::Status CheckReadableWithout(const pb::ClusterMap& map, const calls::NodeNames& lost,
                                   bool except_one_zone);
-
-// The same for each blob, by a `scan` that was made while they were down. `map` is the current one.
-absl::Status CheckScanWithout(const DataCheck& scan, pb::ClusterMap map,
-                              const calls::NodeNames& lost, bool except_one_zone);
 
 }  // namespace openefs::control

@@ -80,7 +80,7 @@ class AdmitDisksJob final : public Job {
 
  private:
   struct Check {
-    explicit Check(NodeId node) : scan({node}, LossScan::Scope::kSlots) {}
+    explicit Check(NodeId node) : scan({.nodes = {node}, .keeps_offered_stores = true}) {}
     LossScan scan;
     absl::Status logged;
   };

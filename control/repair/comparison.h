@@ -75,6 +75,10 @@ constexpr BlobId LastBlobOf(uint16_t placement_group) {
   return {BlobId::Make(placement_group, ~uint64_t{0}, 0).high, ~uint64_t{0}};
 }
 
+constexpr BlobId BlobBefore(const BlobId& id) {
+  return id.low == 0 ? BlobId{id.high - 1, ~uint64_t{0}} : BlobId{id.high, id.low - 1};
+}
+
 // One thread.
 class Comparison {
  public:

@@ -2,6 +2,9 @@
 //
 // Only sound fragments that a node lists during the scan count. So the result depends neither on
 // the repair queue nor on reconciliation, and two absent disks cannot vouch for each other.
+//
+// All placement groups count in which a node can have had a slot: one whose slots moved while it
+// was down can hold the last fragments of a blob.
 #pragma once
 
 #include <cstdint>
@@ -15,38 +18,56 @@
 
 namespace openefs::control {
 
+struct DiskLoss {
+  std::set<NodeId> nodes;
+  // The nodes go on with the stores that they offer, which may be their original disks.
+  bool keeps_offered_stores = false;
+  bool gives_up_one_zone_data = false;
+};
+
 // One thread.
 class LossScan {
  public:
-  enum class Scope {
-    kSlots,  // the placement groups in which the nodes have slots
-    // Also those in which they may have had one: a node whose slots moved while it was down can
-    // hold the last fragments of a blob.
-    kFormerSlots,
-  };
-  LossScan(std::set<NodeId> lost, Scope scope) : lost_(std::move(lost)), scope_(scope) {}
+  explicit LossScan(DiskLoss loss) : loss_(std::move(loss)) {}
 
-  // Checks one page of blobs. True: all blobs are readable without the disks.
+  // Checks one page of blobs. True: all blobs are readable without the disks. Later calls say so
+  // again at once, unless a node that matters has come or gone; then the scan starts over.
   // After an error, the next call checks the same page.
   //   FAILED_PRECONDITION  Some blob is not.
   //   UNAVAILABLE          It is not known, because a node or a metadata group did not answer.
   absl::StatusOr<bool> Step(JobContext& context);
 
  private:
+  using Outages = std::map<NodeId, uint64_t>;  // since when each node is down
+
+  void Restart();
+  absl::Status FenceLateWrites(JobContext& context);
+  void SkipBlobsNotStored(JobContext& context);
   const pb::PlacementGroup* NextGroup(const pb::ClusterMap& map) const;
   absl::Status CheckPage(JobContext& context, const pb::PlacementGroup& group);
   std::map<NodeId, DataNodes::Page> ListSurvivors(JobContext context,
                                                   const pb::PlacementGroup& group);
 
-  const std::set<NodeId> lost_;
-  const Scope scope_;
+  const DiskLoss loss_;
   DataNodes nodes_;
+  Outages outages_;  // of the lost nodes, when their groups got new memberships
+  bool is_fenced_ = true;
   BlobId after_;
   std::map<NodeId, std::string> counted_stores_;
 };
 
-// A whole scan, for commands. Errors as LossScan::Step.
-absl::Status CheckBlobsWithout(metadata::MetadataClient& client, const ConnectDataNode& connect,
-                               std::set<NodeId> lost, LossScan::Scope scope);
+// Whole scans, for commands. `client` must outlive it.
+class LossScanRunner {
+ public:
+  LossScanRunner(metadata::MetadataClient& client, ConnectDataNode connect, DiskLoss loss);
+
+  // Errors as LossScan::Step. A second call only confirms the result while that still holds.
+  absl::Status Run();
+
+ private:
+  metadata::MetadataClient& client_;
+  const ConnectDataNode connect_;
+  LossScan scan_;
+};
 
 }  // namespace openefs::control

@@ -12,12 +12,14 @@
 
 #include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
 #include "control/nodes/data_nodes.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
 #include "control/records/maintenance_record.h"
 #include "control/repair/jobs.h"
 #include "control/repair/place_check.h"
+#include "control/scheduler/fence.h"
 #include "control/scheduler/job.h"
 
 namespace openefs::control {
@@ -217,18 +219,7 @@ void MovePlacesJob::LookAgain(JobContext& context, const pb::PlacementGroup& gro
 
 // Every group of the metadata refuses what was placed before.
 absl::StatusOr<Groups> MovePlacesJob::Fence(JobContext& context, const Groups& groups) {
-  pb::FencePlacementGroups fences;
-  for (const pb::PlacementGroup* group : groups) {
-    pb::FencePlacementGroups::Fence* fence = fences.add_fences();
-    fence->set_placement_group(group->id());
-    fence->set_membership(group->membership());
-  }
-  for (const GroupId group : NamespaceGroups(*context.cluster)) {
-    pb::Operation operation;
-    *operation.mutable_fence_placement_groups() = fences;
-    const auto fenced = Execute(context.signal, context.metadata, group, std::move(operation));
-    if (!fenced.ok()) return fenced.status();
-  }
+  OPENEFS_RETURN_IF_ERROR(FenceOlderWriters(context, NamespaceGroups(*context.cluster), groups));
   return groups;
 }
 
@@ -288,8 +279,9 @@ absl::StatusOr<bool> MovePlacesJob::CopyOne(JobContext& context, const pb::Place
 }
 
 // Files that are damaged anyway must not keep a place from moving: it would hold up its group, and
-// a drain, until somebody removes them. They stay queued for repair. If a node returns that was
-// given up, the comparison brings home what it still has of them (compare.cc).
+// a drain, until somebody removes them. They stay queued for repair. Readers wait for a node that
+// was given up (datastore/client/find_misplaced.h), and when it returns, the comparison brings home
+// what it still has of them (compare.cc).
 absl::StatusOr<bool> MovePlacesJob::LacksOnlyLost(JobContext& context,
                                                   const pb::PlacementGroup& group,
                                                   const std::vector<Stretch::Lacking>& lacking) {

@@ -21,10 +21,6 @@ std::set<BlobId> SoundUpTo(const DataNodes::Page& page, uint32_t place, BlobId e
   return sound;
 }
 
-BlobId Before(const BlobId& id) {
-  return id.low == 0 ? BlobId{id.high - 1, ~uint64_t{0}} : BlobId{id.high, id.low - 1};
-}
-
 // Adds the sound fragments of `blobs` that stand in the pages; returns up to which blob they tell.
 BlobId CountSound(const std::map<NodeId, DataNodes::Page>& pages, const std::set<BlobId>& blobs,
                   BlobId end, std::map<BlobId, uint32_t>* sound) {
@@ -72,7 +68,7 @@ absl::StatusOr<std::set<BlobId>> LostForPlace(JobContext& context, DataNodes& no
   if (!awaited.ok()) return awaited.status();
   std::map<BlobId, uint32_t> sound;  // fragments of each blob
   for (auto next = blobs.begin(); next != blobs.end();) {
-    const auto pages = nodes.List(context, *awaited, Before(*next));
+    const auto pages = nodes.List(context, *awaited, BlobBefore(*next));
     if (context.signal->Stopped()) return absl::CancelledError("stopping");
     if (pages.size() != awaited->size()) {
       return absl::UnavailableError("some data nodes of the placement group are unavailable");

@@ -52,6 +52,8 @@ FragmentsByGroup FindGroupFragments(const pb::ClusterMap& map) {
       if (place.role == FragmentPlace::kHolds) fragments.readable |= bit;
     }
     fragments.copied &= fragments.readable;
+    // A copy that a short group is still to gain is not missing.
+    fragments.copied |= ~uint32_t{0} << group.node_ids_size();
   }
   return groups;
 }

@@ -65,6 +65,13 @@ void StoreChangedMembers(Transaction& txn, pb::PlacementGroup group) {
   txn.PutRecord(keys::PlacementGroup(group.id()), group);
 }
 
+void RenewMemberships(Transaction& txn, uint32_t node_id) {
+  for (const pb::PlacementGroup& group : AllPlacementGroups(txn)) {
+    if (pb::PlacementGroup without = group; Forget(node_id, &without))
+      StoreChangedMembers(txn, group);
+  }
+}
+
 bool HasPlaces(const Transaction& txn, uint32_t node_id) {
   std::vector<pb::PlacementGroup> groups = AllPlacementGroups(txn);
   return std::any_of(groups.begin(), groups.end(),

@@ -31,6 +31,9 @@ void StoreChangedMembers(Transaction& txn, pb::PlacementGroup group);
 // unless somebody accepts that files are lost.
 [[nodiscard]] bool LoseAllPlaces(Transaction& txn, uint32_t node_id, bool accept_loss = false);
 
+// Gives every group in which the node has a place its next membership, with the same members.
+void RenewMemberships(Transaction& txn, uint32_t node_id);
+
 // Whether a node has a place of any group, or is about to get one.
 bool HasPlaces(const Transaction& txn, uint32_t node_id);
 

@@ -257,10 +257,12 @@ void ControlProcess::Step() {
 }
 
 void ControlProcess::RunAll() {
-  for (const std::unique_ptr<control::Job>& job : jobs_) {
-    state_ = world_->NewestState();
-    RunRound(*job);
-  }
+  for (const std::unique_ptr<control::Job>& job : jobs_) Run(*job);
+}
+
+void ControlProcess::Run(control::Job& job) {
+  state_ = world_->NewestState();
+  RunRound(job);
 }
 
 void ControlProcess::RunRound(control::Job& job) {

@@ -18,6 +18,8 @@ class ControlProcess {
   void Step();
   // One round of every job.
   void RunAll();
+  // One round of a job, by the newest map.
+  void Run(control::Job& job);
   bool busy() const { return busy_; }
 
  private:

@@ -1,10 +1,12 @@
 // One blob has lost too many fragments; its placement group lives on.
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "control/placement/fragment_places.h"
+#include "control/repair/loss_scan.h"
 #include "tests/moves/control_process.h"
 #include "tests/moves/world.h"
 
@@ -15,6 +17,23 @@ constexpr GroupId kFiles = 1;
 constexpr uint32_t kGroup = 1;  // the placement group
 constexpr uint32_t kLength = 100'000;
 constexpr uint64_t kSixNodes = 2;  // a seed whose world has two nodes in each zone
+
+// Runs a scan to its end.
+class ScanJob final : public control::Job {
+ public:
+  explicit ScanJob(control::LossScan* scan) : scan_(scan) {}
+  const char* name() const override { return "scan"; }
+  int64_t interval_ms() const override { return 0; }
+  absl::StatusOr<control::RoundEnd> RunRound(control::JobContext& context) override {
+    while (result.ok() && !*result) result = scan_->Step(context);
+    return control::RoundEnd::kDone;
+  }
+
+  absl::StatusOr<bool> result = false;
+
+ private:
+  control::LossScan* const scan_;
+};
 
 class Scenario {
  public:
@@ -31,9 +50,17 @@ class Scenario {
 
   // Part `slot` of the file, all fragments on their nodes.
   BlobId Write(uint32_t slot) {
+    const BlobId id = Store(slot);
+    REQUIRE(Commit(slot, id, Group().membership()) == pb::FS_OK);
+    return id;
+  }
+  BlobId Store(uint32_t slot) {
     const auto now_ms = static_cast<uint64_t>(world_.clock().WallMs());
     const BlobId id = BlobId::Make(kGroup, now_ms, slot + 1);
     for (int i = 0; i < 6; ++i) node(Holder(i)).fragments.insert({id, static_cast<uint32_t>(i)});
+    return id;
+  }
+  pb::FsError Commit(uint32_t slot, const BlobId& id, uint64_t membership) {
     pb::SegmentRequest request;
     *request.add_operations() = metadata::testing::PutRoot();
     *request.add_operations() = metadata::testing::Lookup("f");
@@ -43,10 +70,27 @@ class Scenario {
     commit->mutable_blob()->mutable_id()->set_high(id.high);
     commit->mutable_blob()->mutable_id()->set_low(id.low);
     commit->mutable_blob()->set_length(kLength);
-    commit->mutable_blob()->set_membership(Group().membership());
+    commit->mutable_blob()->set_membership(membership);
     const pb::SegmentResponse response = world_.group(kFiles).Apply(request);
-    REQUIRE(response.results().rbegin()->error() == pb::FS_OK);
-    return id;
+    return response.results().rbegin()->error();
+  }
+
+  // Returns a node that is down and has lost its slots, but has one of the blob's last three
+  // fragments.
+  NodeId GiveUpLastHolder(const BlobId& blob) {
+    for (const uint32_t place : {0, 1, 2}) node(Holder(place)).fragments.erase({blob, place});
+    const NodeId dead = Holder(3);
+    world_.AddNode(node(dead).az);
+    SetUp(dead, false);
+    RunForMinutes(5);
+    REQUIRE(control::PlacesOn(world_.NewestState()->map(), dead) == 0);
+    return dead;
+  }
+
+  absl::StatusCode Finish(control::LossScan& scan) {
+    ScanJob job(&scan);
+    control_.Run(job);
+    return job.result.status().code();
   }
 
   void SetUp(NodeId id, bool up) {
@@ -67,6 +111,7 @@ class Scenario {
   }
   bool IsUp(NodeId id) { return control::IsUp(world_.NewestState()->map(), id); }
 
+  void RunOnce() { control_.RunAll(); }
   // All jobs, again and again, for as long as it may take them to notice and to be done.
   void RunForMinutes(int minutes = 10) {
     for (int second = 0; second < 60 * minutes; ++second) {
@@ -203,6 +248,65 @@ TEST_CASE("the original disk replaces an admitted one if it has a blob's missing
   scenario.Mount(original);
   scenario.RunForMinutes(3);
   CHECK(scenario.Fragments(blob) == 6);
+}
+
+TEST_CASE("an empty disk waits while a blob needs the old one, also after the slots have moved") {
+  Scenario scenario;
+  const BlobId blob = scenario.Write(0);
+  const DataNodeState disk = scenario.Unmount(scenario.GiveUpLastHolder(blob));
+  scenario.RunForMinutes(1);
+  CHECK_FALSE(scenario.IsUp(disk.id));
+  scenario.Mount(disk);
+  scenario.RunForMinutes(3);
+  CHECK(scenario.Fragments(blob) == 6);
+}
+
+TEST_CASE("a node that has returned without slots is needed until its fragments are copied") {
+  Scenario scenario;
+  const NodeId returned = scenario.GiveUpLastHolder(scenario.Write(0));
+  scenario.SetUp(returned, true);
+  control::LossScan scan({.nodes = {returned}});
+  CHECK(scenario.Finish(scan) == absl::StatusCode::kFailedPrecondition);
+  scenario.RunForMinutes(3);
+  CHECK(scenario.Finish(scan) == absl::StatusCode::kOk);
+}
+
+TEST_CASE("a lost blob does not keep a running node that has nothing of it") {
+  Scenario scenario;
+  scenario.GiveUpLastHolder(scenario.Write(0));
+  control::LossScan scan({.nodes = {scenario.world().AddNode("a")}});
+  CHECK(scenario.Finish(scan) == absl::StatusCode::kOk);
+}
+
+TEST_CASE("a finished scan no longer holds once a node that it counted is down") {
+  Scenario scenario;
+  scenario.Write(0);
+  for (const int place : {4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  scenario.SetUp(scenario.Holder(0), false);
+  control::LossScan scan({.nodes = {scenario.Holder(0)}});
+  CHECK(scenario.Finish(scan) == absl::StatusCode::kOk);
+  scenario.SetUp(scenario.Holder(1), false);
+  CHECK(scenario.Finish(scan) == absl::StatusCode::kFailedPrecondition);
+}
+
+// Its quorum of four includes both disks, so two fragments would be left of an acknowledged blob.
+TEST_CASE("a write that was stored on lost disks cannot commit behind their scan") {
+  Scenario scenario;
+  const uint64_t membership = scenario.Group().membership();
+  const BlobId blob = scenario.Store(0);
+  for (const int place : {4, 5}) scenario.node(scenario.Holder(place)).fragments.clear();
+  const std::set<NodeId> lost = {scenario.Holder(0), scenario.Holder(1)};
+  SECTION("empty disks are admitted") {
+    for (const NodeId node : lost) scenario.Unmount(node);
+    scenario.RunOnce();
+    for (const NodeId node : lost) REQUIRE(scenario.IsUp(node));
+  }
+  SECTION("the nodes are about to be removed") {
+    for (const NodeId node : lost) scenario.SetUp(node, false);
+    control::LossScan scan({.nodes = lost});
+    REQUIRE(scenario.Finish(scan) == absl::StatusCode::kOk);
+  }
+  CHECK(scenario.Commit(0, blob, membership) == pb::FS_DELAY);
 }
 
 }  // namespace openefs::moves

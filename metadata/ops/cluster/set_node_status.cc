@@ -38,6 +38,15 @@ pb::FsError EndStoreOffer(Transaction& txn, const pb::SetNodeStatus& request, pb
   return pb::FS_OK;
 }
 
+// A writer that knows the new memberships also knows that the node is down. So a fence at them
+// stops every write that still counts on its disk.
+pb::FsError OutdateWriters(Transaction& txn, const pb::DataNode& node) {
+  if (node.status() != pb::NODE_DOWN) return pb::FS_STALE;
+  RenewMemberships(txn, node.node_id());
+  BumpEpoch(txn);
+  return pb::FS_OK;
+}
+
 pb::FsError StoreNode(Transaction& txn, const pb::DataNode& node) {
   txn.PutRecord(keys::Node(node.node_id()), node);
   BumpEpoch(txn);
@@ -51,6 +60,9 @@ pb::FsError SetNodeStatusOp::Apply(OperationContext& context, const Request& req
   if (!pb::NodeStatus_IsValid(request.status())) return pb::FS_INVAL;
   std::optional<pb::DataNode> node = FindNode(context.txn, request.node_id());
   if (!node.has_value()) return pb::FS_NOENT;
+  if (context.environment.rules >= kRulesAdmittedDisks && request.renew_memberships()) {
+    return OutdateWriters(context.txn, *node);
+  }
   const bool up_in_own_zone = context.environment.rules >= kRulesUpInOwnZone &&
                               request.status() == pb::NODE_DOWN && request.up_in_own_zone();
   if (node->status() == request.status()) {

@@ -4,7 +4,6 @@
 #include "control/enrolment/revocation.h"
 #include "control/membership/host_inventory.h"
 #include "control/membership/loss_check.h"
-#include "control/repair/data_check.h"
 #include "proto/enrolment_keys.h"
 #include "tests/control/groups.h"
 
@@ -58,6 +57,25 @@ TEST_CASE("a host is found by name or address, also after its nodes were removed
   CHECK_THAT(select(""), Catch::Contains("NOT_FOUND"));
 }
 
+TEST_CASE("a front-end stays with its host when two hosts exchange addresses", "[hosts]") {
+  pb::ClusterMap map;
+  NodeLocations registered;
+  for (const NodeId id : {1, 2}) {
+    pb::DataNode* node = map.add_data_nodes();
+    node->set_node_id(id);
+    node->set_address("192.0.2." + std::to_string(3 - id) + ":7002");
+    for (const Role role : {Role::kDataNode, Role::kFrontend}) {
+      pb::NodeLocation& first = registered[{role, id}];
+      first.set_host("192.0.2." + std::to_string(id));
+      first.set_address(first.host() + (role == Role::kDataNode ? ":7002" : ":2049"));
+    }
+  }
+  const MetadataNodes none(std::map<NodeId, std::string>{});
+  const Inventory host = SelectHost(MakeInventory(none, map, registered), "192.0.2.2").value();
+  CHECK(calls::FormatNodeNames(NamesOf(host)) == "datanode/1 frontend/1");
+  CHECK(host.at({Role::kFrontend, 1}).address == "192.0.2.2:2049");
+}
+
 TEST_CASE("nodes with the last readable copy are indispensable", "[hosts]") {
   pb::ClusterMap map = MapOfNamedHosts();
   const calls::NodeNames lost = {{Role::kDataNode, 1}, {Role::kDataNode, 3}, {Role::kMetadata, 4}};
@@ -68,23 +86,6 @@ TEST_CASE("nodes with the last readable copy are indispensable", "[hosts]") {
   map.mutable_placement_groups(0)->set_zone("az-a");
   CHECK_FALSE(CheckReadableWithout(map, lost, false).ok());
   CHECK(CheckReadableWithout(map, lost, true).ok());
-}
-
-TEST_CASE("a data check vouches only for nodes that answered it and are still up", "[hosts]") {
-  pb::ClusterMap map = MapOfNamedHosts();
-  map.mutable_data_nodes(0)->set_status(pb::NODE_DOWN);
-  DataCheck scan;
-  scan.map = map;
-  scan.lacking = 1;
-  scan.unheard[1] = 5;
-  const auto may_lose = [&] {
-    return CheckScanWithout(scan, map, {{Role::kDataNode, 1}}, false).ok();
-  };
-  CHECK(may_lose());
-  SECTION("a blob is unreadable") { scan.unreadable = 1; }
-  SECTION("no survivor answered") { scan.unheard[3] = scan.unheard[4] = 5; }
-  SECTION("a survivor has failed since") { map.mutable_data_nodes(2)->set_status(pb::NODE_DOWN); }
-  CHECK_FALSE(may_lose());
 }
 
 TEST_CASE("a metadata node is indispensable while a quorum needs it", "[hosts]") {

@@ -192,6 +192,34 @@ TEST_CASE("a node that comes back empty has lost its places, and only then") {
   CHECK_FALSE(cluster.Now().has_move());  // nobody has anything to forget
 }
 
+TEST_CASE("a node without places offers a new store too") {
+  const uint32_t rules = kRulesAdmittedDisks - GENERATE(0u, 1u);
+  Cluster cluster(rules);
+  REQUIRE(cluster.Run({SetStatus(4, pb::NODE_DOWN), Register(4, 'x')}).error() == pb::FS_OK);
+  const pb::DataNode node = cluster.Map().data_nodes(3);
+  CHECK(node.status() == (rules == kRulesAdmittedDisks ? pb::NODE_DOWN : pb::NODE_UP));
+}
+
+TEST_CASE("only the groups of a node that is down get new memberships") {
+  Cluster cluster;
+  const auto renew = [&](uint32_t node_id) {
+    pb::Operation operation = SetStatus(node_id, pb::NODE_DOWN);
+    operation.mutable_set_node_status()->set_renew_memberships(true);
+    return cluster.Run({operation}).error();
+  };
+  const uint64_t first = cluster.Now().membership();
+  CHECK(renew(2) == pb::FS_STALE);
+  CHECK(cluster.Map().data_nodes(1).status() == pb::NODE_UP);
+  cluster.Run({SetStatus(2, pb::NODE_DOWN), SetStatus(4, pb::NODE_DOWN)});
+  CHECK(renew(4) == pb::FS_OK);
+  CHECK(cluster.Now().membership() == first);
+  const uint64_t epoch = cluster.Map().epoch();
+  CHECK(renew(2) == pb::FS_OK);
+  CHECK(cluster.Now().membership() == first + 1);
+  CHECK(cluster.Map().epoch() > epoch);
+  CHECK(cluster.Holders() == Nodes{1, 2, 3});
+}
+
 TEST_CASE("a node that is down may stay up in its own zone") {
   const uint32_t rules = GENERATE(kRulesUpInOwnZone - 1, kRulesUpInOwnZone);
   Cluster cluster(rules);
