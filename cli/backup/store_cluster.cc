@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/connection/find_root_key.h"
+#include "common/assign_or_return.h"
 #include "control/records/system_client.h"
 #include "metadata/rules.h"
 
@@ -15,11 +16,8 @@ absl::StatusOr<StoreCluster> ConnectForStores(const ClusterLocation& location) {
   if (!state.ok()) return state.status();
   absl::StatusOr<control::ReplicaAdmin> replicas = ConnectToReplicas(location);
   if (!replicas.ok()) return replicas.status();
-  // A leader that has not answered says nothing about the feature version.
-  if (!replicas->LeadersViews().contains(kSystemGroup)) {
-    if (absl::Status led = replicas->AwaitLeaders(); !led.ok()) return led;
-  }
-  if (replicas->LeadersViews()[kSystemGroup].rules() < metadata::kRulesSnapshots) {
+  OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas->AwaitSystemGroup());
+  if (system.rules() < metadata::kRulesSnapshots) {
     return absl::FailedPreconditionError(
         "backups need a finalized upgrade: run `openefs cluster upgrade`");
   }

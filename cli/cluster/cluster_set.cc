@@ -48,11 +48,9 @@ absl::Status DisableModeLimits(metadata::MetadataClient& client) {
 
 absl::Status SetFirstFileSystem(metadata::MetadataClient& client, const ClusterLocation& location,
                                 const std::string& state) {
-  OPENEFS_ASSIGN_OR_RETURN(const auto replicas, ConnectToReplicas(location));
-  auto leaders = replicas.LeadersViews();
-  if (!leaders.contains(kSystemGroup))
-    return absl::UnavailableError("the metadata has no leader: see `openefs cluster status`");
-  if (leaders[kSystemGroup].rules() < metadata::kRulesClosedFirstFileSystem)
+  OPENEFS_ASSIGN_OR_RETURN(auto replicas, ConnectToReplicas(location));
+  OPENEFS_ASSIGN_OR_RETURN(const auto system, replicas.AwaitSystemGroup());
+  if (system.rules() < metadata::kRulesClosedFirstFileSystem)
     return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
   OPENEFS_RETURN_IF_ERROR(control::SetFirstFileSystemClosed(client, state == "closed"));
   std::printf("the first file system is %s at the hosts' own addresses\n", state.c_str());

@@ -108,10 +108,11 @@ absl::StatusOr<control::ReplicaAdmin> ConnectToReplicas(const ClusterLocation& l
 }
 
 void WarnOfFewVoters(const control::MetadataNodes& nodes) {
-  auto views = nodes.LeadersViews();
-  const int voters =
-      std::min(views[kSystemGroup].voters_size(), views[kFirstNamespaceGroup].voters_size());
-  if (voters == 0 || voters >= 3) return;  // without a leader nobody knows
+  const auto system = nodes.LeadersView(kSystemGroup);
+  const auto first = nodes.LeadersView(kFirstNamespaceGroup);
+  if (!system.ok() || !first.ok()) return;  // without a leader nobody knows
+  const int voters = std::min(system->voters_size(), first->voters_size());
+  if (voters >= 3) return;
   std::printf(
       "groups 0 and 1 have %d of 3 voters and tolerate no failure: add a voter with add-replica\n",
       voters);

@@ -62,7 +62,7 @@ class PlaceGroupsJob final : public Job {
 
   const ConnectReplicas connect_;
   std::unique_ptr<ReplicaAdmin> nodes_;
-  std::map<GroupId, View> views_;
+  GroupViews views_;
   GroupSurvey survey_;
   LeaderAffinity affinity_;
   bool is_busy_ = false;  // in this round
@@ -78,7 +78,8 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::RunRound(JobContext& context) {
   if (nodes_ == nullptr) nodes_ = connect_(context.signal);
   nodes_->Refresh(context.signal);
   views_ = nodes_->LeadersViews();
-  if (!views_.contains(kSystemGroup) || !metadata::HasPlacedGroups(views_[kSystemGroup].rules())) {
+  if (!views_.contains(kSystemGroup) ||
+      !metadata::HasPlacedGroups(views_.at(kSystemGroup).rules())) {
     return RoundEnd::kIdle;
   }
   const auto draining = ReadDrainingNodes(records);
@@ -94,7 +95,7 @@ absl::StatusOr<RoundEnd> PlaceGroupsJob::Place(JobContext& context, GroupLayout 
   for (const pb::MetadataGroup& stored : context.cluster->metadata_groups()) {
     pb::MetadataGroup& record = layout.groups.at(stored.id()).record;
     is_busy_ |= !record.ready();
-    if (views_.contains(record.id())) Advance(context, layout, views_[record.id()], &record);
+    if (views_.contains(record.id())) Advance(context, layout, views_.at(record.id()), &record);
     if (record.SerializeAsString() != stored.SerializeAsString()) changed[record.id()] = record;
   }
   pb::MetadataGroup first;

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include <algorithm>
+#include "absl/strings/str_cat.h"
 #include "common/calls/channel.h"
 #include "common/calls/relayed_call.h"
+#include "common/clock.h"
+#include "control/nodes/port_probe.h"
 
 namespace openefs::control {
 namespace {
@@ -13,6 +16,9 @@ namespace {
 constexpr int64_t kAskMs = 2'000;
 // Beyond the timeout of a call, which ends it in any case.
 constexpr int64_t kTakeMarginMs = 1'000;
+// For nodes that run but are too busy for a prompt handshake or answer.
+constexpr int64_t kSlowNodePatienceMs = 8'000;
+constexpr int64_t kSlowNodePollMs = 200;
 
 using Answer = absl::StatusOr<pb::MetadataNodeStatus>;
 
@@ -125,9 +131,56 @@ void MetadataNodes::RefreshWithin(int64_t timeout_ms, const std::shared_ptr<Stop
       if (status->formed()) LearnAddresses(*status);
       nodes_[node] = *std::move(status);
     }
+    for (const NodeId node : FollowMoves()) asked.erase(node);
   }
   ForgetRemoved();
   nodes_.merge(AskThroughPeers(*this, signal));
+}
+
+bool MetadataNodes::AwaitSlowNodes(const std::shared_ptr<StopSignal>& signal) {
+  const auto misses_leader = [&] {
+    return nodes_.size() < addresses_.size() &&
+           (!Serve() || LeadersViews().size() < Groups().size());
+  };
+  const auto runs = [](const auto& port) { return port.second == PortState::kOpen; };
+  if (!misses_leader() || signal->Stopped()) return false;
+  const Clock& clock = *SystemClock::Get();
+  if (std::ranges::none_of(ProbePorts(SilentAddresses(), clock.WallMs() / 1'000), runs))
+    return false;
+  const int64_t deadline_ms = clock.MonotonicMs() + kSlowNodePatienceMs;
+  do {
+    RefreshWithin(kSlowNodePatienceMs, signal);
+  } while (misses_leader() && clock.MonotonicMs() < deadline_ms && signal->Sleep(kSlowNodePollMs));
+  return misses_leader();
+}
+
+std::vector<std::string> MetadataNodes::SilentAddresses() const {
+  std::vector<std::string> silent;
+  for (const auto& [id, address] : addresses_) {
+    if (!nodes_.contains(id)) silent.push_back(address);
+  }
+  return silent;
+}
+
+// Returns the nodes that have a new address.
+std::set<NodeId> MetadataNodes::FollowMoves() {
+  std::map<NodeId, std::string> newest;
+  for (const auto& [node, status] : nodes_) {
+    for (const Peer& peer : status.peers()) {
+      const NodeId id = peer.node_id();
+      if (peer.removed() || !addresses_.contains(id)) continue;
+      if (peer.address_generation() <= (HasMoved(id) ? generations_[id] : 0)) continue;
+      generations_[id] = peer.address_generation();
+      newest[id] = peer.address();
+    }
+  }
+  std::set<NodeId> moved;
+  for (const auto& [node, address] : newest) {
+    if (addresses_[node] == address) continue;
+    Know(node, address);
+    moved.insert(node);
+  }
+  return moved;
 }
 
 // Configurations name those that were replaced for as long as nobody edits them.
@@ -181,17 +234,24 @@ std::vector<GroupId> MetadataNodes::FirstGroups() const {
   return groups;
 }
 
-std::map<GroupId, pb::MetadataNodeStatus::Group> MetadataNodes::LeadersViews() const {
-  std::map<GroupId, pb::MetadataNodeStatus::Group> views;
+GroupViews MetadataNodes::LeadersViews() const {
+  GroupViews views;
   for (const auto& [node, status] : nodes_) {
     for (const auto& group : status.groups()) {
       const auto found = views.find(group.group());
       // A leader that was cut off does not know yet that a later term has begun.
       const bool newer = found == views.end() || found->second.term() < group.term();
-      if (group.is_leader() && newer) views[group.group()] = group;
+      if (group.is_leader() && newer) views.insert_or_assign(group.group(), group);
     }
   }
   return views;
+}
+
+absl::StatusOr<pb::MetadataNodeStatus::Group> MetadataNodes::LeadersView(GroupId group) const {
+  GroupViews views = LeadersViews();
+  if (const auto view = views.find(group); view != views.end()) return std::move(view->second);
+  return absl::UnavailableError(
+      absl::StrCat("metadata group ", group, " has no leader: see `openefs cluster status`"));
 }
 
 bool MetadataNodes::Serve() const {

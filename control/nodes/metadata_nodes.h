@@ -27,6 +27,12 @@ absl::StatusOr<pb::MetadataNodeStatus> AskMetadataNode(calls::Channel& channel,
 // Whoever gets the group's log.
 std::set<NodeId> MembersOf(const pb::MetadataNodeStatus::Group& group);
 
+// Groups as their leaders see them. A group without a leader is missing, and operator[] would pass
+// that off as a group without members at feature version 0.
+struct GroupViews : std::map<GroupId, pb::MetadataNodeStatus::Group> {
+  void operator[](GroupId) = delete;
+};
+
 // One thread.
 class MetadataNodes {
  public:
@@ -39,8 +45,11 @@ class MetadataNodes {
   // seconds if some do not answer, and four if such were named by others. Ends early, with fewer
   // answers, when `signal` says so.
   void Refresh(const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
-  // The same with another time limit for each answer.
-  void RefreshWithin(int64_t timeout_ms, const std::shared_ptr<StopSignal>& signal);
+  // After a Refresh: asks again, for some seconds, while a leader is missing and may be among the
+  // silent nodes that run. Returns whether that is still so.
+  bool AwaitSlowNodes(const std::shared_ptr<StopSignal>& signal);
+  // Of the nodes that have not answered.
+  std::vector<std::string> SilentAddresses() const;
 
   // Those that have answered.
   const std::map<NodeId, pb::MetadataNodeStatus>& nodes() const { return nodes_; }
@@ -49,6 +58,8 @@ class MetadataNodes {
   std::string AzOf(NodeId node) const;
   // Its host:port, also if it was removed; empty if nobody knows it.
   std::string AddressOf(NodeId node) const;
+  // Whether its address has ever changed, as far as those that answered know.
+  bool HasMoved(NodeId node) const { return generations_.contains(node); }
   // Whether it has answered, or another node is connected to it. One call that failed says little.
   bool IsHeard(NodeId node) const;
 
@@ -57,7 +68,9 @@ class MetadataNodes {
   // Those of them that are not placed.
   std::vector<GroupId> FirstGroups() const;
   // All groups, as whoever leads them sees them; those without a leader are missing.
-  std::map<GroupId, pb::MetadataNodeStatus::Group> LeadersViews() const;
+  GroupViews LeadersViews() const;
+  // UNAVAILABLE: no leader of the group has answered.
+  absl::StatusOr<pb::MetadataNodeStatus::Group> LeadersView(GroupId group) const;
   // The first groups have leaders.
   bool Serve() const;
   calls::Channel* ChannelTo(NodeId node) const;  // null: nobody knows it
@@ -67,12 +80,15 @@ class MetadataNodes {
   const std::string& cluster_id() const { return cluster_id_; }
 
  private:
+  void RefreshWithin(int64_t timeout_ms, const std::shared_ptr<StopSignal>& signal);
   void LearnAddresses(const pb::MetadataNodeStatus& status);
+  std::set<NodeId> FollowMoves();
   void ForgetRemoved();
 
   std::shared_ptr<const calls::Security> security_;
   std::string cluster_id_;
   std::map<NodeId, std::string> addresses_;
+  std::map<NodeId, uint64_t> generations_;  // of the addresses of nodes that have moved
   std::map<NodeId, std::shared_ptr<calls::Channel>> channels_;
   std::map<NodeId, pb::MetadataNodeStatus> nodes_;
 };
