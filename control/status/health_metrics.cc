@@ -45,7 +45,9 @@ void ExportBackupHealth(const BackupHealth& backups) {
 HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes metadata,
                              ClusterObserver::Connect connect)
     : zone_gauges_("zone", {{"openefs_zone_nfs_state",
-                             "0: serving, 1: slow, 2: full, 3: stalled, 4: failing"}}) {
+                             "0: serving, 1: slow, 2: full, 3: stalled, 4: failing"}}),
+      outage_gauges_("zone", {{"openefs_zone_planned_outage",
+                               "1: a host is in maintenance, and the zone's other hosts are up"}}) {
   ClusterObserver observer(client, std::move(metadata), std::move(connect), worker_.signal());
   const int64_t pause_ms = ScaledWaitMs(kExportVerdictMs);
   worker_.Start("health", pause_ms, [this, pause_ms, observer = std::move(observer)]() mutable {
@@ -53,11 +55,27 @@ HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes met
     observer.set_probe_policy({.mode = is_monitored ? ProbePolicy::kAwait : ProbePolicy::kNever,
                                .max_age_ms = kMonitoredProbeAgeMs});
     const Observation seen = observer.Observe();
-    if (!worker_.signal()->Stopped()) ExportVerdict(JudgeCluster(seen));
+    const ClusterVerdict verdict = JudgeCluster(seen);
+    if (!worker_.signal()->Stopped()) ExportVerdict(verdict);
+    ExportPlannedOutage(FindPlannedOutage(seen, verdict));
     if (seen.error.ok()) ExportBackupHealth(seen.backups);
     ExportZones(seen);
     return pause_ms;
   });
+}
+
+void HealthMetrics::ExportPlannedOutage(PlannedOutage outage) {
+  metrics::GetGauge("openefs_cluster_planned_outage",
+                    "1: at most hosts in maintenance are down, data is safe and all zones serve")
+      .Set(outage.of_cluster ? 1 : 0);
+  outage_gauges_.ShowForMs(4 * kExportVerdictMs);
+  for (const auto& [zone, is_planned] : exported_outage_.by_zone) {
+    if (!outage.by_zone.contains(zone)) outage_gauges_.Remove(zone);
+  }
+  for (const auto& [zone, is_planned] : outage.by_zone) {
+    outage_gauges_.Set(zone, {is_planned ? 1.0 : 0.0});
+  }
+  exported_outage_ = std::move(outage);
 }
 
 void HealthMetrics::ExportZones(const Observation& seen) {

@@ -8,6 +8,7 @@
 #include "common/metrics/gauge_table.h"
 #include "common/periodic_worker.h"
 #include "control/status/observer.h"
+#include "control/status/planned_outage.h"
 
 namespace openefs::control {
 
@@ -19,9 +20,12 @@ class HealthMetrics {
 
  private:
   void ExportZones(const Observation& seen);
+  void ExportPlannedOutage(PlannedOutage outage);
 
   metrics::GaugeTable zone_gauges_;
   std::map<std::string, ZoneHealth> exported_zones_;  // the worker's thread only
+  metrics::GaugeTable outage_gauges_;
+  PlannedOutage exported_outage_;  // the worker's thread only
   PeriodicWorker worker_;
 };
 

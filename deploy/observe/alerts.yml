@@ -31,7 +31,9 @@ groups:
           what_to_do: "Run openefs cluster status: it names the front-end and what its probe waits for"
 
       - alert: OpenefsClusterDegraded
-        expr: min(openefs_cluster_data_safety) and on () openefs_cluster_health == 1
+        expr: >-
+          min(openefs_cluster_data_safety) and on () openefs_cluster_health == 1
+          unless on () min(openefs_cluster_planned_outage) == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -142,15 +144,23 @@ groups:
           summary: "Metadata groups have no leader: their file systems wait, and rebalancing has stopped"
           what_to_do: "openefs cluster status names the file systems; bring back their metadata nodes"
 
+      # The zones in which only hosts in maintenance are down, by the label of the scrape targets.
+      - record: zone:openefs_zone_planned_outage:min
+        expr: label_replace(min by (zone) (openefs_zone_planned_outage), "az", "$1", "zone", "(.*)")
+
       - alert: OpenefsNodeDown
-        expr: up{job=~"metadata|datanode|frontend|mount-target"} == 0
+        expr: >-
+          up{job=~"metadata|datanode|frontend|mount-target"} == 0
+          unless on (az) zone:openefs_zone_planned_outage:min == 1
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }} {{ $labels.instance }} of {{ $labels.az }} does not answer"
 
       - alert: OpenefsZoneDown
-        expr: count by (az) (up{job=~"metadata|datanode"} == 0) == count by (az) (up{job=~"metadata|datanode"})
+        expr: >-
+          count by (az) (up{job=~"metadata|datanode"} == 0) == count by (az) (up{job=~"metadata|datanode"})
+          unless on (az) zone:openefs_zone_planned_outage:min == 1
         for: 1m
         labels: {severity: page}
         annotations:

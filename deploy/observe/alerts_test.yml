@@ -492,3 +492,75 @@ tests:
             exp_annotations:
               summary: "Cluster: unknown. Data: unknown. No control node reports"
               what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+  - name: a host in maintenance is down, and from minute 8 on another one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="datanode", az="az-a", instance="d1"}', values: 0x15}
+      - {series: 'up{job="datanode", az="az-b", instance="d2"}', values: 1x7 0x7}
+      - {series: 'openefs_zone_planned_outage{az="az-c", zone="az-a"}', values: 1x15}
+      - {series: 'openefs_zone_planned_outage{az="az-c", zone="az-b"}', values: 0x15}
+      - {series: 'openefs_cluster_planned_outage{az="az-c"}', values: 1x7 0x7}
+      - {series: 'openefs_cluster_health{az="az-c"}', values: 1x15}
+      - {series: 'openefs_cluster_data_safety{az="az-c"}', values: 0x7 2x7}
+    alert_rule_test:
+      - {alertname: OpenefsNodeDown, eval_time: 7m, exp_alerts: []}
+      - {alertname: OpenefsZoneDown, eval_time: 7m, exp_alerts: []}
+      - {alertname: OpenefsClusterDegraded, eval_time: 7m, exp_alerts: []}
+      - eval_time: 14m
+        alertname: OpenefsNodeDown
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: datanode, az: az-b, instance: d2}
+            exp_annotations: {summary: "datanode d2 of az-b does not answer"}
+      - eval_time: 14m
+        alertname: OpenefsZoneDown
+        exp_alerts:
+          - exp_labels: {severity: page, az: az-b}
+            exp_annotations: {summary: "No metadata or data node of az-b answers: nothing more may fail"}
+      - eval_time: 14m
+        alertname: OpenefsClusterDegraded
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Cluster: degraded. Data: at risk"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+
+  - name: maintenance hides neither stalled clients nor a risk, and one control node cannot claim it
+    interval: 1m
+    input_series:
+      - {series: 'up{job="metadata", az="az-a", instance="m1"}', values: 0x3}
+      - {series: 'openefs_zone_planned_outage{az="az-b", zone="az-a"}', values: 0x3}
+      - {series: 'openefs_zone_planned_outage{az="az-c", zone="az-a"}', values: 1x3}
+      - {series: 'openefs_cluster_planned_outage{az="az-c"}', values: 1x3}
+      - {series: 'openefs_cluster_health{az="az-c"}', values: 1x3}
+      - {series: 'openefs_cluster_data_safety{az="az-c"}', values: 2x3}
+      - {series: 'openefs_zone_nfs_state{az="az-c", zone="az-a"}', values: 3x3}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: OpenefsZoneDown
+        exp_alerts:
+          - exp_labels: {severity: page, az: az-a}
+            exp_annotations: {summary: "No metadata or data node of az-a answers: nothing more may fail"}
+      - eval_time: 3m
+        alertname: OpenefsDataAtRisk
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Cluster: degraded. Data: at risk, one more failure can lose it"
+              what_to_do: "Run openefs cluster status: it names the cause and the next command"
+      - eval_time: 3m
+        alertname: OpenefsZoneNotServing
+        exp_alerts:
+          - exp_labels: {severity: page, zone: az-a}
+            exp_annotations:
+              summary: "NFS in zone az-a is stalled"
+              what_to_do: "Run openefs cluster status: it names the front-end and what its probe waits for"
+
+  - name: a healthy single host is silent, although its data is at risk
+    interval: 1m
+    input_series:
+      - {series: 'openefs_cluster_health{az="az-a"}', values: 0x6}
+      - {series: 'openefs_cluster_data_safety{az="az-a"}', values: 2x6}
+    alert_rule_test:
+      - {alertname: OpenefsDataAtRisk, eval_time: 6m, exp_alerts: []}
+      - {alertname: OpenefsClusterDegraded, eval_time: 6m, exp_alerts: []}

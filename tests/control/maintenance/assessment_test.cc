@@ -10,6 +10,7 @@
 #include "common/blob_ids.h"
 #include "control/groups/leader_evacuation.h"
 #include "control/maintenance/host_window.h"
+#include "control/status/planned_outage.h"
 #include "control/status/verdict.h"
 #include "tests/control/fakes.h"
 
@@ -252,6 +253,33 @@ TEST_CASE("maintenance: status does not advise replacing the host") {
   }
   CHECK(FindNodesStillAway(scene, window) ==
         std::vector<std::string>{"metadata node 3", "data node 3"});
+}
+
+TEST_CASE("maintenance: alerts are held back only for what it explains") {
+  using Zones = std::map<std::string, bool>;
+  HostsScene scene(6);
+  const auto outage = [&] { return FindPlannedOutage(scene, JudgeCluster(scene)); };
+  CHECK_FALSE(outage().of_cluster);
+  scene.Open(6);
+  scene.StopLastHost();
+  CHECK(outage().of_cluster);
+  Zones expected = {{"az-1", false}, {"az-2", false}, {"az-3", true}};
+  CHECK(outage().by_zone == expected);
+  SECTION("a node of another zone fails") { scene.StopData(4); }
+  SECTION("another node of its zone fails") {
+    scene.metadata_nodes.erase(3);
+    expected["az-3"] = false;
+  }
+  SECTION("its zone's clients have no front-end") {
+    scene.front_ends.mutable_front_ends()->DeleteSubrange(2, 1);
+  }
+  SECTION("a blob has no redundancy left") { scene.backlog.least_spare = 0; }
+  SECTION("the cluster's state cannot be read") {
+    scene.error = absl::UnavailableError("no quorum");
+    expected.clear();
+  }
+  CHECK_FALSE(outage().of_cluster);
+  CHECK(outage().by_zone == expected);
 }
 
 }  // namespace
