@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rocksdb/options.h>
+#include <rocksdb/version.h>
 
 namespace openefs {
 
@@ -12,6 +13,10 @@ namespace openefs {
 inline rocksdb::ReadOptions RocksReadOptions() {
   rocksdb::ReadOptions options;
   options.ignore_range_deletions = true;
+#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 806
+  // This makes an iterator keep state about its upper bound, which a reused cursor changes.
+  options.auto_readahead_size = false;
+#endif
   return options;
 }
 

@@ -17,7 +17,8 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/mutex.h"
-#include "common/rocks_logger.h"
+#include "common/resource_limits.h"
+#include "common/rocks_options.h"
 #include "common/rocks_read_options.h"
 #include "datastore/node/coding.h"
 
@@ -162,19 +163,17 @@ std::string TombstonesKey(const TombstoneKind& kind) {
 }
 
 rocksdb::Options IndexOptions(rocksdb::Env* env) {
-  rocksdb::Options options;
+  rocksdb::Options options = RocksOptions();
   if (env != nullptr) options.env = env;
-  options.create_if_missing = true;
-  options.write_buffer_size = kMemtableBytes;
+  options.write_buffer_size = FitToMemoryLimit(kMemtableBytes, 32);
   options.max_bytes_for_level_base = kFirstLevelBytes;
   options.target_file_size_base = kTableBytes;
   options.max_open_files = kOpenFiles;
   options.max_background_jobs = 2;
-  options.info_log = std::make_shared<SilentRocksLogger>();
   // A flush is the owner's decision: the index must be able to lose what it did not flush.
   options.avoid_flush_during_shutdown = true;
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(kCacheBytes);
+  rocksdb::BlockBasedTableOptions table = RocksTableOptions();
+  table.block_cache = rocksdb::NewLRUCache(FitToMemoryLimit(kCacheBytes, 16));
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;

@@ -1,6 +1,7 @@
 #include "metadata/kv/plain_tables.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -23,6 +24,15 @@ bool AnyPlain(const std::string& directory, const SealingKey& node_key) {
     if (table && IsOutdatedFile(files->path().string(), node_key)) return true;
   }
   return false;
+}
+
+// Undoes one DisableFileDeletions, and leaves those of running checkpoints in force.
+rocksdb::Status EnableFileDeletions(rocksdb::DB& db) {
+#if ROCKSDB_MAJOR >= 9
+  return db.EnableFileDeletions();
+#else
+  return db.EnableFileDeletions(/*force=*/false);
+#endif
 }
 
 }  // namespace
@@ -60,7 +70,7 @@ void PlainTables::DeleteReplaced() {
   constexpr int64_t kLongestPauseMs = 60'000;
   int64_t pause_ms = 100;
   while (AnyPlain(directory_, node_key_) && signal_.Sleep(pause_ms)) {
-    if (db_->DisableFileDeletions().ok()) (void)db_->EnableFileDeletions(/*force=*/false);
+    if (db_->DisableFileDeletions().ok()) (void)EnableFileDeletions(*db_);
     pause_ms = std::min(2 * pause_ms, kLongestPauseMs);
   }
 }

@@ -10,6 +10,9 @@
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>  // defines rocksdb::Cache in newer versions
+#endif
 
 #include <atomic>
 #include <filesystem>
@@ -19,7 +22,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/log.h"
-#include "common/rocks_logger.h"
+#include "common/resource_limits.h"
+#include "common/rocks_options.h"
 #include "common/rocks_read_options.h"
 #include "common/thread_priority.h"
 #include "metadata/kv/blob_file_collector.h"
@@ -166,7 +170,7 @@ rocksdb::Status VerifyStore(rocksdb::DB* db) {
 }  // namespace
 
 rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
-  rocksdb::BlockBasedTableOptions table;
+  rocksdb::BlockBasedTableOptions table = RocksTableOptions();
   table.block_cache = SharedBlockCache();
   table.cache_index_and_filter_blocks = true;  // so that the cache bounds them too
   table.pin_l0_filter_and_index_blocks_in_cache = true;
@@ -174,10 +178,8 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.metadata_block_size = kFilterBlockBytes;
-  table.format_version = 5;
 
-  rocksdb::Options options;
-  options.create_if_missing = true;
+  rocksdb::Options options = RocksOptions();
   if (env != nullptr) options.env = env;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   // What is fresh is rewritten soon; compressing it each time costs more than its room is worth.
@@ -186,7 +188,7 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   options.level0_file_num_compaction_trigger = kFreshTables;
   options.max_bytes_for_level_base = kFirstLevelBytes;
   options.target_file_size_base = kTableBytes;
-  options.write_buffer_size = kWriteBufferBytes;
+  options.write_buffer_size = FitToMemoryLimit(kWriteBufferBytes, 64);
   options.max_write_buffer_number = kWriteBuffers;
   // A name that is to be made is looked for first, and seldom there.
   options.memtable_whole_key_filtering = true;
@@ -203,7 +205,6 @@ rocksdb::Options RocksStoreOptions(rocksdb::Env* env) {
   options.enable_blob_garbage_collection = true;
   options.blob_garbage_collection_force_threshold = kBlobGarbageShare;
   options.max_open_files = kMaxOpenTables;
-  options.info_log = std::make_shared<SilentRocksLogger>();
   options.bytes_per_sync = kWriteBackBytes;
   options.listeners.push_back(std::make_shared<StopOnBackgroundError>());
   options.listeners.push_back(std::make_shared<WorkInBackground>());

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <functional>
 
+#include "common/files.h"
+#include "datastore/node/coding.h"
 #include "tests/common/temp_dir.h"
 #include "tests/disk/flaky_table_disk.h"
 
@@ -95,6 +97,24 @@ TEST_CASE("a scan of the index is complete or an error, whichever read fails") {
     CHECK(errors > 1);
   }
   CHECK(health.failing());
+}
+
+// A table's footer ends with its format version and a magic number of 8 bytes.
+TEST_CASE("an index's tables have a format that RocksDB 7.8 reads") {
+  const TempDir directory;
+  DiskHealth health("here");
+  const auto index = Index::Open(directory.path() + "/index", &health).value();
+  IndexBatch batch;
+  batch.SetPosition({3, 4});
+  REQUIRE(index->Apply(batch).ok());
+  REQUIRE(index->Flush(/*wait=*/true).ok());
+  std::vector<uint32_t> versions;
+  for (const auto& file : std::filesystem::directory_iterator(directory.path() + "/index")) {
+    if (file.path().extension() != ".sst") continue;
+    const std::string table = ReadSmallFile(file.path().string()).value();
+    versions.push_back(LoadLittle<uint32_t>(table, table.size() - 12));
+  }
+  CHECK(versions == std::vector<uint32_t>{5});
 }
 
 TEST_CASE("an index that has lost its MANIFEST is rebuilt") {
