@@ -2,8 +2,8 @@
 #pragma once
 
 #include <algorithm>
-#include <thread>
 
+#include "common/resource_limits.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/metadata_client.h"
 
@@ -31,7 +31,7 @@ inline datastore::BlobClientOptions FrontEndBlobOptions() {
   datastore::BlobClientOptions options;
   options.patience_ms = kFrontEndPatienceMs;
   options.crowd_patience_ms = kCrowdPatienceMs;
-  options.coder_threads = std::clamp(std::thread::hardware_concurrency(), 1u, kMaxCoderThreads);
+  options.coder_threads = std::clamp(UsableProcessors(), 1u, kMaxCoderThreads);
   return options;
 }
 

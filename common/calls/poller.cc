@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "common/calls/grpc_options.h"
 #include "common/calls/polled_call.h"
+#include "common/resource_limits.h"
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
 
@@ -27,8 +28,8 @@ unsigned ThreadsOr(unsigned usual) {
 }
 
 const std::shared_ptr<Poller>& ProcessPoller() {
-  static const auto* const poller = new std::shared_ptr(std::make_shared<Poller>(
-      ThreadsOr(std::thread::hardware_concurrency() / kProcessorsPerThread)));
+  static const auto* const poller = new std::shared_ptr(
+      std::make_shared<Poller>(ThreadsOr(UsableProcessors() / kProcessorsPerThread)));
   return *poller;
 }
 

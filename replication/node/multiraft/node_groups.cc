@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/random.h"
+#include "common/resource_limits.h"
 #include "replication/node/group/read_lease.h"
 
 namespace openefs::replication {
@@ -25,7 +26,7 @@ NodeGroups::NodeGroups(const ReplicaNodeOptions& options, const Machines& machin
       identity_(identity),
       clocks_(clocks),
       inbox_(inbox),
-      appliers_(AppliersFor(std::thread::hardware_concurrency()), SIZE_MAX) {}
+      appliers_(AppliersFor(UsableProcessors()), SIZE_MAX) {}
 
 absl::StatusOr<LogStore::GroupLog> NodeGroups::LoadLog(GroupId id) const {
   const uint64_t applied = machines_.at(id)->AppliedIndex();
