@@ -15,6 +15,10 @@ std::string PortIn(const std::string& host_port) {
   return colon == std::string::npos ? "" : host_port.substr(colon + 1);
 }
 
+std::string JoinHostPort(const std::string& host, const std::string& port) {
+  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
+}
+
 bool IsNumericAddress(const std::string& host) {
   in6_addr parsed;  // room for both families
   return ::inet_pton(AF_INET, host.c_str(), &parsed) == 1 ||

@@ -10,6 +10,9 @@ std::string HostIn(const std::string& host_port);
 // Empty: there is none.
 std::string PortIn(const std::string& host_port);
 
+// With brackets around an IPv6 address.
+std::string JoinHostPort(const std::string& host, const std::string& port);
+
 // Whether it is an address of IPv4 or IPv6, without brackets, and no name.
 bool IsNumericAddress(const std::string& host);
 

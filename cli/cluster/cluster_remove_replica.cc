@@ -24,8 +24,8 @@ struct RemoveReplicaOptions {
 int RunRemoveReplica(const RemoveReplicaOptions& options) {
   absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return ReportError(admin.status());
-  const std::string place = admin->AddressOf(options.node);
-  if (place.empty() && admin->AzOf(options.node).empty()) {
+  const std::string zone = admin->AzOf(options.node);
+  if (zone.empty() && admin->AddressOf(options.node).empty()) {
     return ReportError(
         absl::NotFoundError(absl::StrCat("there is no metadata node ", options.node)));
   }
@@ -40,7 +40,7 @@ int RunRemoveReplica(const RemoveReplicaOptions& options) {
   }
   if (status.ok()) status = control::DrainAndRemove(*admin, *cluster->client, options.node);
   // The next host of its zone that joins gets a replica.
-  if (status.ok()) status = control::LeaveMetadataPlace(records, place);
+  if (status.ok()) status = control::LeaveMetadataPlace(records, zone);
   if (!status.ok()) return ReportError(status);
   std::printf("node %u was removed from all groups; its process can be stopped\n", options.node);
   WarnOfFewVoters(*admin);

@@ -28,8 +28,8 @@ absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
   }
   absl::StatusOr<control::ReplicaAdmin> admin = ConnectToReplicas(options.location);
   if (!admin.ok()) return admin.status();
-  const std::string old_address = admin->AddressOf(options.node);
-  if (old_address.empty() && admin->AzOf(options.node).empty()) {
+  const std::string zone = admin->AzOf(options.node);
+  if (zone.empty() && admin->AddressOf(options.node).empty()) {
     return absl::NotFoundError(absl::StrCat("there is no metadata node ", options.node));
   }
   absl::Status replaced = admin->Replace(options.node, options.with, options.address);
@@ -37,7 +37,7 @@ absl::Status ReplaceReplica(const ReplaceReplicaOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   if (!cluster.ok()) return cluster.status();
   metadata::RecordStore records(cluster->client.get());
-  return control::LeaveMetadataPlace(records, old_address);
+  return control::LeaveMetadataPlace(records, zone);
 }
 
 int RunReplaceReplica(const ReplaceReplicaOptions& options) {

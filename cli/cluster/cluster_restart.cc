@@ -20,7 +20,6 @@
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
 #include "common/clock.h"
-#include "common/host_port.h"
 #include "common/log.h"
 #include "control/membership/cluster_lease.h"
 #include "control/membership/restart_halt.h"
@@ -128,7 +127,7 @@ absl::Status Restart(const RestartOptions& options) {
       control::ClusterLease::Take(cluster->client.get(), efs_keys::kRestartLease, kTurnMs);
   if (!turn.ok()) return turn.status();
   metadata::RecordStore records(cluster->client.get());
-  const std::string host = HostIn(roles.front().role.config.metrics_listen);
+  const std::string host = AdvertisedHost(roles.front().role.config);
   if (!options.anyway) {
     if (absl::Status well = CheckOtherHosts(records, host); !well.ok()) return well;
     if (absl::Status alone = CheckOtherMaintenance(records, *all); !alone.ok()) return alone;

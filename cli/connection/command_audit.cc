@@ -33,8 +33,8 @@ constexpr std::string_view kUnauditedWords[] = {
 
 // These may run while the system group cannot commit, so they start without waiting for it.
 constexpr std::string_view kRepairWords[] = {
-    "add-node",       "add-replica",  "format",          "init",    "join",    "leave",
-    "remove-replica", "replace-host", "replace-replica", "restart", "transfer"};
+    "add-node",       "add-replica",  "format",          "init",    "join",        "leave",
+    "remove-replica", "replace-host", "replace-replica", "restart", "set-address", "transfer"};
 
 // Most of these name a file, but a user may pass the secret itself by mistake.
 constexpr std::string_view kSecretOptions[] = {

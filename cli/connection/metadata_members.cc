@@ -1,5 +1,6 @@
 #include "cli/connection/metadata_members.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/calls/channel.h"
@@ -96,30 +97,38 @@ class Follower : public std::enable_shared_from_this<Follower> {
 
   // For the next start, when those that the configuration names may be gone.
   void Remember(const pb::MetadataNodeStatus& status) {
-    std::vector<MetadataNodeConfig> members;
-    for (const auto& peer : status.peers()) {
-      if (peer.removed() || peer.address().empty()) continue;
-      members.push_back({peer.node_id(), peer.az(), peer.address()});
+    std::vector<MetadataNodeConfig> members = ListMembers(status);
+    MutexLock file_lock(file_mu_);
+    {
+      MutexLock lock(mu_);
+      for (const MetadataNodeConfig& node : moved_) {
+        if (std::ranges::count(members, node.id, &MetadataNodeConfig::id) > 0)
+          MergeMember(node, &members);
+      }
     }
-    MutexLock lock(file_mu_);
     const absl::Status written = RememberMembers(members_file_, status.cluster_id(), members);
     if (written.ok()) return;
     Log(LogLevel::kWarning, "cli.members_not_remembered", {{"why", written.ToString()}});
   }
 
-  // Whether there was a node that nobody knew here.
+  // Whether there was a node or an address that nobody knew here.
   bool Take(const pb::MetadataNodeStatus& status) {
     bool news = false;
     MutexLock lock(mu_);
     if (cluster_id_.empty()) cluster_id_ = status.cluster_id();
     if (client_ == nullptr || status.cluster_id() != cluster_id_) return false;
-    for (const auto& peer : status.peers()) {
-      if (peer.removed() || peer.address().empty() || channels_.contains(peer.node_id())) continue;
+    for (const MetadataNodeConfig& node : ListMembers(status)) {
+      const bool has_moved = node.generation != 0 && MergeMember(node, &moved_);
+      std::shared_ptr<calls::Channel>& channel = channels_[node.id];
+      if (channel != nullptr && !has_moved) continue;
       Log(LogLevel::kInfo, "cli.metadata_node_found",
-          {{"node", peer.node_id()}, {"address", peer.address()}});
-      channels_[peer.node_id()] =
-          router_->Connect(peer.address(), {security_, Role::kMetadata, peer.node_id()});
-      client_->AddEndpoint(peer.node_id(), metadata::MakeRemoteEndpoint(channels_[peer.node_id()]));
+          {{"node", node.id}, {"address", node.address}});
+      if (channel != nullptr) {
+        channel->Redirect(node.address);
+      } else {
+        channel = router_->Connect(node.address, {security_, Role::kMetadata, node.id});
+        client_->AddEndpoint(node.id, metadata::MakeRemoteEndpoint(channel));
+      }
       news = true;
     }
     return news;
@@ -133,6 +142,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
   Mutex mu_;
   metadata::GrowingMetadataClient* client_ ABSL_GUARDED_BY(mu_);
   std::map<NodeId, std::shared_ptr<calls::Channel>> channels_ ABSL_GUARDED_BY(mu_);
+  std::vector<MetadataNodeConfig> moved_ ABSL_GUARDED_BY(mu_);  // with their newest addresses
   std::string cluster_id_ ABSL_GUARDED_BY(mu_);
   NodeId asked_ ABSL_GUARDED_BY(mu_) = 0;
 };
@@ -173,6 +183,15 @@ class FollowingClientImpl final : public FollowingClient {
 };
 
 }  // namespace
+
+std::vector<MetadataNodeConfig> ListMembers(const pb::MetadataNodeStatus& status) {
+  std::vector<MetadataNodeConfig> members;
+  for (const auto& peer : status.peers()) {
+    if (peer.removed() || peer.address().empty()) continue;
+    members.push_back({peer.node_id(), peer.az(), peer.address(), peer.address_generation()});
+  }
+  return members;
+}
 
 std::unique_ptr<FollowingClient> FollowMetadataMembers(
     const std::map<NodeId, std::string>& addresses, std::string cluster_id,

@@ -1,4 +1,4 @@
-// A client of the metadata service that learns of replicas which join after it was configured.
+// A client of the metadata service that learns of replicas which join or move.
 #pragma once
 
 #include <functional>
@@ -9,6 +9,7 @@
 
 #include "common/calls/router.h"
 #include "common/calls/security.h"
+#include "common/config/role_config.h"
 #include "common/ids.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/vault.h"
@@ -23,7 +24,10 @@ class FollowingClient : public metadata::MetadataClient {
   virtual std::shared_ptr<calls::Router> router() const { return nullptr; }
 };
 
-// Begins with `addresses` (host:port) and asks the nodes every few seconds who else there is. Nodes
+// The nodes that a metadata node names, without those that were removed.
+std::vector<MetadataNodeConfig> ListMembers(const pb::MetadataNodeStatus& status);
+
+// Begins with `addresses` (host:port) and asks the nodes every few seconds who is where. Nodes
 // that were removed stay known: trying them costs little, and they are soon not tried any more.
 // Nodes of other clusters than `cluster_id` (16 bytes; empty: that of the first who answers) are
 // not listened to: addresses are given to other hosts. `security` null: in clear. `members_file`:

@@ -34,7 +34,8 @@ class ApiRole {
  public:
   // `client` outlives it. `metadata_nodes` (host:port) are asked how the cluster is;
   // `security` null: in clear. `outside_kms`: where `network` names one. `files` may name a
-  // certificate and its key; otherwise the cluster's authority certifies this host.
+  // certificate and its key; otherwise the cluster's authority certifies this host, and the
+  // names in `files`.
   ApiRole(metadata::MetadataClient* client, const std::map<NodeId, std::string>& metadata_nodes,
           calls::SecurityPtr security, control::Network network, const ApiLimits& limits,
           RootKeyPtr root_key, metadata::KeyServicePtr outside_kms, control::FileDataAccess data,

@@ -74,11 +74,12 @@ class ControlProcess final : public RunningRole {
     control::Network network =
         control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
     if (config.kms) network.kms = config.kms->endpoint;
-    api_ = std::make_unique<ApiRole>(
-        client_.get(), AddressesOf(config), security_, std::move(network), config.api_limits,
-        root_key_, kms_, control::FileDataAccess{blobs_.get(), control_.data_keys()},
-        ListenAt(config.api_listen),
-        metadata::CertificateSource{config.tls_certificate, config.tls_key});
+    metadata::CertificateSource certificate{config.tls_certificate, config.tls_key};
+    if (!config.advertise.empty()) certificate.names = {config.advertise};
+    api_ = std::make_unique<ApiRole>(client_.get(), AddressesOf(config), security_,
+                                     std::move(network), config.api_limits, root_key_, kms_,
+                                     control::FileDataAccess{blobs_.get(), control_.data_keys()},
+                                     ListenAt(config.api_listen), std::move(certificate));
     return api_->Start();
   }
 

@@ -5,6 +5,7 @@
 #include "cli/daemon/data_node_agent.h"
 #include "cli/daemon/mount_watch.h"
 #include "cli/daemon/role_process.h"
+#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/config/storage_classes.h"
@@ -16,6 +17,7 @@ namespace {
 class DataNodeRole final : public RunningRole {
  public:
   ~DataNodeRole() override {
+    registration_.Stop();
     agent_.reset();
     if (server_) server_->Stop();
   }
@@ -46,6 +48,7 @@ class DataNodeRole final : public RunningRole {
     client_ = ConnectToMetadata(config, security);
     agent_ = std::make_unique<DataNodeAgent>(client_.get(), config.cluster_id, std::move(self),
                                              [node = node_.get()] { return node->Status(); });
+    RegisterInBackground(registration_, client_.get(), config, security);
     return absl::OkStatus();
   }
 
@@ -59,6 +62,7 @@ class DataNodeRole final : public RunningRole {
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<metadata::MetadataClient> client_;
   std::unique_ptr<DataNodeAgent> agent_;
+  PeriodicWorker registration_;
 };
 
 absl::StatusOr<std::unique_ptr<RunningRole>> StartDataNode(const RoleConfig& config,

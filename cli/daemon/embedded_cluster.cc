@@ -23,6 +23,7 @@
 #include "common/metrics/metrics_server.h"
 #include "common/metrics/readiness.h"
 #include "common/random.h"
+#include "common/resource_limits.h"
 #include "common/store_directory.h"
 #include "control/backup/store_prober.h"
 #include "control/keys/access_key_admin.h"
@@ -365,7 +366,7 @@ std::vector<std::string> EmbeddedClusterImpl::ZonesServedBy(
 }
 
 absl::Status EmbeddedClusterImpl::StartFrontEnds() {
-  io_ = std::make_unique<rpc::IoPool>(std::thread::hardware_concurrency());
+  io_ = std::make_unique<rpc::IoPool>(UsableProcessors());
   const auto cache = std::make_shared<datastore::BlobCache>(options_.read_cache_mib << 20);
   const std::vector<std::vector<std::string>> addresses = AddressesByAz();
   for (int az = 0; az < options_.azs; ++az) {

@@ -23,13 +23,13 @@ struct EmbeddedClusterOptions {
   int azs = 3;
   int datanodes_per_az = 2;
   int lease_seconds = 60;
-  int days_ahead = 0;                                    // of the cluster's time
-  bool read_leases = true;                               // all replicas read the same clock
-  uint64_t read_cache_mib = kUsualReadCacheBytes >> 20;  // of all front-ends together; 0: none
+  int days_ahead = 0;                                       // of the cluster's time
+  bool read_leases = true;                                  // all replicas read the same clock
+  uint64_t read_cache_mib = DefaultReadCacheBytes() >> 20;  // of all front-ends together; 0: none
   std::string tcp_congestion_control = RoleConfig().tcp_congestion_control;
   bool read_delegations = RoleConfig().read_delegations;
   uint64_t metadata_cache_mib =
-      kUsualMetadataCacheBytes >> 20;             // of all metadata replicas together
+      DefaultMetadataCacheBytes() >> 20;          // of all metadata replicas together
   std::string metrics_listen = "127.0.0.1:9490";  // empty: none
   std::string api_listen = "127.0.0.1:2999";      // empty: none
   bool backup_store = true;                       // sets a default one beside data_dir

@@ -1,6 +1,5 @@
 // `openefs frontend`: one NFS front-end.
 #include <CLI/CLI.hpp>
-#include <thread>
 #include <utility>
 
 #include "cli/connection/remote_blobs.h"
@@ -12,6 +11,7 @@
 #include "common/clock.h"
 #include "common/ip_range.h"
 #include "common/log.h"
+#include "common/resource_limits.h"
 #include "control/outside_kms/outside_kms.h"
 #include "datastore/client/blob_cache.h"
 #include "server/front_end.h"
@@ -55,6 +55,7 @@ class FrontEndRole final : public RunningRole {
         std::make_shared<datastore::BlobCache>(config.read_cache_bytes));
     nfs4::FrontEndOptions options;
     options.listen = config.nfs_listen;
+    if (!config.advertise.empty()) options.host_names = {config.advertise};
     options.port = config.nfs_port;
     options.az = config.az;
     options.serve_mount_targets = {config.az};
@@ -90,7 +91,7 @@ class FrontEndRole final : public RunningRole {
   }
 
  private:
-  rpc::IoPool io_{std::thread::hardware_concurrency()};
+  rpc::IoPool io_{UsableProcessors()};
   std::unique_ptr<nfs4::FrontEnd> front_end_;
   std::unique_ptr<FollowingClient> client_;
   std::unique_ptr<datastore::BlobClient> blobs_;

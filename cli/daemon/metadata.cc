@@ -5,6 +5,7 @@
 #include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
 #include "cli/daemon/shutdown.h"
+#include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/calls/channel.h"
 #include "common/clock.h"
@@ -30,6 +31,7 @@ constexpr int64_t kHandOverMs = 2'000;
 class MetadataRole final : public RunningRole {
  public:
   ~MetadataRole() override {
+    registration_.Stop();
     if (links_) links_->Stop();
     pending_audit_ = nullptr;
     own_replica_ = nullptr;
@@ -61,6 +63,7 @@ class MetadataRole final : public RunningRole {
       configured.set_node_id(node.id);
       configured.set_az(node.az);
       configured.set_address(node.address);
+      configured.set_address_generation(node.generation);
     }
     options.node_id = config.node_id;
     options.az = config.az;
@@ -101,10 +104,11 @@ class MetadataRole final : public RunningRole {
     });
     pending_audit_ =
         std::make_unique<control::PendingAuditDelivery>(client_.get(), config.data_dir);
+    RegisterInBackground(registration_, client_.get(), config, security);
     if (config.joins) {
       for (const auto& node : config.metadata_nodes) peers[node.id] = node.address;
-      own_replica_ =
-          std::make_unique<control::OwnReplica>(std::move(peers), config.node_id, security);
+      own_replica_ = std::make_unique<control::OwnReplica>(std::move(peers), config.node_id,
+                                                           security, client_.get());
     }
     return absl::OkStatus();
   }
@@ -167,6 +171,7 @@ class MetadataRole final : public RunningRole {
   std::unique_ptr<metadata::RecordWatcher> revocations_;
   std::unique_ptr<control::PendingAuditDelivery> pending_audit_;
   std::unique_ptr<control::OwnReplica> own_replica_;  // null: it is a member, or somebody adds it
+  PeriodicWorker registration_;
 };
 
 absl::StatusOr<std::unique_ptr<RunningRole>> StartMetadata(const RoleConfig& config,

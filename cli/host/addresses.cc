@@ -1,6 +1,5 @@
 #include "cli/host/addresses.h"
 
-#include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -22,11 +21,6 @@
 
 namespace openefs::cli {
 namespace {
-
-bool IsIpv6(const std::string& text) {
-  in6_addr address;
-  return ::inet_pton(AF_INET6, text.c_str(), &address) == 1;
-}
 
 std::string ToText(const sockaddr* address, socklen_t length) {
   char host[NI_MAXHOST];
@@ -77,7 +71,7 @@ absl::StatusOr<std::string> FindOnlyAddress() {
 }  // namespace
 
 std::string HostPort(const std::string& host, int port) {
-  return IsIpv6(host) ? absl::StrCat("[", host, "]:", port) : absl::StrCat(host, ":", port);
+  return JoinHostPort(host, absl::StrCat(port));
 }
 
 std::string MetricsAddress(Role role, const std::string& host, int nth) {
@@ -85,10 +79,15 @@ std::string MetricsAddress(Role role, const std::string& host, int nth) {
   return HostPort(host, kFirstMetricsPort + static_cast<int>(role) + kStride * nth);
 }
 
-absl::Status CheckHostAddress(const std::string& address) {
-  if (IsNumericAddress(address) && !IsIpv6(address)) return absl::OkStatus();
-  return absl::InvalidArgumentError(address +
-                                    " is not usable: --address must be a numeric IPv4 address");
+bool HasLocalAddress(const std::string& address) {
+  const addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.c_str(), nullptr, &hints, &found) != 0) return false;
+  const int fd = ::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  const bool is_bound = fd >= 0 && ::bind(fd, found->ai_addr, found->ai_addrlen) == 0;
+  if (fd >= 0) ::close(fd);
+  ::freeaddrinfo(found);
+  return is_bound;
 }
 
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
@@ -100,14 +99,18 @@ absl::StatusOr<std::string> FindOwnAddress(const std::string& peer) {
   if (::getaddrinfo(host.c_str(), PortIn(peer).c_str(), &hints, &found) != 0) {
     return absl::UnavailableError(absl::StrCat(host, ": cannot resolve this host name"));
   }
-  const std::string own = SourceTowards(*found);
+  const addrinfo* chosen = found;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    if (chosen->ai_family != AF_INET && each->ai_family == AF_INET) chosen = each;
+  }
+  const std::string own = SourceTowards(*chosen);
   ::freeaddrinfo(found);
   if (!own.empty()) return own;
   return absl::UnavailableError(absl::StrCat(peer, ": no route from this host"));
 }
 
-std::vector<std::string> NamesOfServer(const std::string& address) {
-  std::vector<std::string> names = {"localhost"};
+std::vector<std::string> NamesOfServer(const std::string& address, std::vector<std::string> names) {
+  names.emplace_back("localhost");
   char own[HOST_NAME_MAX + 1] = {};
   const auto fits_dns = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '.'; };
   if (::gethostname(own, HOST_NAME_MAX) == 0 && absl::ascii_isalpha(own[0]) &&

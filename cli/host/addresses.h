@@ -22,16 +22,16 @@ std::string HostPort(const std::string& host, int port);
 // Where /metrics of a role is served. `nth`: of the host's data nodes, from 0.
 std::string MetricsAddress(Role role, const std::string& host, int nth = 0);
 
-// INVALID_ARGUMENT: it is a name, or of IPv6, on which Debian's library cannot serve metrics.
-absl::Status CheckHostAddress(const std::string& address);
+// Whether a server could listen on this numeric address.
+bool HasLocalAddress(const std::string& address);
 
 // The address of this host from which packets go to `peer` (host:port); with "": the only address
 // that others can reach. FAILED_PRECONDITION: there are several, which the line names, or none.
 absl::StatusOr<std::string> FindOwnAddress(const std::string& peer);
 
 // By which clients may call a server that listens on `address`, which may be "0.0.0.0": addresses,
-// "localhost" and the host's name.
-std::vector<std::string> NamesOfServer(const std::string& address);
+// "localhost" and the host's name, after the given `names`.
+std::vector<std::string> NamesOfServer(const std::string& address, std::vector<std::string> names);
 
 // The network interface that has the address; "": none has, or only the loopback interface.
 std::string FindInterface(const std::string& address);

@@ -6,18 +6,35 @@
 
 #include "cli/host/addresses.h"
 #include "cli/host/start_roles.h"
+#include "cli/output/mount_line.h"
+#include "common/name_cache.h"
 #include "common/text.h"
 #include "control/records/system_client.h"
 #include "server/exports/host_addresses.h"
 #include "server/exports/standby_zones.h"
 
 namespace openefs::cli {
+namespace {
+
+// With the wildcard, the advertised address tells which network the clients are in.
+std::string InterfaceOfFrontEnd(const RoleConfig& config) {
+  if (!IsAnyAddress(BoundHost(config))) return FindInterface(BoundHost(config));
+  const ResolvedAddresses advertised = ResolveHostName(AdvertisedHost(config));
+  for (const std::string& address : advertised.value_or(std::vector<std::string>())) {
+    if (std::string interface = FindInterface(address); !interface.empty()) return interface;
+  }
+  const std::string only = FindOwnAddress("").value_or("");
+  return FindInterface(
+      only.empty() ? FindOwnAddress(config.metadata_nodes.front().address).value_or("") : only);
+}
+
+}  // namespace
 
 // Subnets may be added later. But a front-end with an interface does not start without two
 // capabilities, so it gets one in advance only where its unit can grant them.
-std::string ChooseFloatingInterface(const HostOptions& options, const std::string& address,
+std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig& front_end,
                                     bool has_subnets) {
-  std::string interface = FindInterface(address);
+  std::string interface = InterfaceOfFrontEnd(front_end);
   if (has_subnets || interface.empty()) return interface;
   return UnitsAreMeant(options) && nfs4::MakeInterfaceAddresses(interface).ok() ? interface : "";
 }

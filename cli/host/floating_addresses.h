@@ -11,8 +11,8 @@
 
 namespace openefs::cli {
 
-// The mount_target_interface of a new front-end at `address`; empty: none.
-std::string ChooseFloatingInterface(const HostOptions& options, const std::string& address,
+// The mount_target_interface of a new front-end; empty: none.
+std::string ChooseFloatingInterface(const HostOptions& options, const RoleConfig& front_end,
                                     bool has_subnets);
 
 // Says on standard error which zones' mount targets this front-end cannot take over.

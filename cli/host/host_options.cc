@@ -33,6 +33,14 @@ std::set<std::string> GivenFlags(const CLI::App& command) {
   return flags;
 }
 
+void AddBindOption(CLI::App& command, HostOptions* options) {
+  command
+      .add_option("--bind", options->bind,
+                  "IPv4 address to listen on, or 0.0.0.0 for all. Default: the host's address, and "
+                  "all for a name")
+      ->check(CheckUtf8Option);
+}
+
 void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option("--az", options->az, "Zone of this host, such as az-a")
       ->check(CheckUtf8Option)
@@ -46,9 +54,11 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
       ->delimiter(',')
       ->check(CLI::IsMember(StorageClassNames(0)));
   command
-      .add_option("--address", options->address,
-                  "IPv4 address of this host for other hosts and clients. Default: detected")
+      .add_option(
+          "--address", options->address,
+          "Name or IPv4 address of this host for other hosts and clients. Default: detected")
       ->check(CheckUtf8Option);
+  AddBindOption(command, options);
   AddRolesOption(command,
                  "Roles of this host. Default: all that the token allows, but metadata only if the "
                  "zone has no replica",

@@ -14,7 +14,8 @@ namespace openefs::cli {
 
 struct HostOptions {
   std::string az;
-  std::string address;                       // empty: found out
+  std::string address;                       // or name, to advertise; empty: found out
+  std::string bind;                          // empty: as ChooseBindAddress says
   std::vector<std::string> disks;            // directories; empty: one below data_dir
   std::vector<std::string> roles;            // names; empty: all
   std::vector<std::string> storage_classes;  // of the disks that are new; empty: all
@@ -27,6 +28,7 @@ struct HostOptions {
 };
 
 void AddHostOptions(CLI::App& command, HostOptions* options);
+void AddBindOption(CLI::App& command, HostOptions* options);
 // After parsing.
 std::set<std::string> GivenFlags(const CLI::App& command);
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/host/addresses.h"
 #include "cli/host/drop_in.h"
+#include "cli/host/host_address.h"
 #include "cli/host/root_key_file.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
@@ -37,12 +38,24 @@ absl::Status CheckIsFree(const std::string& directory) {
       "configuration it had"));
 }
 
-HostRole NewRole(const HostOptions& options, const std::string& address, Role role,
-                 std::string name, int nth = 0) {
+// The `nth` data node of a host has ports of its own.
+HostRole NewRole(const HostOptions& options, const std::vector<HostRole>& others,
+                 const std::string& address, Role role, std::string name, int nth = 0) {
+  const std::string bind = ChooseBindAddress(options, others, address);
   HostRole made{std::move(name), {}, false};
   made.config.role = role;
   made.config.az = options.az;
-  made.config.metrics_listen = MetricsAddress(role, address, nth);
+  made.config.metrics_listen = MetricsAddress(role, bind, nth);
+  if (role == Role::kMetadata || role == Role::kDataNode) {
+    const int port = role == Role::kMetadata ? kMetadataPort : kDataNodePort + nth;
+    made.config.calls_listen = HostPort(bind, port);
+    made.config.calls_advertise = HostPort(address, port);
+  } else {
+    if (bind != address) made.config.advertise = address;
+    if (role == Role::kControl) made.config.api_listen = HostPort(bind, kApiPort);
+    if (role == Role::kFrontend) made.config.nfs_listen = {bind};
+    made.config.nfs_port = static_cast<uint16_t>(options.nfs_port);
+  }
   if (role != Role::kMetadata) {
     made.config.members_file = absl::StrCat(options.data_dir, "/members/", made.name);
   }
@@ -71,11 +84,10 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
     if (!known.insert(directory).second) continue;
     int nth = 0;
     while (!names.insert(absl::StrCat(kDataNodePrefix, "disk", nth + 1)).second) ++nth;
-    HostRole role = NewRole(options, address, Role::kDataNode,
+    HostRole role = NewRole(options, *roles, address, Role::kDataNode,
                             absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
     role.config.data_dir = directory;
     role.config.storage_classes = options.storage_classes;
-    role.config.calls_listen = HostPort(address, kDataNodePort + nth);
     if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
     roles->push_back(std::move(role));
   }
@@ -161,16 +173,10 @@ absl::Status AddMissingRoles(const HostOptions& options, const std::string& addr
     if (absl::Status added = AddDataNodes(options, address, roles); !added.ok()) return added;
   }
   if (Wants(options, Role::kControl) && FindHostRole(*roles, Role::kControl) == nullptr) {
-    HostRole role = NewRole(options, address, Role::kControl, "control");
-    role.config.api_listen = HostPort(address, kApiPort);
-    role.config.nfs_port = static_cast<uint16_t>(options.nfs_port);
-    roles->push_back(std::move(role));
+    roles->push_back(NewRole(options, *roles, address, Role::kControl, "control"));
   }
   if (Wants(options, Role::kFrontend) && FindHostRole(*roles, Role::kFrontend) == nullptr) {
-    HostRole role = NewRole(options, address, Role::kFrontend, "frontend");
-    role.config.nfs_listen = {address};
-    role.config.nfs_port = static_cast<uint16_t>(options.nfs_port);
-    roles->push_back(std::move(role));
+    roles->push_back(NewRole(options, *roles, address, Role::kFrontend, "frontend"));
   }
   return absl::OkStatus();
 }
@@ -179,9 +185,8 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
                              std::vector<HostRole>* roles) {
   if (!Wants(options, Role::kMetadata)) return absl::OkStatus();
   if (FindHostRole(*roles, Role::kMetadata) != nullptr) return absl::OkStatus();
-  HostRole role = NewRole(options, address, Role::kMetadata, "metadata");
+  HostRole role = NewRole(options, *roles, address, Role::kMetadata, "metadata");
   role.config.data_dir = options.data_dir + "/metadata";
-  role.config.calls_listen = HostPort(address, kMetadataPort);
   if (absl::Status free = CheckIsFree(role.config.data_dir); !free.ok()) return free;
   roles->insert(roles->begin(), std::move(role));  // the others wait for it
   return absl::OkStatus();

@@ -34,7 +34,7 @@ std::string SpeakerConfig(const std::string& config_dir, const HostRole& role);
 
 // Adds what the options ask for and the host does not have yet: with addresses and directories, but
 // without anything that only the cluster knows. FAILED_PRECONDITION: the host is in another zone,
-// or a directory holds something.
+// or a directory holds something. `address` is the one to advertise.
 absl::Status AddMissingRoles(const HostOptions& options, const std::string& address,
                              std::vector<HostRole>* roles);
 absl::Status AddMetadataRole(const HostOptions& options, const std::string& address,

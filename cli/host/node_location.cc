@@ -29,7 +29,11 @@ absl::Status RegisterOwnLocation(metadata::RecordStore& records, const RoleConfi
   const bool is_wildcard = bound == "0.0.0.0" || bound == "::";
   const bool is_private = listen.empty() || bound == "127.0.0.1" || bound == "::1";
   absl::StatusOr<std::string> own = bound;
-  if (is_wildcard || is_private) own = FindOwnAddress(config.metadata_nodes.front().address);
+  if (!is_private && AdvertisedHost(config) != bound) {
+    own = AdvertisedHost(config);
+  } else if (is_wildcard || is_private) {
+    own = FindOwnAddress(config.metadata_nodes.front().address);
+  }
   if (!own.ok()) return own.status();
   // By default `host` comes from calls_listen, which a front-end or control node does not use.
   const bool is_named =

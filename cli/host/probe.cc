@@ -81,8 +81,6 @@ class Probe {
 
 }  // namespace
 
-bool AcceptsConnections(const std::string& address) { return Probe().Connect(address); }
-
 NfsAnswer AskNfs(const std::string& host, int port) {
   Probe probe;
   return probe.Connect(HostPort(host, port)) ? probe.CallNull() : NfsAnswer::kNone;

@@ -1,11 +1,9 @@
-// Whether something answers at an address, as a client would find out.
+// Whether NFS is served at an address, as a client would find out.
 #pragma once
 
 #include <string>
 
 namespace openefs::cli {
-
-bool AcceptsConnections(const std::string& address);  // host:port
 
 enum class NfsAnswer {
   kNone,

@@ -13,6 +13,7 @@
 #include "cli/host/units.h"
 #include "common/clock.h"
 #include "common/text.h"
+#include "control/nodes/port_probe.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
 
@@ -30,17 +31,19 @@ bool MetadataServes(const HostOptions& options, const HostRole& role) {
   const auto nodes = ConnectToReplicas({.config = ConfigPath(options.config_dir, role.name)});
   if (!nodes.ok() || !nodes->Serve()) return false;
   const NodeId self = role.config.node_id;
-  auto views = nodes->LeadersViews();
-  if (std::ranges::count(views[kSystemGroup].observers(), self) > 0) {
-    return nodes->nodes().contains(self) && nodes->nodes().at(self).formed() &&
-           nodes->FindPredecessor(self) == 0;
-  }
-  return std::ranges::all_of(nodes->FirstGroups(),
-                             [&](GroupId id) { return Votes(views[id], self); });
+  const auto system = nodes->LeadersView(kSystemGroup);
+  if (!system.ok()) return false;
+  if (!nodes->nodes().contains(self) || !nodes->nodes().at(self).formed()) return false;
+  if (std::ranges::count(system->observers(), self) > 0) return nodes->FindPredecessor(self) == 0;
+  // The second host of a cluster that began on one votes only when a third has joined.
+  return std::ranges::all_of(nodes->FirstGroups(), [&](GroupId id) {
+    const auto view = nodes->LeadersView(id);
+    return view.ok() && (Votes(*view, self) || std::ranges::count(view->standbys(), self) > 0);
+  });
 }
 
 bool DataNodeServes(const HostOptions& options, const HostRole& role) {
-  if (!AcceptsConnections(role.config.calls_listen)) return false;
+  if (!control::AcceptsConnections(role.config.calls_listen)) return false;
   const auto cluster = ConnectToCluster({.config = SpeakerConfig(options.config_dir, role)});
   if (!cluster.ok()) return false;
   const auto state = control::GetClusterState(*cluster->client);
@@ -48,7 +51,8 @@ bool DataNodeServes(const HostOptions& options, const HostRole& role) {
   if (!state.ok()) return absl::IsPermissionDenied(state.status());
   const pb::DataNode* node = control::FindDataNode(state->map(), role.config.node_id);
   // One that was removed from the cluster waits for nothing but somebody who takes its files away.
-  return node != nullptr && node->status() != pb::NODE_DOWN;
+  if (node == nullptr || node->status() == pb::NODE_GONE) return node != nullptr;
+  return node->status() == pb::NODE_UP && node->address() == role.config.calls_advertise;
 }
 
 bool Serves(const HostOptions& options, const HostRole& role) {
@@ -60,9 +64,16 @@ bool Serves(const HostOptions& options, const HostRole& role) {
     case Role::kFrontend:
       return AskNfs(role.config.nfs_listen.front(), role.config.nfs_port) != NfsAnswer::kNone;
     case Role::kControl:
-      return role.config.api_listen.empty() || AcceptsConnections(role.config.api_listen);
+      return role.config.api_listen.empty() || control::AcceptsConnections(role.config.api_listen);
   }
   return false;
+}
+
+void PrintRoleCommands(const HostOptions& options, const std::vector<HostRole>& roles) {
+  for (const HostRole& role : roles) {
+    std::fprintf(stderr, "  openefs %s --config %s\n", RoleName(role.config.role),
+                 EscapeUnprintable(ConfigPath(options.config_dir, role.name)).c_str());
+  }
 }
 
 }  // namespace
@@ -85,9 +96,18 @@ absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>&
     return EnableUnits(units);
   }
   std::fprintf(stderr, "No systemd starts the roles of this host. They must run all the time:\n");
+  PrintRoleCommands(options, roles);
+  return absl::OkStatus();
+}
+
+absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole>& roles) {
+  if (!UnitsAreMeant(options)) {
+    std::fprintf(stderr, "No systemd starts the roles of this host. Restart them now:\n");
+    PrintRoleCommands(options, roles);
+    return absl::OkStatus();
+  }
   for (const HostRole& role : roles) {
-    std::fprintf(stderr, "  openefs %s --config %s\n", RoleName(role.config.role),
-                 EscapeUnprintable(ConfigPath(options.config_dir, role.name)).c_str());
+    if (absl::Status restarted = RestartUnit(role.Unit()); !restarted.ok()) return restarted;
   }
   return absl::OkStatus();
 }

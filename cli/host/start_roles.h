@@ -16,6 +16,9 @@ bool UnitsAreMeant(const HostOptions& options);
 // somebody else must run.
 absl::Status StartRoles(const HostOptions& options, const std::vector<HostRole>& roles);
 
+// The same for roles that may be running: they stop, and start with their present configuration.
+absl::Status RestartRoles(const HostOptions& options, const std::vector<HostRole>& roles);
+
 // Until the role does what it is for: a metadata node votes in every group, a data node is in the
 // cluster map, a front-end answers clients. UNAVAILABLE: it has failed, with the last line that it
 // said, or takes longer than the options allow.

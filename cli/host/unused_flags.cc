@@ -42,11 +42,18 @@ absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<H
     status.Update(CheckFlagApplies(options, roles, flag, key, reflects));
   };
   check("--address", "calls_listen", [&](const RoleConfig& config) {
-    return HostIn(config.calls_listen) == options.address ||
+    return AdvertisedHost(config) == options.address ||
+           HostIn(config.calls_listen) == options.address ||
            HostIn(config.metrics_listen) == options.address ||
            HostIn(config.api_listen) == options.address ||
            std::ranges::count(config.nfs_listen, options.address) > 0;
   });
+  check("--bind", "calls_listen",
+        [&](const RoleConfig& config) { return BoundHost(config) == options.bind; });
+  if (!status.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(status.message(), ", or move the host with `openefs cluster set-address`"));
+  }
   check("--data-dir", "data_dir", [&](const RoleConfig& config) {
     return LiesBelow(config.data_dir, options.data_dir) ||
            LiesBelow(config.members_file, options.data_dir);

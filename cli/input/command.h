@@ -25,6 +25,7 @@ void AddClusterInitCommand(CLI::App& cluster, int* exit_code);
 void AddClusterJoinCommand(CLI::App& cluster, int* exit_code);
 void AddClusterLeaveCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRestartCommand(CLI::App& cluster, int* exit_code);
+void AddClusterSetAddressCommand(CLI::App& cluster, int* exit_code);
 void AddClusterMaintenanceCommands(CLI::App& cluster, int* exit_code);
 void AddClusterDrainCommand(CLI::App& cluster, int* exit_code);
 void AddClusterRemoveCommand(CLI::App& cluster, int* exit_code);

@@ -31,6 +31,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"cluster join", "TOKEN --az az-b --disk /mnt/disk1"},
     {"cluster leave", ""},
     {"cluster restart", "--wait 300"},
+    {"cluster set-address", "10.1.0.12 --peer 10.1.0.11"},
     {"cluster maintenance", "start 10.0.3.11"},
     {"cluster maintenance check", "10.0.3.11 --json"},
     {"cluster maintenance start", "10.0.3.11 --for 2h --reason 'new kernel'"},

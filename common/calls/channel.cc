@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -19,8 +20,10 @@
 #include "common/calls/stream.h"
 #include "common/calls/unary_calls.h"
 #include "common/clock.h"
+#include "common/host_port.h"
 #include "common/log.h"
 #include "common/mutex.h"
+#include "common/name_cache.h"
 #include "common/random.h"
 #include "common/timers.h"
 
@@ -29,6 +32,10 @@ namespace {
 
 // How long calls wait for the first connection: processes of a cluster start at the same time.
 constexpr int64_t kFirstConnectMs = 1'000;
+// The first look-up of a host name comes before that. One name server that is silent takes 5 s.
+constexpr int64_t kFirstLookUpMs = 7'000;
+constexpr int64_t kAwaitLookUpMs = 5;
+constexpr int64_t kFollowNameMs = 250;
 // Pause before a new stream after one broke; doubles while streams do not last.
 constexpr int64_t kFirstPauseMs = 50;
 constexpr int64_t kLastPauseMs = 1'000;
@@ -74,30 +81,29 @@ class ChannelCore final : public StreamOwner,
  public:
   ChannelCore(std::string address, std::shared_ptr<const Handlers> handlers,
               const ExpectedPeer& peer)
-      : address_(std::move(address)),
-        peer_(peer),
+      : peer_(peer),
         path_(PathOf(peer.stream_of)),
         handlers_(WithoutOrigin(std::move(handlers))),
-        rights_(RightsOf(address_, peer)),
-        calls_(std::make_shared<PendingCalls>(address_)),
+        rights_(RightsOf(address, peer)),
+        calls_(std::make_shared<PendingCalls>(address)),
         unary_(std::make_shared<UnaryCalls>(calls_)),
-        stub_(NewStub()),
-        state_(IsStreamPath(path_) ? State::kConnecting : State::kUp) {}
+        address_(std::move(address)) {}
 
   void Start() {
     if (peer_.security != nullptr) {
       peer_.security->revocations().Subscribe(weak_from_this());
       OnRevocation();
     }
-    if (!IsStreamPath(path_)) return;
-    StartStream();
-    Later(kFirstConnectMs, &ChannelCore::GiveUpFirstConnect);
+    MutexLock lock(mu_);
+    FollowAddress();
+    if (!stub_.has_value()) Later(kFirstLookUpMs, &ChannelCore::GiveUpFirstConnect);
   }
 
   void Call(Method method, Message request, int64_t timeout_ms, ReplyCallback done);
   void Send(Method method, Message request);
   bool IsUp();
   uint64_t LostConnections() const { return lost_connections_; }
+  void Redirect(const std::string& address);
   void Close();
 
   void OnRevocation() override;
@@ -108,10 +114,15 @@ class ChannelCore final : public StreamOwner,
  private:
   enum class State { kConnecting, kUp, kDown, kClosed };  // kConnecting: for the first time
 
-  grpc::GenericStub NewStub() const {
-    return grpc::GenericStub(MakeGrpcChannel(
-        address_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); }));
+  void RenewStub() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    stub_.emplace(MakeGrpcChannel(
+        target_, peer_, [met_ms = met_ms_] { *met_ms = SystemClock::Get()->MonotonicMs(); }));
   }
+  void FollowAddress() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void FollowAddressAgain();
+  void Retarget(std::string target) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ComeUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OpenStream() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status WhyDown() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoteRefusal(const std::string& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Admit() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -121,7 +132,6 @@ class ChannelCore final : public StreamOwner,
   void Later(int64_t delay_ms, void (ChannelCore::*step)());
 
   // Constant.
-  const std::string address_;
   // When a handshake has last ended that no stream followed; 0: none has.
   const std::shared_ptr<std::atomic<int64_t>> met_ms_ = std::make_shared<std::atomic<int64_t>>(0);
   const ExpectedPeer peer_;
@@ -134,8 +144,12 @@ class ChannelCore final : public StreamOwner,
   std::atomic<uint64_t> lost_connections_{0};
 
   Mutex mu_;
-  grpc::GenericStub stub_ ABSL_GUARDED_BY(mu_);
-  State state_ ABSL_GUARDED_BY(mu_);
+  std::string address_ ABSL_GUARDED_BY(mu_);
+  std::string target_ ABSL_GUARDED_BY(mu_);  // the numeric addresses that the stub dials
+  std::optional<grpc::GenericStub> stub_ ABSL_GUARDED_BY(mu_);  // unset until there are any
+  absl::Status unresolved_ ABSL_GUARDED_BY(mu_);                // why there are none
+  bool follows_again_ ABSL_GUARDED_BY(mu_) = false;             // its timer is set
+  State state_ ABSL_GUARDED_BY(mu_) = State::kConnecting;
   bool peer_is_revoked_ ABSL_GUARDED_BY(mu_) = false;  // the channel stays down
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mu_);
   // Calls that wait for the first connection, each with its timeout.
@@ -152,13 +166,57 @@ void ChannelCore::Later(int64_t delay_ms, void (ChannelCore::*step)()) {
   });
 }
 
-void ChannelCore::StartStream() {
-  // Under the lock, so that no event of the stream comes before stream_ is set.
-  MutexLock lock(mu_);
+// gRPC gets no host names. Its resolver ignores most of nsswitch.conf, waits for a name server even
+// if /etc/hosts has the name, and pauses for up to two minutes after failures.
+void ChannelCore::FollowAddress() {
   if (state_ == State::kClosed || peer_is_revoked_) return;
+  const std::string host = HostIn(address_);
+  const bool is_connected = state_ == State::kUp && IsStreamPath(path_);
+  if (!is_connected) {
+    const std::optional<ResolvedAddresses> found = FindAddresses(host);
+    unresolved_ = found.has_value() ? found->status() : absl::OkStatus();
+    if (!unresolved_.ok() && state_ == State::kConnecting)
+      Later(0, &ChannelCore::GiveUpFirstConnect);
+    if (found.has_value() && found->ok()) Retarget(GrpcTarget(**found, PortIn(address_)));
+  }
+  if ((IsNumericAddress(host) && !is_connected) || std::exchange(follows_again_, true)) return;
+  const bool calls_wait = state_ == State::kConnecting && !stub_.has_value();
+  Later(calls_wait ? kAwaitLookUpMs : kFollowNameMs, &ChannelCore::FollowAddressAgain);
+}
+
+void ChannelCore::FollowAddressAgain() {
+  MutexLock lock(mu_);
+  follows_again_ = false;
+  FollowAddress();
+}
+
+void ChannelCore::Redirect(const std::string& address) {
+  MutexLock lock(mu_);
+  if (std::exchange(address_, address) != address) FollowAddress();
+}
+
+void ChannelCore::Retarget(std::string target) {
+  if (target == target_) return;
+  const bool is_first = !stub_.has_value();
+  target_ = std::move(target);
+  RenewStub();
+  if (!IsStreamPath(path_)) return ComeUp();
+  if (stream_ != nullptr) stream_->Cancel();  // the next one uses the new stub
+  if (!is_first) return;
+  OpenStream();
+  Later(kFirstConnectMs, &ChannelCore::GiveUpFirstConnect);
+}
+
+void ChannelCore::StartStream() {
+  MutexLock lock(mu_);
+  if (state_ != State::kClosed && !peer_is_revoked_) OpenStream();
+}
+
+// Under the lock, so that no event of the stream comes before stream_ is set.
+void ChannelCore::OpenStream() {
   stream_ = std::make_shared<Stream>(weak_from_this(), handlers_, calls_, Stream::Excess::kRefused,
                                      rights_);
-  Dial(stub_, path_, stream_);
+  Dial(*stub_, path_, stream_);
 }
 
 void ChannelCore::GiveUpFirstConnect() {
@@ -175,6 +233,7 @@ void ChannelCore::GiveUpFirstConnect() {
 absl::Status ChannelCore::WhyDown() const {
   if (peer_is_revoked_)
     return absl::UnavailableError(absl::StrCat("the certificate of ", address_, " is revoked"));
+  if (!unresolved_.ok()) return unresolved_;
   const int64_t now_ms = SystemClock::Get()->MonotonicMs();
   if (now_ms < refused_until_ms_) return absl::PermissionDeniedError(refusal_);
   const int64_t met_ms = *met_ms_;
@@ -189,7 +248,7 @@ absl::Status ChannelCore::WhyDown() const {
 void ChannelCore::NoteRefusal(const std::string& why) {
   refusal_ = why;
   refused_until_ms_ = SystemClock::Get()->MonotonicMs() + kRefusalHoldsMs;
-  stub_ = NewStub();
+  RenewStub();
 }
 
 absl::Status ChannelCore::Admit() const {
@@ -201,7 +260,7 @@ absl::Status ChannelCore::Transmit(Frame request, int64_t timeout_ms) {
   if (state_ == State::kConnecting) {
     early_.emplace_back(std::move(request), timeout_ms);
   } else if (IsUnary(static_cast<Method>(request.method))) {
-    unary_->Start(stub_, std::move(request), timeout_ms);
+    unary_->Start(*stub_, std::move(request), timeout_ms);
   } else if (stream_ == nullptr) {
     return WhyDown();
   } else {
@@ -255,6 +314,10 @@ void ChannelCore::OnUp() {
   MutexLock lock(mu_);
   // On another thread the end of the stream may have overtaken this news.
   if (state_ == State::kClosed || peer_is_revoked_ || !stream_->IsUp()) return;
+  ComeUp();
+}
+
+void ChannelCore::ComeUp() {
   state_ = State::kUp;
   refused_until_ms_ = 0;
   *met_ms_ = 0;
@@ -329,6 +392,7 @@ class GrpcChannel final : public Channel {
   void Send(Method method, Message request) override { core_->Send(method, std::move(request)); }
   bool IsUp() const override { return core_->IsUp(); }
   uint64_t LostConnections() const override { return core_->LostConnections(); }
+  void Redirect(const std::string& address) override { core_->Redirect(address); }
 
  private:
   const std::shared_ptr<ChannelCore> core_;

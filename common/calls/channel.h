@@ -107,6 +107,8 @@ class Channel : public Caller {
  public:
   // How often its connection has broken. A new connection may follow too soon for IsUp to show it.
   virtual uint64_t LostConnections() const { return 0; }
+  // The peer has moved to `address`, which counts from the next attempt to connect.
+  virtual void Redirect(const std::string& /*address*/) {}
 };
 
 // The stream on which a message came, at the end that did not connect.
@@ -140,9 +142,10 @@ struct ExpectedPeer {
   Method stream_of = Method::kMetadataExecute;
 };
 
-// `address` is host:port. `handlers` serve what the peer asks back over the same stream; it may
-// have no more than kMaxCallsInFlight requests and kMaxBytesInFlight bytes of them unanswered. They
-// may run for a moment after the channel is destroyed.
+// `address` is host:port. A host name is looked up again and again while there is no connection.
+// `handlers` serve what the peer asks back over the same stream; it may have no more than
+// kMaxCallsInFlight requests and kMaxBytesInFlight bytes of them unanswered. They may run for a
+// moment after the channel is destroyed.
 std::shared_ptr<Channel> MakeChannel(std::string address,
                                      std::shared_ptr<const Handlers> handlers = nullptr,
                                      const ExpectedPeer& peer = {});

@@ -10,9 +10,12 @@
 #include <mutex>
 #include <string_view>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "common/calls/frame.h"
 #include "common/calls/security.h"
+#include "common/host_port.h"
 #include "common/log.h"
 
 namespace openefs::calls {
@@ -71,6 +74,15 @@ void Prepare() {
 }
 
 }  // namespace
+
+// A list has one address family, so IPv4 addresses are mapped into IPv6.
+std::string GrpcTarget(const std::vector<std::string>& hosts, const std::string& port) {
+  if (hosts.size() == 1) return JoinHostPort(hosts.front(), port);
+  const auto print = [&](std::string* out, const std::string& host) {
+    *out += JoinHostPort(absl::StrContains(host, ':') ? host : "::ffff:" + host, port);
+  };
+  return "ipv6:" + absl::StrJoin(hosts, ",", print);
+}
 
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address, const ExpectedPeer& peer,
                                                std::function<void()> on_met) {

@@ -7,10 +7,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/calls/channel.h"
 
 namespace openefs::calls {
+
+// What gRPC takes for these numeric addresses, which it tries in turn.
+std::string GrpcTarget(const std::vector<std::string>& hosts, const std::string& port);
 
 // `on_met`: as Security::ForChannel takes it.
 std::shared_ptr<grpc::Channel> MakeGrpcChannel(const std::string& address,

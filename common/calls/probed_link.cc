@@ -24,6 +24,13 @@ const Buffer& LinkProbeBytes() {
 
 }  // namespace
 
+void ProbedLink::Redirect(const std::string& address, Connect connect) {
+  MutexLock lock(mu_);
+  connect_ = std::move(connect);
+  channel_->Redirect(address);
+  if (prober_ != nullptr) prober_->Redirect(address);
+}
+
 void ProbedLink::Tend() {
   std::shared_ptr<Channel> idle;  // closed after the lock
   MutexLock lock(mu_);

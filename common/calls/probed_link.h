@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
@@ -39,9 +40,12 @@ class ProbedLink {
   using Connect = std::function<std::shared_ptr<Channel>()>;
 
   ProbedLink(Connect connect, const Clock* clock)
-      : connect_(std::move(connect)), clock_(clock), channel_(connect_()) {}
+      : clock_(clock), channel_(connect()), connect_(std::move(connect)) {}
 
   Channel& channel() const { return *channel_; }
+
+  // As Channel::Redirect. `connect` leads to the new address.
+  void Redirect(const std::string& address, Connect connect);
 
   // About twice a second: notices lost connections, and probes an unusable link.
   void Tend();
@@ -62,11 +66,11 @@ class ProbedLink {
   bool IsWithin(const std::optional<int64_t>& then_ms, int64_t span_ms) const;
 
   // Constant.
-  const Connect connect_;
   const Clock* const clock_;
   const std::shared_ptr<Channel> channel_;
 
   mutable Mutex mu_;
+  Connect connect_ ABSL_GUARDED_BY(mu_);
   bool trusted_ ABSL_GUARDED_BY(mu_) = true;
   bool probing_ ABSL_GUARDED_BY(mu_) = false;
   bool held_down_ ABSL_GUARDED_BY(mu_) = false;

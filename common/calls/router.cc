@@ -30,11 +30,11 @@ constexpr int64_t kRelayProbeTimeoutMs = 5'000;
 
 struct Route {
   // Constant.
-  std::string address;
   ExpectedPeer peer;
   std::shared_ptr<ProbedLink> direct;
 
   // Changed under the router's mutex.
+  std::string address;
   std::atomic<NodeId> relay{0};  // 0: none
   // By relay. Each route has connections of its own, so fragments hold up no metadata calls, and
   // relayed calls end when their channel is destroyed.
@@ -43,6 +43,10 @@ struct Route {
 
   Target target() const { return {peer.role, peer.node_id}; }
 };
+
+ProbedLink::Connect ConnectorTo(const std::string& address, const ExpectedPeer& peer) {
+  return [address, peer] { return MakeChannel(address, nullptr, peer); };
+}
 
 void SetRelay(Route& route, NodeId relay) {
   static metrics::Gauge& relayed = metrics::GetGauge(
@@ -65,6 +69,17 @@ class OverlayRouter final : public Router, public std::enable_shared_from_this<O
     MutexLock lock(mu_);
     SetRelay(*route, 0);
     removed.splice(removed.end(), routes_, route);
+  }
+
+  void Redirect(Route& moved, const std::string& address) {
+    MutexLock lock(mu_);
+    moved.address = address;
+    moved.direct->Redirect(address, ConnectorTo(address, moved.peer));
+    for (Route& route : routes_) {
+      const auto detour = route.detours.find(moved.peer.node_id);
+      if (moved.peer.role == Role::kMetadata && detour != route.detours.end())
+        detour->second->Redirect(address);
+    }
   }
 
   // Null: calls go directly.
@@ -119,6 +134,7 @@ class RoutedChannel final : public Channel {
   }
   bool IsUp() const override { return route_->direct->channel().IsUp(); }
   uint64_t LostConnections() const override { return route_->direct->channel().LostConnections(); }
+  void Redirect(const std::string& address) override { router_->Redirect(*route_, address); }
 
  private:
   const std::shared_ptr<OverlayRouter> router_;
@@ -127,8 +143,7 @@ class RoutedChannel final : public Channel {
 
 std::shared_ptr<Channel> OverlayRouter::Connect(const std::string& address,
                                                 const ExpectedPeer& peer) {
-  auto direct = std::make_shared<ProbedLink>(
-      [address, peer] { return MakeChannel(address, nullptr, peer); }, SystemClock::Get());
+  auto direct = std::make_shared<ProbedLink>(ConnectorTo(address, peer), SystemClock::Get());
   MutexLock lock(mu_);
   const auto route = routes_.emplace(routes_.end());
   route->address = address;

@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include "common/host_port.h"
+#include "common/name_cache.h"
 
 namespace openefs::calls {
 namespace {
@@ -32,11 +33,13 @@ bool TcpCheck::Accepts(int64_t now_ms) {
 }
 
 void TcpCheck::Begin() {
+  const std::optional<ResolvedAddresses> hosts = FindAddresses(HostIn(address_));
+  if (!hosts.has_value() || !hosts->ok()) return End(false);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   addrinfo* found = nullptr;
-  if (::getaddrinfo(HostIn(address_).c_str(), PortIn(address_).c_str(), &hints, &found) != 0) {
+  if (::getaddrinfo((*hosts)->front().c_str(), PortIn(address_).c_str(), &hints, &found) != 0) {
     return;
   }
   socket_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -8,7 +8,7 @@
 
 namespace openefs::calls {
 
-// Not thread-safe. Never blocks, so a host name is not resolved and counts as not accepting.
+// Not thread-safe. Never blocks. Of a host name's addresses it tries the first.
 class TcpCheck {
  public:
   explicit TcpCheck(std::string address) : address_(std::move(address)) {}

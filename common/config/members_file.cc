@@ -20,8 +20,15 @@ std::string ClusterLine(const std::string& cluster_id) {
 
 }  // namespace
 
+bool MergeMember(const MetadataNodeConfig& node, std::vector<MetadataNodeConfig>* nodes) {
+  const auto known = std::ranges::find(*nodes, node.id, &MetadataNodeConfig::id);
+  if (known != nodes->end() && known->generation >= node.generation) return false;
+  (known == nodes->end() ? nodes->emplace_back() : *known) = node;
+  return true;
+}
+
 // A line that names the cluster, which earlier builds did not write. Then one for each node: id,
-// zone and address.
+// zone, address and, once the node has moved, the address's generation.
 void AddRememberedMembers(const std::string& path, const std::string& cluster_id,
                           std::vector<MetadataNodeConfig>* nodes) {
   const absl::StatusOr<std::string> text = ReadSmallFile(path);
@@ -30,17 +37,17 @@ void AddRememberedMembers(const std::string& path, const std::string& cluster_id
   for (const absl::string_view line : absl::StrSplit(*text, '\n', absl::SkipEmpty())) {
     const std::vector<std::string> words = absl::StrSplit(line, '\t');
     MetadataNodeConfig node;
-    if (words.size() != 3 || !absl::SimpleAtoi(words[0], &node.id) || node.id == 0) continue;
-    const bool known = std::any_of(nodes->begin(), nodes->end(),
-                                   [&](const auto& each) { return each.id == node.id; });
+    if (words.size() < 3 || !absl::SimpleAtoi(words[0], &node.id) || node.id == 0) continue;
+    if (words.size() > 3 && !absl::SimpleAtoi(words[3], &node.generation)) continue;
     node.az = words[1];
     node.address = words[2];
-    if (known || node.address.rfind(':') == std::string::npos) continue;
+    if (node.address.rfind(':') == std::string::npos) continue;
+    const bool is_new = std::ranges::count(*nodes, node.id, &MetadataNodeConfig::id) == 0;
     // A node that was replaced at its address would fail every handshake, with a warning each time.
     std::erase_if(*nodes, [&](const auto& each) {
-      return each.address == node.address && each.id < node.id;
+      return is_new && node.generation == 0 && each.address == node.address && each.id < node.id;
     });
-    nodes->push_back(std::move(node));
+    MergeMember(node, nodes);
   }
 }
 
@@ -48,7 +55,8 @@ absl::Status RememberMembers(const std::string& path, const std::string& cluster
                              const std::vector<MetadataNodeConfig>& nodes) {
   std::string text = ClusterLine(cluster_id);
   for (const MetadataNodeConfig& node : nodes) {
-    absl::StrAppend(&text, node.id, "\t", node.az, "\t", node.address, "\n");
+    absl::StrAppend(&text, node.id, "\t", node.az, "\t", node.address,
+                    node.generation == 0 ? "" : absl::StrCat("\t", node.generation), "\n");
   }
   return WriteFileDurably(path, text);
 }

@@ -10,8 +10,11 @@
 
 namespace openefs {
 
-// Adds the nodes of `path` whose id is not among `nodes` yet. A file that is missing, damaged or of
-// another cluster has none: it is a help, and nothing depends on it alone.
+// Adds a node whose id is new, or replaces an address of a lower generation. False: no change.
+bool MergeMember(const MetadataNodeConfig& node, std::vector<MetadataNodeConfig>* nodes);
+
+// Merges the nodes of `path` into `nodes`. A file that is missing, damaged or of another cluster
+// has none: it is a help, and nothing depends on it alone.
 void AddRememberedMembers(const std::string& path, const std::string& cluster_id,
                           std::vector<MetadataNodeConfig>* nodes);
 

@@ -46,6 +46,11 @@ absl::Status ConfigError(const absl::Status& error, absl::string_view prefix) {
       absl::StrCat(text.substr(0, after_line), prefix, text.substr(after_line)));
 }
 
+std::string PresentKeyName(const std::string& name) {
+  if (name == "rpc_listen") return "calls_listen";
+  return name == "rpc_advertise" ? "calls_advertise" : name;
+}
+
 absl::StatusOr<std::string> ParseText(const YAML::Node& node) {
   if (!node.IsScalar() || node.Scalar().empty()) return ConfigError(node, "must be text");
   return node.Scalar();
@@ -75,6 +80,12 @@ absl::StatusOr<uint64_t> ParseInteger(const YAML::Node& node, uint64_t min, uint
 absl::StatusOr<std::string> ParseAddress(const YAML::Node& node) {
   if (node.IsScalar() && IsNumericAddress(node.Scalar())) return node.Scalar();
   return ConfigError(node, "must be a numeric address");
+}
+
+absl::StatusOr<std::string> ParseHost(const YAML::Node& node) {
+  const std::string text = node.IsScalar() ? node.Scalar() : "";
+  if (IsNumericAddress(text) || (IsHost(text) && text.front() != '[')) return text;
+  return ConfigError(node, "must be a host name or a numeric address, without a port");
 }
 
 absl::StatusOr<std::string> ParseHostPort(const YAML::Node& node) {

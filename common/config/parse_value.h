@@ -19,6 +19,9 @@ absl::Status ConfigError(const YAML::Node& node, absl::string_view text);
 // The same error with `prefix` between line and text.
 absl::Status ConfigError(const absl::Status& error, absl::string_view prefix);
 
+// Files that were written for earlier builds stay good.
+std::string PresentKeyName(const std::string& name);
+
 // A scalar that is not empty.
 absl::StatusOr<std::string> ParseText(const YAML::Node& node);
 // Decimal digits only.
@@ -27,6 +30,8 @@ absl::StatusOr<uint64_t> ParseInteger(const YAML::Node& node, uint64_t min, uint
 absl::StatusOr<bool> ParseBool(const YAML::Node& node);
 // A numeric IPv4 or IPv6 address.
 absl::StatusOr<std::string> ParseAddress(const YAML::Node& node);
+// A host name or a numeric address.
+absl::StatusOr<std::string> ParseHost(const YAML::Node& node);
 // host:port, where host is a name, an IPv4 address or an IPv6 address in brackets.
 absl::StatusOr<std::string> ParseHostPort(const YAML::Node& node);
 

@@ -139,6 +139,16 @@ void PrintControlKeys(const RoleConfig& config, std::string& text) {
        absl::StrCat("{", absl::StrJoin(limits, ", ", absl::PairFormatter(": ")), "}"));
 }
 
+std::string PrintMetadataNodes(const std::vector<MetadataNodeConfig>& nodes) {
+  std::string text = "metadata_nodes:\n";
+  for (const MetadataNodeConfig& node : nodes) {
+    absl::StrAppend(
+        &text, "  - {id: ", node.id, ", az: ", Quoted(node.az), ", address: ", Quoted(node.address),
+        node.generation == 0 ? "" : absl::StrCat(", generation: ", node.generation), "}\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string PrintRoleConfig(const RoleConfig& config) {
@@ -152,6 +162,7 @@ std::string PrintRoleConfig(const RoleConfig& config) {
   PrintKms(config, text);
   if (stores || config.node_id != 0) Line(text, "node_id", absl::StrCat(config.node_id));
   if (stores) PrintStoreKeys(config, text);
+  if (!stores && !config.advertise.empty()) Line(text, "advertise", Quoted(config.advertise));
   if (config.role == Role::kFrontend) PrintFrontendKeys(config, text);
   if (config.role == Role::kControl) PrintControlKeys(config, text);
   if (config.role == Role::kMetadata || config.role == Role::kFrontend) {
@@ -160,12 +171,27 @@ std::string PrintRoleConfig(const RoleConfig& config) {
   if (!config.members_file.empty()) Line(text, "members_file", Quoted(config.members_file));
   if (!config.metrics_listen.empty()) Line(text, "metrics_listen", Quoted(config.metrics_listen));
   if (config.log_level != LogLevel::kInfo) Line(text, "log_level", LevelName(config.log_level));
-  text += "metadata_nodes:\n";
-  for (const MetadataNodeConfig& node : config.metadata_nodes) {
-    absl::StrAppend(&text, "  - {id: ", node.id, ", az: ", Quoted(node.az),
-                    ", address: ", Quoted(node.address), "}\n");
-  }
-  return text;
+  return text + PrintMetadataNodes(config.metadata_nodes);
+}
+
+std::map<std::string, std::string> PrintAddressKeys(const RoleConfig& config) {
+  std::map<std::string, std::string> lines;
+  const auto print = [&](const char* key, const std::string& value) {
+    lines[key] = value.empty() ? "" : absl::StrCat(key, ": ", Quoted(value), "\n");
+  };
+  const auto print_list = [&](const char* key, const std::vector<std::string>& values) {
+    lines[key] = values.empty() ? "" : absl::StrCat(key, ": ", QuotedList(values), "\n");
+  };
+  print("advertise", config.advertise);
+  print("api_listen", config.api_listen);
+  print("calls_advertise", config.calls_advertise);
+  print("calls_listen", config.calls_listen);
+  print("host", config.host);
+  print("metrics_listen", config.metrics_listen);
+  print_list("dns_listen", config.dns_listen);
+  print_list("nfs_listen", config.nfs_listen);
+  lines["metadata_nodes"] = PrintMetadataNodes(config.metadata_nodes);
+  return lines;
 }
 
 }  // namespace openefs

@@ -12,8 +12,10 @@
 #include "common/config/parse_value.h"
 #include "common/config/storage_classes.h"
 #include "common/files.h"
+#include "common/host_port.h"
 #include "common/ip_range.h"
 #include "common/paths.h"
+#include "common/resource_limits.h"
 #include "common/text_file.h"
 
 namespace openefs {
@@ -25,6 +27,10 @@ constexpr uint64_t kMaxReserveBytes = uint64_t{1} << 50;
 constexpr uint64_t kMaxCacheBytes = uint64_t{1} << 42;
 // Below that, filters and indexes push out each other.
 constexpr uint64_t kMinMetadataCacheBytes = uint64_t{8} << 20;
+
+// Both caches may be in one cgroup, with the requests in flight and the kernel's page cache.
+constexpr unsigned kReadCacheDivisor = 8;
+constexpr unsigned kMetadataCacheDivisor = 4;
 
 constexpr unsigned Bit(Role role) { return 1u << static_cast<unsigned>(role); }
 constexpr unsigned kOptional = 0;
@@ -139,6 +145,8 @@ absl::StatusOr<MetadataNodeConfig> ParseMetadataNode(const YAML::Node& node) {
       status = AssignOr(ParseUtf8Text(field.second), parsed.az);
     } else if (name == "address") {
       status = AssignOr(ParseHostPort(field.second), parsed.address);
+    } else if (name == "generation") {
+      status = AssignOr(ParseInteger(field.second, 0, INT64_MAX), parsed.generation);
     } else {
       status = ConfigError(field.first, absl::StrCat("unknown key ", name));
     }
@@ -220,8 +228,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 43>& Keys() {
-  static const auto* keys = new std::array<Key, 43>{{
+const std::array<Key, 44>& Keys() {
+  static const auto* keys = new std::array<Key, 44>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -234,6 +242,7 @@ const std::array<Key, 43>& Keys() {
       {"root_key_file", kOptional, Into(&RoleConfig::root_key_file, &ParsePath)},
       {"allow_plaintext", kOptional, Into(&RoleConfig::allow_plaintext, &ParseBool)},
       {"kms", kOptional, Into(&RoleConfig::kms, &ParseKms)},
+      {"advertise", kOptional, Into(&RoleConfig::advertise, &ParseHost)},
       {"node_id", kStores, IntegerInto(&RoleConfig::node_id, 1, UINT32_MAX)},
       {"data_dir", kStores, Into(&RoleConfig::data_dir, &ParsePath)},
       {"calls_listen", kStores, Into(&RoleConfig::calls_listen, &ParseHostPort)},
@@ -274,12 +283,6 @@ const std::array<Key, 43>& Keys() {
   return *keys;
 }
 
-// Files that were written for earlier builds stay good.
-std::string PresentName(const std::string& name) {
-  if (name == "rpc_listen") return "calls_listen";
-  return name == "rpc_advertise" ? "calls_advertise" : name;
-}
-
 // Whether release 4417d8a knew the key under this name.
 bool IsLegacyKey(const std::string& name) {
   static const auto* keys = new std::set<std::string>{"cluster_id",
@@ -315,7 +318,7 @@ absl::Status ReadKeys(const YAML::Node& root, RoleConfig& config) {
   std::set<std::string> seen;
   config.is_legacy = true;
   for (const auto& field : root) {
-    const std::string name = field.first.IsScalar() ? PresentName(field.first.Scalar()) : "";
+    const std::string name = field.first.IsScalar() ? PresentKeyName(field.first.Scalar()) : "";
     const Key* key = FindKey(name);
     if (key == nullptr) return ConfigError(field.first, absl::StrCat("unknown key \"", name, "\""));
     if (!seen.insert(name).second) return ConfigError(field.first, absl::StrCat(name, ": twice"));
@@ -387,6 +390,29 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
 }
 
 }  // namespace
+
+uint64_t DefaultReadCacheBytes() {
+  return FitToMemoryLimit(kUsualReadCacheBytes, kReadCacheDivisor);
+}
+
+uint64_t DefaultMetadataCacheBytes() {
+  return FitToMemoryLimit(kUsualMetadataCacheBytes, kMetadataCacheDivisor);
+}
+
+std::string BoundHost(const RoleConfig& config) {
+  if (config.role == Role::kFrontend) return config.nfs_listen.front();
+  if (config.role != Role::kControl) return HostIn(config.calls_listen);
+  return HostIn(config.api_listen.empty() ? config.metrics_listen : config.api_listen);
+}
+
+std::string AdvertisedHost(const RoleConfig& config) {
+  for (const MetadataNodeConfig& node : config.metadata_nodes) {
+    if (config.role == Role::kMetadata && node.id == config.node_id) return HostIn(node.address);
+  }
+  const bool stores = (Bit(config.role) & kStores) != 0;
+  const std::string host = stores ? HostIn(config.calls_advertise) : config.advertise;
+  return host.empty() ? BoundHost(config) : host;
+}
 
 absl::StatusOr<RoleConfig> LoadRoleConfig(Role role, const std::string& path) {
   const absl::StatusOr<std::string> text = ReadTextFile(path);

@@ -20,7 +20,8 @@ namespace openefs {
 struct MetadataNodeConfig {
   NodeId id = 0;
   std::string az;
-  std::string address;  // host:port of its calls_listen, as others reach it
+  std::string address;      // host:port of its calls_listen, as others reach it
+  uint64_t generation = 0;  // of `address`: it grows when the node moves, and the highest counts
 };
 
 struct SubnetConfig {
@@ -35,6 +36,10 @@ inline constexpr uint64_t kUsualReadCacheBytes = uint64_t{256} << 20;
 // Of a metadata node: half for blocks of tables, half for rows that readers met. An inode and a
 // name take some 250 bytes there, so that a directory of a million files stays in memory.
 inline constexpr uint64_t kUsualMetadataCacheBytes = uint64_t{512} << 20;
+
+// The two above, or less under a cgroup's memory limit.
+uint64_t DefaultReadCacheBytes();
+uint64_t DefaultMetadataCacheBytes();
 
 // Every key has the name of its member. docs/operators/configuration.md has the same list for
 // operators.
@@ -59,6 +64,8 @@ struct RoleConfig {
   bool allow_plaintext = false;  // the role starts without a certificate or the root key
   // frontend, control: the same on all of them.
   std::optional<KmsSettings> kms;  // that file systems get their keys from; none: the cluster's own
+  // frontend, control: the name or address of this host for others; empty: where it listens.
+  std::string advertise;
   // metadata, datanode: required.
   NodeId node_id = 0;           // unique among nodes of its role
   std::string data_dir;         // absolute
@@ -68,10 +75,10 @@ struct RoleConfig {
   std::vector<std::string> nfs_listen;  // numeric addresses; required
   uint16_t nfs_port = 2049;
   std::string mount_target_interface;  // gets the addresses of mount targets; empty: none does
-  uint64_t read_cache_bytes = kUsualReadCacheBytes;  // memory for file data; 0: none
-  uint64_t io_depth_bytes = 0;                       // of large I/O in flight; 0: by cores
-  std::string tcp_congestion_control = "cubic";      // "system": what the system uses
-  bool read_delegations = true;                      // for clients that read again and again
+  uint64_t read_cache_bytes = DefaultReadCacheBytes();  // memory for file data; 0: none
+  uint64_t io_depth_bytes = 0;                          // of large I/O in flight; 0: by cores
+  std::string tcp_congestion_control = "cubic";         // "system": what the system uses
+  bool read_delegations = true;                         // for clients that read again and again
   std::string tls_certificate;  // PEM files, also of the API; empty: the cluster's authority makes
                                 // a certificate,
   std::string tls_key;
@@ -92,7 +99,7 @@ struct RoleConfig {
   // metadata.
   int64_t election_timeout_ms = kMinElectionTimeoutMs;
   bool joins = false;  // a new node makes itself a member; otherwise somebody else does
-  uint64_t metadata_cache_bytes = kUsualMetadataCacheBytes;  // MetadataServiceOptions::cache_bytes
+  uint64_t metadata_cache_bytes = DefaultMetadataCacheBytes();  // of table blocks and rows
   // datanode.
   std::string host;  // what fails as a whole; if left out, the host part of calls_advertise
   std::vector<std::string> storage_classes;  // the key is `class`; empty: all
@@ -110,5 +117,10 @@ inline constexpr int64_t kMaxLeaseSeconds = 3'600;
 // INVALID_ARGUMENT for anything that is not as it should be: one line that names the file, the line
 // and the key. NOT_FOUND or INTERNAL when the file cannot be read.
 absl::StatusOr<RoleConfig> LoadRoleConfig(Role role, const std::string& path);
+
+// The address on which the role serves, without a port. It may be a wildcard; empty: there is none.
+std::string BoundHost(const RoleConfig& config);
+// The name or address by which other hosts and clients reach the role, without a port.
+std::string AdvertisedHost(const RoleConfig& config);
 
 }  // namespace openefs

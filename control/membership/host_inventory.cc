@@ -60,6 +60,23 @@ Inventory ListStorageNodes(const MetadataNodes& metadata, const pb::ClusterMap& 
   return nodes;
 }
 
+// A host that has moved is recognized by a metadata or data node that registered at the same place.
+// Null: there is none.
+const InventoryEntry* FindMovedNeighbor(const Inventory& storage, const NodeLocations& registered,
+                                        const pb::NodeLocation& location) {
+  const InventoryEntry* neighbor = nullptr;
+  for (const auto& [node, entry] : storage) {
+    const auto first = registered.find(node);
+    if (first == registered.end()) continue;
+    const pb::NodeLocation& origin = first->second;
+    const bool began_there = origin.host() == location.host() && origin.az() == location.az() &&
+                             origin.machine() == location.machine() &&
+                             HostIn(origin.address()) == origin.host();
+    if (began_there && (neighbor == nullptr || neighbor->removed)) neighbor = &entry;
+  }
+  return neighbor != nullptr && HostIn(neighbor->address) != location.host() ? neighbor : nullptr;
+}
+
 }  // namespace
 
 absl::Status RegisterNodeLocation(metadata::RecordStore& records, calls::NodeName node,
@@ -89,7 +106,11 @@ Inventory MakeInventory(const MetadataNodes& metadata, const pb::ClusterMap& map
   for (const auto& [node, location] : registered) {
     InventoryEntry entry{FindStorageHost(storage, location.host()), location.az(),
                          location.address()};
-    if (entry.host.empty()) {
+    if (const InventoryEntry* moved = FindMovedNeighbor(storage, registered, location)) {
+      entry.host = moved->host;
+      if (!entry.address.empty())
+        entry.address = JoinHostPort(HostIn(moved->address), PortIn(entry.address));
+    } else if (entry.host.empty()) {
       entry.host = location.host();
       entry.machine = location.machine();
     }

@@ -58,12 +58,10 @@ absl::StatusOr<bool> TakeMetadataPlace(metadata::RecordStore& records, const std
   return ours;
 }
 
-absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::string& address) {
+absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::string& zone) {
   const absl::Status decided = Decide(records, [&](Draft& draft) {
     Places places = Parse(draft.FindText(efs_keys::MetadataPlaces()));
-    const size_t left =
-        std::erase_if(places, [&](const auto& place) { return place.second == address; });
-    if (left == 0) return false;
+    if (places.erase(zone) == 0) return false;
     draft.PutText(efs_keys::MetadataPlaces(), Print(places));
     return true;
   });

@@ -25,7 +25,8 @@ absl::StatusOr<bool> TakeMetadataPlace(metadata::RecordStore& records, const std
                                        const std::string& address,
                                        const std::vector<MetadataNodeConfig>& members);
 
-// The replica at `address` is no more, or will never be: the next host of the zone gets it.
-absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::string& address);
+// The replica of `zone` is no more, or will never be: the next host of the zone gets it.
+// A replica may have moved since it took its place, so the zone decides.
+absl::Status LeaveMetadataPlace(metadata::RecordStore& records, const std::string& zone);
 
 }  // namespace openefs::control

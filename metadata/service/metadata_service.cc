@@ -196,6 +196,7 @@ class Service final : public MetadataService {
     node_options.directory = LogDirectory();
     node_options.voters = options_.voters;
     node_options.address = options_.address;
+    node_options.configured = options_.configured;
     node_options.az = options_.az;
     node_options.on_fatal = options_.on_fatal;
     node_options.election_ticks =

@@ -93,6 +93,7 @@ absl::Status RaftNode::OpenPeers() {
   peers.first_voters = options_.voters;
   peers.address = options_.address;
   peers.az = options_.az;
+  peers.configured = options_.configured;
   peers.root_key = options_.root_key;
   peers.root_key_proofs = options_.root_key_proofs;
   if (peers.root_key != nullptr && !peers.root_key_proofs) {

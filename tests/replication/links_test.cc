@@ -186,5 +186,11 @@ TEST_CASE("an address that is learned is used, a new one takes its place, a conf
   CHECK(low.dialed.size() == 3);
 }
 
+TEST_CASE("the address of a peer that has moved replaces the configured one") {
+  Net low(1, {{2, "two:1"}});
+  low.links.LearnAddress(2, "moved:1", /*has_moved=*/true);
+  CHECK(low.dialed == std::vector<std::string>{"two:1", "moved:1"});
+}
+
 }  // namespace
 }  // namespace openefs::replication::testing

@@ -35,6 +35,7 @@ class Net {
     std::vector<NodeId> voters;  // empty: those of the net
     std::string directory;       // empty: that of the node
     std::string root_keys;       // a letter for each; the first encrypts; empty: none
+    std::vector<pb::ReplicaMember> configured;
   };
   Process& Start(const std::string& name, NodeId node) { return Start(name, node, Setup()); }
   Process& Start(const std::string& name, NodeId node, Setup setup);
@@ -107,7 +108,7 @@ class End final : public Transport {
   void Snapshot(NodeId, pb::SnapshotRequest, BufferList, SnapshotCallback done) override {
     done(absl::UnavailableError(""));
   }
-  void LearnAddress(NodeId, const std::string&) override {}
+  void LearnAddress(NodeId, const std::string&, bool) override {}
   void SetReceiver(Receiver) override {}
 
  private:
@@ -125,6 +126,10 @@ Process& Net::Start(const std::string& name, NodeId node, Setup setup) {
   options.cluster_id = setup.cluster;
   options.first_voters = setup.voters.empty() ? voters_ : setup.voters;
   options.silence_ms = kSilenceMs;
+  options.configured = setup.configured;
+  for (const pb::ReplicaMember& member : setup.configured) {
+    if (member.node_id() == node) options.address = member.address();
+  }
   if (!setup.root_keys.empty()) {
     std::vector<std::string> keys;
     for (const char letter : setup.root_keys) keys.emplace_back(SealingKey::kBytes, letter);
@@ -158,6 +163,36 @@ void StartThree(Net& net) {
   for (const NodeId node : {1, 2, 3}) net.Start(std::to_string(node), node);
   net.Run(1'000);
   for (const char* name : {"1", "2", "3"}) REQUIRE(net.at(name).peers->formed());
+}
+
+TEST_CASE("a node's newest address spreads without a quorum, and no older one comes back") {
+  Net net({1, 2, 3});
+  StartThree(net);
+  const pb::ReplicaMember in_the_log = *net.at("1").peers->identity().Find(3);
+  const auto restart = [&](NodeId node, const std::string& address_of_3, uint64_t generation) {
+    Net::Setup setup;
+    setup.configured.emplace_back().set_node_id(3);
+    setup.configured.back().set_address(address_of_3);
+    setup.configured.back().set_address_generation(generation);
+    net.Kill(std::to_string(node));
+    net.Start(std::to_string(node), node, setup);
+    net.Run(2'000);
+  };
+  const auto known_to = [&](const char* name) {
+    return net.at(name).peers->identity().Find(3)->address();
+  };
+  net.Kill("2");
+  restart(3, "moved:1", 5);
+  CHECK(known_to("1") == "moved:1");
+  net.Kill("3");
+  restart(2, "older:1", 4);
+  CHECK(known_to("2") == "moved:1");
+  REQUIRE(net.at("1").peers->Record({in_the_log}).ok());
+  net.Kill("2");
+  restart(1, "first:1", 0);
+  CHECK(known_to("1") == "moved:1");
+  restart(1, "told:1", 6);
+  CHECK(known_to("1") == "told:1");
 }
 
 TEST_CASE("three fresh nodes form once all have met, and then two are enough") {

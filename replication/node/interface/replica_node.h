@@ -34,6 +34,7 @@ struct ReplicaNodeOptions {
   std::vector<NodeId> voters;  // first members of every group; only for the first formation
   std::string address;         // host:port as others reach it; empty inside one process
   std::string az;
+  std::vector<pb::ReplicaMember> configured;  // addresses and their generations, also its own
 
   int64_t tick_ms = 50;
   int heartbeat_ticks = 2;  // 100 ms

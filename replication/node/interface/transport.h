@@ -49,9 +49,9 @@ class Transport {
   virtual void Snapshot(NodeId to, pb::SnapshotRequest request, BufferList bytes,
                         SnapshotCallback done) = 0;
 
-  // Where `peer` is reached, host:port, unless the configuration says so already; another address
-  // than before takes its place. Any thread.
-  virtual void LearnAddress(NodeId peer, const std::string& address) = 0;
+  // Where `peer` is reached, host:port; another address than before takes its place. A configured
+  // address is replaced only if the peer `has_moved`. Any thread.
+  virtual void LearnAddress(NodeId peer, const std::string& address, bool has_moved) = 0;
 
   // Set once, before messages flow; an empty one stops delivery and waits for a call under way.
   virtual void SetReceiver(Receiver receiver) = 0;

@@ -37,11 +37,11 @@ void Links::Discard(std::shared_ptr<calls::Channel> channel) {
   Timers::Get().RunAfter(0, [channel = std::move(channel)] {});
 }
 
-void Links::LearnAddress(NodeId node, const std::string& address) {
+void Links::LearnAddress(NodeId node, const std::string& address, bool has_moved) {
   if (address.empty()) return;
   MutexLock lock(mu_);
   Peer& peer = peers_[node];
-  if (peer.configured || peer.address == address) return;
+  if ((peer.configured && !has_moved) || peer.address == address) return;
   peer.address = address;
   const bool dialed = peer.dialed != nullptr;
   Discard(std::exchange(peer.dialed, nullptr));

@@ -37,12 +37,12 @@ class Links {
   using Dial =
       std::function<std::shared_ptr<calls::Channel>(NodeId peer, const std::string& address)>;
 
-  // `addresses` are configured, and win over what is learned later.
+  // `addresses` are configured, and win over what is learned later until a peer moves.
   Links(NodeId self, const std::map<NodeId, std::string>& addresses, Dial dial, const Clock* clock);
 
-  // Where a peer is reached, unless that is configured. Another address than before takes the place
-  // of the earlier one.
-  void LearnAddress(NodeId peer, const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
+  // As Transport::LearnAddress.
+  void LearnAddress(NodeId peer, const std::string& address, bool has_moved = false)
+      ABSL_LOCKS_EXCLUDED(mu_);
 
   // Something came from a session of `peer` on a stream that it opened.
   void NoteOrigin(NodeId peer, uint64_t session, calls::Origin& origin) ABSL_LOCKS_EXCLUDED(mu_);

@@ -73,7 +73,7 @@ class LocalTransport final : public Transport {
                 SnapshotCallback done) override {
     if (!board_->Deliver(node_, to, &Receiver::snapshot, request, bytes, done)) done(NotThere(to));
   }
-  void LearnAddress(NodeId, const std::string&) override {}
+  void LearnAddress(NodeId, const std::string&, bool) override {}
   void SetReceiver(Receiver receiver) override { board_->Set(node_, this, std::move(receiver)); }
 
  private:

@@ -38,6 +38,11 @@ const pb::ReplicaMember* FindIn(const pb::PeerHello& hello, NodeId node) {
   return nullptr;
 }
 
+void CopyAddress(const pb::ReplicaMember& from, pb::ReplicaMember& to) {
+  to.set_address(from.address());
+  to.set_address_generation(from.address_generation());
+}
+
 std::vector<NodeId> VotersOf(const pb::PeerHello& hello) {
   return {hello.first_voters().begin(), hello.first_voters().end()};
 }
@@ -72,6 +77,7 @@ Peers::Peers(Options options, std::unique_ptr<Identity> identity, Transport* tra
       deliver_(std::move(deliver)),
       session_(random->Next64() | 1),  // 0 is none
       identity_(std::move(identity)) {
+  for (const pb::ReplicaMember& member : options_.configured) FollowMove(member);
   UpdateWanted();
   fatal_ = MaybeForm();
 }
@@ -82,7 +88,7 @@ void Peers::UpdateWanted() {
   if (!formed()) wanted.insert(options_.first_voters.begin(), options_.first_voters.end());
   for (const auto& [node, member] : identity_->members()) {
     if (member.removed()) continue;
-    transport_->LearnAddress(node, member.address());
+    transport_->LearnAddress(node, member.address(), member.address_generation() != 0);
     wanted.insert(node);
   }
   wanted.erase(identity_->node_id());
@@ -177,6 +183,10 @@ pb::PeerHello Peers::MakeHello(NodeId to) const {
   self->set_node_id(identity_->node_id());
   self->set_incarnation(identity_->incarnation());
   self->set_address(options_.address);
+  for (const pb::ReplicaMember& member : options_.configured) {
+    if (member.node_id() == self->node_id())
+      self->set_address_generation(member.address_generation());
+  }
   self->set_az(options_.az);
   return hello;
 }
@@ -380,6 +390,7 @@ void Peers::Agree(const pb::PeerHello& hello, int64_t now_ms) {
     fatal_ = learnt;
     return;
   }
+  for (const pb::ReplicaMember& member : hello.members()) FollowMove(member);
   const auto found = peers_.find(node);
   if (found == peers_.end()) return;
   Peer& peer = found->second;
@@ -408,6 +419,18 @@ absl::Status Peers::Learn(const pb::PeerHello& hello) {
   const auto peer = peers_.find(hello.node_id());
   if (peer != peers_.end()) peer->second.same_record = SameRecord(hello);
   return MaybeForm();
+}
+
+// Addresses travel in hellos instead of the log, because a cluster whose hosts have all moved has
+// no quorum until they have found each other. A move that cannot be saved is heard of again.
+void Peers::FollowMove(const pb::ReplicaMember& reported) {
+  const pb::ReplicaMember* known = identity_->Find(reported.node_id());
+  if (known == nullptr || reported.address_generation() <= known->address_generation()) return;
+  pb::ReplicaMember moved = *known;
+  CopyAddress(reported, moved);
+  const absl::Status saved = Record({moved});
+  Log(saved.ok() ? LogLevel::kInfo : LogLevel::kWarning, "raft.member_moved",
+      {{"member", moved.node_id()}, {"address", moved.address()}, {"saved", saved.ToString()}});
 }
 
 bool Peers::SameRecord(const pb::PeerHello& hello) const {
@@ -446,7 +469,12 @@ absl::Status Peers::Join(const pb::PeerHello& hello) {
   return absl::OkStatus();
 }
 
-absl::Status Peers::Record(const std::vector<pb::ReplicaMember>& members) {
+absl::Status Peers::Record(std::vector<pb::ReplicaMember> members) {
+  for (pb::ReplicaMember& member : members) {
+    const pb::ReplicaMember* have = identity_->Find(member.node_id());
+    if (have != nullptr && have->address_generation() > member.address_generation())
+      CopyAddress(*have, member);
+  }
   const bool known = std::all_of(members.begin(), members.end(), [&](const auto& member) {
     const pb::ReplicaMember* have = identity_->Find(member.node_id());
     return member.node_id() == identity_->node_id() ||

@@ -52,6 +52,7 @@ class Peers final : public BatchSink {
     std::vector<NodeId> first_voters;  // as configured: only for the first formation
     std::string address;               // own, as others reach it
     std::string az;
+    std::vector<pb::ReplicaMember> configured;  // addresses and their generations, also its own
     // Seals the key of this node; null: its files are plain. The proofs are of all root keys that
     // its files need (common/crypto/root_key_proof.h).
     RootKeyPtr root_key;
@@ -96,8 +97,9 @@ class Peers final : public BatchSink {
   // Not OK: this node must not go on (its directory was wiped, it was removed, its disk failed).
   const absl::Status& fatal() const { return fatal_; }
 
-  // Members that a configuration names. Errors: as Identity::Record.
-  absl::Status Record(const std::vector<pb::ReplicaMember>& members);
+  // Members that a configuration names. One that has moved since keeps its newer address. Errors:
+  // as Identity::Record.
+  absl::Status Record(std::vector<pb::ReplicaMember> members);
 
   // Peers that were alive at the last call and have since fallen silent or begun a new session.
   std::vector<NodeId> TakeLost() { return std::exchange(lost_, {}); }
@@ -136,6 +138,7 @@ class Peers final : public BatchSink {
   Verdict JudgeRootKey(const pb::PeerHello& hello) const;
   Verdict JudgeSession(const pb::PeerHello& hello, int64_t now_ms);
   absl::Status Learn(const pb::PeerHello& hello);
+  void FollowMove(const pb::ReplicaMember& reported);
   absl::Status MaybeForm();
   absl::Status Join(const pb::PeerHello& hello);
   void Agree(const pb::PeerHello& hello, int64_t now_ms);

@@ -216,8 +216,8 @@ class RemoteTransport final : public Transport {
         {request.SerializeAsString(), std::move(bytes)}, kSnapshotTimeoutMs, std::move(done));
   }
 
-  void LearnAddress(NodeId peer, const std::string& address) override {
-    links_->LearnAddress(peer, address);
+  void LearnAddress(NodeId peer, const std::string& address, bool has_moved) override {
+    links_->LearnAddress(peer, address, has_moved);
   }
 
   void SetReceiver(Receiver receiver) override { delivery_->Set(std::move(receiver)); }

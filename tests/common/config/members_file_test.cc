@@ -33,6 +33,20 @@ TEST_CASE("a remembered node replaces an older one at its address, but no newer 
   CHECK(nodes.back().id == 4);
 }
 
+TEST_CASE("the address of the highest generation counts, also if another node had it") {
+  const TempDir dir;
+  const std::string path = dir.path() + "/members";
+  REQUIRE(
+      RememberMembers(path, "ours", {{2, "b", "b:2", 7}, {3, "c", "c:2", 7}, {4, "d", "a:1", 7}})
+          .ok());
+  std::vector<MetadataNodeConfig> nodes = {{1, "a", "a:1"}, {2, "b", "b:1"}, {3, "c", "c:3", 8}};
+  AddRememberedMembers(path, "ours", &nodes);
+  REQUIRE(nodes.size() == 4);
+  CHECK(nodes[1].address == "b:2");
+  CHECK(nodes[2].address == "c:3");
+  CHECK(nodes[3].generation == 7);
+}
+
 TEST_CASE("a host that has gone to another cluster forgets the members of the first") {
   const TempDir dir;
   const std::string path = dir.path() + "/members";

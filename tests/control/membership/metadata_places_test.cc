@@ -29,7 +29,7 @@ TEST_CASE("the first host of each of three zones has its metadata replica") {
     CHECK_FALSE(Take(records, "az-b", "10.0.2.12:7001"));
   }
   SECTION("a place that was left goes to the next host") {
-    REQUIRE(LeaveMetadataPlace(records, "10.0.2.11:7001").ok());
+    REQUIRE(LeaveMetadataPlace(records, "az-b").ok());
     CHECK(Take(records, "az-b", "10.0.2.12:7001"));
     CHECK_FALSE(Take(records, "az-b", "10.0.2.11:7001"));
   }

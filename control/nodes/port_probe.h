@@ -13,7 +13,10 @@ namespace openefs::control {
 enum class PortState { kUnreachable, kClosed, kOpen, kExpiredCertificate };
 using PortStates = std::map<std::string, PortState>;  // by host:port
 
-// Probes the first few dozen addresses at once, for about two seconds at most.
+// Whether host:port takes a TCP connection, at any address of the host.
+bool AcceptsConnections(const std::string& address);
+
+// Probes the first few dozen addresses at once, for about three seconds at most.
 PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s);
 
 }  // namespace openefs::control

@@ -1,4 +1,4 @@
-#include "control/status/port_probe.h"
+#include "control/nodes/port_probe.h"
 
 #include <catch2/catch.hpp>
 #include <string>

@@ -1,17 +1,20 @@
-#include "control/status/port_probe.h"
+#include "control/nodes/port_probe.h"
 
 #include <netdb.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <future>
 #include <memory>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/functional/function_ref.h"
 #include "common/host_port.h"
+#include "common/name_cache.h"
 #include "common/tls/openssl.h"
 
 namespace openefs::control {
@@ -19,6 +22,7 @@ namespace {
 
 constexpr size_t kMaxProbedPorts = 64;  // each has a thread
 constexpr timeval kPortProbeTimeout = {.tv_sec = 1, .tv_usec = 0};
+constexpr int64_t kPortLookUpMs = 1'000;
 
 bool ShowsExpiredCertificate(int socket, time_t now_s) {
   const std::unique_ptr<SSL_CTX, tls::Free<SSL_CTX_free>> context(SSL_CTX_new(TLS_client_method()));
@@ -36,14 +40,12 @@ bool ShowsExpiredCertificate(int socket, time_t now_s) {
   return shown != nullptr && X509_cmp_time(X509_get0_notAfter(shown.get()), &now_s) < 0;
 }
 
-PortState ProbePort(const std::string& address, int64_t now_s) {
-  sigset_t all;
-  sigfillset(&all);
-  pthread_sigmask(SIG_BLOCK, &all, nullptr);  // OpenSSL's writes can raise SIGPIPE
-  const addrinfo hints = {.ai_socktype = SOCK_STREAM};
+using OpenPortCheck = absl::FunctionRef<PortState(int socket)>;
+
+PortState ConnectToPort(const std::string& host, const std::string& port, OpenPortCheck check) {
+  const addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
   addrinfo* peer = nullptr;
-  if (::getaddrinfo(HostIn(address).c_str(), PortIn(address).c_str(), &hints, &peer) != 0)
-    return PortState::kUnreachable;
+  if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &peer) != 0) return PortState::kUnreachable;
   const absl::Cleanup free_peer = [peer] { ::freeaddrinfo(peer); };
   const int socket = ::socket(peer->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return PortState::kUnreachable;
@@ -52,10 +54,35 @@ PortState ProbePort(const std::string& address, int64_t now_s) {
     ::setsockopt(socket, SOL_SOCKET, option, &kPortProbeTimeout, sizeof kPortProbeTimeout);
   if (::connect(socket, peer->ai_addr, peer->ai_addrlen) != 0)
     return errno == ECONNREFUSED ? PortState::kClosed : PortState::kUnreachable;
-  return ShowsExpiredCertificate(socket, now_s) ? PortState::kExpiredCertificate : PortState::kOpen;
+  return check(socket);
+}
+
+PortState TryEachAddress(const std::string& address, OpenPortCheck check) {
+  PortState state = PortState::kUnreachable;
+  const std::optional<ResolvedAddresses> hosts = FindAddresses(HostIn(address), kPortLookUpMs);
+  if (!hosts.has_value() || !hosts->ok()) return state;
+  for (const std::string& host : **hosts) {
+    if (state < PortState::kOpen)
+      state = std::max(state, ConnectToPort(host, PortIn(address), check));
+  }
+  return state;
+}
+
+PortState ProbePort(const std::string& address, int64_t now_s) {
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, nullptr);  // OpenSSL's writes can raise SIGPIPE
+  return TryEachAddress(address, [now_s](int socket) {
+    return ShowsExpiredCertificate(socket, now_s) ? PortState::kExpiredCertificate
+                                                  : PortState::kOpen;
+  });
 }
 
 }  // namespace
+
+bool AcceptsConnections(const std::string& address) {
+  return TryEachAddress(address, [](int) { return PortState::kOpen; }) == PortState::kOpen;
+}
 
 PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s) {
   if (addresses.size() > kMaxProbedPorts) addresses.resize(kMaxProbedPorts);
