@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/resource_limits.h"
 #include "common/thread_name.h"
 #include "common/thread_priority.h"
 #include "common/turn.h"
@@ -44,7 +45,7 @@ struct IoPool::Impl {
 };
 
 IoPool::IoPool(size_t threads) : impl_(std::make_unique<Impl>()) {
-  if (threads == 0) threads = std::max(1u, std::thread::hardware_concurrency());
+  if (threads == 0) threads = UsableProcessors();
   for (size_t i = 0; i < threads; ++i) {
     Impl::Worker& worker = impl_->workers.emplace_back();
     worker.thread = std::thread([&worker] {

@@ -1,10 +1,10 @@
 #include "server/traffic/scheduler.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "common/metrics/metrics.h"
+#include "common/resource_limits.h"
 
 namespace openefs::traffic {
 namespace {
@@ -15,7 +15,7 @@ constexpr uint64_t kIoBytesPerCore = 4 << 20;
 constexpr uint64_t kMetadataCallsPerCore = 64;
 
 Depths WithDefaultDepths(Depths depths) {
-  const uint64_t cores = std::max(std::thread::hardware_concurrency(), 1U);
+  const uint64_t cores = UsableProcessors();
   if (depths.io_bytes == 0) depths.io_bytes = cores * kIoBytesPerCore;
   if (depths.metadata_calls == 0) depths.metadata_calls = cores * kMetadataCallsPerCore;
   return depths;

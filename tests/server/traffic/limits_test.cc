@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 #include <catch2/catch.hpp>
+#include "common/resource_limits.h"
 #include "metadata/service/request_check.h"
 #include "server/traffic/refusal_pace.h"
 #include "tests/server/support/efs_zone.h"
@@ -124,7 +125,7 @@ TEST_CASE("changes that the leader holds block neither DELEGRETURN nor another f
     return removes ? LocalMetadata::Fate::kHold : LocalMetadata::Fate::kServe;
   });
   constexpr uint32_t kEach = 8;
-  const size_t depth = size_t{64} * std::thread::hardware_concurrency();
+  const size_t depth = size_t{64} * UsableProcessors();
   std::vector<NfsClient> clients;
   while (clients.size() * kEach <= depth) {
     NfsClient& client = clients.emplace_back(mount(kFirst, std::to_string(clients.size())));
