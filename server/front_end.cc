@@ -11,17 +11,21 @@
 #include "common/log.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/resource_limits.h"
 #include "common/text.h"
+#include "common/this_build.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/cluster_watcher.h"
 #include "metadata/client/maintenance_windows.h"
 #include "metadata/contract/features.h"
 #include "server/dns/name_server.h"
 #include "server/dns/name_table.h"
+#include "server/exports/address_certificates.h"
 #include "server/exports/address_keeper.h"
 #include "server/exports/export_table.h"
 #include "server/exports/front_end_agent.h"
 #include "server/exports/mount_listeners.h"
+#include "server/exports/server_names.h"
 #include "server/exports/standby_zones.h"
 #include "server/exports/tls_switch.h"
 #include "server/nfs4/lease_keeper.h"
@@ -48,6 +52,7 @@ rpc::ServerOptions ServerOptionsOf(const FrontEndOptions& options) {
   server.congestion_control = options.tcp_congestion_control;
   server.await_addresses = !options.mount_target_interface.empty();
   server.proxy_protocol_from = options.proxy_protocol_from;
+  server.max_held_bytes = FitToMemoryLimit(server.max_held_bytes, 4);
   return server;
 }
 
@@ -72,6 +77,7 @@ class FrontEndImpl final : public FrontEnd {
     if (exports() != nullptr) exports()->Join();  // its thread uses the server
     // Requests use the services and exports to their end.
     server_ = nullptr;
+    certificates_ = nullptr;
     lease_keeper_ = nullptr;
     recaller_ = nullptr;
     probe_ = nullptr;
@@ -93,6 +99,8 @@ class FrontEndImpl final : public FrontEnd {
     grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);
     meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
     if (absl::Status status = StartDns(); !status.ok()) return status;
+    certificates_ = MakeCertificates();
+    server_->SetUpgrades(certificates_.get());
     server_->Serve(program_.get());
     probe_ = std::make_unique<NfsProbe>(services(), io_);
     agent_ = MakeAgent();
@@ -146,18 +154,37 @@ class FrontEndImpl final : public FrontEnd {
                                                     server_.get(), &services_->metadata(), clock_);
     }
     vault_ = MakeVault(&services_->metadata());
-    const auto tls = std::make_shared<TlsSwitch>(
+    tls_ = std::make_shared<TlsSwitch>(
         metadata::CertificateSource{options_.tls_certificate, options_.tls_key},
         options_.dns_suffix, server_.get(), vault_.get(), stop_);
     return std::make_unique<ExportTable>(
         services_.get(), vault_.get(), stop_, options_.outside_kms, configured, server_->port(),
         [listeners = listeners_, standby = standby_, names = names_,
-         tls](const std::vector<metadata::Record>& news) {
+         tls = tls_](const std::vector<metadata::Record>& news) {
           names->Update(news);
           tls->Take(news);
           if (standby != nullptr) standby->Update(news);
           if (listeners != nullptr) listeners->Take(news);
         });
+  }
+
+  std::unique_ptr<AddressCertificates> MakeCertificates() ABSL_LOCKS_EXCLUDED(mu_) {
+    AddressCertificates::Options options;
+    options.names_of = [this](const std::string& address) { return NamesOf(address); };
+    MutexLock lock(mu_);
+    if (!options_.tls_certificate.empty() || !options_.tls_key.empty()) {
+      options.given = [tls = tls_] { return tls->given_context(); };
+    }
+    return std::make_unique<AddressCertificates>(std::move(options), &services_->metadata(),
+                                                 vault_.get(), clock_, stop_);
+  }
+
+  std::vector<std::string> NamesOf(const std::string& address) const {
+    const auto to = exports()->DestinationOf(address).value_or(ExportTable::Destination());
+    std::vector<std::string> host_names = options_.host_names;
+    host_names.push_back(HostName());
+    return ServerNames(address, to.file_system.id(), to.mount_target, exports()->Network(),
+                       options_.dns_suffix, host_names);
   }
 
   metadata::VaultPtr MakeVault(metadata::MetadataClient* client) const {
@@ -197,8 +224,10 @@ class FrontEndImpl final : public FrontEnd {
     self.set_id(id_);
     self.set_az(options_.az);
     self.set_known_rules(metadata::kKnownRules);
+    *self.mutable_build() = ThisBuild();
     self.set_host(HostName());
-    if (!options_.listen.empty()) self.add_listen(options_.listen.front());
+    const auto& own = options_.host_names.empty() ? options_.listen : options_.host_names;
+    if (!own.empty()) self.add_listen(own.front());
     for (const std::string& zone : options_.serve_mount_targets) self.add_zones(zone);
     self.set_holds_addresses(keeper_ != nullptr);
     return std::make_unique<FrontEndAgent>(
@@ -283,6 +312,7 @@ class FrontEndImpl final : public FrontEnd {
   mutable Mutex mu_;
   std::unique_ptr<Services> services_ ABSL_GUARDED_BY(mu_);
   metadata::VaultPtr vault_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<TlsSwitch> tls_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<ExportTable> exports_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<MountListeners> listeners_ ABSL_GUARDED_BY(mu_);
 
@@ -292,6 +322,7 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<LeaseKeeper> lease_keeper_;
   std::unique_ptr<Recaller> recaller_;  // null: clients get no delegations
   std::unique_ptr<NfsProbe> probe_;
+  std::unique_ptr<AddressCertificates> certificates_;
   std::unique_ptr<rpc::TcpServer> server_;
   std::unique_ptr<AddressKeeper> keeper_;  // null: this host has the addresses that it has
   std::shared_ptr<StandbyZones> standby_;  // null without a keeper

@@ -46,6 +46,8 @@ struct FrontEndOptions {
   std::string tls_certificate;
   std::string tls_key;
   std::string dns_suffix;
+  // By which clients know this host, besides its host name and the address that they connect to.
+  std::vector<std::string> host_names;
   dns::Options dns;
   // The metadata nodes, whose vault opens data keys, checks signatures and certifies
   // (metadata/client/vault.h). Null: this process does that itself, by `root_key` if there is one.

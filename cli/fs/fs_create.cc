@@ -34,6 +34,7 @@ struct NewFsOptions : EfsOptions {
   std::string zone;
   std::string metadata_replicas;
   bool quiet = false;
+  bool tls = false;
   bool max_io = false;
   std::string shards;
   std::vector<std::string> security_groups;
@@ -127,7 +128,9 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     return absl::OkStatus();
   }
   std::printf("%s\n", id.c_str());
-  if (!options.quiet) PrintMountLines(OnlyAvailable(targets), calls.network().nfs_port);
+  if (!options.quiet) {
+    PrintMountLines(OnlyAvailable(targets), calls.network().nfs_port, options.tls);
+  }
   return absl::OkStatus();
 }
 
@@ -180,6 +183,8 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
   AddFsSettingsOptions(*create, &options->settings);
   AddEfsOptions(*create, options.get());
   create->add_flag("-q,--quiet", options->quiet, "Print only the id")->excludes("--json");
+  create->add_flag("--tls", options->tls, "Print mount commands with xprtsec=tls")
+      ->excludes("--json", "--quiet", "--no-mount-targets");
   create->callback([create, options, exit_code] { *exit_code = RunFsCreate(*create, *options); });
 }
 

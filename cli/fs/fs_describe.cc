@@ -20,6 +20,7 @@ namespace {
 
 struct DescribeOptions : EfsOptions {
   std::string file_system;
+  bool tls = false;
 };
 
 std::string TimeText(uint64_t unix_ms) {
@@ -73,7 +74,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);
   if (!key_change->empty()) SafePrintf("data key %s\n", key_change->c_str());
   PrintMeter(file_system, *meter);
-  PrintMountLines(*targets, calls.network().nfs_port);
+  PrintMountLines(*targets, calls.network().nfs_port, options.tls);
   PrintInheritedAccessNotice(calls, *id);
   return absl::OkStatus();
 }
@@ -85,6 +86,8 @@ void AddFsDescribeCommand(CLI::App& fs, int* exit_code) {
   CLI::App* describe = fs.add_subcommand("describe", "Show a file system and its mount commands");
   describe->add_option("file-system", options->file_system, "Id or name")->required();
   AddEfsOptions(*describe, options.get());
+  describe->add_flag("--tls", options->tls, "Print mount commands with xprtsec=tls")
+      ->excludes("--json");
   describe->callback([options, exit_code] {
     *exit_code =
         RunEfsCommand(*options, [&](EfsCalls& calls) { return Describe(calls, *options); });

@@ -166,12 +166,12 @@ void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone) {
                EscapeUnprintable(zone).c_str());
 }
 
-void PrintMountLines(const json::array& mount_targets, int port) {
+void PrintMountLines(const json::array& mount_targets, int port, bool tls) {
   for (const json::value& target : mount_targets) {
     const std::string access_point = TextOf(target, "AccessPointId");
     SafePrintf("%s  %s%s%s\n", TextOf(target, "AvailabilityZoneName"),
-               MountLine(TextOf(target, "IpAddress"), port), access_point.empty() ? "" : "  # ",
-               access_point);
+               MountLine(TextOf(target, "IpAddress"), port, tls),
+               access_point.empty() ? "" : "  # ", access_point);
   }
 }
 

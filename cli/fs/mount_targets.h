@@ -29,6 +29,6 @@ boost::json::array OnlyAvailable(const boost::json::array& mount_targets);
 void WarnIfZoneIsUnserved(EfsCalls& calls, const std::string& zone);
 
 // The commands with which clients of each zone mount it.
-void PrintMountLines(const boost::json::array& mount_targets, int port);
+void PrintMountLines(const boost::json::array& mount_targets, int port, bool tls = false);
 
 }  // namespace openefs::cli

@@ -33,6 +33,9 @@ constexpr size_t kSerialBytes = 16;
 // Of every authority that follows from a root key.
 constexpr char kAuthorityName[] = "openefs";
 
+// RFC 9289 7.3. OpenSSL has no name for it.
+constexpr char kRpcTlsServer[] = "1.3.6.1.5.5.7.3.34";
+
 constexpr char kCurve[] = "P-256";
 // What KeyFrom takes.
 constexpr size_t kKeySeedBytes = 32 + 8;
@@ -300,7 +303,8 @@ absl::StatusOr<std::string> FingerprintOf(const std::string& certificate) {
 
 absl::StatusOr<std::string> CertifyServer(const Credential& authority,
                                           const std::vector<std::string>& names,
-                                          const std::string& request, int64_t end_s) {
+                                          const std::string& request, int64_t end_s,
+                                          ServerUse use) {
   const absl::StatusOr<Issuer> issuer = ReadIssuer(authority);
   if (!issuer.ok()) return issuer.status();
   if (names.empty()) return absl::InvalidArgumentError("no name to certify");
@@ -316,12 +320,12 @@ absl::StatusOr<std::string> CertifyServer(const Credential& authority,
   }
   const absl::StatusOr<KeyPtr> key = ProvenKeyOf(request);
   if (!key.ok()) return key.status();
-  const absl::StatusOr<CertificatePtr> made =
-      Sign({.common_name = "openefs server",
-            .end_s = end_s,
-            .extensions =
-                ForEndOfConnection("serverAuth", absl::StrJoin(names, ",", AppendAlternativeName))},
-           key->get(), issuer->certificate.get(), issuer->key.get());
+  const absl::StatusOr<CertificatePtr> made = Sign(
+      {.common_name = "openefs server",
+       .end_s = end_s,
+       .extensions = ForEndOfConnection(use == ServerUse::kRpcOnly ? kRpcTlsServer : "serverAuth",
+                                        absl::StrJoin(names, ",", AppendAlternativeName))},
+      key->get(), issuer->certificate.get(), issuer->key.get());
   if (!made.ok()) return made.status();
   return WriteCertificate(made->get());
 }

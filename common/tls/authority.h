@@ -36,13 +36,20 @@ absl::StatusOr<Credential> AuthorityOf(const SealingKey& root_key, const std::st
 // public key (RFC 7469 2.4), 32 bytes. INVALID_ARGUMENT: this is no certificate.
 absl::StatusOr<std::string> FingerprintOf(const std::string& certificate);
 
+// The extended key usage of a server's certificate.
+enum class ServerUse {
+  kAny,      // serverAuth
+  kRpcOnly,  // id-kp-rpcTLSServer (RFC 9289 7.3), which HTTPS clients refuse
+};
+
 // A certificate for the key that made `request` (PKCS #10, PEM), as a server with these DNS names
 // or IP addresses, such as "*.efs.us-east-1.example.com". INVALID_ARGUMENT: `authority` is none,
 // there is no name or a malformed one, or the request is not signed by its key.
 // `end_s` is its expiry in Unix time; 0: it lasts as long as the authority.
 absl::StatusOr<std::string> CertifyServer(const Credential& authority,
                                           const std::vector<std::string>& names,
-                                          const std::string& request, int64_t end_s = 0);
+                                          const std::string& request, int64_t end_s = 0,
+                                          ServerUse use = ServerUse::kAny);
 
 // Servers renew theirs daily (metadata/client/certificate_source.h). The rest is a margin for
 // clients with wrong clocks.

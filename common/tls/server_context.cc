@@ -3,6 +3,8 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <string_view>
+
 #include "common/tls/openssl.h"
 
 namespace openefs::tls {
@@ -22,6 +24,21 @@ constexpr char kTls13Ciphers[] =
 // Clients sign their certificates themselves. That they have the key is checked in any case.
 int TakeAnyCertificate(int /*chain_is_good*/, X509_STORE_CTX* /*chain*/) { return 1; }
 
+// A connection's application data is the protocol that Stream::Require has named, or null.
+int SelectProtocol(SSL* ssl, const unsigned char** selected, unsigned char* selected_bytes,
+                   const unsigned char* offered, unsigned int offered_bytes, void* /*unused*/) {
+  const auto* const required = static_cast<const char*>(SSL_get_app_data(ssl));
+  if (required == nullptr) return SSL_TLSEXT_ERR_NOACK;
+  // OpenSSL has checked the list: each name follows a byte with its length.
+  for (const unsigned char* at = offered; at < offered + offered_bytes; at += 1 + *at) {
+    if (std::string_view(reinterpret_cast<const char*>(at + 1), *at) != required) continue;
+    *selected = at + 1;
+    *selected_bytes = *at;
+    return SSL_TLSEXT_ERR_OK;
+  }
+  return SSL_TLSEXT_ERR_ALERT_FATAL;  // RFC 7301 3.2
+}
+
 void SetRules(SSL_CTX* context) {
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_cipher_list(context, kCiphers);
@@ -30,7 +47,9 @@ void SetRules(SSL_CTX* context) {
                       SSL_OP_ENABLE_KTLS | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
                           SSL_OP_CIPHER_SERVER_PREFERENCE |
                           SSL_OP_IGNORE_UNEXPECTED_EOF);  // a record that lacks its end shows
-  // Who is resumed shows no certificate, and his old one may have ended since.
+  SSL_CTX_set_alpn_select_cb(context, SelectProtocol, nullptr);
+  // Who is resumed shows no certificate, and his old one may have ended since. Linux's NFS client
+  // could not use a ticket either, because the kernel reads all that follows the handshake.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_max_cert_list(context, kMaxCertificateBytes);

@@ -51,6 +51,11 @@ Stream::Stream(ServerContext& context, tcp::socket& socket)
 
 Stream::~Stream() = default;
 
+void Stream::Require(const char* protocol) {
+  OPENEFS_CHECK(SSL_set_min_proto_version(ssl_.get(), TLS1_3_VERSION) == 1);
+  OPENEFS_CHECK(SSL_set_app_data(ssl_.get(), const_cast<char*>(protocol)) == 1);
+}
+
 boost::asio::awaitable<absl::Status> Stream::Handshake() {
   if (!context_.BeginHandshake()) {
     co_return absl::ResourceExhaustedError("too many handshakes are in progress");

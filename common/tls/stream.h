@@ -29,6 +29,10 @@ class Stream {
   Stream(ServerContext& context, boost::asio::ip::tcp::socket& socket);
   ~Stream();
 
+  // Before Handshake. Demands TLS 1.3, and selects `protocol` if the client uses ALPN; a client
+  // that offers only other protocols is refused. `protocol` outlives the stream.
+  void Require(const char* protocol);
+
   // Before everything else. Ends early, with an error, after Finish.
   boost::asio::awaitable<absl::Status> Handshake();
 

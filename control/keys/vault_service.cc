@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "common/calls/peer_rights.h"
 
 namespace openefs::control {
@@ -15,9 +16,15 @@ constexpr size_t kMaxQuestions = 256;
 // A request holds a few names, or a client's certificate.
 constexpr size_t kMaxRequestBytes = 64 << 10;
 
-// With a certificate for another name a front-end could pass for a server of the API.
-bool NamesFileSystemsOnly(const pb::VaultRequest& request) {
-  const auto& names = request.certify_server().names();
+// With an ordinary certificate for another name a front-end could pass for a server of the API,
+// which may have the same address.
+bool ServesFileSystemsOnly(const pb::VaultRequest& request) {
+  const pb::VaultRequest::CertifyServer& asked = request.certify_server();
+  const auto& names = asked.names();
+  if (asked.rpc_only()) {
+    const auto has_wildcard = [](const std::string& name) { return absl::StrContains(name, '*'); };
+    return asked.end_s() != 0 && std::none_of(names.begin(), names.end(), has_wildcard);
+  }
   return std::all_of(names.begin(), names.end(),
                      [](const std::string& name) { return name.starts_with("*.efs."); });
 }
@@ -48,9 +55,10 @@ void VaultService::Take(const calls::Message& message, calls::ReplyCallback repl
   if (message.header.size() > kMaxRequestBytes || !request.ParseFromString(message.header)) {
     return reply(absl::InvalidArgumentError("the request is malformed"));
   }
-  if (!NamesFileSystemsOnly(request)) {
+  if (!ServesFileSystemsOnly(request)) {
     return reply(origin.rights().Refuse(calls::Method::kVault,
-                                        "a front-end is certified for *.efs.REGION.SUFFIX alone"));
+                                        "a front-end is certified only for *.efs.REGION.SUFFIX, or "
+                                        "as an RPC server with exact names"));
   }
   WorkerPool::Job job = [this, request = std::move(request),
                          reply = std::move(reply)](bool run) mutable {

@@ -1,6 +1,6 @@
 #include "metadata/client/certificate_source.h"
 
-#include "common/files.h"
+#include "common/text_file.h"
 #include "common/tls/authority.h"
 #include "metadata/client/vault.h"
 
@@ -10,9 +10,9 @@ namespace {
 using tls::Credential;
 
 absl::StatusOr<Credential> ReadFiles(const CertificateSource& source) {
-  absl::StatusOr<std::string> certificate = ReadSmallFile(source.certificate_file);
+  absl::StatusOr<std::string> certificate = ReadTextFile(source.certificate_file);
   if (!certificate.ok()) return certificate.status();
-  absl::StatusOr<std::string> key = ReadSmallFile(source.key_file);
+  absl::StatusOr<std::string> key = ReadTextFile(source.key_file);
   if (!key.ok()) return key.status();
   return Credential{*std::move(certificate), *std::move(key)};
 }
@@ -24,6 +24,7 @@ absl::StatusOr<Credential> Issue(const CertificateSource& source, Vault& vault,
   pb::VaultRequest request;
   request.mutable_certify_server()->mutable_names()->Add(source.names.begin(), source.names.end());
   request.mutable_certify_server()->set_certificate_request(key->request);
+  request.mutable_certify_server()->set_rpc_only(source.use == tls::ServerUse::kRpcOnly);
   request.mutable_certify_server()->set_end_s(SystemClock::Get()->WallMs() / 1000 +
                                               tls::kServerCertificateSeconds);
   const absl::StatusOr<pb::VaultReply> reply = vault.Ask(request, signal);

@@ -21,6 +21,7 @@ struct CertificateSource {
   // What it certifies: "*.efs.us-east-1.example.com", at least one.
   std::vector<std::string> names = {};
   tls::ClientCertificates clients = tls::ClientCertificates::kAskedFor;
+  tls::ServerUse use = tls::ServerUse::kAny;
 };
 
 // Blocking. Errors name the file, or are those of the vault; without TLS a server can

@@ -69,8 +69,10 @@ absl::StatusOr<pb::VaultReply> CertifyServer(RecordStore& records, const Sealing
   // Either host's clock may be behind.
   const int64_t own_end_s = SystemClock::Get()->WallMs() / 1000 + tls::kServerCertificateSeconds;
   const int64_t end_s = asked.end_s() == 0 ? 0 : std::max(asked.end_s(), own_end_s);
-  absl::StatusOr<std::string> certificate = tls::CertifyServer(
-      *authority, {asked.names().begin(), asked.names().end()}, asked.certificate_request(), end_s);
+  const tls::ServerUse use = asked.rpc_only() ? tls::ServerUse::kRpcOnly : tls::ServerUse::kAny;
+  absl::StatusOr<std::string> certificate =
+      tls::CertifyServer(*authority, {asked.names().begin(), asked.names().end()},
+                         asked.certificate_request(), end_s, use);
   if (!certificate.ok()) return certificate.status();
   pb::VaultReply reply;
   reply.set_certificate(*std::move(certificate));

@@ -106,6 +106,10 @@ pb::Maintenance ExportTable::Maintenance() const {
   return FindRecord<pb::Maintenance>(records_, efs_keys::Maintenance()).value_or(pb::Maintenance());
 }
 
+pb::EfsNetwork ExportTable::Network() const {
+  return FindRecord<pb::EfsNetwork>(records_, efs_keys::Network()).value_or(pb::EfsNetwork());
+}
+
 void ExportTable::Stop() {
   stopping_ = true;
   records_.Stop();

@@ -68,16 +68,18 @@ class ExportTable final : public ExportSource {
   bool stopping() const override { return stopping_; }
   uint64_t version() const override;
 
- private:
   // Where an address leads to.
   struct Destination {
     pb::EfsFileSystem file_system;    // its fs_id is always there
     pb::EfsMountTarget mount_target;  // without an id: the address is a configured one
   };
+  std::optional<Destination> DestinationOf(const std::string& address) const;
+  // Empty until an API server has published it.
+  pb::EfsNetwork Network() const;
 
+ private:
   // Whether news of it may change what somebody has who is connected.
   bool Matters(const metadata::Record& record);
-  std::optional<Destination> DestinationOf(const std::string& address) const;
   bool IsForMountTargets(const std::string& address) const;
   std::optional<Destination> FindMountTarget(const std::string& key) const;
   std::optional<Destination> FindFirst() const ABSL_LOCKS_EXCLUDED(mu_);

@@ -3,15 +3,9 @@
 #include "common/log.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
+#include "server/exports/server_names.h"
 
 namespace openefs::nfs4 {
-namespace {
-
-// What efs-utils asks for unless it is told another suffix: with the option `mounttargetip` it
-// needs nothing that says where the name leads to.
-constexpr char kUsualSuffix[] = "amazonaws.com";
-
-}  // namespace
 
 void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
   for (const metadata::Record& record : news) {
@@ -25,6 +19,7 @@ void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
   if (made.value_or(false)) {
     told_ = false;
     server_->SetTls(certificate_.context());
+    if (given) given_context_ = certificate_.context();
     Log(LogLevel::kInfo, "server.tls", {{"certificate", given ? source_.certificate_file : "own"}});
   } else if (!made.ok() && !std::exchange(told_, true)) {
     Log(LogLevel::kWarning,
@@ -34,9 +29,9 @@ void TlsSwitch::Take(const std::vector<metadata::Record>& news) {
 }
 
 void TlsSwitch::NameAfter(const std::string& region) {
-  source_.names = {"*.efs." + region + "." + kUsualSuffix};
-  if (!dns_suffix_.empty() && dns_suffix_ != kUsualSuffix) {
-    source_.names.push_back("*.efs." + region + "." + dns_suffix_);
+  source_.names.clear();
+  for (const std::string& domain : EfsDomains(region, dns_suffix_)) {
+    source_.names.push_back("*." + domain);
   }
 }
 

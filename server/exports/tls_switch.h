@@ -1,6 +1,7 @@
 // Turns TLS on at a front-end's server, as soon as that is possible, and renews its certificate.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,6 +29,9 @@ class TlsSwitch {
   // also with none: what could not be done is tried again.
   void Take(const std::vector<metadata::Record>& news);
 
+  // The certificate of the files, once they were usable; otherwise null. Any thread.
+  tls::ServerContext* given_context() const { return given_context_; }
+
  private:
   void NameAfter(const std::string& region);
 
@@ -35,6 +39,7 @@ class TlsSwitch {
   const std::string dns_suffix_;
   rpc::TcpServer* const server_;
   metadata::ServerCertificate certificate_;
+  std::atomic<tls::ServerContext*> given_context_ = nullptr;
   bool told_ = false;  // that it does not work
 };
 

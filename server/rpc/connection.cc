@@ -131,28 +131,35 @@ void Connection::Start() {
 }
 
 awaitable<void> Connection::Begin() {
-  Route route{LocalAddress(socket_), PeerAddress(socket_)};
+  route_ = {LocalAddress(socket_), PeerAddress(socket_)};
   const auto& balancers = environment_.balancers;
   const bool is_passed_on =
       std::any_of(balancers.begin(), balancers.end(),
-                  [&](const IpRange& range) { return range.Contains(route.client); });
+                  [&](const IpRange& range) { return range.Contains(route_.client); });
   if (is_passed_on) {
-    const std::string balancer = route.client;
-    const absl::Status read = co_await ReadProxyHeader(&route);
+    const std::string balancer = route_.client;
+    const absl::Status read = co_await ReadProxyHeader();
     if (!read.ok()) co_return RefuseBalancer(balancer, read);
   }
   if (closed_) co_return;
-  state_ = environment_.program->Accept(route.address, route.client);
+  state_ = environment_.program->Accept(route_.address, route_.client);
   if (state_ == nullptr) {
     Metrics().unwanted.Add();
     co_return Close();
+  }
+  const std::optional<bool> wants_tls = co_await WantsTls();
+  if (!wants_tls.has_value()) co_return;  // reading finds out what has become of it
+  if (*wants_tls && environment_.tls != nullptr) {
+    tls_ = std::make_unique<tls::Stream>(*environment_.tls, socket_);
+    handshake_began_ms_ = environment_.now_ms();
+    co_await Handshake();
   }
   co_await Identify();
 }
 
 // Not a byte more is read: what follows may be TLS, which reads the socket itself. CANCELLED:
 // nothing came at all.
-awaitable<absl::Status> Connection::ReadProxyHeader(Route* route) {
+awaitable<absl::Status> Connection::ReadProxyHeader() {
   handshake_began_ms_ = environment_.now_ms();
   std::string start(kProxyStartBytes, '\0');
   const auto [no_start, bytes] =
@@ -170,7 +177,7 @@ awaitable<absl::Status> Connection::ReadProxyHeader(Route* route) {
   if (!addresses.ok()) co_return addresses.status();
   of_balancer_ = !addresses->has_value();
   if (addresses->has_value()) {
-    *route = {TextOf((*addresses)->destination), TextOf((*addresses)->client)};
+    route_ = {TextOf((*addresses)->destination), TextOf((*addresses)->client)};
   }
   co_return absl::OkStatus();
 }
@@ -198,43 +205,34 @@ awaitable<std::optional<bool>> Connection::WantsTls() {
                             error);
   }
   if (error || bytes == 0) co_return std::nullopt;
-  co_return first == tls::kFirstByte&& environment_.tls != nullptr;
+  co_return first == tls::kFirstByte;
 }
 
-awaitable<absl::Status> Connection::StartTls() {
-  tls_ = std::make_unique<tls::Stream>(*environment_.tls, socket_);
-  handshake_began_ms_ = environment_.now_ms();
+// Closes the connection if it fails. The caller has started the time limit.
+awaitable<void> Connection::Handshake() {
   const absl::Status status = co_await tls_->Handshake();
   handshake_began_ms_ = 0;
-  if (!status.ok() && !closed_) {
-    Log(LogLevel::kDebug, "server.tls_failed", {{"reason", std::string(status.message())}});
-  }
-  co_return status;
+  if (status.ok() || closed_) co_return;
+  Log(LogLevel::kDebug, "server.tls_failed", {{"reason", std::string(status.message())}});
+  Metrics().not_secured.Add();
+  Close();
 }
 
 awaitable<void> Connection::Identify() {
-  std::optional<std::string> certificate;
-  bool identified = true;
-  const std::optional<bool> wants_tls = co_await WantsTls();
-  if (!wants_tls.has_value()) co_return;  // reading finds out what has become of it
-  if (*wants_tls) {
-    identified = (co_await StartTls()).ok();
-    if (identified) certificate = tls_->PeerCertificate();
-  }
   if (closed_) co_return;
-  if (identified) {
-    identified = co_await environment_.program->Identify(state_.get(), std::move(certificate));
-  }
-  if (identified) co_return;
+  state_->on_park = std::bind_front(&Connection::OnPark, this);
+  std::optional<std::string> certificate;
+  if (tls_ != nullptr) certificate = tls_->PeerCertificate();
+  if (co_await environment_.program->Identify(state_.get(), std::move(certificate))) co_return;
   (tls_ != nullptr ? Metrics().not_secured : Metrics().unwanted).Add();
   Close();
 }
 
 awaitable<void> Connection::ReadLoop() {
-  if (state_ != nullptr) state_->on_park = std::bind_front(&Connection::OnPark, this);
   while (!closed_ && !draining_) {
     while (auto record = assembler_.Next()) {
       if (!TakeRecord(std::move(*record))) assembler_.Fail();
+      if (probe_.has_value()) co_await AnswerProbe(*std::exchange(probe_, std::nullopt));
       Charge();
       while (Full() && !closed_) co_await WaitForRoom();
       if (closed_ || draining_) co_return;
@@ -331,8 +329,9 @@ bool Connection::TakeRecord(Buffer record) {
 // False: it is nothing that could be answered.
 bool Connection::StartRequest(Buffer record) {
   CallHeader header;
-  const CallFault fault = DecodeCall(record.view(), &header);
+  CallFault fault = DecodeCall(record.view(), &header);
   if (fault == CallFault::kMalformed) return false;
+  if (header.is_tls_probe && !MayUpgrade()) fault = CallFault::kBadCredentials;
   // A balancer that asks for itself asks whether somebody answers. Anything else is a client's
   // whose addresses it could not tell, and who must not be taken for the balancer.
   if (of_balancer_ && header.procedure != 0) return false;
@@ -355,9 +354,12 @@ bool Connection::StartRequest(Buffer record) {
     accept(AcceptStatus::kProgramUnavailable);
   } else if (header.version != program->version()) {
     accept(AcceptStatus::kProgramMismatch);
+  } else if (header.is_tls_probe) {
+    probe_ = TlsProbe{header.xid, record.size()};
   } else if (header.procedure == 0) {
     accept(AcceptStatus::kSuccess);  // NULL, as every program has it
   } else {
+    ran_request_ = true;
     Call call{header.procedure,
               std::move(header.credentials),
               record.Slice(header.arguments_at, record.size()),
@@ -508,6 +510,7 @@ awaitable<void> Connection::WaitForRoom() {
 
 void Connection::Drain() {
   draining_ = true;
+  if (upgrading_) return;  // Upgrade closes it after the handshake
   if (state_ != nullptr) state_->End();
   EndCallbacks();
   room_.cancel();
@@ -517,7 +520,7 @@ void Connection::Drain() {
 }
 
 void Connection::CloseIfDrained() {
-  if (draining_ && requests_ == 0) Close();
+  if (draining_ && requests_ == 0 && !upgrading_) Close();
 }
 
 void Connection::Close() {
@@ -550,8 +553,8 @@ void Connection::CheckTimeouts() {
   const bool in_the_way = assembler_.in_large_record() && environment_.budget->Spent() && !Full() &&
                           now - received_ms_ > kScarceMs;
   const bool not_taken = writing_ && now - write_began_ms_ > limits.write_timeout_ms;
-  const bool half_handshake =
-      handshake_began_ms_ != 0 && now - handshake_began_ms_ > limits.handshake_timeout_ms;
+  const int64_t handshake_ms = upgrading_ ? limits.upgrade_timeout_ms : limits.handshake_timeout_ms;
+  const bool half_handshake = handshake_began_ms_ != 0 && now - handshake_began_ms_ > handshake_ms;
   if (!idle && !half_record && !in_the_way && !not_taken && !half_handshake) return;
   Metrics().timed_out.Add();
   Close();

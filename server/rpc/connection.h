@@ -23,6 +23,7 @@
 #include "server/rpc/callback_routes.h"
 #include "server/rpc/program.h"
 #include "server/rpc/record_assembler.h"
+#include "server/rpc/tls_upgrades.h"
 
 namespace openefs::tls {
 class ServerContext;
@@ -49,6 +50,11 @@ struct ConnectionLimits {
   int64_t first_record_timeout_ms = 60'000;
   int64_t handshake_timeout_ms = 10'000;  // a balancer's header; TLS: some packets and signatures
   int64_t idle_timeout_ms = 20 * 60'000;  // clients send SEQUENCE every lease while mounted
+  // The handshake after a TLS probe. If the server ends it, Linux fails the waiting system calls,
+  // even on a hard mount. If Linux's own limit of 10 s ends it, the client connects again.
+  int64_t upgrade_timeout_ms = 15'000;
+  // Such handshakes of all connections, some 40 KiB each. Further probes get no answer.
+  int max_upgrades = 4'096;
   // Calls of ours that the client has not answered: one at a time is usual. A client has this long
   // for one; after that it may still answer, but nobody waits any more.
   size_t max_callbacks = 16;
@@ -65,6 +71,8 @@ struct ConnectionEnvironment {
   LogGate* balancer_log = nullptr;                 // for what is wrong with what they send
   std::atomic<tls::ServerContext*> tls = nullptr;  // null: clear text only
   const std::unique_ptr<CallbackRoutes> callback_routes = std::make_unique<CallbackRoutes>();
+  TlsUpgrades* upgrades = nullptr;  // null: TLS probes are refused
+  mutable std::atomic<int> upgrades_under_way = 0;
 };
 
 // On the thread of its socket's executor only. Lives until it is closed and the last of its
@@ -98,13 +106,21 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
     std::string address;  // where the client wanted to go
     std::string client;
   };
+  struct TlsProbe {
+    uint32_t xid = 0;
+    size_t record_bytes = 0;
+  };
 
   boost::asio::awaitable<void> Begin();
-  boost::asio::awaitable<absl::Status> ReadProxyHeader(Route* route);
+  boost::asio::awaitable<absl::Status> ReadProxyHeader();
   void RefuseBalancer(const std::string& balancer, const absl::Status& why);
   boost::asio::awaitable<std::optional<bool>> WantsTls();
-  boost::asio::awaitable<absl::Status> StartTls();
+  boost::asio::awaitable<void> Handshake();
   boost::asio::awaitable<void> Identify();
+  bool MayUpgrade() const;
+  boost::asio::awaitable<void> AnswerProbe(TlsProbe probe);
+  void DropProbe(const TlsProbe& probe, const char* result);
+  boost::asio::awaitable<void> Upgrade();
   boost::asio::awaitable<void> ReadLoop();
   boost::asio::awaitable<void> ReadMore();
   void NoteRecordBegin();
@@ -144,13 +160,15 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
 
   const ConnectionEnvironment& environment_;
   const uint64_t id_;
+  Route route_;
   std::unique_ptr<ConnectionState> state_;  // the program's; null until it has accepted
   boost::asio::ip::tcp::socket socket_;
-  std::unique_ptr<tls::Stream> tls_;  // null: clear text
-  boost::asio::steady_timer room_;    // cancelled when a request ends
-  bool held_up_ = false;              // waits for the server's budget
-  int64_t charged_bytes_ = 0;         // to the server's budget
-  int64_t parked_bytes_ = 0;          // of them: for requests that wait for their turn
+  std::shared_ptr<tls::ServerContext> upgrade_context_;  // of `tls_`, after a probe
+  std::unique_ptr<tls::Stream> tls_;                     // null: clear text
+  boost::asio::steady_timer room_;                       // cancelled when a request ends
+  bool held_up_ = false;                                 // waits for the server's budget
+  int64_t charged_bytes_ = 0;                            // to the server's budget
+  int64_t parked_bytes_ = 0;  // of them: for requests that wait for their turn
   RecordAssembler assembler_;
 
   bool drained_socket_ = false;
@@ -165,6 +183,9 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   bool draining_ = false;
   bool of_balancer_ = false;  // made by a balancer for itself
   bool closed_ = false;
+  bool ran_request_ = false;       // the program has had one
+  std::optional<TlsProbe> probe_;  // read, but not answered yet
+  bool upgrading_ = false;         // from the answer to a probe until the end of the handshake
 
   bool seen_record_ = false;
   int64_t handshake_began_ms_ = 0;  // 0: none is under way

@@ -56,6 +56,13 @@ CallFault DecodeCredentials(const opaque_auth& auth, pb::Credentials* credential
   }
 }
 
+// RFC 9289 4.1: AUTH_TLS is only for the NULL procedure, and has an empty body and verifier.
+CallFault DecodeTlsProbe(const call_body& body, CallHeader* call) {
+  call->is_tls_probe = body.cb_proc == 0 && body.cb_cred.oa_length == 0 &&
+                       body.cb_verf.oa_flavor == AUTH_NONE && body.cb_verf.oa_length == 0;
+  return call->is_tls_probe ? CallFault::kNone : CallFault::kBadCredentials;
+}
+
 void EncodeReply(xdr::Writer& writer, uint32_t xid, uint32_t stat) {
   writer.U32(xid);
   writer.U32(REPLY);
@@ -91,6 +98,9 @@ CallFault DecodeCall(std::string_view record, CallHeader* call) {
   call->version = static_cast<uint32_t>(message.rm_call.cb_vers);
   call->procedure = static_cast<uint32_t>(message.rm_call.cb_proc);
   call->arguments_at = xdr_getpos(&xdr);
+  if (static_cast<uint32_t>(message.rm_call.cb_cred.oa_flavor) == kAuthTls) {
+    return DecodeTlsProbe(message.rm_call, call);
+  }
   return DecodeCredentials(message.rm_call.cb_cred, &call->credentials);
 }
 
@@ -135,6 +145,15 @@ std::string EncodeAccepted(uint32_t xid, AcceptStatus status, uint32_t version) 
   for (uint32_t& word : words) word = htonl(word);
   const size_t bytes = status == AcceptStatus::kProgramMismatch ? sizeof words : kReplyHeaderBytes;
   return std::string(reinterpret_cast<const char*>(words.data()), bytes);
+}
+
+std::string EncodeStartTls(uint32_t xid) {
+  xdr::Writer writer;
+  EncodeReply(writer, xid, MSG_ACCEPTED);
+  writer.U32(AUTH_NONE);
+  writer.Opaque("STARTTLS");
+  writer.U32(static_cast<uint32_t>(AcceptStatus::kSuccess));
+  return TakeBytes(writer);
 }
 
 std::string EncodeDenied(uint32_t xid, CallFault fault) {

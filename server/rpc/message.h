@@ -21,6 +21,7 @@ inline constexpr uint32_t kReplyHeaderBytes = 6 * 4;
 inline constexpr uint32_t kAuthNone = 0;
 inline constexpr uint32_t kAuthSys = 1;
 inline constexpr uint32_t kRpcsecGss = 6;
+inline constexpr uint32_t kAuthTls = 7;
 inline constexpr uint32_t kMaxMachineNameBytes = 255;
 
 // Who comes with AUTH_NONE.
@@ -32,7 +33,8 @@ struct CallHeader {
   uint32_t version = 0;
   uint32_t procedure = 0;
   pb::Credentials credentials;
-  size_t arguments_at = 0;  // where the arguments begin in the record
+  size_t arguments_at = 0;    // where the arguments begin in the record
+  bool is_tls_probe = false;  // a NULL call with AUTH_TLS (RFC 9289 4.1)
 };
 
 enum class CallFault {
@@ -73,6 +75,9 @@ enum class AcceptStatus : uint32_t {
 // The whole reply, but for its record mark and, after kSuccess, the results. kProgramMismatch says
 // that `version` is the only one there is.
 std::string EncodeAccepted(uint32_t xid, AcceptStatus status, uint32_t version);
+
+// The whole reply to a TLS probe that lets the client begin its handshake.
+std::string EncodeStartTls(uint32_t xid);
 
 // MSG_DENIED for a fault other than kNone and kMalformed.
 std::string EncodeDenied(uint32_t xid, CallFault fault);

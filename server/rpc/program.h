@@ -47,6 +47,10 @@ class ConnectionState {
   // Asked every second; a connection that may not go on is closed.
   virtual bool MayGoOn() { return true; }
 
+  // Set before Program::Identify: its TLS began with a probe (RFC 9289), so the RPC client itself
+  // is the peer, not a tunnel.
+  bool upgraded = false;
+
   // Set when the connection is being closed: the client may send again elsewhere what was not
   // answered, so that nothing must begin any more.
   bool ending = false;
@@ -91,7 +95,8 @@ class Program {
   virtual uint32_t version() const = 0;
 
   // A connection has come to this address of ours, such as "10.0.1.31", from the one of `peer`.
-  // Null: it is closed at once.
+  // Null: it is closed at once. A connection that upgrades to TLS has run no request, and is
+  // accepted and identified a second time.
   virtual std::unique_ptr<ConnectionState> Accept(const std::string& /*address*/,
                                                   const std::string& /*peer*/) {
     return std::make_unique<ConnectionState>();

@@ -383,6 +383,8 @@ void TcpServer::Serve(Program* program, tls::ServerContext* tls) {
 
 void TcpServer::SetTls(tls::ServerContext* tls) { impl_->environment.tls = tls; }
 
+void TcpServer::SetUpgrades(TlsUpgrades* upgrades) { impl_->environment.upgrades = upgrades; }
+
 void TcpServer::Stop(int64_t grace_ms) {
   impl_->stopped = true;
   impl_->CloseListeners([](const Impl::Listener&) { return true; });

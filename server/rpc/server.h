@@ -52,6 +52,8 @@ class TcpServer {
   void Serve(Program* program, tls::ServerContext* tls = nullptr);
   // Connections that come from here on may begin with TLS. Any thread.
   void SetTls(tls::ServerContext* tls);
+  // Before Serve. Lets connections upgrade to TLS (RFC 9289). `upgrades` outlives the server.
+  void SetUpgrades(TlsUpgrades* upgrades);
 
   // Listens on one more address, at the same port, until RemoveAddress. Nothing happens if its
   // connections come here already; those to an address that this host does not have are taken to

@@ -2,6 +2,8 @@
 // real state machine.
 #include "control/keys/vault_service.h"
 
+#include <openssl/x509v3.h>
+
 #include <catch2/catch.hpp>
 #include <memory>
 #include <string>
@@ -12,6 +14,7 @@
 #include "common/files.h"
 #include "common/sigv4.h"
 #include "common/tls/authority.h"
+#include "common/tls/pem.h"
 #include "common/tls/trust.h"
 #include "metadata/client/access_secret.h"
 #include "metadata/client/master_key.h"
@@ -171,6 +174,28 @@ TEST_CASE("a front-end gets no certificate with which it could be somebody else"
   CHECK_FALSE(cluster.Ask(CertificateFor("10.0.1.41")).ok());
   CHECK_FALSE(cluster.Ask(CertificateFor("*.efs.a,IP:10.0.1.41")).ok());
   CHECK_FALSE(cluster.Ask(CertificateFor("*.efs.a,URI:spiffe://6363/az-a/metadata/1")).ok());
+}
+
+TEST_CASE("a front-end gets certificates for addresses only as an RPC server", "[xprtsec]") {
+  Cluster cluster;
+  cluster.AddNode();
+  const auto ask = [&](const std::string& name, int64_t end_s = NowS()) {
+    pb::VaultRequest request = CertificateFor(name);
+    request.mutable_certify_server()->set_rpc_only(true);
+    request.mutable_certify_server()->set_end_s(end_s);
+    return cluster.Ask(request);
+  };
+  const auto reply = ask("10.0.1.41");
+  REQUIRE(reply.ok());
+  const auto certificates = tls::ReadCertificates(reply->certificate());
+  REQUIRE(certificates.size() == 1);
+  X509* const certificate = certificates.front().get();
+  CHECK(X509_check_ip_asc(certificate, "10.0.1.41", 0) == 1);
+  CHECK(X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 0);
+  CHECK(X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) == 0);
+  CHECK_FALSE(ask("*.example.com").ok());
+  CHECK_FALSE(ask("10.0.1.41", 0).ok());  // it would never expire
+  CHECK_FALSE(ask("a,URI:spiffe://6363/az-a/metadata/1").ok());
 }
 
 }  // namespace openefs::control

@@ -81,6 +81,11 @@ void FuzzCall(std::string_view input) {
   rpc::CallHeader call;
   if (rpc::DecodeCall(record, &call) != rpc::CallFault::kNone) return;
   OPENEFS_CHECK(call.arguments_at <= record.size());
+  // RFC 9289 4.1 leaves one form of the probe, and no other call with its flavor.
+  constexpr size_t kProcedureAt = 20;
+  constexpr std::string_view kProbe("\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\0\0\0\0\0", 20);
+  OPENEFS_CHECK(call.is_tls_probe == input.substr(kProcedureAt).starts_with(kProbe));
+  OPENEFS_CHECK(call.is_tls_probe == (input.substr(kProcedureAt + 4, 4) == kProbe.substr(4, 4)));
   OPENEFS_CHECK(call.credentials.gids_size() <= static_cast<int>(kMaxGroups));
 }
 

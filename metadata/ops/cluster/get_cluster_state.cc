@@ -1,6 +1,7 @@
 #include "metadata/ops/cluster/get_cluster_state.h"
 
 #include "common/check.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
 
@@ -13,6 +14,7 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
   if (!txn.GetRecord(keys::ClusterMap(), &head)) return pb::FS_NOENT;
   pb::ClusterState* state = result->mutable_cluster_state();
   state->set_time_ms(static_cast<uint64_t>(context.environment.wall_time_ns / 1'000'000));
+  state->set_serves_rpc_with_tls(context.environment.rules >= kRulesRpcWithTls);
   if (request.brief() || head.epoch() == request.known_epoch()) {
     state->mutable_map()->set_epoch(head.epoch());
     state->mutable_map()->set_migration_steps(head.migration_steps());

@@ -63,6 +63,26 @@ TEST_CASE("a call with AUTH_SYS") {
   CHECK(record.substr(call.arguments_at) == "arguments...");
 }
 
+TEST_CASE("AUTH_TLS is a probe in one form, and a bad credential in all others", "[xprtsec]") {
+  CallHeader call;
+  const auto decode = [&](uint32_t procedure, const std::string& body, uint32_t verifier_flavor,
+                          const std::string& verifier) {
+    xdr::Writer writer;
+    for (const uint32_t word : {42u, 0u, 2u, 100003u, 4u, procedure, kAuthTls}) writer.U32(word);
+    writer.Opaque(body);
+    writer.U32(verifier_flavor);
+    writer.Opaque(verifier);
+    return DecodeCall(BytesOf(writer), &call);
+  };
+  CHECK(decode(0, "", kAuthNone, "") == CallFault::kNone);
+  CHECK(call.is_tls_probe);
+  CHECK(decode(1, "", kAuthNone, "") == CallFault::kBadCredentials);
+  CHECK(decode(0, "body", kAuthNone, "") == CallFault::kBadCredentials);
+  CHECK(decode(0, "", kAuthSys, "") == CallFault::kBadCredentials);
+  CHECK(decode(0, "", kAuthNone, "STARTTLS") == CallFault::kBadCredentials);
+  CHECK_FALSE(call.is_tls_probe);
+}
+
 TEST_CASE("who comes with AUTH_NONE is nobody") {
   CallOptions options;
   options.flavor = kAuthNone;

@@ -60,6 +60,26 @@ bool RpcClient::StartTls(ssl_ctx_st* context, const std::string& host) {
   return SSL_connect(tls_) == 1;
 }
 
+std::string RpcClient::ProbeBytes(uint32_t program, uint32_t version) {
+  xdr::Writer call;
+  for (const uint32_t word : {0x80000028u, ++xid_, 0u, 2u, program, version, 0u, 7u, 0u, 0u, 0u}) {
+    call.U32(word);
+  }
+  return BytesOf(call);
+}
+
+std::string RpcClient::Probe(uint32_t program, uint32_t version) {
+  if (!SendBytes(ProbeBytes(program, version))) return "closed";
+  const std::optional<std::string> record = ReceiveRecord();
+  if (!record.has_value()) return "closed";
+  xdr::Reader reply(Buffer::Copy(*record));
+  if (reply.U32() != xid_ || reply.U32() != 1) return "other";
+  const bool is_denied = reply.U32() == 1;
+  if (is_denied) return reply.U32() == 1 ? "denied " + std::to_string(reply.U32()) : "other";
+  const bool starts = reply.U32() == 0 && reply.Opaque(400) == "STARTTLS" && reply.U32() == 0;
+  return starts && reply.ok() && reply.remaining() == 0 ? "STARTTLS" : "other";
+}
+
 ssize_t RpcClient::Send(std::string_view bytes) {
   if (tls_ == nullptr) return ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   return SSL_write(tls_, bytes.data(), static_cast<int>(bytes.size()));

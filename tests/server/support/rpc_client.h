@@ -25,6 +25,13 @@ class RpcClient {
   // must be in the server's certificate; empty: neither. False: the handshake has failed.
   bool StartTls(ssl_ctx_st* context, const std::string& host = "");
 
+  ssl_st* tls() const { return tls_; }
+
+  // Sends the TLS probe of RFC 9289. Returns "STARTTLS", "denied AUTH_STAT", "closed", or "other".
+  std::string Probe(uint32_t program, uint32_t version);
+  // That probe as a record with its mark; the xid counts up.
+  std::string ProbeBytes(uint32_t program, uint32_t version);
+
   // Asks for new keys `times`, without reading what the peer answers. False: it has closed.
   bool ChangeKeys(int times);
 
