@@ -11,6 +11,7 @@ PACKAGE_DIRECTORY: where the program was built; the package is made there. HOSTS
 """
 
 import atexit
+import contextlib
 import glob
 import json
 import os
@@ -29,16 +30,21 @@ HOSTS = 3
 NFS_PORT = 2049
 OLD_PROGRAM, OLD_UNIT = "/usr/local/bin/openefs", "/etc/systemd/system/openefs-control.service"
 GUEST = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "guest", "guest")
+PACK = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "deploy", "package", "pack")
 SKIPPED = 77
 UNITS = ("openefs-metadata", "openefs-datanode@disk1", "openefs-control", "openefs-frontend")
 
 
-def make_package():
+def pack(*formats, options=(), revision=1):
     lab.run("cmake", "--build", BUILD, "--target", "openefs_package_files", timeout=900)
     directory = tempfile.mkdtemp(prefix="openefs-package-")
     atexit.register(shutil.rmtree, directory, ignore_errors=True)
-    lab.run("cpack", "-B", directory, cwd=BUILD, timeout=900)
-    return glob.glob(directory + "/openefs_*.deb")[0]
+    return lab.run(PACK, *options, BUILD, directory, *formats, timeout=1800,
+                   env={**os.environ, "OPENEFS_REVISION": str(revision)}).stdout.splitlines()
+
+
+def make_package():
+    return pack("deb", options=["--uncompressed"])[0]
 
 
 def newer(package):
@@ -48,25 +54,21 @@ def newer(package):
     control = directory + "/DEBIAN/control"
     with open(control) as file:
         text = file.read()
-    version = re.search(r"^Version: (.*)$", text, re.M)[1]
+    version = re.search(r"^Version: (.*)-", text, re.M)[1]
     changed = version[:-1] + ("1" if version[-1] != "1" else "2")
     with open(control, "w") as file:
         file.write(text.replace("Version: " + version, "Version: " + changed))
-    with open(directory + "/usr/bin/openefs", "r+b") as file:
-        program = file.read()
-        file.seek(0)
-        # The text is there as data and within instructions, so that only its end is in one piece everywhere.
-        file.write(program.replace(b"fs " + version.encode(), b"fs " + changed.encode()))
+    with open(directory + "/opt/openefs/bin/openefs", "r+b") as file:
+        # As cmake/BuildStamp.cmake has it, the commit follows the version.
+        place, = re.finditer(re.escape(version.encode()) + rb"\0+([0-9a-f]{12}|unknown)", file.read())
+        file.seek(place.start())
+        file.write(changed.encode())
     lab.run("dpkg-deb", "-b", "--root-owner-group", "-Znone", directory, os.path.dirname(package))
-    return glob.glob(os.path.dirname(package) + "/openefs_%s_*.deb" % changed)[0], changed
+    return glob.glob(os.path.dirname(package) + "/openefs_%s-*.deb" % changed)[0], changed
 
 
-class PackageTest(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.package = make_package()
-        cls.lab = lab.Hosts()
-        cls.addClassCleanup(cls.lab.close)
+class HostsCase(unittest.TestCase):
+    """Steps on the hosts of `self.lab`."""
 
     def tell(self, finished, host):
         self.assertEqual(finished.returncode, 0, finished.stderr + "\n" + host.log())
@@ -79,6 +81,58 @@ class PackageTest(unittest.TestCase):
     def bench(self, host, workload, seconds):
         return self.lab.outside(OPENEFS, "bench", workload, "--server", "%s:%d" % (host.address, NFS_PORT), "--seconds", str(seconds),
                                 "--warmup-seconds", "0", "--sessions", "2", "--json", "-")
+
+    def in_guest(self, host, script):
+        """Boots a Linux client that mounts from the host. Where none can be had, this step is skipped and the others still run."""
+        # The guest's own limits add up to less than this one, so it is never killed before it has cleaned up.
+        client = lab.run(GUEST, "--net", self.lab.net, host.address + ":/", "bash", "-ec", script, check=False, timeout=600,
+                         env={**os.environ, "GUEST_NETWORK": lab.NET + ".100", "GUEST_TIMEOUT_S": "180"})
+        if client.returncode == SKIPPED:
+            self.skipTest(client.stderr.strip())
+        self.assertEqual(client.returncode, 0, client.stdout + client.stderr + host.log())
+
+    def await_whole(self, host):
+        def look():
+            now = self.status(host)
+            return now if now["whole"] else None
+        return lab.wait_for(look, "the cluster is whole")
+
+    def pids(self, host):
+        return {pid for pid in host.run("systemctl", "show", "-P", "MainPID", *UNITS).stdout.split() if pid != "0"}
+
+    @contextlib.contextmanager
+    def writing(self, host):
+        """A client writes through the host all the time; no operation of it fails."""
+        load = subprocess.Popen(self.bench(host, "small-write", 3600), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        try:
+            yield
+            self.assertIsNone(load.poll(), "the client has ended")
+        finally:
+            load.send_signal(signal.SIGINT)
+            said, errors = load.communicate(timeout=lab.PATIENCE_S)
+        self.assertEqual(load.returncode, 0, said + errors)
+        result = json.loads(said)[0]
+        self.assertEqual(result["failed"], 0)
+        self.assertGreater(result["steps"][0]["count"], 0)
+        print("%d files written, none failed, the longest took %.0f ms" % (result["steps"][0]["count"], result["steps"][0]["max_us"] / 1000))
+
+    def await_versions(self, host, expected):
+        """`expected` has the numbers of metadata nodes, data nodes and front-ends, by version."""
+        def look():
+            seen = {}
+            for build in self.status(host).get("builds", []):
+                counts = [len(build[role]) for role in ("metadata_ids", "data_ids", "front_ends")]
+                seen[build["version"]] = [a + b for a, b in zip(counts, seen.get(build["version"], [0, 0, 0]))]
+            return seen == expected
+        lab.wait_for(look, "status shows the versions %s" % expected)
+
+
+class PackageTest(HostsCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.package = make_package()
+        cls.lab = lab.Hosts()
+        cls.addClassCleanup(cls.lab.close)
 
     def test_hosts_make_a_cluster(self):
         first = self.lab.add(self.package)
@@ -120,15 +174,6 @@ class PackageTest(unittest.TestCase):
         self.check_left(disks, first, HOSTS)
         self.check_leaving(others[-1], first)
 
-    def in_guest(self, host, script):
-        """Boots a Linux client that mounts from the host. Where none can be had, this step is skipped and the others still run."""
-        # The guest's own limits add up to less than this one, so it is never killed before it has cleaned up.
-        client = lab.run(GUEST, "--net", self.lab.net, host.address + ":/", "bash", "-ec", script, check=False, timeout=600,
-                         env={**os.environ, "GUEST_NETWORK": lab.NET + ".100", "GUEST_TIMEOUT_S": "180"})
-        if client.returncode == SKIPPED:
-            self.skipTest(client.stderr.strip())
-        self.assertEqual(client.returncode, 0, client.stdout + client.stderr + host.log())
-
     def check_mounts(self, writes, reads):
         """The small file lies in the metadata, the large one on data nodes. The reader is another client, so it has nothing cached."""
         self.in_guest(writes, "seq 10 >small; seq 500000 >large; sync small large")
@@ -141,12 +186,6 @@ class PackageTest(unittest.TestCase):
         host = self.lab.add(self.package)
         self.tell(host.run("openefs", "cluster", "join", token, "--az", host.zone, check=False), host)
         return host
-
-    def await_whole(self, host):
-        def look():
-            now = self.status(host)
-            return now if now["whole"] else None
-        return lab.wait_for(look, "the cluster is whole")
 
     def join_at_once(self, join, count):
         hosts = [self.lab.add(self.package) for _ in range(count)]
@@ -242,14 +281,9 @@ class PackageTest(unittest.TestCase):
         ask = "import http.client as h; c = h.HTTPConnection('%s', %d); c.request('GET', '/readyz'); print(c.getresponse().status)"
         return lab.run(*self.lab.outside(sys.executable, "-c", ask % (host.address, port)), check=False).stdout == "200\n"
 
-    def pids(self, host):
-        return {pid for pid in host.run("systemctl", "show", "-P", "MainPID", *UNITS).stdout.split() if pid != "0"}
-
     def check_upgrade(self, everybody):
-        """A client writes through the first host all the time; no operation of it fails."""
         package, version = newer(self.package)
-        load = subprocess.Popen(self.bench(everybody[0], "small-write", 3600), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        try:
+        with self.writing(everybody[0]):
             for host in everybody:
                 before = self.pids(host)
                 has_old_installation = host is everybody[-1]
@@ -263,17 +297,11 @@ class PackageTest(unittest.TestCase):
                     host.run("rm", OLD_PROGRAM, OLD_UNIT)
                 self.assertFalse(before & self.pids(host), said.stdout + said.stderr + host.log())
                 self.assertEqual(host.run("openefs", "--version").stdout.strip(), "openefs " + version)
-                self.assertIsNone(load.poll(), "the client has ended")
             self.await_whole(everybody[0])
-        finally:
-            load.send_signal(signal.SIGINT)
-            said, errors = load.communicate(timeout=lab.PATIENCE_S)
-        self.assertEqual(load.returncode, 0, said + errors)
-        result = json.loads(said)[0]
-        self.assertEqual(result["failed"], 0)
-        self.assertGreater(result["steps"][0]["count"], 0)
-        print("package replaced on %d hosts: %d files written, none failed, the longest took %.0f ms" %
-              (len(everybody), result["steps"][0]["count"], result["steps"][0]["max_us"] / 1000))
+        self.await_versions(everybody[0], {version: [HOSTS, HOSTS + 1, HOSTS]})
+        build, = self.status(everybody[0])["builds"]
+        self.assertRegex(build["commit"], r"^([0-9a-f]{12}(-modified)?|unknown)$")
+        self.assertEqual(everybody[0].run("openefs", "--version").stderr, "commit %(commit)s, feature version %(feature_version)d\n" % build)
 
     def check_left(self, host, first, data_nodes):
         said = self.tell(host.run("openefs", "cluster", "leave", check=False, timeout=900), host)

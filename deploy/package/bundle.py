@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""Adds the libraries that RELEASE/bin/openefs needs to RELEASE, with their loader, their list and their licences.
+
+The files come unchanged from this system's packages. Nothing is executed, so they may be of another architecture.
+"""
+
+import argparse
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+# Name service modules are loaded at run time. These parts of the C library use its private symbols, so a module must never
+# get the host's version of them.
+C_LIBRARY_PARTS = ["libnss_compat.so.2", "libnss_hesiod.so.2", "libanl.so.1", "libdl.so.2", "libpthread.so.0", "libresolv.so.2",
+                   "librt.so.1", "libutil.so.1"]
+LIST_HEADING = """\
+# The libraries in lib/ or compiled into the program, from {system}. Each has its licence in licenses/PACKAGE.
+# On that system, `apt-get source SOURCE=SOURCE_VERSION` gets the source code.
+# licenses/console has the licences of the console's scripts and fonts.
+#
+# PACKAGE VERSION SOURCE SOURCE_VERSION FILE...
+"""
+
+
+def output_of(*command: str | Path, check: bool = True) -> str:
+    errors = None if check else subprocess.DEVNULL
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=errors, text=True, check=check,
+                          env={"LC_ALL": "C", "PATH": "/usr/bin:/bin"}).stdout
+
+
+def needed_by(files: list[Path]) -> set[str]:
+    return set(re.findall(r"\(NEEDED\).*\[(.+)\]", output_of("readelf", "--dynamic", *files)))
+
+
+def find_library(name: str, triplet: str) -> Path:
+    directories = [Path("/usr/lib", triplet), Path("/lib", triplet)]
+    for directory in directories:
+        if (directory / name).exists():
+            return (directory / name).resolve()
+    sys.exit(f"bundle: {name} is not in {directories[0]}; only libraries of the system's packages can be bundled")
+
+
+def find_libraries(program: Path, triplet: str) -> dict[str, Path]:
+    """Returns the transitive dependencies by soname. The C library depends on the loader, so that is among them."""
+    found: dict[str, Path] = {}
+    names = needed_by([program]) | set(C_LIBRARY_PARTS)
+    while names:
+        found |= {name: find_library(name, triplet) for name in names}
+        names = needed_by([found[name] for name in names]) - found.keys()
+    return found
+
+
+def find_packages(files: list[Path]) -> dict[Path, str]:
+    # With a merged /usr, dpkg may know a file by its former path.
+    aliases = {alias: file for file in files for alias in (str(file), str(file).removeprefix("/usr"))}
+    owners = re.findall(r"^(\S+): (/.*)$", output_of("dpkg-query", "--search", *aliases, check=False), re.M)
+    packages = {aliases[path]: package for package, path in owners}
+    for file in files:
+        if file not in packages:
+            sys.exit(f"bundle: no package owns {file}, so its licence is unknown")
+    return packages
+
+
+def copy_libraries(libraries: dict[str, Path], release: Path) -> None:
+    for directory in "lib", "libexec":
+        (release / directory).mkdir(exist_ok=True)
+    for name, file in libraries.items():
+        shutil.copy(file, release / "lib" / name)
+    loader, = (name for name in libraries if name.startswith("ld-"))
+    # The program names the first link as its interpreter. The second gives a process that starts as the loader its name.
+    for link, target in (release / "lib/ld.so", loader), (release / "libexec/openefs", f"../lib/{loader}"):
+        link.unlink(missing_ok=True)
+        link.symlink_to(target)
+
+
+def describe_packages(libraries: dict[str, Path], headers: list[Path], release: Path) -> None:
+    packages = find_packages([*libraries.values(), *headers])
+    system = output_of("sh", "-c", '. /etc/os-release && printf %s "$PRETTY_NAME"')
+    lines = [LIST_HEADING.format(system=system)]
+    # Debian's copyright files refer to these texts.
+    shutil.copytree("/usr/share/common-licenses", release / "licenses/common-licenses", dirs_exist_ok=True)
+    for package in sorted(set(packages.values())):
+        fields = output_of("dpkg-query", "--show", "--showformat=${Package} ${Version} ${source:Package} ${source:Version}",
+                           package).split()
+        shutil.copyfile(Path("/usr/share/doc", fields[0], "copyright"), release / "licenses" / fields[0])
+        lines.append(" ".join(fields + sorted(name for name, file in libraries.items() if packages[file] == package)) + "\n")
+    (release / "libraries.txt").write_text("".join(lines), encoding="utf-8")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("release", metavar="RELEASE", type=Path)
+    parser.add_argument("triplet", metavar="TRIPLET", help="of the program's architecture, such as aarch64-linux-gnu")
+    parser.add_argument("headers", metavar="HEADER", type=Path, nargs="*", help="one of each library that is compiled in")
+    arguments = parser.parse_args()
+    libraries = find_libraries(arguments.release / "bin/openefs", arguments.triplet)
+    copy_libraries(libraries, arguments.release)
+    describe_packages(libraries, arguments.headers, arguments.release)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"bundle: {error}")
