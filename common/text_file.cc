@@ -57,13 +57,10 @@ std::optional<std::string> DecodeToUtf8(const std::string& bytes) {
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
-  const absl::StatusOr<std::string> bytes = ReadSmallFile(path);
-  if (!bytes.ok()) return bytes.status();
-  std::optional<std::string> decoded = DecodeToUtf8(*bytes);
+absl::StatusOr<std::string> DecodeText(const std::string& bytes) {
+  std::optional<std::string> decoded = DecodeToUtf8(bytes);
   if (!decoded) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, ": invalid UTF-16 or UTF-32; save the file as UTF-8"));
+    return absl::InvalidArgumentError("invalid UTF-16 or UTF-32; save the file as UTF-8");
   }
   std::string text = *std::move(decoded);
   constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
@@ -72,6 +69,14 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
     if (text[i] == '\r' && text[i + 1] != '\n') text[i] = '\n';
   }
   return text;
+}
+
+absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
+  const absl::StatusOr<std::string> bytes = ReadSmallFile(path);
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<std::string> text = DecodeText(*bytes);
+  if (text.ok()) return text;
+  return absl::InvalidArgumentError(absl::StrCat(path, ": ", text.status().message()));
 }
 
 }  // namespace openefs

@@ -21,6 +21,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/crypto/passphrase.h"
 #include "common/files.h"
+#include "common/text_file.h"
 #include "control/keys/root_key_state.h"
 #include "control/records/system_client.h"
 
@@ -90,13 +91,13 @@ absl::Status Backup(const BackupOptions& options) {
   // A key is wanted most when hosts are being lost.
   const bool is_down = absl::IsUnavailable(described.status()) && !path->empty();
   if (!described.ok() && !is_down) return described.status();
-  const absl::StatusOr<std::string> root_key = ReadSmallFile(*path);
+  const absl::StatusOr<std::string> root_key = ReadTextFile(*path);
   if (!root_key.ok()) return root_key.status();
   const std::string text =
       Compose(*cluster, described.value_or("an openefs cluster that did not answer"), *root_key);
   const auto passphrase = ReadPassphrase(options.passphrase_file, /*fresh=*/true);
   if (!passphrase.ok()) return passphrase.status();
-  if (absl::Status saved = Save(options, text, *passphrase); !saved.ok()) return saved;
+  if (absl::Status saved = Save(options, text, passphrase->text); !saved.ok()) return saved;
   SafePrintf("saved the root key in %s\n", options.file);
   std::printf("Store this file outside the cluster, and the passphrase separately.\n");
   if (is_down) {

@@ -14,7 +14,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/crypto/passphrase.h"
 #include "common/crypto/root_key.h"
-#include "common/files.h"
+#include "common/text_file.h"
 
 namespace openefs::cli {
 namespace {
@@ -27,11 +27,14 @@ struct RestoreOptions {
 };
 
 absl::Status Restore(const RestoreOptions& options) {
-  const absl::StatusOr<std::string> bytes = ReadSmallFile(options.file);
+  const absl::StatusOr<std::string> bytes = ReadTextFile(options.file);
   if (!bytes.ok()) return bytes.status();
   const auto passphrase = ReadPassphrase(options.passphrase_file, /*fresh=*/false);
   if (!passphrase.ok()) return passphrase.status();
-  const absl::StatusOr<std::string> text = DecryptWithPassphrase(*bytes, *passphrase);
+  absl::StatusOr<std::string> text = DecryptWithPassphrase(*bytes, passphrase->text);
+  if (!text.ok() && passphrase->bytes != passphrase->text) {
+    text = DecryptWithPassphrase(*bytes, passphrase->bytes);
+  }
   if (!text.ok()) {
     return absl::Status(text.status().code(),
                         absl::StrCat(options.file, ": ", text.status().message()));

@@ -5,9 +5,12 @@
 
 #include <cstdio>
 #include <fstream>
+#include <iterator>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "common/text_file.h"
 
 namespace openefs::cli {
 namespace {
@@ -42,28 +45,44 @@ absl::StatusOr<std::string> Ask(const char* question) {
   return line;
 }
 
-absl::StatusOr<std::string> ReadFirstLine(const std::string& path) {
+absl::StatusOr<Passphrase> ReadFirstLine(const std::string& path) {
   std::ifstream file(path);
-  std::string line;
-  if (std::getline(file, line)) return line;
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, ": cannot read a passphrase from this file"));
+  std::string bytes;
+  if (!std::getline(file, bytes)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, ": cannot read a passphrase from this file"));
+  }
+  std::string line(absl::StripPrefix(bytes, "\xef\xbb\xbf"));
+  // Only a marked file counts as UTF-16, because a passphrase may be random bytes.
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
+    if (!file.eof()) line += '\n';
+    line.append(std::istreambuf_iterator<char>(file), {});
+    line = DecodeText(line).value_or(bytes);
+    line = line.substr(0, line.find('\n'));
+  }
+  return Passphrase{std::string(absl::StripSuffix(line, "\r")), bytes};
+}
+
+absl::StatusOr<Passphrase> AskForPassphrase() {
+  const absl::StatusOr<std::string> typed = Ask("Passphrase");
+  if (!typed.ok()) return typed.status();
+  return Passphrase{*typed, *typed};
 }
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadPassphrase(const std::string& file, bool fresh) {
-  absl::StatusOr<std::string> passphrase = file.empty() ? Ask("Passphrase") : ReadFirstLine(file);
+absl::StatusOr<Passphrase> ReadPassphrase(const std::string& file, bool fresh) {
+  absl::StatusOr<Passphrase> passphrase = file.empty() ? AskForPassphrase() : ReadFirstLine(file);
   if (!passphrase.ok()) return passphrase;
-  if (fresh && passphrase->size() < kLeastCharacters) {
+  if (fresh && passphrase->text.size() < kLeastCharacters) {
     return absl::InvalidArgumentError(
         absl::StrCat("the passphrase must have ", kLeastCharacters, " characters or more"));
   }
-  if (passphrase->empty()) return absl::InvalidArgumentError("the passphrase is empty");
+  if (passphrase->text.empty()) return absl::InvalidArgumentError("the passphrase is empty");
   if (!fresh || !file.empty()) return passphrase;
   const absl::StatusOr<std::string> again = Ask("Repeat the passphrase");
-  if (!again.ok()) return again;
-  if (*again == *passphrase) return passphrase;
+  if (!again.ok()) return again.status();
+  if (*again == passphrase->text) return passphrase;
   return absl::InvalidArgumentError("the passphrases do not match");
 }
 

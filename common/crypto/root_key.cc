@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "common/files.h"
 #include "common/random.h"
+#include "common/text_file.h"
 
 namespace openefs {
 namespace {
@@ -60,8 +61,10 @@ absl::StatusOr<SealingKey> ReadRootKey(const std::string& path) {
 }
 
 absl::StatusOr<SealingKey> ParseRootKey(const std::string& text) {
+  const absl::StatusOr<std::string> decoded = DecodeText(text);
+  if (!decoded.ok()) return decoded.status();
   std::vector<std::string> keys;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+  for (const absl::string_view line : absl::StrSplit(*decoded, '\n')) {
     const std::string digits(absl::StripAsciiWhitespace(line));
     if (digits.empty() || digits.front() == '#') continue;
     const bool hex = digits.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;

@@ -4,10 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
-#include "common/files.h"
+#include "common/text_file.h"
 
 namespace openefs::control {
 namespace {
@@ -70,13 +68,11 @@ class IniParser {
 }  // namespace
 
 absl::StatusOr<IniFile> ReadIniFile(const std::string& path) {
-  const absl::StatusOr<std::string> bytes = ReadSmallFile(path);
-  if (!bytes.ok()) return bytes.status();
-  const std::string text =
-      absl::StrReplaceAll(absl::StripPrefix(*bytes, "\xef\xbb\xbf"), {{"\r\n", "\n"}});
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
+  if (!text.ok()) return text.status();
   IniParser parser;
   int number = 0;
-  for (const absl::string_view line : absl::StrSplit(text, absl::ByAnyChar("\r\n"))) {
+  for (const absl::string_view line : absl::StrSplit(*text, '\n')) {
     ++number;
     if (const absl::Status added = parser.AddLine(line); !added.ok()) {
       return absl::InvalidArgumentError(absl::StrCat(path, ":", number, ": ", added.message()));

@@ -12,8 +12,8 @@ using IniSection = std::map<std::string, std::string>;  // keys are in lower cas
 using IniFile = std::map<std::string, IniSection>;
 
 // Every section inherits the keys of [DEFAULT]. A line that is indented further than the key above
-// it continues that key's value. A byte order mark is skipped. INVALID_ARGUMENT names the file and
-// the line but never quotes it, because it may hold a secret. Other errors are ReadSmallFile's.
+// it continues that key's value. INVALID_ARGUMENT names the file and the line but never quotes it,
+// because it may hold a secret. Other errors are ReadTextFile's.
 absl::StatusOr<IniFile> ReadIniFile(const std::string& path);
 
 }  // namespace openefs::control

@@ -87,6 +87,29 @@ class KeysTest(unittest.TestCase):
         with open(restored) as file:
             self.assertEqual(without_remarks(file.read()), self.read_root_key())
 
+    def test_files_saved_on_windows(self):
+        def save(name, text, encoding):
+            path = os.path.join(self.dev.directory, name)
+            with open(path, "w", encoding=encoding, newline="\r\n") as file:
+                file.write(text)
+            return path
+
+        def check(backup, passphrase):
+            self.succeeds(openefs("cluster", "restore-keys", backup, "--check", "--passphrase-file", passphrase))
+
+        marked, wide = (save(encoding, PASSPHRASE + "\nremark\n", encoding) for encoding in ("utf-8-sig", "utf-16"))
+        saved = os.path.join(self.dev.directory, "saved-from-windows")
+        self.succeeds(self.dev.run("cluster", "backup-keys", saved, "--passphrase-file", marked))
+        with open(saved) as file:
+            check(save("saved-wide", file.read(), "utf-16"), self.passphrase)
+        check(saved, wide)
+
+        # Version 0.1.0 took the mark and the carriage return for parts of the passphrase.
+        released = os.path.join(self.dev.directory, "saved-by-release")
+        self.succeeds(subprocess.run(["openssl", "cms", "-encrypt", "-binary", "-aes256", "-in", self.root_key, "-outform", "PEM",
+                                      "-out", released, "-pwri_password", f"\ufeff{PASSPHRASE}\r".encode()], capture_output=True, text=True))
+        check(released, marked)
+
     def test_backup_while_the_cluster_is_down(self):
         saved = os.path.join(self.dev.directory, "saved-in-need")
         self.dev.process.send_signal(signal.SIGSTOP)

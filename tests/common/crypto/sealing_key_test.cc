@@ -77,6 +77,9 @@ TEST_CASE("root key: a file that only its owner reads, made once") {
   CHECK(ReadRootKey(path)->Open(ParseRootKey(std::string(64, 'b'))->Seal("s", "c"), "c").ok());
   CHECK_FALSE(
       ParseRootKey(std::string(64, 'b'))->Open(ReadRootKey(path)->Seal("s", "c"), "c").ok());
+  const auto from_notepad = ParseRootKey("\xef\xbb\xbf" + std::string(64, 'b') + "\r\n");
+  REQUIRE(from_notepad.ok());
+  CHECK(ReadRootKey(path)->Open(from_notepad->Seal("s", "c"), "c").ok());
   CHECK_THAT(std::string(ReadRootKey(dir.path() + "/none").status().message()),
              Catch::Contains("copy it from another host"));
 }
