@@ -1,10 +1,7 @@
 // `openefs cluster peer add|list|remove`: the clusters with which file systems may replicate.
 #include <CLI/CLI.hpp>
-#include <map>
 #include <memory>
-#include <utility>
 
-#include "absl/strings/str_split.h"
 #include "cli/connection/efs_command.h"
 #include "cli/connection/find_root_key.h"
 #include "cli/input/command.h"
@@ -13,6 +10,7 @@
 #include "cli/output/table.h"
 #include "common/text_file.h"
 #include "control/records/typed_records.h"
+#include "control/replication/credential_variables.h"
 #include "control/replication/peers.h"
 #include "proto/efs_keys.h"
 
@@ -27,20 +25,8 @@ struct PeerOptions : EfsOptions {
   std::string ca_file;
 };
 
-absl::StatusOr<control::Credentials> ReadPeerCredentials(const std::string& path) {
-  const auto text = ReadTextFile(path);
-  if (!text.ok()) return text.status();
-  std::map<std::string, std::string> variables;
-  for (const absl::string_view word : absl::StrSplit(*text, absl::ByAnyChar(" \t\r\n"))) {
-    const std::pair<std::string, std::string> variable =
-        absl::StrSplit(word, absl::MaxSplits('=', 1));
-    variables.insert(variable);
-  }
-  return control::Credentials{variables["AWS_ACCESS_KEY_ID"], variables["AWS_SECRET_ACCESS_KEY"]};
-}
-
 absl::Status RunPeerAdd(EfsCalls& calls, const PeerOptions& options) {
-  const auto credentials = ReadPeerCredentials(options.credentials_file);
+  const auto credentials = control::ReadCredentialVariables(options.credentials_file);
   if (!credentials.ok()) return credentials.status();
   pb::EfsPeer peer;
   peer.set_account(options.account);
