@@ -1,6 +1,7 @@
 #include "control/keys/access_key_admin.h"
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <string_view>
 #include <utility>
 
@@ -27,6 +28,13 @@ constexpr std::string_view kChosenId = "-_";
 constexpr std::string_view kChosenSecret = "-_.+/=";
 constexpr size_t kIdRandom = 16;      // behind "AKIA"
 constexpr size_t kSecretLength = 40;  // as AWS's
+
+// Line ends, indentation and the order of members do not count.
+bool IsSamePolicy(const std::string& one, const std::string& other) {
+  boost::json::error_code error;
+  const boost::json::value parsed = boost::json::parse(one, error);
+  return error ? one == other : parsed == boost::json::parse(other, error);
+}
 
 // Both alphabets have a power of two of letters, so every one is as likely.
 std::string RandomText(std::string_view letters, size_t length) {
@@ -103,8 +111,8 @@ absl::StatusOr<pb::EfsAccessKey> FindOrMakeAccessKey(metadata::RecordStore& reco
   if (!keys.ok()) return keys.status();
   for (pb::EfsAccessKey& key : *keys) {
     const bool is_wanted = (wanted.is_role ? key.role() : key.user()) == wanted.user &&
-                           key.account() == wanted.account && key.policy() == wanted.policy &&
-                           !key.disabled();
+                           key.account() == wanted.account &&
+                           IsSamePolicy(key.policy(), wanted.policy) && !key.disabled();
     if (!is_wanted) continue;
     const auto secret = metadata::SecretOf(root, key);
     if (!secret.ok()) return secret.status();

@@ -193,6 +193,18 @@ class EfsTest(unittest.TestCase):
         self.assertEqual(self.dev.run("access", "create", "reader", "--once").stdout, made.stdout)
         self.assertIn("reader", self.dev.run("access", "list").stdout)
 
+    def test_once_compares_policies_and_not_their_layout(self):
+        def key_with(action, **layout):
+            path = pathlib.Path(self.dev.directory, "once.json")
+            path.write_text(json.dumps({"Statement": {"Resource": "*", "Effect": "Allow", "Action": action}}, **layout))
+            made = self.dev.run("access", "create", "deployer", "--once", "--policy", str(path))
+            self.assertEqual(made.returncode, 0, made.stderr)
+            return made.stdout
+
+        first = key_with("elasticfilesystem:Describe*")
+        self.assertEqual(key_with("elasticfilesystem:Describe*", indent=2, sort_keys=True), first)
+        self.assertNotEqual(key_with("elasticfilesystem:*"), first)
+
 
 class OtherAddressesTest(unittest.TestCase):
     """As in a container: all addresses of the machine, a range of them for mount targets, a key that others know."""
