@@ -2,6 +2,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_view.h"
@@ -15,10 +16,12 @@ bool IsShortGroup(const pb::PlacementGroup& group) {
 
 bool IsUnspread(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
   if (group.code() != pb::RS_1_2) return false;
-  std::set<std::string> hosts;
+  std::set<std::pair<std::string, std::string>> machines;
   for (const NodeId id : group.node_ids()) {
     const pb::DataNode* node = FindDataNode(map, id);
-    if (node != nullptr && !hosts.insert(HostOf(*node)).second) return true;
+    if (node == nullptr || machines.emplace(node->az(), MachineOf(*node)).second) continue;
+    // On a loopback address, only a third zone makes the planner part them.
+    if (!node->host().empty() || HasThreeZones(map, Pool::Of(group))) return true;
   }
   return IsShortGroup(group);
 }

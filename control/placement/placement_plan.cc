@@ -353,7 +353,7 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanShortGroups(
   std::vector<const pb::DataNode*> disks;
   for (const pb::DataNode& node : nodes) {
     if (node.status() == pb::NODE_GONE || node.draining() || !Serves(node, pool)) continue;
-    if (disks.empty() || HostOf(node) == HostOf(*disks.front())) disks.push_back(&node);
+    if (disks.empty() || MachineOf(node) == MachineOf(*disks.front())) disks.push_back(&node);
   }
   if (disks.empty()) return absl::InvalidArgumentError("no data node takes class " + pool.Name());
   PlacementView view(disks, {}, pool);

@@ -5,12 +5,17 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "common/host_port.h"
 #include "datastore/client/placement.h"
 
 namespace openefs::control {
 
 std::string HostOf(const pb::DataNode& node) {
   return node.host().empty() ? absl::StrCat("data node ", node.node_id()) : node.host();
+}
+
+std::string MachineOf(const pb::DataNode& node) {
+  return node.host().empty() && !node.address().empty() ? HostIn(node.address()) : HostOf(node);
 }
 
 bool Serves(const pb::DataNode& node, const Pool& pool) {
@@ -82,9 +87,9 @@ bool PlacementView::MayShareHost(const pb::DataNode& node, const std::vector<uin
   for (size_t i = 0; i < members.size(); ++i) {
     if (i != place && members[i] == node.node_id()) return false;
     const auto holder = nodes_.find(members[i]);
-    if (holder != nodes_.end()) hosts.insert(HostOf(*holder->second.record));
+    if (holder != nodes_.end()) hosts.insert(MachineOf(*holder->second.record));
   }
-  return hosts.empty() || hosts.contains(HostOf(node));
+  return hosts.empty() || hosts.contains(MachineOf(node));
 }
 
 // Of `places` as many in each of the zones that have nodes that three zones make a code's promise

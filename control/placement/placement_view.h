@@ -66,6 +66,9 @@ class PlacementView {
 // What fails as a whole: the host of a data node. A node that names none is one of its own.
 std::string HostOf(const pb::DataNode& node);
 
+// The same, but nodes at one loopback address, which name no host, share their machine.
+std::string MachineOf(const pb::DataNode& node);
+
 // Whether the node is in the pool's zone and takes its class.
 bool Serves(const pb::DataNode& node, const Pool& pool);
 

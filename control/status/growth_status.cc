@@ -15,7 +15,7 @@ namespace {
 size_t CountHostsWithSlots(const pb::ClusterMap& map) {
   std::set<std::string> hosts;
   for (const pb::DataNode& node : map.data_nodes()) {
-    if (PlacesOn(map, node.node_id()) > 0) hosts.insert(HostOf(node));
+    if (PlacesOn(map, node.node_id()) > 0) hosts.insert(MachineOf(node));
   }
   return hosts.size();
 }

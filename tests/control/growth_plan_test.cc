@@ -95,6 +95,18 @@ TEST_CASE("one host mirrors to its second disk, and shares the load with its thi
   CHECK_THAT(cluster.Layouts(), Catch::Contains("1,3") && Catch::Contains("2,3"));
 }
 
+TEST_CASE("disks at one loopback address are one host's") {
+  GrowingCluster cluster(1);
+  cluster.Disk(1).clear_host();
+  cluster.Disk(1).set_address("127.0.0.1:7002");
+  cluster.AddDisk("", "az-a").set_address("127.0.0.1:7003");
+  cluster.Settle();
+  CHECK(cluster.Layouts() == "1,2");
+  cluster.AddZones();
+  cluster.map.mutable_placement_groups(0)->add_node_ids(3);
+  CHECK(IsUnspread(cluster.map, cluster.map.placement_groups(0)));
+}
+
 TEST_CASE("one host rebuilds a dead disk on its other disks, or asks for one") {
   GrowingCluster cluster(2);
   cluster.AddDisk("second", "az-b");

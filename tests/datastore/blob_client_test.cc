@@ -478,6 +478,7 @@ TEST_CASE("in one AZ only, every fragment must be durable") {
 TEST_CASE("no set of durable fragments is acknowledged that loses a blob with an AZ") {
   for (const CodeSpec& spec : kCodeTable) {
     PlacementGroup group;
+    group.place_mask = spec.AllMask();
     group.spec = &spec;
     group.members.resize(static_cast<size_t>(spec.n()));
     for (size_t i = 0; i < group.members.size(); ++i) group.members[i].az = std::to_string(i % 3);
