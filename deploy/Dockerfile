@@ -5,13 +5,15 @@
 # `openefs` is for every role, and for a whole cluster in one container (`dev`): Debian slim, the libraries the program links, the
 # program. `mount-target` is HAProxy with the lab's configuration, `prometheus` Debian's Prometheus with ours. Nothing in them runs
 # as root. Where a container is given the capability NET_ADMIN, `net-admin` can use it, for take-addresses.
+#
+# The program is the one built on this machine, so BASE_IMAGE must be this machine's distribution. ../Dockerfile builds from source.
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${BASE_IMAGE} AS openefs
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-      libgrpc++1.51 libprotobuf32 libabsl20220623 librocksdb7.8 libisal2 libssl3 libtirpc3 libyaml-cpp0.7 \
-      libspdlog1.10 libprometheus-cpp-pull1.0 libjemalloc2 libcurl4 libmnl0 libldns3 libcbor0.8 libexpat1 libzstd1 ca-certificates tini iproute2 libcap2-bin && \
+      '?not(?virtual) ?name("^lib(grpc[+][+]|rocksdb|yaml-cpp|spdlog|prometheus-cpp-pull|cbor)[0-9.]+(t64)?$")' \
+      libisal2 libssl3 libtirpc3 libjemalloc2 libcurl4 libmnl0 libldns3 libexpat1 libzstd1 ca-certificates tini iproute2 libcap2-bin && \
     install -m 755 /usr/bin/setpriv /usr/local/bin/net-admin && setcap cap_net_admin+ep /usr/local/bin/net-admin && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt /var/log/apt /var/log/dpkg.log && \
     useradd --system --uid 2049 --user-group --no-create-home --shell /usr/sbin/nologin openefs && \

@@ -2,7 +2,7 @@
 #
 #   docker compose -f deploy/example/compose.yaml run --rm tests
 #
-# The image: docker build -f deploy/Dockerfile --target openefs -t openefs . (deploy/README.md).
+# The image: docker build -t openefs . (deploy/README.md).
 name: with-efs
 
 x-efs-client: &efs-client
