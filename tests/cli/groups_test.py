@@ -11,6 +11,7 @@ import subprocess
 import sys
 import threading
 import unittest
+import urllib.request
 
 import join_test
 from join_test import NFS_PORT, ZONES, wait_for
@@ -124,6 +125,7 @@ class GroupsTest(join_test.Hosts):
         """The host dies and is forgotten. It keeps its replicas beyond --rebuild-after, until the maintenance expires."""
         self.openefs("cluster", "maintenance", "start", host.address, "--wait", 100)
         self.await_groups("it leads no group", lambda _: all(each["leader"] != node for each in self.status["groups"]))
+        self.check_working_nodes_stay(host)
         held = {each["id"] for each in self.status["groups"] if node in each["voters"]}
         self.openefs("cluster", "maintenance", "start", host.address, "--wait", 100, "--for", "20s")
         host.stop(signal.SIGKILL)
@@ -133,6 +135,15 @@ class GroupsTest(join_test.Hosts):
                 self.assertEqual([each for each in groups if each["id"] in held and node not in each.get("voters", [node])], [])
             return windows == []
         wait_for(has_expired, "the maintenance expires")
+
+    def check_working_nodes_stay(self, host):
+        """`host` is in maintenance, and may stop at any moment."""
+        refusal = "host %s is in maintenance" % host.address
+        self.assertIn(refusal, self.openefs("cluster", "remove-replica", "--node", 2, code=1))
+        self.assertIn(refusal, self.openefs("cluster", "replace-disk", "--node", self.status["data_nodes"][0]["id"], code=1))
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        told = b'\nopenefs_zone_planned_outage{zone="%s"} 1\n' % ZONES[0].encode()
+        wait_for(lambda: told in direct.open(f"http://{self.hosts[0].address}:9104/metrics").read(), "the alerts know of it")
 
     def remove_a_first_node(self):
         self.openefs("cluster", "remove-replica", "--node", 1)
