@@ -4,6 +4,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/files.h"
+#include "common/hex.h"
 #include "common/random.h"
 
 namespace openefs::cli {
@@ -13,7 +14,7 @@ constexpr size_t kIdBytes = 16;
 
 absl::StatusOr<std::string> Parse(const std::string& path, absl::string_view text) {
   text = absl::StripAsciiWhitespace(text);
-  std::string id = absl::HexStringToBytes(text);
+  std::string id = HexToBytes(text);
   if (text.size() == 2 * kIdBytes && absl::BytesToHexString(id) == text) return id;
   return absl::FailedPreconditionError(absl::StrCat(path, " does not hold an id (32 hex digits)"));
 }

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +13,7 @@
 #include "cli/legacy/new_role.h"
 #include "cli/output/report.h"
 #include "cli/output/safe_printf.h"
+#include "common/hex.h"
 #include "common/host_port.h"
 #include "common/log.h"
 #include "control/enrolment/join_token.h"
@@ -141,7 +141,7 @@ absl::StatusOr<Role> ParseRole(const std::string& name) {
 absl::StatusOr<std::string> ParseClusterId(const std::string& hex) {
   constexpr size_t kDigits = 32;
   const bool digits = hex.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
-  if (digits && (hex.empty() || hex.size() == kDigits)) return absl::HexStringToBytes(hex);
+  if (digits && (hex.empty() || hex.size() == kDigits)) return HexToBytes(hex);
   return absl::InvalidArgumentError("--cluster-id: must be 32 hex digits");
 }
 

@@ -7,11 +7,11 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/config/parse_value.h"
 #include "common/config/storage_classes.h"
 #include "common/files.h"
+#include "common/hex.h"
 #include "common/host_port.h"
 #include "common/ip_range.h"
 #include "common/paths.h"
@@ -68,7 +68,7 @@ absl::StatusOr<std::string> ParseClusterId(const YAML::Node& node) {
   if (!text.ok()) return text.status();
   const bool hex = text->find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
   if (text->size() != 32 || !hex) return ConfigError(node, "must be 32 hex digits");
-  return absl::HexStringToBytes(*text);
+  return HexToBytes(*text);
 }
 
 absl::StatusOr<std::string> ParsePath(const YAML::Node& node) {

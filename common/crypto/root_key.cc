@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/files.h"
+#include "common/hex.h"
 #include "common/random.h"
 #include "common/text_file.h"
 
@@ -71,7 +72,7 @@ absl::StatusOr<SealingKey> ParseRootKey(const std::string& text) {
     if (digits.size() != kDigits || !hex) {
       return absl::InvalidArgumentError("each line must hold 64 hex digits");
     }
-    keys.push_back(absl::HexStringToBytes(digits));
+    keys.push_back(HexToBytes(digits));
   }
   if (keys.empty()) return absl::InvalidArgumentError("it must hold 64 hex digits");
   std::string first = std::move(keys.front());

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/hex.h"
 
 namespace openefs::tls {
 namespace {
@@ -71,7 +72,7 @@ absl::StatusOr<Identity> ParseUri(const std::string& uri) {
   const std::optional<Role> role = FindRole(parts[2]);
   const std::optional<NodeId> node = parts.size() == 4 ? ParseNode(parts[3]) : NodeId{0};
   if (!IsClusterId(parts[0]) || !IsSegment(parts[1]) || !role || !node) return wrong;
-  return Identity{absl::HexStringToBytes(parts[0]), parts[1], *role, *node};
+  return Identity{HexToBytes(parts[0]), parts[1], *role, *node};
 }
 
 }  // namespace openefs::tls

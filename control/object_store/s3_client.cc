@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
+#include "common/hex.h"
 #include "common/random.h"
 #include "common/sigv4.h"
 #include "common/text.h"
@@ -84,8 +85,7 @@ void AddS3Checksums(S3Request& request) {
   if (EVP_Digest(request.body.data(), request.body.size(), md5, &size, EVP_md5(), nullptr) == 1) {
     request.headers.emplace_back("content-md5", absl::Base64Escape(std::string(md5, md5 + size)));
   } else {
-    request.headers.emplace_back("x-amz-checksum-sha256",
-                                 absl::Base64Escape(absl::HexStringToBytes(sha256)));
+    request.headers.emplace_back("x-amz-checksum-sha256", absl::Base64Escape(HexToBytes(sha256)));
   }
 }
 

@@ -4,10 +4,10 @@
 
 #include <memory>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "common/hex.h"
 #include "common/random.h"
 
 namespace openefs::control {
@@ -80,7 +80,7 @@ std::string NewObjectId() { return SystemRandom::Get()->Bytes(kObjectIdBytes); }
 std::optional<std::string> ParseObjectId(const std::string& hex) {
   if (hex.size() != 2 * kObjectIdBytes || hex.find_first_not_of("0123456789abcdef") != hex.npos)
     return std::nullopt;
-  return absl::HexStringToBytes(hex);
+  return HexToBytes(hex);
 }
 
 std::string ToBigEndian(uint64_t value, size_t bytes) {

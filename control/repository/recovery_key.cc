@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/crypto/root_key.h"
+#include "common/hex.h"
 #include "common/random.h"
 #include "common/text_file.h"
 #include "control/object_store/descriptor.h"
@@ -37,7 +38,7 @@ absl::StatusOr<SealingKey> ReadRecoveryKey(const std::string& path) {
       !std::ranges::all_of(digits, absl::ascii_isxdigit)) {
     return absl::InvalidArgumentError(path + " is not a recovery key: expected 64 hex digits");
   }
-  return SealingKey(absl::HexStringToBytes(digits));
+  return SealingKey(HexToBytes(digits));
 }
 
 absl::StatusOr<SealingKey> ReadOrCreateRecoveryKey(const std::string& path) {

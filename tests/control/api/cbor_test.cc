@@ -5,15 +5,13 @@
 #include <random>
 #include <string>
 
-#include "absl/strings/escaping.h"
+#include "common/hex.h"
 
 namespace openefs::control {
 namespace {
 
 // A map with the one member "a".
-std::string CborMapOf(const std::string& value_hex) {
-  return absl::HexStringToBytes("a16161" + value_hex);
-}
+std::string CborMapOf(const std::string& value_hex) { return HexToBytes("a16161" + value_hex); }
 
 TEST_CASE("cbor: definite and indefinite items become JSON") {
   const auto [hex, expected] = GENERATE(table<std::string, std::string>({

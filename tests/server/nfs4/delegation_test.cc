@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-#include "absl/strings/escaping.h"
+#include "common/hex.h"
 #include "server/rpc/callback_routes.h"
 #include "tests/server/support/file_client.h"
 #include "tests/server/support/local_cluster.h"
@@ -404,7 +404,7 @@ TEST_CASE("delegations: a client that refuses CB_SEQUENCE hears that it cannot b
   holder.MustGet("kept");
   REQUIRE(writer.Truncate("f", 0) == NFS4ERR_DELAY);
   // BADSESSION, an empty tag, one result: CB_SEQUENCE with BADSESSION.
-  const std::string refusal = absl::HexStringToBytes("0000274400000000000000010000000b00002744");
+  const std::string refusal = HexToBytes("0000274400000000000000010000000b00002744");
   const NfsClient::Callback call = holder.nfs.ReceiveCallback();
   // No second call comes then, whose lack of an answer would have the same effect.
   REQUIRE(holder.Return(recalled) == NFS4_OK);
