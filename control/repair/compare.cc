@@ -209,6 +209,24 @@ void CompareJob::BeginVisit() {
   comparison_.Seek(group);
 }
 
+// A node that adopted a place for a move that never began refuses deletions until the group's
+// membership rises. A move that is given up in the entry that begins it brings that about.
+void EndUnusedAdoption(JobContext& context, const Stretch& stretch, NodeId node,
+                       const FragmentId& stray) {
+  std::vector<pb::Operation> operations(2);
+  pb::BeginMoves::Move& move = *operations[0].mutable_begin_moves()->add_moves();
+  move.set_placement_group(stretch.placement_group);
+  move.set_membership(stretch.membership);
+  move.set_place(stray.index);
+  move.set_to(node);
+  pb::AdvanceMoves::Advance& back = *operations[1].mutable_advance_moves()->add_advances();
+  back.set_placement_group(stretch.placement_group);
+  back.set_membership(stretch.membership + 1);
+  back.set_give_up(true);
+  // The next pass tries again.
+  ExecuteAll(context.signal, context.metadata, kSystemGroup, std::move(operations)).IgnoreError();
+}
+
 absl::Status CompareJob::CompareStretch(JobContext& context) {
   OPENEFS_ASSIGN_OR_RETURN(const Stretch stretch, comparison_.NextIn(context, visit_->group));
   const pb::ClusterMap& map = context.cluster->map();
@@ -220,6 +238,7 @@ absl::Status CompareJob::CompareStretch(JobContext& context) {
   for (const auto& [node, fragments] : stretch.strays) {
     const bool left = comparison_.nodes().Leave(context, node, fragments, stretch.membership);
     if (left) garbage_.Add(fragments.size());  // otherwise the next pass finds them again
+    if (!left && IsUp(map, node)) EndUnusedAdoption(context, stretch, node, fragments.front());
   }
   BringHome(context, stretch.astray);
   if (!done.ok() && !absl::IsCancelled(done))

@@ -43,7 +43,7 @@ TEST_CASE("one host grows to three zones under faults, and loses nothing", "[see
   for (uint64_t seed = 1; seed <= NumberFromEnvironment("OPENEFS_SEEDS", 30); ++seed) {
     CAPTURE(seed);
     World world({.seed = seed, .events = 800, .first_host_disks = 1 + static_cast<int>(seed % 3)});
-    REQUIRE(world.Run() == "");
+    CHECK(world.Run() == "");
     counts.Add(world.counts());
   }
   INFO(counts.ToString());

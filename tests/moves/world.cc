@@ -208,6 +208,17 @@ bool World::IsAway(const Blob& blob, int needed) {
   return silent && static_cast<int>(left.size()) >= needed;
 }
 
+std::string World::DescribeFragments(const BlobId& blob) {
+  std::string text = GroupNow(blob.placement_group())->ShortDebugString();
+  for (const auto& [id, node] : nodes_) {
+    for (const FragmentId& fragment : node.fragments) {
+      if (fragment.blob != blob) continue;
+      absl::StrAppend(&text, "; ", fragment.index, " on node ", id, node.up ? "" : " (down)");
+    }
+  }
+  return text;
+}
+
 bool World::TakerLacks(const pb::PlacementGroup& group, const BlobId& id) {
   if (!group.has_move() || group.move().step() == pb::PlaceMove::CLEANING) return false;
   const DataNodeState* taker = node(group.move().to());
@@ -257,9 +268,16 @@ void World::Check(const char* after, bool lost) {
     }
     if (readable < expected && !blob.away) {
       return Fail(absl::StrCat("after ", after, ": a blob had ", blob.readable,
-                               " fragments that can be found, and has ", readable));
+                               " fragments that can be found, and has ", readable, ": ",
+                               DescribeFragments(blob.id)));
     }
     blob.readable = readable;
+    // A short group does not wait for a blob whose only copies are on nodes that are down.
+    const auto serves = [id = blob.id](const auto& each) {
+      const auto first = each.second.fragments.lower_bound({id, 0});
+      return each.second.up && first != each.second.fragments.end() && first->blob == id;
+    };
+    blob.behind |= control::IsShortGroup(*group) && std::ranges::none_of(nodes_, serves);
     blob.behind = blob.behind && TakerLacks(*group, blob.id);
   }
 }
@@ -417,7 +435,9 @@ std::string World::WhatIsLeft() {
       first = absl::StrCat("; node ", id, " has fragment ", fragment.index, " of a blob that is ",
                            used ? "used" : "not used", " and ",
                            clock_.WallMs() - static_cast<int64_t>(fragment.blob.created_ms()),
-                           " ms old, in group ", group.id());
+                           " ms old, in group ", group.id(), " of membership ", group.membership(),
+                           ", which it has adopted at ",
+                           node.adopted.contains(group.id()) ? node.adopted.at(group.id()) : 0);
     }
   }
   return absl::StrCat(held, " fragments are held instead of ", wanted, first);

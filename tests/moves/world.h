@@ -139,6 +139,7 @@ class World {
   std::string WhatIsLeft();
   int ReadableIn(const pb::PlacementGroup& group, const BlobId& id);
   bool IsAway(const Blob& blob, int needed);
+  std::string DescribeFragments(const BlobId& blob);
   bool TakerLacks(const pb::PlacementGroup& group, const BlobId& id);
   void CheckQuorums(const pb::PlacementGroup& group, const BlobId& id);
   const pb::PlacementGroup* GroupNow(uint16_t id);
