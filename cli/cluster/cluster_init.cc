@@ -104,7 +104,14 @@ absl::Status CheckHasAllRoles(const std::vector<HostRole>& roles) {
     return absl::InvalidArgumentError(
         absl::StrCat("a single host needs all roles: add ", RoleName(role), " to --roles"));
   }
-  return absl::OkStatus();
+  const auto takes_standard = [](const HostRole& role) {
+    const auto& classes = role.config.storage_classes;
+    return role.config.role == Role::kDataNode &&
+           (classes.empty() || std::ranges::count(classes, "standard") > 0);
+  };
+  if (std::ranges::any_of(roles, takes_standard)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "a single host needs a disk for new files: add standard to --class");
 }
 
 // If this host loses its disks it must not begin another cluster of the same name, to which the
@@ -198,6 +205,8 @@ absl::StatusOr<std::vector<HostRole>> PrepareHost(const InitOptions& options) {
   if (absl::Status added = AddMissingRoles(options.host, address, &*roles); !added.ok()) {
     return added;
   }
+  OPENEFS_RETURN_IF_ERROR(
+      CheckOutsideSubnets(address, BoundHost(roles->front().config), first.subnets));
   if (absl::Status may = CheckNewRoles(*roles); !may.ok()) return may;
   if (options.hosts == 1) OPENEFS_RETURN_IF_ERROR(CheckHasAllRoles(*roles));
   if (absl::Status apply = CheckInitFlagsApply(options, *roles); !apply.ok()) return apply;

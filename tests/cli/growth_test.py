@@ -147,6 +147,7 @@ class OneHost(Growing):
     def test_it_serves_at_once_and_grows(self):
         first = self.hosts[0]
         self.assert_refused(first.set_up("init", *first.options(ZONES[0]), "--hosts", "1", "--roles", "metadata,control"), "datanode")
+        self.assert_refused(first.set_up("init", *first.options(ZONES[0]), "--hosts", "1", "--class", "ia"), "standard")
         code, _, errors = first.set_up("init", *first.options(ZONES[0]), "--hosts", "2")
         self.assertNotEqual(code, 0)
         self.assertIn("use 1, or 3", errors[0])

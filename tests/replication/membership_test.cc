@@ -105,7 +105,8 @@ TEST_CASE("beside a standby, one voter becomes three in one step") {
     again.add.set_life(1);
     CHECK_FALSE(Promoted(**TargetOf(two, again), all).has_value());
   }
-  SECTION("it can replace the voter") {
+  SECTION("it or another node can replace the voter") {
+    CHECK(ToString(*Promoted(**TargetOf(two, Add(3, 1)), all)) == "3 learners 2");
     CHECK(ToString(*Promoted(**TargetOf(two, Add(2, 1)), all)) == "2");
   }
   SECTION("any other learner votes alone") {

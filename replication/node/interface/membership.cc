@@ -103,7 +103,7 @@ Target With(raft::Configuration now, const pb::ReplicaMember& member) {
   return Finish(std::move(now));
 }
 
-void Promote(raft::Configuration& configuration, NodeId learner) {
+raft::Configuration WithVoter(raft::Configuration configuration, NodeId learner) {
   Erase(configuration, learner);
   if (std::optional<pb::ReplicaMember> note = NoteOf(configuration, learner)) {
     if (note->replaces() != 0) Erase(configuration, note->replaces());
@@ -112,6 +112,7 @@ void Promote(raft::Configuration& configuration, NodeId learner) {
     configuration.notes[learner] = note->SerializeAsString();
   }
   configuration.voters.push_back(learner);
+  return raft::Normalized(std::move(configuration));
 }
 
 }  // namespace
@@ -134,14 +135,15 @@ std::optional<raft::Configuration> Promoted(const raft::Configuration& now,
                                             const std::function<bool(NodeId)>& caught_up) {
   const auto is_standby = [&now](NodeId node) { return IsStandby(now, node); };
   const bool avoids_two = now.voters.size() == 1 && std::ranges::any_of(now.learners, is_standby);
-  std::optional<raft::Configuration> target;
+  std::vector<NodeId> waiting;
   for (const NodeId learner : now.learners) {
     if (IsObserver(now, learner) || !caught_up(learner)) continue;
-    if (!target.has_value()) target = now;
-    Promote(*target, learner);
-    if (!avoids_two || target->voters.size() != 2) return raft::Normalized(*std::move(target));
+    raft::Configuration target = WithVoter(now, learner);
+    if (!avoids_two || target.voters.size() != 2) return target;
+    waiting.push_back(learner);
   }
-  return std::nullopt;
+  if (waiting.size() < 2) return std::nullopt;
+  return WithVoter(WithVoter(now, waiting[0]), waiting[1]);
 }
 
 std::map<NodeId, uint64_t> LivesIn(const raft::Configuration& configuration) {
