@@ -1,10 +1,10 @@
 // The commands with which Linux mounts a file system.
 
-/** As `openefs fs create` prints it, with the options that EFS recommends. */
-export function nfsCommand(address, port) {
+/** As `openefs fs create` prints it, with the options that EFS recommends. `tls`: by RFC 9289. */
+export function nfsCommand(address, port, tls) {
   const sizes = 'rsize=1048576,wsize=1048576';
   const options = `vers=4.1,proto=tcp,port=${port},${sizes},hard,timeo=600,retrans=2,noresvport`;
-  return `mount -t nfs4 -o ${options} ${address}:/ /mnt`;
+  return `mount -t nfs4 -o ${options}${tls ? ',xprtsec=tls' : ''} ${address}:/ /mnt`;
 }
 
 /** With amazon-efs-utils, encrypted. Naming the address spares it a search in DNS. */

@@ -41,18 +41,25 @@ function Choice({ chosen, choose }) {
   return html`
     <fieldset class="choice">
       <legend class="unseen">How to mount</legend>
-      ${option('nfs', 'NFS')} ${option('efs', 'amazon-efs-utils, encrypted')}
+      ${option('nfs', 'NFS')} ${option('tls', 'TLS')}
+      ${option('efs', 'amazon-efs-utils, encrypted')}
     </fieldset>
   `;
 }
 
-function Hint({ caller, id, efs }) {
-  if (efs && caller.NfsPort !== NFS_PORT) {
+function Hint({ caller, id, client }) {
+  if (client === 'efs' && caller.NfsPort !== NFS_PORT) {
     return html`<p class="note">
       amazon-efs-utils connects to port ${NFS_PORT}, but this cluster serves at ${caller.NfsPort}.
     </p>`;
   }
-  if (efs) {
+  if (client === 'tls') {
+    return html`<p class="note">
+      Clients need Linux 6.5 or newer, and <code>tlshd</code> with the certificate that
+      ${' '}<code>openefs fs ca</code> prints: see docs/users/mounting.md.
+    </p>`;
+  }
+  if (client === 'efs') {
     return html`<p class="note">
       Clients need the cluster's certificate once: <code>openefs fs ca</code> prints it, and
       docs/users/mounting.md says where it goes.
@@ -99,9 +106,10 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
   const id = fileSystem.FileSystemId;
   const [client, setClient] = useState('nfs');
   const [error, setError] = useState(null);
-  const efs = client === 'efs';
   const command = (address) =>
-    efs ? efsCommand(id, address) : nfsCommand(address, caller.NfsPort);
+    client === 'efs'
+      ? efsCommand(id, address)
+      : nfsCommand(address, caller.NfsPort, client === 'tls');
   const add = async (zones) => {
     setError(null);
     try {
@@ -147,7 +155,7 @@ export function MountTargets({ api, caller, fileSystem, targets, reload }) {
           : html`<p class="note">The commands appear here when the file system is available.</p>`
       }
       <${DnsName} caller=${caller} id=${id} targets=${targets} />
-      <${Hint} caller=${caller} id=${id} efs=${efs} />
+      <${Hint} caller=${caller} id=${id} client=${client} />
     </section>
   `;
 }

@@ -374,6 +374,8 @@ class ConsoleTest(unittest.TestCase):
         address = re.search(r"(\S+):/ /mnt$", self.command_in("az-b")).group(1)
         with socket.create_connection((address, self.dev.nfs_port), timeout=10):
             pass
+        self.click("//label[normalize-space()='TLS']")
+        self.see(f",noresvport,xprtsec=tls {address}:/ /mnt")
 
         self.press("Create access point")
         self.type("ann" + Keys.TAB)
