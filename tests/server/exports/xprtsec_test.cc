@@ -175,7 +175,8 @@ TEST_CASE("clear text cannot use or end the session of a TLS client", "[xprtsec]
     CHECK(clear.Run(Compound().Op(OP_DESTROY_SESSION, session)).status == NFS4ERR_BADSESSION);
     CHECK(clear.Run(secure.CreateSession()).status != NFS4_OK);
   }
-  CHECK(FileClient(std::move(secure)).MakeDirectory("d") == NFS4_OK);
+  FileClient files(std::move(secure));
+  CHECK(files.MakeDirectory("d") == NFS4_OK);
 }
 
 TEST_CASE("an access point's address leads to it, with a client certificate too", "[xprtsec]") {
@@ -188,10 +189,12 @@ TEST_CASE("an access point's address leads to it, with a client certificate too"
   }
   NfsClient client = zone.Connect(0, "127.0.7.3");
   client.Mount();
-  CHECK(FileClient(std::move(client)).MakeDirectory("mine") == NFS4_OK);
+  FileClient own(std::move(client));
+  CHECK(own.MakeDirectory("mine") == NFS4_OK);
   NfsClient all = zone.Connect();
   all.Mount();
-  CHECK(FileClient(std::move(all)).Stat("home/mine").owner == "1001");
+  FileClient whole(std::move(all));
+  CHECK(whole.Stat("home/mine").owner == "1001");
 }
 
 }  // namespace
