@@ -40,9 +40,9 @@ absl::Status Remove(const RemoveNodeOptions& options) {
 int RunRemove(const RemoveNodeOptions& options) {
   const absl::Status status = Remove(options);
   if (!status.ok()) return ReportError(status);
-  std::printf(
-      "data node %u was removed permanently%s\n", options.node,
-      options.lost ? "; its data is being rebuilt on other nodes" : "; its process can be stopped");
+  std::printf("data node %u was removed permanently%s\n", options.node,
+              options.lost ? "; `openefs cluster status` shows what is rebuilt"
+                           : "; its process can be stopped");
   return 0;
 }
 

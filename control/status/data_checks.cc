@@ -67,10 +67,15 @@ void HealthChecks::CheckPools() {
             AddHosts(is_on_one_host ? "the first host, with --disk for a new disk"
                                     : "a new host in " + zone));
   }
+  const bool is_any_down =
+      std::ranges::count(map_.data_nodes(), pb::NODE_DOWN, &pb::DataNode::status) > 0;
   for (const auto& [key, pool] : PoolsOf(map_)) {
     if (seen_.unused_zones.contains(key.first.zone)) continue;
     const std::string title = PoolTitle(key.first);
-    if (pool.spare < 0) {
+    if (pool.spare < 0 && !is_any_down) {
+      Add(Health::kUnavailable, DataSafety::kUnreadable,
+          title + " has lost files with data nodes that were removed.");
+    } else if (pool.spare < 0) {
       Add(Health::kUnavailable, DataSafety::kUnreadable,
           title + " has files that cannot be read until data nodes return.",
           {"systemctl start openefs.target", "on the hosts of those nodes; keep their disks"});
