@@ -19,6 +19,7 @@
 #include "cli/cluster/first_mount.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
+#include "cli/connection/metadata_members.h"
 #include "cli/connection/role_certificate.h"
 #include "cli/connection/role_security.h"
 #include "cli/daemon/role_process.h"
@@ -130,12 +131,7 @@ std::vector<MetadataNodeConfig> AskTokenMembers(const RoleConfig& config,
     const auto status =
         control::AskMetadataNode(*calls::MakeChannel(address, nullptr, {*security}), kAskMs);
     if (!status.ok() || !status->formed() || status->cluster_id() != config.cluster_id) continue;
-    std::vector<MetadataNodeConfig> members;
-    for (const auto& peer : status->peers()) {
-      if (peer.removed() || peer.address().empty()) continue;
-      members.push_back({peer.node_id(), peer.az(), peer.address()});
-    }
-    return members;
+    return ListMembers(*status);
   }
   return {};
 }
@@ -283,6 +279,7 @@ class Join {
       config.mount_target_interface =
           ChooseFloatingInterface(options_.host, config, !config.subnets.empty());
       ReportZonesWithoutFailover(config, *network);
+      return CheckOutsideSubnets(address_, BoundHost(config), config.subnets);
     }
     return absl::OkStatus();
   }

@@ -59,12 +59,12 @@ absl::Status CheckRolesCanMove(const HostOptions& options, const std::vector<Hos
   return absl::OkStatus();
 }
 
-// A bind address that was chosen apart from the advertised one stays.
+// A bind address stays unless it was the default for the advertised one.
 absl::StatusOr<HostMove> ChooseMove(const HostOptions& options, const RoleConfig& present) {
   HostMove move{options.address, ChooseBindAddress(options, {}, options.address)};
   const std::string bound = BoundHost(present);
-  if (options.bind.empty() && bound != AdvertisedHost(present) && HasLocalAddress(bound))
-    move.bind = bound;
+  const bool is_default = bound == ChooseBindAddress({}, {}, AdvertisedHost(present));
+  if (options.bind.empty() && !is_default && HasLocalAddress(bound)) move.bind = bound;
   OPENEFS_RETURN_IF_ERROR(CheckHostAddress(options, move.address, move.bind));
   if (options.no_start || HasLocalAddress(move.bind)) return move;
   return absl::FailedPreconditionError(absl::StrCat(
@@ -190,6 +190,8 @@ absl::Status SetAddress(const SetAddressOptions& options) {
   OPENEFS_RETURN_IF_ERROR(CheckRolesCanMove(host, roles));
   const RoleConfig& first = roles.front().config;
   OPENEFS_ASSIGN_OR_RETURN(HostMove move, ChooseMove(host, first));
+  if (const HostRole* api = FindHostRole(roles, Role::kControl))
+    OPENEFS_RETURN_IF_ERROR(CheckOutsideSubnets(move.address, move.bind, api->config.subnets));
   OPENEFS_ASSIGN_OR_RETURN(const calls::SecurityPtr security, BorrowRoleSecurity(first));
   move.members = ReadKnownMembers(roles);
   OPENEFS_ASSIGN_OR_RETURN(const NodeId peer, LearnMembers(options, security, &move.members));

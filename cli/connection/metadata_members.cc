@@ -121,11 +121,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
       const bool has_moved = node.generation != 0 && MergeMember(node, &moved_);
       std::shared_ptr<calls::Channel>& channel = channels_[node.id];
       if (channel != nullptr && !has_moved) continue;
-      Log(LogLevel::kInfo, "cli.metadata_node_found",
-          {{"node", node.id}, {"address", node.address}});
       if (channel != nullptr) {
         channel->Redirect(node.address);
       } else {
+        Log(LogLevel::kInfo, "cli.metadata_node_found",
+            {{"node", node.id}, {"address", node.address}});
         channel = router_->Connect(node.address, {security_, Role::kMetadata, node.id});
         client_->AddEndpoint(node.id, metadata::MakeRemoteEndpoint(channel));
       }

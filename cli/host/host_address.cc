@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/host/addresses.h"
 #include "cli/output/mount_line.h"
+#include "common/address_pool.h"
 #include "common/assign_or_return.h"
 #include "common/clock.h"
 #include "common/host_port.h"
@@ -127,8 +128,31 @@ absl::Status CheckHostAddress(const HostOptions& options, const std::string& add
     return absl::InvalidArgumentError(bind + " is not usable: --bind takes a numeric IPv4 address");
   }
   // A configuration may be written before the network is ready.
-  if (IsIpv4(address) || options.no_start) return absl::OkStatus();
-  return CheckOwnName(options, address, bind);
+  if (options.no_start) return absl::OkStatus();
+  if (!IsIpv4(address)) return CheckOwnName(options, address, bind);
+  if (options.bind.empty() && bind != address && !HasLocalAddress(address)) {
+    std::fprintf(stderr, "warning: %s is not an address of this host and must lead to it\n",
+                 address.c_str());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckOutsideSubnets(const std::string& address, const std::string& bind,
+                                 const std::vector<SubnetConfig>& subnets) {
+  if (subnets.empty()) return absl::OkStatus();
+  const bool is_wildcard = IsAnyAddress(bind);
+  const ResolvedAddresses own = ResolveHostName(is_wildcard ? address : bind);
+  for (const std::string& each : own.value_or(std::vector<std::string>())) {
+    for (const SubnetConfig& subnet : subnets) {
+      if (!AddressPool(subnet.cidr).Contains(each)) continue;
+      const std::string why =
+          absl::StrCat("this host's address ", each, " is in ", subnet.cidr,
+                       ", which is for mount targets: hosts need addresses outside it");
+      if (is_wildcard) return absl::FailedPreconditionError(why);
+      std::fprintf(stderr, "warning: %s\n", why.c_str());
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace openefs::cli

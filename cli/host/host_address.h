@@ -27,4 +27,10 @@ std::string ChooseBindAddress(const HostOptions& options, const std::vector<Host
 absl::Status CheckHostAddress(const HostOptions& options, const std::string& address,
                               const std::string& bind);
 
+// A mount target may get any address of its subnet, and a wildcard serves no other file system
+// there. So a host's address in one of `subnets` is FAILED_PRECONDITION with a wildcard, and
+// otherwise a warning.
+absl::Status CheckOutsideSubnets(const std::string& address, const std::string& bind,
+                                 const std::vector<SubnetConfig>& subnets);
+
 }  // namespace openefs::cli

@@ -217,11 +217,12 @@ class OneHostTest(Network):
 
     def test_unusable_addresses_change_nothing(self):
         host, = self.hosts
-        write_hosts_file({"debian": "127.0.1.1", "six": "fd00::6"})
+        write_hosts_file({"debian": "127.0.1.1", "six": "fd00::6", "own": host.ip})
         init = ["init", "--az", ZONES[0], "--config-dir", host.path("etc"), "--data-dir", host.path("data")]
         for options, why in [("--address missing.test", "cannot resolve"), ("--address 10.99.0.256", "not usable"),
                              ("--address host:7001", "without a port"), ("--address 0.0.0.0", "--bind"), ("--address six", "no IPv4"),
-                             ("--address debian --bind " + host.ip, "/etc/hosts"), ("--address debian --bind debian", "numeric")]:
+                             ("--address debian --bind " + host.ip, "/etc/hosts"), ("--address debian --bind debian", "numeric"),
+                             ("--address own --subnet az-a=10.99.0.0/28", "for mount targets")]:
             self.assert_refused(host.set_up(*init, *options.split()), why)
         self.assert_refused(host.set_address(host.ip), "in no cluster")
         self.assertFalse(os.path.exists(host.directory))
@@ -255,6 +256,10 @@ class OneHostTest(Network):
         write_hosts_file({host.address: host.ip})
         self.check_serves([host])
         self.check_api_certificate(host)
+
+        self.assert_refused(host.set_address("10.99.7.7"), "does not have the address")
+        self.assertEqual(host.set_address(host.ip, "--no-start")[0], 0)
+        self.assertNotRegex("".join(host.configurations().values()), r"0\.0\.0\.0|files\.test")
 
 
 class ThreeHostsTest(Network):
