@@ -244,7 +244,8 @@ class Faults(Growing):
 
     def test_growth_resumes_after_kills(self):
         first = self.begin("one", "two")
-        self.assertEqual(first.run("fs", "create", "cold", "--ia-after", "30")[0], 0)
+        code, _, errors = first.run("fs", "update", first.status()["file_systems"][0], "--ia-after", "30")
+        self.assertEqual(code, 0, errors)
         self.await_status(first, "it has a cold pool", lambda now: "ia" in {group["pool"] for group in now["placement_groups"]})
         with Writer(first) as writer:
             writer.await_progress(300)

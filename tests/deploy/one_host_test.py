@@ -7,6 +7,7 @@ usage: one_host_test.py PACKAGE_DIRECTORY OPENEFS_BINARY
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -35,7 +36,7 @@ touch "$talk/written"
 await snapshot
 rm old
 
-"$TOOLS/load" run /mnt/nfs/load /run/load 7200 2 1 data 100 &
+"$talk/load" run /mnt/nfs/load /run/load 7200 2 1 data 100 &
 load=$!
 until [ -e "$talk/stop" ]; do
   kill -0 $load
@@ -47,7 +48,7 @@ wait $load
 
 sync
 echo 3 >/proc/sys/vm/drop_caches
-"$TOOLS/load" check /mnt/nfs/load /run/load 2
+"$talk/load" check /mnt/nfs/load /run/load 2
 seq 1 900000 | cmp - .snapshot/before/old
 seq 2 900000 | cmp - clone
 for i in $(seq 16); do seq $i 100000 | cmp - /mnt/wide/$i/file; done
@@ -123,6 +124,8 @@ class OneHostTest(package_test.HostsCase):
         return lab.wait_for(look, "healthy, and " + safety, limit_s=GROWTH_SECONDS)
 
     def start_client(self, address, max_io_address):
+        compiler = next(filter(shutil.which, ("cc", "gcc", "clang-16", "clang")))
+        lab.run(compiler, "-O1", "-o", str(self.talk / "load"), os.path.join(os.path.dirname(GUEST), "tools", "load.c"))
         self.client = subprocess.Popen(
             [GUEST, "--net", self.lab.net, address + ":/", "bash", "-c", CLIENT, "client", self.talk, max_io_address],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
