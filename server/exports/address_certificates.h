@@ -1,6 +1,6 @@
 // The certificates for `xprtsec=tls`: one for each address, issued when its first client asks. So a
 // new mount target, or one that is taken over from another front-end, needs no preparation
-// (docs/decisions/0095-a-certificate-for-each-address.md).
+// (docs/decisions/0090-a-certificate-for-each-address.md).
 #pragma once
 
 #include <atomic>
