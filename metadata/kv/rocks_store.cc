@@ -1,6 +1,5 @@
 #include "metadata/kv/rocks_store.h"
 
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/experimental.h>
@@ -10,9 +9,6 @@
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
-#if __has_include(<rocksdb/advanced_cache.h>)
-#include <rocksdb/advanced_cache.h>  // defines rocksdb::Cache in newer versions
-#endif
 
 #include <atomic>
 #include <filesystem>
@@ -23,6 +19,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "common/resource_limits.h"
+#include "common/rocks_cache.h"
 #include "common/rocks_options.h"
 #include "common/rocks_read_options.h"
 #include "common/thread_priority.h"

@@ -1,6 +1,5 @@
 #include "tests/metadata/store/aged_engine.h"
 
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/table.h>
 
@@ -9,6 +8,7 @@
 #include <exception>
 #include <random>
 
+#include "common/rocks_cache.h"
 #include "metadata/kv/fiber.h"
 #include "metadata/kv/rocks_snapshot.h"
 #include "metadata/kv/rocks_store.h"
