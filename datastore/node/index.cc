@@ -4,13 +4,16 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <limits>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -162,6 +165,24 @@ std::string TombstonesKey(const TombstoneKind& kind) {
   return key;
 }
 
+// From 8.8 on, a stalled write waits inside RocksDB while that recovers from a full disk. The node
+// could then neither report the wait nor stop.
+constexpr bool kWritesWaitForRecovery = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 808;
+
+// Leaves the recovery from a full disk to WriteWithRoom. A compaction is tried again every second.
+class RecoverManually final : public rocksdb::EventListener {
+ public:
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
+    if (status->IsNoSpace() && reason == rocksdb::BackgroundErrorReason::kCompaction) {
+      *status = rocksdb::Status::OK();
+    }
+  }
+  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
+                            bool* is_automatic) override {
+    if (error.IsNoSpace()) *is_automatic = false;
+  }
+};
+
 rocksdb::Options IndexOptions(rocksdb::Env* env) {
   rocksdb::Options options = RocksOptions();
   if (env != nullptr) options.env = env;
@@ -172,6 +193,11 @@ rocksdb::Options IndexOptions(rocksdb::Env* env) {
   options.max_background_jobs = 2;
   // A flush is the owner's decision: the index must be able to lose what it did not flush.
   options.avoid_flush_during_shutdown = true;
+  if (kWritesWaitForRecovery) {
+    options.listeners.push_back(std::make_shared<RecoverManually>());
+    // Compactions that lack room slow writes down, but must not hold them inside RocksDB.
+    options.level0_stop_writes_trigger = std::numeric_limits<int>::max();
+  }
   rocksdb::BlockBasedTableOptions table = RocksTableOptions();
   table.block_cache = rocksdb::NewLRUCache(FitToMemoryLimit(kCacheBytes, 16));
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
