@@ -22,7 +22,7 @@ class LintTest(unittest.TestCase):
             shutil.copy(HERE.parent.parent / name, self.root)
         self.write(selection.EXEMPT_LIST, "")
         command = "clang++ -I. -Xclang -include-pch -Xclang absent.pch -c unity.cxx"
-        self.write("build/release/compile_commands.json", json.dumps([{"command": command}]))
+        self.write("build/lint/cmake/compile_commands.json", json.dumps([{"command": command}]))
 
     def write(self, name, text):
         path = self.root / name
