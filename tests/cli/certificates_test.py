@@ -234,7 +234,7 @@ class OwnAuthorityTest(unittest.TestCase):
         for authority in "ca", "foreign-ca":
             cls.openssl("req", "-x509", *cls.new_key(authority), "-out", authority + ".pem")
         cls.control = cls.issue("control")
-        cls.bad = {"is missing": None, "expired on": cls.issue("control", days=-1),
+        cls.bad = {"is missing": None, "expired on": cls.issue("control", days=0),
                    "another authority": cls.issue("control", "foreign-ca"), "may not": cls.issue("frontend")}
 
         def config(role, *more):
