@@ -44,8 +44,7 @@ void SetRules(SSL_CTX* context) {
   SSL_CTX_set_cipher_list(context, kCiphers);
   SSL_CTX_set_ciphersuites(context, kTls13Ciphers);
   SSL_CTX_set_options(context,
-                      SSL_OP_ENABLE_KTLS | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
-                          SSL_OP_CIPHER_SERVER_PREFERENCE |
+                      SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE |
                           SSL_OP_IGNORE_UNEXPECTED_EOF);  // a record that lacks its end shows
   SSL_CTX_set_alpn_select_cb(context, SelectProtocol, nullptr);
   // Who is resumed shows no certificate, and his old one may have ended since. Linux's NFS client
@@ -56,6 +55,11 @@ void SetRules(SSL_CTX* context) {
   // Idle connections give their buffers back; others read a record with one system call.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_read_ahead(context, 1);
+  // OpenSSL 3.5 drops the bytes that it has read ahead when the kernel refuses a new key. Its
+  // record layer dates from 3.2.
+  if (OPENSSL_version_major() == 3 && OPENSSL_version_minor() < 2) {
+    SSL_CTX_set_options(context, SSL_OP_ENABLE_KTLS);
+  }
 }
 
 BioPtr Reading(const std::string& text) {
