@@ -225,7 +225,7 @@ bool TakesRewrites(const pb::ClusterMap& map, const Pool& pool) {
     if (Pool::Of(group) != pool || code == nullptr) continue;
     has_groups = true;
     const bool is_cold = pool.storage_class != StorageClass::kStandard;
-    const int places = group.node_ids_size();
+    const int places = std::max(group.node_ids_size(), 1);
     const int needed = is_cold ? places : std::min(places, code->DegradedQuorum());
     if (std::ranges::count_if(group.node_ids(), takes) >= needed) return true;
   }
