@@ -42,8 +42,11 @@ boost::asio::awaitable<void> Connection::AnswerProbe(TlsProbe probe) {
     co_return Answer(EncodeDenied(probe.xid, CallFault::kTooWeak), {}, probe.record_bytes);
   }
   const bool has_room = ++environment_.upgrades_under_way <= environment_.limits.max_upgrades;
+  if (!context.ok() || !has_room || draining_) {
+    --environment_.upgrades_under_way;  // before the client sees the close and tries again
+    co_return DropProbe(probe, "unavailable");
+  }
   const absl::Cleanup leave = [this] { --environment_.upgrades_under_way; };
-  if (!context.ok() || !has_room || draining_) co_return DropProbe(probe, "unavailable");
   CountProbe("accepted");
   upgrade_context_ = *std::move(context);
   upgrading_ = true;
