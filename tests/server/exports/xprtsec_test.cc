@@ -2,6 +2,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>
 #include <csignal>
 #include <string>
@@ -37,8 +39,20 @@ struct XprtsecZone : EfsZone {
     ::signal(SIGPIPE, SIG_IGN);  // as tls::ServerContext asks for
     AddNetwork();
     AddBoth();
+    for (size_t front_end = 0; front_end < front_ends; ++front_end) AwaitListening(front_end);
     metadata::RecordStore records(metadata.get());
     context = Trusting(metadata::ClusterAuthority(records, nullptr).value().certificate);
+  }
+
+  // A mount target is available as soon as one front-end listens at its address.
+  void AwaitListening(size_t front_end) const {
+    Await([&] {
+      boost::asio::io_context io;
+      boost::system::error_code error;
+      boost::asio::ip::tcp::socket socket(io);
+      socket.connect({boost::asio::ip::make_address(kFirst), port(front_end)}, error);
+      return !error;
+    });
   }
 
   bool Upgrade(RpcClient& client, const std::string& host) const {
@@ -113,6 +127,7 @@ TEST_CASE("the operator's certificate serves every address once it is readable",
   options.tls_certificate = directory / "certificate.pem";
   options.tls_key = directory / "key.pem";
   zone.AddFrontEnd(options);
+  zone.AwaitListening(1);
   CHECK(RpcClient(zone.port(1)).Probe(kNfs, 4) == "closed");
   const tls::Credential authority = *tls::MakeAuthority("of the operator");
   const tls::Credential given = *tls::IssueServerCertificate(authority, {"nfs.example.com"});
