@@ -81,7 +81,7 @@ class Classes(unittest.TestCase):
     def read_all(self):
         with self.mount() as client:
             for name, data in FILES.items():
-                self.assertTrue(client.read(name, FILE_BYTES) == data, name)
+                client.verify(name, data)
 
     def bytes_by_node(self):
         found = collections.Counter()

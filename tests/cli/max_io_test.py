@@ -36,7 +36,7 @@ class MaxIo(unittest.TestCase):
     def read_all(self, address):
         with nfs.mount(address, self.dev.nfs_port) as client:
             for path, data in FILES.items():
-                self.assertTrue(client.read(path, FILE_BYTES) == data, path)
+                client.verify(path, data)
 
     def test_what_does_not_go_with_it(self):
         for shards, members, why in (("3", {}, "power of two"), ("2048", {}, "power of two"), ("4", {"AvailabilityZoneName": "az-a"}, "One Zone"),

@@ -93,6 +93,20 @@ class Client:
         status, results = self.call(*self.reach(name), read, u32(4, 0) + CURRENT)
         return results[-24 - count:-24] if status == OK else status  # before the result of CLOSE
 
+    def verify(self, name, data):
+        """Fails unless the file begins with `data`. Like any client, it sends the request again after NFS4ERR_DELAY."""
+        read, = dev.wait(lambda: {self.read(name, len(data))} - {DELAY})
+        assert not isinstance(read, int), f"reading {name} failed with status {read}"
+        assert read == data, f"{name} holds other bytes than were written"
+
+
+class TlsClient(Client):
+    """It begins with the handshake, as stunnel does, and has no session until `create_session`."""
+
+    def __init__(self, address, port, context):
+        self.connection = context.wrap_socket(socket.create_connection((address, port), timeout=15))
+        self.answers = self.connection.makefile("rb")
+
 
 def mount(address, port, source=""):
     """A client, as soon as the front-end takes one."""
