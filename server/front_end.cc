@@ -28,6 +28,8 @@
 #include "server/exports/server_names.h"
 #include "server/exports/standby_zones.h"
 #include "server/exports/tls_switch.h"
+#include "server/exports/tunnel_program.h"
+#include "server/nfs4/cache_tender.h"
 #include "server/nfs4/lease_keeper.h"
 #include "server/nfs4/nfs_program.h"
 #include "server/nfs4/recaller.h"
@@ -49,6 +51,8 @@ rpc::ServerOptions ServerOptionsOf(const FrontEndOptions& options) {
   rpc::ServerOptions server;
   server.addresses = options.listen;
   server.port = options.port;
+  server.tunnel_port = options.tunnel_port;
+  server.tunnel_only = options.tunnel_only;
   server.congestion_control = options.tcp_congestion_control;
   server.await_addresses = !options.mount_target_interface.empty();
   server.proxy_protocol_from = options.proxy_protocol_from;
@@ -80,6 +84,7 @@ class FrontEndImpl final : public FrontEnd {
     certificates_ = nullptr;
     lease_keeper_ = nullptr;
     recaller_ = nullptr;
+    cache_tender_ = nullptr;
     probe_ = nullptr;
     watcher_ = nullptr;
   }
@@ -96,20 +101,30 @@ class FrontEndImpl final : public FrontEnd {
                                             traffic::Depths{options_.io_depth_bytes});
     lease_keeper_ = std::make_unique<LeaseKeeper>(services(), io_);
     if (options_.read_delegations) recaller_ = std::make_unique<Recaller>(services(), io_);
+    if (options_.lease_cache_bytes != 0) {
+      cache_tender_ = std::make_unique<CacheTender>(
+          services(), io_,
+          cache::LeaseCacheOptions{.max_bytes = options_.lease_cache_bytes, .zone = options_.az},
+          watcher_->Latest()->rules());
+    }
     grants_ = std::make_unique<traffic::GrantAgent>(id_, &program_->flows(), metadata_, clock_);
     meters_ = std::make_unique<traffic::MeterAgent>(id_, &program_->flows(), metadata_);
     if (absl::Status status = StartDns(); !status.ok()) return status;
     certificates_ = MakeCertificates();
     server_->SetUpgrades(certificates_.get());
+    tunnel_program_ = std::make_unique<TunnelProgram>(exports());
+    server_->SetTunnelProgram(tunnel_program_.get());
     server_->Serve(program_.get());
     probe_ = std::make_unique<NfsProbe>(services(), io_);
     agent_ = MakeAgent();
-    Log(LogLevel::kInfo, "server.started", {{"az", options_.az}, {"port", server_->port()}});
+    Log(LogLevel::kInfo, "server.started",
+        {{"az", options_.az}, {"port", port()}, {"tunnel_port", tunnel_port()}});
     return absl::OkStatus();
   }
 
   void Stop() override {
     if (std::exchange(stopped_, true)) return;
+    if (cache_tender_ != nullptr) cache_tender_->cache().Leave();
     name_server_ = nullptr;
     agent_ = nullptr;
     // Others take the addresses now. Clients that are sent away before would come back here.
@@ -123,12 +138,14 @@ class FrontEndImpl final : public FrontEnd {
     if (probe_ != nullptr) probe_->Stop();
     server_->Stop(options_.stop_grace_ms);
     if (holds) keeper_->DropAll();
+    if (cache_tender_ != nullptr) AwaitReturnOfLeases();
     grants_ = nullptr;
     meters_ = nullptr;
     if (services() != nullptr) services()->Close();
   }
 
   uint16_t port() const override { return server_->port(); }
+  uint16_t tunnel_port() const override { return server_->tunnel_port(); }
 
  private:
   // On the watcher's thread.
@@ -148,7 +165,7 @@ class FrontEndImpl final : public FrontEnd {
     const bool behind_balancer = !options_.proxy_protocol_from.empty();
     std::vector<std::string> configured = options_.listen;
     if (behind_balancer) configured.push_back("0.0.0.0");  // clients come to the balancer's own
-    if (!options_.serve_mount_targets.empty()) {
+    if (!options_.serve_mount_targets.empty() && !options_.tunnel_only) {
       const bool balancer_has_them = behind_balancer && options_.mount_target_interface.empty();
       listeners_ = std::make_shared<MountListeners>(options_.serve_mount_targets, balancer_has_them,
                                                     server_.get(), &services_->metadata(), clock_);
@@ -290,6 +307,16 @@ class FrontEndImpl final : public FrontEnd {
     return listeners_;
   }
 
+  // Otherwise writers wait until the leases have expired, and unregistered opens are lost.
+  void AwaitReturnOfLeases() {
+    constexpr auto kPatience = std::chrono::seconds(1);
+    const auto deadline = std::chrono::steady_clock::now() + kPatience;
+    while (!cache_tender_->cache().HasLeft() && std::chrono::steady_clock::now() < deadline) {
+      std::this_thread::sleep_for(kStartPause);
+    }
+    cache_tender_->Stop();
+  }
+
   bool WaitForCluster() const {
     const int64_t deadline = clock_->MonotonicMs() + options_.start_patience_ms;
     while (exports() == nullptr || !exports()->complete()) {
@@ -319,8 +346,10 @@ class FrontEndImpl final : public FrontEnd {
   // Of whoever starts and stops it.
   std::unique_ptr<metadata::ClusterWatcher> watcher_;
   std::unique_ptr<NfsProgram> program_;
+  std::unique_ptr<TunnelProgram> tunnel_program_;
   std::unique_ptr<LeaseKeeper> lease_keeper_;
-  std::unique_ptr<Recaller> recaller_;  // null: clients get no delegations
+  std::unique_ptr<Recaller> recaller_;         // null: clients get no delegations
+  std::unique_ptr<CacheTender> cache_tender_;  // null: it takes no leases
   std::unique_ptr<NfsProbe> probe_;
   std::unique_ptr<AddressCertificates> certificates_;
   std::unique_ptr<rpc::TcpServer> server_;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +33,10 @@ struct FrontEndOptions {
   // IP addresses. One that is no mount target serves the cluster's oldest file system.
   std::vector<std::string> listen;
   uint16_t port = 2049;  // 0: any, see FrontEnd::port()
-  std::string az;        // for logs and metrics
+  // Where a client's certificate selects the file system, on the same addresses. 0: any.
+  std::optional<uint16_t> tunnel_port;
+  bool tunnel_only = false;  // nothing listens at `port`
+  std::string az;            // for logs and metrics
   // Zones. It listens on the addresses of their mount targets, too, as far as this host has them.
   std::vector<std::string> serve_mount_targets;
   // Network interface that is given this front-end's part of those addresses, shared with the other
@@ -63,6 +67,8 @@ struct FrontEndOptions {
   std::string tcp_congestion_control = "cubic";
   // Clients that open a file again and again get a delegation for reading, and are called back.
   bool read_delegations = true;
+  // Memory for what the front-end serves under leases (server/cache). 0: it takes no leases.
+  uint64_t lease_cache_bytes = 0;
   // A change of a delegated file waits until the recall is so old, and then gets NFS4ERR_DELAY.
   uint32_t recall_wait_ms = 500;
   // Large I/O in flight for each pool and direction (server/traffic/scheduler.h). 0: by cores.
@@ -84,6 +90,7 @@ class FrontEnd {
   virtual void Stop() = 0;
 
   virtual uint16_t port() const = 0;  // of all addresses
+  virtual uint16_t tunnel_port() const = 0;
 };
 
 // `io`, `metadata`, `blobs` and `clock` outlive it, with the exception above.

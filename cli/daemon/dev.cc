@@ -89,6 +89,9 @@ void AddAddressOptions(CLI::App& dev, EmbeddedClusterOptions* options) {
   dev.add_option("--nfs-port", options->nfs_port, "NFS port")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
+  dev.add_option("--tunnel-port", options->tunnel_port,
+                 "Port for `openefs mount` on the NFS addresses (default: none)")
+      ->check(CLI::Range(1, 65535));
   dev.add_option("--dns-port", options->dns_port, "DNS port on the NFS addresses; 0 for none")
       ->check(CLI::Range(0, 65535))
       ->capture_default_str()

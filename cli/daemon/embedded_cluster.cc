@@ -373,6 +373,7 @@ absl::Status EmbeddedClusterImpl::StartFrontEnds() {
     nfs4::FrontEndOptions options;
     options.listen = addresses[az];
     options.port = static_cast<uint16_t>(options_.nfs_port);
+    if (options_.tunnel_port != 0) options.tunnel_port = options_.tunnel_port;
     options.az = AzName(az);
     options.serve_mount_targets = ZonesServedBy(az, addresses);
     if (options.listen.empty() && options.serve_mount_targets.empty()) continue;
@@ -384,6 +385,7 @@ absl::Status EmbeddedClusterImpl::StartFrontEnds() {
     options.lease_ms = options_.lease_seconds * 1000;
     options.tcp_congestion_control = options_.tcp_congestion_control;
     options.read_delegations = options_.read_delegations;
+    options.lease_cache_bytes = DefaultLeaseCacheBytes() / addresses.size();
     front_end_clients_.push_back(NewMetadataClient(FrontEndMetadataOptions()));
     front_end_blobs_.push_back(
         datastore::MakeCachingBlobClient(NewBlobClient(FrontEndBlobOptions()), cache));

@@ -18,6 +18,7 @@ struct EmbeddedClusterOptions {
   std::optional<KmsSettings> kms;  // that file systems get their keys from; none: the cluster's own
   std::vector<std::string> listen;  // empty: 127.0.<az>.1 for each AZ, and 127.0.0.1
   int nfs_port = 2049;
+  int tunnel_port = 0;        // on the NFS addresses; 0: none
   int dns_port = 5300;        // on the NFS addresses; 0: no DNS
   bool dns_required = false;  // otherwise a busy port is only logged
   int azs = 3;

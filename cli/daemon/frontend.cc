@@ -21,7 +21,8 @@ namespace {
 
 dns::Options DnsOptionsOf(const RoleConfig& config) {
   dns::Options options;
-  if (config.dns_port == 0) return options;
+  // Without mount targets there are no names.
+  if (config.dns_port == 0 || (config.tunnel_only && !config.dns_port.has_value())) return options;
   options.listen = config.dns_listen.empty() ? config.nfs_listen : config.dns_listen;
   options.port = config.dns_port.value_or(options.port);
   options.required = config.dns_port.has_value() || !config.dns_listen.empty();
@@ -57,6 +58,8 @@ class FrontEndRole final : public RunningRole {
     options.listen = config.nfs_listen;
     if (!config.advertise.empty()) options.host_names = {config.advertise};
     options.port = config.nfs_port;
+    if (config.tunnel_port != 0) options.tunnel_port = config.tunnel_port;
+    options.tunnel_only = config.tunnel_only;
     options.az = config.az;
     options.serve_mount_targets = {config.az};
     options.mount_target_interface = config.mount_target_interface;
@@ -80,6 +83,7 @@ class FrontEndRole final : public RunningRole {
     options.tcp_congestion_control = config.tcp_congestion_control;
     options.io_depth_bytes = config.io_depth_bytes;
     options.read_delegations = config.read_delegations;
+    options.lease_cache_bytes = config.lease_cache_bytes;
     front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
                                     SystemClock::Get());
     RegisterInBackground(registration_, client_.get(), config, security);

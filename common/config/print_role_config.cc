@@ -94,6 +94,8 @@ void PrintStoreKeys(const RoleConfig& config, std::string& text) {
 void PrintFrontendKeys(const RoleConfig& config, std::string& text) {
   Line(text, "nfs_listen", QuotedList(config.nfs_listen));
   Line(text, "nfs_port", absl::StrCat(config.nfs_port));
+  if (config.tunnel_port != 0) Line(text, "tunnel_port", absl::StrCat(config.tunnel_port));
+  if (config.tunnel_only) Line(text, "tunnel_only", "true");
   if (!config.mount_target_interface.empty()) {
     Line(text, "mount_target_interface", Quoted(config.mount_target_interface));
   }
@@ -102,6 +104,9 @@ void PrintFrontendKeys(const RoleConfig& config, std::string& text) {
   }
   if (config.read_cache_bytes != RoleConfig().read_cache_bytes) {
     Line(text, "read_cache_bytes", absl::StrCat(config.read_cache_bytes));
+  }
+  if (config.lease_cache_bytes != RoleConfig().lease_cache_bytes) {
+    Line(text, "lease_cache_bytes", absl::StrCat(config.lease_cache_bytes));
   }
   if (config.io_depth_bytes != 0) Line(text, "io_depth_bytes", absl::StrCat(config.io_depth_bytes));
   if (config.tcp_congestion_control != RoleConfig().tcp_congestion_control) {
@@ -126,6 +131,7 @@ void PrintFrontendKeys(const RoleConfig& config, std::string& text) {
 void PrintControlKeys(const RoleConfig& config, std::string& text) {
   if (config.api_listen.empty()) return;
   Line(text, "api_listen", Quoted(config.api_listen));
+  if (!config.api_names.empty()) Line(text, "api_names", QuotedList(config.api_names));
   Line(text, "region", Quoted(config.region));
   if (config.nfs_port != RoleConfig().nfs_port)
     Line(text, "nfs_port", absl::StrCat(config.nfs_port));

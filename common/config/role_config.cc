@@ -118,6 +118,16 @@ absl::StatusOr<std::vector<std::string>> ParseRanges(const YAML::Node& node) {
   return ParseList(node, "ranges of addresses", &ParseRange);
 }
 
+absl::StatusOr<std::string> ParseServerName(const YAML::Node& node) {
+  const std::string name = node.IsScalar() ? node.Scalar() : "";
+  if (ParseHost(YAML::Node(name.starts_with("*.") ? name.substr(2) : name)).ok()) return name;
+  return ConfigError(node, "is not a DNS name or an IP address");
+}
+
+absl::StatusOr<std::vector<std::string>> ParseServerNames(const YAML::Node& node) {
+  return ParseList(node, "names", &ParseServerName);
+}
+
 absl::StatusOr<std::string> ParseClass(const YAML::Node& node) {
   const absl::StatusOr<std::string> name = ParseText(node);
   if (name.ok() && StorageClassBits({*name}) != 0) return name;
@@ -228,8 +238,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 44>& Keys() {
-  static const auto* keys = new std::array<Key, 44>{{
+const std::array<Key, 48>& Keys() {
+  static const auto* keys = new std::array<Key, 48>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -249,10 +259,14 @@ const std::array<Key, 44>& Keys() {
       {"calls_advertise", kOptional, Into(&RoleConfig::calls_advertise, &ParseHostPort)},
       {"nfs_listen", Bit(Role::kFrontend), Into(&RoleConfig::nfs_listen, &ParseAddresses)},
       {"nfs_port", kOptional, IntegerInto(&RoleConfig::nfs_port, 1, UINT16_MAX)},
+      {"tunnel_port", kOptional, IntegerInto(&RoleConfig::tunnel_port, 0, UINT16_MAX)},
+      {"tunnel_only", kOptional, Into(&RoleConfig::tunnel_only, &ParseBool)},
       {"mount_target_interface", kOptional, Into(&RoleConfig::mount_target_interface, &ParseText)},
       {"proxy_protocol_from", kOptional, Into(&RoleConfig::proxy_protocol_from, &ParseRanges)},
       {"read_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::read_cache_bytes, 0, kMaxCacheBytes)},
+      {"lease_cache_bytes", kOptional,
+       IntegerInto(&RoleConfig::lease_cache_bytes, 0, kMaxCacheBytes)},
       {"io_depth_bytes", kOptional, IntegerInto(&RoleConfig::io_depth_bytes, 0, kMaxCacheBytes)},
       {"tcp_congestion_control", kOptional, Into(&RoleConfig::tcp_congestion_control, &ParseText)},
       {"read_delegations", kOptional, Into(&RoleConfig::read_delegations, &ParseBool)},
@@ -263,6 +277,7 @@ const std::array<Key, 44>& Keys() {
       {"dns_port", kOptional, IntegerInto(&RoleConfig::dns_port, 0, UINT16_MAX)},
       {"dns_networks", kOptional, Into(&RoleConfig::dns_networks, &ParseClientNetworks)},
       {"api_listen", kOptional, Into(&RoleConfig::api_listen, &ParseHostPort)},
+      {"api_names", kOptional, Into(&RoleConfig::api_names, &ParseServerNames)},
       {"region", kOptional, Into(&RoleConfig::region, &ParseUtf8Text)},
       {"subnets", kOptional, Into(&RoleConfig::subnets, &ParseSubnets)},
       {"api_limits", kOptional, Into(&RoleConfig::api_limits, &ParseApiLimits)},
@@ -355,9 +370,23 @@ absl::Status CheckCertificateKeys(const YAML::Node& root, const RoleConfig& conf
   return ConfigError(root["certificate_key"], "certificate_key: needs certificate as well");
 }
 
+absl::Status CheckTunnelKeys(const YAML::Node& root, const RoleConfig& config) {
+  if (!config.tunnel_only) {
+    if (config.tunnel_port != config.nfs_port) return absl::OkStatus();
+    return ConfigError(root["tunnel_port"], "tunnel_port: must differ from nfs_port");
+  }
+  if (config.tunnel_port == 0) {
+    return ConfigError(root["tunnel_only"], "tunnel_only: needs tunnel_port as well");
+  }
+  if (config.mount_target_interface.empty()) return absl::OkStatus();
+  return ConfigError(root["tunnel_only"],
+                     "tunnel_only: serves no mount targets, so remove mount_target_interface");
+}
+
 // What keys must be to each other.
 absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
   if (absl::Status checked = CheckCertificateKeys(root, config); !checked.ok()) return checked;
+  if (absl::Status checked = CheckTunnelKeys(root, config); !checked.ok()) return checked;
   if (LiesIn(config.root_key_file, config.data_dir)) {
     return ConfigError(root["root_key_file"],
                        "root_key_file: move it out of data_dir, or a stolen disk includes its key");
@@ -390,6 +419,12 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
 }
 
 }  // namespace
+
+uint64_t DefaultLeaseCacheBytes() {
+  constexpr uint64_t kUsualBytes = uint64_t{64} << 20;
+  constexpr uint64_t kDivisor = 16;
+  return FitToMemoryLimit(kUsualBytes, kDivisor);
+}
 
 uint64_t DefaultReadCacheBytes() {
   return FitToMemoryLimit(kUsualReadCacheBytes, kReadCacheDivisor);

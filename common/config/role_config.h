@@ -40,6 +40,7 @@ inline constexpr uint64_t kUsualMetadataCacheBytes = uint64_t{512} << 20;
 // The two above, or less under a cgroup's memory limit.
 uint64_t DefaultReadCacheBytes();
 uint64_t DefaultMetadataCacheBytes();
+uint64_t DefaultLeaseCacheBytes();  // 64 MiB, or less in the same way
 
 // Every key has the name of its member. docs/operators/configuration.md has the same list for
 // operators.
@@ -74,11 +75,14 @@ struct RoleConfig {
   // frontend.
   std::vector<std::string> nfs_listen;  // numeric addresses; required
   uint16_t nfs_port = 2049;
+  uint16_t tunnel_port = 0;  // where the client's certificate selects the file system; 0: none
+  bool tunnel_only = false;  // nothing listens at nfs_port
   std::string mount_target_interface;  // gets the addresses of mount targets; empty: none does
-  uint64_t read_cache_bytes = DefaultReadCacheBytes();  // memory for file data; 0: none
-  uint64_t io_depth_bytes = 0;                          // of large I/O in flight; 0: by cores
-  std::string tcp_congestion_control = "cubic";         // "system": what the system uses
-  bool read_delegations = true;                         // for clients that read again and again
+  uint64_t read_cache_bytes = DefaultReadCacheBytes();    // memory for file data; 0: none
+  uint64_t io_depth_bytes = 0;                            // of large I/O in flight; 0: by cores
+  std::string tcp_congestion_control = "cubic";           // "system": what the system uses
+  uint64_t lease_cache_bytes = DefaultLeaseCacheBytes();  // for leased metadata; 0: no leases
+  bool read_delegations = true;                           // for clients that read again and again
   std::string tls_certificate;  // PEM files, also of the API; empty: the cluster's authority makes
                                 // a certificate,
   std::string tls_key;
@@ -91,6 +95,8 @@ struct RoleConfig {
   std::string api_listen;             // host:port; empty: none
   std::string region = "us-east-1";   // as clients call it
   std::vector<SubnetConfig> subnets;  // where mount targets get their addresses
+  // Further names or addresses in the API's certificate, such as that of a load balancer.
+  std::vector<std::string> api_names;
   ApiLimits api_limits;
   // metadata, frontend: the same on all of them.
   int64_t lease_seconds = 60;

@@ -12,6 +12,9 @@ inline constexpr char kClientMount[] = "elasticfilesystem:ClientMount";         
 inline constexpr char kClientWrite[] = "elasticfilesystem:ClientWrite";            // change
 inline constexpr char kClientRootAccess[] = "elasticfilesystem:ClientRootAccess";  // stay root
 
+// Use the tunnel port. "elasticfilesystem:Client*" must not grant it: it bypasses security groups.
+inline constexpr char kClientTunnel[] = "openefs:ClientTunnel";
+
 // Whether there is an action that a pattern in lower case means, kActionPrefix included.
 bool MeansAnAction(std::string_view lower_case_pattern);
 

@@ -31,6 +31,15 @@ class Reasons {
   std::string last_;
 };
 
+// Either policy may deny it, but only the key's can allow it.
+Decision DecideTunnel(Request mount, const Policy& identity, Request at_source,
+                      const Policy& file_system) {
+  mount.action = kClientTunnel;
+  at_source.action = kClientTunnel;
+  const Decision both = Decide(mount, identity, at_source, file_system);
+  return both.explicit_deny ? both : Decide(mount, identity, Policy());
+}
+
 }  // namespace
 
 MountRights DecideMount(Request mount, const Policy& identity, const Policy& file_system) {
@@ -40,6 +49,10 @@ MountRights DecideMount(Request mount, const Policy& identity, const Policy& fil
 
 MountRights DecideMount(Request mount, const Policy& identity, Request at_source,
                         const Policy& file_system) {
+  if (mount.via_tunnel) {
+    const Decision tunnel = DecideTunnel(mount, identity, at_source, file_system);
+    if (!tunnel.allowed) return {.reason = std::string(kClientTunnel) + ": " + tunnel.reason};
+  }
   MountRights rights;
   Reasons reasons;
   const auto decide = [&](const char* action, const char* name) {

@@ -23,6 +23,9 @@ struct Request {
   std::string access_point;       // elasticfilesystem:AccessPointArn; empty: none
   // Values of further condition keys, by their names in lower case (common/policy/context.h).
   std::multimap<std::string, std::string> context = {};
+  bool via_tunnel = false;  // of a mount: it needs kClientTunnel too
+  // The resource does not exist. Conditions on its tags then count in the caller's favour.
+  bool is_missing = false;
 };
 
 // What a policy is attached to, which decides what it may contain.

@@ -43,7 +43,12 @@ void CountKeyUpdates(int sent, int /*version*/, int type, const void* message, s
 void Stream::Free::operator()(ssl_st* ssl) const { SSL_free(ssl); }
 
 Stream::Stream(ServerContext& context, tcp::socket& socket)
-    : context_(context), socket_(socket), ssl_(context.NewConnection()) {
+    : Stream(&context, context.NewConnection(), socket) {}
+
+Stream::Stream(ssl_st* client, tcp::socket& socket) : Stream(nullptr, client, socket) {}
+
+Stream::Stream(ServerContext* context, ssl_st* ssl, tcp::socket& socket)
+    : context_(context), socket_(socket), ssl_(ssl) {
   OPENEFS_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_.get(), socket.native_handle()) == 1);
   SSL_set_msg_callback(ssl_.get(), CountKeyUpdates);
   SSL_set_msg_callback_arg(ssl_.get(), &key_updates_);
@@ -57,24 +62,35 @@ void Stream::Require(const char* protocol) {
 }
 
 boost::asio::awaitable<absl::Status> Stream::Handshake() {
-  if (!context_.BeginHandshake()) {
+  if (context_ != nullptr && !context_->BeginHandshake()) {
     co_return absl::ResourceExhaustedError("too many handshakes are in progress");
   }
   const std::unique_ptr<ServerContext, void (*)(ServerContext*)> under_way(
-      &context_, [](ServerContext* context) { context->EndHandshake(); });
+      context_, [](ServerContext* context) { context->EndHandshake(); });
   for (;;) {  // each time bytes come or go; the connection has a limit of time for it
     ERR_clear_error();
-    const int result = SSL_accept(ssl_.get());
+    const int result = context_ != nullptr ? SSL_accept(ssl_.get()) : SSL_connect(ssl_.get());
     const int error = SSL_get_error(ssl_.get(), result);
     if (result == 1) co_return absl::OkStatus();
-    if (error == SSL_ERROR_SYSCALL) co_return absl::UnavailableError("the client disconnected");
     if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
-      co_return absl::InvalidArgumentError(TakeError());
+      co_return HandshakeError(error);
     }
     const auto [failure] = co_await socket_.async_wait(
         error == SSL_ERROR_WANT_READ ? tcp::socket::wait_read : tcp::socket::wait_write, kUseTuple);
     if (failure || !open_) co_return absl::CancelledError("timed out");
   }
+}
+
+absl::Status Stream::HandshakeError(int error) const {
+  const bool is_client = context_ == nullptr;
+  if (error == SSL_ERROR_SYSCALL) {
+    return absl::UnavailableError(is_client ? "the server disconnected"
+                                            : "the client disconnected");
+  }
+  const std::string reason = TakeError();
+  const long verdict = SSL_get_verify_result(ssl_.get());
+  if (!is_client || verdict == X509_V_OK) return absl::InvalidArgumentError(reason);
+  return absl::UnauthenticatedError(X509_verify_cert_error_string(verdict));
 }
 
 std::string Stream::PeerCertificate() const {

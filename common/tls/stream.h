@@ -27,6 +27,8 @@ class Stream {
  public:
   // Both outlive it; the socket is non-blocking.
   Stream(ServerContext& context, boost::asio::ip::tcp::socket& socket);
+  // The client's end. It takes over `client`, which ClientContext has made.
+  Stream(ssl_st* client, boost::asio::ip::tcp::socket& socket);
   ~Stream();
 
   // Before Handshake. Demands TLS 1.3, and selects `protocol` if the client uses ALPN; a client
@@ -58,11 +60,14 @@ class Stream {
     void operator()(ssl_st* ssl) const;
   };
 
+  Stream(ServerContext* context, ssl_st* ssl, boost::asio::ip::tcp::socket& socket);
+
+  absl::Status HandshakeError(int error) const;
   void Push(Done done);
   void FillRecord();
   boost::system::error_code ErrorOf(int result);
 
-  ServerContext& context_;
+  ServerContext* const context_;  // null at the client's end
   boost::asio::ip::tcp::socket& socket_;
   const std::unique_ptr<ssl_st, Free> ssl_;
   // Until the first failure or Finish. Then the number of the socket may be another connection's

@@ -12,6 +12,8 @@ node_id: 1
 # with the balancer's address in proxy_protocol_from, and without mount_target_interface.
 nfs_listen: [10.0.1.31]
 nfs_port: 2049
+# For `openefs mount`. Leave it out if no client uses tunnels.
+tunnel_port: 2050
 # This host's part of the addresses of mount targets; another front-end of the zone takes them when this one dies.
 mount_target_interface: eth0
 metrics_listen: 10.0.1.31:9103

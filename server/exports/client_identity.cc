@@ -53,19 +53,43 @@ ClientIdentifier::ClientIdentifier(metadata::Vault* vault, const metadata::Recor
 
 awaitable<bool> ClientIdentifier::Identify(const pb::EfsFileSystem& reached,
                                            const std::string& certificate, Arrival* arrival) {
-  const absl::StatusOr<tls::ClientClaim> claim = tls::ReadClientCertificate(
-      certificate, metadata::RegionOf(*records_), clock_->WallMs() / 1000);
+  const absl::StatusOr<tls::ClientClaim> claim = ReadClaim(certificate);
   arrival->refused = FindFault(claim, reached.id());
   if (!arrival->refused.empty()) co_return true;
-  if (claim->signed_request) {
-    const absl::StatusOr<pb::EfsAccessKey> key = co_await FindSigner(*claim->signed_request);
+  co_return co_await TakeClaim(*claim, arrival);
+}
+
+awaitable<std::optional<std::string>> ClientIdentifier::IdentifyInTunnel(
+    const std::string& certificate, Arrival* arrival) {
+  const absl::StatusOr<tls::ClientClaim> claim =
+      certificate.empty() ? tls::ClientClaim() : ReadClaim(certificate);
+  if (!claim.ok()) {
+    arrival->refused = std::string(claim.status().message());
+  } else if (!claim->signed_request) {
+    arrival->refused = "the tunnel port needs a certificate that is signed with an access key";
+  } else if (!co_await TakeClaim(*claim, arrival)) {
+    co_return std::nullopt;
+  }
+  if (!arrival->refused.empty()) co_return std::string();
+  const std::string account(policy::AccountOf(arrival->principal));
+  co_return efs_keys::FileSystem(account, claim->file_system);
+}
+
+absl::StatusOr<tls::ClientClaim> ClientIdentifier::ReadClaim(const std::string& certificate) const {
+  return tls::ReadClientCertificate(certificate, metadata::RegionOf(*records_),
+                                    clock_->WallMs() / 1000);
+}
+
+awaitable<bool> ClientIdentifier::TakeClaim(const tls::ClientClaim& claim, Arrival* arrival) {
+  if (claim.signed_request) {
+    const absl::StatusOr<pb::EfsAccessKey> key = co_await FindSigner(*claim.signed_request);
     if (absl::IsUnauthenticated(key.status()))
       arrival->refused = std::string(key.status().message());
     if (!key.ok()) co_return !arrival->refused.empty();
     arrival->access_key = key->id();
     arrival->principal = policy::PrincipalArn(key->account(), key->user(), key->role());
   }
-  arrival->access_point = claim->access_point;
+  arrival->access_point = claim.access_point;
   co_return true;
 }
 

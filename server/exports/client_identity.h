@@ -13,6 +13,7 @@
 #include "metadata/client/vault.h"
 #include "proto/efs.pb.h"
 #include "server/nfs4/export_source.h"
+#include "server/tls/client_certificate.h"
 
 namespace openefs::nfs4 {
 
@@ -29,8 +30,15 @@ class ClientIdentifier {
   // the end. False: the vault does not answer now, and the client has to come again.
   boost::asio::awaitable<bool> Identify(const pb::EfsFileSystem& reached,
                                         const std::string& certificate, Arrival* arrival);
+  // The same at the tunnel port, where the certificate must be signed. Returns the record key of
+  // the file system that it names, in the signer's account; empty if it is refused. Nothing: as
+  // false.
+  boost::asio::awaitable<std::optional<std::string>> IdentifyInTunnel(
+      const std::string& certificate, Arrival* arrival);
 
  private:
+  absl::StatusOr<tls::ClientClaim> ReadClaim(const std::string& certificate) const;
+  boost::asio::awaitable<bool> TakeClaim(const tls::ClientClaim& claim, Arrival* arrival);
   boost::asio::awaitable<std::optional<pb::EfsAccessKey>> FindAccessKey(std::string id) const;
   // UNAUTHENTICATED, with the reason: nobody. Another error: it cannot be told now.
   boost::asio::awaitable<absl::StatusOr<pb::EfsAccessKey>> FindSigner(pb::SignedRequest request);

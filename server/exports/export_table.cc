@@ -9,6 +9,7 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/address_pool.h"
 #include "common/policy/arn.h"
 #include "common/policy/context.h"
@@ -21,6 +22,7 @@
 #include "server/exports/inherited_rights.h"
 #include "server/exports/security_group.h"
 #include "server/nfs4/services.h"
+#include "server/rpc/program.h"
 
 namespace openefs::nfs4 {
 
@@ -31,6 +33,13 @@ namespace {
 // The principal of clients whose certificates are refused. They must not be taken for anybody else:
 // a Linux client would join such a mount with one that is allowed.
 constexpr char kRefused[] = "refused";
+
+bool IsTunnel(const std::string& address) { return address == rpc::kTunnelAddress; }
+
+// A copy that is still being filled has its fs_id already.
+bool IsServable(const pb::EfsFileSystem& file_system) {
+  return file_system.state() == pb::EFS_AVAILABLE || file_system.state() == pb::EFS_UPDATING;
+}
 
 // The address leads to it, whatever the client asks for.
 void TakeAccessPoint(const std::string& id, Arrival* arrival) {
@@ -135,6 +144,7 @@ bool ExportTable::Matters(const metadata::Record& record) {
 }
 
 absl::Status ExportTable::Accept(const Arrival& arrival) const {
+  if (IsTunnel(arrival.address)) return absl::OkStatus();
   const std::optional<Destination> to = DestinationOf(arrival.address);
   if (!to) return absl::NotFoundError("nothing is exported at this address");
   return Admits(to->mount_target, arrival);
@@ -150,6 +160,9 @@ absl::Status ExportTable::Admits(const pb::EfsMountTarget& target, const Arrival
 boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> certificate,
                                                    Arrival* arrival) {
   arrival->secure = certificate.has_value();
+  if (IsTunnel(arrival->address)) {
+    co_return certificate.has_value() && co_await IdentifyInTunnel(*certificate, arrival);
+  }
   const std::optional<Destination> to = DestinationOf(arrival->address);
   if (!to) co_return false;
   co_await AwaitDataKey(to->file_system);
@@ -161,10 +174,53 @@ boost::asio::awaitable<bool> ExportTable::Identify(std::optional<std::string> ce
     co_return false;
   }
   if (!access_point.empty()) TakeAccessPoint(access_point, arrival);
+  co_return co_await EnterIfAllowed(*to, arrival);
+}
+
+boost::asio::awaitable<bool> ExportTable::IdentifyInTunnel(const std::string& certificate,
+                                                           Arrival* arrival) {
+  const std::optional<std::string> key =
+      co_await identifier_.IdentifyInTunnel(certificate, arrival);
+  if (!key || key->empty()) co_return key.has_value();
+  const absl::StatusOr<pb::EfsFileSystem> file_system = co_await AwaitFileSystem(*key);
+  if (absl::IsNotFound(file_system.status())) {
+    arrival->refused =
+        absl::StrCat("account ", std::string(policy::AccountOf(arrival->principal)),
+                     " has no available file system ", key->substr(key->rfind('/') + 1));
+  }
+  if (!file_system.ok()) co_return !arrival->refused.empty();
+  arrival->file_system = file_system->fs_id();
+  co_await AwaitDataKey(*file_system);
+  const Destination to{*file_system, {}};
+  co_return co_await EnterIfAllowed(to, arrival);
+}
+
+// Volumes are mounted a moment after their creation, so NOT_FOUND needs records that are newer than
+// the question.
+boost::asio::awaitable<absl::StatusOr<pb::EfsFileSystem>> ExportTable::AwaitFileSystem(
+    std::string key) {
+  constexpr int64_t kPatienceMs = 5'000;
+  constexpr auto kPause = std::chrono::milliseconds(20);
+  boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
+  const int64_t asked_ms = services_->clock().MonotonicMs();
+  for (bool is_first = true; !stopping_; is_first = false) {
+    const bool is_fresh = records_.heard_ms() > asked_ms;
+    const auto found = FindRecord<pb::EfsFileSystem>(records_, key);
+    if (found && IsServable(*found) && file_systems_.KeyOf(found->fs_id()) == key) co_return *found;
+    if (is_fresh) co_return absl::NotFoundError(key);
+    if (services_->clock().MonotonicMs() - asked_ms > kPatienceMs) break;
+    if (is_first) records_.Refresh();
+    timer.expires_after(kPause);
+    co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+  }
+  co_return absl::UnavailableError("the metadata service does not answer");
+}
+
+boost::asio::awaitable<bool> ExportTable::EnterIfAllowed(const Destination& to, Arrival* arrival) {
   if (arrival->access_point.empty() || !arrival->refused.empty()) co_return true;
   // Nothing is made for somebody who may not mount.
-  if (!RightsOf(*arrival, to->file_system, to->mount_target).mount) co_return true;
-  const absl::Status entered = co_await EnterAccessPoint(*services_, to->file_system, arrival);
+  if (!RightsOf(*arrival, to.file_system, to.mount_target).mount) co_return true;
+  const absl::Status entered = co_await EnterAccessPoint(*services_, to.file_system, arrival);
   // For as long as the connection lasts: without its directory it must not get another one.
   if (absl::IsPermissionDenied(entered)) arrival->refused = std::string(entered.message());
   co_return entered.ok() || !arrival->refused.empty();
@@ -175,12 +231,18 @@ bool ExportTable::IsReady() const {
   return !records_.IsSilentFor(kLongMs);
 }
 
+bool ExportTable::IsInTouch() const {
+  constexpr int64_t kRecentMs = 3'000;  // an idle watcher hears every two seconds
+  return !records_.IsSilentFor(kRecentMs);
+}
+
 // A front-end that is cut off from the system group may still reach files. An address rests for
 // longer before it is given to another mount target (control/provisioning/release_addresses.cc).
 // Those that the front-end is configured with are nobody else's, but their keys may have been
 // disabled or changed.
 bool ExportTable::MayBeOutdated(const std::string& address) const {
   if (IsReady()) return false;
+  if (IsTunnel(address)) return true;  // its key may have been revoked
   const bool is_mount_target = records_.Find(efs_keys::Address(address)).revision != 0;
   if (is_mount_target || IsForMountTargets(address)) return true;
   const std::optional<Destination> to = DestinationOf(address);
@@ -188,7 +250,8 @@ bool ExportTable::MayBeOutdated(const std::string& address) const {
 }
 
 std::shared_ptr<const Export> ExportTable::Find(const Arrival& arrival) const {
-  const std::optional<Destination> to = DestinationOf(arrival.address);
+  const std::optional<Destination> to =
+      IsTunnel(arrival.address) ? EndOfTunnel(arrival) : DestinationOf(arrival.address);
   if (!to) return nullptr;
   const FileSystemId file_system = to->file_system.fs_id();
   if (arrival.file_system != 0 && arrival.file_system != file_system) return nullptr;
@@ -335,11 +398,12 @@ void ExportTable::SetTraffic(const pb::EfsFileSystem& file_system, Export* expor
   if (rates != latest.access_point_rates().end()) flow.access_point_rates = rates->second;
 }
 
-// Addresses that are configured count as mount targets: to a client they are the same.
+// Configured addresses and tunnels count as mount targets: to a client they are the same.
 policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
                                           const pb::EfsFileSystem& file_system,
                                           const pb::EfsMountTarget& target) const {
-  if (target.id().empty()) {
+  const bool is_tunnel = IsTunnel(arrival.address);
+  if (target.id().empty() && !is_tunnel) {
     pb::EfsSettings settings;
     if (!settings.ParseFromString(records_.Find(efs_keys::Settings()).value) ||
         settings.first_file_system_closed())
@@ -366,13 +430,30 @@ policy::MountRights ExportTable::RightsOf(const Arrival& arrival,
   mount.source_ip = arrival.peer;
   mount.secure_transport = arrival.secure;
   mount.via_mount_target = true;
+  mount.via_tunnel = is_tunnel;
   policy::AddResourceTags(file_system.tags(), &mount.context);
   if (!arrival.access_point.empty()) {
     mount.access_point = policy::AccessPointArn(region, account, arrival.access_point);
   }
-  return LimitToInheritedRights(
-      policy::DecideMount(mount, identity, file_system_policies_.Get(file_system.policy())),
-      file_system, target, mount, identity, file_system_policies_);
+  // The default policy admits everybody whom the security groups admit, and a tunnel has none.
+  const policy::Policy own = is_tunnel && file_system.policy().empty()
+                                 ? policy::Policy()
+                                 : file_system_policies_.Get(file_system.policy());
+  return LimitToInheritedRights(policy::DecideMount(mount, identity, own), file_system, target,
+                                mount, identity, file_system_policies_);
+}
+
+// A client that was refused before it reached a file system gets an export of none, which tells it
+// so.
+std::optional<ExportTable::Destination> ExportTable::EndOfTunnel(const Arrival& arrival) const {
+  if (arrival.file_system == 0) {
+    return arrival.refused.empty() ? std::nullopt : std::optional(Destination());
+  }
+  const auto fs = FindRecord<pb::EfsFileSystem>(records_, file_systems_.KeyOf(arrival.file_system));
+  // After a recovery to an older state, the id may be another account's.
+  const bool is_own = fs && fs->account() == policy::AccountOf(arrival.principal);
+  if (!is_own || !IsServable(*fs)) return std::nullopt;
+  return Destination{*fs, {}};
 }
 
 std::optional<ExportTable::Destination> ExportTable::DestinationOf(

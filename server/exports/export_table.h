@@ -1,6 +1,7 @@
 // What each address exports: a mount target its file system, an address that the front-end is
-// configured with, and that is no mount target, the cluster's first one. And to whom, as what:
-// access points, policies and security groups.
+// configured with, and that is no mount target, the cluster's first one. At the tunnel port the
+// client's certificate names the file system. And to whom, as what: access points, policies and
+// security groups.
 #pragma once
 
 #include <atomic>
@@ -50,6 +51,8 @@ class ExportTable final : public ExportSource {
 
   // Whether Find can answer. Before, it would take a mount target's address for any other.
   bool complete() const { return records_.complete(); }
+  // Whether the system group's last answer is recent. It turns false sooner than IsReady.
+  bool IsInTouch() const;
   // The hosts in maintenance, as last heard of.
   pb::Maintenance Maintenance() const;
   // As RecordWatcher's.
@@ -80,6 +83,10 @@ class ExportTable final : public ExportSource {
  private:
   // Whether news of it may change what somebody has who is connected.
   bool Matters(const metadata::Record& record);
+  boost::asio::awaitable<bool> IdentifyInTunnel(const std::string& certificate, Arrival* arrival);
+  boost::asio::awaitable<absl::StatusOr<pb::EfsFileSystem>> AwaitFileSystem(std::string key);
+  boost::asio::awaitable<bool> EnterIfAllowed(const Destination& to, Arrival* arrival);
+  std::optional<Destination> EndOfTunnel(const Arrival& arrival) const;
   bool IsForMountTargets(const std::string& address) const;
   std::optional<Destination> FindMountTarget(const std::string& key) const;
   std::optional<Destination> FindFirst() const ABSL_LOCKS_EXCLUDED(mu_);

@@ -39,7 +39,9 @@ policy::MountRights LimitToInheritedRights(policy::MountRights rights,
                                            const policy::Request& mount,
                                            const policy::Policy& identity, PolicyCache& policies) {
   const pb::InheritedAccess& inherited = copy.inherited_access();
-  if (metadata::InheritsClients(copy, target) && !ListsClient(inherited.rules(), mount.source_ip)) {
+  // Inherited addresses stand for security groups, which tunnels bypass.
+  const bool goes_by_address = !mount.via_tunnel && metadata::InheritsClients(copy, target);
+  if (goes_by_address && !ListsClient(inherited.rules(), mount.source_ip)) {
     return {.reason =
                 absl::StrCat("this copy admits only the clients of its source ", inherited.source(),
                              ": see `openefs fs describe ", copy.id(), "`")};

@@ -101,9 +101,10 @@ std::string PeerAddress(const boost::asio::ip::tcp::socket& socket) {
 }  // namespace
 
 Connection::Connection(boost::asio::ip::tcp::socket socket,
-                       const ConnectionEnvironment& environment, uint64_t id)
+                       const ConnectionEnvironment& environment, uint64_t id, PortKind port)
     : environment_(environment),
       id_(id),
+      port_(port),
       socket_(std::move(socket)),
       room_(socket_.get_executor()),
       assembler_(environment.limits.max_record_bytes),
@@ -142,6 +143,7 @@ awaitable<void> Connection::Begin() {
     if (!read.ok()) co_return RefuseBalancer(balancer, read);
   }
   if (closed_) co_return;
+  if (port_ == PortKind::kTunnel) route_.address = kTunnelAddress;
   state_ = environment_.program->Accept(route_.address, route_.client);
   if (state_ == nullptr) {
     Metrics().unwanted.Add();
@@ -153,6 +155,9 @@ awaitable<void> Connection::Begin() {
     tls_ = std::make_unique<tls::Stream>(*environment_.tls, socket_);
     handshake_began_ms_ = environment_.now_ms();
     co_await Handshake();
+  } else if (port_ == PortKind::kTunnel) {
+    Metrics().not_secured.Add();
+    co_return Close();
   }
   co_await Identify();
 }
@@ -342,8 +347,7 @@ bool Connection::StartRequest(Buffer record) {
   request_bytes_ += record.size();
   Metrics().requests.Add(1);
 
-  Program* program = environment_.program;
-  if (header.program != program->number()) program = program->Beside(header.program);
+  Program* const program = FindProgram(header.program);
   const auto accept = [&](AcceptStatus status) {
     const uint32_t version = program == nullptr ? 0 : program->version();
     Answer(EncodeAccepted(header.xid, status, version), {}, record.size());
@@ -372,6 +376,13 @@ bool Connection::StartRequest(Buffer record) {
                           [self = shared_from_this()](const std::exception_ptr&) {});
   }
   return true;
+}
+
+Program* Connection::FindProgram(uint32_t number) const {
+  if (number == environment_.program->number()) return environment_.program;
+  Program* const tunnel = port_ == PortKind::kTunnel ? environment_.tunnel_program : nullptr;
+  if (tunnel != nullptr && number == tunnel->number()) return tunnel;
+  return environment_.program->Beside(number);
 }
 
 awaitable<void> Connection::RunRequest(Program& program, uint32_t xid, Call call) {

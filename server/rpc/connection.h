@@ -73,14 +73,17 @@ struct ConnectionEnvironment {
   const std::unique_ptr<CallbackRoutes> callback_routes = std::make_unique<CallbackRoutes>();
   TlsUpgrades* upgrades = nullptr;  // null: TLS probes are refused
   mutable std::atomic<int> upgrades_under_way = 0;
+  Program* tunnel_program = nullptr;  // beside `program`, at the tunnel port
 };
+
+enum class PortKind { kOrdinary, kTunnel };
 
 // On the thread of its socket's executor only. Lives until it is closed and the last of its
 // requests has ended.
 class Connection : public CallbackPath, public std::enable_shared_from_this<Connection> {
  public:
   Connection(boost::asio::ip::tcp::socket socket, const ConnectionEnvironment& environment,
-             uint64_t id);
+             uint64_t id, PortKind port = PortKind::kOrdinary);
   ~Connection() override;
 
   // Serves until the peer closes, breaks the rules, or Close or Drain is called; not at all if the
@@ -126,6 +129,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
   void NoteRecordBegin();
   bool TakeRecord(Buffer record);
   bool StartRequest(Buffer record);
+  Program* FindProgram(uint32_t number) const;
   void StartCallback(const Callback& call, Done done);
   bool TakeReply(const Buffer& record);
   void EndCallbacks();
@@ -160,6 +164,7 @@ class Connection : public CallbackPath, public std::enable_shared_from_this<Conn
 
   const ConnectionEnvironment& environment_;
   const uint64_t id_;
+  const PortKind port_;
   Route route_;
   std::unique_ptr<ConnectionState> state_;  // the program's; null until it has accepted
   boost::asio::ip::tcp::socket socket_;

@@ -17,6 +17,10 @@
 
 namespace openefs::rpc {
 
+// Stands for our address where a connection came to the tunnel port, at which addresses mean
+// nothing.
+inline constexpr char kTunnelAddress[] = "tunnel";
+
 // A call of ours to an RPC client, on the connection that it has made.
 struct Callback {
   uint32_t program = 0;
@@ -46,6 +50,8 @@ class ConnectionState {
   virtual ~ConnectionState() = default;
   // Asked every second; a connection that may not go on is closed.
   virtual bool MayGoOn() { return true; }
+  // Whether its client may use the program now. PERMISSION_DENIED says why not.
+  virtual absl::Status Admission() { return absl::OkStatus(); }
 
   // Set before Program::Identify: its TLS began with a probe (RFC 9289), so the RPC client itself
   // is the peer, not a tunnel.

@@ -29,6 +29,7 @@
 #include "common/log_gate.h"
 #include "common/metrics/metrics.h"
 #include "common/mutex.h"
+#include "common/return_if_error.h"
 
 namespace openefs::rpc {
 namespace {
@@ -77,9 +78,14 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
     bool stopping = false;
   };
   struct Listener {
-    Listener(Shard& home, tcp::endpoint at, bool always)
-        : endpoint(std::move(at)), stays(always), acceptor(home.context), pause(home.context) {}
+    Listener(Shard& home, tcp::endpoint at, PortKind of_kind, bool always)
+        : endpoint(std::move(at)),
+          kind(of_kind),
+          stays(always),
+          acceptor(home.context),
+          pause(home.context) {}
     const tcp::endpoint endpoint;
+    const PortKind kind;
     const bool stays;  // until the server stops
     // On its thread, once it accepts.
     tcp::acceptor acceptor;
@@ -100,10 +106,10 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
     for (size_t i = 0; i < io->size(); ++i) shards.emplace_back(io->at(i));
   }
 
-  absl::Status ListenOn(const std::string& address, uint16_t at_port, bool stays)
+  absl::Status ListenOn(const std::string& address, PortKind kind, bool stays)
       ABSL_LOCKS_EXCLUDED(listeners_mu);
   boost::system::error_code Open(Listener& listener) const;
-  bool Covers(const boost::asio::ip::address& address) const
+  bool Covers(const boost::asio::ip::address& address, PortKind kind) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(listeners_mu);
   void StartAccepting(const ListenerPtr& listener);
   // Those for which `which` holds. Each result comes when one is closed.
@@ -112,7 +118,7 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
   template <typename Loop>
   void Spawn(boost::asio::io_context& context, Loop loop);
   awaitable<void> AcceptLoop(Listener& listener);
-  void Adopt(Shard& shard, tcp::socket socket);
+  void Adopt(Shard& shard, tcp::socket socket, PortKind kind);
   awaitable<void> SweepLoop(Shard& shard);
   // Runs `work` on the shard's thread and waits for it.
   template <typename Work>
@@ -135,6 +141,7 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
   LogGate balancer_log;
   std::deque<Shard> shards;
   uint16_t port = 0;
+  uint16_t tunnel_port = 0;
   metrics::Gauge& open_connections =
       metrics::GetGauge("openefs_rpc_connections", "Connections of RPC clients");
   metrics::Counter& refused = metrics::GetCounter("openefs_rpc_connections_refused_total",
@@ -171,24 +178,25 @@ boost::system::error_code TcpServer::Impl::Open(Listener& listener) const {
 }
 
 // Whether there is a listener for this address, or one for all of them.
-bool TcpServer::Impl::Covers(const boost::asio::ip::address& address) const {
+bool TcpServer::Impl::Covers(const boost::asio::ip::address& address, PortKind kind) const {
   return std::any_of(listeners.begin(), listeners.end(), [&](const ListenerPtr& listener) {
     const boost::asio::ip::address at = listener->endpoint.address();
-    return at == address || at.is_unspecified();
+    return listener->kind == kind && (at == address || at.is_unspecified());
   });
 }
 
-absl::Status TcpServer::Impl::ListenOn(const std::string& address, uint16_t at_port, bool stays) {
+absl::Status TcpServer::Impl::ListenOn(const std::string& address, PortKind kind, bool stays) {
+  uint16_t& at_port = kind == PortKind::kTunnel ? tunnel_port : port;
   boost::system::error_code error;
   const auto ip = boost::asio::ip::make_address(address, error);
   if (error) return absl::InvalidArgumentError("not an IP address: " + address);
   MutexLock lock(listeners_mu);
   if (stopped) return absl::CancelledError("the server has stopped");
   const auto listener = std::make_shared<Listener>(shards[next_home++ % shards.size()],
-                                                   tcp::endpoint(ip, at_port), stays);
+                                                   tcp::endpoint(ip, at_port), kind, stays);
   error = Open(*listener);
   // The kernel says so only of addresses that the host has, or that are awaited.
-  if (error == boost::asio::error::address_in_use && Covers(ip)) return absl::OkStatus();
+  if (error == boost::asio::error::address_in_use && Covers(ip, kind)) return absl::OkStatus();
   const bool elsewhere = error == boost::system::errc::address_not_available;
   if (elsewhere && !stays && !options.proxy_protocol_from.empty()) return absl::OkStatus();
   if (error) {
@@ -196,7 +204,7 @@ absl::Status TcpServer::Impl::ListenOn(const std::string& address, uint16_t at_p
         elsewhere ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
         "cannot listen on " + address + ":" + std::to_string(at_port) + ": " + error.message());
   }
-  if (port == 0) port = listener->acceptor.local_endpoint().port();
+  if (at_port == 0) at_port = listener->acceptor.local_endpoint().port();
   listeners.push_back(listener);
   if (accepting) StartAccepting(listener);
   return absl::OkStatus();
@@ -256,12 +264,12 @@ awaitable<void> TcpServer::Impl::AcceptLoop(Listener& listener) {
     } else if (!error && connections >= options.max_connections) {
       refused.Add();  // the socket closes itself
     } else if (!error) {
-      Adopt(shard, std::move(socket));
+      Adopt(shard, std::move(socket), listener.kind);
     }
   }
 }
 
-void TcpServer::Impl::Adopt(Shard& shard, tcp::socket socket) {
+void TcpServer::Impl::Adopt(Shard& shard, tcp::socket socket, PortKind kind) {
   ++connections;
   open_connections.Add(1);
   Began();
@@ -269,7 +277,7 @@ void TcpServer::Impl::Adopt(Shard& shard, tcp::socket socket) {
   // Counted from here to the destructor, wherever that runs. The deleter lasts as long as the weak
   // pointer in the shard, so it must not go on holding this.
   auto self = shared_from_this();
-  std::shared_ptr<Connection> connection(new Connection(std::move(socket), environment, id),
+  std::shared_ptr<Connection> connection(new Connection(std::move(socket), environment, id, kind),
                                          [held = self](Connection* gone) mutable {
                                            const auto impl = std::move(held);
                                            delete gone;
@@ -331,16 +339,22 @@ TcpServer::~TcpServer() {
 }
 
 absl::Status TcpServer::Listen() {
-  impl_->port = impl_->options.port;
-  for (const std::string& address : impl_->options.addresses) {
-    const absl::Status status = impl_->ListenOn(address, impl_->port, true);
-    if (!status.ok()) return status;
+  const ServerOptions& options = impl_->options;
+  impl_->port = options.port;
+  impl_->tunnel_port = options.tunnel_port.value_or(0);
+  for (const std::string& address : options.addresses) {
+    if (!options.tunnel_only) {
+      OPENEFS_RETURN_IF_ERROR(impl_->ListenOn(address, PortKind::kOrdinary, true));
+    }
+    if (options.tunnel_port.has_value()) {
+      OPENEFS_RETURN_IF_ERROR(impl_->ListenOn(address, PortKind::kTunnel, true));
+    }
   }
   return absl::OkStatus();
 }
 
 absl::Status TcpServer::AddAddress(const std::string& address) {
-  return impl_->ListenOn(address, impl_->port, false);
+  return impl_->ListenOn(address, PortKind::kOrdinary, false);
 }
 
 void TcpServer::RemoveAddress(const std::string& address) {
@@ -385,6 +399,8 @@ void TcpServer::SetTls(tls::ServerContext* tls) { impl_->environment.tls = tls; 
 
 void TcpServer::SetUpgrades(TlsUpgrades* upgrades) { impl_->environment.upgrades = upgrades; }
 
+void TcpServer::SetTunnelProgram(Program* program) { impl_->environment.tunnel_program = program; }
+
 void TcpServer::Stop(int64_t grace_ms) {
   impl_->stopped = true;
   impl_->CloseListeners([](const Impl::Listener&) { return true; });
@@ -407,6 +423,8 @@ void TcpServer::Stop(int64_t grace_ms) {
 }
 
 uint16_t TcpServer::port() const { return impl_->port; }
+
+uint16_t TcpServer::tunnel_port() const { return impl_->tunnel_port; }
 
 size_t TcpServer::connections() const { return impl_->connections; }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,6 +23,10 @@ struct ServerOptions {
   std::vector<std::string> addresses;  // IP addresses, for as long as it serves
   uint16_t port = 0;                   // 0: any
   size_t max_connections = 25'000;     // as EFS; one more is accepted and closed at once
+  // A second port on those addresses, for TLS alone. Programs are told that its connections came
+  // to kTunnelAddress. 0: any.
+  std::optional<uint16_t> tunnel_port;
+  bool tunnel_only = false;  // nothing listens at `port`
   ConnectionLimits limits;
   // Of all connections together: requests, replies, records that are being received. Beyond it
   // nothing more is read until some of it is done.
@@ -54,6 +59,8 @@ class TcpServer {
   void SetTls(tls::ServerContext* tls);
   // Before Serve. Lets connections upgrade to TLS (RFC 9289). `upgrades` outlives the server.
   void SetUpgrades(TlsUpgrades* upgrades);
+  // Before Serve. One more program for connections to the tunnel port. It outlives the server.
+  void SetTunnelProgram(Program* program);
 
   // Listens on one more address, at the same port, until RemoveAddress. Nothing happens if its
   // connections come here already; those to an address that this host does not have are taken to
@@ -71,8 +78,9 @@ class TcpServer {
   // Accepts no more, lets requests under way end for up to `grace_ms`, closes all connections.
   void Stop(int64_t grace_ms);
 
-  uint16_t port() const;       // after Listen; of all addresses
-  size_t connections() const;  // now
+  uint16_t port() const;         // after Listen; of all addresses
+  uint16_t tunnel_port() const;  // after Listen; 0: none
+  size_t connections() const;    // now
 
  private:
   struct Impl;

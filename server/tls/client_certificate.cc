@@ -1,5 +1,6 @@
 #include "server/tls/client_certificate.h"
 
+#include <openssl/ec.h>
 #include <openssl/x509.h>
 #include <time.h>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "common/sigv4.h"
 #include "common/tls/openssl.h"
+#include "common/tls/pem.h"
 #include "server/tls/der.h"
 
 namespace openefs::tls {
@@ -56,20 +58,6 @@ absl::StatusOr<std::string> Extension(X509* certificate, int number) {
   const ASN1_OCTET_STRING* value = X509_EXTENSION_get_data(X509_get_ext(certificate, at));
   return std::string(reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
                      static_cast<size_t>(ASN1_STRING_length(value)));
-}
-
-// "fs-" or "fsap-", and hex digits.
-bool IsId(std::string_view text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return !text.empty() && text.size() <= kMaxIdDigits &&
-         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
-// What efs-utils takes for the id of an access key, too. It gets into the log.
-bool IsAccessKey(std::string_view text) {
-  return !text.empty() && text.size() <= kMaxAccessKeyBytes &&
-         std::all_of(text.begin(), text.end(), absl::ascii_isalnum);
 }
 
 // An extension that is one id; empty if it is not there.
@@ -197,7 +185,76 @@ pb::SignedRequest RequestOf(X509* certificate, const Signature& signature,
   return request;
 }
 
+bool AddExtension(X509* certificate, int number, const std::string& der) {
+  const std::unique_ptr<ASN1_OBJECT, Free<ASN1_OBJECT_free>> id(
+      OBJ_txt2obj((kExtensions + std::to_string(number)).c_str(), 1));
+  const std::unique_ptr<ASN1_OCTET_STRING, Free<ASN1_OCTET_STRING_free>> value(
+      ASN1_OCTET_STRING_new());
+  if (id == nullptr || value == nullptr ||
+      ASN1_OCTET_STRING_set(value.get(), reinterpret_cast<const unsigned char*>(der.data()),
+                            static_cast<int>(der.size())) != 1) {
+    return false;
+  }
+  const std::unique_ptr<X509_EXTENSION, Free<X509_EXTENSION_free>> extension(
+      X509_EXTENSION_create_by_OBJ(nullptr, id.get(), 0, value.get()));
+  return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
+}
+
+// The extension that ReadSignature reads, for a certificate that has its public key.
+std::string WriteSignature(X509* certificate, const MountRequest& mount, int64_t now_s) {
+  const time_t now = now_s;
+  tm parts{};
+  char time[sizeof "20261120T080000Z"] = {};
+  (void)::strftime(time, sizeof time, "%Y%m%dT%H%M%SZ", ::gmtime_r(&now, &parts));
+  const Signature unsigned_yet{mount.access_key, "", time, ""};
+  const SigningScope scope{unsigned_yet.time.substr(0, 8), mount.region, "elasticfilesystem"};
+  const std::string signature = SignSigv4(
+      mount.secret, scope, time,
+      CanonicalRequest(unsigned_yet, scope, PublicKeyHash(certificate), mount.file_system));
+  const std::string utc_time = scope.date.substr(2) + unsigned_yet.time.substr(9);
+  return DerElement(kSequence, DerElement(kUtf8String, mount.access_key) +
+                                   DerElement(kOctetString, signature) +
+                                   DerElement(kUtcTime, utc_time));
+}
+
 }  // namespace
+
+// "fs-" or "fsap-", and hex digits.
+bool IsId(std::string_view text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return !text.empty() && text.size() <= kMaxIdDigits &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+// What efs-utils takes for the id of an access key, too. It gets into the log.
+bool IsAccessKey(std::string_view text) {
+  return !text.empty() && text.size() <= kMaxAccessKeyBytes &&
+         std::all_of(text.begin(), text.end(), absl::ascii_isalnum);
+}
+
+absl::StatusOr<Credential> MakeClientCertificate(const MountRequest& mount, int64_t now_s) {
+  static constexpr unsigned char kName[] = "openefs relay";
+  const KeyPtr key(EVP_EC_gen("P-256"));
+  const CertificatePtr certificate(X509_new());
+  X509* const own = certificate.get();
+  const bool made =
+      key != nullptr && own != nullptr && X509_set_version(own, X509_VERSION_3) == 1 &&
+      ASN1_INTEGER_set(X509_get_serialNumber(own), 1) == 1 &&
+      ASN1_TIME_set(X509_getm_notBefore(own), now_s - kMaxSkewSeconds) != nullptr &&
+      ASN1_TIME_set(X509_getm_notAfter(own), now_s + kSignatureSeconds) != nullptr &&
+      X509_NAME_add_entry_by_txt(X509_get_subject_name(own), "CN", MBSTRING_UTF8, kName, -1, -1,
+                                 0) == 1 &&
+      X509_set_issuer_name(own, X509_get_subject_name(own)) == 1 &&
+      X509_set_pubkey(own, key.get()) == 1 &&
+      AddExtension(own, kFileSystem, DerElement(kUtf8String, mount.file_system)) &&
+      (mount.access_point.empty() ||
+       AddExtension(own, kAccessPoint, DerElement(kUtf8String, mount.access_point))) &&
+      AddExtension(own, kSignature, WriteSignature(own, mount, now_s)) &&
+      X509_sign(own, key.get(), EVP_sha256()) != 0;
+  if (!made) return absl::InternalError("cannot create a client certificate: " + TakeError());
+  return Credential{WriteCertificate(own), WriteKey(key.get())};
+}
 
 absl::StatusOr<ClientClaim> ReadClientCertificate(const std::string& der, const std::string& region,
                                                   int64_t now_s) {

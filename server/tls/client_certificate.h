@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
+#include "common/tls/authority.h"
 #include "proto/vault.pb.h"
 
 namespace openefs::tls {
@@ -27,5 +29,21 @@ struct ClientClaim {
 // Pure.
 absl::StatusOr<ClientClaim> ReadClientCertificate(const std::string& der, const std::string& region,
                                                   int64_t now_s);
+
+// What a client signs, and with which access key.
+struct MountRequest {
+  std::string file_system;
+  std::string access_point;  // empty: none
+  std::string region;
+  std::string access_key;
+  std::string secret;
+};
+
+// Such a certificate, with a new key.
+absl::StatusOr<Credential> MakeClientCertificate(const MountRequest& mount, int64_t now_s);
+
+// The forms that a certificate can hold. `prefix` is "fs-" or "fsap-".
+bool IsId(std::string_view text, std::string_view prefix);
+bool IsAccessKey(std::string_view text);
 
 }  // namespace openefs::tls

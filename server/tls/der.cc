@@ -2,6 +2,18 @@
 
 namespace openefs::tls {
 
+std::string DerElement(uint8_t tag, std::string_view content) {
+  const size_t size = content.size();
+  std::string element(1, static_cast<char>(tag));
+  if (size > 0xff) {
+    element += {'\x82', static_cast<char>(size >> 8)};
+  } else if (size > 0x7f) {
+    element += '\x81';
+  }
+  element += static_cast<char>(size);
+  return element.append(content);
+}
+
 std::optional<std::string_view> DerReader::Take(uint8_t tag) {
   constexpr uint8_t kLongForm = 0x80;
   constexpr size_t kMaxSizeBytes = 2;  // more than any certificate has

@@ -14,6 +14,9 @@ inline constexpr uint8_t kUtcTime = 0x17;
 inline constexpr uint8_t kSequence = 0x30;
 inline constexpr uint8_t kExplicit0 = 0xa0;
 
+// One element. `content` has less than 64 KiB.
+std::string DerElement(uint8_t tag, std::string_view content);
+
 class DerReader {
  public:
   // `bytes` outlive it.

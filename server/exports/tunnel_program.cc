@@ -1,0 +1,27 @@
+#include "server/exports/tunnel_program.h"
+
+#include <memory>
+#include <string>
+
+#include "common/text.h"
+#include "server/exports/export_table.h"
+#include "server/xdr/xdr.h"
+
+namespace openefs::nfs4 {
+
+boost::asio::awaitable<rpc::Results> TunnelProgram::Run(rpc::Call call) {
+  xdr::Writer writer;
+  if (call.procedure == rpc::kTunnelHealth) {
+    writer.Bool(exports_->IsInTouch());
+  } else if (call.procedure == rpc::kTunnelAdmission) {
+    const absl::Status admission = call.connection->Admission();
+    writer.U32(static_cast<uint32_t>(admission.code()));
+    writer.Opaque(ToValidUtf8(std::string(admission.message()), rpc::kMaxTunnelReasonBytes));
+  } else {
+    co_return rpc::Results{rpc::AcceptStatus::kProcedureUnavailable};
+  }
+  co_return rpc::Results{rpc::AcceptStatus::kSuccess,
+                         std::make_shared<const BufferList>(writer.Finish())};
+}
+
+}  // namespace openefs::nfs4
