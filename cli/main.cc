@@ -126,6 +126,7 @@ void AddSnapshotCommands(CLI::App& app, int* exit_code) {
   AddSnapshotListCommand(*snapshot, exit_code);
   AddSnapshotDiffCommand(*snapshot, exit_code);
   AddSnapshotRestoreCommand(*snapshot, exit_code);
+  AddSnapshotHoldCommands(*snapshot, exit_code);
   AddSnapshotDeleteCommand(*snapshot, exit_code);
   AddSnapshotPolicyCommand(*snapshot, exit_code);
 }
@@ -140,6 +141,15 @@ void AddReplicationCommands(CLI::App& app, int* exit_code) {
   AddReplicationResumeCommand(*replication, exit_code);
   AddReplicationDeleteCommand(*replication, exit_code);
   AddReplicationProtectionCommand(*replication, exit_code);
+}
+
+void AddKubernetesCommands(CLI::App& app, int* exit_code) {
+  CLI::App* kubernetes = app.add_subcommand("kubernetes", "Run a step of the Helm chart in a pod");
+  kubernetes->require_subcommand(1);
+  AddKubernetesSetUpCommand(*kubernetes, exit_code);
+  AddKubernetesPreparePodCommand(*kubernetes, exit_code);
+  AddKubernetesAgentCommand(*kubernetes, exit_code);
+  AddKubernetesCheckUnusedCommand(*kubernetes, exit_code);
 }
 
 void AddQuotaCommands(CLI::App& app, int* exit_code) {
@@ -230,6 +240,9 @@ int main(int argc, char** argv) {
   openefs::cli::AddDatanodeCommand(app, &exit_code);
   openefs::cli::AddFrontendCommand(app, &exit_code);
   openefs::cli::AddControlCommand(app, &exit_code);
+  openefs::cli::AddCsiCommand(app, &exit_code);
+  openefs::cli::AddMountCommand(app, &exit_code);
+  openefs::cli::AddRelayCommand(app, &exit_code);
   openefs::cli::AddBenchCommand(app, &exit_code);
 
   openefs::cli::AddTopCommand(app, &exit_code);
@@ -242,6 +255,7 @@ int main(int argc, char** argv) {
   AddSnapshotCommands(app, &exit_code);
   AddReplicationCommands(app, &exit_code);
   AddQuotaCommands(app, &exit_code);
+  AddKubernetesCommands(app, &exit_code);
   AddExamples(app);
 
   CommandAudit audit(&app);

@@ -13,6 +13,14 @@ void AddMetadataCommand(CLI::App& app, int* exit_code);
 void AddDatanodeCommand(CLI::App& app, int* exit_code);
 void AddFrontendCommand(CLI::App& app, int* exit_code);
 void AddControlCommand(CLI::App& app, int* exit_code);
+void AddCsiCommand(CLI::App& app, int* exit_code);
+void AddMountCommand(CLI::App& app, int* exit_code);
+void AddRelayCommand(CLI::App& app, int* exit_code);
+
+void AddKubernetesSetUpCommand(CLI::App& kubernetes, int* exit_code);
+void AddKubernetesPreparePodCommand(CLI::App& kubernetes, int* exit_code);
+void AddKubernetesAgentCommand(CLI::App& kubernetes, int* exit_code);
+void AddKubernetesCheckUnusedCommand(CLI::App& kubernetes, int* exit_code);
 
 void AddBenchCommand(CLI::App& app, int* exit_code);
 
@@ -67,6 +75,7 @@ void AddFsDeleteCommand(CLI::App& fs, int* exit_code);
 void AddSnapshotCreateCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotListCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotDiffCommand(CLI::App& snapshot, int* exit_code);
+void AddSnapshotHoldCommands(CLI::App& snapshot, int* exit_code);
 void AddSnapshotRestoreCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotDeleteCommand(CLI::App& snapshot, int* exit_code);
 void AddSnapshotPolicyCommand(CLI::App& snapshot, int* exit_code);

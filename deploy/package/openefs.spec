@@ -40,6 +40,7 @@ if tonumber(arg[2]) == 0 and posix.access("/run/systemd/system") then os.execute
 /usr/bin/openefs
 /usr/lib/systemd/system/*
 /usr/lib/sysusers.d/openefs.conf
+/usr/sbin/mount.openefs
 /usr/share/bash-completion/completions/openefs
 /usr/share/openefs
 %doc /usr/share/doc/openefs

@@ -1,0 +1,165 @@
+#!/usr/bin/env python3
+"""`openefs mount` and its relay against `openefs dev`, up to mount(2). tests/guest/faults/tunnel.sh has a real client.
+
+usage: tunnel_test.py OPENEFS_BINARY
+"""
+
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import re
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import dev
+import nfs
+
+ACCESS = 13
+MOUNT_ONLY = {"Statement": {"Effect": "Allow", "Resource": "*", "Action": ["openefs:ClientTunnel", "elasticfilesystem:Client*"]}}
+SOURCE_PORTS = itertools.count(700)
+
+
+class Kernel(nfs.Client):
+    """Comes from a privileged port, as Linux does."""
+
+    def __init__(self, entrance):
+        self.entrance = entrance
+        self.connect()
+        self.create_session()
+
+    def connect(self):
+        self.connection = socket.create_connection(self.entrance, timeout=dev.PATIENCE_S, source_address=("", next(SOURCE_PORTS)))
+        self.answers = self.connection.makefile("rb")
+
+
+class TunnelTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.dev = dev.Dev("--tunnel-port", "2050")
+        cls.addClassCleanup(cls.dev.stop)
+        cls.efs = cls.dev.client("efs")
+        cls.addClassCleanup(cls.efs.close)
+        cls.id = cls.efs.create_file_system()["FileSystemId"]
+        cls.await_available(cls.id)
+        cls.policy = pathlib.Path(cls.dev.directory, "policy.json")
+        cls.policy.write_text(json.dumps(MOUNT_ONLY))
+        cls.authority = cls.dev.run("fs", "ca").stdout
+
+    @classmethod
+    def await_available(cls, file_system):
+        dev.wait(lambda: cls.efs.describe_file_systems(FileSystemId=file_system)["FileSystems"][0]["LifeCycleState"] == "available")
+
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="openefs-tunnel-")))
+        self.addCleanup(self.kill_relay)
+        self.config = self.directory / "mount.yaml"
+        self.configure("front_ends: [{address: 127.0.1.1, az: az-a}, 127.0.2.1]\naz: az-a\n")
+        (self.directory / "ca.pem").write_text(self.authority)
+        self.key = self.sign_as("host", "--policy", str(self.policy))
+
+    def configure(self, text):
+        self.config.write_text("\ufeff" + text + "ca: ca.pem\ncredentials: key\nstate_dir: state\n", newline="\r\n")
+
+    def sign_as(self, *arguments):
+        text = self.dev.run("access", "create", *arguments).stdout
+        (self.directory / "key").write_text(text)
+        return re.search(r"KEY_ID=(\w+)", text)[1]
+
+    def kill_relay(self):
+        lock = self.directory / "state" / "lock"
+        if lock.exists() and lock.read_text():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(lock.read_text()), signal.SIGKILL)
+            subprocess.run(["flock", lock, "truncate", "--size=0", lock], check=True)
+
+    def mount(self, source, options="defaults"):
+        """With the arguments that mount(8) gives to a helper."""
+        return subprocess.run([dev.OPENEFS, "mount", source, self.directory, "-f", "-n", "-v", "-o", f"rw,config={self.config},{options}"],
+                              capture_output=True, text=True, timeout=dev.PATIENCE_S, check=False)
+
+    def entrance(self, source, options="defaults"):
+        mounted = self.mount(source, options)
+        self.assertEqual((mounted.returncode, mounted.stderr), (0, ""))
+        address, port = re.search(r",addr=([0-9.]+),port=(\d+)", mounted.stdout).groups()
+        return address, int(port)
+
+    def assert_refused(self, source, reason, options="defaults"):
+        mounted = self.mount(source, options)
+        self.assertEqual((mounted.returncode, len(mounted.stderr.splitlines())), (1, 1), mounted.stderr)
+        self.assertIn(reason, mounted.stderr)
+
+    def test_a_session_outlives_the_relay_and_ends_with_its_key(self):
+        entrance = self.entrance(self.id + ":/")
+        self.assertEqual(self.entrance(self.id), entrance)
+        with Kernel(entrance) as client:
+            self.assertEqual(client.write(b"file", b"data"), nfs.OK)
+            self.kill_relay()
+            client.__exit__()
+            self.assertEqual(self.entrance(self.id), entrance)
+            client.connect()
+            self.assertEqual(client.read(b"file", 4), b"data")
+            self.dev.run("access", "delete", self.key).check_returncode()
+            dev.wait(lambda: client.look() == ACCESS)
+        self.assert_refused(self.id, "there is no access key " + self.key)
+
+    def test_only_root_reaches_the_relay(self):
+        entrance = self.entrance(self.id)
+        with self.assertRaises((ConnectionError, struct.error)):
+            nfs.Client(*entrance)
+        self.assertEqual((self.directory / "state" / "socket").stat().st_mode & 0o777, 0o600)
+
+    def test_another_account_and_a_key_without_the_action_are_refused(self):
+        self.sign_as("stranger", "--account", "111122223333")
+        self.assert_refused(self.id, f"account 111122223333 has no available file system {self.id}")
+        policy = self.directory / "policy.json"
+        policy.write_text(json.dumps({"Statement": {"Effect": "Allow", "Resource": "*", "Action": "elasticfilesystem:*"}}))
+        self.sign_as("admin", "--policy", str(policy))
+        self.assert_refused(self.id, "openefs:ClientTunnel: no statement allows it")
+
+    def test_an_access_point_is_another_tunnel(self):
+        point = self.efs.create_access_point(FileSystemId=self.id, RootDirectory={
+            "Path": "/app", "CreationInfo": {"OwnerUid": 0, "OwnerGid": 0, "Permissions": "755"}})["AccessPointId"]
+        with Kernel(self.entrance(self.id, "accesspoint=" + point)) as confined, Kernel(self.entrance(self.id)) as whole:
+            self.assertEqual(confined.write(b"file", b"mine"), nfs.OK)
+            self.assertEqual(whole.read(b"app/file", 4), b"mine")
+
+    def test_max_io_until_it_is_deleted(self):
+        sharded = self.efs.create_file_system(PerformanceMode="maxIO")["FileSystemId"]
+        self.await_available(sharded)
+        with Kernel(self.entrance(sharded)) as client:
+            for name in (b"a", b"b", b"c", b"d"):
+                self.assertEqual((client.mkdir(name), client.write(name + b"/file", name * 4)), (nfs.OK, nfs.OK))
+                self.assertEqual(client.read(name + b"/file", 4), name * 4)
+            self.efs.delete_file_system(FileSystemId=sharded)
+            self.assertEqual(client.answers.read(), b"")
+        self.assert_refused(sharded, "has no available file system")
+
+    def test_mistakes_are_named(self):
+        self.assert_refused("web:/", '"web" is not a file system\'s id')
+        self.assert_refused(self.id + ":home", "must begin with /")
+        self.assert_refused(self.id, "remove the mount option noresvport", "noresvport")
+        self.assert_refused(self.id, "accesspoint= needs an id", "accesspoint=")
+        for text, reason in [("", "front_ends: missing"), ("front_ends: [a]\nzone: b\n", "mount.yaml:2: zone: unknown key"),
+                             ("front_ends: ['a:b']\n", "mount.yaml:1: front_ends: must be HOST or HOST:PORT"),
+                             ("front_ends: [127.0.0.1:2051]\n", "127.0.0.1:2051: Connection refused"),
+                             (f"front_ends: [127.0.0.1:{self.dev.nfs_port}]\n", "it is not a tunnel port"),
+                             ("front_ends: [127.0.0.1]\nregion: eu-west-1\n", "check the CA and the region")]:
+            self.configure(text)
+            self.assert_refused(self.id, reason)
+
+
+if __name__ == "__main__":
+    if "OPENEFS_OWN_NETWORK" not in os.environ:
+        UNSHARE = ["unshare", "-n" if os.geteuid() == 0 else "-Urn"]
+        if subprocess.run([*UNSHARE, "true"], check=False).returncode != 0:
+            dev.skip("network namespaces are not permitted")
+        os.environ.update(OPENEFS_OWN_NETWORK="1", PATH=os.environ["PATH"] + ":/usr/sbin:/sbin")
+        os.execvp("unshare", [*UNSHARE, "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", *sys.argv])
+    dev.run_tests()
