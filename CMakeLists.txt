@@ -22,6 +22,7 @@ openefs_library(server DEPS openefs_metadata openefs_datastore ${OPENEFS_SERVER_
 openefs_library(control DEPS openefs_metadata openefs_datastore ${OPENEFS_CONTROL_DEPS})
 target_link_libraries(openefs_control PRIVATE Boost::url)
 include(Console)
+add_subdirectory(csi)
 add_subdirectory(cli)
 include(Pgo)
 include(Package)

@@ -19,7 +19,8 @@ packages=("${tools[@]}" "${libraries[@]}" libcli11-dev catch2 'libclang-rt-dev (
 # What the tests with a real Linux client, with clients of the API and with a browser need besides.
 test_packages=(
   user-mode-linux nfs-common iproute2 nftables tcpdump kmod git make fio rsync attr sqlite3 python3 python3-boto3 awscli stunnel4 openssl
-  chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython systemd procps libarchive-tools qemu-utils
+  chromium chromium-driver python3-selenium python3-cbor2 python3-dnspython python3-grpcio python3-protobuf python3-yaml
+  systemd procps libarchive-tools qemu-utils
 )
 format_package='clang-format-16 | clang-format (>= 1:16)'
 lint_packages=('clang-tidy (>= 1:16) | clang-tidy-16' "$format_package" shellcheck pyflakes3 mypy git)
@@ -28,7 +29,8 @@ command -v npm >/dev/null || lint_packages+=(nodejs npm)
 test_packages+=("${lint_packages[@]}")
 
 # What makes the packages.
-package_packages=(dpkg-dev python3 rpm)
+image_packages=(python3 ca-certificates tzdata)
+package_packages=(dpkg-dev rpm "${image_packages[@]}")
 
 usage() {
   cat <<'USAGE'
@@ -45,6 +47,7 @@ usage() {
 ./do fuzz [SECONDS]    build and run every fuzzer, SECONDS each (60)
 ./do package [PRESET]  build the release as tar, DEB and RPM; arm64 cross-builds it, and pgo builds it with
                        profile-guided optimization, which takes twice as long and needs root
+./do image [PRESET]    build the container image of the Helm chart, as an archive to load or push; arm64 cross-builds it
 ./do format            format the sources; ./do format check only tells
 ./do lint [FILE...]    lint the given files, or all that tests/lint/exempt.txt does not list
 ./do clean             remove build/
@@ -219,6 +222,11 @@ case $command in
     fi
     build "${1:-release}" openefs_package_files
     deploy/package/pack "build/${1:-release}" "build/${1:-release}" tar deb rpm
+    ;;
+  image)
+    install_missing "${image_packages[@]}"
+    build "${1:-release}" openefs_package_files
+    deploy/package/pack "build/${1:-release}" "build/${1:-release}" image
     ;;
   fuzz) fuzz "$@" ;;
   format) format "$@" ;;

@@ -23,6 +23,8 @@ const std::map<std::string, std::vector<std::string>> kMayInclude = {
     {"control",
      {"metadata/client/", "metadata/contract/", "datastore/client/", "datastore/codes/code_table.h",
       "common/", "proto/"}},
+    {"csi",
+     {"server/relay/", "control/http/", "control/quotas/quota_text.h", "common/", "proto/"}},
 };
 
 // Nobody includes these but what is in them; but the program and the tests use the load generator.
@@ -93,7 +95,8 @@ std::vector<std::string> IncludesInCycles(const std::vector<SourceFile>& files, 
 }  // namespace
 
 TEST_CASE("sub-folders depend one way") {
-  const std::set<std::string> layered = {"cli", "control", "datastore", "metadata", "replication"};
+  const std::set<std::string> layered = {"cli",       "control",  "csi",
+                                         "datastore", "metadata", "replication"};
   std::vector<SourceFile> files = Sources();
   std::erase_if(files, [&](const SourceFile& file) { return !layered.contains(file.folder); });
   REQUIRE_FALSE(files.empty());

@@ -12,8 +12,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kFolders[] = {"bench",    "cli",   "common", "control", "datastore",
-                                    "metadata", "proto", "server", "tests",   "replication"};
+constexpr const char* kFolders[] = {"bench",  "cli",         "common",   "control",
+                                    "csi",    "datastore",   "metadata", "proto",
+                                    "server", "replication", "tests"};
 
 std::string ReadFile(const fs::path& path) {
   std::ifstream in(path, std::ios::binary);

@@ -1,0 +1,22 @@
+// The ways in which a volume can be used. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "csi/protocol/csi.pb.h"
+
+namespace openefs::csi {
+
+namespace v1 = ::csi::v1;
+
+// INVALID_ARGUMENT: it is incomplete, asks for a block device, or has a mount option that cannot
+// work through a tunnel.
+absl::Status CheckCapability(const v1::VolumeCapability& capability);
+
+bool IsReadOnly(const v1::VolumeCapability& capability);
+
+std::vector<std::string> MountOptionsOf(const v1::VolumeCapability& capability);
+
+}  // namespace openefs::csi
