@@ -216,6 +216,17 @@ inline constexpr uint32_t kRulesMaintenance = 29;
 inline constexpr uint32_t kRulesRpcWithTls = 29;
 // A placement group of three copies may begin with one or two, and gain the others by moves.
 inline constexpr uint32_t kRulesShortGroups = 29;
+// Leaders answer some OPENs and CLOSEs before a majority holds them (service/early_answer.h).
+inline constexpr uint32_t kRulesEarlyAnswers = 29;
+// The cluster map lists the latest file systems that were added or removed.
+inline constexpr uint32_t kRulesFileSystemChanges = 29;
+// A file system's root may be created with another mode than 0755.
+inline constexpr uint32_t kRulesRootMode = 29;
+// No entry is applied differently, but control nodes copy file systems, hold snapshots for users
+// and honour EfsSettings.file_systems_per_account.
+inline constexpr uint32_t kRulesVolumes = 29;
+// Front-ends lease unchanging inodes, and changes wait for their recall.
+inline constexpr uint32_t kRulesInodeLeases = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

@@ -14,6 +14,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kSetClientId:    // the second answer is the one to confirm
     case pb::Operation::kConfirmClientId:
     case pb::Operation::kExpireClient:
+    case pb::Operation::kRepeatCloses:
     case pb::Operation::kShareSession:
     case pb::Operation::kRegisterDataNode:
     case pb::Operation::kSetNodeStatus:
@@ -36,6 +37,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kRemoveFileSystem:
     case pb::Operation::kPurgeFileSystem:
     case pb::Operation::kRecordIo:  // its sequence number finds the repeat
+    case pb::Operation::kChangeLeases:  // the same; a second holder expires unused
     case pb::Operation::kNoteAccess:
     case pb::Operation::kPutQuota:  // FS_NOT_SAME
     case pb::Operation::kSyncQuota:

@@ -20,8 +20,13 @@ class SegmentProposal final : public replication::ProposalContext {
   // thread of the replica node; must not block.
   using Done = absl::AnyInvocable<void(absl::Status, std::vector<pb::SegmentResponse>)>;
 
-  explicit SegmentProposal(Done done) : done_(std::move(done)) {}
+  // `persisted` runs as ProposalContext::OnPersisted says.
+  explicit SegmentProposal(Done done, absl::AnyInvocable<void()> persisted = nullptr)
+      : done_(std::move(done)), persisted_(std::move(persisted)) {}
 
+  void OnPersisted() override {
+    if (persisted_ != nullptr) persisted_();
+  }
   void OnApplied() override {
     std::exchange(done_, nullptr)(absl::OkStatus(), std::move(responses));
   }
@@ -31,6 +36,7 @@ class SegmentProposal final : public replication::ProposalContext {
 
  private:
   Done done_;
+  absl::AnyInvocable<void()> persisted_;
 };
 
 }  // namespace openefs::metadata

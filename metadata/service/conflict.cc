@@ -115,7 +115,23 @@ bool TransfersRows(const pb::Operation& operation) {
   return operation.has_apply_rows() || operation.has_revert_rows();
 }
 
+// It adds opens of some clients and lists those of others. No step changes a leased inode.
+Scopes ScopesOfLeaseChange(const pb::ChangeLeases& change) {
+  Scopes scopes;
+  for (const pb::LeasedOpen& open : change.opens()) {
+    scopes.emplace_back(ScopeKind::kClient, open.client_id());
+  }
+  for (const pb::ClientClaim& claim : change.wanted_clients()) {
+    scopes.emplace_back(ScopeKind::kClient, claim.client_id());
+  }
+  return scopes;
+}
+
 Scopes ScopesOf(const pb::SegmentRequest& request, ScopeKind reach) {
+  if (!request.has_slot() && request.operations_size() == 1 &&
+      request.operations(0).has_change_leases()) {
+    return ScopesOfLeaseChange(request.operations(0).change_leases());
+  }
   if (reach == ScopeKind::kSlot) {
     // Steps of NFSv4.0 have a row of their own in a slot (metadata/ops/driver/slot_row.h).
     if (!request.has_slot() || IsReplayKey(request.slot())) return {};
@@ -136,15 +152,14 @@ bool RaisesRules(const pb::SegmentRequest& request, uint32_t rules) {
   });
 }
 
-// An entry may end the state of the clients that it names as lapsed.
-void AddLapsed(const pb::MetadataEntry& entry, Scopes* scopes) {
-  if (entry.lapsed_clients().empty()) return;
-  for (const uint64_t id : entry.lapsed_clients()) scopes->emplace_back(ScopeKind::kClient, id);
-  const auto may_end_them = [](const pb::SegmentRequest& request) {
-    return MindsLapsed(request) && ReachOf(request) != ScopeKind::kSlot;
-  };
-  // Some of them may be of NFSv4.0.
-  if (std::ranges::any_of(entry.segments(), may_end_them)) scopes->push_back(kMinorZeroClients);
+bool MayEndLapsed(const pb::SegmentRequest& request) {
+  return MindsLapsed(request) && ReachOf(request) != ScopeKind::kSlot;
+}
+
+// An entry may end the state of the clients that it names as lapsed. Some may be of NFSv4.0.
+void AddLapsed(absl::Span<const uint64_t> lapsed, bool may_end_them, Scopes* scopes) {
+  for (const uint64_t id : lapsed) scopes->emplace_back(ScopeKind::kClient, id);
+  if (may_end_them) scopes->push_back(kMinorZeroClients);
 }
 
 }  // namespace
@@ -157,14 +172,37 @@ Scopes ScopesOfEntry(const pb::MetadataEntry& entry, uint32_t rules) {
     const Scopes scopes = ScopesOf(request, ReachOf(request));
     all.insert(all.end(), scopes.begin(), scopes.end());
   }
-  AddLapsed(entry, &all);
+  if (!entry.lapsed_clients().empty())
+    AddLapsed(entry.lapsed_clients(), std::ranges::any_of(entry.segments(), MayEndLapsed), &all);
   return all;
+}
+
+Scopes ScopesOfMutation(const pb::SegmentRequest& request, absl::Span<const uint64_t> lapsed,
+                        uint32_t rules) {
+  if (RaisesRules(request, rules)) return {kWholeGroup};
+  Scopes scopes = ScopesOf(request, ReachOf(request));
+  if (!lapsed.empty() && MindsLapsed(request)) AddLapsed(lapsed, MayEndLapsed(request), &scopes);
+  return scopes;
 }
 
 std::optional<Scopes> ScopesOfStep(const pb::SegmentRequest& request) {
   const std::optional<Scope> file_system = FileSystemScopeOf(request);
   if (!file_system.has_value()) return std::nullopt;
   return Scopes{SlotScopeOf(request.slot()), ClientScopeOf(request), *file_system, kWholeGroup};
+}
+
+void ScopeCounts::Add(const Scopes& scopes) {
+  for (const Scope& scope : scopes) ++counts_[scope];
+}
+
+void ScopeCounts::Remove(const Scopes& scopes) {
+  for (const Scope& scope : scopes) {
+    if (--counts_.at(scope) == 0) counts_.erase(scope);
+  }
+}
+
+bool ScopeCounts::Meets(const Scopes& scopes) const {
+  return std::ranges::any_of(scopes, [this](const Scope& each) { return counts_.contains(each); });
 }
 
 }  // namespace openefs::metadata

@@ -60,6 +60,8 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
       node_id_(options.node_id),
       faults_(options.faults),
       leader_cache_bytes_(options.cache_bytes / 2),
+      grants_leases_(options.read_leases),
+      renewals_(options.inode_lease_ms, options.faults),
       leases_(LapseMs(options.lease_ms), options.lease_ms),
       monitor_(options.data_node_timeout_ms),
       machine_(
@@ -111,7 +113,7 @@ void Group::OnLeader(uint64_t term) {
   front_ends_.Reset(NowMs());
   throughput_.Reset(NowMs());
   unlogged_.Begin(term);
-  BeginWaits();
+  BeginWaits(term);
   leading_.store(!odd_.load(std::memory_order_acquire), std::memory_order_release);
 }
 
@@ -185,6 +187,7 @@ SharedRequest Group::WithoutNews(SharedRequest request) const {
 }
 
 void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
+  if (request->has_leased_read()) return ReadUnderLease(std::move(request), std::move(done));
   if (!leading_.load(std::memory_order_acquire)) return done(NotLeader());
   if (TooNew(*request)) {
     // Shard 0 has accepted a mount of NFSv4.2, so the upgrade is on its way to this group.
@@ -196,6 +199,8 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
   if (const std::optional<Topic> topic = PolledTopic(*request)) {
     return LongPoll(*topic, std::move(request), std::move(done));
   }
+  if (RepeatsHeldCloses(*request)) return done(OneResult(pb::FS_OK));
+  if (IsAboutLeases(*request)) return ExecuteForLeases(std::move(request), bytes, std::move(done));
   request = WithoutNews(std::move(request));
   if (IsLeaderMemoryCall(*request)) return AnswerFromMemory(std::move(request), std::move(done));
   segments_.fetch_add(1, std::memory_order_relaxed);
@@ -287,6 +292,7 @@ void Group::Read(SharedRequest request, SegmentCallback done) {
 
 // It gives no result if the leadership has ended since the read's barrier.
 void Group::Serve(const pb::SegmentRequest& request, pb::SegmentResponse* response) {
+  if (request.has_leased_read()) return ServeUnderLease(request, response);
   if (IsAboutFrontEnds(request)) {
     return AnswerAboutFrontEnds(request.operations(0), response->add_results());
   }

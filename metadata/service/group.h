@@ -25,6 +25,7 @@
 #include "metadata/service/front_end_table.h"
 #include "metadata/service/group_clock.h"
 #include "metadata/service/joined_requests.h"
+#include "metadata/service/lease_renewals.h"
 #include "metadata/service/lease_table.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/node_monitor.h"
@@ -89,7 +90,8 @@ class Group {
   // expires overdue clients and judges data nodes.
   // `sharing`: among so many led groups the memory for rows is divided.
   void Tend(size_t sharing = 1);
-  // Ends the waits of held requests that are due. Part of Tend; a quiesced group needs it as often.
+  // Ends the waits of held requests that are due, and the inode leases that have run out. Part of
+  // Tend; a quiesced group needs it as often.
   void ExpireWaits();
   // Fails the held requests, and holds no more until this replica is elected again.
   void EndWaits();
@@ -118,7 +120,7 @@ class Group {
   void StopIfOdd();
 
   // Of held requests (group_waits.cc).
-  void BeginWaits();
+  void BeginWaits(uint64_t term);
   void OnChanged(Topic topic, uint64_t index);
   void LongPoll(Topic topic, SharedRequest request, SegmentCallback done);
   // `deadline_ms`: of the request's wait for recalls; 0: it has not waited yet.
@@ -126,6 +128,18 @@ class Group {
                       SegmentCallback done);
   void AwaitRecalls(SharedRequest request, std::vector<std::string> rows, int64_t deadline_ms,
                     SegmentCallback done);
+
+  // The condition of a waiter.
+  absl::AnyInvocable<bool()> WhenGone(std::vector<std::string> rows);
+
+  // Of leased inodes (group_leases.cc).
+  void ExecuteForLeases(SharedRequest request, size_t bytes, SegmentCallback done);
+  void WatchLeases(SharedRequest request, SegmentCallback done);
+  NodeId FollowerIn(const std::string& zone) const;
+  void ReadUnderLease(SharedRequest request, SegmentCallback done);
+  void ServeUnderLease(const pb::SegmentRequest& request, pb::SegmentResponse* response);
+  void AwaitLeases(SharedRequest request, std::vector<std::string> rows, SegmentCallback done);
+  void TendLeases();
 
   // group_job_leases.cc
   void AcquireJobLease(SharedRequest request, size_t bytes, SegmentCallback done);
@@ -137,6 +151,7 @@ class Group {
   void AfterTry(std::unique_ptr<PendingStep> step, UnloggedRows::Outcome outcome);
   void ResumeOnWorker(std::unique_ptr<PendingStep> step);
   UnloggedRows::Held AnswerWhenHeld(PendingStep& step);
+  bool RepeatsHeldCloses(const pb::SegmentRequest& request) const;
   void LogSteps();
   void Mutate(SharedRequest request, size_t bytes, SegmentCallback done);
   void ProposeWithoutGrowth(SharedRequest request, SegmentCallback done);
@@ -177,12 +192,15 @@ class Group {
   const NodeId node_id_;
   const FaultHook faults_;
   const size_t leader_cache_bytes_;
+  const bool grants_leases_;
 
   // Any thread.
   std::atomic<bool> leading_{false};
   std::atomic<uint64_t> segments_{0};
   std::atomic<size_t> reads_in_flight_{0};
-  std::atomic<bool> odd_{false};  // this replica's state is wrong: it must not lead
+  std::atomic<bool> odd_{false};      // this replica's state is wrong: it must not lead
+  std::atomic<bool> follows_{false};  // it takes part in the group, so its store may be read
+  LeaseRenewals renewals_;
   LeaseTable leases_;
   NodeMonitor monitor_;
   FrontEndTable front_ends_;

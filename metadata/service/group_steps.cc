@@ -7,8 +7,11 @@
 #include "common/limits.h"
 #include "common/metrics/metrics.h"
 #include "metadata/ops/driver/segment.h"
+#include "metadata/rules.h"
 #include "metadata/schema/extents.h"
+#include "metadata/service/early_answer.h"
 #include "metadata/service/group.h"
+#include "metadata/state/client_id.h"
 
 namespace openefs::metadata {
 namespace {
@@ -44,6 +47,25 @@ void Count(Outcome outcome) {
   kCounters.at(static_cast<size_t>(outcome))->Add();
 }
 
+void CountEarlyAnswer() {
+  static metrics::Counter& counter =
+      metrics::GetCounter("openefs_metadata_early_answers_total",
+                          "CLOSEs and failed OPENs answered before a majority held them");
+  counter.Add();
+}
+
+void AddReceipt(GroupId group, UnloggedRows::StepId step, const pb::SegmentRequest& request,
+                pb::SegmentResponse* response) {
+  std::optional<pb::Stateid> closed = ClosedBy(request);
+  if (!closed.has_value()) return;
+  pb::CloseReceipt* receipt = response->mutable_close_receipt();
+  receipt->set_group(group);
+  receipt->set_term(step.term);
+  receipt->set_step(step.number);
+  receipt->set_client_id(ClientOfSession(request.slot().session_id()));
+  *receipt->mutable_stateid() = *std::move(closed);
+}
+
 }  // namespace
 
 struct Group::PendingStep {
@@ -53,6 +75,7 @@ struct Group::PendingStep {
   int misses = 0;  // how often it was overtaken
 
   // Of the last try.
+  bool under_lease = false;  // from before its snapshot, as for a read
   std::unique_ptr<pb::SegmentResponse> response;
   absl::flat_hash_set<uint64_t> lapsed;
   ApplyEnvironment environment;
@@ -71,6 +94,8 @@ void Group::TryStep(std::unique_ptr<PendingStep> step) {
   const std::optional<Scopes> scopes = ScopesOfStep(*step->request);
   if (!scopes.has_value()) return AfterTry(std::move(step), Outcome::kLog);
   step->response = std::make_unique<pb::SegmentResponse>();
+  step->under_lease =
+      parts_.node->MayReadAtOnce(parts_.id) || faults_.Injects(PlantedBug::kEarlyWithoutLease);
   step->lapsed.clear();
   step->environment = EnvironmentOf(*step->request, &step->lapsed);
   step->attempt.emplace(
@@ -88,9 +113,11 @@ void Group::TryStep(std::unique_ptr<PendingStep> step) {
 
 void Group::AfterTry(std::unique_ptr<PendingStep> step, Outcome outcome) {
   Count(outcome);
+  Scopes awaited = outcome == Outcome::kWait ? step->attempt->awaited() : Scopes();
   if (outcome != Outcome::kOnDisk) step->attempt.reset();
   switch (outcome) {
     case Outcome::kTaken:
+      if (step->done != nullptr) step->done(std::move(step->response));  // early
       if (unlogged_.IsDue()) LogSteps();
       return;
     case Outcome::kLog:
@@ -98,7 +125,8 @@ void Group::AfterTry(std::unique_ptr<PendingStep> step, Outcome outcome) {
     case Outcome::kWait: {
       const uint64_t rows = ExpectedRows(*step->request);
       return unlogged_.AfterEntries(
-          rows, [this, step = std::move(step)]() mutable { TryStep(std::move(step)); });
+          std::move(awaited), rows,
+          [this, step = std::move(step)]() mutable { TryStep(std::move(step)); });
     }
     case Outcome::kOvertaken:
       ++step->misses;
@@ -117,12 +145,32 @@ void Group::ResumeOnWorker(std::unique_ptr<PendingStep> step) {
   });
 }
 
+// An early answer stays with the step, and is given outside the lock of the steps.
 UnloggedRows::Held Group::AnswerWhenHeld(PendingStep& step) {
-  return [this, done = std::move(step.done),
+  if (step.under_lease && step.environment.rules >= kRulesEarlyAnswers &&
+      MayAnswerEarly(*step.request, *step.response)) {
+    CountEarlyAnswer();
+    const UnloggedRows::StepId id = step.attempt->id();
+    AddReceipt(parts_.id, id, *step.request, step.response.get());
+    return [this, id](const absl::Status& held) {
+      if (held.ok()) unlogged_.NoteHeld(id);
+    };
+  }
+  return [this, done = std::exchange(step.done, nullptr),
           response = std::move(step.response)](absl::Status held) mutable {
     if (faults_.Injects(PlantedBug::kStepsHeldByOne)) held = absl::OkStatus();
     done(held.ok() ? Response(std::move(response)) : Response(Meaning(held)));
   };
+}
+
+// Nearly always they are, and the repeat needs no entry.
+bool Group::RepeatsHeldCloses(const pb::SegmentRequest& request) const {
+  if (request.operations_size() != 1 || !request.operations(0).has_repeat_closes()) return false;
+  if (faults_.Injects(PlantedBug::kEveryCloseIsHeld)) return true;
+  return std::ranges::all_of(
+      request.operations(0).repeat_closes().receipts(), [this](const pb::CloseReceipt& receipt) {
+        return receipt.group() == parts_.id && unlogged_.IsHeld({receipt.term(), receipt.step()});
+      });
 }
 
 // Any entry takes the steps along: this one does nothing else.

@@ -1,6 +1,7 @@
 #include "metadata/service/proposal_queue.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/check.h"
@@ -54,26 +55,54 @@ void ProposalQueue::Pump() {
 }
 
 bool ProposalQueue::WorthAnEntry() const {
-  if (unlogged_ != nullptr && unlogged_->HasWaitingSteps()) return false;
+  if (queue_.empty() || entries_in_flight_ >= kMaxEntriesInFlight) return false;
   if (entries_in_flight_ == 0) return true;
-  if (entries_in_flight_ >= kMaxEntriesInFlight) return false;
-  return queue_.size() >= kWorthAnotherEntry || waiting_bytes_ >= kBytesWorthAnotherEntry;
+  if (queue_.size() >= kWorthAnotherEntry || waiting_bytes_ >= kBytesWorthAnotherEntry) return true;
+  const size_t in_flight = segments_ - queue_.size() - held_back_.size();
+  return persisted_ == proposed_ && queue_.size() * kInFlightPerWaiting >= in_flight;
 }
 
 std::vector<ProposalQueue::Waiting> ProposalQueue::TakeBatch() {
   MutexLock lock(mu_);
   std::vector<Waiting> batch;
-  if (proposing_ || !WorthAnEntry()) return batch;
+  if (proposing_) return batch;
+  ReleaseHeldBack();
+  if (!WorthAnEntry()) return batch;
+  const bool steps_wait = unlogged_ != nullptr && !unlogged_->waiting().empty();
+  const std::vector<uint64_t> lapsed = steps_wait ? lapsed_() : std::vector<uint64_t>();
   size_t bytes = 0;
-  while (!queue_.empty() && batch.size() < kMaxSegmentsPerEntry &&
+  while (!queue_.empty() && std::max(batch.size(), held_back_.size()) < kMaxSegmentsPerEntry &&
          (batch.empty() || bytes + queue_.front().bytes <= kMaxEntryBytes)) {
-    bytes += queue_.front().bytes;
-    batch.push_back(queue_.Pop());
+    Waiting next = queue_.Pop();
+    waiting_bytes_ -= next.bytes;
+    const bool has_waited = std::exchange(next.behind, std::nullopt).has_value();
+    if (steps_wait && !has_waited && HoldBack(next, lapsed)) continue;
+    bytes += next.bytes;
+    batch.push_back(std::move(next));
   }
-  waiting_bytes_ -= bytes;
   if (!batch.empty()) ++entries_in_flight_;
   proposing_ = !batch.empty();
   return batch;
+}
+
+bool ProposalQueue::HoldBack(Waiting& waiting, absl::Span<const uint64_t> lapsed) {
+  const Scopes scopes = ScopesOfMutation(*waiting.request, lapsed, unlogged_->rules());
+  waiting.behind = unlogged_->waiting().InTheWayOf(scopes);
+  if (!waiting.behind.has_value()) return false;
+  held_back_.push_back(std::move(waiting));
+  return true;
+}
+
+// They have had their turn, so they come before all others and keep their order.
+void ProposalQueue::ReleaseHeldBack() {
+  const auto end = std::ranges::partition_point(held_back_, [this](const Waiting& waiting) {
+    return unlogged_->waiting().HaveRun(waiting.behind.value_or(0));
+  });
+  for (auto waiting = std::make_reverse_iterator(end); waiting != held_back_.rend(); ++waiting) {
+    waiting_bytes_ += waiting->bytes;
+    queue_.PutBack(std::move(*waiting));
+  }
+  held_back_.erase(held_back_.begin(), end);
 }
 
 void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
@@ -102,13 +131,23 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   std::string data = entry.SerializeAsString();
   // The requests stay those of the batch.
   while (!entry.segments().empty()) (void)entry.mutable_segments()->UnsafeArenaReleaseLast();
-  propose_(std::move(data),
-           std::make_shared<SegmentProposal>(
-               [this, under_way = std::move(under_way), batch = std::move(batch)](
-                   absl::Status status, std::vector<pb::SegmentResponse> responses) mutable {
-                 if (unlogged_ != nullptr) unlogged_->EndEntry(under_way, status);
-                 Finish(std::move(batch), status, std::move(responses));
-               }));
+  const uint64_t number = ++proposed_;
+  auto done = [this, number, under_way = std::move(under_way), batch = std::move(batch)](
+                  const absl::Status& status, std::vector<pb::SegmentResponse> responses) mutable {
+    if (unlogged_ != nullptr) unlogged_->EndEntry(under_way, status);
+    Finish(number, std::move(batch), status, std::move(responses));
+  };
+  auto persisted = [this, number] { OnPersisted(number); };
+  propose_(std::move(data), std::make_shared<SegmentProposal>(std::move(done), persisted));
+}
+
+void ProposalQueue::OnPersisted(uint64_t number) {
+  {
+    MutexLock lock(mu_);
+    persisted_ = std::max(persisted_, number);
+    if (queue_.empty()) return;
+  }
+  Pump();
 }
 
 void ProposalQueue::Return(std::vector<Waiting>* batch,
@@ -123,12 +162,13 @@ void ProposalQueue::Return(std::vector<Waiting>* batch,
   }
 }
 
-void ProposalQueue::Finish(std::vector<Waiting> batch, const absl::Status& status,
+void ProposalQueue::Finish(uint64_t number, std::vector<Waiting> batch, const absl::Status& status,
                            std::vector<pb::SegmentResponse> responses) {
   OPENEFS_CHECK(!status.ok() || responses.size() == batch.size());
   {
     MutexLock lock(mu_);
     --entries_in_flight_;
+    persisted_ = std::max(persisted_, number);
     segments_ -= batch.size();
     for (const Waiting& waiting : batch) bytes_ -= waiting.bytes;
     if (status.ok()) Return(&batch, responses);

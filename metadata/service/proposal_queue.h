@@ -1,11 +1,13 @@
-// Mutating segments on their way into the log. While earlier entries are being replicated, what
-// arrives is collected into the next one: the busier the group, the larger its entries. File
-// systems and clients take turns in them.
+// Mutating segments on their way into the log. Entries are pipelined: the next one need not wait
+// for the round trip of the last. The busier the group, the larger its entries. File systems and
+// clients take turns in them.
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,12 +24,13 @@
 
 namespace openefs::metadata {
 
-// One entry waits for the disk, one for the network, one is applied; more would only make them
-// smaller.
-inline constexpr int kMaxEntriesInFlight = 3;
-// Segments that are worth another entry while one is in flight. An entry costs each replica a
-// message, a write of its log and several changes of thread, so fewer segments rather wait until
-// that one is answered and go together.
+// A mutation that finds so many in flight waits for about an eighth of a round trip.
+inline constexpr int kMaxEntriesInFlight = 8;
+// An entry costs each replica a message, a write of its log and several changes of thread. So
+// another one follows when the last is on the leader's disk, and when a segment waits for every
+// three in flight: four writers never wait for each other, and 64 share entries by 16.
+inline constexpr size_t kInFlightPerWaiting = 3;
+// So many segments are worth another entry in any case.
 inline constexpr size_t kWorthAnotherEntry = 16;
 // Or their bytes: long writes gain nothing from waiting for each other.
 inline constexpr size_t kBytesWorthAnotherEntry = size_t{128} << 10;
@@ -72,6 +75,8 @@ class ProposalQueue {
     SharedRequest request;
     size_t bytes = 0;
     Done done;
+    // Set: it was held back until the steps up to there had run, and is not held back again.
+    std::optional<WaitingSteps::Ticket> behind = std::nullopt;
   };
 
   // Proposes until nothing waits or enough is in flight.
@@ -79,8 +84,13 @@ class ProposalQueue {
   bool WorthAnEntry() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // What goes into the next entry; empty: nothing to do now.
   std::vector<Waiting> TakeBatch();
+  // Whether `waiting` would keep a step waiting. If so, it has been moved to held_back_.
+  bool HoldBack(Waiting& waiting, absl::Span<const uint64_t> lapsed)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ReleaseHeldBack() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ProposeBatch(std::vector<Waiting> batch);
-  void Finish(std::vector<Waiting> batch, const absl::Status& status,
+  void OnPersisted(uint64_t number);
+  void Finish(uint64_t number, std::vector<Waiting> batch, const absl::Status& status,
               std::vector<pb::SegmentResponse> responses);
   // Puts those back whose segments have not ended, because an entry does no more than so much work:
   // see ApplySegment. They go with the next entry.
@@ -95,14 +105,17 @@ class ProposalQueue {
   UnloggedRows* const unlogged_;
 
   std::atomic<uint64_t> leading_since_ms_ = 0;
+  uint64_t proposed_ = 0;  // numbers the entries; only while `proposing_`, or under mu_ otherwise
   int64_t proposed_awake_ms_ = 0;  // of the latest entry; only while `proposing_`
 
   mutable Mutex mu_;
   FairQueue<Waiting> queue_ ABSL_GUARDED_BY(mu_);
-  size_t segments_ ABSL_GUARDED_BY(mu_) = 0;       // queued and in flight
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;          // queued and in flight
-  size_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;  // queued
+  std::deque<Waiting> held_back_ ABSL_GUARDED_BY(mu_);  // for steps; an entry's worth at most
+  size_t segments_ ABSL_GUARDED_BY(mu_) = 0;            // queued, held back and in flight
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;               // theirs
+  size_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;       // queued
   int entries_in_flight_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t persisted_ ABSL_GUARDED_BY(mu_) = 0;  // the latest entry that is on disk, or has ended
   // One at a time, because each entry says which steps came before it. Whoever meets another one
   // leaves its segments to that.
   bool proposing_ ABSL_GUARDED_BY(mu_) = false;

@@ -162,42 +162,43 @@ void UnloggedRows::Begin(uint64_t term) {
   term_ = term;
   state_lags_ = false;
   last_ = proposed_ = applied_ = 0;
+  ++rewinds_;
   held_bytes_ = 0;
   environment_ = {};
   Publish();
 }
 
-void UnloggedRows::AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry) {
+void UnloggedRows::AfterEntries(Scopes scopes, uint64_t rows, WaitingSteps::Retry retry) {
   {
     MutexLock lock(mu_);
-    if (entries_ != 0) {
-      ++waiting_steps_;
-      waiting_rows_ += rows;
-      return waiting_.push_back(std::move(retry));
-    }
+    if (entries_.Meets(scopes)) return waiting_.Add(std::move(scopes), rows, std::move(retry));
   }
   retry();
 }
 
-bool UnloggedRows::MeetsEntry(const Scopes& scopes) const {
-  for (const Scope& scope : scopes) {
-    if (scopes_.contains(scope)) return true;
-  }
-  return false;
+UnloggedRows::Outcome UnloggedRows::WaitOrLog(Attempt& attempt, const Scopes& scopes) const {
+  attempt.awaited_ = scopes;
+  return waiting_.rows() < kMostWaitingRows ? Outcome::kWait : Outcome::kLog;
 }
 
-UnloggedRows::Outcome UnloggedRows::WaitOrLog() const {
-  return waiting_rows_ < kMostWaitingRows ? Outcome::kWait : Outcome::kLog;
+void UnloggedRows::NoteHeld(StepId step) {
+  MutexLock lock(published_mu_);
+  held_ = step;
+}
+
+bool UnloggedRows::IsHeld(StepId step) const {
+  MutexLock lock(published_mu_);
+  return step.term == held_.term && step.number <= held_.number;
 }
 
 UnloggedRows::Outcome UnloggedRows::Run(const Scopes& scopes, Source source, Attempt& attempt,
                                         absl::FunctionRef<Held()> make_held) {
   MutexLock lock(mu_);
   if (term_ == 0 || state_lags_ || held_bytes_ > kMostHeldBytes) return Outcome::kLog;
-  if (MeetsEntry(scopes)) return WaitOrLog();
+  if (entries_.Meets(scopes)) return WaitOrLog(attempt, scopes);
   attempt.events_ = events_;
   attempt.rules_ = machine_->rules();
-  attempt.is_alone_ = entries_ == 0;
+  attempt.is_alone_ = !entries_.Meets({kAnyEntry});
   attempt.environment_ = {.next_id = environment_.next_id, .end_id = environment_.end_id};
   auto view = std::make_unique<StepView>(Steps{rows_, term_, last_}, machine_->Snapshot(),
                                          attempt.is_alone_);
@@ -217,11 +218,11 @@ UnloggedRows::Outcome UnloggedRows::Resume(Attempt& attempt, absl::FunctionRef<H
 
 UnloggedRows::Outcome UnloggedRows::Conclude(Attempt& attempt,
                                              absl::FunctionRef<Held()> make_held) {
-  if (attempt.outcome_ == Outcome::kWait) return WaitOrLog();
+  if (attempt.outcome_ == Outcome::kWait) return WaitOrLog(attempt, {kAnyEntry});
   if (attempt.outcome_ == Outcome::kLog) return Outcome::kLog;
   if (last_ == applied_) waits_since_ms_ = clock_->MonotonicMs();
   ++events_;
-  ++last_;
+  attempt.id_ = {term_, ++last_};
   environment_ = attempt.environment_;
   message_.Clear();
   for (const Change& change : attempt.changes_) AddRow(change, &message_);
@@ -269,12 +270,12 @@ std::unique_ptr<KvSnapshot> UnloggedRows::Snapshot() {
 
 UnloggedRows::EntryUnderWay UnloggedRows::BeginEntry(pb::MetadataEntry* entry) {
   Scopes scopes = ScopesOfEntry(*entry, machine_->rules());
+  scopes.push_back(kAnyEntry);
   MutexLock lock(mu_);
   ++events_;
-  ++entries_;
-  for (const Scope& scope : scopes) ++scopes_[scope];
+  entries_.Add(scopes);
   if (last_ != applied_) AddTo(entry);
-  return {term_, std::move(scopes), entry->unlogged().last()};
+  return {term_, std::move(scopes), entry->unlogged().last(), rewinds_};
 }
 
 // Also an entry without news says which steps it comes after, while the one that brings them may
@@ -293,24 +294,23 @@ void UnloggedRows::AddTo(pb::MetadataEntry* entry) {
 }
 
 void UnloggedRows::EndEntry(const EntryUnderWay& entry, const absl::Status& outcome) {
-  std::vector<absl::AnyInvocable<void()>> retries;
+  std::vector<WaitingSteps::Ready> ready;
   {
     MutexLock lock(mu_);
     ++events_;
     if (entry.term == term_ && absl::IsUnknown(outcome)) state_lags_ = true;
-    // If the state has not got its steps, they go with the next entry again.
-    if (applied_ < entry.last_step) proposed_ = applied_;
-    for (const Scope& scope : entry.scopes) {
-      if (--scopes_.at(scope) == 0) scopes_.erase(scope);
+    // If the state has not got its steps, they go with the next entry again. The entries behind
+    // this one then fail too. If each of them went back once more, it would spoil the next ones.
+    if (applied_ < entry.last_step && entry.rewinds == rewinds_) {
+      proposed_ = applied_;
+      ++rewinds_;
     }
-    if (--entries_ == 0) {
-      retries.swap(waiting_);
-      waiting_rows_ = 0;
-    }
+    entries_.Remove(entry.scopes);
+    ready = waiting_.TakeReady(entries_);
   }
   const Turn turn;  // the steps share a message to each replica
-  for (auto& retry : retries) retry();
-  waiting_steps_ -= retries.size();
+  for (WaitingSteps::Ready& step : ready) step.retry();
+  for (const WaitingSteps::Ready& step : ready) waiting_.Remove(step.ticket);
 }
 
 void UnloggedRows::OnApplied(uint64_t term, uint64_t last) {

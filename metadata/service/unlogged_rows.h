@@ -4,6 +4,7 @@
 //   segment of OPEN and CLOSE -> runs here, over the state and these rows
 //     -> changes only rows that IsUnloggedKey?   no: it goes through the log
 //     -> a majority holds them in memory (ReplicaNode::AppendVolatile) -> answer
+//        (some are answered at once: early_answer.h)
 //     -> the next entry takes the rows along, a second later at the latest
 //
 // Each such segment is a *step*. Two rules keep steps and entries one history, as if all had gone
@@ -12,18 +13,16 @@
 //     because an earlier entry was dropped, no replica runs the segments, and they are proposed
 //     again.
 //   - No step runs while an entry is under way with which it does not commute (conflict.h). It
-//     waits until no entry is under way, and so long no further one is proposed.
+//     waits for those entries, and so long no further such entry is proposed (waiting_steps.h).
 // A new leader finds the steps of the one before in the first entry of its term.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -35,6 +34,7 @@
 #include "metadata/kv/transaction.h"
 #include "metadata/machine/state_machine.h"
 #include "metadata/service/conflict.h"
+#include "metadata/service/waiting_steps.h"
 #include "metadata/state/context.h"
 #include "proto/metadata.pb.h"
 #include "replication/node/interface/replica_node.h"
@@ -69,10 +69,20 @@ class UnloggedRows {
   using Step = absl::AnyInvocable<bool(Transaction&, StepEnvironment&, uint32_t rules)>;
   using Held = absl::AnyInvocable<void(absl::Status)>;
 
+  struct StepId {
+    uint64_t term = 0;
+    uint64_t number = 0;
+  };
+
   // One try to run `apply` as a step, which is given up if that returns false.
   class Attempt {
    public:
     explicit Attempt(Step apply) : apply_(std::move(apply)) {}
+
+    // From the call of `make_held` on.
+    StepId id() const { return id_; }
+    // After kWait: the entries in these scopes are in its way.
+    const Scopes& awaited() const { return awaited_; }
 
    private:
     friend class UnloggedRows;
@@ -87,6 +97,8 @@ class UnloggedRows {
     const View* view_ = nullptr;  // of the transaction
     std::optional<Transaction> txn_;
     Outcome outcome_ = Outcome::kLog;
+    StepId id_;
+    Scopes awaited_;
     Changes changes_;
     Fiber fiber_;  // goes first: its task uses the others
   };
@@ -96,11 +108,17 @@ class UnloggedRows {
               absl::FunctionRef<Held()> make_held);
   // After kOnDisk, on a thread that may block. No other step waits for this one meanwhile.
   Outcome Resume(Attempt& attempt, absl::FunctionRef<Held()> make_held);
-  // Calls `retry` when no entry is under way: at once, or inside EndEntry. It is expected to
-  // touch so many `rows`.
-  void AfterEntries(uint64_t rows, absl::AnyInvocable<void()> retry);
-  // Then no entry should be proposed. It turns false only inside EndEntry.
-  bool HasWaitingSteps() const { return waiting_steps_.load() != 0; }
+  // Calls `retry` when no entry in `scopes` is under way: at once, or inside EndEntry. It is
+  // expected to touch so many `rows`.
+  void AfterEntries(Scopes scopes, uint64_t rows, WaitingSteps::Retry retry);
+  // Steps leave it only inside EndEntry.
+  const WaitingSteps& waiting() const { return waiting_; }
+  uint32_t rules() const { return machine_->rules(); }
+
+  // A majority holds the step, and so all earlier ones of its term. Also from inside Run.
+  void NoteHeld(StepId step);
+  // False also if that is not known here.
+  bool IsHeld(StepId step) const;
 
   // The state as readers are to see it. Null: this node leads no more, and has dropped steps that
   // its state may not have yet.
@@ -110,6 +128,7 @@ class UnloggedRows {
     uint64_t term = 0;
     Scopes scopes;
     uint64_t last_step = 0;  // that the log has with it; 0: it names none
+    uint64_t rewinds = 0;    // before it
   };
   // For each entry, before it is proposed. Adds what has to go ahead of its segments.
   EntryUnderWay BeginEntry(pb::MetadataEntry* entry);
@@ -132,8 +151,7 @@ class UnloggedRows {
     uint64_t last = 0;
   };
 
-  bool MeetsEntry(const Scopes& scopes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Outcome WaitOrLog() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Outcome WaitOrLog(Attempt& attempt, const Scopes& scopes) const;
   Outcome Conclude(Attempt& attempt, absl::FunctionRef<Held()> make_held)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Keep(Changes& changes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -146,11 +164,12 @@ class UnloggedRows {
   MetadataStateMachine* const machine_;
   const Clock* const clock_;
 
-  std::atomic<size_t> waiting_steps_{0};  // in waiting_, or being tried again
+  WaitingSteps waiting_;  // added to and taken from under mu_
 
   // Held for a moment, and after mu_: readers do not wait for steps.
-  Mutex published_mu_;
+  mutable Mutex published_mu_;
   Steps published_ ABSL_GUARDED_BY(published_mu_);
+  StepId held_ ABSL_GUARDED_BY(published_mu_);
 
   // Held while a step runs from memory.
   mutable Mutex mu_;
@@ -161,14 +180,12 @@ class UnloggedRows {
   bool state_lags_ ABSL_GUARDED_BY(mu_) = false;  // it may lack an entry that has ended
   uint64_t last_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t proposed_ ABSL_GUARDED_BY(mu_) = 0;  // entries under way have the steps up to there
+  uint64_t rewinds_ ABSL_GUARDED_BY(mu_) = 0;   // how often proposed_ has gone back
   uint64_t applied_ ABSL_GUARDED_BY(mu_) = 0;
   size_t held_bytes_ ABSL_GUARDED_BY(mu_) = 0;        // in the memory of others, since applied_
   int64_t waits_since_ms_ ABSL_GUARDED_BY(mu_) = 0;   // the first step that is not applied
   StepEnvironment environment_ ABSL_GUARDED_BY(mu_);  // of the next step
-  int entries_ ABSL_GUARDED_BY(mu_) = 0;              // under way
-  absl::flat_hash_map<Scope, int> scopes_ ABSL_GUARDED_BY(mu_);  // how often those name each
-  std::vector<absl::AnyInvocable<void()>> waiting_ ABSL_GUARDED_BY(mu_);  // for those to end
-  uint64_t waiting_rows_ ABSL_GUARDED_BY(mu_) = 0;                        // that they will touch
+  ScopeCounts entries_ ABSL_GUARDED_BY(mu_);          // under way
 };
 
 }  // namespace openefs::metadata

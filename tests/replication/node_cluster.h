@@ -29,17 +29,20 @@ namespace openefs::replication::testing {
 // Counts what it was told; exactly once is checked by the tests.
 class TestContext final : public ProposalContext {
  public:
+  void OnPersisted() override { ++persisted_; }
   void OnApplied() override { Finish(absl::OkStatus()); }
   void OnDropped(const absl::Status& why) override { Finish(why); }
 
   absl::Status Wait() { return result_.get_future().get(); }
   int calls() const { return calls_; }
+  int persisted() const { return persisted_; }
 
  private:
   void Finish(absl::Status status) {
     if (++calls_ == 1) result_.set_value(std::move(status));
   }
   std::atomic<int> calls_{0};
+  std::atomic<int> persisted_{0};
   std::promise<absl::Status> result_;
 };
 

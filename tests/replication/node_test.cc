@@ -24,6 +24,7 @@ void ProposeAll(NodeCluster& cluster, NodeId leader, const std::vector<std::stri
   }
   for (auto& context : contexts) REQUIRE(context->Wait().ok());
   for (auto& context : contexts) REQUIRE(context->calls() == 1);
+  for (auto& context : contexts) REQUIRE(context->persisted() == 1);
 }
 
 TEST_CASE("a proposal reaches every replica in order") {

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "common/mutex.h"
 #include "common/shards.h"
+#include "metadata/client/close_repeater.h"
 #include "metadata/client/shards/shard_client.h"
 #include "metadata/state/shard_choice.h"
 
@@ -105,8 +106,17 @@ class Router : public std::enable_shared_from_this<Router> {
  private:
   using Waiting = std::vector<std::pair<FileSystemId, GroupFound>>;
 
-  // A state without secrets says only that the caller's is the latest.
+  void LearnChanges(const pb::ClusterState& changes) {
+    MutexLock lock(mu_);
+    if (changes.since_epoch() > epoch_ || changes.map().epoch() <= epoch_) return;
+    epoch_ = changes.map().epoch();
+    for (const FileSystemId fs_id : changes.removed_file_systems()) groups_.erase(fs_id);
+    for (const pb::FileSystem& fs : changes.file_systems()) groups_[fs.fs_id()] = fs.groups(0);
+  }
+
+  // Any other state without secrets says only that the caller's is the latest.
   void Learn(const pb::ClusterState& state) {
+    if (state.since_epoch() != 0) return LearnChanges(state);
     if (!state.has_secrets()) return;
     absl::flat_hash_map<FileSystemId, GroupId> groups(state.file_systems_size());
     for (const pb::FileSystem& fs : state.file_systems()) groups[fs.fs_id()] = fs.groups(0);
@@ -126,7 +136,9 @@ class Router : public std::enable_shared_from_this<Router> {
       asks_ = !waiting_.empty();
       if (!asks_) return;
       waiting.swap(waiting_);
-      question->add_operations()->mutable_get_cluster_state()->set_known_epoch(epoch_);
+      pb::GetClusterState& get = *question->add_operations()->mutable_get_cluster_state();
+      get.set_known_epoch(epoch_);
+      get.set_accepts_changes(epoch_ != 0);
     }
     Send(std::move(question),
          Learning([this, waiting = std::move(waiting)](const Response& state) mutable {
@@ -186,6 +198,7 @@ class RoutingClient final : public GrowingMetadataClient {
 
   void Execute(std::unique_ptr<pb::SegmentRequest> request, SegmentCallback done) override {
     if (IsShardVisit(*request)) return shards_->Execute(std::move(*request), std::move(done));
+    done = closes_->Watch(*request, std::move(done));
     if (!router_->Route(*request)) return router_->SendLater(std::move(request), std::move(done));
     if (request->operations_size() == 1 && request->operations(0).has_get_cluster_state()) {
       done = router_->Learning(std::move(done));
@@ -209,6 +222,9 @@ class RoutingClient final : public GrowingMetadataClient {
                              .after = std::bind_front(&Router::After, router_),
                              .crowded_shards = std::bind_front(&Router::CrowdedShards, router_),
                              .clock = SystemClock::Get()});
+  const std::shared_ptr<CloseRepeater> closes_ = std::make_shared<CloseRepeater>(
+      CloseRepeater::Transport{.send = std::bind_front(&Router::RouteAndSend, router_),
+                               .after = std::bind_front(&Router::After, router_)});
   const std::unique_ptr<GrowingMetadataClient> client_;
   GrowingMetadataClient& sender_ = *client_;  // callbacks that its end cancels may call again
 };

@@ -1,5 +1,6 @@
 #include "replication/node/group/group_callers.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,7 @@ GroupCallers::GroupCallers(NodeId node, GroupId group)
 
 void GroupCallers::Advance(raft::Raft& core) {
   NoteLeadership(core);
+  TellPersisted(core);
   AppendProposals(core);
   AppendVolatiles(core);
   StartRound(core);
@@ -42,6 +44,15 @@ void GroupCallers::NoteLeadership(const raft::Raft& core) {
     pending_.pop_back();
   }
   DropUnconfirmed();
+}
+
+void GroupCallers::TellPersisted(const raft::Raft& core) {
+  if (!core.leads()) return;
+  auto pending = std::ranges::partition_point(pending_, &Pending::persisted);
+  for (; pending != pending_.end() && pending->index <= core.log().stable_index(); ++pending) {
+    pending->persisted = true;
+    pending->context->OnPersisted();
+  }
 }
 
 void GroupCallers::AppendProposals(raft::Raft& core) {

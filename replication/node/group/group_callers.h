@@ -57,6 +57,7 @@ class GroupCallers {
     uint64_t term = 0;
     std::shared_ptr<ProposalContext> context;
     InFlight::Ticket ticket;
+    bool persisted = false;
   };
   struct Round {
     uint64_t id = 0;
@@ -68,6 +69,7 @@ class GroupCallers {
   };
 
   void NoteLeadership(const raft::Raft& core);
+  void TellPersisted(const raft::Raft& core);
   void AppendProposals(raft::Raft& core);
   void AppendVolatiles(raft::Raft& core);
   void DropUnconfirmed();

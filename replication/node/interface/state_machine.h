@@ -18,6 +18,10 @@ class ProposalContext {
  public:
   virtual ~ProposalContext() = default;
 
+  // The entry is on this node's disk. At most once and before the two below, in a turn of the
+  // node's loop; must not block.
+  virtual void OnPersisted() {}
+
   // Exactly one of the two, exactly once, on a thread of the node; neither may block.
   virtual void OnApplied() = 0;  // right after the Apply that carried it has returned
   // UNAVAILABLE: not leader, or refused before it entered the log; it has no effect and never will.

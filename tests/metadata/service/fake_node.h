@@ -39,6 +39,17 @@ class FakeNode final : public replication::ReplicaNode {
   void Commit() {
     while (!pending_.empty()) CommitOne();
   }
+  // The last proposal is on this node's disk.
+  void Persist() {
+    const auto context = pending_.back().second;
+    context->OnPersisted();
+  }
+  // The oldest one is refused, as if too many were in flight.
+  void RefuseFirst() {
+    const auto context = std::move(pending_.front().second);
+    pending_.pop_front();
+    context->OnDropped(absl::UnavailableError("too many proposals in flight"));
+  }
   void CommitOne() {
     auto [data, context] = std::move(pending_.front());
     pending_.pop_front();
@@ -81,7 +92,11 @@ class FakeNode final : public replication::ReplicaNode {
   void AppendVolatile(GroupId, VolatileEntry entry,
                       absl::AnyInvocable<void(absl::Status)> done) override {
     volatiles.push_back(std::move(entry));
-    done(volatile_status);
+    if (!hold_volatiles) return done(volatile_status);
+    held_volatiles.push_back(std::move(done));
+  }
+  void ConfirmVolatiles() {
+    for (auto& done : std::exchange(held_volatiles, {})) done(volatile_status);
   }
   void ReadBarrier(GroupId, absl::AnyInvocable<void(absl::Status)> done) override {
     if (!hold_barriers) return done(barrier);
@@ -120,6 +135,8 @@ class FakeNode final : public replication::ReplicaNode {
 
   std::vector<VolatileEntry> volatiles;
   absl::Status volatile_status;
+  bool hold_volatiles = false;
+  std::deque<absl::AnyInvocable<void(absl::Status)>> held_volatiles;
   bool commit_at_once = true;
   bool hold_barriers = false;
   bool lease = false;

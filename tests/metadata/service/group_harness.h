@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "metadata/rules.h"
 #include "metadata/service/group.h"
 #include "metadata/state/client_id.h"
 #include "tests/common/pausable_clock.h"
@@ -40,7 +41,8 @@ class Harness {
                                                  .workers = &workers,
                                                  .clock = &clock,
                                                  .random = &random,
-                                                 .latest_time_ns = std::move(latest_time_ns)},
+                                                 .latest_time_ns = std::move(latest_time_ns),
+                                                 .first_rules = [this] { return first_rules; }},
                                     std::move(engine), options);
     node.AddGroup(id, group->machine());
     node.clock = &clock;
@@ -78,6 +80,7 @@ class Harness {
     return hold;
   }
 
+  uint32_t first_rules = kNewestRules;  // until the node leads for the first time
   WatchedKv* store = nullptr;
   FakeNode node;
   PausableClock clock;

@@ -54,7 +54,7 @@ struct Harness {
 // Goes at once, as long as there is room for another entry.
 constexpr size_t kLong = kBytesWorthAnotherEntry;
 
-TEST_CASE("what comes while an entry is in flight waits for it, and goes together") {
+TEST_CASE("what comes while an entry is being written waits for it, and goes together") {
   Harness h;
   for (uint32_t tag = 1; tag <= 10; ++tag) h.Push(tag);
   REQUIRE(h.log.size() == 1);
@@ -69,6 +69,37 @@ TEST_CASE("what comes while an entry is in flight waits for it, and goes togethe
   REQUIRE(h.answers.size() == 11);
   for (const auto& [tag, answer] : h.answers) CHECK(*answer == tag);
   CHECK(h.queue.queued() == 0);
+}
+
+TEST_CASE("four writers wait for the leader's disk, and not for each other's round trips") {
+  Harness h;
+  h.Push(1);
+  for (uint32_t tag = 2; tag <= 4; ++tag) {
+    h.Push(tag);
+    REQUIRE(h.log.size() == tag - 1);
+    h.log.back().proposal->OnPersisted();
+    REQUIRE(h.log.size() == tag);
+  }
+  h.log.back().proposal->OnPersisted();
+  h.log[0].Apply();
+  h.Push(5);
+  CHECK(h.log.size() == 5);
+}
+
+TEST_CASE("the more segments are in flight, the more share the next entry") {
+  Harness h;
+  constexpr uint32_t kWriters = 64;
+  for (uint32_t tag = 0; tag < kWriters; ++tag) h.Push(tag);
+  constexpr size_t kEntries = 100;
+  uint32_t tag = kWriters;
+  for (size_t i = 0; i < kEntries; ++i) {
+    h.log.at(i).Apply();
+    for (int answered = h.log[i].entry.segments_size(); answered > 0; --answered) {
+      h.Push(tag++);
+      h.log.back().proposal->OnPersisted();
+    }
+  }
+  CHECK((tag - kWriters) / kEntries >= kWriters / 5);
 }
 
 TEST_CASE("after a pause of the leader, entries tell recalls that nobody was served") {
@@ -99,8 +130,9 @@ TEST_CASE("many, or long ones, do not wait for the entry in flight") {
   h.Push(101);
   REQUIRE(h.log.size() == 2);
   h.Push(102, kLong);
-  REQUIRE(h.log.size() == kMaxEntriesInFlight);
+  REQUIRE(h.log.size() == 3);
   CHECK(h.log[2].entry.segments_size() == 2);
+  for (uint32_t more = 3; more < kMaxEntriesInFlight; ++more) h.Push(200 + more, kLong);
   h.Push(103, kLong);
   REQUIRE(h.log.size() == kMaxEntriesInFlight);
   h.log[1].Apply();
@@ -109,10 +141,8 @@ TEST_CASE("many, or long ones, do not wait for the entry in flight") {
   h.Push(104);
   h.log[0].Apply();
   CHECK(h.log.size() == kMaxEntriesInFlight + 1);
-  h.log[2].Apply();
-  h.log[3].Apply();
-  h.log[4].Apply();
-  CHECK(h.answers.size() == kWorthAnotherEntry + 5);
+  for (size_t i = 2; i < h.log.size(); ++i) h.log[i].Apply();
+  CHECK(h.answers.size() == kWorthAnotherEntry + 2 + kMaxEntriesInFlight);
 }
 
 // Each says which steps came before it.

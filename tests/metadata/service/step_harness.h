@@ -31,7 +31,8 @@ inline pb::SegmentRequest OpenOfSlot(const std::string& session, uint32_t slot) 
 
 // A file, and a client that has closed it.
 struct Files : Harness {
-  Files() {
+  explicit Files(uint32_t rules = kNewestRules) {
+    first_rules = rules;
     node.Lead();
     pb::Operation format;
     format.mutable_format_file_system()->set_fs_id(kFs);

@@ -70,6 +70,7 @@ absl::Status TestCluster::TryStart(NodeId node) {
   options.root_key = root_key;
   options.voters = {1, 2, 3};
   options.lease_ms = lease_ms;
+  options.read_leases = read_leases;
   options.reserve_bytes = reserve_bytes;
   options.free_bytes = [this, node] { return free_bytes[node].load(); };
   std::shared_ptr<MetadataService> service =
@@ -115,6 +116,12 @@ void TestCluster::Kill(NodeId node) {
   Await([&] { return service.use_count() <= 1; }, kBusyPolling);
   service.reset();
   transports_[node].reset();
+}
+
+void TestCluster::SetCutOff(NodeId node, bool cut) {
+  for (NodeId other = 1; other <= kNodes; ++other) {
+    if (other != node) network_->SetCut(node, other, cut);
+  }
 }
 
 NodeId TestCluster::WaitForLeader(GroupId group) {

@@ -43,6 +43,8 @@ class TestCluster {
   absl::Status TryStart(NodeId node);
   // Ends it as a crash does for its peers and callers: what was under way is dropped.
   void Kill(NodeId node);
+  // From the other nodes, but not from clients.
+  void SetCutOff(NodeId node, bool cut);
 
   // The node that leads `group`, once there is one.
   NodeId WaitForLeader(GroupId group);
@@ -65,6 +67,7 @@ class TestCluster {
   // One in `n` answers of mutations is lost on the way back, after it took effect; 0: none.
   std::atomic<int> lose_one_in{0};
   int64_t lease_ms = 60'000;
+  bool read_leases = false;                  // of nodes that are started from now on
   RootKeyPtr root_key;                       // of nodes that are started from now on
   std::array<HostClock, kNodes + 1> clocks;  // by node
   uint64_t reserve_bytes = MetadataServiceOptions().reserve_bytes;

@@ -1,0 +1,23 @@
+// CLOSEs that a leader answered early, and that may have been lost with it
+// (metadata/service/early_answer.h).
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+// Ends each open that still has exactly the stateid of its receipt. With another seqid its owner
+// has opened the file again. FS_INVAL: too many receipts.
+struct RepeatClosesOp {
+  using Request = pb::RepeatCloses;
+  static constexpr bool kMutating = true;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesEarlyAnswers;
+  // Far fewer than kPauseRows, so that running again gets past the opens that are gone.
+  static constexpr int kMaxReceipts = 1'024;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata
