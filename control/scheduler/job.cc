@@ -2,17 +2,17 @@
 
 #include <set>
 
+#include "metadata/client/cluster_changes.h"
+
 namespace openefs::control {
 
 absl::StatusOr<uint64_t> TakeNewestState(JobContext& context) {
-  pb::Operation get;
-  get.mutable_get_cluster_state()->set_known_epoch(context.cluster->map().epoch());
-  auto got = Execute(context.signal, context.metadata, kSystemGroup, std::move(get));
+  auto got = Execute(context.signal, context.metadata, kSystemGroup,
+                     metadata::GetClusterChanges(context.cluster.get()));
   if (!got.ok()) return got.status();
   const uint64_t now_ms = got->cluster_state().time_ms();
-  if (got->cluster_state().map().epoch() > context.cluster->map().epoch()) {
-    context.cluster.reset(got->release_cluster_state());
-  }
+  context.cluster =
+      metadata::ApplyClusterChanges(context.cluster, std::move(*got->mutable_cluster_state()));
   return now_ms;
 }
 

@@ -5,6 +5,7 @@
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/metrics/metrics.h"
+#include "metadata/client/cluster_changes.h"
 
 namespace openefs::metadata {
 namespace {
@@ -82,7 +83,9 @@ void ClusterWatcher::Loop() {
 void ClusterWatcher::Ask(uint64_t known_epoch, uint64_t poll_index) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(kSystemGroup);
-  request->add_operations()->mutable_get_cluster_state()->set_known_epoch(known_epoch);
+  pb::GetClusterState& get = *request->add_operations()->mutable_get_cluster_state();
+  get.set_known_epoch(known_epoch);
+  get.set_accepts_changes(known_epoch != 0);
   request->set_wait_ms(kStateWaitMs);
   request->set_poll_index(poll_index);
   uint64_t question = 0;
@@ -116,9 +119,8 @@ void ClusterWatcher::Take(std::unique_ptr<pb::SegmentResponse> reply) {
   pb::ClusterState& answer = *reply->mutable_results(0)->mutable_cluster_state();
   TakeTime(static_cast<int64_t>(answer.time_ms()));
   const ClusterStatePtr known = Latest();
-  // An older one comes from a replica that lagged behind; the same one has the epoch alone.
-  if (known != nullptr && answer.map().epoch() <= known->map().epoch()) return;
-  const auto latest = std::make_shared<const pb::ClusterState>(std::move(answer));
+  const ClusterStatePtr latest = ApplyClusterChanges(known, std::move(answer));
+  if (latest == known) return;
   {
     MutexLock lock(state_->mu);
     state_->latest = latest;

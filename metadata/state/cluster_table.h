@@ -23,6 +23,8 @@ uint64_t ClusterEpoch(const Transaction& txn);
 
 // After every change that roles must hear of.
 void BumpEpoch(Transaction& txn);
+// Instead, if nothing has changed but the row of this file system. Roles then fetch only that row.
+void BumpEpochFor(OperationContext& context, FileSystemId fs);
 
 // ClusterMap.migration_steps; the second adds one and returns the sum.
 uint64_t MigrationSteps(const Transaction& txn);

@@ -54,6 +54,7 @@ void AdvanceClusterVersions(Transaction& txn, uint64_t gap) {
   pb::ClusterMap head;
   if (!txn.GetRecord(keys::ClusterMap(), &head)) return;
   head.set_epoch(head.epoch() + gap);
+  head.clear_changed_file_systems();
   head.set_migration_steps(head.migration_steps() + gap);
   txn.PutRecord(keys::ClusterMap(), head);
   for (pb::PlacementGroup& group : AllPlacementGroups(txn)) {

@@ -6,6 +6,29 @@
 #include "metadata/state/cluster_table.h"
 
 namespace openefs::metadata {
+namespace {
+
+// False: more than file systems has changed since `known_epoch`, or that is too long ago.
+bool ReadFileSystemChanges(const Transaction& txn, const pb::ClusterMap& head, uint64_t known_epoch,
+                           pb::ClusterState* state) {
+  const auto& changed = head.changed_file_systems();
+  const uint64_t missed = head.epoch() - known_epoch;
+  if (known_epoch > head.epoch() || missed > static_cast<uint64_t>(changed.size())) return false;
+  for (auto id = changed.end() - missed; id != changed.end(); ++id) {
+    pb::FileSystem fs;
+    if (txn.GetRecord(keys::FileSystem(*id), &fs)) {
+      *state->add_file_systems() = std::move(fs);
+    } else {
+      state->add_removed_file_systems(*id);
+    }
+  }
+  state->set_since_epoch(known_epoch);
+  state->mutable_map()->set_epoch(head.epoch());
+  state->mutable_map()->set_migration_steps(head.migration_steps());
+  return true;
+}
+
+}  // namespace
 
 pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& request,
                                      pb::OperationResult* result) {
@@ -15,11 +38,15 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
   pb::ClusterState* state = result->mutable_cluster_state();
   state->set_time_ms(static_cast<uint64_t>(context.environment.wall_time_ns / 1'000'000));
   state->set_serves_rpc_with_tls(context.environment.rules >= kRulesRpcWithTls);
+  if (context.environment.rules >= kRulesVolumes) state->set_rules(context.environment.rules);
   if (request.brief() || head.epoch() == request.known_epoch()) {
     state->mutable_map()->set_epoch(head.epoch());
     state->mutable_map()->set_migration_steps(head.migration_steps());
     return pb::FS_OK;
   }
+  if (request.accepts_changes() && ReadFileSystemChanges(txn, head, request.known_epoch(), state))
+    return pb::FS_OK;
+  head.clear_changed_file_systems();
   *state->mutable_map() = std::move(head);
   for (pb::DataNode& node : AllNodes(txn)) {
     *state->mutable_map()->add_data_nodes() = std::move(node);

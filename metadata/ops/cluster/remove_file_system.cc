@@ -15,7 +15,7 @@ pb::FsError RemoveFileSystemOp::Apply(OperationContext& context, const Request& 
     if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
     DeleteFileSystem(context, fs);
   }
-  BumpEpoch(context.txn);
+  BumpEpochFor(context, request.fs_id());
   return pb::FS_OK;
 }
 
