@@ -81,6 +81,11 @@ inline std::string SnapshotRecordsOf(const std::string& account, const std::stri
 inline std::string SnapshotPolicy(const std::string& account, const std::string& file_system) {
   return SnapshotRecordsOf(account, file_system) + "policy";
 }
+// Changes with each snapshot, hold or copy that a user adds. A transaction cannot depend on a
+// listing, so a deletion that has found none of them depends on this record.
+inline std::string LastDependent(const std::string& account, const std::string& file_system) {
+  return SnapshotRecordsOf(account, file_system) + "last-dependent";
+}
 
 // ---- EfsReplication, SyncHistory, EfsPeer and its EfsAccessKey (proto/replication.proto)
 

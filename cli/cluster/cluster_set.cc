@@ -10,6 +10,7 @@
 #include "cli/input/minutes.h"
 #include "cli/output/report.h"
 #include "common/assign_or_return.h"
+#include "common/config/api_limits.h"
 #include "common/return_if_error.h"
 #include "control/provisioning/host_access.h"
 #include "control/records/cluster_settings.h"
@@ -23,6 +24,7 @@ struct SetOptions {
   std::optional<uint64_t> rebuild_after_s;
   std::string throughput_limits;
   std::string first_file_system;
+  std::optional<uint32_t> file_systems_per_account;
 };
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
@@ -57,6 +59,16 @@ absl::Status SetFirstFileSystem(metadata::MetadataClient& client, const ClusterL
   return absl::OkStatus();
 }
 
+absl::Status SetFileSystemLimit(metadata::MetadataClient& client, uint32_t count) {
+  OPENEFS_RETURN_IF_ERROR(control::SetFileSystemsPerAccount(client, count));
+  if (count == 0) {
+    std::printf("each API server's api_limits.file_systems applies\n");
+  } else {
+    std::printf("each account may have %u file systems\n", count);
+  }
+  return absl::OkStatus();
+}
+
 int RunSet(const SetOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   absl::Status status = cluster.status();
@@ -70,6 +82,9 @@ int RunSet(const SetOptions& options) {
   }
   if (status.ok() && !options.first_file_system.empty()) {
     status = SetFirstFileSystem(*cluster->client, options.location, options.first_file_system);
+  }
+  if (status.ok() && options.file_systems_per_account) {
+    status = SetFileSystemLimit(*cluster->client, *options.file_systems_per_account);
   }
   return status.ok() ? 0 : ReportError(status);
 }
@@ -94,6 +109,10 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
                    "Whether the hosts' own addresses serve the first file system, without security "
                    "groups. Closing also cuts off the clients that are mounted there")
       ->check(CLI::IsMember({"open", "closed"}));
+  what->add_option("--file-systems-per-account", options->file_systems_per_account,
+                   "How many file systems an account may create through the API. 0: as the API "
+                   "servers' configuration says, by default 1000")
+      ->check(CLI::Range(0u, kMaxFileSystems));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });
 }

@@ -8,7 +8,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/copy_progress.h"
 #include "cli/fs/fs_settings.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
@@ -18,6 +20,7 @@
 #include "common/random.h"
 #include "common/text.h"
 #include "control/groups/group_choice.h"
+#include "control/provisioning/root_mode.h"
 #include "control/records/typed_records.h"
 #include "proto/efs_keys.h"
 
@@ -37,6 +40,10 @@ struct NewFsOptions : EfsOptions {
   bool tls = false;
   bool max_io = false;
   std::string shards;
+  std::string root_mode;
+  std::string source;
+  std::string snapshot;
+  bool no_wait = false;
   std::vector<std::string> security_groups;
   FsSettings settings;
 };
@@ -53,8 +60,12 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
   if (options.max_io) request["PerformanceMode"] = "maxIO";
   if (!options.shards.empty())
     tags.push_back({{"Key", control::kShardsTag}, {"Value", options.shards}});
+  if (!options.root_mode.empty())
+    tags.push_back({{"Key", control::kRootModeTag}, {"Value", options.root_mode}});
   if (!tags.empty()) request["Tags"] = std::move(tags);
-  request["Encrypted"] = can_encrypt && !options.no_encryption;
+  if (!options.snapshot.empty()) request["SnapshotId"] = options.snapshot;
+  if (options.source.empty() || options.no_encryption)  // a copy has its source's key
+    request["Encrypted"] = can_encrypt && !options.no_encryption;
   if (!options.kms_key.empty()) {
     request["Encrypted"] = true;
     request["KmsKeyId"] = options.kms_key;
@@ -62,13 +73,16 @@ json::object Request(const NewFsOptions& options, bool can_encrypt) {
   return request;
 }
 
-// CreateFileSystem does not take these settings. If one is refused, the empty file system is
-// deleted.
-absl::Status Configure(EfsCalls& calls, const std::string& id, const FsSettings& settings) {
+// CreateFileSystem does not take these settings. If one is refused, an empty file system is
+// deleted, but a copy stays.
+absl::Status Configure(EfsCalls& calls, const std::string& id, const NewFsOptions& options) {
+  const FsSettings& settings = options.settings;
   absl::Status status = ApplyLifecycle(calls, id, settings);
   if (status.ok()) status = ApplyLimits(calls, id, settings, efs_keys::kUsualAccount);
   if (status.ok()) status = ApplyDeletionProtection(calls, id, settings);
-  if (status.ok() || calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok()) return status;
+  if (status.ok()) return status;
+  if (options.source.empty() && calls.Call("DeleteFileSystem", {{"FileSystemId", id}}).ok())
+    return status;
   return {status.code(),
           absl::StrCat(id, " was created, but its settings were not applied: ", status.message())};
 }
@@ -97,8 +111,15 @@ void WarnOfDuplicateName(EfsCalls& calls, const std::string& id, const std::stri
                other->id().c_str(), EscapeUnprintable(name).c_str());
 }
 
+absl::StatusOr<json::object> BeginCreation(EfsCalls& calls, const NewFsOptions& options) {
+  json::object request = Request(options, calls.can_encrypt());
+  if (options.source.empty()) return calls.Call("CreateFileSystem", request);
+  OPENEFS_ASSIGN_OR_RETURN(request["FileSystemId"], calls.FindFileSystem(options.source));
+  return calls.Call("CopyFileSystem", request);
+}
+
 absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
-  if (!options.no_mount_targets && calls.network().subnets.empty()) {
+  if (!options.no_mount_targets && !options.no_wait && calls.network().subnets.empty()) {
     return absl::FailedPreconditionError(
         "the cluster has no addresses for mount targets: run `openefs cluster add-subnet "
         "ZONE=RANGE`, or add --no-mount-targets");
@@ -107,12 +128,17 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
     if (absl::Status found = calls.FindKeys(options.location); !found.ok()) return found;
   }
   OPENEFS_ASSIGN_OR_RETURN(const auto groups, FindSecurityGroups(calls, options.security_groups));
-  const auto created = calls.Call("CreateFileSystem", Request(options, calls.can_encrypt()));
+  const auto created = BeginCreation(calls, options);
   if (!created.ok()) return created.status();
   const std::string id = TextOf(*created, "FileSystemId");
-  auto available = calls.AwaitFileSystem(id);
+  if (options.no_wait) {
+    if (options.json) PrintJson(*created);
+    if (!options.json) std::printf("%s\n", id.c_str());
+    return absl::OkStatus();
+  }
+  auto available = options.source.empty() ? calls.AwaitFileSystem(id) : AwaitCopy(calls, id);
   if (!available.ok()) return available.status();
-  if (absl::Status set = Configure(calls, id, options.settings); !set.ok()) return set;
+  if (absl::Status set = Configure(calls, id, options); !set.ok()) return set;
   if (options.settings.deletion_protection == "on") (*available)["DeletionProtection"] = true;
   if (!options.name.empty()) WarnOfDuplicateName(calls, id, options.name);
   if (!options.zone.empty()) WarnOfOneZone(options.zone);
@@ -130,6 +156,7 @@ absl::Status Create(EfsCalls& calls, const NewFsOptions& options) {
   std::printf("%s\n", id.c_str());
   if (!options.quiet) {
     PrintMountLines(OnlyAvailable(targets), calls.network().nfs_port, options.tls);
+    if (!options.source.empty()) PrintInheritedAccessNotice(calls, id);
   }
   return absl::OkStatus();
 }
@@ -146,6 +173,25 @@ int RunFsCreate(const CLI::App& command, const NewFsOptions& options) {
   return legacy::RunWithOrWithoutApi(options, with_api, [&](metadata::MetadataClient& client) {
     return legacy::CreateFileSystem(client, options, options.no_encryption);
   });
+}
+
+void AddCopyOptions(CLI::App& create, NewFsOptions* options) {
+  CLI::Option* from =
+      create.add_option("--from", options->source, "Copy this file system (id or name)")
+          ->check(NotEmpty)
+          ->excludes("--max-io", "--root-mode");
+  create
+      .add_option("--snapshot", options->snapshot,
+                  "Copy this snapshot of it (id or name) instead of its present state")
+      ->check(NotEmpty)
+      ->needs(from);
+  // What these options set needs an available file system.
+  create
+      .add_flag("--no-wait", options->no_wait,
+                "Return once the copy has begun, without mount targets")
+      ->needs(from)
+      ->excludes("--security-group", "--ia-after", "--archive-after", "--back-after-access",
+                 "--guaranteed-mibps", "--highest-mibps", "--limits", "--deletion-protection");
 }
 
 }  // namespace
@@ -180,7 +226,11 @@ void AddFsCreateCommand(CLI::App& fs, int* exit_code) {
                    "1024 (default: 64)")
       ->check([](const std::string& count) { return count.empty() ? "needs a number" : ""; })
       ->needs(max_io);
+  create
+      ->add_option("--root-mode", options->root_mode, "Mode of the root directory (default: 0755)")
+      ->check(NotEmpty);
   AddFsSettingsOptions(*create, &options->settings);
+  AddCopyOptions(*create, options.get());
   AddEfsOptions(*create, options.get());
   create->add_flag("-q,--quiet", options->quiet, "Print only the id")->excludes("--json");
   create->add_flag("--tls", options->tls, "Print mount commands with xprtsec=tls")

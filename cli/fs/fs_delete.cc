@@ -12,6 +12,7 @@
 #include "cli/output/safe_printf.h"
 #include "common/assign_or_return.h"
 #include "common/return_if_error.h"
+#include "control/transfer/copy.h"
 
 namespace openefs::cli {
 namespace {
@@ -57,7 +58,10 @@ absl::Status Delete(EfsCalls& calls, const DeleteFsOptions& options) {
   const auto record = calls.ReadFileSystem(*id);
   if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
   // Otherwise DeleteFileSystem gives the error, and the mount targets stay.
-  const bool deletable = record.ok() && !record->deletion_protection();
+  OPENEFS_ASSIGN_OR_RETURN(
+      const auto copies,
+      calls.records().List(control::RunningCopiesOf(calls.account(), *id), "", 1));
+  const bool deletable = record.ok() && !record->deletion_protection() && copies.records.empty();
   const bool interactive = ::isatty(STDIN_FILENO) && ::isatty(STDOUT_FILENO) && !options.json;
   if (deletable && interactive && !options.yes)
     OPENEFS_RETURN_IF_ERROR(ConfirmFsDeletion(calls, *id));

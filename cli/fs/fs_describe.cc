@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "cli/connection/access_notice.h"
 #include "cli/connection/efs_command.h"
+#include "cli/fs/copy_progress.h"
 #include "cli/fs/meter_text.h"
 #include "cli/fs/mount_targets.h"
 #include "cli/input/command.h"
@@ -69,6 +70,7 @@ absl::Status Describe(EfsCalls& calls, const DescribeOptions& options) {
              SizeOf(file_system), key.empty() ? "none, it is not encrypted" : key,
              TextOf(file_system, "Tags"));
   SafePrintf("dns     %s.efs.%s.amazonaws.com\n", id->c_str(), calls.network().region);
+  if (file_system.contains("Copy")) SafePrintf("copy    %s\n", CopyText(file_system.at("Copy")));
   if (file_system.contains("DeletionProtection")) std::puts("deletion protection is on");
   const std::string problem = TextOf(file_system, "KeyProblem");
   if (!problem.empty()) SafePrintf("PROBLEM %s\n", problem);

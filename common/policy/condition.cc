@@ -186,6 +186,8 @@ std::vector<std::string> Condition::ValuesOf(const Request& request) const {
   return values;
 }
 
+bool Condition::TestsResourceTag() const { return key_name_.starts_with(kResourceTagPrefix); }
+
 std::optional<bool> Condition::Holds(const Request& request) const {
   const std::vector<std::string> values = ValuesOf(request);
   const auto passes = [this](const std::string& value) {

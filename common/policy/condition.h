@@ -25,6 +25,8 @@ class Condition {
   // Nothing: the values of the request are too large to be compared.
   std::optional<bool> Holds(const Request& request) const;
 
+  bool TestsResourceTag() const;
+
  private:
   enum class Quantifier { kNone, kAnyValue, kAllValues };
 

@@ -36,11 +36,13 @@ Named Statement::Match(const Request& request) const {
   if (!unsupported.empty()) {
     return !allows && actions.Match(absl::AsciiStrToLower(request.action)) ? named : Named::kNot;
   }
+  const auto holds = [&](const Condition& condition) {
+    if (request.is_missing && condition.TestsResourceTag()) return allows;
+    return condition.Holds(request).value_or(!allows);
+  };
   const bool about_it =
       named != Named::kNot && actions.Match(absl::AsciiStrToLower(request.action)) &&
-      resources.Match(request.resource) &&
-      std::all_of(conditions.begin(), conditions.end(),
-                  [&](const Condition& c) { return c.Holds(request).value_or(!allows); });
+      resources.Match(request.resource) && std::all_of(conditions.begin(), conditions.end(), holds);
   return about_it ? named : Named::kNot;
 }
 

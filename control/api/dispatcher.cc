@@ -269,7 +269,8 @@ ApiResult Dispatcher::RunAction(Call& call) {
   const auto checks = AccessChecksOfRestCall(request, *match->action);
   AuditRestCall(request, *match->action, call.audit);
   if (auto error = Admit(call, checks)) {
-    return *error;
+    if (!checks.ok() || checks->empty()) return *error;
+    return AnswerForMissing(call.caller, call.key->policy(), checks->front()).value_or(*error);
   }
   return match->action->run(request);
 }

@@ -152,7 +152,11 @@ export class Api {
   fileSystem = async (id) =>
     (await this.#ask('GET', `${EFS}/file-systems`, { FileSystemId: id })).FileSystems[0];
   createFileSystem = (name, token, members) =>
-    this.#change('POST', `${EFS}/file-systems`, {
+    this.#create(`${EFS}/file-systems`, name, token, members);
+  copyFileSystem = (source, name, token, members) =>
+    this.#create(`${OWN}/file-systems/${source}/copies`, name, token, members);
+  #create = (path, name, token, members) =>
+    this.#change('POST', path, {
       ...members,
       CreationToken: token,
       Tags: name ? [{ Key: 'Name', Value: name }] : [],

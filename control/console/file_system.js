@@ -3,13 +3,13 @@ import { AccessPoints } from './access_points.js';
 import { Backups } from './backups.js';
 import { Clients } from './clients.js';
 import { FileAudit } from './file_audit.js';
-import { bytes, day, several } from './format.js';
+import { bytes, day, progress, several } from './format.js';
 import { knownClients, nameOf } from './file_systems.js';
 import { History } from './history.js';
 import { useLive } from './live.js';
 import { Locks } from './locks.js';
 import { MountTargets } from './mount_targets.js';
-import { Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem } from './parts.js';
+import { Copyable, DialogButton, Field, FormDialog, LifeCycle, Problem, State } from './parts.js';
 import { Policy } from './policy.js';
 import { Quotas } from './quotas.js';
 import { Replication } from './replication.js';
@@ -86,6 +86,18 @@ function KeyProblem({ fileSystem }) {
   const { KeyProblem: problem } = fileSystem;
   if (!problem) return null;
   return html`<${Problem} error=${{ message: `No client reaches its files: ${problem}.` }} />`;
+}
+
+function CopyProgress({ fileSystem: { Copy: copy } }) {
+  if (!copy) return null;
+  const { SourceFileSystemId: source, Status: status, StatusMessage: message } = copy;
+  const link = html`<a href="#/file-systems/${source}">${source}</a>`;
+  if (status === 'COMPLETED') return html`<p class="note">Copied from ${link}. ${message}</p>`;
+  if (status === 'FAILED') return html`<${Problem} error=${{ message }} />`;
+  return html`
+    <p><${State} tone="busy">Copying: ${progress(copy)}<//> from ${link}</p>
+    ${message && html`<${Problem} error=${{ message: `The copy is paused: ${message}` }} />`}
+  `;
 }
 
 function ProtectionButton({ api, fileSystem, reload }) {
@@ -204,6 +216,7 @@ export function FileSystem({ api, caller, id, tab }) {
       live.data &&
       html`
         <${Facts} ...${common} />
+        <${CopyProgress} ...${common} />
         <${KeyProblem} ...${common} />
         <${CreditWarning} ...${common} />
         <${ThrottlingWarning} ...${common} />

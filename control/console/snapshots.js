@@ -1,6 +1,7 @@
 // A file system's snapshots, their schedules, and restoring one in place.
 import { bytes, dateAndTime, progress, several } from './format.js';
 import { useLive } from './live.js';
+import { awaitsAddresses } from './mount_targets.js';
 import {
   ConfirmButton,
   DialogButton,
@@ -62,6 +63,24 @@ function RestoreDialog({ api, id, snapshot, reload, close }) {
     <${FormDialog} action="Restore" dangerous ...${{ title, submit, close }}>
       <p>All files return to their state of ${dateAndTime(snapshot.CreationTime)}.</p>
       <p>Stop programs that write first. A new snapshot keeps the present state.</p>
+    <//>
+  `;
+}
+
+function CopyDialog({ api, id, snapshot, close }) {
+  const [name, setName] = useState('');
+  const [token] = useState(newToken);
+  const submit = async () => {
+    const members = { SnapshotId: snapshot.SnapshotId };
+    const { FileSystemId: copy } = await api.copyFileSystem(id, name.trim(), token, members);
+    awaitsAddresses.add(copy);
+    location.hash = `#/file-systems/${copy}`;
+  };
+  const title = `Copy ${snapshot.Name} to a new file system`;
+  return html`
+    <${FormDialog} action="Create" ...${{ title, submit, close }}>
+      <p>It gets the files of ${dateAndTime(snapshot.CreationTime)}, and admits the same clients.</p>
+      <${Field} label="Name" id="name" value=${name} change=${setName} maxlength="256" autofocus />
     <//>
   `;
 }
@@ -141,9 +160,11 @@ export function Snapshots({ api, id }) {
   const actions = (snapshot) => {
     if (!snapshot.Name || snapshot.LifeCycleState !== 'available') return null;
     const restoring = { ...common, snapshot, dialog: RestoreDialog };
+    const copying = { ...common, snapshot, dialog: CopyDialog };
     const remove = () => api.deleteSnapshot(id, snapshot.SnapshotId).then(reload);
     return html`
       <${DialogButton} label="Restore" about=${snapshot.Name} ...${restoring} />
+      <${DialogButton} label="Copy" about=${snapshot.Name} ...${copying} />
       <${ConfirmButton} label="Delete" about=${snapshot.Name} submit=${remove}>
         <p>Data that only this snapshot has is lost.</p>
       <//>

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "control/scheduler/job.h"
+#include "control/transfer/transfer_context.h"
 
 namespace openefs::control {
 
@@ -11,5 +12,7 @@ std::unique_ptr<Job> MakeSettleFileSystemsJob();
 std::unique_ptr<Job> MakeReleaseAddressesJob();
 std::unique_ptr<Job> MakeBeginClusterJob(RootKeyPtr root_key, metadata::KeyServicePtr outside_kms,
                                          RandomSource* random);
+// Fills new file systems from snapshots (control/transfer/copy.h).
+std::unique_ptr<Job> MakeCopyFileSystemsJob(FindDataHome find_home);
 
 }  // namespace openefs::control

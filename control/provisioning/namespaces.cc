@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/groups/shard_plan.h"
+#include "control/quotas/quota_tags.h"
 #include "control/records/system_client.h"
+#include "metadata/client/cluster_changes.h"
 #include "metadata/client/execute_one.h"
 #include "metadata/client/record_store.h"
 #include "metadata/client/shards/settlement.h"
@@ -18,7 +22,22 @@ namespace {
 constexpr uint32_t kPurgesInRound = 16;
 constexpr int64_t kFormatPatienceMs = 20'000;
 
+pb::Operation FormatOperation(FileSystemId fs, std::optional<uint32_t> root_mode) {
+  pb::Operation format;
+  format.mutable_format_file_system()->set_fs_id(fs);
+  if (root_mode.has_value()) format.mutable_format_file_system()->set_root_mode(*root_mode);
+  return format;
+}
+
 }  // namespace
+
+absl::Status Namespaces::RefreshState() {
+  OPENEFS_ASSIGN_OR_RETURN(
+      pb::OperationResult got,
+      Execute(signal_, *client_, kSystemGroup, metadata::GetClusterChanges(state_.get())));
+  state_ = metadata::ApplyClusterChanges(state_, std::move(*got.mutable_cluster_state()));
+  return absl::OkStatus();
+}
 
 absl::StatusOr<pb::OperationResult> Namespaces::Ask(GroupId group, pb::Operation asked) {
   auto result = metadata::ExecuteOne(signal_, *client_, group, std::move(asked));
@@ -41,9 +60,8 @@ absl::StatusOr<bool> Namespaces::Purge(const pb::FileSystem& file_system, uint32
 }
 
 absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
-  const auto state = GetClusterState(*client_, signal_);
-  if (!state.ok()) return state.status();
-  const auto& all = state->file_systems();
+  OPENEFS_RETURN_IF_ERROR(RefreshState());
+  const auto& all = state_->file_systems();
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.name() == id; });
   if (found == all.end()) return true;
@@ -67,9 +85,8 @@ absl::StatusOr<bool> Namespaces::Remove(const std::string& id) {
 absl::StatusOr<GroupId> Namespaces::ChooseGroup(uint32_t replicas) {
   constexpr int kChoicesOfState = 16;
   if (choices_left_ == 0) {
-    const auto state = GetClusterState(*client_, signal_);
-    if (!state.ok()) return state.status();
-    choice_.emplace(*state);
+    OPENEFS_RETURN_IF_ERROR(RefreshState());
+    choice_.emplace(*state_);
     choices_left_ = kChoicesOfState;
   }
   --choices_left_;
@@ -77,10 +94,10 @@ absl::StatusOr<GroupId> Namespaces::ChooseGroup(uint32_t replicas) {
 }
 
 absl::StatusOr<pb::FileSystem> Namespaces::MakeShards(const std::string& id, uint32_t replicas,
-                                                      uint32_t shards) {
-  const auto state = GetClusterState(*client_, signal_);
-  if (!state.ok()) return state.status();
-  const auto groups = PlaceShards(*state, shards, replicas);
+                                                      uint32_t shards,
+                                                      std::optional<uint32_t> root_mode) {
+  OPENEFS_RETURN_IF_ERROR(RefreshState());
+  const auto groups = PlaceShards(*state_, shards, replicas);
   if (!groups.ok()) return groups.status();
   pb::Operation operation;
   operation.mutable_create_shards()->set_name(id);
@@ -90,8 +107,7 @@ absl::StatusOr<pb::FileSystem> Namespaces::MakeShards(const std::string& id, uin
   std::vector<pb::SegmentRequest> formats;
   for (uint32_t number = 0; number < shards; ++number) {
     const FileSystemId shard = ShardId(created->file_system().fs_id(), number);
-    operation.mutable_format_file_system()->set_fs_id(shard);
-    formats.push_back(metadata::SegmentFor(shard, operation));
+    formats.push_back(metadata::SegmentFor(shard, FormatOperation(shard, root_mode)));
   }
   for (const auto& formatted :
        ExecuteEachWithin(kFormatPatienceMs, *client_, std::move(formats), signal_)) {
@@ -102,8 +118,9 @@ absl::StatusOr<pb::FileSystem> Namespaces::MakeShards(const std::string& id, uin
 
 // Both steps find what an earlier try has made.
 absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t replicas,
-                                                uint32_t shards) {
-  if (shards > 1) return MakeShards(id, replicas, shards);
+                                                uint32_t shards,
+                                                std::optional<uint32_t> root_mode) {
+  if (shards > 1) return MakeShards(id, replicas, shards, root_mode);
   const absl::StatusOr<GroupId> group = ChooseGroup(replicas);
   if (!group.ok()) return group.status();
   pb::Operation create;
@@ -112,16 +129,15 @@ absl::StatusOr<pb::FileSystem> Namespaces::Make(const std::string& id, uint32_t 
   auto created = Ask(kSystemGroup, std::move(create));
   if (!created.ok()) return created.status();
   pb::FileSystem file_system = std::move(*created->mutable_file_system());
-  pb::Operation format;
-  format.mutable_format_file_system()->set_fs_id(file_system.fs_id());
-  auto formatted = Ask(file_system.groups(0), std::move(format));
+  auto formatted = Ask(file_system.groups(0), FormatOperation(file_system.fs_id(), root_mode));
   if (!formatted.ok()) return formatted.status();
   return file_system;
 }
 
 absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, const std::string& id,
-                                                    uint32_t replicas, uint32_t shards) {
-  const auto made = Make(id, replicas, shards);
+                                                    uint32_t replicas, uint32_t shards,
+                                                    std::optional<uint32_t> root_mode) {
+  const auto made = Make(id, replicas, shards, root_mode);
   if (!made.ok()) return made.status();
   metadata::RecordStore records(client_, signal_);
   while (true) {
@@ -134,7 +150,13 @@ absl::StatusOr<pb::FileSystem> Namespaces::Complete(const std::string& key, cons
       const auto removed = Remove(id);
       return removed.ok() ? made : removed.status();
     }
+    if (!file_system.origin().failure().empty()) return made;
     file_system.set_fs_id(made->fs_id());
+    if (!file_system.restoring() && file_system.state() != pb::EFS_AVAILABLE) {
+      OPENEFS_ASSIGN_OR_RETURN(const bool has_quota,
+                               EnforceQuotaTags(*client_, signal_, file_system));
+      if (!has_quota) return absl::UnavailableError("its quota is not active yet");
+    }
     file_system.set_state(file_system.restoring() ? pb::EFS_CREATING : pb::EFS_AVAILABLE);
     metadata::RecordChange change;
     change.Replace(*record, file_system.SerializeAsString());

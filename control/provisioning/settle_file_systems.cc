@@ -13,6 +13,7 @@
 #include "control/provisioning/bootstrap.h"
 #include "control/provisioning/jobs.h"
 #include "control/provisioning/namespaces.h"
+#include "control/provisioning/root_mode.h"
 #include "control/records/draft.h"
 #include "control/records/follow_records.h"
 #include "control/records/system_client.h"
@@ -105,7 +106,8 @@ absl::Status RemoveAccessPoints(metadata::RecordStore& records, const std::strin
 
 absl::StatusOr<bool> Delete(JobContext& context, metadata::RecordStore& records,
                             const std::string& key, const pb::EfsFileSystem& file_system) {
-  const auto gone = Namespaces(&context.metadata, context.signal).Remove(file_system.id());
+  const auto gone =
+      Namespaces(&context.metadata, context.signal, context.cluster).Remove(file_system.id());
   if (!gone.ok() || !*gone) return gone;
   OPENEFS_RETURN_IF_ERROR(RemoveRecordsUnder(
       records, efs_keys::SnapshotRecordsOf(file_system.account(), file_system.id())));
@@ -142,7 +144,10 @@ void SettleFileSystemsJob::Note(const metadata::Record& record) {
   known_.insert(id);
   const bool awaits_restore = file_system.restoring() && file_system.fs_id() != 0 &&
                               file_system.state() == pb::EFS_CREATING;
-  if (file_system.state() != pb::EFS_AVAILABLE && !awaits_restore) open_.insert(record.key);
+  const bool is_failed_copy =
+      file_system.state() == pb::EFS_ERROR && !file_system.origin().failure().empty();
+  if (file_system.state() != pb::EFS_AVAILABLE && !awaits_restore && !is_failed_copy)
+    open_.insert(record.key);
 }
 
 absl::Status SettleFileSystemsJob::Follow(metadata::RecordStore& records) {
@@ -191,7 +196,7 @@ absl::StatusOr<bool> SettleFileSystemsJob::Settle(JobContext& context, Namespace
     done = namespaces
                .Complete(key, file_system.id(),
                          std::max(file_system.metadata_replicas(), kUsualReplicas),
-                         std::max(file_system.shards(), 1u))
+                         std::max(file_system.shards(), 1u), RootModeOf(file_system))
                .status();
   if (done.ok()) return true;
   const absl::Status noted = absl::IsInternal(done) ? NoteRefused(records, key) : absl::OkStatus();
@@ -205,7 +210,7 @@ absl::StatusOr<RoundEnd> SettleFileSystemsJob::RunRound(JobContext& context) {
   if (absl::IsFailedPrecondition(followed)) return RoundEnd::kIdle;
   if (!followed.ok()) return followed;
   if (absl::Status adopted = AdoptMissing(context, records); !adopted.ok()) return adopted;
-  Namespaces namespaces(&context.metadata, context.signal);
+  Namespaces namespaces(&context.metadata, context.signal, context.cluster);
   absl::Status failure;  // one that cannot be settled holds up no other
   for (const std::string& key : std::vector<std::string>(open_.begin(), open_.end())) {
     const absl::StatusOr<bool> settled = Settle(context, namespaces, records, key);

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "common/assign_or_return.h"
 #include "common/return_if_error.h"
 #include "control/quotas/quota_paths.h"
 #include "control/quotas/quota_text.h"
@@ -95,6 +96,22 @@ absl::Status ApplyQuotaTags(metadata::MetadataClient& client, FileSystemId fs,
   }
   AdvanceQuotaBriefly(admin, *id);
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> EnforceQuotaTags(metadata::MetadataClient& client,
+                                      const std::shared_ptr<StopSignal>& signal,
+                                      const pb::EfsFileSystem& file_system) {
+  const pb::QuotaAmount limit = LimitOfTags(file_system.tags());
+  if (!AnyPositive(limit)) return true;
+  OPENEFS_ASSIGN_OR_RETURN(const pb::QuotaId id,
+                           FindQuotaOfPath(client, file_system.fs_id(), "/", signal));
+  metadata::QuotaAdmin admin(&client, file_system.fs_id(), signal);
+  OPENEFS_RETURN_IF_ERROR(admin.Put(id, limit, QuotaSourceOf(file_system.id(), file_system.id())));
+  for (int step = 0; step < kBriefQuotaSteps; ++step) {
+    OPENEFS_ASSIGN_OR_RETURN(const bool has_worked, admin.Advance(id));
+    if (!has_worked) return true;
+  }
+  return false;
 }
 
 void AdvanceQuotaBriefly(metadata::QuotaAdmin& admin, const pb::QuotaId& id) {

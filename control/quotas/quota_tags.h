@@ -44,6 +44,12 @@ absl::StatusOr<bool> ReconcileQuotaTags(metadata::MetadataClient& client,
 absl::Status ApplyQuotaTags(metadata::MetadataClient& client, FileSystemId fs,
                             const pb::EfsAccessPoint& access_point);
 
+// Gives a file system that is not available yet the quota of its tags. False: counting goes on, so
+// call it again. Blocks.
+absl::StatusOr<bool> EnforceQuotaTags(metadata::MetadataClient& client,
+                                      const std::shared_ptr<StopSignal>& signal,
+                                      const pb::EfsFileSystem& file_system);
+
 // Takes the steps that complete a change of a small quota, and leaves the rest to the job.
 void AdvanceQuotaBriefly(metadata::QuotaAdmin& admin, const pb::QuotaId& id);
 

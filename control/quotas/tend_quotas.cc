@@ -96,7 +96,8 @@ absl::Status TendQuotasJob::FollowFileSystems(JobContext& context) {
   const auto note = [this](const metadata::Record& record) {
     const std::string id = record.key.substr(record.key.rfind('/') + 1);
     pb::EfsFileSystem now;
-    if (!now.ParseFromString(record.value) || now.fs_id() == 0 || now.state() == pb::EFS_DELETING) {
+    if (!now.ParseFromString(record.value) || now.fs_id() == 0 || now.restoring() ||
+        now.state() == pb::EFS_DELETING) {
       file_systems_.erase(id);
       Remove(id);
       return;

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "common/assign_or_return.h"
 #include "control/records/draft.h"
 #include "control/records/system_client.h"
+#include "metadata/rules.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -40,6 +42,20 @@ absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced
 
 absl::Status DisableModeLimits(metadata::MetadataClient& client) {
   return StoreModeLimits(client, /*by_default=*/false, /*never=*/true);
+}
+
+absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t count) {
+  OPENEFS_ASSIGN_OR_RETURN(const bool is_upgraded,
+                           HasFeatureVersion(client, metadata::kRulesVolumes));
+  if (!is_upgraded)
+    return absl::FailedPreconditionError("this setting needs `openefs cluster upgrade` first");
+  metadata::RecordStore records(&client);
+  return Decide(records, [&](Draft& draft) {
+    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+    settings.set_file_systems_per_account(count);
+    draft.Put(efs_keys::Settings(), settings);
+    return true;
+  });
 }
 
 }  // namespace openefs::control

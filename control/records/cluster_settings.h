@@ -18,4 +18,7 @@ absl::Status SetThroughputLimits(metadata::MetadataClient& client, bool enforced
 // No file system is limited by its throughput mode, until the next SetThroughputLimits.
 absl::Status DisableModeLimits(metadata::MetadataClient& client);
 
+// Overrides `api_limits.file_systems` of all API servers, unless it is 0.
+absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t count);
+
 }  // namespace openefs::control

@@ -61,4 +61,7 @@ absl::StatusOr<pb::OperationResult> ExecuteWithin(
 absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
                                                        metadata::MetadataClient& client);
 
+// Whether the system group has reached a feature version, which must be 29 or later.
+absl::StatusOr<bool> HasFeatureVersion(metadata::MetadataClient& client, uint32_t rules);
+
 }  // namespace openefs::control

@@ -4,13 +4,8 @@ namespace openefs::control {
 
 absl::StatusOr<TransferContext> ReplicationServices::WithDataOf(
     const pb::EfsFileSystem& file_system) const {
-  const auto home = find_home(file_system.fs_id());
-  if (!home.ok()) return absl::UnavailableError(home.status().message());
-  // A file system whose record this process has not seen yet looks unencrypted and Regional.
-  if ((home->key == nullptr) != file_system.master_key().empty() ||
-      home->zone != file_system.zone()) {
-    return absl::UnavailableError("The key of " + file_system.id() + " is not known yet.");
-  }
+  const auto home = DataHomeOf(find_home, file_system);
+  if (!home.ok()) return home.status();
   return TransferContext{metadata, blobs, signal, file_system.fs_id(), *home};
 }
 

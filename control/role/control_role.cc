@@ -65,6 +65,7 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeReplicateJob([keys](FileSystemId id) { return keys->Find(id); }, root_key));
   jobs.push_back(MakeBalanceShardsJob());
   jobs.push_back(MakeSettleFileSystemsJob());
+  jobs.push_back(MakeCopyFileSystemsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeReleaseAddressesJob());
   jobs.push_back(MakeRemoveMasterKeysJob());
   jobs.push_back(MakeBeginClusterJob(root_key, outside_kms, random));

@@ -21,6 +21,8 @@ constexpr std::string_view kSnapshotIdPrefix = "snap-";
 constexpr size_t kSnapshotIdDigits = 17;
 // As long as backups and replication keep their bases.
 constexpr uint64_t kAdoptedHoldMs = uint64_t{35} * 24 * 3'600'000;
+// So many leave room in a record for the holds of jobs.
+constexpr int kMaxSnapshotHolds = 512;
 
 absl::Status MissingSnapshot(const std::string& id_or_name) {
   return absl::NotFoundError(absl::StrCat("Snapshot '", id_or_name, "' does not exist."));
@@ -58,6 +60,15 @@ bool IsSnapshotId(std::string_view text) {
 std::string DatedSnapshotName(const std::string& prefix, uint64_t time_ms) {
   const absl::Time time = absl::FromUnixMillis(static_cast<int64_t>(time_ms));
   return prefix + absl::FormatTime("-%Y-%m-%d-%H%M%S", time, absl::UTCTimeZone());
+}
+
+bool IsWantedByUser(const pb::EfsSnapshot& snapshot) {
+  if (snapshot.state() == pb::EfsSnapshot::DELETING) return false;
+  const bool may_be_manual = snapshot.origin() == pb::EfsSnapshot::MANUAL ||
+                             snapshot.origin() == pb::EfsSnapshot::RECOVERED;
+  if (may_be_manual && !snapshot.name().empty()) return true;
+  return std::any_of(snapshot.holds().begin(), snapshot.holds().end(),
+                     [](const auto& hold) { return hold.first.starts_with(kUserHolderPrefix); });
 }
 
 uint64_t SnapshotBookmark(const std::string& id, uint64_t created_ms) {
@@ -162,6 +173,10 @@ absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::RecordIntent(const NewSnapshot&
     }
     if (record.state() == pb::EfsSnapshot::CREATING) record.set_attempted_ms(*now_ms);
     SetHold(snapshot.hold, *now_ms, &record);
+    if (IsWantedByUser(record)) {
+      draft.PutText(efs_keys::LastDependent(account_, file_system_),
+                    absl::StrCat(record.id(), "/", record.created_ms()));
+    }
     draft.Put(KeyOf(snapshot.id), record);
     return absl::OkStatus();
   };
@@ -209,13 +224,30 @@ absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::Hold(const std::string& id,
   return record;
 }
 
+absl::StatusOr<pb::EfsSnapshot> SnapshotCatalog::HoldIn(Draft& draft, const std::string& id,
+                                                        const std::string& holder) const {
+  auto record = draft.Find<pb::EfsSnapshot>(KeyOf(id));
+  OPENEFS_RETURN_IF_ERROR(draft.status());
+  if (!record || record->state() != pb::EfsSnapshot::AVAILABLE) return MissingSnapshot(id);
+  if (record->holds_size() >= kMaxSnapshotHolds && !record->holds().contains(holder)) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("Snapshot '", id, "' has ", kMaxSnapshotHolds, " holds and running copies."));
+  }
+  SetHold({holder}, /*now_ms=*/0, &*record);
+  draft.Put(KeyOf(id), *record);
+  return *std::move(record);
+}
+
+bool SnapshotCatalog::ReleaseIn(Draft& draft, const std::string& id,
+                                const std::string& holder) const {
+  auto record = draft.Find<pb::EfsSnapshot>(KeyOf(id));
+  if (!record || record->mutable_holds()->erase(holder) == 0) return false;
+  draft.Put(KeyOf(id), *record);
+  return true;
+}
+
 absl::Status SnapshotCatalog::Release(const std::string& id, const std::string& holder) {
-  return Decide(records_, [&](Draft& draft) {
-    auto record = draft.Find<pb::EfsSnapshot>(KeyOf(id));
-    if (!record || record->mutable_holds()->erase(holder) == 0) return false;
-    draft.Put(KeyOf(id), *record);
-    return true;
-  });
+  return Decide(records_, [&](Draft& draft) { return ReleaseIn(draft, id, holder); });
 }
 
 absl::Status SnapshotCatalog::ReleaseAll(const std::string& holder,

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "common/stop_signal.h"
 #include "control/groups/snapshot_coordinator.h"
+#include "control/records/draft.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/record_store.h"
 #include "proto/snapshot_catalog.pb.h"
@@ -25,6 +26,9 @@ struct SnapshotHold {
   uint64_t for_ms = 0;  // 0: until it is released
   bool weak = false;    // it only saves work later, so a user may still delete the snapshot
 };
+
+// Begins the holders that users name.
+inline constexpr char kUserHolderPrefix[] = "user/";
 
 struct NewSnapshot {
   std::string id;         // from SnapshotIdFor
@@ -45,6 +49,9 @@ std::string SnapshotUuid(const pb::EfsSnapshot& snapshot);
 bool IsSnapshotId(std::string_view text);
 // "PREFIX-2026-12-31-235900", in UTC.
 std::string DatedSnapshotName(const std::string& prefix, uint64_t time_ms);
+
+// Whether a user has taken or holds it, rather than a schedule or a job.
+bool IsWantedByUser(const pb::EfsSnapshot& snapshot);
 
 // Stays in the shards when a replication's snapshot is dropped while it may still be a base.
 uint64_t SnapshotBookmark(const std::string& id, uint64_t created_ms);
@@ -74,6 +81,11 @@ class SnapshotCatalog {
 
   // Adds or replaces the holder's hold. NOT_FOUND unless the snapshot is AVAILABLE in all shards.
   absl::StatusOr<pb::EfsSnapshot> Hold(const std::string& id, const SnapshotHold& hold);
+  // The same as a part of the caller's transaction, without an expiry. The shards are not asked.
+  absl::StatusOr<pb::EfsSnapshot> HoldIn(Draft& draft, const std::string& id,
+                                         const std::string& holder) const;
+  // False: the snapshot or the hold is gone.
+  bool ReleaseIn(Draft& draft, const std::string& id, const std::string& holder) const;
   // OK also if the snapshot or the hold is gone.
   absl::Status Release(const std::string& id, const std::string& holder);
   // Releases the holder's holds on all snapshots but those with the ids `except`.

@@ -1,12 +1,14 @@
 // What reading and writing the change streams of one file system needs.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "common/stop_signal.h"
 #include "datastore/client/blob_client.h"
 #include "metadata/client/data_keys.h"
 #include "metadata/client/metadata_client.h"
+#include "proto/efs.pb.h"
 
 namespace openefs::control {
 
@@ -18,5 +20,11 @@ struct TransferContext {
   // Only for calls that move file data. Look it up for each step, because keys change.
   metadata::DataHome home = {};
 };
+
+using FindDataHome = std::function<absl::StatusOr<metadata::DataHome>(FileSystemId)>;
+
+// UNAVAILABLE: its key is not at hand.
+absl::StatusOr<metadata::DataHome> DataHomeOf(const FindDataHome& find_home,
+                                              const pb::EfsFileSystem& file_system);
 
 }  // namespace openefs::control

@@ -192,6 +192,22 @@ class ConsoleTest(unittest.TestCase):
         self.fill_in("Remove the schedule hourly")
         self.see("No schedules")
 
+    def test_a_snapshot_is_copied_to_a_new_file_system(self):
+        source, target = self.open_new("original", "Snapshots")
+        with self.mount(target) as client:
+            self.assertEqual(client.write(b"file", b"past"), nfs.OK)
+            self.fill_in("Take snapshot", "first")
+            self.assertEqual(client.write(b"file", b"next"), nfs.OK)
+        self.fill_in("Copy first", "duplicate")
+        self.see("duplicate", "h1")
+        self.see(f"Copied from {source}")
+        self.see("mount -t nfs4")
+        with self.mount(json.loads(self.dev.run("mount-target", "list", "duplicate", "--json").stdout)[0]) as client:
+            dev.wait(lambda: client.read(b"file", 4) == b"past")
+        self.inject("COMPLETED", Status="PAUSED", PercentDone=40, StatusMessage="<i>full")
+        self.see("Copying: 40%")
+        self.see("The copy is paused: <i>full")
+
     def test_deletion_protection_shows_in_the_audit_log(self):
         self.open_new("protected", "Tags")
         self.press("Protect")

@@ -16,7 +16,9 @@ using metadata::testing::TestGroup;
 // The real state machines of the system group and of the one with namespaces.
 class Groups final : public metadata::MetadataClient {
  public:
-  Groups() {
+  Groups() : Groups(metadata::kNewestRules) {}
+  explicit Groups(uint32_t rules)
+      : system(kSystemGroup, rules), namespaces(kFirstNamespaceGroup, rules) {
     pb::Operation format;
     format.mutable_format_cluster()->set_cluster_id(std::string(16, 'c'));
     format.mutable_format_cluster()->mutable_secrets()->set_handle_key(std::string(16, 'k'));
@@ -44,8 +46,8 @@ class Groups final : public metadata::MetadataClient {
     return std::make_shared<const pb::ClusterState>(system.Run({get}).cluster_state());
   }
 
-  TestGroup system{kSystemGroup};
-  TestGroup namespaces{kFirstNamespaceGroup};
+  TestGroup system;
+  TestGroup namespaces;
   int calls_left = -1;   // until one fails, once
   bool away = false;     // the group with namespaces
   bool no_room = false;  // for another file system

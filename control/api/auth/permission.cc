@@ -55,6 +55,15 @@ std::optional<Permission> FindDenied(const Caller& caller, const std::string& ke
   return std::nullopt;
 }
 
+std::optional<ApiResult> AnswerForMissing(const Caller& caller, const std::string& key_policy,
+                                          const AccessCheck& check) {
+  if (!check.if_missing || !FindDenied(caller, key_policy, {check})) return std::nullopt;
+  policy::Request asked = PolicyRequestOf(caller, check);
+  asked.is_missing = true;
+  const Policy identity = Policy::Load(policy::Kind::kIdentity, key_policy);
+  return policy::Decide(asked, identity, Policy()).allowed ? check.if_missing : std::nullopt;
+}
+
 bool MayNameResource(const std::string& name) {
   return !name.empty() && name.size() <= kMaxResourceNameBytes && IsUtf8(name) &&
          !HasControlCharacters(name);

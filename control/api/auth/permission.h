@@ -21,6 +21,8 @@ struct AccessCheck {
   // A side effect of the request, such as tagging what it creates. A Deny refuses the request, but
   // no Allow is needed.
   bool implied = false;
+  // Set if the resource does not exist: what the action answers then.
+  std::optional<ApiResult> if_missing = {};
 };
 using AccessChecks = std::vector<AccessCheck>;
 
@@ -34,6 +36,11 @@ policy::Request PolicyRequestOf(const Caller& caller, const AccessCheck& check);
 // The first check that fails. `key_policy` is the caller's; empty: he has none.
 std::optional<Permission> FindDenied(const Caller& caller, const std::string& key_policy,
                                      const AccessChecks& checks);
+
+// A policy that limits a key by tags cannot match a resource that is gone, but its holder must
+// learn that a deletion is complete. Returns `check.if_missing` if only such conditions deny it.
+std::optional<ApiResult> AnswerForMissing(const Caller& caller, const std::string& key_policy,
+                                          const AccessCheck& check);
 
 // ---- Requests are authorized before they are validated, so these take any input.
 

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/policy/arn.h"
 #include "control/api/ec2/access_checks.h"
+#include "control/api/efs/copy_members.h"
+#include "control/api/efs/errors.h"
 #include "control/api/efs/model.h"
 #include "control/http/json_text.h"
 #include "control/quotas/quota_tags.h"
@@ -23,6 +25,14 @@ constexpr size_t kMaxNamedGroups = 100;  // the model refuses a request with mor
 // What EC2 calls a change of the security groups that an address belongs to.
 constexpr char kChangeMembership[] = "ec2:ModifyNetworkInterfaceAttribute";
 
+constexpr char kCopyAction[] = "CopyFileSystem";
+
+ApiReply NoFileSystems() {
+  boost::json::object body;
+  body["FileSystems"].emplace_array();
+  return {200, std::move(body)};
+}
+
 class CheckFinder {
  public:
   CheckFinder(const ApiRequest& request, const ApiAction& action)
@@ -35,6 +45,9 @@ class CheckFinder {
 
   absl::StatusOr<AccessChecks> Find() {
     checks_.push_back(OnMainResource());
+    // These may name the file system of a peer.
+    if (name_.find("Replication") != std::string::npos) checks_.front().if_missing.reset();
+    AddEfsEquivalent();
     AddRequestContext();
     AddQuotaTags();
     AddRelatedResource();
@@ -67,6 +80,8 @@ class CheckFinder {
   AccessCheck OnFileSystem(const std::string& id);
   AccessCheck OnAccessPoint(const std::string& id);
   AccessCheck OnMainResource();
+  bool CreatesFileSystem() const { return name_ == "CreateFileSystem" || name_ == kCopyAction; }
+  void AddEfsEquivalent();
   void AddRequestContext();
   void AddQuotaTags();
   void AddRelatedResource();
@@ -78,7 +93,7 @@ class CheckFinder {
   const std::string& account_;
   const std::string name_;
   const std::string action_;
-  const boost::json::object members_;  // all that the action has; null where they were omitted
+  boost::json::object members_;  // all that the action has; null where they were omitted
   Draft records_;
   AccessChecks checks_;
 };
@@ -88,10 +103,12 @@ AccessCheck CheckFinder::OnFileSystem(const std::string& id) {
   if (id.empty()) return {action_, policy::FileSystemArn(network_.region, account_, "*")};
   const bool names_owner = account_ == efs_keys::kUsualAccount && !IdIn("OwnerId").empty();
   const std::string owner = names_owner ? IdIn("OwnerId") : account_;
-  const auto file_system = Read<pb::EfsFileSystem>(efs_keys::FileSystem(owner, id));
+  const auto found = records_.Find<pb::EfsFileSystem>(efs_keys::FileSystem(owner, id));
+  const auto file_system = found.value_or(pb::EfsFileSystem());
   AccessCheck check{
       action_, policy::FileSystemArn(network_.region, owner, id), {}, file_system.policy()};
   policy::AddResourceTags(file_system.tags(), &check.context);
+  if (!found) check.if_missing = FileSystemNotFound(id);
   if (owner != account_) {  // a tenant has no say in the limits that administrators set
     check.resource_policy =
         absl::StrCat(R"({"Statement": {"Effect": "Allow", "Action": "*", "Principal": {"AWS": ")",
@@ -102,25 +119,32 @@ AccessCheck CheckFinder::OnFileSystem(const std::string& id) {
 
 AccessCheck CheckFinder::OnAccessPoint(const std::string& id) {
   if (id.empty()) return {action_, policy::AccessPointArn(network_.region, account_, "*")};
-  const auto access_point = Read<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id));
+  const auto found = records_.Find<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id));
+  const auto access_point = found.value_or(pb::EfsAccessPoint());
   AccessCheck check{action_, policy::AccessPointArn(network_.region, account_, id)};
   check.resource_policy = OnFileSystem(access_point.file_system()).resource_policy;
   policy::AddResourceTags(access_point.tags(), &check.context);
+  if (!found) check.if_missing = AccessPointNotFound(id);
   return check;
 }
 
 AccessCheck CheckFinder::OnMainResource() {
   if (name_ == "CreateFileSystem") return OnFileSystem("");
   if (const std::string id = IdIn("MountTargetId"); !id.empty()) {
-    return OnFileSystem(
-        Read<pb::EfsMountTarget>(efs_keys::MountTarget(account_, id)).file_system());
+    const auto target = records_.Find<pb::EfsMountTarget>(efs_keys::MountTarget(account_, id));
+    AccessCheck check = OnFileSystem(target ? target->file_system() : "");
+    if (!target) check.if_missing = MountTargetNotFound(id);
+    return check;
   }
   for (const char* member : {"FileSystemId", "AccessPointId", "SourceFileSystemId", "ResourceId"}) {
     const std::string id = IdIn(member);
     if (!id.empty()) return id.starts_with("fsap-") ? OnAccessPoint(id) : OnFileSystem(id);
   }
   if (const std::string token = TextIn(members_, "CreationToken"); MayNameResource(token)) {
-    return OnFileSystem(records_.FindText(efs_keys::CreationToken(account_, token)));
+    const std::string id = records_.FindText(efs_keys::CreationToken(account_, token));
+    AccessCheck check = OnFileSystem(id);
+    if (id.empty()) check.if_missing = NoFileSystems();
+    return check;
   }
   if (members_.contains("SecurityGroup")) {
     return ec2::CheckOnGroup(records_, network_, account_, action_, IdIn("SecurityGroup"));
@@ -129,18 +153,34 @@ AccessCheck CheckFinder::OnMainResource() {
   return members_.contains("FileSystemId") ? OnFileSystem("") : AccessCheck{action_};
 }
 
+// Two actions of our own also do what an action of EFS does.
+void CheckFinder::AddEfsEquivalent() {
+  if (name_ == "DeleteUnusedFileSystem") {
+    AccessCheck deletion = checks_.front();
+    deletion.action = "elasticfilesystem:DeleteFileSystem";
+    AddImplied(std::move(deletion));
+  }
+  if (name_ != kCopyAction) return;
+  AddMembersOfSource(Read<pb::EfsFileSystem>(efs_keys::FileSystem(account_, IdIn("FileSystemId"))),
+                     members_);
+  checks_.push_back(OnFileSystem(""));
+  checks_.back().action = "elasticfilesystem:CreateFileSystem";
+}
+
 void CheckFinder::AddRequestContext() {
+  AccessCheck& main = name_ == kCopyAction ? checks_.back() : checks_.front();
   policy::Context context = RequestTagsOf(members_, "Key", "Value");
   const bool has_tags = !context.empty();
   if (const boost::json::value* encrypted = members_.if_contains("Encrypted")) {
     context.emplace(policy::kEncryptedKey,
                     encrypted->is_bool() && encrypted->get_bool() ? "true" : "false");
   }
-  checks_.front().context.merge(context);
-  if (!has_tags || (name_ != "CreateFileSystem" && name_ != "CreateAccessPoint")) return;
-  AccessCheck tagging = checks_.front();
+  main.context.merge(context);
+  if (!has_tags || (!CreatesFileSystem() && name_ != "CreateAccessPoint")) return;
+  AccessCheck tagging = main;
   tagging.action = "elasticfilesystem:TagResource";
-  tagging.context.emplace(policy::kEfsCreateActionKey, name_);
+  tagging.context.emplace(policy::kEfsCreateActionKey,
+                          CreatesFileSystem() ? "CreateFileSystem" : name_);
   AddImplied(std::move(tagging));
 }
 
@@ -149,11 +189,12 @@ void CheckFinder::AddQuotaTags() {
   const policy::Context tags = RequestTagsOf(members_, "Key", "Value");
   const auto [first, last] = tags.equal_range(policy::kTagKeysKey);
   if (std::none_of(first, last, [](const auto& key) { return IsQuotaTag(key.second); })) return;
-  std::string id = IdIn("FileSystemId") + IdIn("ResourceId");
+  std::string id = CreatesFileSystem() ? "" : IdIn("FileSystemId") + IdIn("ResourceId");
   if (id.starts_with("fsap-"))
     id = Read<pb::EfsAccessPoint>(efs_keys::AccessPoint(account_, id)).file_system();
   checks_.push_back(OnFileSystem(id));
   checks_.back().action = "openefs:PutQuota";
+  if (CreatesFileSystem()) checks_.back().context = tags;  // it has no tags of its own yet
 }
 
 // Mount targets can be reached by way of an access point.

@@ -40,5 +40,7 @@ ApiResult UpdateFileSystemProtection(const Call& call);
 
 // CreateFileSystem as a part of another action. Fields that the caller has set are stored too.
 std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_system);
+// Its first check.
+std::optional<ApiError> RefuseUsedToken(const Call& call);
 
 }  // namespace openefs::control::efs

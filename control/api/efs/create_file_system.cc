@@ -12,15 +12,18 @@
 #include "control/api/efs/describe.h"
 #include "control/api/efs/encryption.h"
 #include "control/api/efs/errors.h"
+#include "control/api/efs/feature_version.h"
 #include "control/api/efs/resources.h"
 #include "control/api/efs/tags.h"
 #include "control/api/efs/throughput.h"
 #include "control/groups/group_choice.h"
 #include "control/placement/placement_plan.h"
+#include "control/provisioning/root_mode.h"
 #include "control/records/system_client.h"
 #include "control/resources/file_system_count.h"
 #include "control/resources/metadata_error.h"
 #include "control/resources/network.h"
+#include "metadata/rules.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
@@ -85,6 +88,7 @@ std::optional<ApiError> CheckRoomForShards(const Call& call, uint32_t shards) {
 std::optional<ApiError> SetShards(const Call& call, pb::EfsFileSystem* file_system) {
   const auto tag = std::ranges::find(file_system->tags(), kShardsTag, &pb::EfsTag::key);
   const bool has_tag = tag != file_system->tags().end();
+  const uint32_t of_source = file_system->shards();
   if (call.input.Text("PerformanceMode") != "maxIO") {
     if (has_tag)
       return BadRequest(absl::StrCat("The tag ", kShardsTag, " needs PerformanceMode maxIO."));
@@ -92,23 +96,37 @@ std::optional<ApiError> SetShards(const Call& call, pb::EfsFileSystem* file_syst
   }
   if (!file_system->zone().empty())
     return BadRequest("PerformanceMode maxIO is not supported with One Zone file systems.");
-  uint32_t shards = kUsualShards;
+  uint32_t shards = of_source != 0 ? of_source : kUsualShards;
   if (has_tag && (!absl::SimpleAtoi(tag->value(), &shards) || !IsShardCount(shards))) {
     return BadRequest(absl::StrCat("The tag ", kShardsTag, " must be a power of two from 2 to ",
                                    kMaxShards, "."));
   }
+  if (of_source != 0 && shards != of_source)
+    return BadRequest(absl::StrCat("A copy has the ", of_source, " shards of its source."));
   file_system->set_shards(shards);
   return CheckRoomForShards(call, shards);
 }
 
-std::optional<ApiError> CheckNew(const Call& call, const std::string& token_key) {
-  if (const std::string id = call.records.FindText(token_key); !id.empty()) {
-    return ApiError{409,
-                    "FileSystemAlreadyExists",
-                    absl::StrCat("File system '", id, "' already exists with this CreationToken."),
-                    {{"FileSystemId", id}}};
-  }
-  const uint32_t most = call.services.limits.file_systems;
+std::optional<ApiError> CheckRootMode(const Call& call, const pb::EfsFileSystem& file_system) {
+  const auto tag = std::ranges::find(file_system.tags(), kRootModeTag, &pb::EfsTag::key);
+  if (tag == file_system.tags().end()) return std::nullopt;
+  const std::string name = absl::StrCat("The tag ", kRootModeTag);
+  if (!RootModeOf(file_system))
+    return BadRequest(name + " must have three or four octal digits, such as 0777.");
+  return RefuseBeforeUpgrade(call, metadata::kRulesRootMode, name);
+}
+
+uint32_t FileSystemLimit(const Call& call) {
+  const uint32_t configured = call.services.limits.file_systems;
+  if (configured == UINT32_MAX) return configured;  // the command line is exempt
+  const auto settings = call.records.Find<pb::EfsSettings>(efs_keys::Settings());
+  const uint32_t set = settings ? settings->file_systems_per_account() : 0;
+  return set != 0 ? set : configured;
+}
+
+std::optional<ApiError> CheckNew(const Call& call) {
+  if (auto error = RefuseUsedToken(call)) return error;
+  const uint32_t most = FileSystemLimit(call);
   if (CountFileSystems(call.records, call.caller.account) >= most) {
     return LimitExceeded(
         absl::StrCat("The account has ", most, " file systems, which is the maximum."));
@@ -134,12 +152,22 @@ pb::EfsFileSystem WithWarning(pb::EfsFileSystem file_system) {
 
 }  // namespace
 
+std::optional<ApiError> RefuseUsedToken(const Call& call) {
+  const std::string id = call.records.FindText(
+      efs_keys::CreationToken(call.caller.account, call.input.Text("CreationToken")));
+  if (id.empty()) return std::nullopt;
+  return ApiError{409,
+                  "FileSystemAlreadyExists",
+                  absl::StrCat("File system '", id, "' already exists with this CreationToken."),
+                  {{"FileSystemId", id}}};
+}
+
 // A background job makes its namespace.
 std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_system) {
   const std::string& account = call.caller.account;
   const std::string token = call.input.Text("CreationToken");
   const std::string token_key = efs_keys::CreationToken(account, token);
-  if (auto error = CheckNew(call, token_key)) return error;
+  if (auto error = CheckNew(call)) return error;
 
   file_system->set_id("fs-" + call.fresh_id);
   file_system->set_account(account);
@@ -147,6 +175,7 @@ std::optional<ApiError> AddFileSystem(const Call& call, pb::EfsFileSystem* file_
   file_system->set_created_ms(static_cast<uint64_t>(call.services.clock.WallMs()));
   if (auto error = SetZone(call, file_system)) return error;
   if (auto error = AddTags(call, file_system->mutable_tags())) return error;
+  if (auto error = CheckRootMode(call, *file_system)) return error;
   if (auto error = SetShards(call, file_system)) return error;
   if (auto error = SetThroughput(call.input, file_system)) return error;
   if (auto error = SetReplicas(call, file_system)) return error;

@@ -2,9 +2,21 @@
 #include "control/api/efs/actions.h"
 #include "control/api/efs/errors.h"
 #include "control/api/efs/resources.h"
+#include "control/transfer/copy.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {
+namespace {
+
+// The id of a file system that is being filled from `source`; empty: there is none.
+std::string FindRunningCopy(const Call& call, const pb::EfsFileSystem& source) {
+  call.records.FindText(efs_keys::LastDependent(source.account(), source.id()));
+  const std::string prefix = RunningCopiesOf(source.account(), source.id());
+  const auto page = call.records.List(prefix, "", 1);
+  return page.records.empty() ? "" : page.records.front().key.substr(prefix.size());
+}
+
+}  // namespace
 
 // A background job removes its files, and then the records.
 ApiResult DeleteFileSystem(const Call& call) {
@@ -23,6 +35,13 @@ ApiResult DeleteFileSystem(const Call& call) {
     return ApiError{409,
                     "FileSystemInUse",
                     "File system '" + id + "' has a replication configuration; delete that first.",
+                    {}};
+  }
+  if (const std::string copy = FindRunningCopy(call, *file_system); !copy.empty()) {
+    return ApiError{409,
+                    "FileSystemInUse",
+                    absl::StrCat("File system '", file_system->id(), "' is being copied to '", copy,
+                                 "'; wait for that, or delete the copy."),
                     {}};
   }
   if (file_system->mount_targets() > 0) {

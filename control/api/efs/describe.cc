@@ -1,8 +1,10 @@
 #include "control/api/efs/describe.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "common/metering/storage.h"
 #include "common/policy/arn.h"
 #include "control/api/efs/key_problem.h"
@@ -12,6 +14,7 @@
 #include "control/metering/meters.h"
 #include "control/resources/master_keys.h"
 #include "control/resources/network.h"
+#include "control/transfer/copy.h"
 #include "metadata/client/admission.h"
 
 namespace openefs::control::efs {
@@ -86,6 +89,37 @@ void AddInheritedAccess(const pb::EfsFileSystem& file_system, json::object* desc
   (*description)["InheritedAccess"] = std::move(inherited);
 }
 
+// Beyond EFS.
+json::object DescribeCopy(const Call& call, const pb::EfsFileSystem& file_system) {
+  const pb::CopyOrigin& origin = file_system.origin();
+  json::object copy = {
+      {"SourceFileSystemId", origin.source()}, {"Status", "COMPLETED"}, {"PercentDone", 100}};
+  if (!origin.snapshot().empty()) copy["SnapshotId"] = origin.snapshot();
+  std::string message;
+  if (!file_system.restoring()) {
+    if (origin.lost_files() != 0) {
+      message = absl::StrCat("The source has lost data of files (", origin.lost_files(),
+                             "). Reading those parts fails here too.");
+    }
+  } else if (!origin.failure().empty() || file_system.state() == pb::EFS_DELETING) {
+    copy["Status"] = "FAILED";
+    copy["PercentDone"] = 0;
+    message = origin.failure().empty() ? "The copy was cancelled." : origin.failure();
+  } else {
+    const auto found = call.records.Look(
+        {RunningCopyKey(file_system.account(), origin.source(), file_system.id())});
+    pb::RunningCopy running;
+    if (!found.empty()) running = call.records.Parse<pb::RunningCopy>(found[0]).value_or(running);
+    message = running.pause();
+    copy["Status"] = message.empty() ? "RUNNING" : "PAUSED";
+    copy["PercentDone"] =
+        std::min<uint64_t>(99, 100 * running.done_rows() / (running.total_rows() + 1));
+    copy["BytesCopied"] = running.done_bytes();
+  }
+  if (!message.empty()) copy["StatusMessage"] = message;
+  return copy;
+}
+
 json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_system,
                                 const pb::UsageRecord* usage) {
   const std::string arn =
@@ -114,6 +148,7 @@ json::object DescribeFileSystem(const Call& call, const pb::EfsFileSystem& file_
         file_system.kms().empty() ? KeyArn(call.services.network, file_system.account(), key) : key;
   }
   AddInheritedAccess(file_system, &description);
+  if (file_system.has_origin()) description["Copy"] = DescribeCopy(call, file_system);
   AddTags(file_system.tags(), &description);
   return description;
 }

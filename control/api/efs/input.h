@@ -29,6 +29,8 @@ class Input {
   std::vector<Input> Parts(const char* name) const;
   std::map<std::string, std::string> Map(const char* name) const;
 
+  const boost::json::object& members() const { return *members_; }
+
  private:
   const boost::json::value* Find(const char* name) const;
   const boost::json::array& Items(const char* name) const;

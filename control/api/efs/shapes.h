@@ -110,6 +110,7 @@ inline constexpr Shape kShapes[] = {
     Structure("Schedule", "ScheduleName! IntervalMinutes! RetainCount!"),
     Text("ScheduleName", 1, 64, "[A-Za-z0-9][-_A-Za-z0-9]*", "made of letters, digits, - and _"),
     List("Schedules", "Schedule", 0, 8),
+    Text("Holder", 1, 64, "[-_A-Za-z0-9]+", "made of letters, digits, - and _"),
     Flag("SnapshotDirectory"),
     Text("SnapshotId", 1, 255),
     Text("ToSnapshotId", 1, 255),

@@ -47,12 +47,18 @@ constexpr char kNamedSnapshot[] = "FileSystemId! SnapshotId!";
 constexpr char kRestoredSnapshot[] = "FileSystemId! SnapshotId! RetainMinutes ClientToken";
 constexpr char kSnapshotChanges[] = "FileSystemId! SnapshotId! ToSnapshotId MaxResults NextToken";
 constexpr char kSnapshotPolicy[] = "FileSystemId! Schedules SnapshotDirectory";
+constexpr char kSnapshotHold[] = "FileSystemId! SnapshotId! Holder!";
+constexpr char kNewCopy[] =
+    "FileSystemId! CreationToken! SnapshotId Encrypted KmsKeyId ThroughputMode "
+    "ProvisionedThroughputInMibps AvailabilityZoneName Backup Tags";
 constexpr char kToSource[] = "PeerRequest! FileSystemId!";
 constexpr char kToDestination[] = "PeerRequest! FileSystemId AvailabilityZoneName KmsKeyId";
 
 constexpr char kSnapshotsUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots";
 constexpr char kSnapshotRestoreUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/restore";
 constexpr char kSnapshotChangesUri[] = "/openefs/2026-12-01/file-systems/{FileSystemId}/changes";
+constexpr char kSnapshotHoldUri[] =
+    "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}/holds/{Holder}";
 constexpr char kSnapshotPolicyUri[] =
     "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshot-policy";
 
@@ -111,6 +117,12 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::DeleteSnapshot, kNamedSnapshot>(
           "DeleteSnapshot", "DELETE",
           "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}"),
+      Action<api::HoldSnapshot, kSnapshotHold>("HoldSnapshot", "PUT", kSnapshotHoldUri),
+      Action<api::ReleaseSnapshot, kSnapshotHold>("ReleaseSnapshot", "DELETE", kSnapshotHoldUri),
+      Action<api::CopyFileSystem, kNewCopy>(
+          "CopyFileSystem", "POST", "/openefs/2026-12-01/file-systems/{FileSystemId}/copies"),
+      Action<api::DeleteUnusedFileSystem, kOneFileSystem>(
+          "DeleteUnusedFileSystem", "DELETE", "/openefs/2026-12-01/file-systems/{FileSystemId}"),
       Action<api::ListSnapshotChanges, kSnapshotChanges>("ListSnapshotChanges", "GET",
                                                          kSnapshotChangesUri),
       Action<api::RestoreSnapshot, kRestoredSnapshot>("RestoreSnapshot", "POST",

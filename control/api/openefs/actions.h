@@ -8,7 +8,9 @@
 
 namespace openefs::control::api {
 
+ApiResult CopyFileSystem(const efs::Call& call);
 ApiResult DeleteQuota(const efs::Call& call);
+ApiResult DeleteUnusedFileSystem(const efs::Call& call);
 ApiResult DescribeActivity(const efs::Call& call);
 ApiResult DescribeClients(const efs::Call& call);
 ApiResult DescribeCluster(const efs::Call& call);
@@ -33,7 +35,9 @@ ApiResult DeleteSnapshot(const efs::Call& call);
 ApiResult DescribeSnapshotPolicy(const efs::Call& call);
 ApiResult DescribeSnapshots(const efs::Call& call);
 ApiResult DescribeSnapshotRestore(const efs::Call& call);
+ApiResult HoldSnapshot(const efs::Call& call);
 ApiResult ListSnapshotChanges(const efs::Call& call);
+ApiResult ReleaseSnapshot(const efs::Call& call);
 ApiResult RestoreSnapshot(const efs::Call& call);
 ApiResult PutSnapshotPolicy(const efs::Call& call);
 ApiResult ResumeReplication(const efs::Call& call);

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/shards.h"
 #include "metadata/ops/namespace/directory.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/shard_table.h"
 
@@ -10,6 +11,7 @@ namespace openefs::metadata {
 namespace {
 
 constexpr uint32_t kRootMode = 0755;  // root:root, as EFS makes it
+constexpr uint32_t kAllModeBits = 07777;
 
 }  // namespace
 
@@ -22,7 +24,8 @@ pb::FsError FormatFileSystemOp::Apply(OperationContext& context, const Request& 
   if (ShardNumber(fs) != 0) return pb::FS_OK;
   Inode root = NewInode(context, fs, pb::DIRECTORY);
   OPENEFS_CHECK(root.id == kRootInode);
-  root.record.set_mode(kRootMode);
+  const bool has_mode = context.environment.rules >= kRulesRootMode && request.has_root_mode();
+  root.record.set_mode(has_mode ? request.root_mode() & kAllModeBits : kRootMode);
   root.record.set_nlink(2);
   root.record.set_parent(kRootInode);
   root.record.set_next_cookie(kFirstCookie);

@@ -185,17 +185,20 @@ void CheckActionRow(const std::string& action, const std::string& members,
                     const std::vector<std::string>& resources) {
   TaggedAccount account;
   std::vector<std::string> allows;
-  for (const std::string& resource : resources) {
+  for (const std::string& word : resources) {
+    const size_t at = word.find('@');
+    const std::string needed = at == word.npos ? action : word.substr(0, at);
+    const std::string resource = at == word.npos ? word : word.substr(at + 1);
     const std::string arn = account.Expand(FullArn(resource));
     account.SetPolicy(allows);  // those before it are not enough
     CHECK(account.DeniedOn(action, members) == arn);
-    allows.push_back(Says("Allow", action, resource));
-    account.SetPolicy({Says("Allow", "*"), Says("Deny", action, resource)});
+    allows.push_back(Says("Allow", needed, resource));
+    account.SetPolicy({Says("Allow", "*"), Says("Deny", needed, resource)});
     CHECK(account.DeniedOn(action, members) == arn);
     if (!absl::StrContains(resource, '$') || resource.starts_with("vpc/")) continue;
     account.SetPolicy(
         {Says("Allow", "*"),
-         Says("Deny", action, resource, R"({"StringEquals": {"aws:ResourceTag/Team": "red"}})")});
+         Says("Deny", needed, resource, R"({"StringEquals": {"aws:ResourceTag/Team": "red"}})")});
     CHECK(account.DeniedOn(action, members) == arn);
   }
   account.SetPolicy(allows);
@@ -234,6 +237,62 @@ TEST_CASE("a key can be limited to the access points that it has tagged", "[api]
   const boost::json::value made = boost::json::parse(account.Send(create, request + own + "]"));
   CHECK_FALSE(account.Succeeds(remove, "AccessPointId=$AP"));
   CHECK(account.Succeeds(remove, "AccessPointId=" + KmsFixture::TextOf(made, "AccessPointId")));
+}
+
+TEST_CASE("a key that is limited by a tag learns what is gone, and nothing of others", "[api]") {
+  const std::string own = R"({"StringEquals": {"aws:ResourceTag/team": "blue"}})";
+  const std::string others = R"({"StringNotEquals": {"aws:ResourceTag/team": "blue"}})";
+  const std::vector<std::string> policies[] = {
+      {Says("Allow", "*", "*", own)}, {Says("Allow", "*"), Says("Deny", "*", "*", others)}};
+  const std::array<std::string, 4> cases[] = {
+      {"elasticfilesystem:DeleteFileSystem", "FileSystemId=", "$FS", "fs-00000000"},
+      {"elasticfilesystem:DescribeFileSystems", "FileSystemId=", "$FS", "fs-00000000"},
+      {"openefs:DeleteSnapshot", "SnapshotId=a&FileSystemId=", "$FS", "fs-00000000"},
+      {"elasticfilesystem:DeleteAccessPoint", "AccessPointId=", "$AP", "fsap-00000000"},
+      {"elasticfilesystem:DeleteMountTarget", "MountTargetId=", "$MT", "fsmt-00000000"}};
+  const std::string describe = "elasticfilesystem:DescribeFileSystems";
+  TaggedAccount account;
+  for (const auto& statements : policies) {
+    account.SetPolicy(statements);
+    for (const auto& [action, member, foreign, missing] : cases) {
+      INFO(action);
+      CHECK_FALSE(account.Succeeds(action, member + foreign));
+      CHECK_THAT(account.Send(action, member + missing), Catch::Contains("does not exist"));
+      CHECK(account.status == 404);
+    }
+    CHECK(account.Send(describe, "CreationToken=unused") == R"({"FileSystems":[]})");
+    CHECK_FALSE(account.Succeeds(describe, "CreationToken=one"));
+    CHECK_FALSE(account.Succeeds(describe, ""));
+    // The action does not run, so a missing resource cannot vouch for another.
+    account.Send("elasticfilesystem:DescribeAccessPoints",
+                 "FileSystemId=fs-00000000&AccessPointId=$AP");
+    CHECK(account.status == 404);
+  }
+  account.SetPolicy({Says("Allow", describe, "*", own)});
+  CHECK_FALSE(account.Succeeds("elasticfilesystem:DeleteFileSystem", "FileSystemId=fs-00000000"));
+  account.SetPolicy({Says("Allow", "*", "*", own), Says("Deny", describe)});
+  CHECK_FALSE(account.Succeeds(describe, "FileSystemId=fs-00000000"));
+}
+
+TEST_CASE("a copy is judged by its source's tags and by those of its request", "[api]") {
+  const std::string copy = "openefs:CopyFileSystem";
+  const std::string tagged = R"({"StringEquals": {"aws:RequestTag/team": "blue"}})";
+  const std::string request = R"(FileSystemId=$FS&CreationToken=b&Tags=[)"
+                              R"({"Key":"openefs:quota-bytes","Value":"1G"})";
+  const std::string blue = R"(,{"Key":"team","Value":"blue"}])";
+  TaggedAccount account;
+  std::vector<std::string> statements = {
+      Says("Allow", copy, "*", R"({"StringEquals": {"aws:ResourceTag/team": "red"}})"),
+      Says("Allow", "elasticfilesystem:CreateFileSystem", "*", tagged)};
+  account.SetPolicy(statements);
+  CHECK_THAT(account.Send(copy, request + blue), Catch::Contains("perform: openefs:PutQuota"));
+  statements.push_back(Says("Allow", "openefs:PutQuota", "*", tagged));
+  account.SetPolicy(statements);
+  CHECK(account.DeniedOn(copy, request + blue).empty());
+  CHECK(account.DeniedOn(copy, request + "]") == FullArn("file-system/*"));
+
+  account.SetPolicy({Says("Allow", "*"), Says("Deny", "elasticfilesystem:DeleteFileSystem")});
+  CHECK_FALSE(account.Succeeds("openefs:DeleteUnusedFileSystem", "FileSystemId=$FS"));
 }
 
 TEST_CASE("backups and restores need permissions on their file systems", "[api]") {
