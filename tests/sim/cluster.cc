@@ -10,6 +10,7 @@
 #include "metadata/fsck/check.h"
 #include "tests/sim/checkers/linearizability.h"
 #include "tests/sim/checkers/log_matching.h"
+#include "tests/sim/checkers/namespace_model.h"
 #include "tests/sim/faults/fault.h"
 #include "tests/sim/faults/lasting.h"
 
@@ -103,9 +104,14 @@ uint64_t Cluster::TimeMs() const {
 void Cluster::SetUp() {
   for (const auto& node : nodes_) node->Start();
   domains_.resize(static_cast<size_t>(env_.options.domains));
-  for (size_t i = 0; i < env_.checkers.size(); ++i) FormatFileSystem(clients_[i].get());
+  for (size_t i = 0; i < env_.namespaces(); ++i) FormatFileSystem(clients_[i].get());
   RunUntil("the cluster is ready", kSetUpLimit, [this] { return connected_ == clients_.size(); });
+  histories_.of_domain.resize(domains_.size());
+  if (env_.options.readers != 0) InstallFiles();
   MakeWorkers();
+  if (env_.options.readers == 0) return;
+  MakeReaders();
+  SkewClocks();
 }
 
 // The first client of each group makes what all of the group use.
@@ -127,13 +133,13 @@ void Cluster::MakeDomains(NfsClient* client, size_t domain, size_t made) {
   pb::Create* create = request.add_operations()->mutable_create();
   create->set_type(pb::DIRECTORY);
   create->set_name("domain " + std::to_string(made));
-  create->mutable_attributes()->set_mode(0755);
+  create->mutable_attributes()->set_mode(kModeOfDirectories);
   request.add_operations()->mutable_get_file();
   client->UseSlot(0, static_cast<uint32_t>(made) + 1, &request);
   client->Ask(std::move(request), [=, this](const pb::SegmentResponse& response) {
     domains_[domain].group = client->group();
     domains_[domain].directories[made % 2] = response.registers().current();
-    MakeDomains(client, made % 2 == 0 ? domain : domain + env_.checkers.size(), made + 1);
+    MakeDomains(client, made % 2 == 0 ? domain : domain + env_.namespaces(), made + 1);
   });
 }
 
@@ -146,7 +152,6 @@ void Cluster::ConnectClients(const NfsClient* first) {
 }
 
 void Cluster::MakeWorkers() {
-  histories_.of_domain.resize(domains_.size());
   uint32_t owner = 1;
   for (const auto& client : clients_) {
     for (uint32_t slot = 1; slot <= static_cast<uint32_t>(env_.options.slots); ++slot) {
@@ -273,7 +278,9 @@ void Cluster::LivenessPhase() {
   const auto all_done = [this] { return AllDone(); };
   RunUntil("everything is answered and applied", kLivenessLimit, all_done);
   // What was answered beside the log is in it a second later.
-  env_.scheduler.RunUntil(env_.scheduler.now_ns() + 2 * kSecond);
+  const int64_t logged_ns = env_.scheduler.now_ns() + 2 * kSecond;
+  if (env_.options.readers != 0) StopCaches();
+  env_.scheduler.RunUntil(std::max(logged_ns, env_.scheduler.now_ns()));
   RunUntil("that is applied, too", kLivenessLimit, all_done);
 }
 
@@ -301,6 +308,8 @@ void Cluster::Heal() {
 }
 
 bool Cluster::AllDone() const {
+  if (std::ranges::any_of(front_ends_, &FrontEnd::has_receipts)) return false;
+  if (job_ != nullptr && job_->running()) return false;
   const auto done = [](const auto& worker) { return worker->done(); };
   if (!std::ranges::all_of(workers_, done) || !std::ranges::all_of(minor_zero_workers_, done)) {
     return false;
@@ -357,8 +366,20 @@ void Cluster::CheckStores() {
     const metadata::CheckReport report = metadata::CheckStore(*reference.engine().Snapshot());
     if (!report.Clean()) throw Violation("the store is not sound: " + report.problems.front());
     reference.exactly_once().CheckKept(metadata::Transaction(reference.engine().Snapshot()));
+    checkers.closed_opens().CheckGone(metadata::Transaction(reference.engine().Snapshot()));
+    if (!MayHaveLeakedOpens()) {
+      CheckNoOpens(metadata::Transaction(reference.engine().Snapshot()), env_.stray_opens);
+      env_.counts.Add("stores without a leaked open");
+    }
     env_.counts.Add("copies without effect", reference.exactly_once().repeats());
   }
+}
+
+// A leader takes its early answers with it when it goes.
+bool Cluster::MayHaveLeakedOpens() const {
+  const auto changed_leader = [](const auto& group) { return group.second.leaders() > 1; };
+  return env_.options.amnesia != 0 || histories_.lost_opens ||
+         (env_.options.early_answers != 0 && std::ranges::any_of(env_.checkers, changed_leader));
 }
 
 void Cluster::FinalChecks() {
@@ -371,12 +392,13 @@ void Cluster::FinalChecks() {
   }
 }
 
-RunResult RunSeed(const SimOptions& options) {
+RunResult RunSeed(const SimOptions& options, const std::function<void(Cluster&)>& prepare) {
   const std::string directory = MakeDirectory();
   RunResult result;
   {
     Cluster cluster(options, directory);
     try {
+      if (prepare) prepare(cluster);
       cluster.Run();
     } catch (const Violation& violation) {
       result.violation = violation.what();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "tests/sim/environment.h"
 #include "tests/sim/net/front_end.h"
 #include "tests/sim/node/sim_node.h"
+#include "tests/sim/workload/job.h"
 #include "tests/sim/workload/minor_zero_worker.h"
 #include "tests/sim/workload/nfs_client.h"
 #include "tests/sim/workload/worker.h"
@@ -32,6 +34,7 @@ class Cluster {
   const FrontEnds& front_ends() const { return front_ends_; }
   const std::vector<std::unique_ptr<Worker>>& workers() const { return workers_; }
   SimNode& RandomNode() { return *nodes_[env_.random.Below(nodes_.size())]; }
+  FrontEnd& RandomFrontEnd() { return *front_ends_[env_.random.Below(front_ends_.size())]; }
   SimNode* Find(NodeId id) const;  // null: there never was one
   // Of those that believe to lead the group the one of the latest term; null: none does.
   SimNode* Leader(GroupId group) const;
@@ -82,6 +85,14 @@ class Cluster {
   void CheckLogs() const;
   std::string Describe() const;
   void CheckStores();
+  bool MayHaveLeakedOpens() const;
+
+  // cluster_readers.cc
+  void InstallFiles();
+  void TakeInodes(int64_t count, uint32_t sequence_id, const std::function<void()>& done);
+  void MakeReaders();
+  void SkewClocks();
+  void StopCaches();
 
   Environment env_;
   const std::string directory_;
@@ -90,6 +101,7 @@ class Cluster {
   std::vector<std::unique_ptr<NfsClient>> clients_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<std::unique_ptr<MinorZeroWorker>> minor_zero_workers_;
+  std::unique_ptr<Job> job_;  // null: none
   std::vector<Domain> domains_;
   Histories histories_;
   size_t connected_ = 0;
@@ -105,6 +117,8 @@ struct RunResult {
   uint64_t events = 0;
   Counts counts;
 };
-RunResult RunSeed(const SimOptions& options);
+// `prepare` may schedule what the seed does not bring by chance.
+RunResult RunSeed(const SimOptions& options,
+                  const std::function<void(Cluster&)>& prepare = nullptr);
 
 }  // namespace openefs::sim

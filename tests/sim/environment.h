@@ -5,6 +5,7 @@
 #include <map>
 
 #include "tests/sim/checkers/checkers.h"
+#include "tests/sim/checkers/stray_opens.h"
 #include "tests/sim/counts.h"
 #include "tests/sim/kernel/random.h"
 #include "tests/sim/kernel/scheduler.h"
@@ -37,6 +38,21 @@ struct Environment {
   bool faulty = false;  // the safety phase is on
   // What time it is, as front-ends hear from the metadata. Set by the cluster.
   std::function<uint64_t()> cluster_time_ms;
+
+  // With migrations: where the file system is, as the system group would say.
+  GroupId placed_group = kFirstNamespaceGroup;
+
+  StrayOpens stray_opens;
+
+  // The groups that begin with a file system.
+  size_t namespaces() const { return options.migrations != 0 ? 1 : checkers.size(); }
+
+  // Of read leases, so far.
+  uint64_t ExpiredHolders() {
+    uint64_t holders = 0;
+    for (auto& [group, each] : checkers) holders += each.reference().expired_holders();
+    return holders;
+  }
 
   // One of them by chance.
   GroupId AnyGroup() {

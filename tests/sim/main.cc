@@ -21,7 +21,7 @@ struct Arguments {
   uint64_t seconds = 0;  // not 0: stop after so long
   bool keep_going = false;
   bool verbose = false;
-  bool sick = false;
+  SimOptions (*options_of)(uint64_t seed) = SimOptions::FromSeed;
   std::vector<std::pair<std::string, int64_t>> set;
 };
 
@@ -29,7 +29,7 @@ int Usage() {
   std::fprintf(
       stderr,
       "usage: openefs-sim [--seeds N] [--from S] [--seconds T] [--keep-going] [--verbose]\n"
-      "                   [--sick] [--set NAME=VALUE]...\n"
+      "                   [--sick | --cached] [--set NAME=VALUE]...\n"
       "Runs seeds S to S + N - 1, for T seconds at most. Exits 1 at the first that breaks a\n"
       "promise. NAME is one of:");
   for (const std::string_view name : SimOptions::Names()) {
@@ -56,7 +56,9 @@ bool Parse(int argc, char** argv, Arguments& arguments) {
     } else if (name == "--verbose") {
       arguments.verbose = true;
     } else if (name == "--sick") {
-      arguments.sick = true;
+      arguments.options_of = SimOptions::SickFromSeed;
+    } else if (name == "--cached") {
+      arguments.options_of = SimOptions::CachedFromSeed;
     } else if (i + 1 == argc) {
       return false;
     } else if (name == "--set") {
@@ -84,8 +86,7 @@ int Main(int argc, char** argv) {
   for (uint64_t seed = arguments.from; seed < arguments.from + arguments.seeds; ++seed) {
     const auto taken = std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - begin);
     if (arguments.seconds != 0 && taken.count() >= static_cast<int64_t>(arguments.seconds)) break;
-    SimOptions options =
-        arguments.sick ? SimOptions::SickFromSeed(seed) : SimOptions::FromSeed(seed);
+    SimOptions options = arguments.options_of(seed);
     for (const auto& [name, value] : arguments.set) options.Set(name, value);
     const RunResult result = RunSeed(options);
     ++runs;

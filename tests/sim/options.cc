@@ -19,6 +19,7 @@ struct Field {
 constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(seed),
     OPENEFS_SIM_FIELD(planted_bug),
+    OPENEFS_SIM_FIELD(trace),
     OPENEFS_SIM_FIELD(nodes),
     OPENEFS_SIM_FIELD(groups),
     OPENEFS_SIM_FIELD(front_ends),
@@ -55,6 +56,28 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(append_entries),
     OPENEFS_SIM_FIELD(unapplied_to_lead),
     OPENEFS_SIM_FIELD(leases),
+    OPENEFS_SIM_FIELD(early_answers),
+    OPENEFS_SIM_FIELD(readers),
+    OPENEFS_SIM_FIELD(reader_think_us),
+    OPENEFS_SIM_FIELD(reader_opens),
+    OPENEFS_SIM_FIELD(read_lease_ms),
+    OPENEFS_SIM_FIELD(taken_inodes),
+    OPENEFS_SIM_FIELD(front_end_cache_bytes),
+    OPENEFS_SIM_FIELD(reads_before_lease),
+    OPENEFS_SIM_FIELD(quiet_ms),
+    OPENEFS_SIM_FIELD(register_after_ms),
+    OPENEFS_SIM_FIELD(idle_lease_ms),
+    OPENEFS_SIM_FIELD(first_backoff_ms),
+    OPENEFS_SIM_FIELD(last_backoff_ms),
+    OPENEFS_SIM_FIELD(late_lease_calls),
+    OPENEFS_SIM_FIELD(late_misses),
+    OPENEFS_SIM_FIELD(isolations),
+    OPENEFS_SIM_FIELD(front_end_pauses),
+    OPENEFS_SIM_FIELD(front_end_cuts),
+    OPENEFS_SIM_FIELD(front_end_stops),
+    OPENEFS_SIM_FIELD(restores),
+    OPENEFS_SIM_FIELD(migrations),
+    OPENEFS_SIM_FIELD(longest_change_ms),
     OPENEFS_SIM_FIELD(loss),
     OPENEFS_SIM_FIELD(duplication),
     OPENEFS_SIM_FIELD(straggling),
@@ -95,6 +118,7 @@ class Swarm {
 
   int64_t Pick(int64_t low, int64_t high) { return random_.Between(low, high); }
   int64_t Sometimes(int64_t low, int64_t high) { return random_.Chance(500) ? Pick(low, high) : 0; }
+  int64_t Seldom(int64_t low, int64_t high) { return OneIn(4) ? Pick(low, high) : 0; }
   bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
 
  private:
@@ -173,7 +197,103 @@ void PickOperators(Swarm& swarm, SimOptions& o) {
   }
 }
 
+// A client in each zone, with two readers and a slow writer.
+void PickReaders(Swarm& swarm, SimOptions& o) {
+  o.nodes = swarm.OneIn(8) ? 5 : 3;
+  o.front_ends = o.clients = 3;
+  o.slots = o.domains = o.leases = 1;
+  o.readers = 2;
+  o.names = swarm.Pick(1, 3);
+  o.safety_ms = 3'000;
+  o.think_us = swarm.Pick(200'000, 1'200'000);
+  o.reader_think_us = swarm.Pick(20'000, 80'000);
+  o.reader_opens = swarm.Pick(100, 900);
+  o.reads = 100;
+  o.io_by_opens = swarm.Pick(0, 600);
+  o.denials = swarm.Sometimes(300, 900);
+  o.early_answers = o.denials == 0 && swarm.OneIn(2) ? 1 : 0;
+  o.taken_inodes = swarm.OneIn(16) ? swarm.Pick(246, 252) : 0;
+  o.client_timeout_ms = swarm.Pick(300, 2'000);
+  o.attempt_timeout_ms = swarm.Pick(200, 1'500);
+  o.patience_ms = swarm.Pick(500, 5'000);
+  o.hasty = swarm.Sometimes(1, 10);
+  o.delay_us = swarm.OneIn(2) ? swarm.Pick(2'000, 20'000) : swarm.Pick(200, 2'000);
+  o.sync_us = swarm.OneIn(4) ? swarm.Pick(2'000, 10'000) : swarm.Pick(50, 1'000);
+  o.apply_us = swarm.OneIn(4) ? swarm.Pick(1'000, 20'000) : swarm.Pick(10, 500);
+  o.retain_bytes = swarm.OneIn(4) ? swarm.Pick(2'000, 8'000) : o.retain_bytes;
+  o.write_behind_rows = swarm.Sometimes(1, 200);
+  o.cold_reads = swarm.Sometimes(50, 500);
+  o.worker_us = swarm.OneIn(2) ? swarm.Pick(100, 5'000) : o.worker_us;
+}
+
+// Shorter than production's, so that leases come and go many times in a run.
+void PickLeaseTimes(Swarm& swarm, SimOptions& o) {
+  o.read_lease_ms = swarm.OneIn(3) ? swarm.Pick(1'000, 2'000) : swarm.Pick(300, 1'000);
+  o.reads_before_lease = swarm.Pick(1, 4);
+  o.quiet_ms = swarm.Sometimes(1, 200);
+  o.register_after_ms = swarm.Pick(50, 1'500);
+  o.first_backoff_ms = swarm.Pick(1, 100);
+  o.last_backoff_ms = swarm.Pick(100, 400);
+  if (swarm.OneIn(4)) o.idle_lease_ms = swarm.Pick(50, 500);
+  if (swarm.OneIn(8)) o.front_end_cache_bytes = swarm.Pick(8'192, 32'768);
+}
+
+void PickFrontEndFaults(Swarm& swarm, SimOptions& o) {
+  o.front_end_crashes = swarm.Sometimes(10, 30);
+  o.late_lease_calls = swarm.Seldom(20, 300);
+  o.late_misses = swarm.Seldom(10, 100);
+  o.isolations = swarm.OneIn(8) ? swarm.Pick(10, 30) : 0;
+  o.front_end_pauses = swarm.Seldom(10, 40);
+  o.front_end_cuts = swarm.Seldom(10, 40);
+  o.front_end_stops = swarm.Seldom(10, 30);
+  o.drift_percent = swarm.OneIn(2) ? kLeaseDriftPercent : 0;
+}
+
+// Fewer of them at once than in other runs: a front-end gets no lease while there is no leader.
+void PickFaultsBesideLeases(Swarm& swarm, SimOptions& o) {
+  o.loss = swarm.Seldom(1, 20);
+  o.duplication = swarm.Seldom(1, 50);
+  o.straggling = swarm.Sometimes(2, 40);
+  o.straggle_ms = swarm.Pick(20, 2 * o.read_lease_ms);
+  o.partitions = swarm.Seldom(10, 40);
+  o.one_way_cuts = swarm.Seldom(10, 40);
+  o.cut_ms = swarm.Pick(300, 2'000);
+  o.crashes = swarm.Seldom(10, 40);
+  o.leader_crashes = swarm.Seldom(10, 30);
+  o.down_ms = swarm.Pick(50, 1'000);
+  o.pauses = swarm.Seldom(10, 30);
+  o.pause_ms = swarm.Pick(100, 1'500);
+  o.transfers = swarm.Sometimes(10, 60);
+  o.member_changes = swarm.OneIn(8) ? swarm.Pick(10, 40) : 0;
+  o.slow_disks = swarm.Seldom(10, 30);
+  o.clock_jumps = swarm.Seldom(10, 30);
+  if (swarm.OneIn(6)) {
+    o.restores = swarm.Pick(1, 2);
+  } else if (swarm.OneIn(8)) {
+    o.migrations = swarm.Pick(1, 2);
+    o.groups = 2;
+    o.clock_jumps = 0;  // a group refuses the rows of one with another time
+  }
+}
+
 }  // namespace
+
+SimOptions SimOptions::CachedFromSeed(uint64_t seed) {
+  Swarm swarm(Mix(seed) ^ 0xcac4e);
+  SimOptions options;
+  options.seed = static_cast<int64_t>(seed);
+  PickReaders(swarm, options);
+  if (swarm.OneIn(10)) {  // production's times, which take longer
+    options.safety_ms = 6'000;
+    options.think_us *= 3;
+    options.reader_think_us *= 2;
+  } else {
+    PickLeaseTimes(swarm, options);
+  }
+  PickFrontEndFaults(swarm, options);
+  PickFaultsBesideLeases(swarm, options);
+  return options;
+}
 
 SimOptions SimOptions::FromSeed(uint64_t seed) {
   Swarm swarm(Mix(seed) ^ 0x5eed);
@@ -195,6 +315,7 @@ SimOptions SimOptions::FromSeed(uint64_t seed) {
   options.denials = swarm.Sometimes(50, 400);
   options.io_by_opens = swarm.Pick(0, 600);
   if (swarm.OneIn(4)) options.crashes_after_vote = swarm.Pick(50, 400);
+  if (options.leases != 0 && swarm.OneIn(2)) options.early_answers = 1;
   return options;
 }
 

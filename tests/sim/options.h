@@ -16,6 +16,7 @@ inline constexpr int64_t kLeaseDriftPercent = 5;
 struct SimOptions {
   int64_t seed = 0;
   int64_t planted_bug = 0;  // PlantedBug
+  int64_t trace = 0;        // 1: prints what front-ends ask and hear
 
   // The cluster and its work.
   int64_t nodes = 3;   // the first members
@@ -57,6 +58,32 @@ struct SimOptions {
   int64_t append_entries = 64;        // in one message
   int64_t unapplied_to_lead = 2'048;  // who has more to apply stands for no election
   int64_t leases = 0;                 // 1: reads by lease; clocks then keep to what leases assume
+  int64_t early_answers = 0;          // 1: under a lease, to CLOSE and to an OPEN that fails
+
+  // Read leases of front-ends. Without readers, front-ends have no cache.
+  int64_t readers = 0;  // further slots of each client
+  int64_t reader_think_us = 30'000;
+  int64_t reader_opens = 200;  // chance that a reader without an open file opens one
+  int64_t read_lease_ms = 2'000;
+  int64_t taken_inodes = 0;  // before the files are made, so that they lie in two blocks
+  // As LeaseCacheOptions.
+  int64_t front_end_cache_bytes = 64 << 20;
+  int64_t reads_before_lease = 4;
+  int64_t quiet_ms = 1'000;
+  int64_t register_after_ms = 1'000;
+  int64_t idle_lease_ms = 60'000;
+  int64_t first_backoff_ms = 1'000;
+  int64_t last_backoff_ms = 60'000;
+  // What disturbs the leases.
+  int64_t late_lease_calls = 0;  // chance that a renewal or change, or its answer, is very late
+  int64_t late_misses = 0;       // the same for a read at a replica
+  int64_t isolations = 0;        // of a leader that stands still, together with a front-end
+  int64_t front_end_pauses = 0;
+  int64_t front_end_cuts = 0;     // from all nodes, while its clients still reach it
+  int64_t front_end_stops = 0;    // clean ones
+  int64_t restores = 0;           // in all, not per minute
+  int64_t migrations = 0;         // the same; between two groups
+  int64_t longest_change_ms = 0;  // that a writer may wait; 0: any time
 
   // The network.
   int64_t loss = 0;
@@ -102,6 +129,9 @@ struct SimOptions {
   static SimOptions FromSeed(uint64_t seed);
   // The same with a lighter load, replicas to rebuild and, for every other seed, a lasting fault.
   static SimOptions SickFromSeed(uint64_t seed);
+
+  // A short run with readers behind caching front-ends, and few writers.
+  static SimOptions CachedFromSeed(uint64_t seed);
 
   // All values that differ from the defaults: name=value, one after the other.
   std::string ToString() const;

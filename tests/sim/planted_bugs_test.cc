@@ -23,7 +23,7 @@ std::string Find(uint64_t first_seed, const std::function<void(SimOptions&)>& ch
     SimOptions options = SimOptions::FromSeed(seed);
     options.safety_ms = 6'000;
     options.bit_rots = options.opens = options.amnesia = options.minor_zero_clients = 0;
-    options.crashes_after_vote = 0;
+    options.crashes_after_vote = options.early_answers = 0;
     change(options);
     const RunResult result = RunSeed(options);
     if (result.violation.empty()) continue;

@@ -57,7 +57,7 @@ SimOptions AsItFailed(uint64_t seed) {
   SimOptions options = SimOptions::FromSeed(seed);
   options.opens = options.amnesia = options.minor_zero_clients = options.flush_early = 0;
   options.denials = options.io_by_opens = options.cold_reads = options.spare_voters_lag = 0;
-  options.crashes_after_vote = 0;
+  options.crashes_after_vote = options.early_answers = 0;
   options.worker_us = SimOptions().worker_us;
   return options;
 }

@@ -16,8 +16,14 @@ Checkers::Checkers(GroupId group, const SimOptions& options, const Scheduler* sc
       membership_(
           options.planted_bug == static_cast<int64_t>(PlantedBug::kConfigurationWhenCommitted),
           counts),
-      reference_(group, static_cast<uint64_t>(options.entry_rows)) {
-  if (options.amnesia != 0) reference_.exactly_once().AllowLostSteps();
+      reference_(group, static_cast<uint64_t>(options.entry_rows),
+                 FaultHook(static_cast<PlantedBug>(options.planted_bug))) {
+  // The opens of a front-end that caches are in no log.
+  if (options.amnesia != 0 || options.readers != 0) reference_.exactly_once().AllowLostSteps();
+  if (options.migrations != 0) reference_.exactly_once().AllowOtherGroups();
+  const bool front_ends_go = options.front_end_crashes != 0 || options.front_end_stops != 0;
+  if (options.amnesia != 0 || (options.early_answers != 0 && front_ends_go))
+    closed_opens_.AllowLeaks();
 }
 
 void Checkers::Started(NodeId node, const replication::raft::DurableState& durable, uint64_t hash) {
@@ -91,6 +97,7 @@ void Checkers::Acknowledged(const pb::SegmentRequest& request,
                             const pb::SegmentResponse& response) {
   counts_->Add("mutations acknowledged");
   state_ids_.Acknowledged(request, response);
+  closed_opens_.Acknowledged(request, response);
   reference_.exactly_once().Acknowledged(request, response);
 }
 

@@ -10,6 +10,7 @@
 #include "replication/log/log_store.h"
 #include "replication/node/group/group.h"
 #include "replication/node/interface/state_machine.h"
+#include "tests/sim/checkers/closed_opens.h"
 #include "tests/sim/checkers/committed_log.h"
 #include "tests/sim/checkers/durability.h"
 #include "tests/sim/checkers/election_safety.h"
@@ -47,6 +48,7 @@ class Checkers {
   void Acknowledged(const pb::SegmentRequest& request, const pb::SegmentResponse& response);
 
   ReferenceStore& reference() { return reference_; }
+  const ClosedOpens& closed_opens() const { return closed_opens_; }
   const CommittedLog& committed() const { return committed_; }
   // As far as any replica knows, applied or not.
   uint64_t commit_index() const { return durability_.committed(); }
@@ -66,6 +68,7 @@ class Checkers {
   GroupTime time_;
   CommittedLog committed_;
   StateIds state_ids_;
+  ClosedOpens closed_opens_;
   ReferenceStore reference_;
 };
 

@@ -26,13 +26,13 @@ void ClosedOpens::CheckGone(const metadata::Transaction& state) const {
   }
 }
 
-void CheckNoOpens(const metadata::Transaction& state, const std::set<std::string>& unreceived) {
+void CheckNoOpens(const metadata::Transaction& state, const StrayOpens& strays) {
   const std::string all =
       metadata::keys::Prefix(metadata::keys::kClusterWide, metadata::KeyTag::kState);
   for (auto row = state.Scan(all, metadata::PrefixEnd(all)); row->Valid(); row->Next()) {
     const auto open = metadata::ParseStored<pb::StateRecord>(row->Key(), row->Value());
     const uint64_t id = metadata::DecodeU64(row->Key().substr(all.size()));
-    if (!open.counted() && !unreceived.contains(metadata::StateidOfOpen(id, 0).other()))
+    if (!open.counted() && !strays.Has(metadata::StateidOfOpen(id, 0).other(), open.owner()))
       throw Violation("an open has leaked: " + open.ShortDebugString());
   }
 }

@@ -2,13 +2,12 @@
 // held it and the leader died.
 #pragma once
 
-#include <set>
-#include <string>
 #include <vector>
 
 #include "metadata/kv/transaction.h"
 #include "metadata/state/stateid.h"
 #include "proto/metadata.pb.h"
+#include "tests/sim/checkers/stray_opens.h"
 
 namespace openefs::sim {
 
@@ -27,8 +26,7 @@ class ClosedOpens {
   std::vector<metadata::ParsedStateid> closed_;
 };
 
-// When all clients have closed their files: no open or lock of NFSv4.1 is left, but
-// those with a stateid whose `other` is among `unreceived`.
-void CheckNoOpens(const metadata::Transaction& state, const std::set<std::string>& unreceived);
+// When all clients have closed their files: no open or lock of NFSv4.1 is left but stray ones.
+void CheckNoOpens(const metadata::Transaction& state, const StrayOpens& strays);
 
 }  // namespace openefs::sim

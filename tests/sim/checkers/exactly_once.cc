@@ -4,6 +4,7 @@
 #include "metadata/kv/transaction.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
+#include "metadata/service/early_answer.h"
 #include "metadata/service/joined_requests.h"
 #include "metadata/service/request_check.h"
 #include "metadata/state/replay_key.h"
@@ -53,7 +54,7 @@ void ExactlyOnce::Executed(const pb::SegmentRequest& request, const pb::SegmentR
 
 void ExactlyOnce::Acknowledged(const pb::SegmentRequest& request,
                                const pb::SegmentResponse& response) {
-  if (!IsJudged(request)) return;
+  if (others_answer_ || !IsJudged(request) || metadata::MayAnswerEarly(request, response)) return;
   const std::string key = metadata::JoinedRequests::KeyOf(request);
   auto found = requests_.find(key);
   if (found == requests_.end()) {

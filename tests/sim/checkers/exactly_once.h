@@ -18,6 +18,9 @@ class ExactlyOnce {
   // Replicas may lose their memory: requests that may be answered beside the log are not judged.
   void AllowLostSteps() { steps_may_be_lost_ = true; }
 
+  // File systems migrate, so the answer that a client got may be of another group.
+  void AllowOtherGroups() { others_answer_ = true; }
+
   // A request of a committed entry was carried out; `changed`: it wrote anything but slot records.
   void Executed(const pb::SegmentRequest& request, const pb::SegmentResponse& response,
                 bool changed);
@@ -40,6 +43,7 @@ class ExactlyOnce {
   bool IsJudged(const pb::SegmentRequest& request) const;
 
   bool steps_may_be_lost_ = false;
+  bool others_answer_ = false;
   std::unordered_map<std::string, Record> requests_;
   // The last request of each slot that was answered beside the log.
   std::map<std::pair<std::string, uint32_t>, pb::SegmentRequest> steps_;

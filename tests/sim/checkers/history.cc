@@ -5,9 +5,12 @@
 namespace openefs::sim {
 namespace {
 
-constexpr const char* kKindNames[] = {"create", "mkdir",  "open",    "remove", "rename",
-                                      "link",   "chmod",  "write",   "lock",   "unlock",
-                                      "close",  "lookup", "readdir", "read",   "getattr"};
+constexpr const char* kKindNames[] = {"create",   "mkdir",   "open",   "remove",
+                                      "rename",   "link",    "chmod",  "write",
+                                      "lock",     "unlock",  "close",  "chmod of directory",
+                                      "snapshot", "restore", "lookup", "readdir",
+                                      "read",     "getattr", "access"};
+constexpr const char* kUserNames[] = {"", " as member", " as stranger"};
 
 }  // namespace
 
@@ -18,11 +21,13 @@ std::string ToString(const Operation& operation) {
                                   kKindNames[static_cast<size_t>(op.kind)], " ", op.dir, "/",
                                   op.name, " to ", op.to_dir, "/", op.to_name, " owner ", op.owner);
   absl::StrAppend(&text, " value ", op.value, " handle ", op.inode,
-                  op.exclusive ? " exclusive" : "", op.denies ? " denies" : "", ": ",
-                  pb::FsError_Name(outcome.error), " inode ", outcome.inode,
-                  outcome.created ? " created" : "", " nlink ", outcome.nlink, " mode ",
-                  outcome.mode, " value ", outcome.value);
+                  op.exclusive ? " exclusive" : "", op.denies ? " denies" : "",
+                  op.denies_reads ? " denies reads" : "", op.only_reads ? " only reads" : "",
+                  kUserNames[static_cast<size_t>(op.user)], ": ", pb::FsError_Name(outcome.error),
+                  " inode ", outcome.inode, outcome.created ? " created" : "", " nlink ",
+                  outcome.nlink, " mode ", outcome.mode, " value ", outcome.value);
   for (const auto& [name, inode] : outcome.names) absl::StrAppend(&text, " ", name, "=", inode);
+  for (const uint32_t mode : outcome.modes) absl::StrAppend(&text, " mode ", mode);
   return text;
 }
 

@@ -14,7 +14,7 @@ namespace openefs::sim {
 enum class OpKind : uint8_t {
   kCreate,  // a FIFO
   kMkdir,
-  kOpen,  // by name, making a regular file
+  kOpen,  // by name, making a regular file, or by handle
   kRemove,
   kRename,
   kLink,
@@ -23,12 +23,20 @@ enum class OpKind : uint8_t {
   kLock,   // the whole file, by handle of an open
   kUnlock,
   kClose,
+  kSetDirectoryMode,
+  kSnapshot,
+  kRestore,  // of the last snapshot
   // These only read.
   kLookup,
   kReadDir,
   kRead,
-  kGetAttr,  // by handle of an open
+  kGetAttr,  // by handle
+  kAccess,   // by name or by handle: may the user read the file?
 };
+
+// Files and directories belong to root and its group. The other two differ only in their
+// supplementary groups.
+enum class User : uint8_t { kRoot, kMember, kStranger };
 
 struct Op {
   OpKind kind = OpKind::kLookup;
@@ -36,13 +44,20 @@ struct Op {
   uint32_t name = 0;
   uint32_t to_dir = 0;  // of kRename and kLink
   uint32_t to_name = 0;
-  uint32_t owner = 0;      // of opens and locks: who asks
-  uint64_t value = 0;      // mode or content
-  uint64_t inode = 0;      // by handle
-  bool exclusive = false;  // kOpen: the name must not be there
-  bool finds = false;      // kOpen: the name must be there
-  uint64_t blob_ms = 0;    // kWrite: the content is a blob made at that time; 0: it is not
-  bool denies = false;     // kOpen: nobody else may write
+  uint32_t owner = 0;         // of opens and locks: who asks
+  uint64_t value = 0;         // mode or content
+  uint64_t inode = 0;         // by handle
+  bool exclusive = false;     // kOpen: the name must not be there
+  bool finds = false;         // kOpen: the name must be there
+  uint64_t blob_ms = 0;       // kWrite: the content is a blob made at that time; 0: it is not
+  bool denies = false;        // kOpen: nobody else may write
+  bool denies_reads = false;  // kOpen: nobody else may read
+  bool only_reads = false;    // kOpen, kLock: for reading. kOpen, kReadDir: with attributes
+  bool keeps_handle = false;  // kOpen: clients may use a new file's handle after it has gone
+  User user = User::kRoot;
+
+  // kOpen: a holder of read leases expired before the CLOSE, so share reservations may miss it.
+  bool may_be_overlooked = false;
 };
 
 enum class FileKind : uint8_t { kFifo, kDirectory, kRegular };
@@ -56,6 +71,7 @@ struct Outcome {
   uint32_t mode = 0;
   uint64_t value = 0;                                // content
   std::vector<std::pair<uint32_t, uint64_t>> names;  // of kReadDir: name and inode, by name
+  std::vector<uint32_t> modes;                       // of those names, if they were asked for
 };
 
 // One operation from the first time it was asked until it was first answered. Times are those of an

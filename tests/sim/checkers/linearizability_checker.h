@@ -86,15 +86,21 @@ class LinearizabilityChecker {
   // way, until each has it or is stuck.
   bool Expand(const Operation& operation, uint64_t bit) {
     std::unordered_set<uint64_t> seen;
-    for (const Configuration& configuration : configurations_) seen.insert(KeyOf(configuration));
+    for (Configuration& configuration : std::exchange(configurations_, {})) {
+      TakeReads(&configuration);
+      if (seen.insert(KeyOf(configuration)).second)
+        configurations_.push_back(std::move(configuration));
+    }
     for (size_t i = 0; i < configurations_.size(); ++i) {
       if ((configurations_[i].taken & bit) != 0) continue;
       for (uint64_t rest = used_ & ~configurations_[i].taken; rest != 0; rest &= rest - 1) {
         const auto place = static_cast<size_t>(std::countr_zero(rest));
         const Operation& next = *under_way_[place];
+        if (OnlyReads(next)) continue;
         Configuration configuration = configurations_[i];
         if (!configuration.state.Step(next.op, next.outcome)) continue;
         configuration.taken |= uint64_t{1} << place;
+        TakeReads(&configuration);
         if (!seen.insert(KeyOf(configuration)).second) continue;
         configurations_.push_back(std::move(configuration));
       }
@@ -104,6 +110,23 @@ class LinearizabilityChecker {
     }
     result_.most_configurations = std::max(result_.most_configurations, configurations_.size());
     return true;
+  }
+
+  // A model may say which operations change nothing.
+  static bool OnlyReads(const Operation& operation) {
+    if constexpr (requires { Model::OnlyReads(operation.op); })
+      return Model::OnlyReads(operation.op);
+    return false;
+  }
+
+  // Nothing is lost by taking in a read as soon as the state explains it.
+  void TakeReads(Configuration* configuration) const {
+    for (uint64_t rest = used_ & ~configuration->taken; rest != 0; rest &= rest - 1) {
+      const int place = std::countr_zero(rest);
+      const Operation& read = *under_way_[place];
+      if (OnlyReads(read) && configuration->state.Step(read.op, read.outcome))
+        configuration->taken |= uint64_t{1} << place;
+    }
   }
 
   // 64 bits of hash: two states that share one would hide a path, one time in 10^10 runs.

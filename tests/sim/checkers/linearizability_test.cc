@@ -103,6 +103,67 @@ TEST_CASE("a listing shows one moment") {
   CHECK_FALSE(Good(history));
 }
 
+// Of file 7, which root has made and closed by moment 4.
+History WithFile() {
+  Op create = Named(OpKind::kOpen);
+  create.keeps_handle = true;
+  return {At(1, 2, create, Opened(7, true)), At(3, 4, {.kind = OpKind::kClose, .inode = 7}, {})};
+}
+
+History With(History history, Op op, Outcome outcome) {
+  const uint64_t last = history.back().answered;
+  history.push_back(At(last + 1, last + 2, op, std::move(outcome)));
+  return history;
+}
+
+History WithReader(bool may_be_overlooked) {
+  return With(WithFile(),
+              {.kind = OpKind::kOpen,
+               .owner = 1,
+               .only_reads = true,
+               .user = User::kStranger,
+               .may_be_overlooked = may_be_overlooked},
+              Seen(7));
+}
+
+constexpr Op kReadByOpen = {.kind = OpKind::kRead, .owner = 1, .inode = 7, .user = User::kStranger};
+constexpr Op kChmod640 = {.kind = OpKind::kSetMode, .value = 0640};
+
+TEST_CASE("each user gets what the mode allows") {
+  const History history = With(WithFile(), kChmod640, {});
+  CHECK(Good(With(history, {.kind = OpKind::kRead, .user = User::kMember}, {})));
+  CHECK_FALSE(Good(With(history, {.kind = OpKind::kRead, .user = User::kStranger}, {})));
+  const History closed = With(history, {.kind = OpKind::kSetDirectoryMode, .value = 0700}, {});
+  const Op lookup = {.kind = OpKind::kLookup, .user = User::kMember};
+  CHECK(Good(With(closed, lookup, Error(pb::FS_ACCESS))));
+  CHECK_FALSE(Good(
+      With(closed, lookup, {.inode = 7, .kind = FileKind::kRegular, .nlink = 1, .mode = 0640})));
+}
+
+TEST_CASE("an open file outlasts its name, even if its front-end has expired") {
+  const History history = With(WithReader(GENERATE(false, true)), Named(OpKind::kRemove), {});
+  CHECK(Good(With(history, kReadByOpen, {})));
+  CHECK_FALSE(Good(With(history, kReadByOpen, Error(pb::FS_STALE))));
+  CHECK_FALSE(Good(With(history, kReadByOpen, Error(pb::FS_BAD_STATEID))));
+}
+
+TEST_CASE("only an open of an expired front-end yields to a mode or a share reservation") {
+  const bool expired = GENERATE(false, true);
+  const Op reserve = {.kind = OpKind::kOpen, .owner = 2, .denies_reads = true};
+  CHECK(Good(With(WithReader(expired), reserve, Error(pb::FS_SHARE_DENIED))));
+  CHECK(Good(With(WithReader(expired), reserve, Opened(7, false))) == expired);
+  const History history = With(WithReader(expired), kChmod640, {});
+  CHECK(Good(With(history, kReadByOpen, Error(pb::FS_ACCESS))) == expired);
+}
+
+TEST_CASE("a restore brings the snapshot back") {
+  History history = With(WithFile(), Named(OpKind::kSnapshot), {});
+  history = With(history, {.kind = OpKind::kWrite, .value = 5}, {});
+  history = With(history, Named(OpKind::kRestore), {});
+  CHECK(Good(With(history, Named(OpKind::kRead), {.value = 0})));
+  CHECK_FALSE(Good(With(history, Named(OpKind::kRead), {.value = 5})));
+}
+
 TEST_CASE("a lock has one holder") {
   const auto on_handle = [](OpKind kind, uint32_t owner) {
     return Op{.kind = kind, .owner = owner, .inode = 7};

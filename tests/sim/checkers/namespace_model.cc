@@ -1,11 +1,28 @@
 #include "tests/sim/checkers/namespace_model.h"
 
 #include <algorithm>
+#include <bit>
+#include <utility>
 
 #include "tests/sim/kernel/random.h"
 
 namespace openefs::sim {
 namespace {
+
+constexpr uint8_t kForReading = 1;
+constexpr uint8_t kForWriting = 2;
+
+constexpr uint32_t kMayRead = 4;
+constexpr uint32_t kMayWrite = 2;
+constexpr uint32_t kMayExecute = 1;
+
+// Whether the mode grants any of `rights`.
+bool Allows(uint32_t mode, User user, uint32_t rights) {
+  return user == User::kRoot || ((user == User::kMember ? mode >> 3 : mode) & rights) != 0;
+}
+
+// Who may execute a file may read it (RFC 8881 18.16.3).
+bool AllowsReading(uint32_t mode, User user) { return Allows(mode, user, kMayRead | kMayExecute); }
 
 // The error of an operation on the data of what is no regular file (RFC 8881 15.1).
 pb::FsError DataError(FileKind kind) {
@@ -22,7 +39,48 @@ pb::FsError DataError(FileKind kind) {
 
 }  // namespace
 
+NamespaceModel::Opener* NamespaceModel::File::OpenerOf(uint32_t owner) {
+  const auto found = std::ranges::find(openers, owner, &Opener::owner);
+  return found == openers.end() ? nullptr : &*found;
+}
+
+bool NamespaceModel::File::Denies(uint8_t access) const {
+  return std::ranges::any_of(openers, [access](const Opener& o) { return (o.deny & access) != 0; });
+}
+
 bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
+  if (op.inode == 0) {
+    const uint32_t needed = op.kind == OpKind::kReadDir ? kMayRead : kMayExecute;
+    if (!Allows(directory_modes_[op.dir], op.user, needed)) return outcome.error == pb::FS_ACCESS;
+    return StepFound(op, outcome);
+  }
+  File* file = Find(op.inode);
+  if (file != nullptr && IsRefusedAsLost(op, outcome, file)) {
+    return op.kind != OpKind::kClose || StepClose(op, {});
+  }
+  if (file != nullptr) {
+    return (file->IsGone() && outcome.error == pb::FS_STALE) || StepFound(op, outcome);
+  }
+  // Only a restore takes an open file away. It ends the opens a moment later.
+  const bool is_of_state =
+      op.kind == OpKind::kLock || op.kind == OpKind::kUnlock || op.kind == OpKind::kClose;
+  if (restored_ && is_of_state) return true;
+  return outcome.error == pb::FS_STALE && (restored_ || op.kind == OpKind::kGetAttr);
+}
+
+// An open that only an expired front-end knew is good as long as its user could open the file.
+bool NamespaceModel::IsRefusedAsLost(const Op& op, const Outcome& outcome, File* file) {
+  const bool needs_open =
+      op.kind == OpKind::kRead || op.kind == OpKind::kLock || op.kind == OpKind::kClose;
+  const Opener* opener = file->OpenerOf(op.owner);
+  if (!needs_open || opener == nullptr || !opener->may_be_overlooked) return false;
+  if (outcome.error == pb::FS_SHARE_DENIED) return file->Denies(kForReading);
+  return (outcome.error == pb::FS_ACCESS || outcome.error == pb::FS_BAD_STATEID) &&
+         !AllowsReading(file->mode, op.user);
+}
+
+// The user may search the directory, or the handle names a file.
+bool NamespaceModel::StepFound(const Op& op, const Outcome& outcome) {
   switch (op.kind) {
     case OpKind::kCreate:
       return Make(op, outcome, FileKind::kFifo);
@@ -47,10 +105,19 @@ bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
       return StepUnlock(op, outcome);
     case OpKind::kClose:
       return StepClose(op, outcome);
+    case OpKind::kSetDirectoryMode:
+      directory_modes_[op.dir] = static_cast<uint32_t>(op.value);
+      return outcome.error == pb::FS_OK;
+    case OpKind::kSnapshot:
+      snapshot_ = std::make_shared<const NamespaceModel>(*this);
+      return true;
+    case OpKind::kRestore:
+      Restore();
+      return true;
     case OpKind::kLookup:
-      return StepAttributes(Named(op.dir, op.name), outcome, pb::FS_NOENT);
     case OpKind::kGetAttr:
-      return StepAttributes(Find(op.inode), outcome, pb::FS_STALE);
+    case OpKind::kAccess:
+      return StepAttributes(op, outcome);
     case OpKind::kReadDir:
       return StepReadDir(op, outcome);
   }
@@ -59,16 +126,16 @@ bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
 
 // A sum, so that the processor works on several parts at once. Each part names what it belongs to.
 uint64_t NamespaceModel::Hash() const {
-  uint64_t sum = 0;
+  uint64_t sum = Mix(uint64_t{directory_modes_[0]} << 32 | directory_modes_[1]) + restored_;
   for (size_t place = 0; place < names_.size(); ++place) {
     if (names_[place] != 0) sum += Mix(Mix(names_[place]) + place);
   }
   for (const File& file : files_) {
     uint64_t hash = Mix(~file.inode);
     hash = Mix(hash ^ (uint64_t{file.nlink} << 32 | file.mode));
-    hash = Mix(hash ^ (static_cast<uint64_t>(file.kind) << 32 | file.locked_by));
-    hash = Mix(hash ^ file.content) + file.is_denied;
-    for (const uint32_t owner : file.openers) hash = Mix(hash ^ owner);
+    hash = Mix(hash ^ static_cast<uint64_t>(file.kind));
+    hash = Mix(hash ^ file.content);
+    for (const Opener& opener : file.openers) hash = Mix(hash ^ std::bit_cast<uint64_t>(opener));
     sum += hash;
   }
   return sum;
@@ -91,6 +158,7 @@ bool NamespaceModel::Make(const Op& op, const Outcome& outcome, FileKind kind) {
   file.kind = kind;
   file.nlink = kind == FileKind::kDirectory ? 2 : 1;
   file.mode = kModeOfNew;
+  file.is_remembered = op.keeps_handle;
   const auto place = std::lower_bound(files_.begin(), files_.end(), file.inode,
                                       [](const File& f, uint64_t i) { return f.inode < i; });
   files_.insert(place, file);
@@ -108,29 +176,58 @@ void NamespaceModel::Unlink(uint32_t dir, uint32_t name) {
 
 void NamespaceModel::DropIfGone(uint64_t inode) {
   const File* file = Find(inode);
-  if (file->nlink > 0 || !file->openers.empty()) return;
+  if (!file->IsGone() || file->is_remembered) return;
   files_.erase(files_.begin() + (file - files_.data()));
 }
 
+// Opens of the files that the snapshot has go on.
+void NamespaceModel::Restore() {
+  std::vector<File> files = snapshot_->files_;
+  for (File& file : files) {
+    const File* live = Find(file.inode);
+    if (live != nullptr) file.openers = live->openers;
+  }
+  files_ = std::move(files);
+  names_ = snapshot_->names_;
+  directory_modes_ = snapshot_->directory_modes_;
+  restored_ = true;
+}
+
 bool NamespaceModel::StepOpen(const Op& op, const Outcome& outcome) {
-  File* file = Named(op.dir, op.name);
+  File* file = Target(op);
   const bool created = file == nullptr;
   if (created && op.finds) return outcome.error == pb::FS_NOENT;
-  if (created) {
-    if (outcome.error != pb::FS_OK || !Make(op, outcome, FileKind::kRegular)) return false;
-    file = Named(op.dir, op.name);
-  } else {
-    const pb::FsError error = op.exclusive ? pb::FS_EXIST : DataError(file->kind);
-    if (error != pb::FS_OK) return outcome.error == error;
-    // Every open is for writing.
-    const bool conflicts = file->is_denied || (op.denies && !file->openers.empty());
-    if (conflicts) return outcome.error == pb::FS_SHARE_DENIED;
+  if (created && !Make(op, outcome, FileKind::kRegular)) return false;
+  if (!created && op.exclusive) return outcome.error == pb::FS_EXIST;
+  return outcome.created == created && OpenExisting(op, outcome, Target(op));
+}
+
+bool NamespaceModel::OpenExisting(const Op& op, const Outcome& outcome, File* file) {
+  if (file->kind != FileKind::kRegular) return outcome.error == DataError(file->kind);
+  const bool may_write = op.only_reads || Allows(file->mode, op.user, kMayWrite);
+  if (!AllowsReading(file->mode, op.user) || !may_write) return outcome.error == pb::FS_ACCESS;
+  const uint8_t access = op.only_reads ? kForReading : kForReading | kForWriting;
+  const auto deny =
+      static_cast<uint8_t>((op.denies ? kForWriting : 0) | (op.denies_reads ? kForReading : 0));
+  bool may_conflict = false;
+  bool must_conflict = false;
+  for (const Opener& other : file->openers) {
+    if (other.owner == op.owner) continue;
+    const bool is_denied = (other.deny & access) != 0;
+    const bool is_in_the_way = (other.access & deny) != 0;
+    const bool may_be_unknown = other.may_be_overlooked && other.access == kForReading;
+    may_conflict = may_conflict || is_denied || is_in_the_way;
+    must_conflict = must_conflict || is_denied || (is_in_the_way && !may_be_unknown);
   }
-  file->is_denied = op.denies;
-  if (outcome.error != pb::FS_OK || outcome.created != created) return false;
-  if (outcome.inode != file->inode) return false;
-  file->openers.insert(std::lower_bound(file->openers.begin(), file->openers.end(), op.owner),
-                       op.owner);
+  if (outcome.error == pb::FS_SHARE_DENIED) return may_conflict;
+  if (must_conflict || outcome.error != pb::FS_OK || outcome.inode != file->inode) return false;
+  if (op.only_reads && (outcome.mode != file->mode || outcome.nlink != file->nlink)) return false;
+  if (file->OpenerOf(op.owner) == nullptr) {
+    file->openers.insert(std::ranges::lower_bound(file->openers, op.owner, {}, &Opener::owner),
+                         {.owner = op.owner, .may_be_overlooked = op.may_be_overlooked});
+  }
+  file->OpenerOf(op.owner)->access |= access;
+  file->OpenerOf(op.owner)->deny |= deny;
   return true;
 }
 
@@ -177,59 +274,71 @@ bool NamespaceModel::StepSetMode(const Op& op, const Outcome& outcome) {
 }
 
 bool NamespaceModel::StepData(const Op& op, const Outcome& outcome) {
-  const bool by_name = op.inode == 0;
-  File* file = by_name ? Named(op.dir, op.name) : Find(op.inode);
-  if (file == nullptr) return by_name && outcome.error == pb::FS_NOENT;
-  const bool is_denied = by_name && op.kind == OpKind::kWrite && file->is_denied;
-  const pb::FsError error = is_denied ? pb::FS_SHARE_DENIED : DataError(file->kind);
-  if (error != pb::FS_OK) return outcome.error == error;
+  File* file = Target(op);
+  if (file == nullptr) return outcome.error == pb::FS_NOENT;
+  if (file->kind != FileKind::kRegular) return outcome.error == DataError(file->kind);
+  const bool reads = op.kind == OpKind::kRead;
+  if (op.inode == 0) {
+    if (file->Denies(reads ? kForReading : kForWriting))
+      return outcome.error == pb::FS_SHARE_DENIED;
+    if (!AllowsReading(file->mode, op.user)) return outcome.error == pb::FS_ACCESS;
+  }
   if (outcome.error != pb::FS_OK) return false;
-  if (op.kind == OpKind::kRead) return outcome.value == file->content;
+  if (reads) return outcome.value == file->content;
   file->content = op.value;
   return true;
 }
 
 bool NamespaceModel::StepLock(const Op& op, const Outcome& outcome) {
   File* file = Find(op.inode);
-  if (file == nullptr) return false;  // an open file does not go
-  if (file->locked_by != 0 && file->locked_by != op.owner) return outcome.error == pb::FS_DENIED;
-  file->locked_by = op.owner;
+  Opener* opener = file->OpenerOf(op.owner);
+  if (opener == nullptr) return false;
+  const Lock wanted = op.only_reads ? Lock::kShared : Lock::kExclusive;
+  for (const Opener& other : file->openers) {
+    if (other.owner == op.owner || other.lock == Lock::kNone) continue;
+    if (std::max(other.lock, wanted) == Lock::kExclusive) return outcome.error == pb::FS_DENIED;
+  }
+  opener->lock = wanted;
   return outcome.error == pb::FS_OK;
 }
 
 bool NamespaceModel::StepUnlock(const Op& op, const Outcome& outcome) {
-  File* file = Find(op.inode);
-  if (file == nullptr || file->locked_by != op.owner) return false;
-  file->locked_by = 0;
+  Opener* opener = Find(op.inode)->OpenerOf(op.owner);
+  if (opener == nullptr || opener->lock == Lock::kNone) return false;
+  opener->lock = Lock::kNone;
   return outcome.error == pb::FS_OK;
 }
 
 // Locks go with the open they stand on.
 bool NamespaceModel::StepClose(const Op& op, const Outcome& outcome) {
   File* file = Find(op.inode);
-  if (file == nullptr || outcome.error != pb::FS_OK) return false;
-  const auto found = std::find(file->openers.begin(), file->openers.end(), op.owner);
-  if (found == file->openers.end()) return false;
-  file->openers.erase(found);
-  file->is_denied = false;
-  if (file->locked_by == op.owner) file->locked_by = 0;
+  const Opener* opener = file->OpenerOf(op.owner);
+  if (opener == nullptr || outcome.error != pb::FS_OK) return false;
+  file->openers.erase(opener);
   DropIfGone(op.inode);
   return true;
 }
 
-bool NamespaceModel::StepAttributes(const File* file, const Outcome& outcome,
-                                    pb::FsError absent) const {
-  if (file == nullptr) return outcome.error == absent;
-  return outcome.error == pb::FS_OK && outcome.inode == file->inode && outcome.kind == file->kind &&
+bool NamespaceModel::StepAttributes(const Op& op, const Outcome& outcome) {
+  const File* file = Target(op);
+  if (file == nullptr) return outcome.error == pb::FS_NOENT;
+  if (outcome.error != pb::FS_OK) return false;
+  if (op.kind == OpKind::kAccess)
+    return (outcome.value != 0) == Allows(file->mode, op.user, kMayRead);
+  return outcome.inode == file->inode && outcome.kind == file->kind &&
          outcome.nlink == file->nlink && outcome.mode == file->mode;
 }
 
 bool NamespaceModel::StepReadDir(const Op& op, const Outcome& outcome) {
   std::vector<std::pair<uint32_t, uint64_t>> names;
+  std::vector<uint32_t> modes;
   for (uint32_t name = 0; name < kMaxNames; ++name) {
-    if (At(op.dir, name) != 0) names.emplace_back(name, At(op.dir, name));
+    const File* file = Named(op.dir, name);
+    if (file == nullptr) continue;
+    names.emplace_back(name, file->inode);
+    if (!outcome.modes.empty()) modes.push_back(file->mode);
   }
-  return outcome.error == pb::FS_OK && outcome.names == names;
+  return outcome.error == pb::FS_OK && outcome.names == names && outcome.modes == modes;
 }
 
 }  // namespace openefs::sim

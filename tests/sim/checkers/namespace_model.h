@@ -4,12 +4,17 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "tests/sim/checkers/history.h"
 
 namespace openefs::sim {
+
+// The modes that files and a domain's directories are made with.
+inline constexpr uint32_t kModeOfNew = 0644;
+inline constexpr uint32_t kModeOfDirectories = 0755;
 
 class NamespaceModel {
  public:
@@ -19,29 +24,50 @@ class NamespaceModel {
   // Whether `op` may have this outcome now; if so, it takes effect.
   bool Step(const Op& op, const Outcome& outcome);
 
+  static bool OnlyReads(const Op& op) { return op.kind >= OpKind::kLookup; }
+
   // Equal for equal states.
   uint64_t Hash() const;
 
  private:
+  enum class Lock : uint8_t { kNone, kShared, kExclusive };
+
+  struct Opener {
+    uint32_t owner = 0;
+    uint8_t access = 0;  // bits of RFC 8881 18.16, as is `deny`
+    uint8_t deny = 0;
+    Lock lock = Lock::kNone;
+    bool may_be_overlooked = false;
+  };
+
   struct File {
     uint64_t inode = 0;
     FileKind kind = FileKind::kFifo;
     uint32_t nlink = 0;
     uint32_t mode = 0;
     uint64_t content = 0;
-    absl::InlinedVector<uint32_t, 4> openers;  // sorted
-    uint32_t locked_by = 0;                    // an owner; 0: nobody
-    bool is_denied = false;                    // by its only opener
+    absl::InlinedVector<Opener, 4> openers;  // by owner
+    bool is_remembered = false;              // see Op::keeps_handle
+
+    Opener* OpenerOf(uint32_t owner);
+    bool Denies(uint8_t access) const;
+    // The server frees such a file when it likes.
+    bool IsGone() const { return nlink == 0 && openers.empty(); }
   };
 
   uint64_t& At(uint32_t dir, uint32_t name) { return names_[dir * kMaxNames + name]; }
   File* Find(uint64_t inode);
   File* Named(uint32_t dir, uint32_t name) { return Find(At(dir, name)); }
+  File* Target(const Op& op) { return op.inode != 0 ? Find(op.inode) : Named(op.dir, op.name); }
   bool Make(const Op& op, const Outcome& outcome, FileKind kind);
   void Unlink(uint32_t dir, uint32_t name);
   void DropIfGone(uint64_t inode);
 
+  static bool IsRefusedAsLost(const Op& op, const Outcome& outcome, File* file);
+  bool StepFound(const Op& op, const Outcome& outcome);
   bool StepOpen(const Op& op, const Outcome& outcome);
+  static bool OpenExisting(const Op& op, const Outcome& outcome, File* file);
+  void Restore();
   bool StepRemove(const Op& op, const Outcome& outcome);
   bool StepRename(const Op& op, const Outcome& outcome);
   bool StepLink(const Op& op, const Outcome& outcome);
@@ -50,14 +76,14 @@ class NamespaceModel {
   bool StepLock(const Op& op, const Outcome& outcome);
   bool StepUnlock(const Op& op, const Outcome& outcome);
   bool StepClose(const Op& op, const Outcome& outcome);
-  bool StepAttributes(const File* file, const Outcome& outcome, pb::FsError absent) const;
+  bool StepAttributes(const Op& op, const Outcome& outcome);
   bool StepReadDir(const Op& op, const Outcome& outcome);
 
   std::array<uint64_t, kDirectories * kMaxNames> names_{};  // inode; 0: none
   std::vector<File> files_;                                 // by inode
+  std::array<uint32_t, kDirectories> directory_modes_ = {kModeOfDirectories, kModeOfDirectories};
+  std::shared_ptr<const NamespaceModel> snapshot_;
+  bool restored_ = false;
 };
-
-// The modes that files are made with.
-inline constexpr uint32_t kModeOfNew = 0644;
 
 }  // namespace openefs::sim

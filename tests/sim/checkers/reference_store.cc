@@ -35,8 +35,17 @@ bool IsRowOfRecall(absl::string_view key) {
 
 }  // namespace
 
-ReferenceStore::ReferenceStore(GroupId group, uint64_t entry_rows)
-    : group_(group), entry_rows_(entry_rows), engine_(disk_.Open()), hashes_{disk_.hash()} {}
+bool IsRowOfLease(absl::string_view key) {
+  return metadata::TagOf(key) >= KeyTag::kLeaseHolder &&
+         metadata::TagOf(key) <= KeyTag::kLeaseRecall;
+}
+
+ReferenceStore::ReferenceStore(GroupId group, uint64_t entry_rows, FaultHook faults)
+    : group_(group),
+      entry_rows_(entry_rows),
+      faults_(faults),
+      engine_(disk_.Open()),
+      hashes_{disk_.hash()} {}
 
 // As MetadataStateMachine says, one entry at a time.
 void ReferenceStore::Apply(uint64_t index, const CommittedLog::Entry& committed) {
@@ -51,7 +60,7 @@ void ReferenceStore::Apply(uint64_t index, const CommittedLog::Entry& committed)
                          metadata::TakeUnlogged(txn, rules_, committed.term, entry.unlogged());
     // Time goes on with an entry whose segments must not run, too.
     wall_time_ns_ = std::max(wall_time_ns_, static_cast<int64_t>(entry.wall_time_ns()));
-    if (follows) ApplySegments(txn, index, entry);
+    if (follows) ApplySegments(txn, index, committed.term, entry);
   }
   state_hash_ = metadata::ExtendStateHash(state_hash_, index, txn, 0);
   txn.Put(metadata::keys::AppliedIndex(), metadata::EncodeU64(index));
@@ -63,13 +72,15 @@ void ReferenceStore::Apply(uint64_t index, const CommittedLog::Entry& committed)
   hashes_.push_back(disk_.hash());
 }
 
-void ReferenceStore::ApplySegments(metadata::Transaction& txn, uint64_t index,
+void ReferenceStore::ApplySegments(metadata::Transaction& txn, uint64_t index, uint64_t term,
                                    const pb::MetadataEntry& entry) {
   const absl::flat_hash_set<uint64_t> lapsed(entry.lapsed_clients().begin(),
                                              entry.lapsed_clients().end());
   metadata::ApplyEnvironment environment;
   environment.wall_time_ns = wall_time_ns_;
   environment.raft_index = index;
+  environment.raft_term = term;
+  environment.faults = faults_;
   environment.group = group_;
   environment.rules = rules_;
   environment.entry_rows = entry_rows_;
@@ -83,8 +94,9 @@ void ReferenceStore::ApplySegments(metadata::Transaction& txn, uint64_t index,
     bool changed = false;
     const bool held = !response.awaited_recalls().empty();
     txn.VisitChangesSince(mark, [&](absl::string_view key, const auto&) {
-      changed = changed || (IsEffect(key) && !(held && IsRowOfRecall(key)));
+      changed = changed || (IsEffect(key) && !(held && (IsRowOfRecall(key) || IsRowOfLease(key))));
     });
+    if (changed && request.operations(0).has_expire_leases()) ++expired_holders_;
     if (held && changed) {
       throw Violation("a request that is held has had an effect: " + request.ShortDebugString());
     }

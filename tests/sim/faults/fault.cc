@@ -20,6 +20,10 @@ const std::vector<FaultKind>& AllFaults() {
       {"failed sync", &SimOptions::failed_syncs, StrikeFailedSync},
       {"bit rot", &SimOptions::bit_rots, StrikeBitRot},
       {"damaged store", &SimOptions::damaged_stores, StrikeDamagedStore},
+      {"front-end pause", &SimOptions::front_end_pauses, StrikeFrontEndPause},
+      {"front-end cut", &SimOptions::front_end_cuts, StrikeFrontEndCut},
+      {"front-end stop", &SimOptions::front_end_stops, StrikeFrontEndStop},
+      {"isolation", &SimOptions::isolations, StrikeIsolation},
   };
   return *faults;
 }

@@ -31,9 +31,13 @@ void StrikePause(Cluster& cluster);                   // pause.cc
 void StrikeClockJump(Cluster& cluster);               // clock.cc
 void StrikeDrift(Cluster& cluster);
 void StrikeFrontEndCrash(Cluster& cluster);  // front_end_crash.cc
-void StrikeMemberChange(Cluster& cluster);   // membership.cc
-void StrikeTransfer(Cluster& cluster);       // transfer.cc
-void StrikeSlowDisk(Cluster& cluster);       // disk.cc
+void StrikeFrontEndPause(Cluster& cluster);  // front_end_cache.cc
+void StrikeFrontEndCut(Cluster& cluster);
+void StrikeIsolation(Cluster& cluster);
+void StrikeFrontEndStop(Cluster& cluster);
+void StrikeMemberChange(Cluster& cluster);  // membership.cc
+void StrikeTransfer(Cluster& cluster);      // transfer.cc
+void StrikeSlowDisk(Cluster& cluster);      // disk.cc
 void StrikeFullDisk(Cluster& cluster);
 void StrikeFailedSync(Cluster& cluster);
 void StrikeBitRot(Cluster& cluster);

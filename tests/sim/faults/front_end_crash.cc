@@ -5,9 +5,6 @@
 
 namespace openefs::sim {
 
-void StrikeFrontEndCrash(Cluster& cluster) {
-  const FrontEnds& front_ends = cluster.front_ends();
-  front_ends[cluster.env().random.Below(front_ends.size())]->Crash();
-}
+void StrikeFrontEndCrash(Cluster& cluster) { cluster.RandomFrontEnd().Crash(); }
 
 }  // namespace openefs::sim

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "tests/sim/counts.h"
@@ -19,6 +20,12 @@ namespace openefs::sim {
 using Address = uint32_t;
 inline constexpr Address kFirstFrontEnd = 1'000;
 inline constexpr Address kFirstClient = 2'000;
+
+// Nodes, front-ends and clients are each spread over three zones.
+inline uint32_t ZoneNumber(Address address) {
+  return (address < kFirstFrontEnd ? address - 1 : address % kFirstFrontEnd) % 3;
+}
+inline std::string ZoneOf(Address address) { return "zone " + std::to_string(ZoneNumber(address)); }
 
 class Network {
  public:
@@ -41,7 +48,7 @@ class Network {
   void SetFaulty(bool faulty);
 
  private:
-  int64_t Delay();
+  int64_t Delay(Address from, Address to);
   void Deliver(Address from, Address to, std::function<void()> deliver);
   void NoteOrder(Address from, Address to, uint64_t number);
 

@@ -10,6 +10,7 @@
 #include "metadata/service/request_check.h"
 #include "replication/node/group/read_lease.h"
 #include "tests/sim/kernel/violation.h"
+#include "tests/sim/net/network.h"
 #include "tests/sim/node/timing.h"
 
 namespace openefs::sim {
@@ -312,6 +313,13 @@ void Process::Execute(std::unique_ptr<pb::SegmentRequest> request, metadata::Seg
     return done(sound);
   }
   metadata::Group& service = Find(request->group()).service();
+  if (request->has_leased_read() && !service.leads()) {
+    done = [counts = machine_.counts, done = std::move(done)](auto response) mutable {
+      if (response.ok() && (*response)->leased_read().outcome() == pb::LeasedReadResult::READ)
+        counts->Add("reads served by a follower");
+      done(std::move(response));
+    };
+  }
   if (!metadata::SegmentMutates(*request) && service.leads() && MayReadAtOnce(request->group())) {
     machine_.counts->Add("reads at once under a lease");
   }
@@ -395,6 +403,15 @@ void Process::Settle() const {
 replication::GroupStatus Process::Status(GroupId group) const {
   const Replica& replica = Find(group);
   return replica.open() ? replica.group().Status() : replication::GroupStatus{.group = group};
+}
+
+replication::NodeState Process::State() const {
+  replication::NodeState state = {.formed = true};
+  for (NodeId node = 1; machine_.exists(node); ++node) {
+    state.members.push_back(MemberRecord(node, 0));
+    state.members.back().set_az(ZoneOf(node));
+  }
+  return state;
 }
 
 void Process::Send(NodeId to, RaftMessageBatch batch) {

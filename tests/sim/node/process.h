@@ -73,7 +73,7 @@ class Process final : public replication::ReplicaNode,
 
   // All that the replicas have applied is in their stores.
   void Settle() const;
-  replication::NodeState State() const override { return {.formed = true}; }
+  replication::NodeState State() const override;
 
  private:
   // BatchSink

@@ -98,6 +98,8 @@ Replica::Replica(GroupId id, Parts parts)
   options.node_id = machine.id;
   options.voters = machine.voters;
   options.faults = FaultHook(static_cast<PlantedBug>(machine.options->planted_bug));
+  options.read_leases = machine.options->leases != 0;
+  options.inode_lease_ms = static_cast<uint32_t>(machine.options->read_lease_ms);
   options.entry_rows = static_cast<uint64_t>(machine.options->entry_rows);
   service_ =
       std::make_unique<metadata::Group>(metadata::Group::Parts{.id = id,

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,12 +25,13 @@ class NfsClient {
       : number_(number),
         env_(env),
         front_ends_(front_ends),
-        front_end_(number % front_ends->size()) {}
+        front_end_(number % front_ends->size()),
+        connected_to_(front_end_) {}
 
   uint32_t number() const { return number_; }
   // What it works with lies in one group.
   GroupId group() const {
-    return kFirstNamespaceGroup + static_cast<GroupId>(number_ % env_->checkers.size());
+    return kFirstNamespaceGroup + static_cast<GroupId>(number_ % env_->namespaces());
   }
 
   // EXCHANGE_ID and CREATE_SESSION, then `ready`.
@@ -41,6 +43,8 @@ class NfsClient {
   // Fills the request's slot.
   void UseSlot(uint32_t slot, uint32_t sequence_id, pb::SegmentRequest* request) const;
 
+  // Changes when the client reconnects, and sends its requests again.
+  uint64_t connection() const { return connection_; }
   size_t outstanding() const { return outstanding_; }
 
  private:
@@ -53,6 +57,9 @@ class NfsClient {
 
   void CreateSession(const pb::ExchangeIdResult& client, std::function<void()> ready);
   void Send(const CallPtr& call);
+  void SendOnConnection(const CallPtr& call);
+  void Reconnect();
+  pb::SegmentRequest NewRequest() const;
   void OnAnswer(const CallPtr& call, size_t copy, const Response& response);
   void CheckAnswer(const pb::SegmentRequest& request, const pb::SegmentResponse& response) const;
 
@@ -62,6 +69,11 @@ class NfsClient {
   size_t front_end_;
   std::string session_id_;
   size_t outstanding_ = 0;
+
+  // A front-end that caches has state, so it matters that a client has one connection at a time.
+  size_t connected_to_;
+  uint64_t connection_ = 1;
+  std::map<uint32_t, CallPtr> last_calls_;  // by slot
 };
 
 }  // namespace openefs::sim

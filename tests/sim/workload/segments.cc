@@ -1,18 +1,22 @@
 #include "tests/sim/workload/segments.h"
 
 #include <algorithm>
+#include <map>
 
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/stateid.h"
 #include "tests/sim/checkers/namespace_model.h"
+#include "tests/sim/kernel/violation.h"
 
 namespace openefs::sim {
 namespace {
 
 constexpr uint32_t kReadOnly = 1;
 constexpr uint32_t kReadWrite = 3;
+constexpr uint32_t kDenyRead = 1;
 constexpr uint32_t kDenyWrite = 2;
+constexpr uint32_t kAccessRead = 1;
 // Files are root's, and get any mode. Only an open lets this user in for sure.
 constexpr uint32_t kStranger = 1'000;
 // So long others wait for a client that keeps its delegation.
@@ -20,6 +24,14 @@ constexpr uint32_t kDelegatedMs = 200;
 constexpr uint64_t kWholeFile = UINT64_MAX;
 constexpr uint32_t kManyEntries = 1'000;
 constexpr uint16_t kPlacementGroup = 1;
+
+void ActAs(User user, pb::SegmentRequest& request) {
+  if (user == User::kRoot) return;
+  pb::Credentials* credentials = request.mutable_credentials();
+  credentials->set_uid(kStranger);
+  credentials->set_gid(kStranger);
+  if (user == User::kMember) credentials->add_gids(0);
+}
 
 void PutDirectory(const Domain& domain, uint32_t dir, pb::SegmentRequest& request) {
   *request.add_operations()->mutable_put_file()->mutable_file() = domain.directories[dir];
@@ -37,14 +49,16 @@ void AddCreate(const Op& op, pb::FileType type, pb::SegmentRequest& request) {
   create->mutable_attributes()->set_mode(kModeOfNew);
 }
 
-std::string OwnerOf(const Op& op) { return "owner " + std::to_string(op.owner); }
-
 void AddOpen(const Op& op, pb::SegmentRequest& request) {
   pb::Open* open = request.add_operations()->mutable_open();
-  open->set_share_access(kReadWrite);
-  if (op.denies) open->set_share_deny(kDenyWrite);
+  open->set_share_access(op.only_reads ? kReadOnly : kReadWrite);
+  open->set_share_deny((op.denies ? kDenyWrite : 0) | (op.denies_reads ? kDenyRead : 0));
   open->mutable_owner()->set_owner(OwnerOf(op));
-  open->set_name(NameOf(op.name));
+  op.inode == 0 ? open->set_name(NameOf(op.name)) : open->set_claim(pb::Open::CURRENT_FILE);
+  if (op.only_reads) {  // as Linux does
+    request.add_operations()->mutable_get_file();
+    request.add_operations()->mutable_get_attr();
+  }
   if (op.finds) return;
   open->set_create_mode(op.exclusive ? pb::Open::GUARDED : pb::Open::UNCHECKED);
   open->mutable_attributes()->set_mode(kModeOfNew);
@@ -52,7 +66,7 @@ void AddOpen(const Op& op, pb::SegmentRequest& request) {
 
 void AddLock(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) {
   pb::Lock* lock = request.add_operations()->mutable_lock();
-  lock->set_exclusive(true);
+  lock->set_exclusive(!op.only_reads);
   lock->mutable_range()->set_length(kWholeFile);
   lock->set_new_owner(true);
   *lock->mutable_open_stateid() = held.open;
@@ -96,14 +110,15 @@ void AddOnFile(const Op& op, pb::SegmentRequest& request) {
       if (op.inode == 0 && op.value % 4 == 0) AddOpenAndClose(request);
       request.add_operations()->mutable_read_plan()->set_count(sizeof op.value);
       return;
+    case OpKind::kAccess:
+      return request.add_operations()->mutable_access()->set_mask(kAccessRead);
     default:
       request.add_operations()->mutable_get_attr();
   }
 }
 
 void AddByOpen(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) {
-  request.mutable_credentials()->set_uid(kStranger);
-  request.mutable_credentials()->set_gid(kStranger);
+  if (op.user == User::kRoot && !op.only_reads) ActAs(User::kStranger, request);
   AddOnFile(op, request);
   pb::Operation& last = *request.mutable_operations()->rbegin();
   if (last.has_read_plan()) *last.mutable_read_plan()->mutable_stateid() = held.open;
@@ -113,6 +128,8 @@ void AddByOpen(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) 
 void AddOnHandle(const Op& op, const HeldOpen& held, pb::SegmentRequest& request) {
   *request.add_operations()->mutable_put_file()->mutable_file() = held.file;
   switch (op.kind) {
+    case OpKind::kOpen:
+      return AddOpen(op, request);
     case OpKind::kLock:
       return AddLock(op, held, request);
     case OpKind::kRead:
@@ -128,7 +145,7 @@ void AddOnHandle(const Op& op, const HeldOpen& held, pb::SegmentRequest& request
       *request.add_operations()->mutable_close()->mutable_stateid() = held.open;
       return;
     default:
-      request.add_operations()->mutable_get_attr();
+      AddOnFile(op, request);
   }
 }
 
@@ -160,10 +177,14 @@ void AddInDirectory(const Op& op, const Domain& domain, pb::SegmentRequest& requ
       return AddOpen(op, request);
     case OpKind::kRemove:
       return request.add_operations()->mutable_remove()->set_name(NameOf(op.name));
+    case OpKind::kSetDirectoryMode:
+      return request.add_operations()->mutable_set_attr()->mutable_change()->set_mode(
+          static_cast<uint32_t>(op.value));
     default: {
       pb::ReadDir* read = request.add_operations()->mutable_read_dir();
       read->set_max_entries(kManyEntries);
       read->set_max_bytes(1u << 20);
+      read->set_want_attributes(op.only_reads);
     }
   }
 }
@@ -187,10 +208,14 @@ void TakeAttributes(const pb::Attributes& attributes, Outcome* outcome) {
 }
 
 void TakeNames(const pb::ReadDirResult& read, Outcome* outcome) {
+  std::map<char, const pb::ReadDirResult::Entry*> by_name;
   for (const auto& entry : read.entries()) {
-    outcome->names.emplace_back(static_cast<uint32_t>(entry.name()[0] - 'a'), entry.file().inode());
+    if (!by_name.emplace(entry.name()[0], &entry).second) throw Violation("a name is listed twice");
   }
-  std::sort(outcome->names.begin(), outcome->names.end());
+  for (const auto& [name, entry] : by_name) {
+    outcome->names.emplace_back(static_cast<uint32_t>(name - 'a'), entry->file().inode());
+    if (entry->has_attributes()) outcome->modes.push_back(entry->attributes().mode());
+  }
 }
 
 void TakeContent(const pb::ReadPlanResult& plan, Outcome* outcome) {
@@ -206,11 +231,16 @@ void TakeContent(const pb::ReadPlanResult& plan, Outcome* outcome) {
 
 std::string NameOf(uint32_t name) { return std::string(1, static_cast<char>('a' + name)); }
 
-bool OnlyReads(OpKind kind) { return kind >= OpKind::kLookup; }
+std::string OwnerOf(const Op& op) { return "owner " + std::to_string(op.owner); }
+
+bool ChangesFiles(const Op& op) {
+  return (op.kind <= OpKind::kWrite && !op.only_reads) || op.kind == OpKind::kSetDirectoryMode;
+}
 
 pb::SegmentRequest MakeSegment(const Op& op, const Domain& domain, const HeldOpen& held) {
   pb::SegmentRequest request;
   request.set_group(domain.group);
+  ActAs(op.user, request);
   if (op.inode != 0) {
     AddOnHandle(op, held, request);
     return request;
@@ -220,6 +250,7 @@ pb::SegmentRequest MakeSegment(const Op& op, const Domain& domain, const HeldOpe
     case OpKind::kMkdir:
     case OpKind::kOpen:
     case OpKind::kRemove:
+    case OpKind::kSetDirectoryMode:
     case OpKind::kReadDir:
       AddInDirectory(op, domain, request);
       break;
@@ -247,6 +278,10 @@ Outcome OutcomeOf(const Op& op, const pb::SegmentResponse& response) {
     case OpKind::kOpen:
       outcome.inode = response.registers().current().inode();
       outcome.created = last.open().created();
+      if (op.only_reads) TakeAttributes(last.attributes(), &outcome);
+      break;
+    case OpKind::kAccess:
+      outcome.value = last.access();
       break;
     case OpKind::kLookup:
     case OpKind::kGetAttr:
@@ -266,11 +301,12 @@ Outcome OutcomeOf(const Op& op, const pb::SegmentResponse& response) {
 
 void UpdateHeld(const Op& op, const pb::SegmentResponse& response, HeldOpen* held) {
   const pb::OperationResult& last = response.results(response.results_size() - 1);
-  if (last.error() != pb::FS_OK) return;
+  if (last.error() != pb::FS_OK && op.kind != OpKind::kClose) return;
   switch (op.kind) {
     case OpKind::kOpen:
       held->file = response.registers().current();
-      held->open = last.open().stateid();
+      held->open = response.results(1).open().stateid();
+      held->writes = held->writes || !op.only_reads;
       break;
     case OpKind::kLock:
       held->lock = last.stateid();

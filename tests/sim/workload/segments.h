@@ -23,18 +23,22 @@ struct HeldOpen {
   pb::Stateid open;
   pb::Stateid lock;
   bool locked = false;
+  bool writes = false;
+  int missed_seqids = 0;  // at most
 };
 
 std::string NameOf(uint32_t name);
+std::string OwnerOf(const Op& op);
 
 // Without a slot. `held` is looked at by operations on handles.
 pb::SegmentRequest MakeSegment(const Op& op, const Domain& domain, const HeldOpen& held);
 
 Outcome OutcomeOf(const Op& op, const pb::SegmentResponse& response);
 
-// Keeps what a successful open, lock, unlock or close changes.
+// Keeps what an open, lock, unlock or close changes.
 void UpdateHeld(const Op& op, const pb::SegmentResponse& response, HeldOpen* held);
 
-bool OnlyReads(OpKind kind);
+// False also for an open for reading, a lock and a close.
+bool ChangesFiles(const Op& op);
 
 }  // namespace openefs::sim
