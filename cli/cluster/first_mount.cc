@@ -61,6 +61,7 @@ void PrintGrowthNotice(const pb::ClusterMap& map) {
 }  // namespace
 
 absl::Status PrintFirstMount(const std::string& config_dir, const HostRole& front_end) {
+  if (front_end.config.tunnel_only) return absl::OkStatus();
   OPENEFS_ASSIGN_OR_RETURN(const ClusterConnection cluster,
                            ConnectToCluster({.config = SpeakerConfig(config_dir, front_end)}));
   const RoleConfig& config = front_end.config;

@@ -75,7 +75,9 @@ class ControlProcess final : public RunningRole {
         control::MakeNetwork(config.cluster_id, config.region, subnets, config.nfs_port);
     if (config.kms) network.kms = config.kms->endpoint;
     metadata::CertificateSource certificate{config.tls_certificate, config.tls_key};
-    if (!config.advertise.empty()) certificate.names = {config.advertise};
+    certificate.names = config.api_names;
+    if (!config.advertise.empty())
+      certificate.names.insert(certificate.names.begin(), config.advertise);
     api_ = std::make_unique<ApiRole>(client_.get(), AddressesOf(config), security_,
                                      std::move(network), config.api_limits, root_key_, kms_,
                                      control::FileDataAccess{blobs_.get(), control_.data_keys()},

@@ -20,18 +20,14 @@
 namespace openefs::cli {
 namespace {
 
+constexpr int64_t kConfigPollMs = 250;
+
 // Null: there is nothing to renew, or whoever made the certificate does it.
 std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                    const calls::SecurityPtr& security) {
   if (security == nullptr || !config.certificate_key.empty()) return nullptr;
   return std::make_unique<control::CertificateRenewal>(config.certificate, security,
                                                        AddressesOf(config));
-}
-
-// A core dump would put keys on a disk: the root key, or the data keys of a front-end.
-void ForbidCoreDumps(const RoleConfig& config) {
-  const bool has_data_keys = config.role == Role::kFrontend && !config.certificate.empty();
-  if (has_data_keys || !config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
 }
 
 absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
@@ -59,9 +55,13 @@ absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
   return (*role)->Failure();
 }
 
-int LoadAndRun(Role role, const std::string& file, const StartRole& start) {
+int LoadAndRun(Role role, const std::string& file, bool waits, const StartRole& start) {
   BlockShutdownSignals();
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(role, file);
+  while (waits && absl::IsNotFound(config.status())) {
+    if (ShutdownSignalledWithin(kConfigPollMs)) return 0;
+    config = LoadRoleConfig(role, file);
+  }
   if (!config.ok()) return ReportError(config.status());
   absl::Status status = CheckEncrypts(*config, file);
   if (status.ok() || legacy::AwaitPlaintextCluster(*config)) status = RunRole(*config, start);
@@ -70,14 +70,21 @@ int LoadAndRun(Role role, const std::string& file, const StartRole& start) {
 
 }  // namespace
 
+void ForbidCoreDumps(const RoleConfig& config) {
+  const bool has_data_keys = config.role == Role::kFrontend && !config.certificate.empty();
+  if (has_data_keys || !config.root_key_file.empty()) ::prctl(PR_SET_DUMPABLE, 0);
+}
+
 void AddRoleCommand(CLI::App& app, Role role, const std::string& description, StartRole start,
                     int* exit_code) {
   auto file = std::make_shared<std::string>();
   CLI::App* command = app.add_subcommand(RoleName(role), description);
   command->add_option("--config", *file, "Configuration file (docs/operators/configuration.md)")
       ->required();
-  command->callback([role, file, start = std::move(start), exit_code] {
-    *exit_code = LoadAndRun(role, *file, start);
+  const CLI::Option* const waits =
+      command->add_flag("--wait-for-config")->description("Wait until that file exists");
+  command->callback([role, file, waits, start = std::move(start), exit_code] {
+    *exit_code = LoadAndRun(role, *file, waits->count() > 0, start);
   });
 }
 

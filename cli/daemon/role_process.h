@@ -34,6 +34,9 @@ class RunningRole {
 using StartRole = std::function<absl::StatusOr<std::unique_ptr<RunningRole>>(
     const RoleConfig& config, const calls::SecurityPtr& security)>;
 
+// A core dump would put keys on a disk: the root key, or the data keys of a front-end.
+void ForbidCoreDumps(const RoleConfig& config);
+
 // Adds `openefs <role> --config FILE`.
 void AddRoleCommand(CLI::App& app, Role role, const std::string& description, StartRole start,
                     int* exit_code);

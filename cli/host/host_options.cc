@@ -66,6 +66,10 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option("--nfs-port", options->nfs_port, "NFS port")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
+  command
+      .add_option("--tunnel-port", options->tunnel_port,
+                  "Port for the tunnels of `openefs mount`, usually 2050. Default: none")
+      ->check(CLI::Range(1, 65535));
   command.add_option("--config-dir", options->config_dir, "Configuration directory")
       ->capture_default_str();
   command

@@ -20,6 +20,7 @@ struct HostOptions {
   std::vector<std::string> roles;            // names; empty: all
   std::vector<std::string> storage_classes;  // of the disks that are new; empty: all
   int nfs_port = 2049;
+  uint16_t tunnel_port = 0;  // 0: none
   std::string config_dir = "/etc/openefs";
   std::string data_dir = "/var/lib/openefs";
   bool no_start = false;

@@ -38,30 +38,6 @@ absl::Status CheckIsFree(const std::string& directory) {
       "configuration it had"));
 }
 
-// The `nth` data node of a host has ports of its own.
-HostRole NewRole(const HostOptions& options, const std::vector<HostRole>& others,
-                 const std::string& address, Role role, std::string name, int nth = 0) {
-  const std::string bind = ChooseBindAddress(options, others, address);
-  HostRole made{std::move(name), {}, false};
-  made.config.role = role;
-  made.config.az = options.az;
-  made.config.metrics_listen = MetricsAddress(role, bind, nth);
-  if (role == Role::kMetadata || role == Role::kDataNode) {
-    const int port = role == Role::kMetadata ? kMetadataPort : kDataNodePort + nth;
-    made.config.calls_listen = HostPort(bind, port);
-    made.config.calls_advertise = HostPort(address, port);
-  } else {
-    if (bind != address) made.config.advertise = address;
-    if (role == Role::kControl) made.config.api_listen = HostPort(bind, kApiPort);
-    if (role == Role::kFrontend) made.config.nfs_listen = {bind};
-    made.config.nfs_port = static_cast<uint16_t>(options.nfs_port);
-  }
-  if (role != Role::kMetadata) {
-    made.config.members_file = absl::StrCat(options.data_dir, "/members/", made.name);
-  }
-  return made;
-}
-
 // Each disk has a data node, and a port, of its own.
 absl::Status AddDataNodes(const HostOptions& options, const std::string& address,
                           std::vector<HostRole>* roles) {
@@ -84,8 +60,8 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
     if (!known.insert(directory).second) continue;
     int nth = 0;
     while (!names.insert(absl::StrCat(kDataNodePrefix, "disk", nth + 1)).second) ++nth;
-    HostRole role = NewRole(options, *roles, address, Role::kDataNode,
-                            absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
+    HostRole role = NewHostRole(options, *roles, address, Role::kDataNode,
+                                absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
     role.config.data_dir = directory;
     role.config.storage_classes = options.storage_classes;
     if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
@@ -106,6 +82,30 @@ absl::Status MakeDirectory(const std::string& directory) {
 }
 
 }  // namespace
+
+HostRole NewHostRole(const HostOptions& options, const std::vector<HostRole>& others,
+                     const std::string& address, Role role, std::string name, int nth) {
+  const std::string bind = ChooseBindAddress(options, others, address);
+  HostRole made{std::move(name), {}, false};
+  made.config.role = role;
+  made.config.az = options.az;
+  made.config.metrics_listen = MetricsAddress(role, bind, nth);
+  if (role == Role::kMetadata || role == Role::kDataNode) {
+    const int port = role == Role::kMetadata ? kMetadataPort : kDataNodePort + nth;
+    made.config.calls_listen = HostPort(bind, port);
+    made.config.calls_advertise = HostPort(address, port);
+  } else {
+    if (bind != address) made.config.advertise = address;
+    if (role == Role::kControl) made.config.api_listen = HostPort(bind, kApiPort);
+    if (role == Role::kFrontend) made.config.nfs_listen = {bind};
+    if (role == Role::kFrontend) made.config.tunnel_port = options.tunnel_port;
+    made.config.nfs_port = static_cast<uint16_t>(options.nfs_port);
+  }
+  if (role != Role::kMetadata) {
+    made.config.members_file = absl::StrCat(options.data_dir, "/members/", made.name);
+  }
+  return made;
+}
 
 bool Wants(const HostOptions& options, Role role) {
   const auto& roles = options.roles;
@@ -169,14 +169,17 @@ absl::Status AddMissingRoles(const HostOptions& options, const std::string& addr
     return absl::FailedPreconditionError(
         absl::StrCat("this host is in ", role.config.az, " already, not in ", options.az));
   }
+  if (options.tunnel_port == options.nfs_port) {
+    return absl::InvalidArgumentError("--tunnel-port must differ from --nfs-port");
+  }
   if (Wants(options, Role::kDataNode)) {
     if (absl::Status added = AddDataNodes(options, address, roles); !added.ok()) return added;
   }
   if (Wants(options, Role::kControl) && FindHostRole(*roles, Role::kControl) == nullptr) {
-    roles->push_back(NewRole(options, *roles, address, Role::kControl, "control"));
+    roles->push_back(NewHostRole(options, *roles, address, Role::kControl, "control"));
   }
   if (Wants(options, Role::kFrontend) && FindHostRole(*roles, Role::kFrontend) == nullptr) {
-    roles->push_back(NewRole(options, *roles, address, Role::kFrontend, "frontend"));
+    roles->push_back(NewHostRole(options, *roles, address, Role::kFrontend, "frontend"));
   }
   return absl::OkStatus();
 }
@@ -185,7 +188,7 @@ absl::Status AddMetadataRole(const HostOptions& options, const std::string& addr
                              std::vector<HostRole>* roles) {
   if (!Wants(options, Role::kMetadata)) return absl::OkStatus();
   if (FindHostRole(*roles, Role::kMetadata) != nullptr) return absl::OkStatus();
-  HostRole role = NewRole(options, *roles, address, Role::kMetadata, "metadata");
+  HostRole role = NewHostRole(options, *roles, address, Role::kMetadata, "metadata");
   role.config.data_dir = options.data_dir + "/metadata";
   if (absl::Status free = CheckIsFree(role.config.data_dir); !free.ok()) return free;
   roles->insert(roles->begin(), std::move(role));  // the others wait for it

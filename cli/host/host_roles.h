@@ -32,6 +32,10 @@ const HostRole* FindHostRole(const std::vector<HostRole>& roles, Role role);
 // which may ask for everything if the host has one, otherwise its own.
 std::string SpeakerConfig(const std::string& config_dir, const HostRole& role);
 
+// With its addresses, but without a data directory. The `nth` data node has ports of its own.
+HostRole NewHostRole(const HostOptions& options, const std::vector<HostRole>& others,
+                     const std::string& address, Role role, std::string name, int nth = 0);
+
 // Adds what the options ask for and the host does not have yet: with addresses and directories, but
 // without anything that only the cluster knows. FAILED_PRECONDITION: the host is in another zone,
 // or a directory holds something. `address` is the one to advertise.

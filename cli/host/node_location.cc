@@ -16,7 +16,10 @@ constexpr int64_t kRegisterRetryMs = 5'000;
 constexpr int64_t kRegisterRefusedMs = 600'000;
 
 std::string ListenAddressOf(const RoleConfig& config) {
-  if (config.role == Role::kFrontend) return HostPort(config.nfs_listen.front(), config.nfs_port);
+  if (config.role == Role::kFrontend) {
+    return HostPort(config.nfs_listen.front(),
+                    config.tunnel_only ? config.tunnel_port : config.nfs_port);
+  }
   return config.role == Role::kControl ? config.api_listen : config.calls_listen;
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/connection/cluster_connection.h"
+#include "cli/host/addresses.h"
 #include "cli/host/drop_in.h"
 #include "cli/host/probe.h"
 #include "cli/host/root_key_file.h"
@@ -62,6 +63,10 @@ bool Serves(const HostOptions& options, const HostRole& role) {
     case Role::kDataNode:
       return DataNodeServes(options, role);
     case Role::kFrontend:
+      if (role.config.tunnel_only) {
+        return control::AcceptsConnections(
+            HostPort(role.config.nfs_listen.front(), role.config.tunnel_port));
+      }
       return AskNfs(role.config.nfs_listen.front(), role.config.nfs_port) != NfsAnswer::kNone;
     case Role::kControl:
       return role.config.api_listen.empty() || control::AcceptsConnections(role.config.api_listen);

@@ -109,6 +109,8 @@ UnitState StateOf(const std::string& unit) {
   return stopped ? UnitState::kStopped : UnitState::kFails;
 }
 
+absl::Status StartUnit(const std::string& unit) { return Systemctl({"start"}, {unit}); }
+
 absl::Status RestartUnit(const std::string& unit) {
   (void)Systemctl({"reset-failed"}, {unit});  // or it may have used up its tries
   return Systemctl({"restart"}, {unit});

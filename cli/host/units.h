@@ -16,6 +16,7 @@ absl::Status EnableUnits(const std::vector<std::string>& units);
 enum class UnitState { kRuns, kStopped, kFails };  // stopped: by somebody who wanted it so
 UnitState StateOf(const std::string& unit);
 absl::Status RestartUnit(const std::string& unit);
+absl::Status StartUnit(const std::string& unit);
 // Stop now, in an orderly way, and do not start again.
 absl::Status DisableUnits(const std::vector<std::string>& units);
 

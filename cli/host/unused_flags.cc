@@ -66,6 +66,12 @@ absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<H
   } else if (control == nullptr || control->config.nfs_port != options.nfs_port) {
     WarnOfUnusedFlag(options, "--nfs-port", "frontend");
   }
+  if (FindHostRole(roles, Role::kFrontend) != nullptr) {
+    check("--tunnel-port", "tunnel_port",
+          [&](const RoleConfig& config) { return config.tunnel_port == options.tunnel_port; });
+  } else {
+    WarnOfUnusedFlag(options, "--tunnel-port", "frontend");
+  }
   if (Wants(options, Role::kDataNode)) {
     check("--class", "class", [&](const RoleConfig& config) {
       const auto holds = [&](const std::string& disk) { return LiesBelow(config.data_dir, disk); };

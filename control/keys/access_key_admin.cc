@@ -100,9 +100,11 @@ absl::StatusOr<pb::EfsAccessKey> Keep(metadata::RecordStore& records, const Seal
 absl::StatusOr<pb::EfsAccessKey> MakeAccessKey(metadata::RecordStore& records,
                                                const SealingKey* root, const NewAccessKey& wanted) {
   if (absl::Status checked = Check(wanted); !checked.ok()) return checked;
-  return Keep(records, root, NewKey(wanted, "AKIA" + RandomText(kIdLetters, kIdRandom)),
-              RandomText(kSecretLetters, kSecretLength));
+  return Keep(records, root, NewKey(wanted, RandomAccessKeyId()), RandomAccessSecret());
 }
+
+std::string RandomAccessKeyId() { return "AKIA" + RandomText(kIdLetters, kIdRandom); }
+std::string RandomAccessSecret() { return RandomText(kSecretLetters, kSecretLength); }
 
 absl::StatusOr<pb::EfsAccessKey> FindOrMakeAccessKey(metadata::RecordStore& records,
                                                      const SealingKey* root,
@@ -124,12 +126,14 @@ absl::StatusOr<pb::EfsAccessKey> FindOrMakeAccessKey(metadata::RecordStore& reco
 
 absl::StatusOr<pb::EfsAccessKey> PutAccessKey(metadata::RecordStore& records,
                                               const SealingKey* root, const std::string& id,
-                                              const std::string& secret) {
+                                              const std::string& secret,
+                                              const NewAccessKey& wanted) {
+  if (absl::Status checked = Check(wanted); !checked.ok()) return checked;
   if (!IsMadeOf(kChosenId, id) || !IsMadeOf(kChosenSecret, secret)) {
     return absl::InvalidArgumentError(
         "an access key has an id of letters, digits, - and _, and a secret of these and . + / =");
   }
-  return Keep(records, root, NewKey({.user = "admin"}, id), secret);
+  return Keep(records, root, NewKey(wanted, id), secret);
 }
 
 absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordStore& records) {

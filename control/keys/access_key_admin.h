@@ -16,8 +16,8 @@ namespace openefs::control {
 struct NewAccessKey {
   std::string user;
   std::string account = efs_keys::kUsualAccount;
-  std::string policy;    // JSON; empty: everything in the account
-  bool is_role = false;  // `user` names a role, with its path if it has one
+  std::string policy = {};  // JSON; empty: everything in the account
+  bool is_role = false;     // `user` names a role, with its path if it has one
 };
 
 // `root` seals the secrets in the records; null: the cluster has no root key. Functions that make
@@ -36,7 +36,12 @@ absl::StatusOr<pb::EfsAccessKey> FindOrMakeAccessKey(metadata::RecordStore& reco
 // INVALID_ARGUMENT: id or secret would need quotes in a shell.
 absl::StatusOr<pb::EfsAccessKey> PutAccessKey(metadata::RecordStore& records,
                                               const SealingKey* root, const std::string& id,
-                                              const std::string& secret);
+                                              const std::string& secret,
+                                              const NewAccessKey& wanted = {.user = "admin"});
+
+// As MakeAccessKey chooses them.
+std::string RandomAccessKeyId();
+std::string RandomAccessSecret();
 
 // In the order of their ids, as the records have them.
 absl::StatusOr<std::vector<pb::EfsAccessKey>> ListAccessKeys(metadata::RecordStore& records);

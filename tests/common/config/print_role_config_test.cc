@@ -63,6 +63,13 @@ TEST_CASE("what was printed is read back, whatever is in it") {
   }
 }
 
+TEST_CASE("the names of the API are read back") {
+  RoleConfig api = Example(Role::kControl);
+  api.api_listen = "0.0.0.0:2999";
+  api.api_names = {"*.storage.svc", "files.example.com", "10.0.0.9"};
+  CHECK(Reread(api).api_names == api.api_names);
+}
+
 TEST_CASE("the keys of each role are read back") {
   RoleConfig node = Example(Role::kDataNode);
   node.calls_advertise = "node.example:7002";

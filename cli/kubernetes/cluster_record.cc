@@ -1,0 +1,91 @@
+#include "cli/kubernetes/cluster_record.h"
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "common/assign_or_return.h"
+#include "common/hex.h"
+#include "common/return_if_error.h"
+
+namespace openefs::cli {
+namespace {
+
+// Each lost race is another pod's success, and each pod changes the record twice at most.
+constexpr int kMaxRecordRaces = 32;
+
+std::string RecordPath(const KubernetesClient& api, const std::string& name) {
+  return api.Namespaced(absl::StrCat("configmaps/", name, "-cluster"));
+}
+
+absl::StatusOr<boost::json::value> GetOrMakeConfigMap(KubernetesClient& api,
+                                                      const std::string& name) {
+  absl::StatusOr<boost::json::value> found = api.Get(RecordPath(api, name));
+  if (!absl::IsNotFound(found.status())) return found;
+  boost::json::object metadata;
+  metadata["name"] = name + "-cluster";
+  boost::json::object made;
+  made["metadata"] = std::move(metadata);
+  return boost::json::value(std::move(made));
+}
+
+ClusterRecord RecordIn(const boost::json::value& config_map) {
+  ClusterRecord record;
+  record.cluster_id = HexToBytes(TextAt(config_map, "/data/cluster-id"));
+  record.authority = TextAt(config_map, "/data/ca.pem");
+  boost::json::error_code missing;
+  const boost::json::value* const data = config_map.find_pointer("/data", missing);
+  if (data == nullptr || !data->is_object()) return record;
+  for (const auto& field : data->get_object()) {
+    absl::string_view pod(field.key().data(), field.key().size());
+    if (absl::ConsumeSuffix(&pod, ".zone")) {
+      record.zones[std::string(pod)] = TextAt(field.value(), "");
+    } else if (absl::ConsumeSuffix(&pod, ".empty")) {
+      record.empty_pods.emplace(pod);
+    }
+  }
+  return record;
+}
+
+boost::json::object DataOfRecord(const ClusterRecord& record) {
+  boost::json::object data;
+  for (const auto& [pod, zone] : record.zones) data[pod + ".zone"] = zone;
+  for (const std::string& pod : record.empty_pods) data[pod + ".empty"] = "true";
+  if (!record.cluster_id.empty()) data["cluster-id"] = absl::BytesToHexString(record.cluster_id);
+  if (!record.authority.empty()) data["ca.pem"] = record.authority;
+  return data;
+}
+
+}  // namespace
+
+std::string PodName(const std::string& name, size_t ordinal) {
+  return absl::StrCat(name, "-", ordinal);
+}
+
+absl::StatusOr<ClusterRecord> ReadClusterRecord(KubernetesClient& api, const std::string& name) {
+  OPENEFS_ASSIGN_OR_RETURN(const boost::json::value config_map, GetOrMakeConfigMap(api, name));
+  return RecordIn(config_map);
+}
+
+absl::StatusOr<ClusterRecord> ChangeClusterRecord(
+    KubernetesClient& api, const std::string& name,
+    const std::function<absl::Status(ClusterRecord&)>& change) {
+  absl::Status stored;
+  for (int races = 0; races < kMaxRecordRaces; ++races) {
+    OPENEFS_ASSIGN_OR_RETURN(boost::json::value config_map, GetOrMakeConfigMap(api, name));
+    const ClusterRecord before = RecordIn(config_map);
+    ClusterRecord record = before;
+    OPENEFS_RETURN_IF_ERROR(change(record));
+    if (record == before) return record;
+    config_map.as_object()["data"] = DataOfRecord(record);
+    stored = TextAt(config_map, "/metadata/resourceVersion").empty()
+                 ? api.Create(api.Namespaced("configmaps"), config_map)
+                 : api.Replace(RecordPath(api, name), config_map);
+    if (stored.ok()) return record;
+    if (!absl::IsAborted(stored)) break;
+  }
+  return stored;
+}
+
+}  // namespace openefs::cli

@@ -1,0 +1,143 @@
+#include "cli/kubernetes/pod_roles.h"
+
+#include <yaml-cpp/yaml.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cli/connection/role_certificate.h"
+#include "common/assign_or_return.h"
+#include "common/config/print_role_config.h"
+#include "common/files.h"
+#include "common/return_if_error.h"
+
+namespace openefs::cli {
+namespace {
+
+constexpr char kPodSettingsDirectory[] = "/run/openefs/settings";
+
+HostOptions HostOfPod(const std::string& zone = "") {
+  HostOptions host;
+  host.az = zone;
+  host.bind = "0.0.0.0";
+  host.data_dir = kPodStateDirectory;
+  host.config_dir = host.data_dir + "/config";
+  return host;
+}
+
+std::string InitialHostsPath() { return HostOfPod().config_dir + "/initial-hosts"; }
+
+absl::StatusOr<std::string> WithPodSettings(const RoleConfig& config) {
+  const std::string path = ConfigPath(kPodSettingsDirectory, RoleName(config.role));
+  OPENEFS_ASSIGN_OR_RETURN(const std::string settings, ReadSmallFile(path));
+  try {
+    YAML::Node merged = YAML::Load(PrintRoleConfig(config));
+    for (const auto& field : YAML::Load(settings)) merged[field.first.Scalar()] = field.second;
+    return YAML::Dump(merged) + "\n";
+  } catch (const YAML::Exception& error) {
+    return absl::InvalidArgumentError(absl::StrCat(path, ": ", error.msg));
+  }
+}
+
+absl::Status WritePodConfig(const std::string& name, const RoleConfig& config) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string text, WithPodSettings(config));
+  const std::string path = ConfigPath(kPodConfigDirectory, name);
+  OPENEFS_RETURN_IF_ERROR(WriteFileDurably(path, text));
+  const absl::Status read = LoadRoleConfig(config.role, path).status();
+  if (read.ok()) return read;
+  return absl::InvalidArgumentError(absl::StrCat("the chart's value config.", RoleName(config.role),
+                                                 " is wrong: ", read.message()));
+}
+
+// `cluster recover` needs the store for itself. Without its file, the metadata node waits.
+bool IsMetadataStopped(const PodOptions& options) {
+  return ReadSmallFile(absl::StrCat(kPodSettingsDirectory, "/", options.pod, ".stop-metadata"))
+      .ok();
+}
+
+}  // namespace
+
+void AddPodOptions(CLI::App& command, PodOptions* options) {
+  command.add_option("--pod", options->pod, "Name of this pod and of its Service")->required();
+  command.add_option("--disk", options->disks, "Name of a data disk below /disks; repeat for each")
+      ->required();
+}
+
+absl::StatusOr<std::vector<HostRole>> ReadPodRoles() {
+  return ReadHostRoles(HostOfPod().config_dir);
+}
+
+const HostRole* FindPodRole(const std::vector<HostRole>& roles, const std::string& name) {
+  const auto found = std::ranges::find(roles, name, &HostRole::name);
+  return found == roles.end() ? nullptr : &*found;
+}
+
+HostRole NewPodRole(const PodOptions& options, const std::string& zone, Role role) {
+  HostRole made = NewHostRole(HostOfPod(zone), {}, options.pod, role, RoleName(role));
+  if (role == Role::kMetadata) made.config.data_dir = absl::StrCat(kPodStateDirectory, "/metadata");
+  if (NeedsRootKey(role)) made.config.root_key_file = kPodRootKeyFile;
+  return made;
+}
+
+HostRole NewPodDataNode(const PodOptions& options, const std::string& zone, size_t nth) {
+  const std::string& disk = options.disks[nth];
+  HostRole made = NewHostRole(HostOfPod(zone), {}, options.pod, Role::kDataNode, "datanode-" + disk,
+                              static_cast<int>(nth));
+  made.config.data_dir = absl::StrCat("/disks/", disk, "/openefs");
+  return made;
+}
+
+absl::Status StoreEnrolledRole(const control::Enrolled& cluster, const control::EnrolledRole& given,
+                               HostRole* role) {
+  RoleConfig& config = role->config;
+  config.cluster_id = cluster.cluster_id;
+  config.metadata_nodes = cluster.metadata_nodes;
+  config.lease_seconds = cluster.lease_seconds;
+  config.node_id = given.node_id;
+  OPENEFS_RETURN_IF_ERROR(InstallCertificate(given.credential, cluster.authority,
+                                             StoredPodRolePath(role->name), &config));
+  return StorePodRole(*role);
+}
+
+absl::Status StorePodRole(const HostRole& role) {
+  return WriteFileDurably(StoredPodRolePath(role.name), PrintRoleConfig(role.config));
+}
+
+std::string StoredPodRolePath(const std::string& name) {
+  return ConfigPath(HostOfPod().config_dir, name);
+}
+
+absl::Status WritePodConfigs(const PodOptions& options) {
+  OPENEFS_ASSIGN_OR_RETURN(const std::vector<HostRole> roles, ReadPodRoles());
+  for (const HostRole& role : roles) {
+    if (role.config.role == Role::kDataNode) continue;
+    if (role.config.role == Role::kMetadata && IsMetadataStopped(options)) continue;
+    OPENEFS_RETURN_IF_ERROR(WritePodConfig(role.name, role.config));
+  }
+  for (size_t nth = 0; nth < options.disks.size(); ++nth) {
+    const HostRole now = NewPodDataNode(options, "", nth);
+    const HostRole* const stored = FindPodRole(roles, now.name);
+    if (stored == nullptr) continue;
+    RoleConfig config = stored->config;
+    config.calls_listen = now.config.calls_listen;
+    config.calls_advertise = now.config.calls_advertise;
+    config.metrics_listen = now.config.metrics_listen;
+    OPENEFS_RETURN_IF_ERROR(WritePodConfig(now.name, config));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WriteInitialHosts(size_t hosts) {
+  return WriteFileDurably(InitialHostsPath(), absl::StrCat(hosts, "\n"));
+}
+
+absl::StatusOr<uint32_t> ReadInitialHosts() {
+  OPENEFS_ASSIGN_OR_RETURN(const std::string text, ReadSmallFile(InitialHostsPath()));
+  uint32_t hosts = 0;
+  if (absl::SimpleAtoi(text, &hosts) && hosts > 0) return hosts;
+  return absl::DataLossError(InitialHostsPath() + " does not hold a number");
+}
+
+}  // namespace openefs::cli
