@@ -7,7 +7,7 @@ spec:
   capacity: {storage: 1Gi}  # required, but not enforced
   accessModes: [ReadWriteMany]
   persistentVolumeReclaimPolicy: Retain
-  mountOptions: [tls, stunnel]
+  mountOptions: [tls, stunnel, iam]
   csi:
     driver: efs.csi.aws.com
     volumeHandle: fs-0123456789abcdef0::fsap-0123456789abcdef0

@@ -9,7 +9,7 @@ parameters:
   fileSystemId: fs-0123456789abcdef0
   basePath: /volumes
   directoryPerms: "700"
-mountOptions: [tls, stunnel]
+mountOptions: [tls, stunnel, iam]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -8,9 +8,13 @@ usage: efs_sequences_test.py OPENEFS_BINARY
 import concurrent.futures
 import json
 import os
+import ssl
+import struct
+import subprocess
 import unittest
 
 import dev
+import nfs
 
 try:
     from botocore.exceptions import ClientError
@@ -197,6 +201,35 @@ class CsiDriverTest(SequenceTest):
         tags = [{"Key": "efs.csi.aws.com/cluster", "Value": "true"}]
         self.assertEqual(self.code_of(self.efs.tag_resource, ResourceId=other, Tags=tags), "AccessDeniedException")
         self.assertEqual(self.code_of(self.efs.delete_access_point, AccessPointId=other), "AccessDeniedException")
+
+    def test_only_the_driver_mounts_with_the_shipped_policies(self):
+        root = os.path.join(os.path.dirname(__file__), "../..")
+        made = self.dev.run("access", "create", "kubernetes", "--policy", root + "/deploy/kubernetes/policy.json")
+        key = dict(word.split("=", 1) for word in made.stdout.split() if "=" in word)
+        volume = self.create_volume("pvc-private", 50000)
+        subnet = self.ec2.describe_subnets()["Subnets"][0]["SubnetId"]
+        target = self.efs.create_mount_target(FileSystemId=self.fs, SubnetId=subnet)["IpAddress"], self.dev.nfs_port
+
+        def mounts(*options):
+            files = [os.path.join(self.dev.directory, name) for name in ("client-key", "client-certificate")]
+            subprocess.run([root + "/tests/guest/tools/efs_certificate.py", *files, "--file-system", self.fs,
+                            "--access-point", volume, *options], env=os.environ | key, check=True)
+            context = ssl.create_default_context(cadata=self.dev.run("fs", "ca").stdout)
+            context.check_hostname = False
+            context.load_cert_chain(*reversed(files))
+            try:
+                with nfs.TlsClient(*target, context) as client:
+                    client.create_session()
+                    return client.write(b"file", b"data") == nfs.OK
+            except (OSError, AssertionError, struct.error):
+                return False
+
+        dev.wait(mounts)
+        with open(root + "/deploy/kubernetes/file-system-policy.json") as policy:
+            self.efs.put_file_system_policy(FileSystemId=self.fs, Policy=policy.read())
+        dev.wait(lambda: not mounts())
+        self.assertTrue(mounts("--iam"))
+        self.assertTrue(self.delete_volume(volume))
 
     def test_what_it_may_not_do(self):
         path = os.path.join(self.dev.directory, "policy.json")

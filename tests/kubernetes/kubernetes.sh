@@ -20,7 +20,7 @@ kubernetes_credentials() {
   token=$(openssl rand -hex 16)
   echo "$token,admin,admin,system:masters" >"$KUBE/tokens"
   openssl req -x509 -newkey rsa:2048 -nodes -keyout "$KUBE/key" -out "$KUBE/certificate" -subj /CN=kubernetes \
-    -addext "subjectAltName=IP:$LAB_HUB_ADDRESS" 2>/dev/null
+    -addext "subjectAltName=IP:$LAB_HUB_ADDRESS,IP:10.96.0.1" 2>/dev/null
   cat >"$KUBE/config" <<CONFIG
 apiVersion: v1
 kind: Config
@@ -33,33 +33,59 @@ CONFIG
 
 kubernetes_start_api() {
   kubernetes_credentials
-  kubernetes_spawn "$PROGRAMS/bin/etcd" --data-dir "$KUBE/etcd"
+  kubernetes_spawn "$PROGRAMS/bin/etcd" --data-dir "$KUBE/etcd" --unsafe-no-fsync
   kubernetes_spawn "$PROGRAMS/bin/kube-apiserver" --etcd-servers http://127.0.0.1:2379 \
     --advertise-address "$LAB_HUB_ADDRESS" --bind-address "$LAB_HUB_ADDRESS" --service-cluster-ip-range 10.96.0.0/24 \
     --tls-cert-file "$KUBE/certificate" --tls-private-key-file "$KUBE/key" --token-auth-file "$KUBE/tokens" \
     --service-account-key-file "$KUBE/key" --service-account-signing-key-file "$KUBE/key" --service-account-issuer lab \
-    --kubelet-preferred-address-types InternalIP --allow-privileged
+    --kubelet-preferred-address-types InternalIP --allow-privileged --authorization-mode RBAC --profiling=false
 }
 
 kubernetes_start_controllers() {
   local common=(--kubeconfig "$KUBE/config" --leader-elect=false --secure-port 0)
   kubernetes_spawn "$PROGRAMS/bin/kube-scheduler" "${common[@]}"
   kubernetes_spawn "$PROGRAMS/bin/kube-controller-manager" "${common[@]}" --node-monitor-grace-period 10m \
-    --flex-volume-plugin-dir "$KUBE/no-plugins"
+    --flex-volume-plugin-dir "$KUBE/no-plugins" --root-ca-file "$KUBE/certificate"
 }
 
-# BusyBox, for the pods and for their sandboxes.
+# The names of Services, at the hub's address.
+kubernetes_start_dns() {
+  cat >"$KUBE/Corefile" <<CONFIG
+.:53 {
+  bind $LAB_HUB_ADDRESS
+  kubernetes cluster.local {
+    kubeconfig $KUBE/config lab
+  }
+}
+CONFIG
+  kubernetes_spawn "$PROGRAMS/bin/coredns" -conf "$KUBE/Corefile"
+}
+
+# For kube-proxy, which then changes no setting outside its network namespace.
+kubernetes_configure_proxy() {
+  cat >"$KUBE/proxy.yaml" <<CONFIG
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+clientConnection: {kubeconfig: $KUBE/config}
+mode: nftables
+clusterCIDR: 10.244.0.0/16
+oomScoreAdj: 0
+conntrack: {maxPerCore: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
+CONFIG
+}
+
+# BusyBox, for the pods and for their sandboxes. Without a command it idles, whatever its arguments.
 kubernetes_make_image() (
   mkdir -p "$KUBE/image/bin" && cd "$KUBE/image" || exit
   cp "$PROGRAMS/debian/bin/busybox" bin
   for name in sh sleep; do ln -s busybox "bin/$name"; done
   tar -cf layer.tar bin
   cat >config.json <<CONFIG
-{"architecture": "amd64", "os": "linux", "config": {"Cmd": ["/bin/sh", "-c", "sleep 100000"]},
+{"architecture": "amd64", "os": "linux", "config": {"Entrypoint": ["/bin/sh", "-c", "trap exit TERM; sleep 100000 & wait", "idle"]},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d' ' -f1)"]}}
 CONFIG
   echo '[{"Config": "config.json", "RepoTags": ["localhost/busybox:test"], "Layers": ["layer.tar"]}]' >manifest.json
-  tar -cf ../image.tar manifest.json config.json layer.tar
+  tar -cf ../busybox.tar manifest.json config.json layer.tar
 )
 
 kubernetes_make_initramfs() (
@@ -85,7 +111,7 @@ kubernetes_start_node() {
   kubernetes_make_image
   kubernetes_make_initramfs
   guest_tap kubernetes
-  kubernetes_spawn qemu-system-x86_64 -accel tcg -m 2048 -nodefaults -display none -serial stdio -no-reboot \
+  kubernetes_spawn qemu-system-x86_64 -accel tcg -cpu Westmere -m 4096 -nodefaults -display none -serial stdio -no-reboot \
     -kernel "$PROGRAMS"/debian/boot/vmlinuz-* -initrd "$KUBE/initramfs.cpio" \
     -append 'console=ttyS0 quiet panic=-1 mitigations=off apparmor=0 no_timer_check cryptomgr.notests' \
     -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \

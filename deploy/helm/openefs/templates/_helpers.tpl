@@ -1,0 +1,172 @@
+{{/* Pods reach each other as NAME-ORDINAL, so a reinstallation must keep this name. */}}
+{{- define "openefs.name" -}}
+{{- if contains "openefs" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-openefs{{ end -}}
+{{- end }}
+
+{{/* For objects without a namespace. */}}
+{{- define "openefs.globalName" -}}
+{{ include "openefs.name" . }}.{{ .Release.Namespace }}
+{{- end }}
+
+{{/* Takes (list $ COMPONENT), as does openefs.labels. */}}
+{{- define "openefs.selector" -}}
+app.kubernetes.io/name: openefs
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{- define "openefs.labels" -}}
+{{ include "openefs.selector" . }}
+app.kubernetes.io/version: {{ (first .).Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
+{{- end }}
+
+{{/* Takes (list $ SUFFIX COMPONENT). */}}
+{{- define "openefs.metadata" -}}
+name: {{ include "openefs.name" (first .) }}{{ index . 1 }}
+namespace: {{ (first .).Release.Namespace | quote }}
+labels: {{- include "openefs.labels" (list (first .) (last .)) | nindent 2 }}
+{{- end }}
+
+{{- define "openefs.pods" -}}
+{{ max 1 (len .Values.nodes) }}
+{{- end }}
+
+{{/* A disk's name follows from its path, so that others can be added and removed. */}}
+{{- define "openefs.disks" -}}
+{{- $disks := list }}
+{{- range .Values.disks | default (list (print .Values.hostPath "/disk")) }}
+{{- $disks = append $disks (dict "path" . "name" (sha256sum . | trunc 8)) }}
+{{- end }}
+{{- toJson $disks }}
+{{- end }}
+
+{{- define "openefs.rootKeySecret" -}}
+{{ .Values.rootKey.secretName | default (print (include "openefs.name" .) "-root-key") }}
+{{- end }}
+
+{{/* Takes (list $ "controller") or (list $ "node"). */}}
+{{- define "openefs.csiSecret" -}}
+{{ (get (first .).Values.csi (last .)).secretName | default (print (include "openefs.name" (first .)) "-csi-" (last .)) }}
+{{- end }}
+
+{{- define "openefs.csiCluster" -}}
+{{ .Values.csi.clusterName | default "kubernetes" }}
+{{- end }}
+
+{{/* Empty: no snapshots. */}}
+{{- define "openefs.snapshots" -}}
+{{- $wanted := toString .Values.csi.snapshots }}
+{{- if or (eq $wanted "true") (and (eq $wanted "auto") (.Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1")) }}true{{ end }}
+{{- end }}
+
+{{- define "openefs.image" -}}
+image: {{ print .Values.image.repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
+
+{{- define "openefs.unprivileged" -}}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* What all pods but the driver's node service share. */}}
+{{- define "openefs.podSpec" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 2049
+  runAsGroup: 2049
+  fsGroup: 2049
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* Only the containers that call Kubernetes mount the service account's token. */}}
+{{- define "openefs.tokenVolume" -}}
+- name: token
+  projected:
+    sources:
+      - serviceAccountToken: {path: token}
+      - configMap: {name: kube-root-ca.crt}
+      - downwardAPI:
+          items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+{{- end }}
+
+{{- define "openefs.tokenMount" -}}
+- {name: token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+{{- end }}
+
+{{/*
+A service account with its rights. Takes a dict: root, component, rules (in the namespace) and clusterRules as YAML,
+and annotations.
+*/}}
+{{- define "openefs.account" -}}
+{{- $account := print (include "openefs.name" .root) "-" .component }}
+{{- $metadata := include "openefs.metadata" (list .root (print "-" .component) .component) | fromYaml }}
+{{- with .annotations }}{{ $_ := set $metadata "annotations" . }}{{ end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- toYaml $metadata | nindent 2 }}
+automountServiceAccountToken: false
+{{- range $kind, $rules := dict "Role" .rules "ClusterRole" .clusterRules }}
+{{- if $rules }}
+{{- $own := deepCopy $metadata }}
+{{- if eq $kind "ClusterRole" }}
+{{- $own = set (omit $own "namespace") "name" (print (include "openefs.globalName" $.root) "-" $.component) }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata: {{- toYaml $own | nindent 2 }}
+rules: {{- $rules | trim | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+metadata: {{- toYaml $own | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $own.name }}}
+subjects: [{kind: ServiceAccount, name: {{ $account }}, namespace: {{ $.root.Release.Namespace | quote }}}]
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A hook's job, whose rights end with it. Takes the dict of openefs.account, with hook and args. */}}
+{{- define "openefs.hook" -}}
+{{- $annotations := dict "helm.sh/hook" .hook "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- include "openefs.account" (set . "annotations" $annotations) }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "openefs.metadata" (list .root (print "-" .component) .component) | nindent 2 }}
+  annotations:
+    helm.sh/hook: {{ .hook }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- include "openefs.labels" (list .root .component) | nindent 8 }}
+    spec:
+      {{- include "openefs.podSpec" .root | nindent 6 }}
+      serviceAccountName: {{ include "openefs.name" .root }}-{{ .component }}
+      restartPolicy: Never
+      nodeSelector: {kubernetes.io/os: linux}
+      containers:
+        - name: {{ .component }}
+          {{- include "openefs.image" .root | nindent 10 }}
+          {{- include "openefs.unprivileged" . | nindent 10 }}
+          command: [openefs, kubernetes, {{ .component }}]
+          args: {{- toYaml .args | nindent 12 }}
+          env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+          resources: {{ toJson .root.Values.resources.agent }}
+          volumeMounts: {{- include "openefs.tokenMount" . | nindent 12 }}
+      volumes: {{- include "openefs.tokenVolume" . | nindent 8 }}
+{{- end }}

@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""The Helm chart, as Helm checks and renders it. tests/kubernetes runs it.
+
+usage: chart_test.py OPENEFS_BINARY
+"""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+import yaml
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CHART = ROOT / "deploy/helm/openefs"
+NODES = [{"name": "node-a"}, {"name": "node-b", "zone": "rack-b"}, {"name": "node-c"}]
+EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "csi": {"snapshots": True, "clusterName": "prod"},
+              "monitoring": {"podMonitor": True, "rules": (ROOT / "deploy/observe/alerts.yml").read_text()},
+              "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "backups", "hostPath": {"path": "/backups"}}],
+              "extraVolumeMounts": [{"name": "backups", "mountPath": "/backups"}]}
+EXTERNAL = {"external": {"api": ["https://10.0.1.11:2999"], "frontEnds": ["az-a=10.0.1.11"], "ca": "-----BEGIN CERTIFICATE-----\n"},
+            "csi": {"clusterName": "prod"}}
+
+
+def helm(*words, values):
+    return subprocess.run([HELM, *words, CHART, "--namespace", "storage", "--values", "-"], input=json.dumps(values),
+                          capture_output=True, text=True)
+
+
+class Rendered:
+    def __init__(self, values):
+        done = helm("template", "openefs", values=values)
+        assert done.returncode == 0, done.stderr
+        self.text = done.stdout
+        self.objects = {(each["kind"], each["metadata"]["name"]): each for each in yaml.load_all(self.text, yaml.CSafeLoader) if each}
+        self.kinds = {kind for kind, _ in self.objects}
+        self.pods = {name: each["spec"]["template"]["spec"] for (kind, name), each in self.objects.items()
+                     if kind in ("StatefulSet", "Deployment", "DaemonSet", "Job")}
+
+    def containers(self):
+        for name, pod in self.pods.items():
+            for container in pod.get("initContainers", []) + pod["containers"]:
+                yield f"{name}/{container['name']}", container, pod
+
+    def mounting(self, volume):
+        return {name for name, container, _ in self.containers() if any(each["name"] == volume for each in container["volumeMounts"])}
+
+
+class ChartTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.default, cls.full, cls.external = Rendered({}), Rendered(EVERYTHING), Rendered(EXTERNAL)
+
+    def test_lint(self):
+        for values in {}, EVERYTHING, EXTERNAL:
+            done = helm("lint", "--strict", values=values)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_it_has_the_version_of_the_program(self):
+        version = subprocess.run([OPENEFS, "--version"], capture_output=True, text=True).stdout.split()[1]
+        chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
+        self.assertEqual((chart["version"], chart["appVersion"]), (version, version))
+
+    def test_one_node_can_be_drained_and_three_have_a_budget(self):
+        self.assertEqual(self.default.objects["StatefulSet", "openefs"]["spec"]["replicas"], 1)
+        self.assertFalse(self.default.kinds & {"PodDisruptionBudget", "VolumeSnapshotClass", "PodMonitor", "PrometheusRule"})
+        self.assertEqual(self.full.objects["StatefulSet", "openefs"]["spec"]["replicas"], 3)
+        self.assertEqual(self.full.objects["PodDisruptionBudget", "openefs"]["spec"]["maxUnavailable"], 1)
+
+    def test_growing_does_not_restart_the_first_pod(self):
+        self.assertEqual(*(each.objects["StatefulSet", "openefs"]["spec"]["template"] for each in (self.default, Rendered({"nodes": NODES}))))
+
+    def test_the_release_owns_neither_keys_nor_data(self):
+        self.assertFalse(self.full.kinds & {"Secret", "PersistentVolume", "PersistentVolumeClaim"})
+        self.assertNotIn(("ConfigMap", "openefs-cluster"), self.full.objects)
+        self.assertEqual(Rendered(EVERYTHING).text, self.full.text)
+
+    def test_an_external_cluster_gets_only_the_driver(self):
+        self.assertEqual(set(self.external.pods), {"openefs-csi-controller", "openefs-csi-node", "openefs-check-unused"})
+        self.assertIn("--front-end=az-a=10.0.1.11", self.external.pods["openefs-csi-node"]["containers"][0]["args"])
+
+    def test_the_program_knows_every_command_and_flag(self):
+        for name, container, _ in *self.full.containers(), *self.external.containers():
+            if "command" not in container:
+                continue
+            words = container["command"][1:] + container.get("args", [])
+            usage = subprocess.check_output([OPENEFS, *(word for word in container["command"][1:] if word[0] != "-"), "--help"], text=True)
+            flags = {word.split("=")[0] for word in words if word.startswith("--")}
+            self.assertTrue(flags, name)
+            self.assertEqual(flags - set(re.findall(r"--[a-z-]+", usage)), set(), name)
+
+    def test_every_mount_has_a_volume(self):
+        for name, container, pod in self.full.containers():
+            volumes = {each["name"] for each in pod["volumes"]} | {"state"}
+            self.assertLessEqual({each["name"] for each in container["volumeMounts"]}, volumes, name)
+
+    def test_secrets_reach_only_those_who_need_them(self):
+        trusted = {"openefs/prepare", "openefs/metadata", "openefs/control", "openefs/agent"}
+        self.assertEqual(self.full.mounting("root-key"), trusted)
+        whole_state = {name for name, container, _ in self.full.containers()
+                       if any(each["name"] == "state" and "subPath" not in each for each in container["volumeMounts"])}
+        self.assertEqual(whole_state, trusted)
+        self.assertEqual({name.split("/")[1] for name in self.full.mounting("token")},
+                         {"prepare", "set-up", "check-unused", "provisioner", "resizer", "snapshotter"})
+        self.assertEqual({pod["automountServiceAccountToken"] for pod in self.full.pods.values()}, {False})
+
+    def test_privileges(self):
+        as_root = {name for name, container, pod in self.full.containers()
+                   if (pod.get("securityContext", {}) | container["securityContext"])["runAsUser"] == 0}
+        self.assertEqual(as_root, {"openefs/prepare", "openefs-csi-node/driver"})
+        for (kind, name), role in self.full.objects.items():
+            for rule in role.get("rules", []):
+                self.assertNotIn("*", rule["verbs"] + rule["resources"], name)
+                if "secrets" in rule["resources"]:
+                    self.assertEqual((kind, name), ("Role", "openefs-set-up"))
+                    self.assertTrue(rule["verbs"] == ["create"] or rule["resourceNames"])
+
+    def test_the_policies_are_those_of_the_manual(self):
+        def normal(text):
+            return [each | {"Action": sorted(each["Action"])} for each in json.loads(text)["Statement"]]
+        blocks = re.findall(r"```json\n(.*?)```", (ROOT / "docs/users/volumes.md").read_text(), re.S)
+        settings = self.full.objects["ConfigMap", "openefs-settings"]["data"]
+        self.assertEqual([normal(settings[f"csi-{role}.json"]) for role in ("controller", "node")], [normal(each) for each in blocks])
+
+    def test_monitoring_has_the_labels_that_the_alerts_need(self):
+        ports = {port["name"] for container in self.full.pods["openefs"]["containers"] for port in container.get("ports", [])}
+        jobs = {each["port"]: each["relabelings"][0]["replacement"]
+                for each in self.full.objects["PodMonitor", "openefs"]["spec"]["podMetricsEndpoints"]}
+        self.assertEqual((set(jobs), set(jobs.values())), (ports, {"metadata", "datanode", "frontend", "control"}))
+        self.assertEqual(self.full.objects["PrometheusRule", "openefs"]["spec"], yaml.safe_load(EVERYTHING["monitoring"]["rules"]))
+
+    def test_classes(self):
+        classes = Rendered({"storageClasses": {"openefs": None, "saved": {"default": True, "parameters": {"backups": True}}}}).objects
+        self.assertEqual([(name, each["parameters"]) for (kind, name), each in classes.items() if kind == "StorageClass"],
+                         [("saved", {"backups": "true"})])
+
+    def test_a_wrong_value_is_named(self):
+        for values, message in [
+            ({"node": NODES}, "'node' not allowed"),
+            ({"nodes": NODES[:2]}, "two nodes have no majority"),
+            ({"nodes": NODES + NODES[:1]}, "node-a is listed twice"),
+            ({"nodes": [each | {"zone": "one"} for each in NODES]}, "must be in three zones, but are in 1"),
+            ({"nodes": [{"name": "node-a", "zone": "rack 1"}]}, "/nodes/0/zone"),
+            ({"disks": ["mnt/disk"]}, "/disks/0"),
+            ({"disks": ["/var/lib"]}, "overlaps the metadata"),
+            ({"config": {"metadata": {"node_id": 7}}}, "config.metadata.node_id: the chart sets this key itself"),
+            ({"external": EXTERNAL["external"]}, "csi.clusterName"),
+            (EXTERNAL | {"nodes": NODES}, "remove nodes and disks"),
+            ({"storageClasses": {"openefs": {"reclaimPolicy": "Keep"}}}, "reclaimPolicy"),
+            ({"monitoring": {"rules": "alerts.yml"}}, "--set-file"),
+        ]:
+            with self.subTest(values=values):
+                done = helm("template", "openefs", values=values)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(message, done.stderr)
+
+    def test_the_steps_refuse_to_run_outside_a_pod(self):
+        done = subprocess.run([OPENEFS, "kubernetes", "prepare-pod", "--pod", "openefs-0", "--disk", "a"], capture_output=True, text=True, env={})
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("runs in a pod of the Helm chart", done.stderr)
+
+
+if __name__ == "__main__":
+    OPENEFS = sys.argv.pop(1)
+    tool = subprocess.run([ROOT / "tests/tools/get", "helm"], stdout=subprocess.PIPE, text=True)
+    if tool.returncode != 0:
+        sys.exit(tool.returncode)
+    HELM = tool.stdout.strip() + "/bin/helm"
+    unittest.main()
