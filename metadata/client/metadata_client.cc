@@ -227,7 +227,8 @@ class LeaderClient final : public GrowingMetadataClient {
       if (!call->done) return;
       attempt = ++call->attempt;
       group = call->group;
-      call->target = Leader(call->group);
+      const NodeId replica = call->request->leased_read().replica();
+      call->target = attempt == 1 && endpoints_.contains(replica) ? replica : Leader(call->group);
       endpoint = endpoints_.find(call->target)->second.get();
       call->attempt_ends_ms = NowMs() + call->hold_ms + options_.attempt_timeout_ms;
     }

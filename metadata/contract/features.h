@@ -8,6 +8,7 @@ namespace openefs::metadata {
 
 constexpr bool HasMaintenance(uint32_t rules) { return rules >= kRulesMaintenance; }
 constexpr bool HasPlacedGroups(uint32_t rules) { return rules >= kRulesPlacedGroups; }
+constexpr bool HasInodeLeases(uint32_t rules) { return rules >= kRulesInodeLeases; }
 constexpr bool HasNfsProbes(uint32_t rules) { return rules >= kRulesNfsProbes; }
 
 // What front-ends and holders of job leases say of their build (`known_rules`). The first builds

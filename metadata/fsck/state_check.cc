@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "common/snapshots.h"
+#include "metadata/contract/inode_leases.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/schema/range_counts.h"
 
@@ -86,7 +87,8 @@ class StateCheck : RowCheck {
 void StateCheck::CheckRecords() {
   ForEach(keys::kClusterWide, KeyTag::kState, [this](KeyReader key, absl::string_view value) {
     ++reporter_.report.states;
-    const uint64_t id = last_id_ = key.U64();
+    const uint64_t id = key.U64();
+    if (!IsLeasedState(id)) last_id_ = id;
     pb::StateRecord record;
     if (ParseRecord(value, &record)) CheckRecord(id, record);
   });

@@ -113,6 +113,18 @@ void Transaction::VisitChangesSince(size_t mark, Visitor visit) const {
   }
 }
 
+bool Transaction::GetAt(size_t mark, absl::string_view key, std::string* value) const {
+  const size_t row = changes_.Find(key);
+  if (row == ChangeTable::kNone) return base_->Get(key, value);
+  const std::optional<std::string>* then = &changes_.at(row).second;
+  for (size_t place = last_change_[row]; place >= mark; place = undo_[place].last_change) {
+    if (!undo_[place].was_changed) return base_->Get(key, value);
+    then = &undo_[place].value;
+  }
+  if (then->has_value()) *value = **then;
+  return then->has_value();
+}
+
 KvWrites Transaction::TakeWrites() {
   Changes changes = TakeChanges();
   return KvWrites(std::make_move_iterator(changes.begin()), std::make_move_iterator(changes.end()));

@@ -98,6 +98,9 @@ class Transaction {
       absl::FunctionRef<void(absl::string_view key, const std::optional<std::string>& value)>;
   void VisitChangesSince(size_t mark, Visitor visit) const;
 
+  // As Get, for the row as it was at a mark. It does not count in rows().
+  bool GetAt(size_t mark, absl::string_view key, std::string* value) const;
+
   // The changes; the transaction must not be used afterwards.
   Changes TakeChanges() { return changes_.Take(); }
   KvWrites TakeWrites();

@@ -160,6 +160,8 @@ absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
   environment.wall_time_ns = std::max(time_ns(), static_cast<int64_t>(entry.wall_time_ns()));
   environment.rules = rules();
   environment.raft_index = committed.index;
+  environment.raft_term = committed.term;
+  environment.faults = faults_;
   environment.group = group_;
   environment.entry_rows = entry_rows_;
   auto* const proposal = static_cast<SegmentProposal*>(committed.context.get());

@@ -10,11 +10,13 @@ std::bitset<kTopics> TopicsOf(const Changes& changes) {
   const std::string map = keys::ClusterMap();  // has the epoch of the whole cluster state
   const std::string revision = keys::RecordRevision();
   const std::string recalls = keys::Prefix(keys::kClusterWide, KeyTag::kRecall);
+  const std::string holders = keys::Prefix(keys::kClusterWide, KeyTag::kLeaseHolder);
   std::bitset<kTopics> topics;
   const auto add = [&topics](Topic topic) { topics.set(static_cast<size_t>(topic)); };
   for (const ChangedRow& row : changes) {
     if (row.first == map) add(Topic::kClusterState);
     if (row.first == revision) add(Topic::kRecords);
+    if (row.first.starts_with(holders)) add(Topic::kLeases);
     if (row.first.starts_with(recalls)) {
       add(row.second.has_value() ? Topic::kNewRecalls : Topic::kEndedRecalls);
     }

@@ -10,8 +10,8 @@
 
 namespace openefs::metadata {
 
-enum class Topic { kClusterState, kRecords, kNewRecalls, kEndedRecalls };
-inline constexpr size_t kTopics = 4;
+enum class Topic { kClusterState, kRecords, kNewRecalls, kEndedRecalls, kLeases };
+inline constexpr size_t kTopics = 5;
 
 std::bitset<kTopics> TopicsOf(const Changes& changes);
 

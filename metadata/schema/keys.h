@@ -49,6 +49,7 @@ enum class KeyTag : uint8_t {
   kUnlabelled = 0x92,        // label, directory             -> empty: see state/quota_trees.h
   kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
   kTransferState = 0x2E,     //                              -> TransferState
+  kLostOpens = 0xC4,         // block                        -> LostOpensRecord
   // Per file system: the file audit log. An inverted number sorts the newest event first.
   kFileAuditHead = 0xB8,     //                 -> FileAuditHead
   kFileAuditEvent = 0xB9,    // inverted number -> FileAuditEvent
@@ -97,6 +98,11 @@ enum class KeyTag : uint8_t {
   kClientDelegations = 0x55,   // client                   -> ClientDelegationsRecord
   kRecall = 0x56,              // Unix ms when it is over, delegation -> empty
   kDelegationTotals = 0x57,    //                          -> DelegationTotalsRecord
+  // Cluster-wide: leased inodes. They are recalled before their file system migrates.
+  kLeaseHolder = 0xC0,  // file system, holder                  -> LeaseHolderRecord
+  kLeaseBlock = 0xC1,   // file system, block                   -> LeaseBlockRecord
+  kLeaseClaim = 0xC2,   // client                               -> LeaseClaimRecord
+  kLeaseRecall = 0xC3,  // file system, holder, LeaseKind, id   -> LeaseRecallRecord
   // System group.
   kClusterMap = 0x60,       //                              -> ClusterMap (epoch and cluster id)
   kNode = 0x61,             // node                         -> DataNode
@@ -450,6 +456,27 @@ inline std::string Recall(uint64_t until_ms, uint64_t delegation) {
 }
 inline std::string DelegationTotals() {
   return KeyBuilder(kClusterWide, KeyTag::kDelegationTotals);
+}
+
+// ---- leased inodes
+
+inline std::string LeaseHolders(FileSystemId fs) {
+  return KeyBuilder(kClusterWide, KeyTag::kLeaseHolder).U64(fs);
+}
+inline std::string LeaseHolder(FileSystemId fs, uint64_t holder) {
+  return KeyBuilder(kClusterWide, KeyTag::kLeaseHolder).U64(fs).U64(holder);
+}
+inline std::string LeaseBlock(FileSystemId fs, uint64_t block) {
+  return KeyBuilder(kClusterWide, KeyTag::kLeaseBlock).U64(fs).U64(block);
+}
+inline std::string LeaseClaim(uint64_t client) {
+  return KeyBuilder(kClusterWide, KeyTag::kLeaseClaim).U64(client);
+}
+inline std::string LeaseRecalls(FileSystemId fs, uint64_t holder) {
+  return KeyBuilder(kClusterWide, KeyTag::kLeaseRecall).U64(fs).U64(holder);
+}
+inline std::string LostOpens(FileSystemId fs, uint64_t block) {
+  return KeyBuilder(fs, KeyTag::kLostOpens).U64(block);
 }
 
 // ---- cluster-wide: file systems that migrate

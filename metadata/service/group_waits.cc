@@ -6,6 +6,7 @@
 #include "common/metrics/metrics.h"
 #include "metadata/service/group.h"
 #include "metadata/service/request_check.h"
+#include "metadata/state/lease_conflicts.h"
 
 namespace openefs::metadata {
 namespace {
@@ -35,7 +36,8 @@ SharedRequest WithoutWaiting(const pb::SegmentRequest& request) {
 }  // namespace
 
 // A snapshot or a restart may have hidden any earlier change.
-void Group::BeginWaits() {
+void Group::BeginWaits(uint64_t term) {
+  renewals_.Reset(term);
   for (std::atomic<uint64_t>& index : changed_index_) index = machine_.AppliedIndex();
   for (WaitList& waits : waits_) waits.Open();
 }
@@ -45,12 +47,14 @@ void Group::EndWaits() {
 }
 
 void Group::ExpireWaits() {
+  TendLeases();
   const int64_t now_ms = NowMs();
   for (WaitList& waits : waits_) waits.WakeExpired(now_ms);
 }
 
 void Group::OnChanged(Topic topic, uint64_t index) {
   changed_index_.at(static_cast<size_t>(topic)) = index;
+  if (topic == Topic::kLeases) renewals_.NoteChange();
   waits_.at(static_cast<size_t>(topic)).WakeReady();
 }
 
@@ -84,12 +88,23 @@ void Group::ProposeAndWait(SharedRequest request, size_t bytes, int64_t deadline
                            SegmentCallback done) {
   auto applied = [this, request, deadline_ms, done = std::move(done)](Response response) mutable {
     if (!response.ok() || (*response)->awaited_recalls().empty()) return done(std::move(response));
+    const auto& awaited = (*response)->awaited_recalls();
+    std::vector<std::string> rows(awaited.begin(), awaited.end());
+    if (AwaitsLeases(**response))
+      return AwaitLeases(std::move(request), std::move(rows), std::move(done));
     if (deadline_ms == 0) deadline_ms = NowMs() + std::min(request->wait_ms(), kMaxHoldMs);
-    const auto& rows = (*response)->awaited_recalls();
-    AwaitRecalls(std::move(request), std::vector<std::string>(rows.begin(), rows.end()),
-                 deadline_ms, std::move(done));
+    AwaitRecalls(std::move(request), std::move(rows), deadline_ms, std::move(done));
   };
   proposals_.Push(std::move(request), bytes, std::move(applied));
+}
+
+absl::AnyInvocable<bool()> Group::WhenGone(std::vector<std::string> rows) {
+  return [this, rows = std::move(rows)]() mutable {
+    const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
+    std::string unused;
+    while (!rows.empty() && !state->Get(rows.back(), &unused)) rows.pop_back();
+    return rows.empty();
+  };
 }
 
 // NFS4ERR_DELAY goes through the log too. The slot has to keep it, or a late copy of the request
@@ -99,12 +114,7 @@ void Group::AwaitRecalls(SharedRequest request, std::vector<std::string> rows, i
   WaitList::Waiter waiter;
   waiter.client = RequesterOf(*request).client;
   waiter.deadline_ms = deadline_ms;
-  waiter.is_ready = [this, rows = std::move(rows)]() mutable {
-    const std::unique_ptr<KvSnapshot> state = machine_.Snapshot();
-    std::string unused;
-    while (!rows.empty() && !state->Get(rows.back(), &unused)) rows.pop_back();
-    return rows.empty();
-  };
+  waiter.is_ready = WhenGone(std::move(rows));
   waiter.wake = [this, deadline_ms, request = std::move(request),
                  done = std::move(done)](WaitList::End end) mutable {
     CountRecallWait(end);

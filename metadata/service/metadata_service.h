@@ -46,7 +46,7 @@ struct MetadataServiceOptions {
   std::vector<GroupId> groups = {kSystemGroup, kFirstNamespaceGroup};  // beside placed ones
   int64_t lease_ms = 60'000;
   int64_t election_timeout_ms = kMinElectionTimeoutMs;
-  bool read_leases = false;  // as ReplicaNodeOptions::read_leases
+  bool read_leases = false;  // as ReplicaNodeOptions::read_leases; front-ends get leases, too
   bool shares_disk = false;  // as ReplicaNodeOptions::shares_disk
   int read_threads = 2;
   // Memory for what the tables hold: half of it for blocks, which all services of the process share
@@ -59,6 +59,7 @@ struct MetadataServiceOptions {
   uint64_t reserve_bytes = uint64_t{256} << 20;
   std::function<uint64_t()> free_bytes;  // tests only: in place of what the disk says
   FaultHook faults{};                    // tests only
+  uint32_t inode_lease_ms = 2'000;       // only tests change it, on all nodes
   uint64_t entry_rows = 0;               // tests only: in place of kEntryRows, on all nodes
 };
 

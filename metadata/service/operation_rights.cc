@@ -85,6 +85,8 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kShareThroughput:
     case pb::Operation::kRecordIo:
     case pb::Operation::kNoteAccess:
+    case pb::Operation::kChangeLeases:
+    case pb::Operation::kWatchLeases:
     case pb::Operation::kReadQuotas:
     case pb::Operation::kSyncQuota:
     case pb::Operation::kLendQuota:

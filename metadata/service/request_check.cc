@@ -56,6 +56,8 @@ uint64_t BytesToRead(const pb::Operation& operation) {
     case pb::Operation::kCheckClient:
     case pb::Operation::kListRecalls:
     case pb::Operation::kFindLeg:
+    case pb::Operation::kCheckOpen:
+    case pb::Operation::kWatchLeases:
       return 0;
     case pb::Operation::kReadDir:
       return operation.read_dir().max_bytes();
@@ -121,6 +123,11 @@ bool IsLeaderMemoryCall(const pb::SegmentRequest& request) {
 
 bool IsAboutFrontEnds(const pb::SegmentRequest& request) {
   return request.operations_size() == 1 && AboutFrontEnds(request.operations(0));
+}
+
+bool IsAboutLeases(const pb::SegmentRequest& request) {
+  const pb::Operation& first = request.operations(0);
+  return request.operations_size() == 1 && (first.has_change_leases() || first.has_watch_leases());
 }
 
 bool IsSmallRead(const pb::SegmentRequest& request) {

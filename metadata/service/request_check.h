@@ -20,6 +20,8 @@ bool IsLeaderMemoryCall(const pb::SegmentRequest& request);
 // FRONT_END_HEARTBEAT and LIST_FRONT_ENDS are answered from the leader's memory, too, but only by
 // one that has proved that it leads: as reads are. They travel alone.
 bool IsAboutFrontEnds(const pb::SegmentRequest& request);
+// Whether a front-end changes or renews its leases on inodes.
+bool IsAboutLeases(const pb::SegmentRequest& request);
 
 // Whether any of its operations looks at who has lapsed, because what those hold gives way to
 // others.

@@ -5,6 +5,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/leased_opens.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
 
@@ -38,6 +39,13 @@ pb::FsError CheckDelegation(const OperationContext& context, const pb::Stateid& 
   return pb::FS_OK;
 }
 
+// An open that another front-end has not registered yet, or never will.
+bool MayBeUnregistered(const OperationContext& context, const pb::Stateid& stateid,
+                       const pb::FileRef& file) {
+  return UnknownLeasedOpen(context, stateid) != 0 &&
+         (ClaimantOf(context) == Claimant::kOther || MayHaveLostOpens(context, file));
+}
+
 }  // namespace
 
 pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
@@ -54,6 +62,9 @@ pb::FsError CheckIoState(OperationContext& context, const pb::Stateid& stateid,
   }
   HeldState state;
   pb::FsError error = FindState(context, stateid, &state);
+  if (error != pb::FS_OK && MayBeUnregistered(context, stateid, file)) {
+    return write ? pb::FS_OPENMODE : CheckSpecial(context, file, false);
+  }
   if (error != pb::FS_OK) return error;
   if (!SameFile(state.record.file(), file)) return pb::FS_BAD_STATEID;
   const uint32_t needed = write ? kShareWrite : kShareRead;

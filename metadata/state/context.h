@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "common/fault_injection.h"
 #include "common/ids.h"
 #include "metadata/kv/transaction.h"
 #include "proto/metadata.pb.h"
@@ -50,6 +51,8 @@ struct ApplyEnvironment {
   uint64_t entry_rows = kEntryRows;  // the same on all replicas
   uint64_t full_at = 0;              // rows of the transaction that this comes to; 0: not known yet
   StepEnvironment* step = nullptr;   // null in entries and reads
+  uint64_t raft_term = 0;            // of the entry; 0 for reads and steps
+  FaultHook faults{};                // tests only
 };
 
 struct RecallWait;  // metadata/state/delegations.h
@@ -79,6 +82,7 @@ struct OperationContext {
   RecallWait* recall_wait = nullptr;  // null: the operation must not wait for a recall
   // Null: changes are not audited (metadata/state/file_audit.h).
   const pb::FileAuditRequest* audit = nullptr;
+  uint64_t claim = 0;  // SegmentRequest.claim
 };
 
 }  // namespace openefs::metadata

@@ -15,6 +15,7 @@
 #include "metadata/schema/versions.h"
 #include "metadata/schema/xattrs.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/leased_opens.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
@@ -297,7 +298,8 @@ void DropLink(OperationContext& context, Inode* inode) {
   TouchStatus(context.environment, inode);
   if (inode->record.nlink() > 0) return StoreInode(context.txn, inode);
   EndDelegationsOfFile(context, inode);
-  const bool is_kept = MayBeOpenByDelegation(context, *inode);
+  const bool is_kept = MayBeOpenByDelegation(context, *inode) ||
+                       (inode->IsRegular() && MayHaveLostOpens(context, inode->Ref()));
   if (!is_kept && !FileHasOpens(context.txn, inode->Ref())) return DeleteInode(context, inode);
   context.txn.Put(keys::Orphan(inode->fs, inode->id), "");
   StoreInode(context.txn, inode);

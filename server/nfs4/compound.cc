@@ -199,6 +199,7 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
     switch (verdict.kind) {
       case SlotVerdict::Kind::kExecute:
         context.earlier_blobs = std::move(verdict.blobs);
+        context.may_be_retry = verdict.may_be_retry;
         co_return co_await ExecuteInSlot(context, compound, sequence, verdict.run);
       case SlotVerdict::Kind::kReplay:
         co_return std::move(verdict.reply);

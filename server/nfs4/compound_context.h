@@ -64,6 +64,7 @@ struct CompoundContext {
   uint64_t client_id = 0;
   // By which the metadata knows the request again; without one, nothing of it is kept.
   std::optional<pb::SlotRef> slot;
+  bool may_be_retry = false;  // as in SlotVerdict
 
   // The registers after the last run, as the metadata left them; sent with the next. An operation
   // that ended its run may change them.

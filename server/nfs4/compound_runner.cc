@@ -10,6 +10,7 @@
 #include "common/shards.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/client/routing.h"
+#include "server/cache/lease_cache.h"
 #include "server/nfs4/expected_io.h"
 #include "server/nfs4/export.h"
 #include "server/nfs4/file_audit.h"
@@ -79,6 +80,16 @@ boost::asio::awaitable<bool> AwaitTurn(traffic::Ticket& ticket, CompoundContext&
 traffic::Resource MetadataResourceOf(const CompoundContext& context) {
   return {.metadata_of = context.requester.file_system,
           .writes = context.ticket != nullptr && context.ticket->changes_files()};
+}
+
+// Only the leader knows whether a session still exists, so a busy one goes there once a second.
+cache::LeaseCache::Caller CallerOf(const CompoundContext& context, int64_t now_ns) {
+  constexpr int64_t kCheckSessionNs = 1'000'000'000;
+  const Session* const session = context.session.get();
+  if (session == nullptr) return {};
+  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs,
+          .may_open = session->fs_id == context.exported->fs_id(),
+          .may_be_retry = context.may_be_retry};
 }
 
 // Data that reached the data nodes count as written even if the file did not take them, or refused
@@ -254,7 +265,8 @@ boost::asio::awaitable<void> CompoundRunner::ExecuteRun() {
     co_return;
   }
   // The leases of Max I/O are with its shard 0, which even a request about its files may pass by.
-  if (context_.session != nullptr && run_has_slot_ && !IsSharded(context_.session->fs_id)) {
+  if (context_.session != nullptr && run_has_slot_ && !IsSharded(context_.session->fs_id) &&
+      !(*answer)->has_leased_read()) {
     context_.session->renewed_ns.store(run_began_ns_, std::memory_order_relaxed);
   }
   co_await FinishRun(**answer);
@@ -264,6 +276,10 @@ boost::asio::awaitable<CompoundRunner::SegmentAnswer> CompoundRunner::Ask() {
   traffic::Slot slot(context_.ticket, MetadataResourceOf(context_), 0);
   if (slot.must_wait()) co_await slot.Wait();
   SegmentAnswer answer = co_await rpc::Await<SegmentAnswer>([this](auto done) {
+    if (cache::LeaseCache* const cache = context_.services->lease_cache()) {
+      return cache->Execute(std::move(request_), CallerOf(context_, run_began_ns_),
+                            std::move(done));
+    }
     context_.services->metadata().Execute(std::move(request_), std::move(done));
   });
   slot.set_served(answer.ok());
@@ -288,6 +304,8 @@ void CompoundRunner::FillRequest() {
   if (!run_has_slot_) return;
   *request_->mutable_slot() = *context_.slot;
   if (run_mutates_) request_->set_wait_ms(context_.services->recall_wait_ms());
+  request_->set_may_answer_early(run_mutates_ &&
+                                 FirstChangeBehind(next_ - 1) == operations_.size());
   const OperationKind last = operations_[next_ - 1].operation->info().kind;
   request_->set_tell_overtaken(last == OperationKind::kMetadataEndRun);
 }

@@ -63,6 +63,15 @@ class Mount final : public rpc::ConnectionState {
     return !ended_;
   }
 
+  absl::Status Admission() override {
+    const std::shared_ptr<const Export> latest = exported();
+    if (latest == nullptr) return absl::UnavailableError("the export has changed");
+    if (latest->may_mount) return absl::OkStatus();
+    if (arrival_.principal.empty()) return absl::UnauthenticatedError(latest->reason);
+    if (latest->fs_id() == 0) return absl::NotFoundError(latest->reason);
+    return absl::PermissionDeniedError(latest->reason);
+  }
+
   // Null: nothing, or not what it was. The connection ends.
   std::shared_ptr<const Export> exported() {
     LookAgain();

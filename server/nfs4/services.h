@@ -2,6 +2,7 @@
 // agreed on. The same for every connection.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -15,6 +16,10 @@
 #include "server/nfs4/name_clashes.h"
 #include "server/nfs4/read_ahead.h"
 #include "server/nfs4/repeated_opens.h"
+
+namespace openefs::cache {
+class LeaseCache;  // server/cache/lease_cache.h
+}
 
 namespace openefs::nfs4 {
 
@@ -36,6 +41,10 @@ class Services {
   RepeatedOpens& repeated_opens() { return repeated_opens_; }
   const Clock& clock() const { return *clock_; }
   SessionTable& sessions() const { return *sessions_; }
+
+  // Null: the segments of clients go straight to metadata(). Once set, it outlives all requests.
+  cache::LeaseCache* lease_cache() const { return lease_cache_.load(std::memory_order_acquire); }
+  void UseLeaseCache(cache::LeaseCache* cache) { lease_cache_ = cache; }
 
   // From here on calls of metadata() and blobs() end with CANCELLED; those under way go on.
   void Close() { gate_.Close(); }
@@ -60,6 +69,7 @@ class Services {
   GatedBlobs blobs_;
   ReadAhead read_ahead_{&metadata_, &blobs_};
   Load load_;
+  std::atomic<cache::LeaseCache*> lease_cache_ = nullptr;
 
   // Constant.
   const Clock* const clock_;

@@ -24,6 +24,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/lease_conflicts.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/replay_key.h"
 #include "metadata/state/residence.h"
@@ -412,6 +413,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
                            replay.reclaim_until_ms()};
   context.counts_owners = IsReplayKey(request.slot());
   context.fs_id = request.fs_id();
+  context.claim = request.claim();
   if (request.has_audit() && request.fs_id() != 0 && environment.rules >= kRulesFileAudit)
     context.audit = &request.audit();
   std::optional<ShardVisit> visit;
@@ -491,6 +493,7 @@ void ApplySegment(Transaction& txn, ApplyEnvironment& environment,
   if (IsShardVisit(request) && !EnterShard(txn, request, response)) return;
   const size_t mark = txn.Mark();
   RunSegment(txn, environment, request, response);
+  if (YieldToLeases(txn, environment, request, mark, response)) return;
   const bool has_ended = response->results_size() != 0 && response->awaited_recalls().empty();
   // Without a slot a commit may come again and succeed; in the system group none ever does.
   if (has_ended && request.has_slot() && request.group() != kSystemGroup) {
@@ -520,6 +523,7 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
                            has_session ? ClientOfSession(request.slot().session_id()) : 0};
   context.counts_owners = counts_owners;
   context.fs_id = request.fs_id();
+  context.claim = request.claim();
   std::optional<ShardVisit> visit;
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, true});
   uint32_t index = request.first_operation_index();

@@ -22,6 +22,9 @@ bool SegmentMutates(const pb::SegmentRequest& request);
 // A segment for a file system that the group does not serve is answered FS_MOVED, and leaves no
 // trace.
 //
+// A segment that would change what a front-end has leased is undone, and its response names the
+// recalls to wait for (metadata/state/lease_conflicts.h).
+//
 // Blobs that came with the segment's commits and became part of no file go to the collect queue.
 //
 // Without any result: the segment has not ended, because the entry has done as much as one may

@@ -39,6 +39,10 @@
 #include "metadata/ops/io/refuse_write.h"
 #include "metadata/ops/io/seek.h"
 #include "metadata/ops/io/write_commit.h"
+#include "metadata/ops/leases/change_leases.h"
+#include "metadata/ops/leases/check_open.h"
+#include "metadata/ops/leases/expire_leases.h"
+#include "metadata/ops/leases/watch_leases.h"
 #include "metadata/ops/maintenance/apply_lifecycle.h"
 #include "metadata/ops/maintenance/check_blobs.h"
 #include "metadata/ops/maintenance/commit_merge.h"
@@ -104,6 +108,7 @@
 #include "metadata/ops/nfs_state/open_downgrade.h"
 #include "metadata/ops/nfs_state/reclaim_complete.h"
 #include "metadata/ops/nfs_state/release_lock_owner.h"
+#include "metadata/ops/nfs_state/repeat_closes.h"
 #include "metadata/ops/nfs_state/set_client_id.h"
 #include "metadata/ops/nfs_state/test_stateid.h"
 #include "metadata/ops/nfs_state/unlock.h"
@@ -170,9 +175,11 @@ using AllOperations = OperationList<
     BeginMovesOp,
     BeginSnapshotOp,
     BeginTransferOp,
+    ChangeLeasesOp,
     ChangeRecordsOp,
     CheckBlobsOp,
     CheckClientOp,
+    CheckOpenOp,
     CloneRangeOp,
     CloseOp,
     CommitMergeOp,
@@ -199,6 +206,7 @@ using AllOperations = OperationList<
     EndTransferOp,
     ExchangeIdOp,
     ExpireClientOp,
+    ExpireLeasesOp,
     FenceLegOp,
     FencePlacementGroupsOp,
     FindDirectoriesOp,
@@ -274,6 +282,7 @@ using AllOperations = OperationList<
     RemoveOp,
     RemoveXattrOp,
     RenameOp,
+    RepeatClosesOp,
     RestoreFileOp,
     RevertRowsOp,
     SaveFileOp,
@@ -295,6 +304,7 @@ using AllOperations = OperationList<
     TestStateidOp,
     TrackExtentsOp,
     UnlockOp,
+    WatchLeasesOp,
     WriteCommitOp>;
 // clang-format on
 

@@ -12,6 +12,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/file_audit_table.h"
 #include "metadata/state/guest_table.h"
+#include "metadata/state/leased_opens.h"
 #include "metadata/state/meter_table.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
@@ -225,7 +226,8 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
                     (IsSharded(fs) ? EmptyShard(context, fs) : RemoveNames(context, root)) &&
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
                     !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs) &&
-                    PurgeFileAudit(context, fs) && RemoveQuotas(context, fs);
+                    PurgeFileAudit(context, fs) && ForgetLostOpens(context, fs) &&
+                    RemoveQuotas(context, fs);
   if (done) DeleteXattrs(context.txn, fs, kRootInode, root.record);
   if (done) RemoveRoot(context.txn, fs);
   result->mutable_purge()->set_more(!done);

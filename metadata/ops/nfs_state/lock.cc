@@ -5,6 +5,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "common/check.h"
+#include "metadata/ops/nfs_state/find_open.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
@@ -23,13 +24,11 @@ struct Holder {
   uint32_t share_access = 0;
 };
 
-pb::FsError FindNewHolder(const OperationContext& context, const pb::Lock& request,
-                          Holder* holder) {
+pb::FsError FindNewHolder(OperationContext& context, const pb::Lock& request, Holder* holder) {
   const std::string& owner = request.owner().owner();
   if (owner.size() > kMaxOwnerBytes) return pb::FS_INVAL;
   HeldState open;
-  pb::FsError error = FindStateOfFile(context, request.open_stateid(), pb::StateRecord::OPEN,
-                                      context.registers.current(), &open);
+  pb::FsError error = FindOpen(context, request.open_stateid(), &open);
   if (error != pb::FS_OK) return error;
   holder->share_access = open.record.share_access();
   // A client may call an owner new that we know: it forgot, or its last answer was lost.

@@ -1,5 +1,6 @@
 #include "metadata/ops/nfs_state/open_downgrade.h"
 
+#include "metadata/ops/nfs_state/find_open.h"
 #include "metadata/state/share.h"
 #include "metadata/state/state_table.h"
 
@@ -34,8 +35,7 @@ pb::FsError OpenDowngradeOp::Apply(OperationContext& context, const Request& req
     return pb::FS_INVAL;
   }
   HeldState open;
-  pb::FsError error = FindStateOfFile(context, request.stateid(), pb::StateRecord::OPEN,
-                                      context.registers.current(), &open);
+  pb::FsError error = FindOpen(context, request.stateid(), &open);
   if (error != pb::FS_OK) return error;
   const uint32_t access = PartsOf(request.share_access(), open.record.access_history());
   const uint32_t deny = PartsOf(request.share_deny(), open.record.deny_history());

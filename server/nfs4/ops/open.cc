@@ -35,6 +35,11 @@ uint32_t ResultFlags(uint32_t minor_version, const pb::OpenResult& result) {
   return OPEN4_RESULT_LOCKTYPE_POSIX | unlinked | confirm;
 }
 
+// Stands for a client and a file, which is `inode` itself or has `name` in it.
+uint64_t OpenedBy(const CompoundContext& context, InodeId inode, absl::string_view name) {
+  return absl::HashOf(context.client_id, inode, name);
+}
+
 // open_read_delegation4 in its union, with an empty `who`.
 constexpr uint32_t kDelegationBytes = 4 + kStateidBytes + 4 + 4 * 4;
 
@@ -207,7 +212,7 @@ bool Open::AsksForDelegation(CompoundContext& context) {
   if (wanted != 0 && !may_be_called) return false;
   if (wanted == kWantReadDelegation || wanted == kWantAnyDelegation) return true;
   if (wanted != 0) return false;
-  opened_ = absl::HashOf(context.client_id, context.put_inode, open_.name());
+  opened_ = OpenedBy(context, context.put_inode, open_.name());
   const bool is_repeated = context.services->repeated_opens().Note(opened_);
   if (!may_be_called) {
     // Its connection may be another one since it made the session. It is asked once.
@@ -229,6 +234,11 @@ AttributeMask Open::AttributesSet(const pb::OpenResult& result) const {
 
 nfsstat4 Open::Encode(CompoundContext& context, const pb::OperationResult& result,
                       xdr::Writer& reply) {
+  // Linux opens a file by its name once, and by its handle from then on.
+  if (opened_ != 0 && open_.claim() == pb::Open::NULL_NAME) {
+    (void)context.services->repeated_opens().Note(
+        OpenedBy(context, context.registers.current().inode(), ""));
+  }
   EncodeStateid(result.open().stateid(), reply);
   EncodeChangeInfo(result.open().change(), reply);
   reply.U32(ResultFlags(context.minor_version, result.open()));

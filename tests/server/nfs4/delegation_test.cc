@@ -36,8 +36,10 @@ struct Holder {
     nfs.Mount(owner);
   }
 
-  Opened Open(const std::string& name, uint32_t access = OPEN4_SHARE_ACCESS_READ | kWantRead) {
-    Compound compound = nfs.InSession().PutRootFh();
+  Opened Open(const std::string& name, uint32_t access = OPEN4_SHARE_ACCESS_READ | kWantRead,
+              const std::string& handle = "") {
+    Compound compound = nfs.InSession();
+    handle.empty() ? compound.PutRootFh() : compound.PutFh(handle);
     compound.Op(OP_OPEN, [&](xdr::Writer& writer) {
       writer.U32(0);
       writer.U32(access);
@@ -45,8 +47,8 @@ struct Holder {
       writer.U64(nfs.client_id);
       writer.Opaque("owner");
       writer.U32(OPEN4_NOCREATE);
-      writer.U32(CLAIM_NULL);
-      writer.Opaque(name);
+      writer.U32(handle.empty() ? CLAIM_NULL : CLAIM_FH);
+      if (handle.empty()) writer.Opaque(name);
     });
     CompoundReply reply = nfs.Run(compound.GetFh());
     Opened opened;
@@ -300,6 +302,11 @@ TEST_CASE("delegations: a file that is opened again and again gets one unasked")
   CHECK_FALSE(gets(OPEN4_SHARE_ACCESS_READ));
   CHECK_FALSE(gets(OPEN4_SHARE_ACCESS_READ | 0x0400));  // it does not want one
   CHECK(gets(OPEN4_SHARE_ACCESS_READ));
+
+  Holder kernel(server.port(), "opens by name once, as Linux does");
+  const std::string handle = kernel.Open("f", OPEN4_SHARE_ACCESS_READ).handle;
+  CHECK(kernel.Open("", OPEN4_SHARE_ACCESS_READ, handle).delegation.empty());
+  CHECK_FALSE(kernel.Open("", OPEN4_SHARE_ACCESS_READ, handle).delegation.empty());
 }
 
 TEST_CASE("delegations: a client on another connection is asked for a way back when one is due") {

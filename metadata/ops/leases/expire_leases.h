@@ -1,0 +1,18 @@
+// Removes a holder whose leases have run out.
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+struct ExpireLeasesOp {
+  using Request = pb::ExpireLeases;
+  static constexpr bool kMutating = true;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesInodeLeases;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata
