@@ -7,6 +7,29 @@
 namespace openefs::metadata {
 namespace {
 
+// All of them are idempotent.
+bool IsOfSnapshotsOrTransfers(const pb::Operation& operation) {
+  switch (operation.kind_case()) {
+    case pb::Operation::kBeginSnapshot:
+    case pb::Operation::kFreezeShard:
+    case pb::Operation::kCutSnapshot:
+    case pb::Operation::kPublishSnapshot:
+    case pb::Operation::kDropSnapshot:
+    case pb::Operation::kPurgeSnapshot:
+    case pb::Operation::kSetSnapshotDirectory:
+    case pb::Operation::kNoteDataKey:
+    case pb::Operation::kRaiseRestoreMark:
+    case pb::Operation::kBeginTransfer:
+    case pb::Operation::kPinSnapshot:
+    case pb::Operation::kRevertRows:
+    case pb::Operation::kApplyRows:
+    case pb::Operation::kEndTransfer:
+      return true;
+    default:
+      return false;
+  }
+}
+
 bool Repeatable(const pb::Operation& operation) {
   switch (operation.kind_case()) {
     case pb::Operation::kExchangeId:     // answers with the client it made
@@ -51,20 +74,6 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kSendRows:  // the number of the batch finds the repeat
     case pb::Operation::kTakeRows:
     case pb::Operation::kDropRows:
-    case pb::Operation::kBeginSnapshot:
-    case pb::Operation::kFreezeShard:
-    case pb::Operation::kCutSnapshot:
-    case pb::Operation::kPublishSnapshot:
-    case pb::Operation::kDropSnapshot:
-    case pb::Operation::kPurgeSnapshot:
-    case pb::Operation::kSetSnapshotDirectory:
-    case pb::Operation::kNoteDataKey:
-    case pb::Operation::kRaiseRestoreMark:
-    case pb::Operation::kBeginTransfer:
-    case pb::Operation::kPinSnapshot:
-    case pb::Operation::kRevertRows:
-    case pb::Operation::kApplyRows:
-    case pb::Operation::kEndTransfer:
     case pb::Operation::kCreateShards:
     case pb::Operation::kFenceLeg:
     case pb::Operation::kEndLeg:
@@ -75,7 +84,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kCreateFileSystem:  // a second one of the same name is refused
       return !operation.create_file_system().name().empty();
     default:
-      return !IsMutating(operation);
+      return !IsMutating(operation) || IsOfSnapshotsOrTransfers(operation);
   }
 }
 

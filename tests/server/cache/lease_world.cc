@@ -103,7 +103,14 @@ void LeaseWorld::Deliver(Message message) {
   to->group->Execute(request, request->ByteSizeLong(),
                      [this, message = std::move(message)](WorldResponse response) mutable {
                        if (!response.ok()) return messages_.push_back(std::move(message));
-                       message.done(std::move(response));
+                       if (message.from == nullptr || !message.from->delays_changes ||
+                           !message.request->operations(0).has_change_leases()) {
+                         return message.done(std::move(response));
+                       }
+                       message.from->delayed.push_back(
+                           [done = std::move(message.done), late = std::move(response)]() mutable {
+                             done(std::move(late));
+                           });
                      });
 }
 

@@ -34,6 +34,8 @@ class LeaseWorld {
     std::shared_ptr<cache::LeaseCache> cache;  // null: it has crashed
     // Requests for which this is true are lost, and the cache hears that they have failed.
     std::function<bool(const pb::SegmentRequest&)> loses = nullptr;
+    bool delays_changes = false;  // their responses wait in `delayed`
+    std::vector<absl::AnyInvocable<void()>> delayed = {};
     int calls = 0;  // on behalf of clients
     std::vector<pb::SegmentRequest> changes = {};
   };

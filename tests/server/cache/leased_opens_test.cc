@@ -56,6 +56,19 @@ TEST_CASE("leased opens: open, read and close need no call") {
   CHECK(world.Opens() == 0);
 }
 
+TEST_CASE("leased opens: a file that is closed while the claim is granted counts as closed") {
+  OpenWorld world;
+  LeaseClient late(&world, world.client.via, "late");
+  late.MustOpen("f");
+  late.via->delays_changes = true;
+  const pb::Stateid listed = late.MustOpen("f");
+  REQUIRE(late.via->delayed.size() == 1);
+  REQUIRE(late.Last({PutFile(world.file), Close(listed)}).error() == pb::FS_OK);
+  late.via->delays_changes = false;
+  late.via->delayed[0]();
+  CHECK(IsLeasedState(OpenNamedBy(late.MustOpen("f"))));
+}
+
 TEST_CASE("leased opens: the current stateid names the open, and no other client can") {
   OpenWorld world;
   pb::Stateid current;
