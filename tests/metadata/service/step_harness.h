@@ -35,7 +35,7 @@ struct Files : Harness {
     first_rules = rules;
     node.Lead();
     pb::Operation format;
-    format.mutable_format_file_system()->set_fs_id(kFs);
+    format.mutable_format_file_system()->set_fs_id(testing::kFs);
     One(format);
     session = Connect("client");
     const pb::SegmentResponse made =
