@@ -5,7 +5,7 @@
 #include "common/assign_or_return.h"
 #include "control/records/draft.h"
 #include "control/records/system_client.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 

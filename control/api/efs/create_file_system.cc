@@ -23,7 +23,7 @@
 #include "control/resources/file_system_count.h"
 #include "control/resources/metadata_error.h"
 #include "control/resources/network.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::efs {

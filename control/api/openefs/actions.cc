@@ -62,6 +62,34 @@ constexpr char kSnapshotHoldUri[] =
 constexpr char kSnapshotPolicyUri[] =
     "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshot-policy";
 
+std::vector<ApiAction> WithSnapshotActions(std::vector<ApiAction> others) {
+  const ApiAction actions[] = {
+      Action<api::CreateSnapshot, kNewSnapshot>("CreateSnapshot", "POST", kSnapshotsUri),
+      Action<api::DescribeSnapshots, kAnySnapshot>("DescribeSnapshots", "GET", kSnapshotsUri),
+      Action<api::DeleteSnapshot, kNamedSnapshot>(
+          "DeleteSnapshot", "DELETE",
+          "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}"),
+      Action<api::HoldSnapshot, kSnapshotHold>("HoldSnapshot", "PUT", kSnapshotHoldUri),
+      Action<api::ReleaseSnapshot, kSnapshotHold>("ReleaseSnapshot", "DELETE", kSnapshotHoldUri),
+      Action<api::CopyFileSystem, kNewCopy>(
+          "CopyFileSystem", "POST", "/openefs/2026-12-01/file-systems/{FileSystemId}/copies"),
+      Action<api::DeleteUnusedFileSystem, kOneFileSystem>(
+          "DeleteUnusedFileSystem", "DELETE", "/openefs/2026-12-01/file-systems/{FileSystemId}"),
+      Action<api::ListSnapshotChanges, kSnapshotChanges>("ListSnapshotChanges", "GET",
+                                                         kSnapshotChangesUri),
+      Action<api::RestoreSnapshot, kRestoredSnapshot>("RestoreSnapshot", "POST",
+                                                      kSnapshotRestoreUri),
+      Action<api::DescribeSnapshotRestore, kOneFileSystem>("DescribeSnapshotRestore", "GET",
+                                                           kSnapshotRestoreUri),
+      Action<api::DescribeSnapshotPolicy, kOneFileSystem>("DescribeSnapshotPolicy", "GET",
+                                                          kSnapshotPolicyUri),
+      Action<api::PutSnapshotPolicy, kSnapshotPolicy>("PutSnapshotPolicy", "PUT",
+                                                      kSnapshotPolicyUri),
+  };
+  others.insert(others.end(), std::begin(actions), std::end(actions));
+  return others;
+}
+
 }  // namespace
 
 namespace api {
@@ -80,7 +108,7 @@ std::optional<ApiError> RefuseOthers(const Caller& caller, const char* privilege
 }  // namespace api
 
 const std::vector<ApiAction>& OpenefsActions() {
-  static const auto* actions = new std::vector<ApiAction>{
+  static const auto* actions = new std::vector<ApiAction>(WithSnapshotActions({
       Action<api::DescribeActivity, kAnyFileSystem>("DescribeActivity", "GET",
                                                     "/openefs/2026-12-01/activity"),
       Action<api::DescribeClients, kAnyFileSystem>("DescribeClients", "GET",
@@ -112,27 +140,6 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::GetCaller>("GetCaller", "GET", "/openefs/2026-12-01/caller"),
       Action<api::PutSecurityGroupMembers, kGroupMembers>("PutSecurityGroupMembers", "PUT",
                                                           kGroupMembersUri),
-      Action<api::CreateSnapshot, kNewSnapshot>("CreateSnapshot", "POST", kSnapshotsUri),
-      Action<api::DescribeSnapshots, kAnySnapshot>("DescribeSnapshots", "GET", kSnapshotsUri),
-      Action<api::DeleteSnapshot, kNamedSnapshot>(
-          "DeleteSnapshot", "DELETE",
-          "/openefs/2026-12-01/file-systems/{FileSystemId}/snapshots/{SnapshotId}"),
-      Action<api::HoldSnapshot, kSnapshotHold>("HoldSnapshot", "PUT", kSnapshotHoldUri),
-      Action<api::ReleaseSnapshot, kSnapshotHold>("ReleaseSnapshot", "DELETE", kSnapshotHoldUri),
-      Action<api::CopyFileSystem, kNewCopy>(
-          "CopyFileSystem", "POST", "/openefs/2026-12-01/file-systems/{FileSystemId}/copies"),
-      Action<api::DeleteUnusedFileSystem, kOneFileSystem>(
-          "DeleteUnusedFileSystem", "DELETE", "/openefs/2026-12-01/file-systems/{FileSystemId}"),
-      Action<api::ListSnapshotChanges, kSnapshotChanges>("ListSnapshotChanges", "GET",
-                                                         kSnapshotChangesUri),
-      Action<api::RestoreSnapshot, kRestoredSnapshot>("RestoreSnapshot", "POST",
-                                                      kSnapshotRestoreUri),
-      Action<api::DescribeSnapshotRestore, kOneFileSystem>("DescribeSnapshotRestore", "GET",
-                                                           kSnapshotRestoreUri),
-      Action<api::DescribeSnapshotPolicy, kOneFileSystem>("DescribeSnapshotPolicy", "GET",
-                                                          kSnapshotPolicyUri),
-      Action<api::PutSnapshotPolicy, kSnapshotPolicy>("PutSnapshotPolicy", "PUT",
-                                                      kSnapshotPolicyUri),
       Action<api::ReplicationRead, kToSource>("ReplicationRead", "POST", kReplicationReadUri,
                                               "elasticfilesystem"),
       Action<api::ReplicationWrite, kToDestination>("ReplicationWrite", "POST",
@@ -148,7 +155,7 @@ const std::vector<ApiAction>& OpenefsActions() {
       Action<api::UpdateFileSystemLimits, kFileSystemLimits>(
           "UpdateFileSystemLimits", "PUT",
           "/openefs/2026-12-01/file-systems/{FileSystemId}/limits"),
-  };
+  }));
   return *actions;
 }
 

@@ -7,7 +7,7 @@
 #include "control/api/openefs/actions.h"
 #include "control/api/openefs/snapshots.h"
 #include "control/transfer/copy.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs_keys.h"
 
 namespace openefs::control::api {
