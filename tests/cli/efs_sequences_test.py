@@ -202,7 +202,7 @@ class CsiDriverTest(SequenceTest):
         self.assertEqual(self.code_of(self.efs.tag_resource, ResourceId=other, Tags=tags), "AccessDeniedException")
         self.assertEqual(self.code_of(self.efs.delete_access_point, AccessPointId=other), "AccessDeniedException")
 
-    def test_only_the_driver_mounts_with_the_shipped_policies(self):
+    def test_only_the_driver_mounts(self):
         root = os.path.join(os.path.dirname(__file__), "../..")
         made = self.dev.run("access", "create", "kubernetes", "--policy", root + "/deploy/kubernetes/policy.json")
         key = dict(word.split("=", 1) for word in made.stdout.split() if "=" in word)
