@@ -39,6 +39,12 @@ class Kernel(nfs.Client):
         self.answers = self.connection.makefile("rb")
 
 
+def ports_of_relay():
+    """The source ports of the established connections to a tunnel port."""
+    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return {int(row[1][-4:], 16) for row in rows if int(row[2][-4:], 16) == 2050 and row[3] == "01"}
+
+
 class TunnelTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -108,6 +114,23 @@ class TunnelTest(unittest.TestCase):
             self.dev.run("access", "delete", self.key).check_returncode()
             dev.wait(lambda: client.look() == ACCESS)
         self.assert_refused(self.id, "there is no access key " + self.key)
+
+    def test_a_connection_that_alone_is_lost_is_closed(self):
+        """As when a NAT forgets it: probes go on, and a new connection works."""
+        entrance = self.entrance(self.id)
+        dev.wait(lambda: len(ports_of_relay()) == 2)  # the probes
+        probes = ports_of_relay()
+        with Kernel(entrance) as waiting, Kernel(entrance) as sending:
+            # The rule for local addresses must come after those that drop the front-end's packets.
+            rules = ["add pref 100 lookup local", "delete pref 0",
+                     *(f"add pref 50 ipproto tcp sport 2050 dport {port} blackhole" for port in ports_of_relay() - probes)]
+            subprocess.run(["ip", "-batch", "-"], input="".join(f"rule {rule}\n" for rule in rules), text=True, check=True)
+            sending.connection.sendall(b"\x80")
+            for client in (waiting, sending):
+                self.assertEqual(client.answers.read(), b"")
+                client.__exit__()
+                client.connect()
+                self.assertEqual(client.look(), nfs.OK)
 
     def test_only_root_reaches_the_relay(self):
         entrance = self.entrance(self.id)
