@@ -21,6 +21,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics.h"
 #include "common/tls/stream.h"
+#include "common/turn.h"
 #include "server/rpc/proxy_header.h"
 
 namespace openefs::rpc {
@@ -77,6 +78,18 @@ ConnectionMetrics& Metrics() {
 void AcknowledgeNow(boost::asio::ip::tcp::socket& socket) {
   constexpr int kOn = 1;
   (void)::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &kOn, sizeof kOn);
+}
+
+// True once in each turn of this thread.
+bool IsFirstReplyOfTurn() {
+  struct Mark final : Deferred {
+    void OnTurnEnd() override { is_set = false; }
+    bool is_set = false;
+  };
+  thread_local const auto mark = std::make_shared<Mark>();
+  if (mark->is_set) return false;
+  mark->is_set = Turn::Defer(mark);
+  return true;
 }
 
 std::string TextOf(const boost::asio::ip::address& address) {
@@ -395,6 +408,11 @@ awaitable<void> Connection::RunRequest(Program& program, uint32_t xid, Call call
     results = {AcceptStatus::kSystemError};
   }
   if (results.undecided) Close();
+  // A busy thread runs the other connections' ready requests first, and then sends all replies.
+  // Alternating between requests and socket writes takes a third more CPU for small requests.
+  if (requests_ == 1 && !IsFirstReplyOfTurn()) {
+    co_await boost::asio::post(socket_.get_executor(), boost::asio::use_awaitable);
+  }
   static const BufferList kNoBody;
   const BufferList& body = results.body == nullptr ? kNoBody : *results.body;
   Answer(EncodeAccepted(xid, results.status, program.version()), body, record_bytes);
