@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/assign_or_return.h"
-#include "common/backoff.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "common/stop_signal.h"
@@ -14,13 +13,23 @@
 namespace openefs::csi {
 namespace {
 
-constexpr Backoff kPollPauses(10, 500);
+// Pauses grow with the time waited, so they add an eighth to a short wait, and a long copy costs
+// one request a second.
+class Poll {
+ public:
+  explicit Poll(Deadline deadline) : deadline_(deadline), first_left_ms_(deadline.LeftMs()) {}
 
-// False: the deadline comes first.
-bool PauseBefore(Deadline deadline, Backoff& pauses) {
-  const int64_t pause_ms = pauses.NextMs();
-  return pause_ms < deadline.LeftMs() && StopSignal().Sleep(pause_ms);
-}
+  // False: the deadline comes first.
+  bool Pause() const {
+    const int64_t left_ms = deadline_.LeftMs();
+    const int64_t pause_ms = std::clamp<int64_t>((first_left_ms_ - left_ms) / 8, 10, 1'000);
+    return pause_ms < left_ms && StopSignal().Sleep(pause_ms);
+  }
+
+ private:
+  const Deadline deadline_;
+  const int64_t first_left_ms_;
+};
 
 absl::Status CheckCapabilities(
     const google::protobuf::RepeatedPtrField<v1::VolumeCapability>& capabilities) {
@@ -116,6 +125,11 @@ absl::StatusOr<v1::Volume> Volumes::CreateWritable(const v1::CreateVolumeRequest
   // The token comes first, because a retry must succeed after its source has changed or gone.
   const std::string token = ownership_.TokenOf(request.name());
   OPENEFS_ASSIGN_OR_RETURN(std::optional<FileSystemInfo> file_system, api_.FindByToken(token));
+  // A deleted volume keeps its token until its files are gone.
+  const Poll poll(deadline);
+  while (file_system && file_system->state == "deleting" && poll.Pause()) {
+    OPENEFS_ASSIGN_OR_RETURN(file_system, api_.FindByToken(token));
+  }
   if (!file_system) {
     if (source && source->snapshot.empty())
       OPENEFS_RETURN_IF_ERROR(CheckCloneFits(source->file_system, capacity));
@@ -143,8 +157,8 @@ absl::Status Volumes::CheckCloneFits(const std::string& source, int64_t capacity
 // An available file system enforces the quota of its tags. Kubernetes forgets a volume after a
 // final error, so there is none here while the file system remains.
 absl::Status Volumes::AwaitAvailable(FileSystemInfo file_system, Deadline deadline) {
-  Backoff pauses = kPollPauses;
-  while (file_system.state == "creating" && PauseBefore(deadline, pauses)) {
+  const Poll poll(deadline);
+  while (file_system.state == "creating" && poll.Pause()) {
     absl::StatusOr<FileSystemInfo> now = api_.Describe(file_system.id);
     if (!now.ok()) return absl::UnavailableError(now.status().message());
     file_system = *std::move(now);
@@ -240,11 +254,11 @@ absl::Status Volumes::RaiseQuota(const std::string& file_system, int64_t capacit
   if (CapacityOf(found) < capacity) {
     OPENEFS_RETURN_IF_ERROR(api_.PutTags(file_system, {{kCapacityTag, absl::StrCat(capacity)}}));
   }
-  Backoff pauses = kPollPauses;
+  const Poll poll(deadline);
   do {
     OPENEFS_ASSIGN_OR_RETURN(const int64_t enforced, api_.EnforcedQuota(file_system));
     if (enforced >= capacity) return absl::OkStatus();
-  } while (PauseBefore(deadline, pauses));
+  } while (poll.Pause());
   return absl::AbortedError(absl::StrCat("The new quota of ", file_system, " is not active yet."));
 }
 

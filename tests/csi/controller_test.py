@@ -218,6 +218,11 @@ class Controller(unittest.TestCase):
         self.assert_refused(Code.NOT_FOUND, "deleted", "CreateVolume", **volume_request("late", clone=volume))
         self.assert_refused(Code.ALREADY_EXISTS, "deleted", "CreateVolume", **volume_request(name))
 
+    def test_a_deleted_volumes_name_can_be_used_at_once(self):
+        first = self.csi.create("reused").volume_id
+        self.csi.call("DeleteVolume", volume_id=first)
+        self.assertNotEqual(self.csi.create("reused").volume_id, first)
+
     def test_it_deletes_only_what_it_created_even_with_a_key_that_may_do_anything(self):
         csi = self.another(key=self.owner_key)
         theirs = self.another(key=self.owner_key, cluster="test").create("theirs").volume_id

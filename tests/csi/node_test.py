@@ -102,7 +102,7 @@ class Node(unittest.TestCase):
         self.assertEqual(self.node.call("GetPluginInfo").name, info.name)
 
     def test_pods_share_a_volume_of_its_size_and_their_group(self):
-        volume = self.csi.create("shared", size=2 * MIB).volume_id
+        volume = self.csi.create("shared", size=2 * MIB, maxFiles="100").volume_id
         staging = self.stage(volume, mount_flags=["noexec", "vers=4.2"])
         self.assertEqual(stat.S_IMODE(staging.stat().st_mode), 0o777)
         (staging / "older").touch()
@@ -113,7 +113,7 @@ class Node(unittest.TestCase):
         self.assert_fails(errno.EROFS, (reader / "file").unlink)
 
         space, files = self.node.call("NodeGetVolumeStats", volume_id=volume, volume_path=str(reader)).usage
-        self.assertEqual((space.total, space.used, space.available, files.used), (2 * MIB, MIB, MIB, 3))
+        self.assertEqual((space.total, space.used, space.available, files.total, files.used), (2 * MIB, MIB, MIB, 100, 3))
         self.assert_fails(errno.EDQUOT, write_synced, writer / "large", MIB)
         self.csi.call("ControllerExpandVolume", volume_id=volume, capacity_range={"required_bytes": 4 * MIB})
         write_synced(writer / "large", MIB)
