@@ -20,7 +20,7 @@
 namespace openefs::cli {
 namespace {
 
-constexpr int64_t kConfigPollMs = 250;
+constexpr int64_t kStartAgainMs = 500;
 
 // Null: there is nothing to renew, or whoever made the certificate does it.
 std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
@@ -30,7 +30,7 @@ std::unique_ptr<control::CertificateRenewal> Renew(const RoleConfig& config,
                                                        AddressesOf(config));
 }
 
-absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
+absl::Status RunRole(const RoleConfig& config, bool waits, const StartRole& start) {
   SetLogLevel(config.log_level);
   ForbidCoreDumps(config);
   std::unique_ptr<metrics::MetricsServer> metrics;
@@ -45,6 +45,11 @@ absl::Status RunRole(const RoleConfig& config, const StartRole& start) {
   std::optional<control::RevocationSaver> revocations;
   if (*security != nullptr) revocations.emplace(config.certificate, *security);
   absl::StatusOr<std::unique_ptr<RunningRole>> role = start(config, *security);
+  while (waits && absl::IsUnavailable(role.status())) {
+    Log(LogLevel::kWarning, "cli.start_waits", {{"why", std::string(role.status().message())}});
+    if (ShutdownSignalledWithin(kStartAgainMs)) return absl::OkStatus();
+    role = start(config, *security);
+  }
   if (!role.ok()) return role.status();
   const auto renewal = Renew(config, *security);
   std::optional<metrics::ReadinessMonitor> readiness;
@@ -59,12 +64,13 @@ int LoadAndRun(Role role, const std::string& file, bool waits, const StartRole& 
   BlockShutdownSignals();
   absl::StatusOr<RoleConfig> config = LoadRoleConfig(role, file);
   while (waits && absl::IsNotFound(config.status())) {
-    if (ShutdownSignalledWithin(kConfigPollMs)) return 0;
+    if (ShutdownSignalledWithin(kStartAgainMs)) return 0;
     config = LoadRoleConfig(role, file);
   }
   if (!config.ok()) return ReportError(config.status());
   absl::Status status = CheckEncrypts(*config, file);
-  if (status.ok() || legacy::AwaitPlaintextCluster(*config)) status = RunRole(*config, start);
+  if (status.ok() || legacy::AwaitPlaintextCluster(*config))
+    status = RunRole(*config, waits, start);
   return status.ok() ? 0 : ReportError(status);
 }
 
@@ -81,8 +87,8 @@ void AddRoleCommand(CLI::App& app, Role role, const std::string& description, St
   CLI::App* command = app.add_subcommand(RoleName(role), description);
   command->add_option("--config", *file, "Configuration file (docs/operators/configuration.md)")
       ->required();
-  const CLI::Option* const waits =
-      command->add_flag("--wait-for-config")->description("Wait until that file exists");
+  const CLI::Option* const waits = command->add_flag("--wait")->description(
+      "Wait for that file and for the cluster, instead of exiting");
   command->callback([role, file, waits, start = std::move(start), exit_code] {
     *exit_code = LoadAndRun(role, *file, waits->count() > 0, start);
   });

@@ -1,4 +1,4 @@
-"""The chart with its default values on a real node: kubelet, containerd and Linux's NFS client. The script `chart` runs it."""
+"""The chart without a list of nodes, on a real one: kubelet, containerd and Linux's NFS client. The script `chart` runs it."""
 
 import unittest
 
@@ -56,7 +56,9 @@ class OneNode(unittest.TestCase):
     def install(self):
         wait_for(lambda: is_ready(find("/api/v1/nodes/node")), "the node is ready")
         checked("the node is ready")
-        self.release = Release("storage", csi={"sidecars": {"provisioner": BUSYBOX, "resizer": BUSYBOX}})
+        # The emulated processor is always busy. With the default requests, the storage pod would starve the chart's jobs.
+        shares = {role: {"requests": {"cpu": "10m"}} for role in ("metadata", "datanode", "frontend", "control")}
+        self.release = Release("storage", resources=shares, csi={"sidecars": {"provisioner": BUSYBOX, "resizer": BUSYBOX}})
         self.release.apply()
         self.release.await_storage()
         self.sidecars = sidecars.Sidecars("storage")

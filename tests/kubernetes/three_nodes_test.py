@@ -257,6 +257,7 @@ class ThreeZones(ChartCase):
         NODES.restore_power(*PODS)
         self.release.apply(stopMetadataOf="openefs-2")
         self.restart("openefs-2").execute("openefs", "cluster", "recover", "--yes", "--config", "/var/lib/openefs/config/metadata.yaml")
+        wait_for(lambda: "cli.start_waits" in NODES.pod("openefs-2").log("frontend"), "the front-end outwaits its timeout")
         self.release.apply(stopMetadataOf="")
         self.restart("openefs-2")
         self.await_healthy()

@@ -46,7 +46,7 @@ resources:
   datanode: {requests: {cpu: 50m, memory: 64Mi}}
   frontend: {requests: {cpu: 100m, memory: 128Mi}}
   control: {requests: {cpu: 50m, memory: 64Mi}}
-  agent: {requests: {cpu: 10m, memory: 32Mi}}
+  agent: {requests: {cpu: 50m, memory: 32Mi}}
 priorityClassName: system-cluster-critical
 tolerations: []
 podAnnotations: {}
@@ -85,9 +85,9 @@ csi:
     priorityClassName: system-node-critical
     nodeSelector: {}
   sidecars:
-    provisioner: registry.k8s.io/sig-storage/csi-provisioner:v5.3.0
-    resizer: registry.k8s.io/sig-storage/csi-resizer:v1.14.0
-    snapshotter: registry.k8s.io/sig-storage/csi-snapshotter:v8.3.0
+    provisioner: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
+    resizer: registry.k8s.io/sig-storage/csi-resizer:v2.2.1
+    snapshotter: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
     resources: {requests: {cpu: 10m, memory: 32Mi}}
 
 # By name. docs/users/volumes.md lists the parameters. `openefs: null` leaves this one out.

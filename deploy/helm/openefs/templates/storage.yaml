@@ -85,7 +85,7 @@ spec:
       containers:
         - name: metadata
           {{- include "openefs.container" (list . "metadata" 9101) | nindent 10 }}
-          command: [openefs, metadata, --config=/etc/openefs/metadata.yaml, --wait-for-config]
+          command: [openefs, metadata, --config=/etc/openefs/metadata.yaml, --wait]
           ports: [{name: metadata, containerPort: 9101}]
           volumeMounts:
             - {name: state, mountPath: /var/lib/openefs}
@@ -95,7 +95,7 @@ spec:
         {{- $port := add 9102 (mul 10 $nth) }}
         - name: disk{{ add1 $nth }}
           {{- include "openefs.container" (list $ "datanode" $port) | nindent 10 }}
-          command: [openefs, datanode, --config=/etc/openefs/datanode-{{ .name }}.yaml, --wait-for-config]
+          command: [openefs, datanode, --config=/etc/openefs/datanode-{{ .name }}.yaml, --wait]
           ports: [{name: disk{{ add1 $nth }}, containerPort: {{ $port }}}]
           volumeMounts:
             - {name: disk-{{ .name }}, mountPath: /disks/{{ .name }}}
@@ -118,7 +118,7 @@ spec:
             {{- include "openefs.extraMounts" . | indent 12 }}
         - name: frontend
           {{- include "openefs.container" (list . "frontend" 9103) | nindent 10 }}
-          command: [openefs, frontend, --config=/etc/openefs/frontend.yaml]
+          command: [openefs, frontend, --config=/etc/openefs/frontend.yaml, --wait]
           env: {{ toJson .Values.extraEnv }}
           ports: [{name: frontend, containerPort: 9103}]
           volumeMounts:
