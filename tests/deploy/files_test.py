@@ -114,7 +114,7 @@ class FilesTest(unittest.TestCase):
                 with open(unit, "w") as file:
                     file.write(text.replace("/usr/bin/openefs", "/bin/true"))
                 units.append(unit)
-            self.assertEqual(len(units), 4)
+            self.assertEqual(len(units), 5)
             shutil.copy(os.path.join(DEPLOY, "systemd", "openefs.target"), directory)
             verified = run(analyze, "verify", "--man=no", *units)
             said = [line for line in verified.stderr.splitlines() if directory in line or "openefs" in line]
