@@ -23,7 +23,8 @@ constexpr int kReadAheadKib = 15'360;
 absl::Status SystemError(int error, const std::string& action) {
   absl::StatusCode code = absl::StatusCode::kInternal;
   if (error == ENOENT) code = absl::StatusCode::kNotFound;
-  if (error == EACCES || error == EPERM) code = absl::StatusCode::kPermissionDenied;
+  if (error == EACCES || error == EPERM || error == EROFS)
+    code = absl::StatusCode::kPermissionDenied;
   return {code, absl::StrCat("Cannot ", action, ": ", std::generic_category().message(error), ".")};
 }
 

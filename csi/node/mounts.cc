@@ -47,7 +47,7 @@ absl::Status ApplyFsGroup(const MountEntry& staged, const std::string& text) {
     return absl::InvalidArgumentError(absl::StrCat("The group '", text, "' is not a number."));
   absl::Status status = ShareWithGroup(staged.directory, group);
   if (!absl::IsPermissionDenied(status)) return status;
-  // An access point or a policy keeps root from that. The pod may well have access anyway.
+  // An access point, a policy or a replica keeps root from that. The pod may have access anyway.
   Log(LogLevel::kWarning, "csi.fs_group_refused", {{"path", staged.directory}, {"group", group}});
   return absl::OkStatus();
 }

@@ -123,7 +123,9 @@ class RunningNode final : public Node {
 
   // kubelet calls the first socket as soon as it sees the second.
   absl::Status Serve() {
-    OPENEFS_RETURN_IF_ERROR(mounts_.ReleaseUnmounted());
+    // The node's mounts hang without this process, so a full disk must not keep it from starting.
+    if (const absl::Status released = mounts_.ReleaseUnmounted(); !released.ok())
+      Log(LogLevel::kWarning, "csi.tunnels_not_released", {{"why", released.ToString()}});
     OPENEFS_ASSIGN_OR_RETURN(server_, Listen(socket_, {&identity_, &service_}));
     OPENEFS_ASSIGN_OR_RETURN(registration_server_, Listen(registration_socket_, {&registration_}));
     return absl::OkStatus();

@@ -72,6 +72,16 @@ class ChartTest(unittest.TestCase):
     def test_growing_does_not_restart_the_first_pod(self):
         self.assertEqual(*(each.objects["StatefulSet", "openefs"]["spec"]["template"] for each in (self.default, Rendered({"nodes": NODES}))))
 
+    def test_a_shorter_list_of_disks_keeps_the_ports_of_running_pods(self):
+        before, after = (Rendered({"disks": disks}).objects["Service", "openefs-0"]["spec"]["ports"] for disks in (["/a", "/b"], ["/b"]))
+        self.assertIn(7003, [each["port"] for each in after])
+        self.assertEqual(before, after)
+
+    def test_every_pod_starts_on_a_node_that_volumes_have_filled(self):
+        for name, pod in self.default.pods.items():
+            self.assertTrue(any(each.get("key") in (None, "node.kubernetes.io/disk-pressure") for each in pod["tolerations"]), name)
+            self.assertRegex(pod["priorityClassName"], "^system-.*-critical$", name)
+
     def test_the_release_owns_neither_keys_nor_data(self):
         self.assertFalse(self.full.kinds & {"Secret", "PersistentVolume", "PersistentVolumeClaim"})
         self.assertNotIn(("ConfigMap", "openefs-cluster"), self.full.objects)

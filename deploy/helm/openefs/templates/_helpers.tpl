@@ -78,7 +78,8 @@ securityContext:
 automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-tolerations: {{ toJson .Values.tolerations }}
+{{- /* Volumes can fill the node's own disk, and only these pods can free that space. */}}
+tolerations: {{ append .Values.tolerations (dict "key" "node.kubernetes.io/disk-pressure" "operator" "Exists") | toJson }}
 securityContext:
   runAsNonRoot: true
   runAsUser: 2049
@@ -157,6 +158,7 @@ spec:
     spec:
       {{- include "openefs.podSpec" .root | nindent 6 }}
       serviceAccountName: {{ include "openefs.name" .root }}-{{ .component }}
+      priorityClassName: {{ quote .root.Values.priorityClassName }}
       restartPolicy: Never
       nodeSelector: {kubernetes.io/os: linux}
       containers:

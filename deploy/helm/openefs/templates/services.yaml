@@ -25,7 +25,8 @@ spec:
     - {name: tunnel, port: 2050}
     - {name: api, port: 2999}
     - {name: metadata, port: 7001}
-    {{- range $nth, $_ := include "openefs.disks" $ | fromJsonArray }}
+    {{- /* As many as the schema allows: during an upgrade, pods still serve the former list of disks. */}}
+    {{- range $nth := until 32 }}
     - {name: disk{{ add1 $nth }}, port: {{ add 7002 $nth }}}
     {{- end }}
 {{- end }}
