@@ -59,7 +59,7 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kPutAuditEvent:     // its id finds the repeat
     case pb::Operation::kRemoveFileSystem:
     case pb::Operation::kPurgeFileSystem:
-    case pb::Operation::kRecordIo:  // its sequence number finds the repeat
+    case pb::Operation::kRecordIo:      // its sequence number finds the repeat
     case pb::Operation::kChangeLeases:  // the same; a second holder expires unused
     case pb::Operation::kNoteAccess:
     case pb::Operation::kPutQuota:  // FS_NOT_SAME

@@ -23,8 +23,7 @@ const std::map<std::string, std::vector<std::string>> kMayInclude = {
     {"control",
      {"metadata/client/", "metadata/contract/", "datastore/client/", "datastore/codes/code_table.h",
       "common/", "proto/"}},
-    {"csi",
-     {"server/relay/", "control/http/", "control/quotas/quota_text.h", "common/", "proto/"}},
+    {"csi", {"server/relay/", "control/http/", "control/quotas/quota_text.h", "common/", "proto/"}},
 };
 
 // Nobody includes these but what is in them; but the program and the tests use the load generator.
