@@ -51,7 +51,8 @@ open_tunnel_ports || fault_fail "no tunnel ports"
 sharded=$(openefs fs create tunnelled --max-io --shards 2 | head -n 1)
 id=$(openefs fs create private | head -n 1)
 [[ $id == fs-* && $sharded == fs-* ]] || fault_fail "no file systems"
-openefs fs ca >"$LAB_DIR/mount-ca.pem" && openefs access create tunnel --once >"$LAB_DIR/mount.key" || fault_fail "no CA or key"
+openefs fs ca >"$LAB_DIR/mount-ca.pem" || fault_fail "no CA"
+openefs access create tunnel --once >"$LAB_DIR/mount.key" || fault_fail "no key"
 cat >"$CONFIG" <<YAML
 front_ends: [{address: ${TARGET_ADDRESSES[0]}, az: az-a}, {address: ${TARGET_ADDRESSES[1]}, az: az-b}, {address: ${TARGET_ADDRESSES[2]}, az: az-c}]
 az: az-a
@@ -86,7 +87,7 @@ for ((round = 0; round < TUNNEL_ROUNDS; round++)); do
   survive relay-killed in_client "kill -9 \$(cat /run/relay/lock); $start_relay"
   in_client "waiting=\$(grep -c waiting_for_lock /run/relay/log); $start_relay
 until (( \$(grep -c waiting_for_lock /run/relay/log) > waiting )); do sleep 0.1; done" || fault_fail "no successor"
-  survive relay-replaced in_client 'kill $(cat /run/relay/lock)'
+  survive relay-replaced in_client "kill \$(cat /run/relay/lock)"
   zone=$(serving)
   survive front-end-killed cluster kill "frontend-$zone"
   cluster start "frontend-$zone"
