@@ -146,6 +146,11 @@ class ChartTest(unittest.TestCase):
         self.assertEqual([(name, each["parameters"]) for (kind, name), each in classes.items() if kind == "StorageClass"],
                          [("saved", {"backups": "true"})])
 
+    def test_the_schema_knows_every_configuration_key(self):
+        keys = re.findall(r'^ +{"(\w+)", (?:k[A-Z]|Bit)', (ROOT / "common/config/role_config.cc").read_text(), re.M)
+        schema = json.loads((CHART / "values.schema.json").read_text())
+        self.assertEqual(schema["definitions"]["roleConfig"]["propertyNames"]["enum"], sorted(keys))
+
     def test_a_wrong_value_is_named(self):
         for values, message in [
             ({"node": NODES}, "'node' not allowed"),
@@ -156,6 +161,8 @@ class ChartTest(unittest.TestCase):
             ({"disks": ["mnt/disk"]}, "/disks/0"),
             ({"disks": ["/var/lib"]}, "overlaps the metadata"),
             ({"config": {"metadata": {"node_id": 7}}}, "config.metadata.node_id: the chart sets this key itself"),
+            ({"config": {"frontend": {"read_cache_byte": 1}}}, "read_cache_byte'"),
+            ({"storageClasses": {"openefs": {"parameters": {"backup": True}}}}, "backup'"),
             ({"external": EXTERNAL["external"]}, "csi.clusterName"),
             (EXTERNAL | {"nodes": NODES}, "remove nodes and disks"),
             ({"storageClasses": {"openefs": {"reclaimPolicy": "Keep"}}}, "reclaimPolicy"),
