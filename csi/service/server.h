@@ -28,8 +28,9 @@ grpc::Status Reply(const char* method, const absl::Status& status);
 
 template <typename Message>
 grpc::Status Reply(const char* method, absl::StatusOr<Message> result, Message* response) {
-  if (result.ok()) *response = *std::move(result);
-  return Reply(method, result.status());
+  if (!result.ok()) return Reply(method, result.status());
+  *response = *std::move(result);
+  return grpc::Status::OK;
 }
 
 class IdentityService final : public v1::Identity::Service {

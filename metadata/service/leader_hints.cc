@@ -4,7 +4,8 @@ namespace openefs::metadata {
 
 void LeaderHints::CountRequest(const tls::Identity& caller, const pb::SegmentRequest& request) {
   const bool is_of_client = request.has_credentials() && caller.role != Role::kControl;
-  if (!is_of_client || request.group() >= kGroupIdLimit) return;
+  // Any replica serves a read under a lease, so it gains nothing from a near leader.
+  if (!is_of_client || request.has_leased_read() || request.group() >= kGroupIdLimit) return;
   const MutexLock lock(mu_);
   auto& counts = groups_[request.group()].segments_by_zone;
   ++(caller.role == Role::kFrontend ? counts[caller.az] : counts[""]);

@@ -61,7 +61,7 @@ class PartitionTest(unittest.TestCase):
         def leader():
             return self.cluster("leader", check=False).stdout.strip()
         zone, address = ("b", "10.77.2.31") if wait_for(leader, "a leader") == "metadata-a" else ("a", "10.77.1.31")
-        load = [OPENEFS, "bench", "getattr", "--server", address, "--sessions", "4", "--files", "4", "--rate", "50",
+        load = [OPENEFS, "bench", "rename", "--server", address, "--sessions", "4", "--files", "4", "--rate", "50",
                 "--seconds", "600", "--quiet", "--keep"]
         with subprocess.Popen(load, stdout=subprocess.DEVNULL) as client:
             try:

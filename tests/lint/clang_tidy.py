@@ -20,6 +20,7 @@ PROGRAM = shutil.which("clang-tidy-16") or "clang-tidy"
 CONFIG = Path(".clang-tidy")
 BUILD = Path("build/lint/cmake")  # its own, so that a build can run at the same time
 CACHE = Path("build/lint/clang-tidy")
+PROTO_FOLDERS = [Path("proto"), Path("csi/protocol")]
 # A clash that `batches_of` has not foreseen costs a retry of the batch.
 BATCH_FILES = 64
 
@@ -108,7 +109,8 @@ def check(files: list[Path], flags: list[str], batch_files: int) -> bool:
 def check_cxx(files: list[Path]) -> bool:
     if not (BUILD / "compile_commands.json").exists():
         subprocess.run(["cmake", "--preset", "release", "-B", str(BUILD)], stdout=subprocess.DEVNULL, check=True)
-    if generated := [f"gen/proto/{proto.stem}.pb.h" for proto in Path("proto").glob("*.proto")]:
+    protos = [proto for folder in PROTO_FOLDERS for proto in folder.glob("*.proto")]
+    if generated := [f"gen/{proto.with_suffix('.pb.h')}" for proto in protos]:
         subprocess.run(["ninja", "--quiet", "-C", str(BUILD), *generated], check=True)
     return check(files, cxx_flags(), BATCH_FILES)
 

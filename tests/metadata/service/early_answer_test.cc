@@ -9,6 +9,7 @@
 #include "tests/common/wait.h"
 #include "tests/metadata/service/step_harness.h"
 #include "tests/metadata/service/test_cluster.h"
+#include "tests/metadata/state/data_operations.h"
 
 namespace openefs::metadata::testing {
 namespace {
