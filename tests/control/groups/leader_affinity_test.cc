@@ -126,6 +126,10 @@ TEST_CASE("affinity: only steady client load from one zone moves a leader") {
     zones.caller = GENERATE(Role::kControl, Role::kMetadata);
     zones.Run(60, kFromZone2);
   }
+  SECTION("reads under leases") {
+    zones.request.mutable_leased_read();
+    zones.Run(60, kFromZone2);
+  }
   SECTION("a front-end's own requests") {
     zones.from_clients = false;
     zones.Run(60, kFromZone2);
