@@ -143,6 +143,7 @@ void FrontEndCache::Begin(uint64_t connection, const Request& request, const Fro
   }
   const bool joins = is_repeated && slot.running != nullptr;
   slot.running = done;
+  slot.asked_on = connection;
   if (joins) return;
   cache::LeaseCache::Caller caller;
   caller.needs_leader = clock.MonotonicNs() - session.checked_ns >= kSecond;
@@ -183,6 +184,7 @@ void FrontEndCache::End(uint64_t connection, const pb::SegmentRequest& request,
   if (response.ok()) NoteOpens(**response);
   if (slot.sequence_id != request.slot().sequence_id()) return;
   if (response.ok()) {
+    if (slot.asked_on > connection + 1) NoteDoubled(request, **response);
     slot.ended_on = connection;
     if (metadata::SegmentMutates(request)) slot.kept = *response;
   }

@@ -38,6 +38,7 @@ class FrontEndCache {
  private:
   struct Slot {
     uint32_t sequence_id = 0;
+    uint64_t asked_on = 0;   // the connection of the newest copy
     uint64_t ended_on = 0;   // the connection of the last request that ended; 0: none
     FrontEnd::Done running;  // of the latest copy
     std::shared_ptr<const pb::SegmentResponse> kept;
