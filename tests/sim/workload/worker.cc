@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "metadata/state/orphans.h"
+
 namespace openefs::sim {
 namespace {
 
@@ -61,15 +63,22 @@ void Worker::Ask(const Op& op, size_t domain, uint64_t asked) {
   });
 }
 
+// An open that was lost with its front-end lasts for a day, which passes when two clocks jump.
+bool Worker::HasOutlivedLostOpen() const {
+  return held_.file.inode() != 0 && env_->ExpiredHolders() != expired_at_open_ &&
+         env_->cluster_time_ms() >= opened_ms_ + metadata::kKeepOrphansMs;
+}
+
 bool Worker::IsLost(const Op& op, const pb::SegmentResponse& response) const {
   const pb::FsError error = OutcomeOf(op, response).error;
-  return env_->options.amnesia != 0 && op.inode != 0 && !held_.locked &&
+  return (env_->options.amnesia != 0 || HasOutlivedLostOpen()) && op.inode != 0 && !held_.locked &&
          (error == pb::FS_BAD_STATEID || error == pb::FS_STALE);
 }
 
 // The model keeps the open. That does no harm, since nobody asks about it any more.
 void Worker::Forget() {
   env_->counts.Add("opens lost with all their holders' memory");
+  if (HasOutlivedLostOpen()) NoteClose();
   held_ = {};
   Think();
 }
@@ -170,6 +179,7 @@ void Worker::NoteOpen(const Operation& operation, size_t domain) {
     held_domain_ = domain;
     held_place_ = histories_->of_domain[domain].size();
     expired_at_open_ = began_expired_;
+    opened_ms_ = env_->cluster_time_ms();
   } else if (operation.op.kind == OpKind::kClose) {
     NoteClose();
   } else if (operation.op.kind == OpKind::kGetAttr && succeeded && operation.outcome.nlink == 0 &&

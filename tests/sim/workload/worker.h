@@ -73,6 +73,7 @@ class Worker {
   void Next();
   void Ask(const Op& op, size_t domain, uint64_t asked);
   void AskLater(Op op, size_t domain, uint64_t asked);
+  bool HasOutlivedLostOpen() const;
   bool IsLost(const Op& op, const pb::SegmentResponse& response) const;
   void Forget();
   bool WasResent() const { return client_->connection() != began_connection_; }
@@ -102,6 +103,7 @@ class Worker {
   size_t held_domain_ = 0;
   size_t held_place_ = 0;            // of its OPEN in the domain's history
   uint64_t expired_at_open_ = 0;     // holders of read leases
+  uint64_t opened_ms_ = 0;           // in cluster time
   std::map<uint64_t, Known> known_;  // handles that it has seen, by inode
 
   // When the operation under way began.
