@@ -58,6 +58,7 @@ bool ProposalQueue::WorthAnEntry() const {
   if (queue_.empty() || entries_in_flight_ >= kMaxEntriesInFlight) return false;
   if (entries_in_flight_ == 0) return true;
   if (queue_.size() >= kWorthAnotherEntry || waiting_bytes_ >= kBytesWorthAnotherEntry) return true;
+  if (latency_.IsQueueing()) return false;
   const size_t in_flight = segments_ - queue_.size() - held_back_.size();
   return persisted_ == proposed_ && queue_.size() * kInFlightPerWaiting >= in_flight;
 }
@@ -132,10 +133,11 @@ void ProposalQueue::ProposeBatch(std::vector<Waiting> batch) {
   // The requests stay those of the batch.
   while (!entry.segments().empty()) (void)entry.mutable_segments()->UnsafeArenaReleaseLast();
   const uint64_t number = ++proposed_;
-  auto done = [this, number, under_way = std::move(under_way), batch = std::move(batch)](
-                  const absl::Status& status, std::vector<pb::SegmentResponse> responses) mutable {
+  auto done = [this, number, proposed_ns = clock_->MonotonicNs(), under_way = std::move(under_way),
+               batch = std::move(batch)](const absl::Status& status,
+                                         std::vector<pb::SegmentResponse> responses) mutable {
     if (unlogged_ != nullptr) unlogged_->EndEntry(under_way, status);
-    Finish(number, std::move(batch), status, std::move(responses));
+    Finish(number, proposed_ns, std::move(batch), status, std::move(responses));
   };
   auto persisted = [this, number] { OnPersisted(number); };
   propose_(std::move(data), std::make_shared<SegmentProposal>(std::move(done), persisted));
@@ -162,11 +164,13 @@ void ProposalQueue::Return(std::vector<Waiting>* batch,
   }
 }
 
-void ProposalQueue::Finish(uint64_t number, std::vector<Waiting> batch, const absl::Status& status,
-                           std::vector<pb::SegmentResponse> responses) {
+void ProposalQueue::Finish(uint64_t number, int64_t proposed_ns, std::vector<Waiting> batch,
+                           const absl::Status& status, std::vector<pb::SegmentResponse> responses) {
   OPENEFS_CHECK(!status.ok() || responses.size() == batch.size());
+  const int64_t now_ns = clock_->MonotonicNs();
   {
     MutexLock lock(mu_);
+    if (status.ok()) latency_.Observe(now_ns - proposed_ns, now_ns);
     --entries_in_flight_;
     persisted_ = std::max(persisted_, number);
     segments_ -= batch.size();

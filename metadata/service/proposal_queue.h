@@ -20,6 +20,7 @@
 #include "common/random.h"
 #include "metadata/client/metadata_client.h"
 #include "metadata/machine/proposal.h"
+#include "metadata/service/commit_latency.h"
 #include "metadata/service/unlogged_rows.h"
 
 namespace openefs::metadata {
@@ -28,7 +29,8 @@ namespace openefs::metadata {
 inline constexpr int kMaxEntriesInFlight = 8;
 // An entry costs each replica a message, a write of its log and several changes of thread. So
 // another one follows when the last is on the leader's disk, and when a segment waits for every
-// three in flight: four writers never wait for each other, and 64 share entries by 16.
+// three in flight: four writers never wait for each other, and 64 share entries by 16. While the
+// replicas are busy, none follows so early: it would only add to their work.
 inline constexpr size_t kInFlightPerWaiting = 3;
 // So many segments are worth another entry in any case.
 inline constexpr size_t kWorthAnotherEntry = 16;
@@ -90,8 +92,8 @@ class ProposalQueue {
   void ReleaseHeldBack() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ProposeBatch(std::vector<Waiting> batch);
   void OnPersisted(uint64_t number);
-  void Finish(uint64_t number, std::vector<Waiting> batch, const absl::Status& status,
-              std::vector<pb::SegmentResponse> responses);
+  void Finish(uint64_t number, int64_t proposed_ns, std::vector<Waiting> batch,
+              const absl::Status& status, std::vector<pb::SegmentResponse> responses);
   // Puts those back whose segments have not ended, because an entry does no more than so much work:
   // see ApplySegment. They go with the next entry.
   void Return(std::vector<Waiting>* batch, const std::vector<pb::SegmentResponse>& responses)
@@ -116,6 +118,7 @@ class ProposalQueue {
   size_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;       // queued
   int entries_in_flight_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t persisted_ ABSL_GUARDED_BY(mu_) = 0;  // the latest entry that is on disk, or has ended
+  CommitLatency latency_ ABSL_GUARDED_BY(mu_);
   // One at a time, because each entry says which steps came before it. Whoever meets another one
   // leaves its segments to that.
   bool proposing_ ABSL_GUARDED_BY(mu_) = false;

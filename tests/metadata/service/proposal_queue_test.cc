@@ -86,6 +86,35 @@ TEST_CASE("four writers wait for the leader's disk, and not for each other's rou
   CHECK(h.log.size() == 5);
 }
 
+TEST_CASE("busy replicas get one entry at a time, and distant ones a pipeline") {
+  Harness h;
+  uint32_t tag = 0;
+  // Whether a second writer's entry went before the first one's was applied.
+  const auto overlaps = [&](int64_t latency_ms) {
+    const size_t first = h.log.size();
+    h.Push(++tag);
+    h.log.back().proposal->OnPersisted();
+    h.Push(++tag);
+    const bool has_overlapped = h.log.size() == first + 2;
+    for (size_t i = first; i < first + 2; ++i) {
+      if (i == first || !has_overlapped) h.clock.AdvanceMs(latency_ms);
+      h.log.at(i).Apply();
+    }
+    return has_overlapped;
+  };
+  for (int i = 0; i < 10; ++i) CHECK(overlaps(1));
+  for (int i = 0; i < 5; ++i) overlaps(10);
+  CHECK_FALSE(overlaps(10));
+  SECTION("the queues drain") {
+    for (int i = 0; i < 20; ++i) overlaps(1);
+    CHECK(overlaps(1));
+  }
+  SECTION("the path has become longer") {
+    for (int i = 0; i < 110; ++i) overlaps(10);
+    CHECK(overlaps(10));
+  }
+}
+
 TEST_CASE("the more segments are in flight, the more share the next entry") {
   Harness h;
   constexpr uint32_t kWriters = 64;
