@@ -16,6 +16,8 @@ constexpr size_t kMostDemands = 2 * metadata::kMaxBlocksPerHolder;
 // A block whose inodes keep changing is requested again after up to so many first backoffs. Such a
 // request holds up no writer, and the inodes may become quiet at any time.
 constexpr int64_t kLongestPauseOfRequests = 4;
+// So many misses cost more than a futile request, and end that pause after one first backoff.
+constexpr uint32_t kMissesWorthARequest = 32;
 
 }  // namespace
 
@@ -43,7 +45,9 @@ HeldBlocks::Demand* HeldBlocks::DemandFor(uint64_t block, int64_t now_ms) {
 void HeldBlocks::NoteMiss(InodeId inode, int64_t now_ms) {
   Demand* const demand = DemandFor(BlockOf(inode), now_ms);
   if (demand == nullptr || ++demand->misses < shared_.options.reads_before_lease) return;
-  if (demand->after_request.IsOver(now_ms) && demand->after_recall.IsOver(now_ms)) {
+  const bool is_busy = demand->misses >= kMissesWorthARequest &&
+                       now_ms - shared_.options.first_backoff_ms >= demand->requested_ms;
+  if ((is_busy || demand->after_request.IsOver(now_ms)) && demand->after_recall.IsOver(now_ms)) {
     wanted_.insert(BlockOf(inode));
   }
 }
@@ -103,6 +107,7 @@ void HeldBlocks::FillWants(pb::ChangeLeases* change, int64_t now_ms) {
     const uint64_t block = wanted_.extract(wanted_.begin()).value();
     Demand& demand = demands_.at(block);
     demand.misses = 0;
+    demand.requested_ms = now_ms;
     demand.after_request.Extend(now_ms, first_ms, kLongestPauseOfRequests * first_ms);
     if (!leases_.contains(block)) {
       Allowance::Share memory = shared_.allowance.Take(sizeof(Lease) + kMapNodeBytes);

@@ -47,6 +47,7 @@ class HeldBlocks {
     Allowance::Share memory;
     int64_t noted_ms = 0;
     uint32_t misses = 0;  // since the last request
+    int64_t requested_ms = INT64_MIN;
     Backoff after_request = {};
     Backoff after_recall = {};
     Backoff recent_recall = {};

@@ -156,6 +156,19 @@ TEST_CASE("leases: one recall takes a file, and a second soon after takes its bl
   CHECK(world.CountRows(KeyTag::kLeaseBlock) == 0);
 }
 
+TEST_CASE("leases: a busy reader gets a file soon after its last change") {
+  LeaseWorld world;
+  const pb::FileRef file = world.MakeFile("f", "first");
+  LeaseClient reader(&world, &world.AddFrontEnd(), "reader");
+  const Operations question = {PutFile(file), AttributesOfCurrent()};
+  // Futile requests leave at 0, 1 and 3 s. For an occasional reader the next one leaves at 7 s.
+  for (int ms = 0; ms < 6'000; ms += 100, world.AdvanceMs(100)) {
+    if (ms < 3'500) world.MustRun({PutFile(file), Write({}, std::to_string(ms))});
+    for (int i = 0; i < 5; ++i) reader.Checked(question);
+  }
+  CHECK(reader.Hits(question));
+}
+
 TEST_CASE("leases: usage, quotas and .snapshot are never cached") {
   WarmWorld world;
   world.MustRun({Parsed("put_quota { record { state: ACTIVE limit { files: 3 } } }")});
