@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/tls/authority.h"
+#include "control/records/counter_mark.h"
 #include "control/records/system_client.h"
 #include "metadata/client/cluster_authority.h"
 #include "metadata/client/each_record.h"
@@ -211,8 +212,8 @@ absl::Status UseJoinToken(metadata::RecordStore& records, const std::string& id,
     if (hosts > token.most_hosts() || token.certificates() > hosts * kCertificatesOfHost)
       return NotValid();
     if (HostsLeft(token) == 0u) token.set_end_ms(std::min(token.end_ms(), now_ms + kRepeatMs));
-    const absl::StatusOr<bool> changed =
-        records.Change(metadata::RecordChange().Replace(*record, token.SerializeAsString()));
+    const absl::StatusOr<bool> changed = records.Change(WithCounterMark(
+        metadata::RecordChange().Replace(*record, token.SerializeAsString()), "token-use"));
     if (!changed.ok() || *changed) return changed.status();
   }
 }

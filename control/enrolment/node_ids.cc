@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "common/random.h"
+#include "control/records/counter_mark.h"
 #include "proto/enrolment.pb.h"
 #include "proto/enrolment_keys.h"
 
@@ -62,13 +62,8 @@ absl::StatusOr<std::vector<NodeId>> TakeNodeIds(metadata::RecordStore& records, 
     taken.set_datanode(now.datanode);
     taken.set_frontend(now.frontend);
     taken.set_control(now.control);
-    // Two hosts may want the same change, and the store takes the second for a repetition. So the
-    // change also says whose it is.
-    const absl::StatusOr<bool> first =
-        records.Change(metadata::RecordChange()
-                           .Replace(*before, taken.SerializeAsString())
-                           .Put(enrolment_keys::TakenNodeIds() + "-by",
-                                absl::StrCat(SystemRandom::Get()->Next64())));
+    const absl::StatusOr<bool> first = records.Change(WithCounterMark(
+        metadata::RecordChange().Replace(*before, taken.SerializeAsString()), before->key));
     if (!first.ok()) return first.status();
     if (*first) return ids;
   }

@@ -8,6 +8,7 @@
 #include "control/quotas/quota_paths.h"
 #include "control/quotas/quota_tags.h"
 #include "control/quotas/quota_text.h"
+#include "control/records/counter_mark.h"
 #include "control/resources/metadata_error.h"
 
 namespace openefs::control::api {
@@ -99,6 +100,7 @@ std::optional<ApiError> RefuseTaggedQuota(const pb::EfsFileSystem& file_system,
 void WakeQuotaJob(const efs::Call& call, pb::EfsFileSystem file_system) {
   file_system.set_quota_changes(file_system.quota_changes() + 1);
   efs::Store(call, file_system);
+  AddCounterMark(call.records, "quota-changes");
 }
 
 boost::json::array DescribeQuotaList(const efs::Call& call, const pb::EfsFileSystem& file_system,

@@ -23,6 +23,7 @@
 #include "tests/common/free_port.h"
 #include "tests/common/temp_dir.h"
 #include "tests/control/api/system_group.h"
+#include "tests/control/overtaken_client.h"
 
 namespace openefs::control {
 namespace {
@@ -172,6 +173,18 @@ TEST_CASE("one host does not pose as many, nor as one of another zone") {
   CHECK(CodeOf(Enrol(token, {"az-c", kDisk.roles})) == absl::StatusCode::kInvalidArgument);
   CHECK(Enrol(token, disks).ok());
   CHECK(CodeOf(Enrol(token, kDisk)) == absl::StatusCode::kPermissionDenied);
+}
+
+TEST_CASE("a token counts the certificates of two equal requests that come at once") {
+  Cluster cluster;
+  const JoinToken token = cluster.NewToken(kHourMs, 1);
+  const auto use = [&, now_ms = SystemClock::Get()->WallMs()](metadata::MetadataClient& client) {
+    metadata::RecordStore records(&client);
+    return UseJoinToken(records, token.id, {"host", "az-b", kMaxHostRoles}, now_ms);
+  };
+  OvertakenClient slower(&cluster.group, [&] { CHECK(use(cluster.group).ok()); });
+  CHECK(use(slower).ok());
+  CHECK(absl::IsPermissionDenied(use(cluster.group)));
 }
 
 TEST_CASE("a token for data nodes gives neither another role nor the root key") {
