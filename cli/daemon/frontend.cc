@@ -1,11 +1,15 @@
 // `openefs frontend`: one NFS front-end.
 #include <CLI/CLI.hpp>
+#include <chrono>
+#include <cstdlib>
+#include <future>
 #include <utility>
 
 #include "cli/connection/remote_blobs.h"
 #include "cli/daemon/front_end_patience.h"
 #include "cli/daemon/readiness_checks.h"
 #include "cli/daemon/role_process.h"
+#include "cli/daemon/shutdown.h"
 #include "cli/host/node_location.h"
 #include "cli/input/command.h"
 #include "common/clock.h"
@@ -35,6 +39,16 @@ dns::Options DnsOptionsOf(const RoleConfig& config) {
     options.networks.push_back({*IpRange::Parse(network.cidr), network.az});
   }
   return options;
+}
+
+// Start waits for the cluster for up to 30 s. Until then nothing is served that a stop could save.
+absl::Status StartUnlessStopped(nfs4::FrontEnd& front_end) {
+  constexpr auto kPollTime = std::chrono::milliseconds(100);
+  auto started = std::async(std::launch::async, [&front_end] { return front_end.Start(); });
+  while (started.wait_for(kPollTime) != std::future_status::ready) {
+    if (ShutdownSignalled()) std::_Exit(0);
+  }
+  return started.get();
 }
 
 class FrontEndRole final : public RunningRole {
@@ -87,7 +101,7 @@ class FrontEndRole final : public RunningRole {
     front_end_ = nfs4::MakeFrontEnd(std::move(options), &io_, client_.get(), blobs_.get(),
                                     SystemClock::Get());
     RegisterInBackground(registration_, client_.get(), config, security);
-    return front_end_->Start();
+    return StartUnlessStopped(*front_end_);
   }
 
   absl::Status Readiness(const std::shared_ptr<StopSignal>& signal) override {

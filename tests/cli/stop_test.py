@@ -7,12 +7,14 @@ usage: stop_test.py OPENEFS_BINARY
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 
 from ports import free_port
+from waiting import wait_for
 
 OPENEFS = ""
 # Below the 20 s for which a call to the metadata service is tried.
@@ -72,6 +74,22 @@ class StopTest(unittest.TestCase):
 
     def test_background_jobs_without_metadata(self):
         self.check("control")
+
+    def test_a_front_end_that_waits_for_its_cluster(self):
+        port, path = free_port(), self.config()
+        with open(path, "a") as file:
+            file.write(f"nfs_listen: [127.0.0.1]\nnfs_port: {port}\n")
+        process = self.enterContext(subprocess.Popen([OPENEFS, "frontend", "--config", path]))
+        self.addCleanup(process.kill)
+
+        def listens():
+            self.assertIsNone(process.poll())
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+
+        wait_for(listens, "it listens")
+        process.terminate()
+        self.assertEqual(process.wait(), 0, "it has not waited until it gave up")
 
 
 if __name__ == "__main__":
