@@ -62,7 +62,8 @@ class OneNode(unittest.TestCase):
         self.release.apply()
         self.release.await_storage()
         self.sidecars = sidecars.Sidecars("storage")
-        self.assertIn("Cluster: HEALTHY", kubectl("-n", "storage", "exec", "openefs-0", "--", "openefs", "cluster", "status").stdout)
+        status = "-n", "storage", "exec", "openefs-0", "--", "openefs", "cluster", "status"
+        wait_for(lambda: "Cluster: HEALTHY" in kubectl(*status, check=False).stdout, "the cluster is healthy")
         checked("the chart is installed")
 
     def share_a_claim(self):
