@@ -20,10 +20,10 @@
 #include "cli/connection/cluster_connection.h"
 #include "cli/connection/id_file.h"
 #include "cli/connection/metadata_members.h"
-#include "cli/connection/role_certificate.h"
 #include "cli/connection/role_security.h"
 #include "cli/daemon/role_process.h"
 #include "cli/host/addresses.h"
+#include "cli/host/enrolled_role.h"
 #include "cli/host/floating_addresses.h"
 #include "cli/host/host_address.h"
 #include "cli/host/host_options.h"
@@ -244,10 +244,14 @@ class Join {
   absl::Status Complete(const control::Enrolled& enrolled, const control::EnrolledRole& given,
                         HostRole* role) {
     RoleConfig& config = role->config;
-    config.cluster_id = enrolled.cluster_id;
-    config.metadata_nodes = enrolled.metadata_nodes;
-    config.lease_seconds = enrolled.lease_seconds;
-    config.node_id = given.node_id;
+    if (NeedsRootKey(config.role)) {
+      const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);
+      if (!key.ok()) return key.status();
+      config.root_key_file = *key;
+    }
+    const std::string path = ConfigPath(options_.host.config_dir, role->name);
+    if (auto applied = ApplyEnrolment(enrolled, given, path, &config); !applied.ok())
+      return applied;
     if (config.role == Role::kMetadata) {
       config.joins = true;
       std::erase_if(config.metadata_nodes, [&](const MetadataNodeConfig& node) {
@@ -255,13 +259,7 @@ class Join {
       });
       config.metadata_nodes.push_back({config.node_id, config.az, config.calls_advertise});
     }
-    if (NeedsRootKey(config.role)) {
-      const auto key = InstallRootKey(options_.host.config_dir, enrolled.root_key);
-      if (!key.ok()) return key.status();
-      config.root_key_file = *key;
-    }
-    return InstallCertificate(given.credential, enrolled.authority,
-                              ConfigPath(options_.host.config_dir, role->name), &config);
+    return absl::OkStatus();
   }
 
   // The ranges of mount targets are the same on all hosts; the first one has told the cluster.

@@ -7,7 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/connection/role_certificate.h"
+#include "cli/host/enrolled_role.h"
 #include "common/assign_or_return.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
@@ -91,13 +91,8 @@ HostRole NewPodDataNode(const PodOptions& options, const std::string& zone, size
 
 absl::Status StoreEnrolledRole(const control::Enrolled& cluster, const control::EnrolledRole& given,
                                HostRole* role) {
-  RoleConfig& config = role->config;
-  config.cluster_id = cluster.cluster_id;
-  config.metadata_nodes = cluster.metadata_nodes;
-  config.lease_seconds = cluster.lease_seconds;
-  config.node_id = given.node_id;
-  OPENEFS_RETURN_IF_ERROR(InstallCertificate(given.credential, cluster.authority,
-                                             StoredPodRolePath(role->name), &config));
+  OPENEFS_RETURN_IF_ERROR(
+      ApplyEnrolment(cluster, given, StoredPodRolePath(role->name), &role->config));
   return StorePodRole(*role);
 }
 
