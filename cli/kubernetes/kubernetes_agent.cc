@@ -30,7 +30,6 @@
 #include "common/periodic_worker.h"
 #include "common/return_if_error.h"
 #include "common/text_file.h"
-#include "control/enrolment/revocation.h"
 #include "control/keys/access_key_admin.h"
 #include "control/maintenance/assessment.h"
 #include "control/maintenance/host_window.h"
@@ -68,26 +67,16 @@ absl::Status CheckHostMayStop(const control::Observation& seen, const std::strin
   return absl::UnavailableError(absl::StrCat(host, " must not stop yet. ", blockers.front()));
 }
 
-// Until it is revoked, every role keeps calling a replaced metadata node at this pod's address.
-absl::Status RevokePredecessors(const control::Observation& seen, const std::string& pod,
-                                metadata::RecordStore& records) {
+absl::Status CheckPredecessorIsRemoved(const control::Observation& seen, const std::string& pod) {
   std::map<NodeId, bool> is_removed;
   for (const auto& [id, status] : seen.metadata_nodes) {
     for (const auto& peer : status.peers()) {
       if (HostIn(peer.address()) == pod) is_removed[peer.node_id()] |= peer.removed();
     }
   }
-  calls::NodeNames removed;
-  for (const auto& [id, is_gone] : is_removed) {
-    if (is_gone) removed.insert({Role::kMetadata, id});
-  }
-  if (is_removed.size() > removed.size() + 1) {
-    return absl::UnavailableError("the metadata node has not replaced its predecessor yet");
-  }
-  if (removed.empty()) return absl::OkStatus();
-  OPENEFS_ASSIGN_OR_RETURN(const calls::NodeNames revoked, control::ReadRevokedNodes(records));
-  if (std::ranges::includes(revoked, removed)) return absl::OkStatus();
-  return control::RevokeNodes(records, removed);
+  if (std::ranges::count_if(is_removed, [](const auto& node) { return !node.second; }) <= 1)
+    return absl::OkStatus();
+  return absl::UnavailableError("the metadata node has not replaced its predecessor yet");
 }
 
 class PodAgent {
@@ -134,8 +123,7 @@ class PodAgent {
     if (seen.state.file_systems().empty()) {
       return absl::UnavailableError("the new cluster waits for the disks of all its pods");
     }
-    metadata::RecordStore records(client_.get(), worker_.signal());
-    OPENEFS_RETURN_IF_ERROR(RevokePredecessors(seen, options_.pod.pod, records));
+    OPENEFS_RETURN_IF_ERROR(CheckPredecessorIsRemoved(seen, options_.pod.pod));
     for (const control::ClusterHost& host : control::HostsOf(seen)) {
       if (host.name == options_.pod.pod) continue;
       OPENEFS_RETURN_IF_ERROR(CheckHostMayStop(seen, host.name, *client_));

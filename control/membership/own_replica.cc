@@ -7,6 +7,7 @@
 #include "common/assign_or_return.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
+#include "control/enrolment/revocation.h"
 #include "control/membership/metadata_places.h"
 #include "control/nodes/replica_admin.h"
 #include "control/placement/growth.h"
@@ -87,18 +88,36 @@ absl::Status Join(ReplicaAdmin& admin, NodeId self, metadata::MetadataClient& cl
   return grows ? admin.AddStandby(self) : admin.Add(self, "");
 }
 
+// Until a removed node is revoked, every role keeps calling it at the address that is now ours.
+absl::Status RevokePredecessors(const ReplicaAdmin& admin, NodeId self,
+                                metadata::RecordStore records) {
+  calls::NodeNames removed;
+  for (const auto& [id, status] : admin.nodes()) {
+    for (const auto& peer : status.peers()) {
+      if (peer.removed() && peer.node_id() != self && peer.address() == admin.AddressOf(self))
+        removed.insert({Role::kMetadata, peer.node_id()});
+    }
+  }
+  return removed.empty() ? absl::OkStatus() : RevokeNodes(records, removed);
+}
+
 }  // namespace
 
 OwnReplica::OwnReplica(std::map<NodeId, std::string> addresses, NodeId self,
                        calls::SecurityPtr security, metadata::MetadataClient* client) {
+  const bool has_certificates = security != nullptr;
   // All tries share their connections. Roles that still call a predecessor at this address
   // keep this node busy with handshakes, so that its own may take longer than one try.
   auto admin = std::make_unique<ReplicaAdmin>(std::move(addresses), std::move(security), nullptr,
                                               worker_.signal());
   worker_.Start(
       "replica-join", 0,
-      [this, self, client, admin = std::move(admin), said = std::string()]() mutable {
-        const absl::Status joined = Join(*admin, self, *client, worker_.signal());
+      [this, self, client, has_certificates, admin = std::move(admin),
+       said = std::string()]() mutable {
+        absl::Status joined = Join(*admin, self, *client, worker_.signal());
+        if (joined.ok() && has_certificates)
+          joined =
+              RevokePredecessors(*admin, self, metadata::RecordStore(client, worker_.signal()));
         if (joined.ok() || worker_.signal()->Stopped()) return PeriodicWorker::kFinished;
         if (std::exchange(said, joined.ToString()) != joined.ToString()) {
           Log(LogLevel::kWarning, "control.replica_waits_to_join", {{"node", self}, {"why", said}});

@@ -17,7 +17,8 @@ namespace openefs::control {
 class OwnReplica {
  public:
   // `addresses`: of metadata nodes, this one (`self`) among them. Begins at once, on a thread of
-  // its own, and ends when the node is a member of all groups. `client` must outlive it.
+  // its own, and ends when the node is a member of all groups and has revoked those that it
+  // replaces. `client` must outlive it.
   OwnReplica(std::map<NodeId, std::string> addresses, NodeId self, calls::SecurityPtr security,
              metadata::MetadataClient* client);
 

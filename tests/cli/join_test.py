@@ -575,6 +575,9 @@ class JoinTest(Hosts):
         self.join(host, token, ZONES[0])
         wait_for(lambda: host.status()["whole"], "nothing is missing")
         self.assertEqual([group["voters"] for group in host.status()["groups"]], [[2, 3, 4], [2, 3, 4]])
+        revoked = wait_for(lambda: re.findall(r"(\w+/\d+) .* revoked", self.succeed(other, "cluster", "certificates", "list")),
+                           "no role calls the former metadata node any more")
+        self.assertEqual(revoked, ["metadata/1"])
 
     def read_log(self, config):
         with open(config + ".log") as log:

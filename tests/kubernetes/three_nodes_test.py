@@ -172,7 +172,8 @@ class ThreeZones(ChartCase):
         NODES.restore_power(*PODS)
         self.await_healthy()
         self.assertEqual(NODES.pod("openefs-0").log("agent").count("new=false"), 2, "its disks keep their data nodes")
-        self.assertRegex(NODES.pod("openefs-0").execute("openefs", "cluster", "certificates", "list").stdout, r"metadata/1 .* revoked")
+        wait_for(lambda: re.search(r"metadata/1 .* revoked", NODES.pod("openefs-0").execute("openefs", "cluster", "certificates", "list").stdout),
+                 "its former metadata node is revoked")
         NODES.cut_power("openefs-1")
         self.volume.check("openefs-0")
         NODES.restore_power("openefs-1")
