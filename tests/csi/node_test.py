@@ -7,6 +7,7 @@ usage: node_test.py OPENEFS_BINARY CLUSTER_DIRECTORY
 import concurrent.futures
 import errno
 import fcntl
+import json
 import os
 import pathlib
 import signal
@@ -49,9 +50,10 @@ class Node(unittest.TestCase):
         cls.addClassCleanup(lambda: cls.node.stop())
 
     @classmethod
-    def new_node(cls):
+    def new_node(cls, kubelet=None):
         front_ends = [f"--front-end=az-{zone}={address}" for zone, address in zip("abc", cls.addresses)]
-        return driver.node(OPENEFS, cls.kubelet, *front_ends, "--zone", "az-a", "--ca", CLUSTER / "ca", "--credentials", CLUSTER / "node-key")
+        return driver.node(OPENEFS, kubelet or cls.kubelet, *front_ends, "--zone", "az-a",
+                           "--ca", CLUSTER / "ca", "--credentials", CLUSTER / "node-key")
 
     def twice_at_once(self, method, **fields):
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
@@ -149,6 +151,44 @@ class Node(unittest.TestCase):
             _, message = self.node.refusal("NodeStageVolume", volume_id=wrong, staging_target_path=str(self.pods / "wrong"),
                                            volume_capability=capability())
             self.assertIn(words, message)
+
+    def test_a_pod_with_a_group_gets_a_volume_that_only_the_server_knows_to_be_read_only(self):
+        volume = self.csi.create("frozen")
+        (self.use(volume) / "file").write_text("kept")
+        self.csi.snapshot("frozen", volume.volume_id)
+        name, = os.listdir(self.stage(volume.volume_id + ":/.snapshot"))
+        static = f"{volume.volume_id}:/.snapshot/{name}"
+        pod = self.publish(static, self.stage(static), volume_mount_group="2000")
+        self.assertEqual(os.statvfs(pod).f_flag & os.ST_RDONLY, 0)
+        self.assert_fails(errno.EROFS, os.chown, pod, -1, 2000)
+        self.assertEqual((pod / "file").read_text(), "kept")
+
+    def test_it_starts_on_a_full_disk_and_later_releases_what_is_not_mounted(self):
+        kubelet = pathlib.Path(tempfile.mkdtemp(dir="/run"))
+        tunnels = kubelet / "plugins/openefs.csi/tunnels"
+        subprocess.run(["mount", "-m", "-t", "tmpfs", "-o", "size=64k", "tmpfs", tunnels], check=True)
+        self.addCleanup(subprocess.run, ["umount", tunnels], check=True)
+        self.node = self.new_node(kubelet).start()
+        self.addCleanup(self.node.stop)
+        kept = self.csi.create("crowded").volume_id
+        gone = kept + ":/"
+        staging = self.stage(kept)
+        subprocess.run(["umount", "-i", self.stage(gone)], check=True)
+
+        def in_use():
+            records = [json.loads(file.read_text()) for file in tunnels.glob("*.json")]
+            return {record["name"] for record in records if not record["released"]}
+
+        self.node.stop(signal.SIGKILL)
+        self.assert_fails(errno.ENOSPC, write_synced, tunnels / "filler", MIB)
+        self.node.start()
+        write_synced(staging / "file", 1)
+        self.assertEqual(in_use(), {kept, gone})
+
+        (tunnels / "filler").unlink()
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(in_use(), {kept})
 
     def test_files_on_the_nodes_own_disk_are_neither_published_nor_removed(self):
         volume, directory = "fs-0123456789abcdef0", self.pods / "local"
