@@ -35,7 +35,7 @@ enum class PlantedBug {
   kEveryCloseIsHeld,        // a leader takes the CLOSEs of its predecessors for held
 
   // Read leases.
-  kGrantBesideDenial,         // an inode is leased although it has a share reservation
+  kDenialWithoutRecall,       // a share reservation is made while its file is leased
   kClaimNotRecalled,          // a client's state changes behind the front-end that opens for it
   kOwnerOpensTwice,           // an owner with an open at the leader gets another in the front-end
   kRenewWhileExpiring,        // a lease is renewed after its expiry was proposed

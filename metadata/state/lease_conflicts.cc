@@ -83,7 +83,7 @@ class LeaseConflicts {
     const std::optional<InodeId> inode = CoveringInode(key);
     if (!inode.has_value() || IsSharded(fs) || LeasesOf(fs, *inode).leases().empty()) return;
     if (faults_.Injects(PlantedBug::kRestoreWithoutRecall) && !MayBeLeased(txn_, fs)) return;
-    if (faults_.Injects(PlantedBug::kGrantBesideDenial) && TagOf(key) == KeyTag::kDenyByFile)
+    if (faults_.Injects(PlantedBug::kDenialWithoutRecall) && TagOf(key) == KeyTag::kDenyByFile)
       return;
     if (IsVisible(key, value)) RecallInode(fs, *inode);
   }

@@ -168,7 +168,7 @@ struct LeaseBug {
 #define OPENEFS_LEASE_BUG(bug, harm, favour, first_seed) \
   LeaseBug { #bug, PlantedBug::bug, Harm::harm, favour, first_seed }
 constexpr LeaseBug kLeaseBugs[] = {
-    OPENEFS_LEASE_BUG(kGrantBesideDenial, kStaleRead, ManyDenials, 1),
+    OPENEFS_LEASE_BUG(kDenialWithoutRecall, kStaleRead, ManyDenials, 1),
     OPENEFS_LEASE_BUG(kRenewWhileExpiring, kStaleRead, SlowExpiries, 1),
     OPENEFS_LEASE_BUG(kLeaseFromReply, kStaleRead, LateCalls, 1),
     OPENEFS_LEASE_BUG(kCacheOutlivesLease, kStaleRead, CutOffHolders, 1),
