@@ -101,6 +101,7 @@ lab_network() {
 lab_close() {
   local status=$?
   trap - EXIT
+  trap : INT TERM  # a signal that ended the clean-up would leave the guests running
   guest_kill_all
   if declare -F target_stop >/dev/null; then target_stop; fi
   [[ -n ${LAB_OUTER_NET:-} ]] || ip netns delete "$LAB_NET" 2>/dev/null
