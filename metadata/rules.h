@@ -218,15 +218,25 @@ inline constexpr uint32_t kRulesRpcWithTls = 29;
 inline constexpr uint32_t kRulesShortGroups = 29;
 // Leaders answer some OPENs and CLOSEs before a majority holds them (service/early_answer.h).
 inline constexpr uint32_t kRulesEarlyAnswers = 29;
-// The cluster map lists the latest file systems that were added or removed.
-inline constexpr uint32_t kRulesFileSystemChanges = 29;
+// The system group logs which rows of the cluster state each epoch changes.
+inline constexpr uint32_t kRulesEpochLog = 29;
+// Pools gain generations of placement groups, and control nodes part disks that share too many.
+inline constexpr uint32_t kRulesGenerations = 29;
 // A file system's root may be created with another mode than 0755.
 inline constexpr uint32_t kRulesRootMode = 29;
 // No entry is applied differently, but control nodes copy file systems, hold snapshots for users
 // and honour EfsSettings.file_systems_per_account.
 inline constexpr uint32_t kRulesVolumes = 29;
+// Guests of Max I/O are counted and listed apart from other clients (state/guest_table.h).
+inline constexpr uint32_t kRulesManyGuests = 29;
 // Front-ends lease unchanging inodes, and changes wait for their recall.
 inline constexpr uint32_t kRulesInodeLeases = 29;
+// Idle small files are packed into blobs (schema/packing.h).
+inline constexpr uint32_t kRulesPacking = 29;
+// Control nodes divide rewrites among them, and files count their unmerged small writes.
+inline constexpr uint32_t kRulesDividedRewrites = 29;
+// Adjacent runs may share a blob, so that a cold MiB lies in one fragment.
+inline constexpr uint32_t kRulesWideBlobs = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "cli/connection/cluster_connection.h"
 #include "cli/input/command.h"
 #include "cli/input/minutes.h"
@@ -25,6 +26,7 @@ struct SetOptions {
   std::string throughput_limits;
   std::string first_file_system;
   std::optional<uint32_t> file_systems_per_account;
+  std::optional<uint64_t> pack_after_s;  // 0: never
 };
 
 absl::Status SetRebuildTime(metadata::MetadataClient& client, uint64_t seconds) {
@@ -69,6 +71,31 @@ absl::Status SetFileSystemLimit(metadata::MetadataClient& client, uint32_t count
   return absl::OkStatus();
 }
 
+absl::Status SetPacking(metadata::MetadataClient& client, uint64_t seconds) {
+  OPENEFS_RETURN_IF_ERROR(control::SetPackAfter(client, seconds));
+  if (seconds == 0) {
+    std::printf("small files are no longer packed; those that are packed stay so\n");
+  } else {
+    std::printf("small files are packed after %llu s without use\n",
+                static_cast<unsigned long long>(seconds));
+  }
+  return absl::OkStatus();
+}
+
+// A CLI11 transform: a duration becomes its seconds, and "never" becomes 0.
+std::string ParsePackAfter(std::string& text) {
+  constexpr int64_t kMaxSeconds = 366 * kMinutesInDay * 60;
+  if (text == "never") {
+    text = "0";
+    return "";
+  }
+  const CLI::AsNumberWithUnit to_seconds(SecondsByUnit(), CLI::AsNumberWithUnit::UNIT_REQUIRED);
+  int64_t seconds = 0;
+  const bool is_valid = to_seconds(text).empty() && absl::SimpleAtoi(text, &seconds) &&
+                        seconds >= 1 && seconds <= kMaxSeconds;
+  return is_valid ? "" : "must be `never` or a duration from 1s to 366d";
+}
+
 int RunSet(const SetOptions& options) {
   const absl::StatusOr<ClusterConnection> cluster = ConnectToCluster(options.location);
   absl::Status status = cluster.status();
@@ -85,6 +112,9 @@ int RunSet(const SetOptions& options) {
   }
   if (status.ok() && options.file_systems_per_account) {
     status = SetFileSystemLimit(*cluster->client, *options.file_systems_per_account);
+  }
+  if (status.ok() && options.pack_after_s) {
+    status = SetPacking(*cluster->client, *options.pack_after_s);
   }
   return status.ok() ? 0 : ReportError(status);
 }
@@ -113,6 +143,10 @@ void AddClusterSetCommand(CLI::App& cluster, int* exit_code) {
                    "How many file systems an account may create through the API. 0: as the API "
                    "servers' configuration says, by default 1000")
       ->check(CLI::Range(0u, kMaxFileSystems));
+  what->add_option("--pack-after", options->pack_after_s,
+                   "How long a small file must be unused before it moves from the metadata disks "
+                   "into a pack on the data disks: 1h, 1d (the default), 30d, or never")
+      ->transform(CLI::Validator(ParsePackAfter, "DURATION"));
   what->require_option();
   set->callback([options, exit_code] { *exit_code = RunSet(*options); });
 }

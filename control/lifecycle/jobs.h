@@ -11,6 +11,7 @@ std::unique_ptr<Job> MakePurgeOrphansJob();
 // As DataKeys::Find.
 using HomeOf = std::function<absl::StatusOr<metadata::DataHome>(FileSystemId)>;
 std::unique_ptr<Job> MakeMergeExtentsJob(HomeOf home_of);
+std::unique_ptr<Job> MakePackFilesJob(HomeOf home_of);
 std::unique_ptr<Job> MakeRewriteOldDataJob(HomeOf home_of);
 std::unique_ptr<Job> MakeLifecycleJob();
 

@@ -58,4 +58,15 @@ absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t
   });
 }
 
+// Also before the upgrade is finalized, so that packing need never begin.
+absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds) {
+  metadata::RecordStore records(&client);
+  return Decide(records, [&](Draft& draft) {
+    auto settings = draft.Find<pb::EfsSettings>(efs_keys::Settings()).value_or(pb::EfsSettings());
+    settings.set_pack_after_s(seconds);
+    draft.Put(efs_keys::Settings(), settings);
+    return true;
+  });
+}
+
 }  // namespace openefs::control

@@ -21,4 +21,7 @@ absl::Status DisableModeLimits(metadata::MetadataClient& client);
 // Overrides `api_limits.file_systems` of all API servers, unless it is 0.
 absl::Status SetFileSystemsPerAccount(metadata::MetadataClient& client, uint32_t count);
 
+// For how long a small file must be unused before it is packed. 0: none is packed.
+absl::Status SetPackAfter(metadata::MetadataClient& client, uint64_t seconds);
+
 }  // namespace openefs::control

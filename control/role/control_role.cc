@@ -35,9 +35,11 @@ std::vector<std::unique_ptr<Job>> AllJobs(const metadata::DataKeys* keys,
   jobs.push_back(MakeCompareJob());
   jobs.push_back(MakeAdmitDisksJob());
   jobs.push_back(MakeMovePlacesJob());
+  jobs.push_back(MakeGrowPoolsJob());
   jobs.push_back(MakeExpireMaintenanceJob());
   jobs.push_back(MakeMergeExtentsJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeRewriteOldDataJob([keys](FileSystemId id) { return keys->Find(id); }));
+  jobs.push_back(MakePackFilesJob([keys](FileSystemId id) { return keys->Find(id); }));
   jobs.push_back(MakeLifecycleJob());
   jobs.push_back(MakeRestoreSnapshotsJob());
   jobs.push_back(MakeEndAbandonedTransfersJob());

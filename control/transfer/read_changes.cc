@@ -16,11 +16,28 @@
 namespace openefs::control {
 namespace {
 
+// Extents that follow each other in one blob.
 struct ExtentFetch {
+  struct Part {
+    pb::ExtentRecord extent;  // as in the stream
+    pb::ChangeRow* row = nullptr;
+  };
   datastore::BlobRange range;
-  pb::ExtentRecord extent;  // as in the stream
-  pb::ChangeRow* row = nullptr;
+  std::vector<Part> parts;
 };
+
+// With `joins`, the neighbours in a pack share one read.
+void AddFetch(datastore::BlobRange range, ExtentFetch::Part part, bool joins,
+              std::vector<ExtentFetch>* fetches) {
+  datastore::BlobRange* const last = fetches->empty() ? nullptr : &fetches->back().range;
+  if (joins && last != nullptr && last->id == range.id &&
+      last->offset + last->length == range.offset) {
+    last->length += range.length;
+  } else {
+    fetches->push_back({std::move(range), {}});
+  }
+  fetches->back().parts.push_back(std::move(part));
+}
 
 // A key is recorded before it encrypts anything. So a version that a blob names, and that the
 // record lacks afterwards, was lost in a recovery. The keys of `context` may only be out of date.
@@ -52,17 +69,25 @@ absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetc
     context.blobs.Read(fetches[i].range, deliver);
   };
   const auto finish = [&](size_t i, const Bytes& buffers) {
-    auto& [range, extent, row] = fetches[i];
+    auto& [range, parts] = fetches[i];
     if (!buffers.has_value()) {
-      extent.set_lost(true);
-      row->set_value(extent.SerializeAsString());
+      for (auto& [extent, row] : parts) {
+        extent.set_lost(true);
+        row->set_value(extent.SerializeAsString());
+      }
       return absl::OkStatus();
     }
-    std::string& data = *row->mutable_data();
+    std::string data;
     data.reserve(range.length);
     for (const Buffer& buffer : *buffers) data.append(buffer.view());
-    return data.size() == range.length ? absl::OkStatus()
-                                       : absl::InternalError("a blob gave fewer bytes than asked");
+    if (data.size() != range.length)
+      return absl::InternalError("a blob gave fewer bytes than asked");
+    size_t offset = 0;
+    for (auto& [extent, row] : parts) {
+      row->set_data(parts.size() == 1 ? std::move(data) : data.substr(offset, extent.length()));
+      offset += extent.length();
+    }
+    return absl::OkStatus();
   };
   return RunWindowed<Bytes>(context.signal, fetches.size(), kTransferBlobWindow, start, finish);
 }
@@ -89,10 +114,10 @@ absl::Status FillChangeBatch(const TransferContext& context, pb::DiffResult diff
       extent.set_lost(true);
     } else if (stored.has_blob()) {
       const pb::BlobExtent& blob = stored.blob();
-      fetches.push_back({{FromProto(blob.id()), blob.blob_length(), blob.blob_offset(),
-                          static_cast<uint32_t>(extent.length()), context.home.key, kMoveRequester},
-                         extent,
-                         &row});
+      // A pack that has lost fragments may still have some of its files.
+      AddFetch({FromProto(blob.id()), blob.blob_length(), blob.blob_offset(),
+                static_cast<uint32_t>(extent.length()), context.home.key, kMoveRequester},
+               {extent, &row}, blob.packed() && !allow_lost, &fetches);
     } else {
       row.set_data(std::move(*stored.mutable_inline_data()));
     }

@@ -217,6 +217,7 @@ class RowCache final : public KvEngine {
     MutexLock lock(write_mu_);
     return WriteBack(limits_.rows);
   }
+  void NoteDroppedBytes(uint64_t bytes) override { inner_->NoteDroppedBytes(bytes); }
   absl::Status Flush() override {
     if (absl::Status status = WriteBack(); !status.ok()) return status;
     return inner_->Flush();

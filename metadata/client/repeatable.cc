@@ -51,6 +51,8 @@ bool Repeatable(const pb::Operation& operation) {
     case pb::Operation::kCommitMerge:  // the second time the run has changed, by the first
     case pb::Operation::kCommitRelocation:
     case pb::Operation::kTrackExtents:
+    case pb::Operation::kCommitPack:
+    case pb::Operation::kTendPackQueue:
     case pb::Operation::kAcquireJobLease:
     case pb::Operation::kCondemnBlobs:
     case pb::Operation::kRaiseRules:

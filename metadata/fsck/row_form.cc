@@ -76,12 +76,15 @@ constexpr RowForm kForms[] = {
     {KeyTag::kUnlabelled, false, 16, 16, IsEmpty},
     {KeyTag::kLifecycle, false, 0, 0, Parses<pb::LifecycleRecord>},
     {KeyTag::kIdleFile, false, 17, 17, IsEmpty},
+    {KeyTag::kPackQueue, false, 8, 8, IsNumber},
+    {KeyTag::kPackScan, false, 0, 0, IsNumber},
     {KeyTag::kMeter, false, 0, 0, Parses<pb::MeterRecord>},
     {KeyTag::kMeterMinute, false, 8, 8, Parses<pb::MeterMinute>},
     {KeyTag::kShard, false, 0, 0, Parses<pb::ShardRecord>},
     {KeyTag::kLeg, false, 12, 12, Parses<pb::Leg>},
     {KeyTag::kFence, false, 4, 4, Parses<pb::FenceRecord>},
     {KeyTag::kEnded, false, 8, 16, IsEmpty},
+    {KeyTag::kDismissals, false, 0, 0, Parses<pb::DismissalsRecord>},
     {KeyTag::kForeignName, false, 8, 8, IsNumber},
     {KeyTag::kRangeCounts, false, 8, 8, AreRangeCounts},
     {KeyTag::kFileAuditHead, false, 0, 0, Parses<pb::FileAuditHead>},
@@ -123,6 +126,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kClientCounter, true, 0, 0, IsNumber},
     {KeyTag::kLockStateByOpen, true, 16, 16, IsEmpty},
     {KeyTag::kClientCount, true, 0, 0, IsNumber},
+    {KeyTag::kGuestCount, true, 0, 0, IsNumber},
     {KeyTag::kGoneClient, true, 8, 8, IsEmpty},
     {KeyTag::kStateOwner, true, 9, 9 + kMaxOwnerBytes, Parses<pb::StateOwnerRecord>},
     {KeyTag::kStateOfOwner, true, 21, 21 + kMaxOwnerBytes, IsEmpty},
@@ -142,6 +146,7 @@ constexpr RowForm kForms[] = {
     {KeyTag::kFileSystemName, true, 1, kMaxFsNameBytes, IsNumber},
     {KeyTag::kFileSystemCount, true, 0, 0, IsNumber},
     {KeyTag::kMetadataGroup, true, 4, 4, Parses<pb::MetadataGroup>},
+    {KeyTag::kEpochLog, true, 4, 4, Parses<pb::EpochRecord>},
     {KeyTag::kSecrets, true, 0, 0, Parses<pb::ClusterSecrets>},
     {KeyTag::kJobLease, true, 0, kMaxJobBytes, Parses<pb::JobLeaseRecord>},
     {KeyTag::kRecord, true, 1, kMaxRecordKeyBytes, Parses<pb::RevisedRecord>},
@@ -174,18 +179,20 @@ std::string FaultOfRow(absl::string_view key, absl::string_view value) {
   KeyReader reader(key);
   const FileSystemId fs = reader.U64();
   const auto tag = static_cast<KeyTag>(reader.U8());
-  const std::string name = absl::StrCat("tag ", absl::Hex(static_cast<uint8_t>(tag)));
+  const auto fault = [tag](const char* what) {
+    return absl::StrCat(what, ", tag ", absl::Hex(static_cast<uint8_t>(tag)));
+  };
   const RowForm* form = FormOf(fs == keys::kClusterWide, tag);
-  if (form == nullptr) return absl::StrCat("a key of an unknown kind, ", name);
+  if (form == nullptr) return fault("a key of an unknown kind");
   if (reader.Rest().size() < form->min_bytes || reader.Rest().size() > form->max_bytes) {
-    return absl::StrCat("a key of a wrong length, ", name);
+    return fault("a key of a wrong length");
   }
   if (tag == KeyTag::kVersion && form->parses(value)) {
     const std::string row = ParseVersionKey(key).row;
     if (!IsVersioned(TagOf(row))) return "a version of a kind of row that has none";
     if (const auto old = DecodeVersion(value)) return FaultOfRow(row, *old);
   }
-  return form->parses(value) ? "" : absl::StrCat("a value that is malformed, ", name);
+  return form->parses(value) ? "" : fault("a value that is malformed");
 }
 
 SoundRows::SoundRows(const KvSnapshot& snapshot, FileSystemId fs, KeyTag tag) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 
 namespace openefs::metadata {
@@ -19,6 +20,12 @@ constexpr double kRoomyAgeCutoff = 0.25;
 constexpr uint64_t kFreeSpaceParts = 4;
 // Files are collected oldest first, so with less garbage than this part too much would be copied.
 constexpr uint64_t kLeastGarbageParts = 20;
+// While bytes are being dropped, a compaction would copy those that are dropped next. So it waits
+// for a pause, or until half of the blob files and at least so many bytes are garbage.
+constexpr int64_t kDropPauseMs = 5'000;
+constexpr uint64_t kMostDroppedFiles = 64;
+// One step of a compaction writes up to 200 MiB of tables.
+constexpr uint64_t kRoomForTablesBytes = uint64_t{256} << 20;
 
 // How many of the oldest files one compaction may copy. Small files count as full ones, because the
 // limit is a number of files and may still be in force when others have become the oldest.
@@ -92,11 +99,47 @@ bool BlobFileCollector::Step(rocksdb::DB* db) const {
   return compacted;
 }
 
-void BlobFileCollector::Start(rocksdb::DB* db) {
-  worker_.Start("meta-blob-gc", 0,
-                [this, db] { return Step(db) ? 0 : PeriodicWorker::kUntilWoken; });
+void BlobFileCollector::NoteDroppedBytes(uint64_t bytes) {
+  dropped_bytes_ += bytes;
+  const int64_t now_ms = SystemClock::Get()->MonotonicMs();
+  if (quiet_at_ms_.exchange(now_ms + kDropPauseMs) <= now_ms) Wake();
 }
 
-void BlobFileCollector::Stop() { worker_.Stop(); }
+bool BlobFileCollector::CollectDropped(rocksdb::DB* db, bool is_quiet) {
+  const uint64_t dropped = dropped_bytes_;
+  if (dropped == 0) return false;
+  rocksdb::ColumnFamilyMetaData tree;
+  db->GetColumnFamilyMetaData(&tree);
+  const uint64_t file_bytes = db->GetOptions().blob_file_size;
+  const uint64_t worth = is_quiet
+                             ? std::max(file_bytes, tree.blob_file_size / kLeastGarbageParts)
+                             : std::max(kMostDroppedFiles * file_bytes, tree.blob_file_size / 2);
+  if (dropped < std::max(worth, tree.size)) return false;
+  // On a disk that is this full, every flush starts compactions (CompactDeletedRows).
+  if (host_.free_bytes() / 2 < std::min(tree.size, kRoomForTablesBytes)) return false;
+  dropped_bytes_ -= dropped;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.canceled = &stopping_;
+  const bool compacted = db->CompactRange(options, nullptr, nullptr).ok();
+  host_.release_files();
+  return compacted;
+}
+
+int64_t BlobFileCollector::Iterate(rocksdb::DB* db) {
+  if (Step(db)) return 0;
+  const int64_t until_quiet_ms = quiet_at_ms_ - SystemClock::Get()->MonotonicMs();
+  if (CollectDropped(db, until_quiet_ms <= 0)) return 0;
+  return until_quiet_ms > 0 ? until_quiet_ms : PeriodicWorker::kUntilWoken;
+}
+
+void BlobFileCollector::Start(rocksdb::DB* db) {
+  worker_.Start("meta-blob-gc", 0, [this, db] { return Iterate(db); });
+}
+
+void BlobFileCollector::Stop() {
+  stopping_ = true;
+  worker_.Stop();
+}
 
 }  // namespace openefs::metadata

@@ -4,10 +4,14 @@
 // finished. RocksDB's own limit is a quarter of all files, which on a large store exceeds any
 // reserve. It also starts no compaction before half of those files is garbage. This class limits
 // the copying to a share of the free space, and starts compactions when space is short.
+//
+// RocksDB learns of garbage only when a compaction meets the old reference. So this class also
+// compacts the whole store when it is told of more hidden garbage than that would write.
 #pragma once
 
 #include <rocksdb/listener.h>
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 
@@ -34,6 +38,11 @@ class BlobFileCollector final : public rocksdb::EventListener {
   // The collector's thread calls this after every flush and compaction.
   bool Step(rocksdb::DB* db) const;
 
+  // As KvEngine::NoteDroppedBytes. Any thread.
+  void NoteDroppedBytes(uint64_t bytes);
+  // Compacts the store if that is worth it by now. `is_quiet`: no bytes were dropped lately.
+  bool CollectDropped(rocksdb::DB* db, bool is_quiet);
+
   void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { Wake(); }
   void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override { Wake(); }
   // Also the output of a compaction that ran out of space, whose next attempt needs a lower limit.
@@ -42,7 +51,12 @@ class BlobFileCollector final : public rocksdb::EventListener {
  private:
   void Wake() { worker_.Wake(); }
 
+  int64_t Iterate(rocksdb::DB* db);
+
   const Host host_;
+  std::atomic<uint64_t> dropped_bytes_{0};  // since the last compaction of the whole store
+  std::atomic<int64_t> quiet_at_ms_{0};
+  std::atomic<bool> stopping_{false};
   PeriodicWorker worker_{PeriodicWorker::Priority::kBackground};
 };
 

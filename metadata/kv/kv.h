@@ -84,6 +84,10 @@ class KvEngine {
   // Hands the rows that wait in the cache to the engine below, which need not make them durable.
   virtual absl::Status WriteBack() { return absl::OkStatus(); }
 
+  // A hint: values of so many bytes were replaced by far shorter ones. Too little is written that
+  // way to cause the compactions that would free their space. The writer's thread.
+  virtual void NoteDroppedBytes(uint64_t) {}
+
   // Makes every Write so far survive a crash. Any thread, but one at a time.
   virtual absl::Status Flush() = 0;
 

@@ -113,6 +113,9 @@ class RocksKv final : public ScrubbableKv {
     const auto store = Store();
     return store == nullptr ? empty_->Snapshot() : store->Snapshot();
   }
+  void NoteDroppedBytes(uint64_t bytes) override {
+    if (const auto store = Store()) store->NoteDroppedBytes(bytes);
+  }
   absl::Status Flush() override {
     const auto store = Store();
     return store == nullptr ? damage_ : store->Flush();

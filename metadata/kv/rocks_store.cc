@@ -301,6 +301,13 @@ absl::Status RocksStore::Write(const OrderedChanges& changes) {
   return ToStatus(db_->Write(options, &batch), "write");
 }
 
+void RocksStore::NoteDroppedBytes(uint64_t bytes) {
+  for (const auto& listener : db_->GetDBOptions().listeners) {
+    if (auto* collector = dynamic_cast<BlobFileCollector*>(listener.get()))
+      collector->NoteDroppedBytes(bytes);
+  }
+}
+
 absl::Status RocksStore::Flush() {
   rocksdb::FlushOptions options;
   options.wait = true;

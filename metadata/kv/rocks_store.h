@@ -46,6 +46,7 @@ class RocksStore : public std::enable_shared_from_this<RocksStore> {
   ~RocksStore();  // closes; then removes the directory, if Abandon was called
 
   absl::Status Write(const OrderedChanges& changes);
+  void NoteDroppedBytes(uint64_t bytes);
   absl::Status Flush();
   std::unique_ptr<KvSnapshot> Snapshot();
   // See KvEngine::Checkpoint.

@@ -34,9 +34,15 @@ ExtentWindow::ExtentWindow(const Transaction& txn, FileSystemId fs, InodeId inod
   if (std::ranges::any_of(uses_, has_more)) {
     const uint64_t first = extents_.front().begin;
     const uint64_t last = extents_.back().end;
-    for (const Extent& extent : read(first - std::min<uint64_t>(first, kMaxIoBytes), first))
-      Count(extent, file);
-    for (const Extent& extent : read(last, last + kMaxIoBytes)) Count(extent, file);
+    uint64_t before = kMaxIoBytes;
+    uint64_t behind = kMaxIoBytes;
+    for (const Extent& extent : extents_) {
+      const pb::BlobExtent& blob = extent.record.blob();
+      before = std::max<uint64_t>(before, blob.blob_offset());
+      behind = std::max<uint64_t>(behind, blob.blob_length() - blob.blob_offset());
+    }
+    for (const Extent& extent : read(first - std::min(first, before), first)) Count(extent, file);
+    for (const Extent& extent : read(last, last + behind)) Count(extent, file);
   }
   std::erase_if(extents_, [&](const Extent& e) { return ExtentIsDead(file, e.begin, e.record); });
 }
@@ -60,7 +66,8 @@ void ExtentWindow::Count(const Extent& extent, const pb::InodeRecord& file) {
 }
 
 bool ExtentWindow::HasOtherUsers() const {
-  return std::ranges::any_of(extents_, [this](const Extent& e) { return HasOtherUsers(e); });
+  return std::ranges::any_of(
+      extents_, [this](const Extent& e) { return e.record.blob().packed() || HasOtherUsers(e); });
 }
 
 bool ExtentWindow::HasOtherUsers(const Extent& extent) const {
@@ -72,7 +79,7 @@ bool ExtentWindow::HasOtherUsers(const Extent& extent) const {
 }
 
 bool ExtentWindow::SharesBlob(const Extent& extent) const {
-  if (!extent.record.has_blob()) return false;
+  if (!extent.record.has_blob() || extent.record.blob().packed()) return false;
   const BlobUse& use = uses_.at(FromProto(extent.record.blob().id()));
   return use.rows < use.references || use.is_repeated;
 }

@@ -22,13 +22,14 @@ class ExtentWindow {
   // Earlier than asked if the range has more than kMaxExtentsPerEntry.
   uint64_t end() const { return end_; }
 
-  // Whether replacing the extents would leave any of their bytes in use.
+  // Whether replacing the extents would leave any of their bytes, or a pack, in use.
   bool HasOtherUsers() const;
 
   // These take one of `extents`.
 
   bool HasOtherUsers(const Extent& extent) const;
-  // Another file, a version or another range of this file refers to its blob.
+  // Another file, a version or another range of this file refers to its blob. Never of a pack:
+  // like inline data, a packed extent is merged and changes its class alone.
   bool SharesBlob(const Extent& extent) const;
   // The file uses less than kLeastLivePercent of its blob.
   bool UsesLittleOfBlob(const Extent& extent) const;

@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/packing.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/schema/versions.h"
 
@@ -67,6 +68,7 @@ std::optional<Extent> FindCovering(const Transaction& txn, FileSystemId fs, Inod
 void Put(const FileData& data, const Extent& extent) {
   PutVersioned(data.txn, keys::Extent(data.fs, data.inode, extent.end),
                extent.record.SerializeAsString());
+  QueueForPacking(data, extent.end, extent.record);
 }
 
 void AddReference(const FileData& data, const Extent& extent) {
@@ -130,7 +132,8 @@ struct Room {
 void Carve(const FileData& data, const Extent& extent, uint64_t begin, uint64_t end,
            Neighbours* left) {
   const bool dead = ExtentIsDead(data.record, extent.begin, extent.record);
-  if (data.trimmed_blob != nullptr && extent.record.has_blob()) {
+  // A pack that loses a reference is queued for relocation, so its files need no merge.
+  if (data.trimmed_blob != nullptr && extent.record.has_blob() && !extent.record.blob().packed()) {
     const uint64_t dropped = std::min(end, extent.end) - std::max(begin, extent.begin);
     *data.trimmed_blob |= dropped < extent.record.blob().blob_length();
   }

@@ -49,7 +49,10 @@ enum class KeyTag : uint8_t {
   kUnlabelled = 0x92,        // label, directory             -> empty: see state/quota_trees.h
   kSnapshotName = 0x2F,      // name                         -> snapshot, 8 bytes big-endian
   kTransferState = 0x2E,     //                              -> TransferState
+  kDismissals = 0xD8,        //                              -> DismissalsRecord
   kLostOpens = 0xC4,         // block                        -> LostOpensRecord
+  kPackQueue = 0xA8,         // first inode of a block       -> Unix ms since when it waits
+  kPackScan = 0xA9,          //                              -> next inode: see packing.h
   // Per file system: the file audit log. An inverted number sorts the newest event first.
   kFileAuditHead = 0xB8,     //                 -> FileAuditHead
   kFileAuditEvent = 0xB9,    // inverted number -> FileAuditEvent
@@ -85,6 +88,7 @@ enum class KeyTag : uint8_t {
   kClientCounter = 0x4A,    //                             -> 8 bytes big-endian
   kLockStateByOpen = 0x4B,  // state of the open, state    -> empty
   kClientCount = 0x4C,      //                             -> 8 bytes big-endian
+  kGuestCount = 0xD9,       //                             -> 8 bytes big-endian; none: 0
   kGoneClient = 0x4D,       // client                      -> empty: its states are to be removed
   // Cluster-wide: NFSv4.0.
   kStateOwner = 0x4E,     // client, kind, owner           -> StateOwnerRecord
@@ -117,6 +121,7 @@ enum class KeyTag : uint8_t {
   kFileSystemName = 0x6A,   // name                         -> file system, 8 bytes big-endian
   kFileSystemCount = 0x6B,  //                              -> 8 bytes big-endian
   kShardedSerial = 0x6C,    //                              -> 8 bytes big-endian
+  kEpochLog = 0x6F,         // slot of a ring               -> EpochRecord
   // System group: the audit log. An inverted time sorts the newest event first.
   kAuditEvent = 0xB0,      // inverted time          -> AuditEvent
   kAuditById = 0xB1,       // id                     -> time, 8 bytes big-endian
@@ -280,6 +285,10 @@ inline std::string Lifecycle(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kL
 inline std::string IdleFile(FileSystemId fs, uint8_t queue, uint64_t minute, InodeId inode) {
   return KeyBuilder(fs, KeyTag::kIdleFile).U8(queue).U64(minute).U64(inode);
 }
+inline std::string PackQueue(FileSystemId fs, InodeId block) {
+  return KeyBuilder(fs, KeyTag::kPackQueue).U64(block);
+}
+inline std::string PackScan(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kPackScan); }
 inline std::string Meter(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kMeter); }
 inline std::string MeterMinute(FileSystemId fs, uint64_t minute) {
   return KeyBuilder(fs, KeyTag::kMeterMinute).U64(minute);
@@ -294,6 +303,7 @@ inline std::string Fence(FileSystemId fs, uint16_t shard) {
 inline std::string Ended(FileSystemId fs, absl::string_view id) {
   return KeyBuilder(fs, KeyTag::kEnded).Bytes(id);
 }
+inline std::string Dismissals(FileSystemId fs) { return KeyBuilder(fs, KeyTag::kDismissals); }
 inline std::string ForeignName(FileSystemId fs, uint64_t digest) {
   return KeyBuilder(fs, KeyTag::kForeignName).U64(digest);
 }
@@ -401,6 +411,7 @@ inline std::string GoneClient(uint64_t client) {
   return KeyBuilder(kClusterWide, KeyTag::kGoneClient).U64(client);
 }
 inline std::string ClientCount() { return KeyBuilder(kClusterWide, KeyTag::kClientCount); }
+inline std::string GuestCount() { return KeyBuilder(kClusterWide, KeyTag::kGuestCount); }
 inline std::string LockStateByOpen(uint64_t open_state, uint64_t lock_state) {
   return KeyBuilder(kClusterWide, KeyTag::kLockStateByOpen).U64(open_state).U64(lock_state);
 }
@@ -509,6 +520,9 @@ inline std::string FileSystemCount() { return KeyBuilder(kClusterWide, KeyTag::k
 inline std::string ShardedSerial() { return KeyBuilder(kClusterWide, KeyTag::kShardedSerial); }
 inline std::string MetadataGroup(GroupId id) {
   return KeyBuilder(kClusterWide, KeyTag::kMetadataGroup).U32(id);
+}
+inline std::string EpochLog(uint32_t slot) {
+  return KeyBuilder(kClusterWide, KeyTag::kEpochLog).U32(slot);
 }
 inline std::string Secrets() { return KeyBuilder(kClusterWide, KeyTag::kSecrets); }
 inline std::string JobLease(absl::string_view job) {

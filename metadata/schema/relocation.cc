@@ -77,7 +77,8 @@ pb::MergesResult::Merge PlanRelocation(const Transaction& txn, FileSystemId fs, 
     const std::optional<pb::ExtentRecord> extent = FindExtentRow(txn, row);
     if (!extent.has_value()) CorruptRecord(row);
     ranges.emplace(extent->blob().blob_offset(), extent->blob().blob_offset() + extent->length());
-    if (TagOf(row) == KeyTag::kExtent) files.insert(InodeOfRow(row));
+    // A pack keeps its class, and files leave it one by one.
+    if (TagOf(row) == KeyTag::kExtent && !extent->blob().packed()) files.insert(InodeOfRow(row));
   }
   pb::MergesResult::Merge relocation;
   relocation.set_key(keys::Relocation(fs, id));

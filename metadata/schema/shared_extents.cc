@@ -33,7 +33,7 @@ SharePlan PlanSourceExtents(const FileExtents& source, const ShareRange& range,
     if (ClassOfExtent(record) != StorageClass::kStandard)
       plan.cold_sources.push_back(keys::Extent(source.fs, source.inode, whole.end));
     if (record.has_blob()) {
-      plan.fragmented |= record.length() < record.blob().blob_length();
+      plan.fragmented |= record.length() < record.blob().blob_length() && !record.blob().packed();
       plan.oldest_data_key =
           std::min<uint32_t>(plan.oldest_data_key, FromProto(record.blob().id()).data_key());
     }

@@ -35,6 +35,8 @@ ScopeKind ReachOf(const pb::Operation& operation) {
     case pb::Operation::kCommitMerge:
     case pb::Operation::kCommitRelocation:
     case pb::Operation::kTrackExtents:
+    case pb::Operation::kCommitPack:
+    case pb::Operation::kTendPackQueue:
     case pb::Operation::kRaiseRules:
     case pb::Operation::kDelegReturn:
     case pb::Operation::kRecordIo:

@@ -11,6 +11,7 @@
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/lifecycle.h"
 #include "metadata/schema/merges.h"
+#include "metadata/schema/packing.h"
 #include "metadata/schema/quotas.h"
 #include "metadata/schema/versions.h"
 #include "metadata/state/delegations.h"
@@ -322,6 +323,7 @@ absl::Status RowApplier::PutExtent(const Row& row, Inode* inode) {
   if (inode == nullptr) return absl::OkStatus();
   const FileData data = DataOf(context_, inode);
   RaiseDataGeneration(extent.generation(), &inode->record);
+  QueueForPacking(data, end, extent);
   if (begin > 0) NoteWrite(data, extent.length());
   ClassOfExtent(extent) == StorageClass::kStandard ? NoteDataChanged(data)
                                                    : AdoptColdestClass(&inode->record);

@@ -7,6 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "common/quota_amount.h"
 #include "common/shards.h"
+#include "control/lifecycle/jobs.h"
+#include "control/records/cluster_settings.h"
+#include "tests/control/fakes.h"
 #include "tests/metadata/store/aged_engine.h"
 #include "tests/transfer/volume.h"
 
@@ -24,7 +27,9 @@ class History {
       for (int i = 0; i < 60; ++i) Below(2) == 0 ? ChangeNames() : ChangeFile();
       ChangeRarely();
       if (with_cuts) ChangeFragmentedFile();
+      if (round % 2 == 0) Pack(source_);
       Remember(source_.Snapshot());
+      if (round % 4 == 1) Pack(source_);
       Replicate(Below(3) == 0 ? Any(states_) : states_.back());
       const uint64_t passing = source_.Snapshot().number();
       for (int i = 0; i < 10; ++i) ChangeFile();
@@ -102,6 +107,18 @@ class History {
       source_.SetQuota(MakeQuotaId(pb::QuotaId::DIRECTORY, found.file().inode()), limit);
   }
 
+  void Pack(Volume& volume) {
+    RequireOk(control::SetPackAfter(world_, 1));
+    world_.names.AdvanceMs(10'000);
+    world_.blobs.now_ms += 10'000;
+    const auto cluster = control::Cluster({pb::NODE_UP, pb::NODE_UP, pb::NODE_UP}, {});
+    for (uint32_t shard = 0; shard < ShardCount(volume.fs); ++shard)
+      cluster->add_file_systems()->set_fs_id(ShardId(volume.fs, shard));
+    const auto job = control::MakePackFilesJob([&](FileSystemId) { return volume.context.home; });
+    while (world_.RunRound(*job, cluster).value() == control::RoundEnd::kMore) {
+    }
+  }
+
   // Cuts, and extents that outlive their inode.
   void ChangeFragmentedFile() {
     if (states_.size() == 1) {
@@ -171,9 +188,11 @@ class History {
     control::Transfer transfer = replica_.Receive(base, true);
     RequireOk(WriteStream(transfer, part));
     if (Below(3) == 0) world_.RequireClean();
+    Pack(replica_);  // it has to wait
     RequireOk(WriteStream(transfer, stream));
     RequireSame(replica_.Dump(), before);
     RequireOk(transfer.CommitAsReplica(replica_.Fresh()));
+    Pack(replica_);
     RequireState(replica_, target);
     if (base != 0) replica_.DropSnapshot(base);
     replica_.Open(Any(files_));

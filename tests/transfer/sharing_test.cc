@@ -103,6 +103,7 @@ TEST_CASE("sharing: random histories store little more than their distinct bytes
   for (int seed = 0; seed < (seeds != nullptr ? std::stoi(seeds) : 6); ++seed) {
     INFO("seed " << seed);
     TendedVolume fs(metadata::kNewestRules, seed % 3 == 2 ? 2 : 1);
+    if (seed % 2 == 1) fs.EnablePacking();
     worst = std::max(worst, SharingWalk(&fs, seed).Run(12));
     REQUIRE(worst <= kMostOverhead);
     CHECK(fs.Measure().keys.size() <= 1);

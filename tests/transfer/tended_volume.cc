@@ -7,6 +7,7 @@
 #include "common/shards.h"
 #include "control/groups/snapshot_coordinator.h"
 #include "control/lifecycle/jobs.h"
+#include "control/records/cluster_settings.h"
 #include "metadata/schema/versions.h"
 #include "proto/efs_keys.h"
 #include "tests/control/fakes.h"
@@ -146,8 +147,13 @@ bool TendedVolume::RunToEnd(control::Job& job) {
   const ManualClock clock;
   metrics::Counter items;
   control::JobContext context{world, blobs, connect, clock, world.signal, cluster, items};
-  for (int round = 0; round < 500; ++round) {
-    if (job.RunRound(context).value() == control::RoundEnd::kIdle) return true;
+  context.partition = partition;
+  for (int round = 0; round < 2'000; ++round) {
+    const absl::StatusOr<control::RoundEnd> end = job.RunRound(context);
+    if (world.calls_left < 0) return false;
+    if (end.value() == control::RoundEnd::kIdle) return true;
+    // A job looks again and again whether the keys of others have become its own.
+    if (partition.count > 1 && *end == control::RoundEnd::kDone) return true;
   }
   return false;
 }
@@ -157,9 +163,26 @@ void TendedVolume::Settle() {
   while (shards.Purge().value() || world.Purge()) {
   }
   for (int wait = 0; wait < 2; ++wait) {
-    AdvanceMs(180'000);
-    REQUIRE(RunToEnd(*control::MakeMergeExtentsJob(HomeWithAllKeys)));
+    REQUIRE(Merge());
+    if (packs_) REQUIRE(Pack(/*ms=*/0));
   }
+}
+
+void TendedVolume::EnablePacking() {
+  RequireOk(control::SetPackAfter(world, 60));
+  packs_ = true;
+}
+
+bool TendedVolume::Pack(int64_t ms) {
+  AdvanceMs(ms);
+  return RunToEnd(*control::MakePackFilesJob([this](FileSystemId fs) {
+    return has_key ? HomeWithAllKeys(fs) : absl::PermissionDeniedError("the key is disabled");
+  }));
+}
+
+bool TendedVolume::Merge() {
+  AdvanceMs(180'000);
+  return RunToEnd(*control::MakeMergeExtentsJob(HomeWithAllKeys));
 }
 
 void TendedVolume::PassDays(int days) {
@@ -197,8 +220,11 @@ TendedVolume::Stored TendedVolume::Measure() {
   using metadata::ParseStored;
   Stored stored;
   for (const auto& [key, value] : world.names.Contents()) {
-    if (const auto extent = metadata::ExtentInRow(key, value))
-      stored.inline_bytes += ParseStored<pb::ExtentRecord>(key, *extent).inline_data().size();
+    if (const auto row = metadata::ExtentInRow(key, value)) {
+      const auto extent = ParseStored<pb::ExtentRecord>(key, *row);
+      stored.inline_bytes += extent.inline_data().size();
+      stored.extent_bytes += extent.length();
+    }
     if (metadata::TagOf(key) != metadata::KeyTag::kBlob) continue;
     const auto blob = ParseStored<pb::BlobRecord>(key, value);
     if (blob.references() == 0) continue;

@@ -38,8 +38,14 @@ class TendedVolume {
 
   // ---- jobs
 
-  // Lets minutes pass, until merges and relocations have nothing to do.
+  // Lets minutes pass, until merges, packing and relocations have nothing to do.
   void Settle();
+  // From now on Settle packs the files that have been idle for a minute.
+  void EnablePacking();
+  // Lets `ms` pass, and runs a new process of the packing job. False: it died (World::calls_left).
+  bool Pack(int64_t ms = 180'000);
+  // The same for merges and relocations.
+  bool Merge();
   // The policy moves files to IA after 7 days, to Archive after 30, and back on access.
   void PassDays(int days);
   // False: the job has not finished.
@@ -50,6 +56,7 @@ class TendedVolume {
   struct Stored {
     uint64_t bytes = 0;  // of referenced blobs and inline data
     uint64_t inline_bytes = 0;
+    uint64_t extent_bytes = 0;                  // of all extents and their versions
     std::map<StorageClass, uint64_t> in_class;  // of the blobs
     std::set<int> keys;
   };
@@ -67,6 +74,9 @@ class TendedVolume {
   const std::shared_ptr<pb::ClusterState> cluster;
   // Runs between a job's list and its commit.
   std::function<void()> on_copy;
+  // Of the jobs.
+  control::JobPartition partition;
+  bool has_key = true;
 
  private:
   std::vector<uint64_t>& Extend(const std::string& path, uint64_t pages);
@@ -74,6 +84,7 @@ class TendedVolume {
   bool RunToEnd(control::Job& job);
 
   uint64_t last_serial_ = 0;
+  bool packs_ = false;
 };
 
 }  // namespace openefs::transfer_test

@@ -29,6 +29,8 @@ void MemoryBlobs::Write(BufferList bytes, datastore::BlobTarget target,
 
 void MemoryBlobs::Read(datastore::BlobRange range,
                        absl::AnyInvocable<void(absl::StatusOr<BufferList>)> done) {
+  ++reads;
+  if (lost.contains(range.id)) return done(absl::DataLossError("too few fragments are left"));
   done(BufferList{Buffer::Copy(Load(range.id, range.key).substr(range.offset, range.length))});
 }
 
@@ -59,10 +61,12 @@ void World::Deliver(std::unique_ptr<pb::SegmentRequest> request, metadata::Segme
                                                      : group.Read(*request)));
 }
 
-absl::StatusOr<control::RoundEnd> World::RunRound(control::Job& job) {
+absl::StatusOr<control::RoundEnd> World::RunRound(control::Job& job,
+                                                  metadata::ClusterStatePtr cluster) {
+  if (cluster == nullptr) cluster = groups_.State();
   const control::ConnectDataNode connect;
   metrics::Counter items;
-  control::JobContext context{*this, blobs, connect, clock_, signal, groups_.State(), items};
+  control::JobContext context{*this, blobs, connect, clock_, signal, cluster, items};
   return job.RunRound(context);
 }
 

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ class MemoryBlobs final : public datastore::BlobClient {
   const std::string& Load(BlobId id, const DataKey& key) const;
   size_t count() const { return stored_.size(); }
 
+  size_t reads = 0;
+  std::set<BlobId> lost;  // their reads fail
+
   // Of new blobs.
   uint64_t now_ms = ManualClock().WallMs();
   uint8_t data_key = 0;
@@ -47,7 +51,8 @@ class World final : public metadata::MetadataClient {
   void Execute(std::unique_ptr<pb::SegmentRequest> request,
                metadata::SegmentCallback done) override;
 
-  absl::StatusOr<control::RoundEnd> RunRound(control::Job& job);
+  absl::StatusOr<control::RoundEnd> RunRound(control::Job& job,
+                                             metadata::ClusterStatePtr cluster = nullptr);
   // Frees orphans, and so many dead extents. True: there are more.
   bool Purge(uint32_t max_extents = 1'000);
   void RequireClean();

@@ -26,6 +26,12 @@ FileSystemId NamedBy(const pb::Operation& operation) {
       return FileSystemOfMerge(operation.commit_relocation().key()).value_or(0);
     case pb::Operation::kTrackExtents:
       return operation.track_extents().fs_id();
+    case pb::Operation::kListPackable:
+      return operation.list_packable().fs_id();
+    case pb::Operation::kCommitPack:
+      return operation.commit_pack().fs_id();
+    case pb::Operation::kTendPackQueue:
+      return operation.tend_pack_queue().fs_id();
     case pb::Operation::kListOldData:
       return operation.list_old_data().fs_id();
     case pb::Operation::kReadMeter:

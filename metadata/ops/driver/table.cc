@@ -46,6 +46,7 @@
 #include "metadata/ops/maintenance/apply_lifecycle.h"
 #include "metadata/ops/maintenance/check_blobs.h"
 #include "metadata/ops/maintenance/commit_merge.h"
+#include "metadata/ops/maintenance/commit_pack.h"
 #include "metadata/ops/maintenance/commit_relocation.h"
 #include "metadata/ops/maintenance/condemn_blobs.h"
 #include "metadata/ops/maintenance/fence_placement_groups.h"
@@ -55,12 +56,14 @@
 #include "metadata/ops/maintenance/list_due_files.h"
 #include "metadata/ops/maintenance/list_merges.h"
 #include "metadata/ops/maintenance/list_old_data.h"
+#include "metadata/ops/maintenance/list_packable.h"
 #include "metadata/ops/maintenance/list_placed_blobs.h"
 #include "metadata/ops/maintenance/list_relocations.h"
 #include "metadata/ops/maintenance/list_repairs.h"
 #include "metadata/ops/maintenance/purge_file_system.h"
 #include "metadata/ops/maintenance/purge_orphans.h"
 #include "metadata/ops/maintenance/queue_repairs.h"
+#include "metadata/ops/maintenance/tend_pack_queue.h"
 #include "metadata/ops/maintenance/track_extents.h"
 #include "metadata/ops/metering/list_months.h"
 #include "metadata/ops/metering/read_meter.h"
@@ -154,6 +157,7 @@
 #include "metadata/rules.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/delegations.h"
+#include "metadata/state/epoch_log.h"
 
 namespace openefs::metadata {
 namespace {
@@ -183,6 +187,7 @@ using AllOperations = OperationList<
     CloneRangeOp,
     CloseOp,
     CommitMergeOp,
+    CommitPackOp,
     CommitRelocationOp,
     CondemnBlobsOp,
     ConfirmClientIdOp,
@@ -233,6 +238,7 @@ using AllOperations = OperationList<
     ListMergesOp,
     ListMonthsOp,
     ListOldDataOp,
+    ListPackableOp,
     ListPlacedBlobsOp,
     ListRecallsOp,
     ListRecordChangesOp,
@@ -301,6 +307,7 @@ using AllOperations = OperationList<
     SpreadDirectoryOp,
     SyncQuotaOp,
     TakeRowsOp,
+    TendPackQueueOp,
     TestStateidOp,
     TrackExtentsOp,
     UnlockOp,
@@ -427,6 +434,7 @@ void ApplyOperation(OperationContext& context, const pb::Operation& operation,
   }
   context.txn.LimitRows(Transaction::kNoLimit);
   if (error != pb::FS_OK && !keeps_changes) context.txn.RollbackTo(mark);
+  if (context.environment.group == kSystemGroup) LogNewEpoch(context, mark);
   for (const pb::FileRef& file : context.recalled_files) RecallDelegations(context, file);
   PauseForRecalls(context);
   context.recalled_files.clear();

@@ -7,6 +7,7 @@
 #include "common/shards.h"
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/packing.h"
 #include "metadata/schema/quotas.h"
 #include "metadata/schema/xattrs.h"
 #include "metadata/state/budget.h"
@@ -130,6 +131,10 @@ bool EndMetering(OperationContext& context, FileSystemId fs) {
   return RemoveMeter(context.txn, fs, context.environment.WallMs());
 }
 
+bool EndPacking(OperationContext& context, FileSystemId fs) {
+  return context.environment.rules < kRulesPacking || RemovePackQueue(context.txn, fs);
+}
+
 // True: all rows of quotas are gone. The root's accounts go last, in the entry that removes it.
 bool RemoveQuotas(OperationContext& context, FileSystemId fs) {
   constexpr size_t kQuotasPerEntry = 256;
@@ -227,7 +232,7 @@ pb::FsError PurgeFileSystemOp::Apply(OperationContext& context, const Request& r
                     CloseOrphans(context, fs) && FreeKeptOrphansOf(context, fs) &&
                     !HasExtentsToFree(context.txn, fs) && EndMetering(context, fs) &&
                     PurgeFileAudit(context, fs) && ForgetLostOpens(context, fs) &&
-                    RemoveQuotas(context, fs);
+                    EndPacking(context, fs) && RemoveQuotas(context, fs);
   if (done) DeleteXattrs(context.txn, fs, kRootInode, root.record);
   if (done) RemoveRoot(context.txn, fs);
   result->mutable_purge()->set_more(!done);

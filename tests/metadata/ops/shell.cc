@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/sigv4.h"
 #include "metadata/contract/rewrite_commit.h"
 #include "metadata/ops/driver/segment.h"
 #include "metadata/schema/blobs.h"
@@ -437,6 +438,34 @@ int Shell::MergeAll() {
     }
   }
   return merged;
+}
+
+int Shell::PackAll(const std::function<void()>& meanwhile) {
+  pb::Operation list, commit, tend;
+  list.mutable_list_packable()->set_fs_id(kTestFs);
+  commit.mutable_commit_pack()->set_fs_id(kTestFs);
+  tend.mutable_tend_pack_queue()->set_fs_id(kTestFs);
+  wall_time_ns += 1'000'000;
+  int packs = 0;
+  for (bool more = true; more;) {
+    const pb::PackableResult listed = Background(list).packable();
+    if (!listed.extents().empty()) {
+      meanwhile();
+      pb::CommitPack& pack = *commit.mutable_commit_pack();
+      *pack.mutable_blob()->mutable_id() = StoreBlob(listed.data());
+      pack.mutable_blob()->set_length(static_cast<uint32_t>(listed.data().size()));
+      *pack.mutable_extents() = listed.extents();
+      pack.set_digest(Sha256Hex(listed.data()));
+      pack.set_listed_ms(listed.listed_ms());
+      packs += Background(commit).write().has_kept_blob() ? 1 : 0;
+    }
+    tend.mutable_tend_pack_queue()->set_scan(listed.needs_scan());
+    *tend.mutable_tend_pack_queue()->mutable_blocks() = listed.blocks();
+    REQUIRE(Background(tend).error() == pb::FS_OK);
+    list.mutable_list_packable()->set_from_inode(listed.next_inode());
+    more = listed.needs_scan() || listed.has_next_inode();
+  }
+  return packs;
 }
 
 void Shell::PurgeAll() {

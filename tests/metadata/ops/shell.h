@@ -2,6 +2,7 @@
 // mutation is one entry. Blobs are kept in memory, their bytes made up from their id.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -91,6 +92,9 @@ class Shell {
   pb::OperationResult CommitMerge(const pb::MergesResult::Merge& merge, bool old_data = false);
   // Until nothing is left; gives how many runs became blobs. Files have to be quiet.
   int MergeAll();
+  // Packs the inline data of all files, idle or not. `meanwhile` runs between each list and its
+  // commit. Returns the packs that were taken.
+  int PackAll(const std::function<void()>& meanwhile = [] {});
 
   pb::BlobId MakeBlob(uint32_t length, std::string* bytes);
   pb::BlobId StoreBlob(std::string bytes, StorageClass storage_class = StorageClass::kStandard);

@@ -17,7 +17,7 @@ class SnapshotWalk {
   void Run(int rounds, std::unique_ptr<KvEngine> second_store) {
     for (const char* path : {"a", "b"}) walk_.WriteInPieces(path);
     Rounds(rounds);
-    MigrateTestFs(shell_, std::move(second_store), [this] { Work(); });
+    MigrateTestFs(shell_, std::move(second_store), [this] { Work(/*packs=*/true); });
     Compare();
     Rounds(1);
     while (!snapshots_.empty()) DropOne();
@@ -37,12 +37,12 @@ class SnapshotWalk {
   void Rounds(int rounds) {
     for (int round = 0; round < rounds; ++round) {
       walk_.WriteInPieces(absl::StrCat("pieces", names_));
-      Work();
+      Work(/*packs=*/false);  // the pieces are left to the merge
       Compare();
       shell_.wall_time_ns += 2 * static_cast<int64_t>(kQuietMs) * 1'000'000;
       REQUIRE(shell_.MergeAll() > 0);
       shell_.PurgeAll();
-      Work();
+      Work(/*packs=*/true);
       REQUIRE(MoveAllToInfrequentAccess(shell_) > 0);
       REQUIRE(RotateDataKey(shell_) > 0);
       Compare();
@@ -50,7 +50,7 @@ class SnapshotWalk {
   }
 
   // Dropped snapshots linger, so that operations meet them too.
-  void Work() {
+  void Work(bool packs) {
     for (int i = 0; i < 4; ++i) {
       if (snapshots_.size() > 1 + random_() % 4) {
         DropOne();
@@ -60,6 +60,7 @@ class SnapshotWalk {
       }
       for (int step = 0; step < 20; ++step) walk_.Step();
       if (random_() % 3 == 0) PurgeSnapshots(shell_);
+      if (packs && i == 2) shell_.PackAll();
     }
     ++names_;
   }
@@ -83,7 +84,7 @@ class SnapshotWalk {
   int names_ = 0;
 };
 
-TEST_CASE("snapshots: each reads as it was across merges, class moves, new keys and migration") {
+TEST_CASE("snapshots: each reads as it was across merges, packs, moves, keys and migration") {
   const uint32_t seed = GENERATE(range(1u, 9u));
   INFO("seed " << seed);
   SnapshotWalk(MakeMemoryKv(), seed).Run(3, MakeMemoryKv());

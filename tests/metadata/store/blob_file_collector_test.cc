@@ -69,5 +69,33 @@ TEST_CASE("deleted inline data is collected within the free space, and only when
   }
 }
 
+TEST_CASE("the space of values that became short returns once enough of them were reported") {
+  constexpr int kValues = 1'000;
+  constexpr size_t kValueBytes = 4'000;
+  const auto usage = std::make_shared<BlobFileUsage>();
+  rocksdb::Options options = RocksStoreOptions(nullptr);
+  options.blob_file_size = 128 << 10;
+  rocksdb::DB* opened = nullptr;
+  REQUIRE(rocksdb::DB::Open(options, usage->directory.path(), &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  const auto key = [](int i) { return std::to_string(kValues + i); };
+  for (int i = 0; i < kValues; ++i)
+    REQUIRE(db->Put({}, key(i), std::string(kValueBytes, 'v')).ok());
+  REQUIRE(db->Flush({}).ok());
+  const uint64_t stored = usage->Now();
+
+  BlobFileCollector collector({[] { return UINT64_MAX; }, [] {}});
+  for (int i = 0; i < kValues; ++i) {
+    REQUIRE(db->Put({}, key(i), "short").ok());
+    collector.NoteDroppedBytes(kValueBytes);
+    if (i == 10) CHECK_FALSE(collector.CollectDropped(db.get(), /*is_quiet=*/true));
+  }
+  CHECK_FALSE(collector.CollectDropped(db.get(), /*is_quiet=*/false));
+  CHECK(usage->Now() == stored);
+  CHECK(collector.CollectDropped(db.get(), /*is_quiet=*/true));
+  CHECK(usage->Now() < stored / 20);
+  CHECK_FALSE(collector.CollectDropped(db.get(), /*is_quiet=*/true));
+}
+
 }  // namespace
 }  // namespace openefs::metadata

@@ -1,0 +1,19 @@
+// The bytes for one pack, from the idle files of the blocks that have waited for the idle time
+// (metadata/schema/packing.h). FS_GRACE: a transfer is changing the file system.
+#pragma once
+
+#include "metadata/ops/operation.h"
+#include "metadata/rules.h"
+
+namespace openefs::metadata {
+
+struct ListPackableOp {
+  using Request = pb::ListPackable;
+  static constexpr bool kMutating = false;
+  static constexpr bool kInSystemGroup = false;
+  static constexpr uint32_t kSinceRules = kRulesPacking;
+  static pb::FsError Apply(OperationContext& context, const Request& request,
+                           pb::OperationResult* result);
+};
+
+}  // namespace openefs::metadata
