@@ -2,6 +2,9 @@
 // memory it needs.  large_node_bench DIRECTORY [FRAGMENTS [BYTES_OF_EACH [BYTES_OF_A_SEGMENT]]]
 //
 // Uses a store that an earlier run has left in DIRECTORY/large_node, and leaves it there.
+//
+// large_node_bench --aged DIRECTORY [SEGMENTS [INDEXED_FRAGMENTS_OF_EACH]] compares a full, aged
+// disk with an empty one (bench/aged_node.h).
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -14,6 +17,7 @@
 #include <string>
 #include <utility>
 
+#include "bench/aged_node.h"
 #include "common/check.h"
 #include "common/log.h"
 #include "common/mutex.h"
@@ -151,16 +155,24 @@ void Run(const std::string& directory, uint64_t fragments, size_t bytes, uint64_
 }  // namespace openefs::datastore
 
 int main(int argc, char** argv) {
-  if (argc < 2) {
-    std::fprintf(stderr,
-                 "usage: large_node_bench DIRECTORY "
-                 "[FRAGMENTS [BYTES_OF_EACH [BYTES_OF_A_SEGMENT]]]\n");
+  const bool aged = argc > 1 && std::string(argv[1]) == "--aged";
+  if (argc < (aged ? 3 : 2)) {
+    std::fprintf(
+        stderr,
+        "usage: large_node_bench DIRECTORY "
+        "[FRAGMENTS [BYTES_OF_EACH [BYTES_OF_A_SEGMENT]]]\n"
+        "       large_node_bench --aged DIRECTORY [SEGMENTS [INDEXED_FRAGMENTS_OF_EACH]]\n");
     return 1;
   }
   const auto number = [&](int at, uint64_t otherwise) {
     return argc > at ? std::strtoull(argv[at], nullptr, 10) : otherwise;
   };
   openefs::SetLogLevel(openefs::LogLevel::kWarning);
+  if (aged) {
+    openefs::datastore::aged::Compare(std::string(argv[2]) + "/aged_node", number(3, 125'000),
+                                      number(4, 8));
+    return 0;
+  }
   const std::string directory = std::string(argv[1]) + "/large_node";
   std::filesystem::create_directories(directory);
   openefs::datastore::Run(directory, number(2, 10'000'000), number(3, 512),

@@ -81,8 +81,12 @@ void PrintStoreKeys(const RoleConfig& config, std::string& text) {
   if (config.role == Role::kMetadata && config.metadata_cache_bytes != usual.metadata_cache_bytes) {
     Line(text, "metadata_cache_bytes", absl::StrCat(config.metadata_cache_bytes));
   }
+  if (config.role == Role::kMetadata && config.fsck_memory_bytes != usual.fsck_memory_bytes) {
+    Line(text, "fsck_memory_bytes", absl::StrCat(config.fsck_memory_bytes));
+  }
   if (config.role != Role::kDataNode) return;
   if (!config.storage_classes.empty()) Line(text, "class", QuotedList(config.storage_classes));
+  if (!config.index_dir.empty()) Line(text, "index_dir", Quoted(config.index_dir));
   if (config.segment_bytes != usual.segment_bytes) {
     Line(text, "segment_bytes", absl::StrCat(config.segment_bytes));
   }

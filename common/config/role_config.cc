@@ -238,8 +238,8 @@ absl::StatusOr<std::optional<KmsSettings>> ParseKms(const YAML::Node& node) {
   return *std::move(kms);
 }
 
-const std::array<Key, 48>& Keys() {
-  static const auto* keys = new std::array<Key, 48>{{
+const std::array<Key, 50>& Keys() {
+  static const auto* keys = new std::array<Key, 50>{{
       {"cluster_id", kAll, Into(&RoleConfig::cluster_id, &ParseClusterId)},
       {"az", kAll, Into(&RoleConfig::az, &ParseUtf8Text)},
       {"metadata_nodes", kAll, Into(&RoleConfig::metadata_nodes, &ParseMetadataNodes)},
@@ -289,8 +289,11 @@ const std::array<Key, 48>& Keys() {
       {"joins", kOptional, Into(&RoleConfig::joins, &ParseBool)},
       {"metadata_cache_bytes", kOptional,
        IntegerInto(&RoleConfig::metadata_cache_bytes, kMinMetadataCacheBytes, kMaxCacheBytes)},
+      {"fsck_memory_bytes", kOptional,
+       IntegerInto(&RoleConfig::fsck_memory_bytes, kMinFsckMemoryBytes, kMaxCacheBytes)},
       {"host", kOptional, Into(&RoleConfig::host, &ParseUtf8Text)},
       {"class", kOptional, Into(&RoleConfig::storage_classes, &ParseClasses)},
+      {"index_dir", kOptional, Into(&RoleConfig::index_dir, &ParsePath)},
       {"segment_bytes", kOptional,
        IntegerInto(&RoleConfig::segment_bytes, kMinSegmentBytes, kMaxSegmentBytes)},
       {"reserve_bytes", kOptional, IntegerInto(&RoleConfig::reserve_bytes, 0, kMaxReserveBytes)},
@@ -391,6 +394,10 @@ absl::Status CheckTogether(const YAML::Node& root, RoleConfig& config) {
     return ConfigError(root["root_key_file"],
                        "root_key_file: move it out of data_dir, or a stolen disk includes its key");
   }
+  if (LiesIn(config.index_dir, config.data_dir)) {
+    return ConfigError(root["index_dir"],
+                       "index_dir: lies in data_dir; remove the key to keep the index there");
+  }
   if (config.calls_advertise.empty()) config.calls_advertise = config.calls_listen;
   if (config.host.empty()) config.host = HostOf(config.calls_advertise);
   if (config.role != Role::kMetadata) return absl::OkStatus();
@@ -419,6 +426,12 @@ absl::StatusOr<RoleConfig> Parse(Role role, const std::string& text) {
 }
 
 }  // namespace
+
+uint64_t DefaultFsckMemoryBytes() {
+  constexpr uint64_t kUsualBytes = uint64_t{256} << 20;  // sorts 10^9 rows with one merge
+  constexpr uint64_t kDivisor = 16;
+  return FitToMemoryLimit(kUsualBytes, kDivisor);
+}
 
 uint64_t DefaultLeaseCacheBytes() {
   constexpr uint64_t kUsualBytes = uint64_t{64} << 20;

@@ -41,6 +41,8 @@ inline constexpr uint64_t kUsualMetadataCacheBytes = uint64_t{512} << 20;
 uint64_t DefaultReadCacheBytes();
 uint64_t DefaultMetadataCacheBytes();
 uint64_t DefaultLeaseCacheBytes();  // 64 MiB, or less in the same way
+uint64_t DefaultFsckMemoryBytes();  // 256 MiB, or less in the same way
+inline constexpr uint64_t kMinFsckMemoryBytes = uint64_t{8} << 20;
 
 // Every key has the name of its member. docs/operators/configuration.md has the same list for
 // operators.
@@ -106,9 +108,11 @@ struct RoleConfig {
   int64_t election_timeout_ms = kMinElectionTimeoutMs;
   bool joins = false;  // a new node makes itself a member; otherwise somebody else does
   uint64_t metadata_cache_bytes = DefaultMetadataCacheBytes();  // of table blocks and rows
+  uint64_t fsck_memory_bytes = DefaultFsckMemoryBytes();        // of an online check
   // datanode.
   std::string host;  // what fails as a whole; if left out, the host part of calls_advertise
   std::vector<std::string> storage_classes;  // the key is `class`; empty: all
+  std::string index_dir;                     // absolute; empty: the index is in data_dir
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space that is never used
 

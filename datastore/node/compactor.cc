@@ -48,13 +48,14 @@ std::optional<uint64_t> Compactor::Choose() {
   const uint64_t active = writer_->active_segment();
   std::optional<uint64_t> segment = segments_->MostlyDead(active, is_stuck, {});
   if (segment) return segment;
-  if (writer_->full() && segments_->IsMostlyDead(active) && SubmitAndWait(writer_, SealWork{}).ok())
+  if (writer_->segments_full() && segments_->IsMostlyDead(active) &&
+      SubmitAndWait(writer_, SealWork{}).ok())
     return active;
   const SegmentWriterOptions& options = writer_->options();
   const SegmentTotals all = segments_->Totals();
   const uint64_t dead = all.size - std::min(all.size, all.live_bytes);
   const uint64_t free_bytes = writer_->CheckSpace();
-  const bool is_scarce = writer_->full() || free_bytes < options.reserve_bytes + dead;
+  const bool is_scarce = writer_->segments_full() || free_bytes < options.reserve_bytes + dead;
   const bool is_wasteful =
       100 * dead > kSteadyDeadPercent * all.size && dead > kSlackSegments * options.segment_bytes;
   if (!is_scarce && !is_wasteful) return std::nullopt;

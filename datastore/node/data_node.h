@@ -27,6 +27,8 @@ struct DataNodeOptions {
   uint64_t segment_bytes = uint64_t{64} << 20;
   uint64_t reserve_bytes = uint64_t{256} << 20;  // free space below this: RESOURCE_EXHAUSTED
   bool watch_disk = false;  // measure DataNodeStatus.disk_latency_ms, at one sync a second
+  // An existing directory for the index, which nodes may share. Empty: it is in `directory`.
+  std::string index_directory = {};
 };
 
 // Same calls and same promises as DataNodeClient (datastore/client/data_node_client.h).

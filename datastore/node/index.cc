@@ -1,46 +1,40 @@
 #include "datastore/node/index.h"
 
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
-#include <rocksdb/filter_policy.h>
-#include <rocksdb/listener.h>
 #include <rocksdb/options.h>
-#include <rocksdb/table.h>
-#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <limits>
 
+#include "absl/container/btree_map.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "common/mutex.h"
-#include "common/resource_limits.h"
-#include "common/rocks_options.h"
+#include "common/return_if_error.h"
 #include "common/rocks_read_options.h"
 #include "datastore/node/coding.h"
+#include "datastore/node/index_options.h"
 
 namespace openefs::datastore {
 namespace {
 
-constexpr size_t kMemtableBytes = 16u << 20;  // of about 250 bytes per fragment
 // How often a write that met a full disk is tried again.
 constexpr int64_t kRoomIntervalMs = 200;
-constexpr size_t kCacheBytes = 32u << 20;  // a data node's share of its host's memory
-constexpr int kOpenFiles = 256;
-// So that tables can be merged within the reserve of a full disk.
-constexpr uint64_t kFirstLevelBytes = uint64_t{64} << 20;
-constexpr uint64_t kTableBytes = uint64_t{8} << 20;
+// An iterator keeps replaced tables on the disk, so a long scan takes a new one after this many.
+constexpr size_t kRowsPerIterator = 16'384;
 
 constexpr char kFragmentPrefix = 'F';
 constexpr char kLocationPrefix = 'L';
 constexpr char kTotalsPrefix = 'S';
 constexpr char kTombstonesPrefix = 'K';
+constexpr char kNeededPrefix = 'R';
+constexpr char kNeededTotalPrefix = 'N';
+constexpr char kStampKey[] = "D";
 constexpr char kPositionKey[] = "P";
 constexpr char kVersionKey[] = "V";
 constexpr char kVersion[] = "2";  // 1 had no totals, and no version
@@ -55,9 +49,6 @@ absl::Status FromRocks(const rocksdb::Status& status) {
   if (status.IsIncomplete()) return absl::UnavailableError("index block not cached");
   return absl::InternalError(absl::StrCat("fragment index: ", status.ToString()));
 }
-
-// There if the index was found damaged while it was in use.
-std::string MarkOf(const std::string& directory) { return directory + ".damaged"; }
 
 std::string FragmentKey(const FragmentId& id) {
   std::string key(1, kFragmentPrefix);
@@ -143,8 +134,8 @@ absl::StatusOr<StoredRecord> DecodeStored(std::string_view key, std::string_view
   return stored;
 }
 
-std::string TotalsKey(uint64_t segment) {
-  std::string key(1, kTotalsPrefix);
+std::string SegmentKey(char prefix, uint64_t segment) {
+  std::string key(1, prefix);
   AppendBig(&key, segment);
   return key;
 }
@@ -157,6 +148,7 @@ std::string EncodeTotals(const SegmentTotals& totals) {
   return value;
 }
 constexpr size_t kTotalsBytes = 24;
+constexpr size_t kStampBytes = 24;
 
 std::string TombstonesKey(const TombstoneKind& kind) {
   std::string key(1, kTombstonesPrefix);
@@ -165,44 +157,25 @@ std::string TombstonesKey(const TombstoneKind& kind) {
   return key;
 }
 
-// From 8.8 on, a stalled write waits inside RocksDB while that recovers from a full disk. The node
-// could then neither report the wait nor stop.
-constexpr bool kWritesWaitForRecovery = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 808;
+std::string NeededKey(const TombstoneKind& kind) {
+  std::string key = SegmentKey(kNeededPrefix, kind.killed);
+  AppendBig(&key, kind.segment);
+  return key;
+}
 
-// Leaves the recovery from a full disk to WriteWithRoom. A compaction is tried again every second.
-class RecoverManually final : public rocksdb::EventListener {
- public:
-  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
-    if (status->IsNoSpace() && reason == rocksdb::BackgroundErrorReason::kCompaction) {
-      *status = rocksdb::Status::OK();
-    }
-  }
-  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
-                            bool* is_automatic) override {
-    if (error.IsNoSpace()) *is_automatic = false;
-  }
-};
+// A count of zero has no row.
+std::optional<std::string> EncodeCount(uint64_t count) {
+  if (count == 0) return std::nullopt;
+  std::string value;
+  AppendLittle(&value, count);
+  return value;
+}
 
-rocksdb::Options IndexOptions(rocksdb::Env* env) {
-  rocksdb::Options options = RocksOptions();
-  if (env != nullptr) options.env = env;
-  options.write_buffer_size = FitToMemoryLimit(kMemtableBytes, 32);
-  options.max_bytes_for_level_base = kFirstLevelBytes;
-  options.target_file_size_base = kTableBytes;
-  options.max_open_files = kOpenFiles;
-  options.max_background_jobs = 2;
-  // A flush is the owner's decision: the index must be able to lose what it did not flush.
-  options.avoid_flush_during_shutdown = true;
-  if (kWritesWaitForRecovery) {
-    options.listeners.push_back(std::make_shared<RecoverManually>());
-    // Compactions that lack room slow writes down, but must not hold them inside RocksDB.
-    options.level0_stop_writes_trigger = std::numeric_limits<int>::max();
-  }
-  rocksdb::BlockBasedTableOptions table = RocksTableOptions();
-  table.block_cache = rocksdb::NewLRUCache(FitToMemoryLimit(kCacheBytes, 16));
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  return options;
+// The first key after all that begin with `prefix`, which begins with a letter.
+std::string EndOfPrefix(std::string prefix) {
+  while (prefix.back() == '\xff') prefix.pop_back();
+  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  return prefix;
 }
 
 // A write that was held up when a flush failed is told why in words alone ("Result incomplete").
@@ -253,25 +226,49 @@ struct Index::Database {
     rocksdb::ReadOptions options = RocksReadOptions();
     options.total_order_seek = true;
     options.fill_cache = false;  // what is walked through once must not put out what reads need
+    // Without a bound, the iterator would step over all erased rows that follow the prefix.
+    const std::string end = EndOfPrefix(prefix);
+    const rocksdb::Slice bound(end);
+    options.iterate_upper_bound = &bound;
     std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options));
-    for (it->Seek(from); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+    for (it->Seek(from); it->Valid(); it->Next()) {
       if (!visit(it->key().ToStringView(), it->value().ToStringView())) break;
     }
     return it->status();
   }
 
-  // Visits all keys of a kind, which all have the same sizes.
+  // Visits all keys that begin with `prefix`, which all have the same sizes.
   template <typename Visit>
-  rocksdb::Status ScanFixed(char kind, size_t key_bytes, size_t value_bytes, Visit visit) const {
-    bool sound = true;
-    const std::string prefix(1, kind);
-    const rocksdb::Status scanned =
-        Scan(prefix, prefix, [&](std::string_view key, std::string_view value) {
-          sound = key.size() == key_bytes && value.size() == value_bytes;
-          if (sound) visit(key, value);
-          return sound;
-        });
-    return sound ? scanned : rocksdb::Status::Corruption("row of a wrong size");
+  rocksdb::Status ScanFixed(const std::string& prefix, size_t key_bytes, size_t value_bytes,
+                            Visit visit) const {
+    for (std::string next = prefix; !next.empty();) {
+      bool sound = true;
+      size_t rows = 0;
+      const rocksdb::Status scanned =
+          Scan(std::exchange(next, ""), prefix, [&](std::string_view key, std::string_view value) {
+            if (rows++ == kRowsPerIterator) {
+              next = key;
+              return false;
+            }
+            sound = key.size() == key_bytes && value.size() == value_bytes;
+            if (sound) visit(key, value);
+            return sound;
+          });
+      if (!sound) return rocksdb::Status::Corruption("row of a wrong size");
+      if (!scanned.ok()) return scanned;
+    }
+    return rocksdb::Status::OK();
+  }
+
+  // Leaves `value` empty if there is no such row.
+  rocksdb::Status GetFixed(const std::string& key, size_t value_bytes, std::string* value) const {
+    const rocksdb::Status status = db->Get(RocksReadOptions(), key, value);
+    if (status.IsNotFound()) {
+      value->clear();
+      return rocksdb::Status::OK();
+    }
+    if (!status.ok() || value->size() == value_bytes) return status;
+    return rocksdb::Status::Corruption("row of a wrong size");
   }
 };
 
@@ -295,18 +292,28 @@ void IndexBatch::EraseTombstone(const Location& at) {
 }
 
 void IndexBatch::SetTotals(uint64_t segment, const SegmentTotals& totals) {
-  changes_.emplace_back(TotalsKey(segment), EncodeTotals(totals));
+  changes_.emplace_back(SegmentKey(kTotalsPrefix, segment), EncodeTotals(totals));
+  changes_.emplace_back(SegmentKey(kNeededTotalPrefix, segment),
+                        EncodeCount(totals.needed_tombstones));
 }
 
 void IndexBatch::EraseTotals(uint64_t segment) {
-  changes_.emplace_back(TotalsKey(segment), std::nullopt);
+  changes_.emplace_back(SegmentKey(kTotalsPrefix, segment), std::nullopt);
+  changes_.emplace_back(SegmentKey(kNeededTotalPrefix, segment), std::nullopt);
 }
 
 void IndexBatch::SetTombstones(const TombstoneKind& kind, uint64_t count) {
-  std::string value;
-  AppendLittle(&value, count);
-  changes_.emplace_back(TombstonesKey(kind),
-                        count == 0 ? std::nullopt : std::optional<std::string>(std::move(value)));
+  changes_.emplace_back(TombstonesKey(kind), EncodeCount(count));
+}
+
+void IndexBatch::SetNeededTombstones(const TombstoneKind& kind, uint64_t count) {
+  changes_.emplace_back(NeededKey(kind), EncodeCount(count));
+}
+
+void IndexBatch::SetStamp(const Stamp& stamp) {
+  std::string value = EncodeLocation(stamp.position);
+  AppendLittle(&value, stamp.size);
+  changes_.emplace_back(kStampKey, std::move(value));
 }
 
 void IndexBatch::SetPosition(const Location& position) {
@@ -323,7 +330,8 @@ absl::Status Index::Checked(const rocksdb::Status& status) const {
   const bool unreadable =
       status.IsIOError() && absl::StrContains(status.ToString(), std::strerror(EIO));
   if (status.IsCorruption() || unreadable) {
-    if (!health_->failing()) (void)WriteFileDurably(MarkOf(directory_), "");  // as far as it can
+    if (!health_->failing())
+      (void)WriteFileDurably(DamageMark(directory_), "");  // as far as it can
     health_->Fail(FromRocks(status));
   }
   return FromRocks(status);
@@ -361,8 +369,8 @@ absl::StatusOr<std::unique_ptr<Index::Database>> Index::OpenDatabase(const std::
 absl::StatusOr<std::unique_ptr<Index>> Index::Open(const std::string& directory, DiskHealth* health,
                                                    rocksdb::Env* env) {
   absl::StatusOr<std::unique_ptr<Database>> database =
-      std::filesystem::exists(MarkOf(directory)) ? absl::DataLossError("was found damaged")
-                                                 : OpenDatabase(directory, env);
+      std::filesystem::exists(DamageMark(directory)) ? absl::DataLossError("was found damaged")
+                                                     : OpenDatabase(directory, env);
   const bool is_damaged = absl::IsDataLoss(database.status());
   if (is_damaged || absl::IsUnimplemented(database.status())) {
     Log(is_damaged ? LogLevel::kError : LogLevel::kInfo, "datastore.index_rebuilt",
@@ -370,7 +378,7 @@ absl::StatusOr<std::unique_ptr<Index>> Index::Open(const std::string& directory,
          {"why", is_damaged ? database.status().ToString() : "its format has changed"}});
     const rocksdb::Status destroyed = rocksdb::DestroyDB(directory, IndexOptions(env));
     if (!destroyed.ok()) return FromRocks(destroyed);
-    std::filesystem::remove(MarkOf(directory));
+    std::filesystem::remove(DamageMark(directory));
     database = OpenDatabase(directory, env);
   }
   if (!database.ok()) return database.status();
@@ -445,23 +453,71 @@ absl::StatusOr<std::vector<StoredRecord>> Index::StoredIn(uint64_t segment, uint
 
 absl::Status Index::ForEachTotals(
     const std::function<void(uint64_t, const SegmentTotals&)>& visit) const {
-  return Checked(database_->ScanFixed(kTotalsPrefix, kTotalsKeyBytes, kTotalsBytes,
-                                      [&](std::string_view key, std::string_view value) {
-                                        visit(LoadBig<uint64_t>(key, 1),
-                                              {LoadLittle<uint64_t>(value, 0),
-                                               LoadLittle<uint64_t>(value, 8),
-                                               LoadLittle<uint64_t>(value, 16)});
-                                      }));
+  absl::btree_map<uint64_t, uint64_t> needed;
+  const auto note_needed = [&](std::string_view key, std::string_view value) {
+    needed[LoadBig<uint64_t>(key, 1)] = LoadLittle<uint64_t>(value, 0);
+  };
+  OPENEFS_RETURN_IF_ERROR(Checked(database_->ScanFixed(
+      std::string(1, kNeededTotalPrefix), kTotalsKeyBytes, sizeof(uint64_t), note_needed)));
+  const auto visit_row = [&](std::string_view key, std::string_view value) {
+    const auto segment = LoadBig<uint64_t>(key, 1);
+    const auto tombstones = needed.find(segment);
+    visit(segment,
+          {LoadLittle<uint64_t>(value, 0), LoadLittle<uint64_t>(value, 8),
+           LoadLittle<uint64_t>(value, 16), tombstones == needed.end() ? 0 : tombstones->second});
+  };
+  return Checked(database_->ScanFixed(std::string(1, kTotalsPrefix), kTotalsKeyBytes, kTotalsBytes,
+                                      visit_row));
 }
 
-absl::Status Index::ForEachTombstones(
-    const std::function<void(const TombstoneKind&, uint64_t)>& visit) const {
-  return Checked(database_->ScanFixed(kTombstonesPrefix, kTombstonesKeyBytes, sizeof(uint64_t),
-                                      [&](std::string_view key, std::string_view value) {
-                                        visit(
-                                            {LoadBig<uint64_t>(key, 1), LoadBig<uint64_t>(key, 9)},
-                                            LoadLittle<uint64_t>(value, 0));
-                                      }));
+absl::Status Index::ForEachTombstones(const VisitTombstones& visit) const {
+  const auto visit_row = [&](std::string_view key, std::string_view value) {
+    visit({LoadBig<uint64_t>(key, 1), LoadBig<uint64_t>(key, 9)}, LoadLittle<uint64_t>(value, 0));
+  };
+  return Checked(database_->ScanFixed(std::string(1, kTombstonesPrefix), kTombstonesKeyBytes,
+                                      sizeof(uint64_t), visit_row));
+}
+
+absl::StatusOr<uint64_t> Index::CountTombstones(const TombstoneKind& kind) const {
+  std::string value;
+  OPENEFS_RETURN_IF_ERROR(
+      Checked(database_->GetFixed(TombstonesKey(kind), sizeof(uint64_t), &value)));
+  return value.empty() ? 0 : LoadLittle<uint64_t>(value, 0);
+}
+
+absl::Status Index::ForEachNeededTombstones(uint64_t killed, const VisitTombstones& visit) const {
+  const auto visit_row = [&](std::string_view key, std::string_view value) {
+    visit({LoadBig<uint64_t>(key, 9), killed}, LoadLittle<uint64_t>(value, 0));
+  };
+  return Checked(database_->ScanFixed(SegmentKey(kNeededPrefix, killed), kTombstonesKeyBytes,
+                                      sizeof(uint64_t), visit_row));
+}
+
+absl::StatusOr<std::optional<Stamp>> Index::FindStamp() const {
+  std::string value;
+  OPENEFS_RETURN_IF_ERROR(Checked(database_->GetFixed(kStampKey, kStampBytes, &value)));
+  if (value.empty()) return std::optional<Stamp>();
+  return std::optional(Stamp{{LoadLittle<uint64_t>(value, 0), LoadLittle<uint64_t>(value, 8)},
+                             LoadLittle<uint64_t>(value, 16)});
+}
+
+// Row by row, because readers ignore range deletions (RocksReadOptions).
+absl::Status Index::EraseDerivedRows() {
+  for (const char kind : {kStampKey[0], kNeededTotalPrefix, kNeededPrefix}) {
+    const std::string prefix(1, kind);
+    for (std::string from = prefix;;) {
+      IndexBatch batch;
+      const auto erase = [&](std::string_view key, std::string_view) {
+        batch.changes_.emplace_back(key, std::nullopt);
+        return batch.size() < kRowsPerIterator;
+      };
+      OPENEFS_RETURN_IF_ERROR(Checked(database_->Scan(from, prefix, erase)));
+      if (batch.empty()) break;
+      OPENEFS_RETURN_IF_ERROR(Apply(batch));
+      from = batch.changes_.back().first;
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<ListedFragment>> Index::List(std::optional<BlobId> after, size_t limit,

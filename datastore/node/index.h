@@ -8,6 +8,13 @@
 //   K segment killed      -> how many tombstones of the one kill in the other
 //   P                     -> position
 //   V                     -> version of all this
+//
+// A tombstone is needed while the other segment, in which it kills, exists. These rows follow from
+// S and K. Releases up to 7d5d84a7 open the same index and neither read nor update them.
+//
+//   R killed segment      -> as K, for needed tombstones only
+//   N segment             -> how many needed tombstones it has
+//   D                     -> the Stamp of the index when R and N were last correct
 #pragma once
 
 #include <compare>
@@ -64,6 +71,10 @@ struct SegmentTotals {
   uint64_t size = 0;  // of its records, also of dead ones
   uint64_t fragments = 0;
   uint64_t live_bytes = 0;  // of the records that hold them
+  uint64_t needed_tombstones = 0;
+
+  // What compaction would have to write again.
+  uint64_t NeededBytes() const { return live_bytes + needed_tombstones * kTombstoneBytes; }
   friend bool operator==(const SegmentTotals&, const SegmentTotals&) = default;
 };
 
@@ -72,6 +83,13 @@ struct TombstoneKind {
   uint64_t segment = 0;
   uint64_t killed = 0;
   friend constexpr auto operator<=>(const TombstoneKind&, const TombstoneKind&) = default;
+};
+
+// Changes with every appended record and with every removed segment.
+struct Stamp {
+  Location position;
+  uint64_t size = 0;  // of all segments
+  friend bool operator==(const Stamp&, const Stamp&) = default;
 };
 
 struct ListedFragment {
@@ -89,8 +107,11 @@ class IndexBatch {
   void EraseTombstone(const Location& at);
   void SetTotals(uint64_t segment, const SegmentTotals& totals);
   void EraseTotals(uint64_t segment);
-  void SetTombstones(const TombstoneKind& kind, uint64_t count);  // 0: erased
+  void SetTombstones(const TombstoneKind& kind, uint64_t count);        // 0: erased
+  void SetNeededTombstones(const TombstoneKind& kind, uint64_t count);  // 0: erased
   void SetPosition(const Location& position);
+  void SetStamp(const Stamp& stamp);
+  size_t size() const { return changes_.size(); }
   bool empty() const { return changes_.empty(); }
 
  private:
@@ -112,6 +133,9 @@ class Index {
                                                      rocksdb::Env* env = nullptr);
   ~Index();  // without Flush, what was not flushed is lost
 
+  // The file that exists if the index in `directory` was found damaged while it was in use.
+  static std::string DamageMark(const std::string& directory) { return directory + ".damaged"; }
+
   // NOT_FOUND. With kCacheOnly also UNAVAILABLE: only the disk knows.
   absl::StatusOr<IndexEntry> Find(const FragmentId& id, Reach reach) const;
 
@@ -132,8 +156,16 @@ class Index {
                                                      size_t limit) const;
   absl::Status ForEachTotals(
       const std::function<void(uint64_t segment, const SegmentTotals&)>& visit) const;
-  absl::Status ForEachTombstones(
-      const std::function<void(const TombstoneKind&, uint64_t count)>& visit) const;
+  using VisitTombstones = std::function<void(const TombstoneKind&, uint64_t count)>;
+  absl::Status ForEachTombstones(const VisitTombstones& visit) const;
+  absl::StatusOr<uint64_t> CountTombstones(const TombstoneKind& kind) const;
+  // Reads only the rows of the tombstones that kill in `killed`.
+  absl::Status ForEachNeededTombstones(uint64_t killed, const VisitTombstones& visit) const;
+
+  // None: the rows R and N were never written.
+  absl::StatusOr<std::optional<Stamp>> FindStamp() const;
+  // Erases the rows D, N and R.
+  absl::Status EraseDerivedRows();
 
   // Fragments of blobs after `after` in blob order (all of a blob or none of it), about `limit`.
   // `end`: there are no more.

@@ -11,6 +11,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "common/assign_or_return.h"
 #include "common/blob_ids.h"
 #include "common/clock.h"
 #include "common/disk/sick_disk_detector.h"
@@ -34,6 +35,12 @@ constexpr size_t kMaxDeletes = 4096;  // per call: one batch of tombstones stays
 // With more findings between two polls, reconciliation checks the whole node.
 constexpr size_t kMaxReportedDamage = 128;
 constexpr char kCleanStopFile[] = "/clean_stop";
+
+uint64_t CapacityOrZero(const std::string& directory) {
+  std::error_code unknown;
+  const std::filesystem::space_info space = std::filesystem::space(directory, unknown);
+  return unknown ? 0 : space.capacity;
+}
 
 }  // namespace
 
@@ -81,9 +88,8 @@ absl::Status LocalDataNode::Start() {
   auto adopted = AdoptedPlaces::Open(absl::StrCat(node.directory, "/adopted_places"));
   if (!adopted.ok()) return adopted.status();
   adopted_ = *std::move(adopted);
-  auto index = Index::Open(absl::StrCat(node.directory, "/index"), &health_, options_.index_disk);
-  if (!index.ok()) return index.status();
-  index_ = *std::move(index);
+  status = OpenIndex();
+  if (!status.ok()) return status;
   absl::StatusOr<Recovered> recovered = RecoverLog(&files_, store_id_, index_.get(), &segments_);
   if (!recovered.ok()) return recovered.status();
   corrupt_blocks_ = recovered->lost_records;
@@ -92,7 +98,8 @@ absl::Status LocalDataNode::Start() {
   index_->WaitForRoom(true);
 
   writer_ = std::make_unique<SegmentWriter>(
-      SegmentWriterOptions{node.node_id, store_id_, node.segment_bytes, node.reserve_bytes},
+      SegmentWriterOptions{node.node_id, store_id_, node.segment_bytes, node.reserve_bytes,
+                           node.index_directory, options_.index_files},
       &files_, index_.get(), &segments_, *recovered, &health_, &metrics_);
   reader_ = std::make_unique<FragmentReader>(
       index_.get(), &files_, &health_,
@@ -105,6 +112,9 @@ absl::Status LocalDataNode::Start() {
                                          index_.get(), &segments_, reader_.get(), &metrics_);
   pool_ = std::make_unique<WorkerPool>(kReaderThreads, kMaxQueuedReads);
   if (node.watch_disk) probe_ = std::make_unique<DiskProbe>(options_.files, node.directory);
+  if (node.watch_disk && index_place_.is_outside()) {
+    index_probe_ = std::make_unique<DiskProbe>(options_.index_files, index_place_.directory);
+  }
   if (options_.maintain) {
     maintenance_ = std::make_unique<Maintenance>(compactor_.get(), scrubber_.get(),
                                                  [this] { metrics_.Show(Status()); });
@@ -132,6 +142,21 @@ absl::Status LocalDataNode::LoadStoreId() {
   }
   store_id_ = *std::move(id);
   restart_id_ = SystemRandom::Get()->Next64();
+  return absl::OkStatus();
+}
+
+absl::Status LocalDataNode::OpenIndex() {
+  const auto fits_log = [this](const std::string& path) -> absl::StatusOr<bool> {
+    DiskHealth health(path);
+    OPENEFS_ASSIGN_OR_RETURN(const auto index, Index::Open(path, &health, options_.index_disk));
+    const absl::StatusOr<bool> is_ahead = IsAheadOfLog(*index, &files_, store_id_);
+    if (health.failing()) return false;
+    if (!is_ahead.ok()) return is_ahead.status();
+    return !*is_ahead;
+  };
+  OPENEFS_ASSIGN_OR_RETURN(index_place_, PlaceIndex(options_.node, store_id_, fits_log));
+  OPENEFS_ASSIGN_OR_RETURN(index_,
+                           Index::Open(index_place_.IndexPath(), &health_, options_.index_disk));
   return absl::OkStatus();
 }
 
@@ -283,11 +308,7 @@ pb::DataNodeStatus LocalDataNode::Status() {
   status.set_fragments(totals.fragments);
   status.set_live_bytes(totals.live_bytes);
   status.set_dead_bytes(totals.size - std::min(totals.size, totals.live_bytes));
-  status.set_free_bytes(writer_->CheckSpace());
-  std::error_code unknown;  // leaves 0 then
-  const std::filesystem::space_info space =
-      std::filesystem::space(options_.node.directory, unknown);
-  if (!unknown) status.set_capacity_bytes(space.capacity);
+  ReportSpace(&status);
   if (clean_stop_.has_value()) *status.mutable_clean_stop() = *clean_stop_;
   {
     const MutexLock lock(damage_mu_);
@@ -299,19 +320,32 @@ pb::DataNodeStatus LocalDataNode::Status() {
     }
   }
   status.set_failing(health_.failing());
-  status.set_full(writer_->full());
-  low_space_ = IsLowOnSpace(status.free_bytes(), status.capacity_bytes(),
-                            options_.node.reserve_bytes, low_space_);
-  status.set_low_space(low_space_);
   if (probe_ != nullptr) {
     // Batches differ in size, so only their stalls count. On a full disk the index waits for room,
     // and the node must stay up for deletions.
     const int64_t now_ms = SystemClock::Get()->MonotonicMs();
     const int64_t stall_ms = status.full() ? 0 : health_.write_timer().PendingMs(now_ms);
-    status.set_disk_latency_ms(static_cast<uint32_t>(
-        std::clamp<int64_t>(std::max(stall_ms, probe_->LatencyMs()), 1, kFailedDiskMs)));
+    const int64_t index_ms = index_probe_ == nullptr ? 0 : index_probe_->LatencyMs();
+    status.set_disk_latency_ms(static_cast<uint32_t>(std::clamp<int64_t>(
+        std::max({stall_ms, probe_->LatencyMs(), index_ms}), 1, kFailedDiskMs)));
   }
   return status;
+}
+
+// Free space and capacity are those of the data disk. Either disk makes the node low or full.
+void LocalDataNode::ReportSpace(pb::DataNodeStatus* status) {
+  const DataNodeOptions& node = options_.node;
+  status->set_free_bytes(writer_->CheckSpace());
+  status->set_capacity_bytes(CapacityOrZero(node.directory));
+  status->set_index_free_bytes(writer_->index_free_bytes());
+  status->set_full(writer_->full());
+  status->set_index_full(writer_->index_full());
+  low_space_ =
+      IsLowOnSpace(status->free_bytes(), status->capacity_bytes(), node.reserve_bytes, low_space_);
+  index_low_space_ = index_place_.is_outside() &&
+                     IsLowOnSpace(status->index_free_bytes(), CapacityOrZero(node.index_directory),
+                                  node.reserve_bytes, index_low_space_);
+  status->set_low_space(low_space_ || index_low_space_);
 }
 
 void LocalDataNode::OnFinding(const FragmentId& id, const Location& at,

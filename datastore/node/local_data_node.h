@@ -21,6 +21,7 @@
 #include "datastore/node/disk_health.h"
 #include "datastore/node/fragment_reader.h"
 #include "datastore/node/index.h"
+#include "datastore/node/index_place.h"
 #include "datastore/node/maintenance.h"
 #include "datastore/node/node_metrics.h"
 #include "datastore/node/scrubber.h"
@@ -33,7 +34,8 @@ namespace openefs::datastore {
 struct LocalDataNodeOptions {
   DataNodeOptions node;
   FileSystem* files = PosixFileSystem();
-  rocksdb::Env* index_disk = nullptr;  // as Index::Open takes it
+  rocksdb::Env* index_disk = nullptr;           // as Index::Open takes it
+  FileSystem* index_files = PosixFileSystem();  // for the free space and probe of index_directory
   size_t max_open_segments = SegmentFiles::DefaultMaxOpen();
   bool maintain = true;  // compact and scrub in the background
 };
@@ -67,8 +69,10 @@ class LocalDataNode final : public DataNode {
   explicit LocalDataNode(LocalDataNodeOptions options);
   absl::Status Start();
   absl::Status LoadStoreId();
+  absl::Status OpenIndex();
   absl::Status TakeCleanStop(uint64_t lost_records);
   void RecordCleanStop();
+  void ReportSpace(pb::DataNodeStatus* status);
   void CountGet(int64_t started_ns, const absl::StatusOr<Buffer>& bytes);
   void OnFinding(const FragmentId& id, const Location& at, FragmentReader::Finding finding);
 
@@ -80,10 +84,12 @@ class LocalDataNode final : public DataNode {
   uint64_t restart_id_ = 0;  // as in DataNodeStatus
   std::optional<pb::CleanStop> clean_stop_;
   mutable std::atomic<bool> low_space_ = false;
+  std::atomic<bool> index_low_space_ = false;
   uint64_t volume_id_ = 0;
   std::unique_ptr<AdoptedPlaces> adopted_;
   DiskHealth health_;
   SegmentFiles files_;
+  IndexPlace index_place_;
   std::unique_ptr<Index> index_;
   SegmentSet segments_;
   std::unique_ptr<SegmentWriter> writer_;
@@ -91,7 +97,8 @@ class LocalDataNode final : public DataNode {
   std::unique_ptr<Compactor> compactor_;
   std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<WorkerPool> pool_;
-  std::unique_ptr<DiskProbe> probe_;  // null without watch_disk
+  std::unique_ptr<DiskProbe> probe_;        // null without watch_disk
+  std::unique_ptr<DiskProbe> index_probe_;  // null without index_directory too
   std::unique_ptr<Maintenance> maintenance_;
 
   Mutex damage_mu_;  // the count and the list change together

@@ -31,8 +31,8 @@ Maintenance::~Maintenance() {
 }
 
 void Maintenance::Compact() {
-  show_();
   while (true) {
+    show_();  // a full disk can keep this loop busy for hours
     const absl::StatusOr<bool> worked = compactor_->Step(&compaction_pace_);
     if (!worked.ok() || !*worked) break;  // an error is logged where it happens; try again later
   }

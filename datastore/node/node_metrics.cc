@@ -36,6 +36,7 @@ NodeMetrics::NodeMetrics(NodeId node)
       live_bytes(Level(node, "live_bytes", "Bytes of segments that hold fragments")),
       dead_bytes(Level(node, "dead_bytes", "Bytes of segment files that compaction can reclaim")),
       free_bytes(Level(node, "free_bytes", "Free space of the disk")),
+      index_free_bytes(Level(node, "index_free_bytes", "Free space of the disk of the index")),
       corrupt_blocks(
           Level(node, "corrupt_blocks", "Corrupt and unreadable fragments found since the start")),
       failing(Level(node, "failing", "1: the disk failed, nothing is acknowledged")),
@@ -49,6 +50,7 @@ void NodeMetrics::Show(const pb::DataNodeStatus& status) {
   live_bytes.Set(static_cast<int64_t>(status.live_bytes()));
   dead_bytes.Set(static_cast<int64_t>(status.dead_bytes()));
   free_bytes.Set(static_cast<int64_t>(status.free_bytes()));
+  index_free_bytes.Set(static_cast<int64_t>(status.index_free_bytes()));
   corrupt_blocks.Set(static_cast<int64_t>(status.corrupt_blocks()));
   failing.Set(status.failing() ? 1 : 0);
   disk_latency_ms.Set(status.disk_latency_ms());

@@ -28,6 +28,7 @@ struct NodeMetrics {
   metrics::Gauge& live_bytes;
   metrics::Gauge& dead_bytes;
   metrics::Gauge& free_bytes;
+  metrics::Gauge& index_free_bytes;
   metrics::Gauge& corrupt_blocks;
   metrics::Gauge& failing;
   metrics::Gauge& disk_latency_ms;

@@ -7,7 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/log.h"
+#include "common/return_if_error.h"
+#include "datastore/node/load_segments.h"
 #include "datastore/node/record.h"
 #include "datastore/node/store_changes.h"
 
@@ -119,18 +122,17 @@ class Recovery {
     absl::StatusOr<std::vector<uint64_t>> found = files_->List();
     if (!found.ok()) return found.status();
     on_disk_ = *std::move(found);
-    const absl::Status status = index_->ForEachTotals(
-        [this](uint64_t segment, const SegmentTotals& totals) { segments_->Set(segment, totals); });
-    if (!status.ok()) return status;
-    return index_->ForEachTombstones([this](const TombstoneKind& kind, uint64_t count) {
-      segments_->SetTombstones(kind, count);
-    });
+    return LoadSegments(index_, segments_);
   }
 
   absl::Status ReplayTail() {
     absl::StatusOr<Location> position = index_->Position();
     if (!position.ok()) return position.status();
     position_ = *position;
+    if (position_ == Location{} && !on_disk_.empty()) {
+      Log(LogLevel::kWarning, "datastore.reading_all_segments",
+          {{"directory", files_->directory()}, {"segments", on_disk_.size()}});
+    }
     for (const uint64_t id : on_disk_) {
       if (id < position_.segment) continue;
       const absl::Status status = ReplaySegment(id, id == on_disk_.back());
@@ -291,6 +293,34 @@ class Recovery {
 absl::StatusOr<Recovered> RecoverLog(SegmentFiles* files, const std::string& store_id, Index* index,
                                      SegmentSet* segments) {
   return Recovery(files, store_id, index, segments).Run();
+}
+
+// The last record of the log is always in the index: it is a tombstone, or no tombstone follows it.
+absl::StatusOr<bool> IsAheadOfLog(const Index& index, SegmentFiles* files,
+                                  const std::string& store_id) {
+  OPENEFS_ASSIGN_OR_RETURN(const Location position, index.Position());
+  OPENEFS_ASSIGN_OR_RETURN(const std::vector<uint64_t> on_disk, files->List());
+  const uint64_t last_segment = on_disk.empty() ? 0 : on_disk.back();
+  if (position.segment != last_segment) return position.segment > last_segment;
+  if (position.offset == 0) return false;
+  std::optional<StoredRecord> last;
+  while (true) {
+    const uint64_t from = last ? last->at.offset + kRecordAlign : 0;
+    OPENEFS_ASSIGN_OR_RETURN(const std::vector<StoredRecord> page,
+                             index.StoredIn(last_segment, from, kReplayedTogether));
+    if (page.empty()) break;
+    last = page.back();
+  }
+  if (!last) return true;
+  OPENEFS_ASSIGN_OR_RETURN(const std::shared_ptr<File> file,
+                           files->Find(last_segment, Index::Reach::kDisk));
+  // The header is enough. Damage to the fragment's bytes is no reason to rebuild the index.
+  std::string header(DataOffsetOf(last->length), '\0');
+  const absl::Status read = file->ReadAt(last->at.offset, header.data(), header.size()).status();
+  if (absl::IsDataLoss(read)) return true;
+  OPENEFS_RETURN_IF_ERROR(read);
+  const ParsedRecord parsed = ParseRecord(header, RecordSeed(store_id, last_segment));
+  return parsed.verdict == ParsedRecord::kNone || parsed.record.id != last->id;
 }
 
 }  // namespace openefs::datastore

@@ -23,8 +23,13 @@ struct Recovered {
 
 // Fills `segments` from the index. Afterwards every record that is found through the index is on
 // disk, also one that was never synced before the crash. Reads what was written since the index was
-// flushed last, about a segment, and nothing else: the time it takes does not grow with the store.
+// flushed last, about a segment, and of all other segments only their names and totals.
 absl::StatusOr<Recovered> RecoverLog(SegmentFiles* files, const std::string& store_id, Index* index,
                                      SegmentSet* segments);
+
+// Whether the index may know records that the segment files lack, as after the data disk was
+// restored from an image. Such an index would have compaction delete segments that are needed.
+absl::StatusOr<bool> IsAheadOfLog(const Index& index, SegmentFiles* files,
+                                  const std::string& store_id);
 
 }  // namespace openefs::datastore

@@ -39,10 +39,7 @@ Scrubber::Scrubber(std::string path, const Index* index, const SegmentSet* segme
 }
 
 absl::StatusOr<bool> Scrubber::Step(SleepingPacer* pace) {
-  if (progress_.last == 0) {
-    const std::vector<uint64_t> all = segments_->Ids();
-    progress_ = {0, all.empty() ? 0 : all.back(), 0, progress_.last_pass_ms};
-  }
+  if (progress_.last == 0) progress_ = {0, segments_->Last(), 0, progress_.last_pass_ms};
   const int64_t started_ms = SystemClock::Get()->MonotonicMs();
   const std::optional<uint64_t> next = segments_->Next(progress_.done);
   const bool any = next.has_value() && *next <= progress_.last;

@@ -7,77 +7,77 @@
 namespace openefs::datastore {
 namespace {
 
+// After a segment with too much to move, only a smaller one can qualify, and those are rare.
+constexpr int kMaxTooLarge = 64;
+
 void Add(const SegmentTotals& from, SegmentTotals* to) {
   to->size += from.size;
   to->fragments += from.fragments;
   to->live_bytes += from.live_bytes;
+  to->needed_tombstones += from.needed_tombstones;
 }
 
 void Subtract(const SegmentTotals& from, SegmentTotals* to) {
   to->size -= from.size;
   to->fragments -= from.fragments;
   to->live_bytes -= from.live_bytes;
+  to->needed_tombstones -= from.needed_tombstones;
 }
 
 }  // namespace
 
 bool SegmentSet::Has(uint64_t segment) const {
   MutexLock lock(mu_);
-  return states_.contains(segment);
+  return totals_.contains(segment);
 }
 
 SegmentTotals SegmentSet::Find(uint64_t segment) const {
   MutexLock lock(mu_);
-  const auto it = states_.find(segment);
-  return it == states_.end() ? SegmentTotals{} : it->second.totals;
+  const auto it = totals_.find(segment);
+  return it == totals_.end() ? SegmentTotals{} : it->second;
 }
 
-uint64_t SegmentSet::CountTombstones(const TombstoneKind& kind) const {
-  MutexLock lock(mu_);
-  const auto segment = states_.find(kind.segment);
-  if (segment == states_.end()) return 0;
-  const auto count = segment->second.tombstones.find(kind.killed);
-  return count == segment->second.tombstones.end() ? 0 : count->second;
+// A file that a crash kept from being removed returns without a size, and is removed first.
+bool SegmentSet::Needs(const TombstoneKind& kind) const {
+  return kind.killed != kind.segment && Find(kind.killed).size > 0;
 }
 
 std::vector<uint64_t> SegmentSet::Ids() const {
   MutexLock lock(mu_);
   std::vector<uint64_t> ids;
-  ids.reserve(states_.size());
-  for (const auto& [id, state] : states_) ids.push_back(id);
+  ids.reserve(totals_.size());
+  for (const auto& [id, totals] : totals_) ids.push_back(id);
   return ids;
+}
+
+uint64_t SegmentSet::Last() const {
+  MutexLock lock(mu_);
+  return totals_.empty() ? 0 : totals_.rbegin()->first;
 }
 
 std::optional<uint64_t> SegmentSet::Next(uint64_t segment) const {
   MutexLock lock(mu_);
-  const auto it = states_.upper_bound(segment);
-  return it == states_.end() ? std::nullopt : std::optional<uint64_t>(it->first);
+  const auto it = totals_.upper_bound(segment);
+  return it == totals_.end() ? std::nullopt : std::optional<uint64_t>(it->first);
 }
 
 void SegmentSet::Set(uint64_t segment, const SegmentTotals& totals) {
   MutexLock lock(mu_);
-  State& state = states_[segment];
-  Subtract(state.totals, &all_);
-  state.totals = totals;
+  SegmentTotals& stored = totals_[segment];
+  Subtract(stored, &all_);
+  emptiest_first_.erase(RankOf(segment, stored));
+  stored = totals;
   Add(totals, &all_);
-}
-
-void SegmentSet::SetTombstones(const TombstoneKind& kind, uint64_t count) {
-  MutexLock lock(mu_);
-  std::map<uint64_t, uint64_t>& tombstones = states_[kind.segment].tombstones;
-  if (count == 0) {
-    tombstones.erase(kind.killed);
-  } else {
-    tombstones[kind.killed] = count;
-  }
+  emptiest_first_.insert(RankOf(segment, totals));
 }
 
 void SegmentSet::Remove(uint64_t segment) {
   MutexLock lock(mu_);
-  const auto it = states_.find(segment);
-  if (it == states_.end()) return;
-  Subtract(it->second.totals, &all_);
-  states_.erase(it);
+  const auto it = totals_.find(segment);
+  if (it == totals_.end()) return;
+  Subtract(it->second, &all_);
+  emptiest_first_.erase(RankOf(segment, it->second));
+  totals_.erase(it);
 }
 
 SegmentTotals SegmentSet::Totals() const {
@@ -85,38 +85,30 @@ SegmentTotals SegmentSet::Totals() const {
   return all_;
 }
 
-uint64_t SegmentSet::NeededBytes(uint64_t id, const State& state) const {
-  uint64_t needed = state.totals.live_bytes;
-  for (const auto& [killed, count] : state.tombstones) {
-    if (killed != id && states_.contains(killed)) needed += count * kTombstoneBytes;
-  }
-  return needed;
+SegmentSet::Rank SegmentSet::RankOf(uint64_t segment, const SegmentTotals& totals) {
+  const auto size = static_cast<double>(std::max<uint64_t>(totals.size, 1));
+  return {static_cast<double>(totals.NeededBytes()) / size, segment};
 }
 
 std::optional<uint64_t> SegmentSet::MostlyDead(uint64_t active, const Skip& skip,
                                                const Worth& worth) const {
   MutexLock lock(mu_);
-  std::optional<uint64_t> best;
-  uint64_t best_dead = 0;
-  for (const auto& [id, state] : states_) {
-    if (id >= active) break;
-    const uint64_t size = state.totals.size;
-    const uint64_t needed = NeededBytes(id, state);
-    const uint64_t dead = size - std::min(size, needed);
-    const bool worth_it =
-        needed == 0 || (100 * dead > worth.dead_percent * size && needed <= worth.max_moved);
-    if (worth_it && (!best || dead > best_dead) && !skip(id, state.totals)) {
-      best = id;
-      best_dead = dead;
-    }
+  int too_large = 0;
+  for (const auto& [share, id] : emptiest_first_) {
+    const SegmentTotals& totals = totals_.at(id);
+    if (skip(id, totals) || id >= active) continue;
+    const uint64_t needed = totals.NeededBytes();
+    const uint64_t dead = totals.size - std::min(totals.size, needed);
+    if (needed > 0 && 100 * dead <= worth.dead_percent * totals.size) break;
+    if (needed <= worth.max_moved) return id;
+    if (++too_large == kMaxTooLarge) break;
   }
-  return best;
+  return std::nullopt;
 }
 
 bool SegmentSet::IsMostlyDead(uint64_t id) const {
-  MutexLock lock(mu_);
-  const State& state = states_.at(id);
-  return state.totals.size > 2 * NeededBytes(id, state);
+  const SegmentTotals totals = Find(id);
+  return totals.size > 2 * totals.NeededBytes();
 }
 
 }  // namespace openefs::datastore

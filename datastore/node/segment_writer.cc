@@ -201,7 +201,7 @@ absl::Status SegmentWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
     // Nothing of it was acknowledged: put the log back to where it was and go on.
     const absl::Status cut = active_->Truncate(tail_);
     allocated_ = tail_;
-    if (reserve_.NoteRefused()) TellSpace(0);
+    if (reserve_.NoteRefused()) TellSpace(reserve_, files_->directory(), 0);
     return cut.ok() ? status : Fail(cut);
   }
   // Also a sync that says "no space": what was written may be gone from the cache as well.
@@ -212,16 +212,24 @@ absl::Status SegmentWriter::Append(std::vector<iovec> pieces, uint64_t bytes) {
 
 uint64_t SegmentWriter::CheckSpace() {
   const uint64_t free_bytes = files_->FreeBytes();
-  if (reserve_.Note(free_bytes)) TellSpace(free_bytes);
+  if (reserve_.Note(free_bytes)) TellSpace(reserve_, files_->directory(), free_bytes);
+  const std::string& outside = options_.index_directory;
+  const uint64_t for_index =
+      outside.empty() ? free_bytes : options_.index_files->FreeBytes(outside).value_or(0);
+  index_free_bytes_ = for_index;
+  if (!outside.empty() && index_reserve_.Note(for_index)) {
+    TellSpace(index_reserve_, outside, for_index);
+  }
   return free_bytes;
 }
 
-void SegmentWriter::TellSpace(uint64_t free_bytes) const {
-  const bool is_full = full();
+void SegmentWriter::TellSpace(const DiskReserve& reserve, const std::string& directory,
+                              uint64_t free_bytes) const {
+  const bool is_full = reserve.full();
   Log(is_full ? LogLevel::kWarning : LogLevel::kInfo,
       is_full ? "datastore.disk_full" : "datastore.disk_has_room",
       {{"node", options_.node_id},
-       {"directory", files_->directory()},
+       {"directory", directory},
        {"free_bytes", free_bytes},
        {"reserve_bytes", options_.reserve_bytes}});
 }

@@ -66,6 +66,9 @@ struct SegmentWriterOptions {
   std::string store_id;
   uint64_t segment_bytes = 0;
   uint64_t reserve_bytes = 0;
+  // Where the index is, if that is outside the data directory. The reserve holds there too.
+  std::string index_directory = {};
+  FileSystem* index_files = nullptr;
 };
 
 class SegmentWriter {
@@ -84,10 +87,13 @@ class SegmentWriter {
 
   bool failing() const { return health_->failing(); }
 
-  // Asks the disk what is free, and decides by it whether puts are refused from now on. 0: it
-  // cannot tell.
+  // Asks the disks what is free, and decides by it whether puts are refused from now on. Returns
+  // what is free for segments; 0: it cannot tell.
   uint64_t CheckSpace();
-  bool full() const { return reserve_.full(); }
+  uint64_t index_free_bytes() const { return index_free_bytes_; }  // at the last CheckSpace
+  bool segments_full() const { return reserve_.full(); }
+  bool index_full() const { return index_reserve_.full(); }
+  bool full() const { return segments_full() || index_full(); }
   const SegmentWriterOptions& options() const { return options_; }
 
   uint64_t active_segment() const { return active_id_; }
@@ -107,7 +113,8 @@ class SegmentWriter {
   absl::Status Roll();
   void Preallocate(uint64_t end);
   absl::Status Append(std::vector<iovec> pieces, uint64_t bytes);
-  void TellSpace(uint64_t free_bytes) const;
+  void TellSpace(const DiskReserve& reserve, const std::string& directory,
+                 uint64_t free_bytes) const;
   absl::Status Fail(const absl::Status& why);
 
   // Constant.
@@ -124,6 +131,8 @@ class SegmentWriter {
   uint64_t allocated_;  // size of the active file
 
   DiskReserve reserve_{options_.reserve_bytes};
+  DiskReserve index_reserve_{options_.reserve_bytes};
+  std::atomic<uint64_t> index_free_bytes_{0};
   std::atomic<uint64_t> active_id_;
 
   Mutex mu_;

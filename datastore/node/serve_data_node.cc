@@ -3,9 +3,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "common/blob_ids.h"
 #include "common/calls/channel.h"
 #include "common/crc32c.h"
+#include "common/limit_use.h"
 #include "common/worker_pool.h"
 #include "datastore/node/data_node.h"
 
@@ -109,7 +111,9 @@ void AdoptPlaces(DataNode* node, WorkerPool* pool, Message request, ReplyCallbac
 void AnswerStatus(DataNode* node, const Message& request, ReplyCallback reply) {
   pb::DataNodeStatusRequest header;
   if (!Decode(node, request, &header, reply)) return;
-  reply(Message{node->Status().SerializeAsString(), {}});
+  pb::DataNodeStatus status = node->Status();
+  *status.add_limits() = FileDescriptorUse(absl::StrCat("data node ", status.node_id()));
+  reply(Message{status.SerializeAsString(), {}});
 }
 
 }  // namespace

@@ -41,7 +41,10 @@ class StoreChanges {
 
  private:
   SegmentTotals& TotalsOf(uint64_t segment);
-  uint64_t& TombstonesOf(const TombstoneKind& kind);
+  bool IsErased(uint64_t segment) const;
+  void AddNeededTombstones(uint64_t segment, int64_t change);
+  absl::Status UpdateTombstoneCounts();
+  absl::Status ReleaseTombstones(uint64_t killed);
 
   Index* const index_;
   SegmentSet* const segments_;
@@ -49,7 +52,7 @@ class StoreChanges {
   absl::flat_hash_map<FragmentId, std::optional<IndexEntry>> entries_;
   // As they will be; none: the segment goes.
   std::map<uint64_t, std::optional<SegmentTotals>> totals_;
-  std::map<TombstoneKind, uint64_t> tombstones_;
+  std::map<TombstoneKind, int64_t> tombstones_;  // by how much each count changes
 };
 
 }  // namespace openefs::datastore

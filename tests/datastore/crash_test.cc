@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "tests/common/captured_log.h"
+#include "tests/datastore/check_totals.h"
 #include "tests/datastore/node_driver.h"
 #include "tests/disk/memory_file_system.h"
 
@@ -67,44 +68,6 @@ class Expectations {
   enum State { kThere, kGone, kEither };
   std::map<uint64_t, State> states_;
 };
-
-struct Counted {
-  std::map<uint64_t, SegmentTotals> segments;
-  std::map<TombstoneKind, uint64_t> tombstones;
-  friend bool operator==(const Counted&, const Counted&) = default;
-};
-
-// What the index says that there is, and what is there.
-void CheckTotals(const LocalDataNode& node) {
-  Counted told;
-  Counted counted;
-  REQUIRE(node.index()
-              .ForEachTotals([&](uint64_t segment, const SegmentTotals& totals) {
-                told.segments[segment] = totals;
-                REQUIRE(node.segments().Find(segment) == totals);
-                counted.segments[segment].size = totals.size;
-              })
-              .ok());
-  REQUIRE(node.index()
-              .ForEachTombstones([&](const TombstoneKind& kind, uint64_t count) {
-                told.tombstones[kind] = count;
-                REQUIRE(node.segments().CountTombstones(kind) == count);
-              })
-              .ok());
-  for (const uint64_t segment : node.segments().Ids()) {
-    const std::vector<StoredRecord> records = node.index().StoredIn(segment, 0, 10'000).value();
-    for (const StoredRecord& record : records) {
-      REQUIRE(record.at.offset + record.Bytes() <= told.segments[segment].size);
-      if (record.type == RecordType::kTombstone) {
-        ++counted.tombstones[{segment, record.killed_segment}];
-        continue;
-      }
-      ++counted.segments[segment].fragments;
-      counted.segments[segment].live_bytes += record.Bytes();
-    }
-  }
-  REQUIRE(told == counted);
-}
 
 LocalDataNodeOptions CrashOptions(const TestDirectory& directory, MemoryFileSystem* files) {
   LocalDataNodeOptions options = NodeOptions(directory.path(), files);

@@ -63,7 +63,8 @@ TEST_CASE("a scan of the index is complete or an error, whichever read fails") {
   IndexBatch batch;
   for (uint64_t i = 0; i < kRows; ++i) {
     batch.SetFragment({{1, i}, 0}, {{1, i}, 1, false, {7}});
-    batch.SetTotals(i, {1, 1, 1});
+    batch.SetTotals(i, {1, 1, 1, 1});
+    batch.SetNeededTombstones({i, 1}, 1);
     batch.SetTombstones({i, 1}, 1);
   }
   REQUIRE(index->Apply(batch).ok());
@@ -83,6 +84,7 @@ TEST_CASE("a scan of the index is complete or an error, whichever read fails") {
       [&] { return count_all(index->StoredIn(1, 0, 2 * kRows)); },
       [&] { return count_all(index->List(std::nullopt, 2 * kRows, &end)); },
       [&] { return index->ForEachTotals(count_one); },
+      [&] { return index->ForEachNeededTombstones(1, count_one); },
       [&] { return index->ForEachTombstones(count_one); }};
   for (const auto& scan : scans) {
     int errors = 0;
