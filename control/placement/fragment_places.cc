@@ -4,6 +4,20 @@
 #include <utility>
 
 namespace openefs::control {
+namespace {
+
+// The system group lists records by id. A map that was put together elsewhere may not.
+template <typename Record>
+const Record* FindById(const google::protobuf::RepeatedPtrField<Record>& records, uint32_t id,
+                       uint32_t (Record::*id_of)() const) {
+  auto found = std::partition_point(records.begin(), records.end(),
+                                    [&](const Record& record) { return (record.*id_of)() < id; });
+  if (found == records.end() || (*found.*id_of)() != id)
+    found = std::ranges::find(records, id, id_of);
+  return found == records.end() ? nullptr : &*found;
+}
+
+}  // namespace
 
 std::vector<FragmentPlace> PlacesOf(const pb::PlacementGroup& group) {
   std::vector<FragmentPlace> places;
@@ -22,17 +36,11 @@ std::vector<FragmentPlace> PlacesOf(const pb::PlacementGroup& group) {
 }
 
 const pb::PlacementGroup* FindPlacementGroup(const pb::ClusterMap& map, uint32_t id) {
-  for (const pb::PlacementGroup& group : map.placement_groups()) {
-    if (group.id() == id) return &group;
-  }
-  return nullptr;
+  return FindById(map.placement_groups(), id, &pb::PlacementGroup::id);
 }
 
 const pb::DataNode* FindDataNode(const pb::ClusterMap& map, NodeId id) {
-  for (const pb::DataNode& node : map.data_nodes()) {
-    if (node.node_id() == id) return &node;
-  }
-  return nullptr;
+  return FindById(map.data_nodes(), id, &pb::DataNode::node_id);
 }
 
 bool IsUp(const pb::ClusterMap& map, NodeId id) {

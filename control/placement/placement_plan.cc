@@ -1,6 +1,7 @@
 #include "control/placement/placement_plan.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "common/limits.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/growth.h"
+#include "control/placement/layouts.h"
 #include "control/placement/placement_view.h"
 #include "control/records/test_scale.h"
 #include "datastore/client/placement.h"
@@ -40,13 +42,6 @@ pb::Code ChooseCode(const std::vector<pb::DataNode>& nodes, const Pool& pool) {
   return fewest == 3 ? pb::RS_5_4 : pb::RS_3_3;
 }
 
-template <typename Record>
-std::vector<const Record*> Pointers(const google::protobuf::RepeatedPtrField<Record>& records) {
-  std::vector<const Record*> pointers;
-  for (const Record& record : records) pointers.push_back(&record);
-  return pointers;
-}
-
 // A place that shall have another holder, or that a short group can gain.
 struct Homeless {
   const pb::PlacementGroup* group;
@@ -56,47 +51,44 @@ struct Homeless {
   bool is_new = false;
 };
 
-using Groups = std::vector<const pb::PlacementGroup*>;
-
-std::map<Pool, Groups> GroupsByPool(const pb::ClusterMap& map) {
-  std::map<Pool, Groups> pools;
-  for (const pb::PlacementGroup& group : map.placement_groups())
-    pools[Pool::Of(group)].push_back(&group);
-  return pools;
-}
-
-// Three copies take most room.
-const datastore::CodeSpec& WidestCode(const Groups& groups) {
-  const datastore::CodeSpec* widest = datastore::FindCode(pb::RS_1_2);
-  for (const pb::PlacementGroup* group : groups) {
-    const datastore::CodeSpec* code = datastore::FindCode(group->code());
-    if (code != nullptr && code->TakesLessRoom(*widest)) widest = code;
-  }
-  return *widest;
-}
-
-// The groups of a pool that have one code.
-using Layout = std::pair<Pool, pb::Code>;
-Layout LayoutOf(const pb::PlacementGroup& group) { return {Pool::Of(group), group.code()}; }
-
 uint32_t GroupsOfLayout(const Pool& pool) {
   return ScaledPlacementGroups(pool == Pool() ? kPlacementGroups : kPoolGroups);
 }
 
-// Adds the moves of one layout to a plan. Each is spread evenly by itself, because nobody knows
-// here how the bytes are divided among them.
+// A move to a full node copies nothing, and must not keep other moves from beginning.
+bool TakesSlot(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
+  if (!group.has_move()) return false;
+  const pb::DataNode* to = FindDataNode(map, group.move().to());
+  return to == nullptr || !to->full();
+}
+
+// What the planners of all layouts share.
+struct PlanInProgress {
+  explicit PlanInProgress(const pb::ClusterMap& map) {
+    for (const pb::PlacementGroup& group : map.placement_groups()) {
+      if (!TakesSlot(map, group)) continue;
+      ++under_way;
+      if (group.move().step() != pb::PlaceMove::CLEANING) ++arrivals[group.move().to()];
+    }
+  }
+
+  MovePlan plan;
+  size_t under_way = 0;
+  PlacementView::Arrivals arrivals;
+};
+
+// Adds the moves of one layout to a plan.
 class MovePlanner {
  public:
-  MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy, const Pool& pool, Groups groups,
-              MovePlan* plan)
+  MovePlanner(const pb::ClusterMap& map, const MovePolicy& policy, const Pool& pool,
+              PlacementGroups groups, PlanInProgress* progress)
       : map_(map),
         policy_(policy),
         groups_(std::move(groups)),
-        view_(Pointers(map.data_nodes()), groups_, pool),
-        under_way_(static_cast<size_t>(
-            std::count_if(map.placement_groups().begin(), map.placement_groups().end(),
-                          [&map](const auto& group) { return TakesSlot(map, group); }))),
-        plan_(*plan) {}
+        view_(NodePointers(map.data_nodes()), groups_, pool),
+        under_way_(progress->under_way),
+        arrivals_(progress->arrivals),
+        plan_(progress->plan) {}
 
   // First step: gives up moves that lead nowhere, and adds the places that need another holder.
   void Survey(std::vector<Homeless>* found) {
@@ -112,8 +104,8 @@ class MovePlanner {
     const pb::PlacementGroup& group = *homeless.group;
     std::vector<uint32_t> members = PlacementView::MembersToBe(group);
     if (homeless.is_new) members.push_back(0);
-    const bool data = HoldsData(group.code(), homeless.place);
-    PlacementView::Node* to = view_.Choose(members, homeless.place, data);
+    const PlacementView::Node* to =
+        view_.Choose(members, homeless.place, WishFor(group, homeless.place));
     // A host with one disk lacks nothing.
     if (to != nullptr || !homeless.is_new || view_.has_three_zones()) ++plan_.places_waiting;
     if (to == nullptr) {
@@ -122,7 +114,7 @@ class MovePlanner {
     }
     home_found_ = true;
     if (group.has_move() || begun_.contains(group.id()) || !Room()) return;
-    Begin(group, homeless.place, to);
+    Begin(group, homeless.place, *to);
   }
 
   // Last step. What has nowhere to go must not keep a new node elsewhere empty.
@@ -132,11 +124,13 @@ class MovePlanner {
   }
 
  private:
-  // A move to a full node copies nothing, and must not keep other moves from beginning.
-  static bool TakesSlot(const pb::ClusterMap& map, const pb::PlacementGroup& group) {
-    if (!group.has_move()) return false;
-    const pb::DataNode* to = FindDataNode(map, group.move().to());
-    return to == nullptr || !to->full();
+  struct Place {
+    const pb::PlacementGroup* group;
+    size_t place;
+  };
+
+  PlacementView::Wish WishFor(const pb::PlacementGroup& group, size_t place) const {
+    return {.data = HoldsData(group.code(), place), .arrivals = &arrivals_};
   }
 
   bool Room() const { return under_way_ + plan_.moves.size() < policy_.max_moves; }
@@ -147,9 +141,8 @@ class MovePlanner {
     const pb::PlaceMove& move = group.move();
     if (Lost(move.to())) return true;
     if (!view_.Find(move.to())->record->full()) return false;
-    const bool data = HoldsData(group.code(), move.place());
-    return !Lost(move.from()) ||
-           view_.Choose(PlacementView::MembersToBe(group), move.place(), data) != nullptr;
+    return !Lost(move.from()) || view_.Choose(PlacementView::MembersToBe(group), move.place(),
+                                              WishFor(group, move.place())) != nullptr;
   }
 
   void GiveUpIfPointless(const pb::PlacementGroup& group) {
@@ -180,9 +173,8 @@ class MovePlanner {
 
   // Whether a node is away that may come back with its places.
   bool AnyAwaited() {
-    return std::any_of(view_.nodes().begin(), view_.nodes().end(), [this](const auto& entry) {
-      const PlacementView::Node& node = entry.second;
-      return node.places > 0 && node.record->status() == pb::NODE_DOWN && !Lost(entry.first);
+    return std::ranges::any_of(view_.nodes(), [this](const PlacementView::Node& node) {
+      return node.places > 0 && node.record->status() == pb::NODE_DOWN && !Lost(node.id);
     });
   }
 
@@ -215,88 +207,97 @@ class MovePlanner {
     }
   }
 
-  void Begin(const pb::PlacementGroup& group, size_t place, PlacementView::Node* to) {
-    pb::BeginMoves::Move move;
-    move.set_placement_group(group.id());
-    move.set_membership(group.membership());
-    move.set_place(static_cast<uint32_t>(place));
-    move.set_to(to->record->node_id());
-    plan_.moves.push_back(std::move(move));
+  void Begin(const pb::PlacementGroup& group, size_t place, const PlacementView::Node& to) {
+    plan_.moves.push_back(MoveOf(group, place, to.id));
     begun_.insert(group.id());
-    const bool data = HoldsData(group.code(), place);
-    const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
-    PlacementView::Node* from = place < members.size() ? view_.Find(members[place]) : nullptr;
-    if (from != nullptr) {
-      --from->places;
-      from->data_places -= data ? 1 : 0;
-    }
-    ++to->places;
-    to->data_places += data ? 1 : 0;
+    ++arrivals_[to.id];
+    std::vector<uint32_t> members = PlacementView::MembersToBe(group);
+    if (place == members.size()) members.push_back(0);  // a short group grows
+    view_.Assign(members, place, to.id, HoldsData(group.code(), place));
   }
 
   // Moves places from the most to the least loaded nodes as long as the two come closer by it.
   void Even() {
-    while (Room() && EvenOnce()) {
+    const bool within_zones = std::ranges::all_of(groups_, [this](const auto* group) {
+      return view_.FillsZones(static_cast<size_t>(group->node_ids_size()));
+    });
+    std::set<uint32_t> stuck;
+    while (Room()) {
+      const PlacementView::Node* from = MostOverloaded(within_zones, stuck);
+      if (from == nullptr) return;
+      if (!Relieve(*from)) stuck.insert(from->id);
     }
   }
 
-  bool EvenOnce() {
-    std::vector<const PlacementView::Node*> by_load;
-    for (const auto& [id, node] : view_.nodes()) {
-      if (node.of_pool) by_load.push_back(&node);
+  // Where the load is even already, as nearly always, there is none, and no place is looked at.
+  const PlacementView::Node* MostOverloaded(bool within_zones,
+                                            const std::set<uint32_t>& stuck) const {
+    std::vector<double> least(view_.zones(), std::numeric_limits<double>::infinity());
+    const auto least_for = [&](const PlacementView::Node& node) -> double& {
+      return least[within_zones ? node.zone : 0];
+    };
+    for (const PlacementView::Node& node : view_.nodes()) {
+      if (node.takes) least_for(node) = std::min(least_for(node), node.Load(1));
     }
-    std::stable_sort(by_load.begin(), by_load.end(),
-                     [](const auto* a, const auto* b) { return a->Load() > b->Load(); });
-    double least = std::numeric_limits<double>::infinity();
-    for (const PlacementView::Node* to : by_load) least = std::min(least, to->Load(1));
-    // Where the load is even already, as nearly always, no place has to be looked at.
-    return std::any_of(by_load.begin(), by_load.end(), [&](const PlacementView::Node* from) {
-      return least < from->Load() && Relieve(*from);
-    });
+    const PlacementView::Node* most = nullptr;
+    for (const PlacementView::Node& node : view_.nodes()) {
+      if (!node.of_pool || node.Load() <= least_for(node) || stuck.contains(node.id)) continue;
+      if (most == nullptr || node.Load() > most->Load()) most = &node;
+    }
+    return most;
   }
 
   bool Relieve(const PlacementView::Node& from) {
-    for (const pb::PlacementGroup* each : groups_) {
-      const pb::PlacementGroup& group = *each;
-      if (group.has_move() || begun_.contains(group.id())) continue;
-      const std::vector<uint32_t> members = PlacementView::MembersToBe(group);
-      const auto held = std::find(members.begin(), members.end(), from.record->node_id());
-      if (held == members.end()) continue;
-      const auto place = static_cast<size_t>(held - members.begin());
-      PlacementView::Node* to = view_.Choose(members, place, HoldsData(group.code(), place));
-      if (to == nullptr || to->Load(1) >= from.Load()) continue;
-      Begin(group, place, to);
+    for (const auto& [group, place] : PlacesToGive(from)) {
+      PlacementView::Wish wish = WishFor(*group, place);
+      wish.load_below = from.Load();
+      const PlacementView::Node* to = view_.Choose(PlacementView::MembersToBe(*group), place, wish);
+      if (to == nullptr) continue;
+      Begin(*group, place, *to);
       return true;
     }
     return false;
   }
 
+  // First data places or parity places, whichever the node has too many of. Among those, first the
+  // groups whose members it meets most often.
+  std::vector<Place> PlacesToGive(const PlacementView::Node& from) {
+    if (held_.empty()) IndexPlaces();
+    std::multimap<std::pair<bool, int>, Place, std::greater<>> ranked;
+    for (const Place& held : held_[from.id]) {
+      const pb::PlacementGroup& group = *held.group;
+      const datastore::CodeSpec* code = datastore::FindCode(group.code());
+      if (begun_.contains(group.id())) continue;
+      const bool has_much_data =
+          code != nullptr && from.data_places * group.node_ids_size() > from.places * code->k;
+      int shared = 0;
+      for (const uint32_t peer : group.node_ids()) shared += view_.Shared(from.id, peer);
+      ranked.emplace(std::pair(HoldsData(group.code(), held.place) == has_much_data, shared), held);
+    }
+    std::vector<Place> places;
+    for (const auto& [rank, place] : ranked) places.push_back(place);
+    return places;
+  }
+
+  void IndexPlaces() {
+    for (const pb::PlacementGroup* group : groups_) {
+      for (int place = 0; !group->has_move() && place < group->node_ids_size(); ++place)
+        held_[group->node_ids(place)].push_back({group, static_cast<size_t>(place)});
+    }
+  }
+
   const pb::ClusterMap& map_;
   const MovePolicy policy_;
-  const Groups groups_;
+  const PlacementGroups groups_;
   PlacementView view_;
   const size_t under_way_;    // in all pools
   bool home_found_ = false;   // by now, or soon, for a place that shall have another holder
   std::set<uint32_t> begun_;  // groups with a move in the plan
   std::map<std::string, std::map<uint32_t, uint32_t>> unplaced_;  // places by zone and group
+  std::map<uint32_t, std::vector<Place>> held_;  // by node, of groups without a move
+  PlacementView::Arrivals& arrivals_;
   MovePlan& plan_;
 };
-
-// Which nodes are up or full at this moment says nothing about where places belong. But a
-// node that is down and has no place in a running cluster was given up.
-std::vector<pb::DataNode> NodesAsIfUp(const pb::ClusterMap& map) {
-  std::vector<pb::DataNode> nodes(map.data_nodes().begin(), map.data_nodes().end());
-  std::set<uint32_t> holders;
-  for (const pb::PlacementGroup& group : map.placement_groups())
-    holders.insert(group.node_ids().begin(), group.node_ids().end());
-  for (pb::DataNode& node : nodes) {
-    const bool is_down = node.status() == pb::NODE_DOWN;
-    if (is_down) node.set_status(pb::NODE_UP);
-    if (is_down && !holders.empty() && !holders.contains(node.node_id())) node.set_draining(true);
-    node.set_full(false);
-  }
-  return nodes;
-}
 
 absl::Status TooFewNodes(const Pool& pool, const datastore::CodeSpec& code) {
   return absl::InvalidArgumentError(
@@ -309,17 +310,16 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanGroupsOfSize(PlacementView& 
                                                                  uint32_t count, const Pool& pool,
                                                                  const datastore::CodeSpec& code,
                                                                  size_t places) {
+  view.Expect(count, places);
   std::vector<pb::PlacementGroup> plan;
   for (uint32_t id = 1; id <= count; ++id) {
     std::vector<uint32_t> members(places, 0);
     for (size_t place = 0; place < members.size(); ++place) {
-      const bool data = HoldsData(code.code, place);
-      PlacementView::Node* node = view.Choose(members, place, data);
+      const PlacementView::Node* node = view.Choose(members, place, {});
       if (node == nullptr) return TooFewNodes(pool, code);
-      ++node->places;
-      node->data_places += data ? 1 : 0;
-      members[place] = node->record->node_id();
+      view.Assign(members, place, node->id, /*data=*/false);
     }
+    view.OrderNewMembers(members, static_cast<size_t>(code.k));
     pb::PlacementGroup& group = plan.emplace_back();
     group.set_id(id);
     group.set_code(code.code);
@@ -384,16 +384,14 @@ absl::StatusOr<std::vector<pb::PlacementGroup>> PlanPlacementGroups(
     return absl::InvalidArgumentError(absl::StrCat(
         "at least 3 data nodes are needed to keep data safe, there are ", nodes.size()));
   }
-  std::vector<const pb::DataNode*> pointers;
-  for (const pb::DataNode& node : nodes) pointers.push_back(&node);
-  PlacementView view(pointers, {}, pool);
+  PlacementView view(NodePointers(nodes), {}, pool);
   const datastore::CodeSpec& code =
       *datastore::FindCode(wanted != pb::CODE_UNSPECIFIED ? wanted : ChooseCode(nodes, pool));
   return PlanGroupsOfSize(view, count, pool, code, static_cast<size_t>(code.n()));
 }
 
 absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool) {
-  const Groups there = GroupsByPool(map)[pool];
+  const PlacementGroups there = GroupsByPool(map)[pool];
   if (!there.empty()) return WidestCode(there).code;
   const auto plan = PlanMissingGroups(map, pool);
   if (!plan.ok()) return plan.status();
@@ -402,7 +400,7 @@ absl::StatusOr<pb::Code> CodeOfPool(const pb::ClusterMap& map, const Pool& pool)
 
 absl::StatusOr<std::vector<pb::PlacementGroup>> PlanMissingGroups(const pb::ClusterMap& map,
                                                                   const Pool& pool, bool one_host) {
-  std::map<Pool, Groups> pools = GroupsByPool(map);
+  std::map<Pool, PlacementGroups> pools = GroupsByPool(map);
   one_host |= std::ranges::any_of(pools[Pool()], [](auto* group) { return IsShortGroup(*group); });
   const bool is_short = one_host && pool.zone.empty() && !HasThreeZones(map, pool);
   return PlanRest(map, pool, pb::CODE_UNSPECIFIED, std::ssize(pools[pool]), is_short);
@@ -435,22 +433,28 @@ bool IsGivenUp(const pb::ClusterMap& map, const pb::DataNode& node, uint64_t now
   return node.status() == pb::NODE_DOWN && now_ms > node.down_since_ms() + patience_ms;
 }
 
+pb::BeginMoves::Move MoveOf(const pb::PlacementGroup& group, size_t place, NodeId to) {
+  pb::BeginMoves::Move move;
+  move.set_placement_group(group.id());
+  move.set_membership(group.membership());
+  move.set_place(static_cast<uint32_t>(place));
+  move.set_to(to);
+  return move;
+}
+
 MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy) {
-  MovePlan plan;
-  std::map<Layout, Groups> layouts;
-  for (const pb::PlacementGroup& group : map.placement_groups())
-    layouts[LayoutOf(group)].push_back(&group);
-  std::map<Layout, MovePlanner> planners;
+  PlanInProgress progress(map);
+  std::map<PoolLayout, MovePlanner> planners;
   std::vector<Homeless> homeless;
-  for (auto& [layout, groups] : layouts) {
-    planners.try_emplace(layout, map, policy, layout.first, std::move(groups), &plan)
+  for (auto& [layout, groups] : GroupsByLayout(map)) {
+    planners.try_emplace(layout, map, policy, layout.pool, std::move(groups), &progress)
         .first->second.Survey(&homeless);
   }
   std::stable_sort(homeless.begin(), homeless.end(),
                    [](const Homeless& a, const Homeless& b) { return a.spare < b.spare; });
-  for (const Homeless& place : homeless) planners.at(LayoutOf(*place.group)).FindHome(place);
+  for (const Homeless& place : homeless) planners.at(PoolLayout::Of(*place.group)).FindHome(place);
   for (auto& [layout, planner] : planners) planner.Finish();
-  return plan;
+  return std::move(progress.plan);
 }
 
 }  // namespace openefs::control

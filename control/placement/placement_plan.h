@@ -15,8 +15,8 @@
 
 namespace openefs::control {
 
-// Enough that with a hundred nodes each has some thirty places, so that one more or less makes
-// three percent; few enough that the map stays below 50 KB.
+// The first groups of the Regional Standard pool, which are enough for 64 disks. It gains more as
+// disks are added (pool_growth.h).
 inline constexpr uint32_t kPlacementGroups = 512;
 
 // The groups 1 to `count` over `nodes`: as many places of each in every zone, every node loaded by
@@ -68,9 +68,11 @@ struct MovePlan {
   uint32_t places_waiting = 0;  // that shall move and do not yet, these among them
 };
 
+pb::BeginMoves::Move MoveOf(const pb::PlacementGroup& group, size_t place, NodeId to);
+
 // What to begin next. Places that were lost come first, those of the groups that have fewest left
 // before the others; then the copies that short groups can gain; then places of nodes that drain;
-// then, once nothing is missing, what makes the load even.
+// then, once nothing is missing, what makes the load of each layout (layouts.h) even.
 MovePlan PlanMoves(const pb::ClusterMap& map, const MovePolicy& policy);
 
 }  // namespace openefs::control

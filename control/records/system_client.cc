@@ -131,10 +131,11 @@ absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
   return std::move(*result->mutable_cluster_state());
 }
 
-absl::StatusOr<bool> HasFeatureVersion(metadata::MetadataClient& client, uint32_t rules) {
+absl::StatusOr<bool> HasFeatureVersion(metadata::MetadataClient& client, uint32_t rules,
+                                       const std::shared_ptr<StopSignal>& signal) {
   pb::Operation get;
   get.mutable_get_cluster_state()->set_brief(true);
-  const Result result = ExecuteOne(client, kSystemGroup, std::move(get));
+  const Result result = ExecuteOne(signal, client, kSystemGroup, std::move(get));
   if (!result.ok()) return result.status();
   return result->cluster_state().rules() >= rules;
 }

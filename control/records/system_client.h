@@ -62,6 +62,8 @@ absl::StatusOr<pb::ClusterState> GetClusterStateWithin(int64_t patience_ms,
                                                        metadata::MetadataClient& client);
 
 // Whether the system group has reached a feature version, which must be 29 or later.
-absl::StatusOr<bool> HasFeatureVersion(metadata::MetadataClient& client, uint32_t rules);
+absl::StatusOr<bool> HasFeatureVersion(
+    metadata::MetadataClient& client, uint32_t rules,
+    const std::shared_ptr<StopSignal>& signal = std::make_shared<StopSignal>());
 
 }  // namespace openefs::control

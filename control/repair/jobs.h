@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "control/placement/pool_growth.h"
 #include "control/scheduler/job.h"
 
 namespace openefs::control {
@@ -13,5 +14,6 @@ std::unique_ptr<Job> MakeCompareJob();
 std::unique_ptr<Job> MakeAdmitDisksJob();
 // A data node that is silent for longer is given up, and what it had rebuilt elsewhere.
 std::unique_ptr<Job> MakeMovePlacesJob();
+std::unique_ptr<Job> MakeGrowPoolsJob(SizingOfPool sizing = UsualSizing);
 
 }  // namespace openefs::control

@@ -16,11 +16,13 @@
 #include "control/nodes/data_nodes.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
+#include "control/placement/swaps.h"
 #include "control/records/maintenance_record.h"
 #include "control/repair/jobs.h"
 #include "control/repair/place_check.h"
 #include "control/scheduler/fence.h"
 #include "control/scheduler/job.h"
+#include "metadata/rules.h"
 
 namespace openefs::control {
 namespace {
@@ -39,6 +41,10 @@ constexpr size_t kMaxSteps = 256;
 constexpr size_t kWatchedBlobs = 256;
 // Those may be lost, so everything is checked again after this long for each queued blob.
 constexpr int64_t kRecheckMsPerBlob = 10;
+// After a search for swaps that found none to begin. A new map ends the wait.
+constexpr int64_t kNoSwapsMs = 60'000;
+// A swap must leave this part of a disk free: twice what is kept for clients (disk_reserve.h).
+constexpr uint64_t kFreePartAfterSwap = 10;
 
 using Groups = std::vector<const pb::PlacementGroup*>;
 
@@ -61,6 +67,7 @@ class MovePlacesJob final : public Job {
   absl::StatusOr<RoundEnd> Move(JobContext& context);
   absl::Status Begin(JobContext& context);
   absl::Status BeginMoves(JobContext& context, const std::vector<pb::BeginMoves::Move>& moves);
+  absl::Status BeginSwaps(JobContext& context);
   Groups Due(JobContext& context, pb::PlaceMove::Step step);
   void LookAgain(JobContext& context, const pb::PlacementGroup& group);
 
@@ -80,6 +87,8 @@ class MovePlacesJob final : public Job {
   DataNodes nodes_;
   uint64_t now_ms_ = 0;             // the system group's time of this round, less recent pauses
   std::map<uint32_t, Wait> waits_;  // by placement group
+  uint64_t no_swaps_epoch_ = 0;
+  int64_t no_swaps_until_ms_ = 0;  // monotonic
 
   metrics::Gauge& waiting_ =
       metrics::GetGauge("openefs_places_waiting", "Placement-group slots queued for rebalancing");
@@ -169,7 +178,35 @@ absl::Status MovePlacesJob::Begin(JobContext& context) {
     auto done = Execute(context.signal, context.metadata, kSystemGroup, std::move(operation));
     if (!done.ok()) return done.status();
   }
-  return plan.moves.empty() ? absl::OkStatus() : BeginMoves(context, plan.moves);
+  if (!plan.moves.empty()) return BeginMoves(context, plan.moves);
+  return plan.places_waiting == 0 ? BeginSwaps(context) : absl::OkStatus();
+}
+
+absl::Status MovePlacesJob::BeginSwaps(JobContext& context) {
+  const pb::ClusterMap& map = context.cluster->map();
+  const int64_t now_ms = context.clock.MonotonicMs();
+  if (map.epoch() == no_swaps_epoch_ && now_ms < no_swaps_until_ms_) return absl::OkStatus();
+  no_swaps_epoch_ = map.epoch();
+  no_swaps_until_ms_ = now_ms + kNoSwapsMs;
+  if (PlanSwaps(map).empty()) return absl::OkStatus();
+  // An older control node would undo a swap that has begun only in part.
+  OPENEFS_ASSIGN_OR_RETURN(
+      const bool is_upgraded,
+      HasFeatureVersion(context.metadata, metadata::kRulesGenerations, context.signal));
+  if (!is_upgraded) return absl::OkStatus();
+  std::set<NodeId> all;
+  for (const pb::DataNode& node : map.data_nodes()) all.insert(node.node_id());
+  const std::map<NodeId, pb::DataNodeStatus> statuses = nodes_.Status(context, all);
+  // All of a node's bytes may be in the one layout.
+  const auto has_room = [&](NodeId node, uint32_t places) {
+    const auto found = statuses.find(node);
+    if (found == statuses.end()) return false;
+    const pb::DataNodeStatus& disk = found->second;
+    return disk.free_bytes() >=
+           disk.live_bytes() / places + disk.capacity_bytes() / kFreePartAfterSwap;
+  };
+  const std::vector<pb::BeginMoves::Move> moves = PlanSwaps(map, {.has_room = has_room});
+  return moves.empty() ? absl::OkStatus() : BeginMoves(context, moves);
 }
 
 // The nodes adopt their places before anybody writes to them: a late request to delete what one of

@@ -1,12 +1,14 @@
 #include "control/status/rebalancing.h"
 
 #include <algorithm>
+#include <climits>
 #include <map>
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
 #include "control/placement/placement_plan.h"
 #include "control/placement/placement_view.h"
+#include "control/placement/swaps.h"
 #include "control/scheduler/job.h"
 #include "datastore/codes/code_table.h"
 
@@ -67,9 +69,13 @@ uint64_t CountSlotsToMove(pb::ClusterMap map, uint64_t now_ms) {
     FinishMove(group);
     ++slots;
   }
+  // Swaps may wait for room or for an upgrade, so they count only while something moves.
+  const bool counts_swaps = slots > 0;
   // A plan moves at most one slot of each placement group.
   for (int round = 0; round < datastore::kMaxFragments; ++round) {
-    const MovePlan plan = PlanMoves(map, {.now_ms = now_ms, .max_moves = groups.size()});
+    MovePlan plan = PlanMoves(map, {.now_ms = now_ms, .max_moves = groups.size()});
+    if (counts_swaps && plan.moves.empty() && plan.places_waiting == 0)
+      plan.moves = PlanSwaps(map, {.max_moves = groups.size(), .swaps_per_node = INT_MAX});
     if (plan.moves.empty()) break;
     for (const pb::BeginMoves::Move& move : plan.moves) {
       pb::PlacementGroup& group = *groups.at(move.placement_group());

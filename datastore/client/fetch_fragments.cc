@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 #include <utility>
 
 #include "datastore/client/client_metrics.h"
@@ -26,6 +27,7 @@ FetchFragments::FetchFragments(std::shared_ptr<ClientContext> context, const Cod
       deadline_ms_(request.turn_bytes != 0 ? context_->DeadlineMs()
                                            : NowMs() + context_->options.patience_ms),
       turn_bytes_(request.turn_bytes),
+      spreads_sources_(request.spreads_sources),
       done_(std::move(done)) {
   for (size_t i = 0; i < slots_.size(); ++i) slots_[i].lost = (request.lost_mask >> i & 1) != 0;
 }
@@ -200,20 +202,35 @@ void FetchFragments::PlanRebuild(const PlacementGroup& group, uint32_t targets, 
   AskMore(group, pb::NODE_DOWN, columns, more, step);
 }
 
+absl::InlinedVector<uint32_t, kMaxFragments> FetchFragments::OrderSources(
+    const PlacementGroup& group) const {
+  absl::InlinedVector<uint32_t, kMaxFragments> order;
+  for (const bool first : {true, false}) {
+    for (uint32_t i = 0; i < group.members.size(); ++i) {
+      const bool preferred = spreads_sources_ || IsLocal(HolderOf(group, i));
+      if (preferred == first && !slots_[i].lost) order.push_back(i);
+    }
+  }
+  if (!spreads_sources_) return order;
+  const auto is_absent = [&](uint32_t i) { return group.Holder(i).status != pb::NODE_UP; };
+  const auto absent = std::stable_partition(order.begin(), order.end(), std::not_fn(is_absent));
+  const auto up = static_cast<uint64_t>(absent - order.begin());
+  if (up > 0) std::rotate(order.begin(), order.begin() + id_.low % up, absent);
+  return order;
+}
+
 int FetchFragments::AskMore(const PlacementGroup& group, pb::NodeStatus status,
                             const ColumnRange& columns, int count, Step* step) {
   int asked = 0;
-  for (const bool local : {true, false}) {
-    for (uint32_t i = 0; i < group.members.size() && asked < count; ++i) {
-      if (IsLocal(HolderOf(group, i)) != local) continue;
-      const Slot& slot = slots_[i];
-      const ColumnRange stored = Stored(i, columns);
-      if (HolderOf(group, i).status != status || slot.lost || stored.empty()) continue;
-      if (slot.state == Slot::kInFlight || slot.retry_at_ms > NowMs()) continue;
-      if (slot.state == Slot::kHave && slot.range.Contains(stored)) continue;
-      Ask(group, i, stored.Hull(wanted_[i]), step);
-      ++asked;
-    }
+  for (const uint32_t i : OrderSources(group)) {
+    if (asked >= count) break;
+    const Slot& slot = slots_[i];
+    const ColumnRange stored = Stored(i, columns);
+    if (HolderOf(group, i).status != status || stored.empty()) continue;
+    if (slot.state == Slot::kInFlight || slot.retry_at_ms > NowMs()) continue;
+    if (slot.state == Slot::kHave && slot.range.Contains(stored)) continue;
+    Ask(group, i, stored.Hull(wanted_[i]), step);
+    ++asked;
   }
   return asked;
 }

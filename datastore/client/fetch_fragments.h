@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
 #include "datastore/client/find_misplaced.h"
 #include "datastore/client/operation.h"
@@ -37,6 +38,9 @@ struct FetchRequest {
   std::array<ColumnRange, kMaxFragments> wanted;  // within each fragment's stored length
   uint32_t lost_mask = 0;                         // known to be missing: not asked for
   uint64_t turn_bytes = 0;                        // waits its turn as a read of this size; 0: none
+  // Rebuilds from fragments that the blob's id selects, in any zone. The repair of many blobs then
+  // reads equally from all members of their group.
+  bool spreads_sources = false;
 };
 
 class FetchFragments final : public Operation {
@@ -98,7 +102,10 @@ class FetchFragments final : public Operation {
   uint32_t PlanDirect(const PlacementGroup& group, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void PlanRebuild(const PlacementGroup& group, uint32_t targets, Step* step)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Asks up to `count` more fragments for `columns`; those whose node is `status`, local first.
+  // The fragments that are not lost, in the order in which a rebuild prefers them.
+  absl::InlinedVector<uint32_t, kMaxFragments> OrderSources(const PlacementGroup& group) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Asks up to `count` more fragments for `columns`; those whose node is `status`.
   int AskMore(const PlacementGroup& group, pb::NodeStatus status, const ColumnRange& columns,
               int count, Step* step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Ask(const PlacementGroup& group, uint32_t index, const ColumnRange& range, Step* step)
@@ -130,6 +137,7 @@ class FetchFragments final : public Operation {
   const int64_t hedge_ms_;
   const int64_t deadline_ms_;
   const uint64_t turn_bytes_;
+  const bool spreads_sources_;
 
   Mutex mu_;
   bool admitted_ ABSL_GUARDED_BY(mu_) = false;

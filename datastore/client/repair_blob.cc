@@ -106,6 +106,7 @@ void RepairBlob::Fetch() {
   request.id = id_;
   request.requester = kRepairRequester;
   request.blob_length = stripe_.blob_length;
+  request.spreads_sources = true;
   FetchFragments::Fragments found;
   bool nothing_to_do = false;
   bool nothing_to_get = true;

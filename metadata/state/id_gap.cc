@@ -54,8 +54,8 @@ void AdvanceClusterVersions(Transaction& txn, uint64_t gap) {
   pb::ClusterMap head;
   if (!txn.GetRecord(keys::ClusterMap(), &head)) return;
   head.set_epoch(head.epoch() + gap);
-  head.clear_changed_file_systems();
   head.set_migration_steps(head.migration_steps() + gap);
+  head.set_membership_floor(head.membership_floor() + gap);
   txn.PutRecord(keys::ClusterMap(), head);
   for (pb::PlacementGroup& group : AllPlacementGroups(txn)) {
     group.set_membership(group.membership() + gap);

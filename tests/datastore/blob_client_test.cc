@@ -190,6 +190,24 @@ TEST_CASE("repair asks first, and stores only what is missing") {
   CHECK(cluster.Repair(blob, 0).value() == 0);
 }
 
+TEST_CASE("repair reads from all other members of a group, in every zone") {
+  TestCluster cluster({.client = {.patience_ms = 300'000, .hedge_ms = 200'000, .az = "az0"}});
+  std::vector<WrittenBlob> blobs;
+  for (int i = 0; i < 100; ++i) {
+    blobs.push_back(cluster.Write(TestBytes(3'000, 1)).value());
+    cluster.AwaitDurable(blobs.back().id, kAll);
+  }
+  cluster.Wipe(2);
+  for (const WrittenBlob& blob : blobs) REQUIRE(cluster.Repair(blob, 1u << 2).value() == 1u << 2);
+  // Each is one of the three sources of 60 blobs on average. The bounds are six deviations away.
+  int gets = 0;
+  for (const int node : {0, 1, 3, 4, 5}) {
+    CHECK(cluster.way(node).gets() == Approx(60).margin(30));
+    gets += cluster.way(node).gets();
+  }
+  CHECK(gets == 300);
+}
+
 TEST_CASE("repair of what cannot be rebuilt says so") {
   TestCluster cluster(OptionsFor(Over::kDirect, {.patience_ms = 2'000, .hedge_ms = 10'000}));
   const WrittenBlob blob = cluster.Write(TestBytes(200'000, 1)).value();

@@ -106,9 +106,14 @@ TEST_CASE("repair brings a fragment to the node that takes its place") {
   const bool lost = GENERATE(false, true);
   if (lost) cluster.Wipe(kPlace);
   CHECK(*cluster.Repair(*blob, 1u << kPlace) == 1u << kPlace);
-  for (const int node : {kTo, lost ? 0 : kPlace}) {
+  int sources = 0;
+  for (int node = 0; node <= kTo; ++node) {
+    if (cluster.way(node).gets() == 0) continue;
+    if (node != kPlace && node != kTo) ++sources;
     CHECK(cluster.way(node).last_class() == (lost ? TrafficClass::kRepair : TrafficClass::kMove));
   }
+  CHECK(sources == (lost ? 3 : 0));
+  CHECK(cluster.way(kTo).gets() == 1);
   CHECK(Has(cluster, kTo, blob->id, kPlace));
   CHECK(Has(cluster, kPlace, blob->id, kPlace));
 }
@@ -130,6 +135,29 @@ TEST_CASE("data is called lost by the newest map alone") {
   CHECK(asked > 0);
   fresh = true;
   CHECK(absl::IsDataLoss(cluster.Read(*blob).status()));
+}
+
+TEST_CASE("a reader whose map lacks the blob's placement group fetches the newest map") {
+  TestCluster cluster(WithSpare());
+  const std::string bytes = Bytes(200'000);
+  const auto blob = cluster.Write(bytes);
+  REQUIRE(blob.ok());
+  cluster.client().SetClusterMap(std::make_shared<pb::ClusterMap>());
+  SECTION("that has the group") {
+    cluster.client().SetMapRefresher([&](std::function<void(bool)> done) {
+      cluster.SetStatus(0, pb::NODE_UP);  // publishes the map again
+      done(true);
+    });
+    CHECK(cluster.Read(*blob).value() == bytes);
+  }
+  SECTION("that lacks it too") {
+    cluster.client().SetMapRefresher([](std::function<void(bool)> done) { done(true); });
+    CHECK(absl::IsUnavailable(cluster.Read(*blob).status()));
+  }
+  SECTION("nobody answers") {
+    cluster.client().SetMapRefresher([](std::function<void(bool)>) {});
+    CHECK(absl::IsUnavailable(cluster.Read(*blob).status()));
+  }
 }
 
 // Node 0 has one of the blob's last three fragments, and its slot has moved on without it.

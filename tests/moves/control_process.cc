@@ -181,6 +181,7 @@ class NodeClient final : public datastore::DataNodeClient {
       entry->mutable_fragment()->mutable_blob()->set_high(it->blob.high);
       entry->mutable_fragment()->mutable_blob()->set_low(it->blob.low);
       entry->mutable_fragment()->set_index(it->index);
+      entry->set_length(world_->LengthOf(*it));
     }
     response.set_end(it == node->fragments.end());
     done(std::move(response));
@@ -224,6 +225,10 @@ class NodeClient final : public datastore::DataNodeClient {
 
 }  // namespace
 
+control::PoolSizing TinySizing(const Pool&) {
+  return {.first_groups = kFirstGroups, .most_groups = 4 * kFirstGroups, .places_per_disk = 3};
+}
+
 std::shared_ptr<datastore::DataNodeClient> Connect(World* world, const pb::DataNode& node) {
   return std::make_shared<NodeClient>(world, node.node_id(), node.store_id());
 }
@@ -241,6 +246,7 @@ void ControlProcess::Start() {
   jobs_.push_back(control::MakeRepairJob());
   jobs_.push_back(control::MakeCollectJob());
   jobs_.push_back(control::MakeCompareJob());
+  if (world_->options().grows) jobs_.push_back(control::MakeGrowPoolsJob(TinySizing));
   jobs_.push_back(control::MakeAdmitDisksJob());
   signal_ = std::make_shared<StopSignal>();
   metadata_ = std::make_unique<Metadata>(world_, signal_.get());
@@ -257,7 +263,8 @@ void ControlProcess::Step() {
 }
 
 void ControlProcess::RunAll() {
-  for (const std::unique_ptr<control::Job>& job : jobs_) Run(*job);
+  // A round that is killed replaces the jobs.
+  for (size_t job = 0; job < jobs_.size(); ++job) Run(*jobs_[job]);
 }
 
 void ControlProcess::Run(control::Job& job) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "control/placement/pool_growth.h"
 #include "control/scheduler/job.h"
 #include "tests/moves/world.h"
 
@@ -39,6 +40,9 @@ class ControlProcess {
   std::shared_ptr<const pb::ClusterState> state_;
   bool busy_ = false;
 };
+
+// Three copies double their groups at five disks, and RS 3+3 at nine.
+control::PoolSizing TinySizing(const Pool& pool);
 
 // The way to a data node as the map has it.
 std::shared_ptr<datastore::DataNodeClient> Connect(World* world, const pb::DataNode& node);

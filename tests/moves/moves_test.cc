@@ -53,6 +53,22 @@ TEST_CASE("one host grows to three zones under faults, and loses nothing", "[see
   CHECK(counts.jobs_killed > 0);
 }
 
+TEST_CASE("a pool gains placement groups under faults, and loses nothing", "[seeds][growth]") {
+  SetLogLevel(LogLevel::kError);
+  Counts counts;
+  for (uint64_t seed = 1; seed <= NumberFromEnvironment("OPENEFS_SEEDS", 20); ++seed) {
+    CAPTURE(seed);
+    World world({.seed = seed, .events = 800, .grows = true, .spare_nodes = 1});
+    CHECK(world.Run() == "");
+    counts.Add(world.counts());
+  }
+  INFO(counts.ToString());
+  CHECK(counts.groups_added > 0);
+  CHECK(counts.writes_to_added > 0);
+  CHECK(counts.disks_lost > 0);
+  CHECK(counts.jobs_killed > 0);
+}
+
 // A node holds two fragments of one blob, the second of them left behind by a place that moved
 // away, and a page of its list is full after the first. Whoever lists must meet the second one all
 // the same.

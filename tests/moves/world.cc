@@ -8,6 +8,7 @@
 #include "control/placement/growth.h"
 #include "control/placement/placement_plan.h"
 #include "datastore/codes/code_table.h"
+#include "datastore/codes/stripe.h"
 #include "metadata/fsck/check.h"
 #include "metadata/rules.h"
 #include "tests/moves/control_process.h"
@@ -16,7 +17,6 @@
 namespace openefs::moves {
 namespace {
 
-constexpr uint32_t kPlacementGroups = 4;
 constexpr size_t kWriters = 3;
 constexpr size_t kControls = 2;
 constexpr size_t kMaxNodes = 12;
@@ -53,13 +53,16 @@ void Counts::Add(const Counts& other) {
   nodes_removed += other.nodes_removed;
   jobs_killed += other.jobs_killed;
   late_deletes += other.late_deletes;
+  groups_added += other.groups_added;
+  writes_to_added += other.writes_to_added;
 }
 
 std::string Counts::ToString() const {
   return absl::StrCat(writes, " writes, ", refused_commits, " commits refused, ", moves, " moves, ",
                       given_up, " given up, ", disks_lost, " disks lost, ", nodes_added,
                       " nodes added, ", nodes_drained, " drained, ", nodes_removed, " removed, ",
-                      jobs_killed, " jobs killed, ", late_deletes, " late deletions");
+                      jobs_killed, " jobs killed, ", late_deletes, " late deletions, ",
+                      groups_added, " groups added, ", writes_to_added, " writes to them");
 }
 
 World::World(const Options& options) : options_(options), random_(options.seed) { Setup(); }
@@ -117,26 +120,31 @@ std::vector<pb::PlacementGroup> World::AddFirstNodes() {
   if (options_.first_host_disks > 0) {
     for (int i = 0; i < options_.first_host_disks; ++i) AddNode(kZones[0], "first");
     auto plan = control::PlanMissingGroups(NewestState()->map(), {}, /*one_host=*/true);
-    return {plan->begin(), plan->begin() + kPlacementGroups};
+    return {plan->begin(), plan->begin() + kFirstGroups};
   }
   const size_t per_zone = Chance(0.3) ? 1 : 2;  // three copies, or RS 3+3
-  for (size_t i = 0; i < 3 * per_zone; ++i) AddNode(kZones[i % 3]);
+  for (size_t i = 0; i < 3 * (per_zone + options_.spare_nodes); ++i) AddNode(kZones[i % 3]);
   const auto& nodes = NewestState()->map().data_nodes();
-  return *control::PlanPlacementGroups({nodes.begin(), nodes.end()}, kPlacementGroups);
+  return *control::PlanPlacementGroups({nodes.begin(), nodes.end()}, kFirstGroups, {},
+                                       per_zone == 1 ? pb::RS_1_2 : pb::RS_3_3);
 }
 
 NodeId World::AddNode(const std::string& az, const std::string& host) {
   const auto id = static_cast<NodeId>(nodes_.size() + 1);
   nodes_[id] = {id, az, StoreId(random_()), true, false, {}, {}, host};
+  Register(nodes_[id]);
+  return id;
+}
+
+void World::Register(const DataNodeState& state) {
   pb::Operation add;
   add.mutable_register_data_node()->set_cluster_id(std::string(16, 'c'));
   pb::DataNode* node = add.mutable_register_data_node()->mutable_node();
-  node->set_node_id(id);
-  node->set_az(az);
-  node->set_host(host);
-  node->set_store_id(nodes_[id].store_id);
+  node->set_node_id(state.id);
+  node->set_az(state.az);
+  node->set_host(state.host);
+  node->set_store_id(state.store_id);
   group(kSystemGroup).Run({add});
-  return id;
 }
 
 void World::Calm() {
@@ -160,8 +168,18 @@ std::shared_ptr<const pb::ClusterState> World::NewestState() {
   pb::ClusterState& state = *response.mutable_results(0)->mutable_cluster_state();
   if (newest_ == nullptr || state.map().epoch() != newest_->map().epoch()) {
     newest_ = std::make_shared<const pb::ClusterState>(std::move(state));
+    for (const pb::PlacementGroup& group : newest_->map().placement_groups()) {
+      const bool is_new = codes_.try_emplace(group.id(), group.code()).second;
+      if (is_new && group.generation() > 0) ++counts_.groups_added;
+    }
   }
   return newest_;
+}
+
+uint32_t World::LengthOf(const FragmentId& fragment) {
+  const datastore::CodeSpec& code =
+      *datastore::FindCode(codes_.at(fragment.blob.placement_group()));
+  return datastore::Stripe(code, kBlobLength).LengthOf(static_cast<int>(fragment.index));
 }
 
 std::shared_ptr<const datastore::Placement> World::PlacementOf(const pb::ClusterMap& map) {
@@ -248,6 +266,7 @@ void World::Acknowledge(GroupId file, uint32_t slot, const BlobId& id, uint32_t 
   const int readable = ReadableIn(*group, id);
   blobs_[{file, slot}] = {
       id, length, readable, TakerLacks(*group, id), false, group->node_ids_size()};
+  if (group->generation() > 0) ++counts_.writes_to_added;
   CheckQuorums(*group, id);
   const datastore::CodeSpec& code = *datastore::FindCode(group->code());
   if (readable < code.k) Fail("a blob was acknowledged that nobody can read");
@@ -358,14 +377,7 @@ void World::SayStatuses() {
       down.mutable_set_node_status()->set_status(pb::NODE_DOWN);
       group(kSystemGroup).Run({down});
     } else if (node.up && known.status() == pb::NODE_DOWN) {
-      pb::Operation back;
-      back.mutable_register_data_node()->set_cluster_id(std::string(16, 'c'));
-      pb::DataNode* self = back.mutable_register_data_node()->mutable_node();
-      self->set_node_id(node.id);
-      self->set_az(node.az);
-      self->set_host(node.host);
-      self->set_store_id(node.store_id);
-      group(kSystemGroup).Run({back});
+      Register(node);
     }
   }
   Check("nodes came and went", /*lost=*/true);
@@ -410,6 +422,7 @@ std::string World::WhatIsLeft() {
     if (control::IsUnspread(map, group))
       return absl::StrCat("group ", group.id(), " is not spread");
   }
+  if (options_.grows && control::NeedsMoreGroups(map, TinySizing)) return "the pool lacks groups";
   size_t wanted = 0;
   for (const auto& [place, blob] : blobs_) {
     const pb::PlacementGroup& group = *GroupNow(blob.id.placement_group());
@@ -471,6 +484,8 @@ void World::Settle() {
 }
 
 std::string World::Run() {
+  // Later, some node is nearly always down, and then no pool grows.
+  if (options_.grows) controls_[0]->RunAll();
   for (int i = 0; i < options_.events && !failed(); ++i) RandomEvent();
   // Slots are vacant or moving now.
   const metadata::CheckReport fsck = metadata::CheckStore(*group(kSystemGroup).Snapshot(), {});

@@ -21,6 +21,9 @@
 
 namespace openefs::moves {
 
+inline constexpr uint32_t kFirstGroups = 4;
+inline constexpr uint32_t kBlobLength = 100'000;
+
 // Mistakes that the checkers must find.
 enum class Planted {
   kNothing,
@@ -35,6 +38,8 @@ struct Options {
   int events = 400;
   Planted planted = Planted::kNothing;
   int first_host_disks = 0;  // not 0: the cluster begins on one host with so many
+  bool grows = false;        // the pool gains placement groups, at a few disks already
+  size_t spare_nodes = 0;    // in each zone at the start, beyond those that the code needs
 };
 
 // What happened, for a run that met nothing proves nothing.
@@ -49,6 +54,8 @@ struct Counts {
   uint64_t nodes_removed = 0;
   uint64_t jobs_killed = 0;
   uint64_t late_deletes = 0;
+  uint64_t groups_added = 0;
+  uint64_t writes_to_added = 0;
   void Add(const Counts& other);
   std::string ToString() const;
 };
@@ -95,6 +102,7 @@ class World {
   void Advance(int64_t ms);
   // A new node joins; its id.
   NodeId AddNode(const std::string& az, const std::string& host = "");
+  void Register(const DataNodeState& state);
   // What heartbeats and the agents of nodes tell the metadata: who is up, by DataNodeState::up.
   void SayStatuses();
 
@@ -103,6 +111,9 @@ class World {
   DataNodeState* node(NodeId id);
   std::shared_ptr<const pb::ClusterState> NewestState();
   std::shared_ptr<const datastore::Placement> PlacementOf(const pb::ClusterMap& map);
+
+  // By the code that its group was first defined with.
+  uint32_t LengthOf(const FragmentId& fragment);
 
   // A blob that files refer to from now on, in place of the one that was there.
   void Acknowledge(GroupId group, uint32_t slot, const BlobId& id, uint32_t length);
@@ -154,6 +165,7 @@ class World {
 
   std::map<GroupId, std::unique_ptr<metadata::testing::TestGroup>> groups_;
   std::map<NodeId, DataNodeState> nodes_;
+  std::map<uint32_t, pb::Code> codes_;  // of every placement group that a map has had
   std::map<std::pair<GroupId, uint32_t>, Blob> blobs_;  // acknowledged, by file and place in it
   std::shared_ptr<const pb::ClusterState> newest_;
   uint64_t newest_applied_ = 0;              // the system group's entries that it knows

@@ -5,7 +5,6 @@
 namespace openefs::moves {
 namespace {
 
-constexpr uint32_t kLength = 100'000;
 constexpr uint32_t kSlots = 12;  // blobs in each file
 constexpr size_t kMaxWrites = 4;
 
@@ -97,11 +96,11 @@ bool Writer::Finish(const Write& write) {
   *request.add_operations() = metadata::testing::PutRoot();
   *request.add_operations() = metadata::testing::Lookup("f");
   pb::WriteCommit* commit = request.add_operations()->mutable_write_commit();
-  commit->set_offset(uint64_t{write.slot} * kLength);
-  commit->set_length(kLength);
+  commit->set_offset(uint64_t{write.slot} * kBlobLength);
+  commit->set_length(kBlobLength);
   commit->mutable_blob()->mutable_id()->set_high(write.id.high);
   commit->mutable_blob()->mutable_id()->set_low(write.id.low);
-  commit->mutable_blob()->set_length(kLength);
+  commit->mutable_blob()->set_length(kBlobLength);
   commit->mutable_blob()->set_missing_mask(group->MissingWith(durable));
   commit->mutable_blob()->set_membership(group->membership);
   world_->Interleave();  // on its way to the metadata
@@ -111,7 +110,7 @@ bool Writer::Finish(const Write& write) {
     return true;
   }
   ++world_->counts().writes;
-  world_->Acknowledge(write.file, write.slot, write.id, kLength);
+  world_->Acknowledge(write.file, write.slot, write.id, kBlobLength);
   return true;
 }
 

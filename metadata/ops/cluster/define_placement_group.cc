@@ -6,6 +6,7 @@
 #include "common/ids.h"
 #include "common/limits.h"
 #include "metadata/rules.h"
+#include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
 #include "metadata/state/placement_table.h"
 
@@ -36,8 +37,9 @@ bool HasValidId(const OperationContext& context, const pb::PlacementGroup& group
   }
   const StorageClass storage_class = ClassOfPlacementGroup(group.id());
   const uint32_t number = NumberOfPlacementGroup(group.id());
+  const bool is_added = context.environment.rules >= kRulesGenerations && group.generation() > 0;
   return context.environment.rules >= kRulesMetering && storage_class <= StorageClass::kArchive &&
-         number <= kMaxPoolGroups &&
+         (number <= kMaxPoolGroups || is_added) &&
          group.id() == MakePlacementGroupId(storage_class, !group.zone().empty(), number);
 }
 
@@ -64,6 +66,11 @@ pb::FsError DefinePlacementGroupOp::Apply(OperationContext& context, const Reque
   defined.set_code(group.code());
   defined.set_zone(group.zone());
   *defined.mutable_node_ids() = group.node_ids();
+  if (pb::ClusterMap head; context.environment.rules >= kRulesGenerations &&
+                           context.txn.GetRecord(keys::ClusterMap(), &head)) {
+    defined.set_generation(group.generation());
+    defined.set_membership(head.membership_floor());
+  }
   StoreChangedMembers(context.txn, std::move(defined));
   BumpEpoch(context.txn);
   return pb::FS_OK;

@@ -13,7 +13,7 @@ struct RegisterDataNodeOp {
   using Request = pb::RegisterDataNode;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint64_t kMaxRows = 4 * 4'096 + kFewRows;
+  static constexpr uint64_t kMaxRows = kMostRows;  // all nodes, and all placement groups twice
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

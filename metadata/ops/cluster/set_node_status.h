@@ -12,7 +12,7 @@ struct SetNodeStatusOp {
   using Request = pb::SetNodeStatus;
   static constexpr bool kMutating = true;
   static constexpr bool kInSystemGroup = true;
-  static constexpr uint64_t kMaxRows = 4 * 4'096 + kFewRows;
+  static constexpr uint64_t kMaxRows = kMostRows;  // all nodes, and all placement groups twice
   static pb::FsError Apply(OperationContext& context, const Request& request,
                            pb::OperationResult* result);
 };

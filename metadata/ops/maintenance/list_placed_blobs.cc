@@ -16,7 +16,8 @@ pb::FsError ListPlacedBlobsOp::Apply(OperationContext& context, const Request& r
   if (request.placement_group() > std::numeric_limits<uint16_t>::max()) return pb::FS_INVAL;
   const auto group = static_cast<uint16_t>(request.placement_group());
   const BlobId first = BlobId::Make(group, 0, 0);
-  const BlobId last{first.high | BlobId::Make(0, ~uint64_t{0}, 0).high, ~uint64_t{0}};
+  const uint16_t last_group = request.and_later_groups() ? UINT16_MAX : group;
+  const BlobId last{BlobId::Make(last_group, ~uint64_t{0}, 0).high, ~uint64_t{0}};
   const BlobId after = FromProto(request.after());
   const std::string begin = after < first ? keys::Blob(first) : PrefixEnd(keys::Blob(after));
   auto it = context.txn.Scan(begin, std::max(begin, PrefixEnd(keys::Blob(last))));

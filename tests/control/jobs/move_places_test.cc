@@ -101,6 +101,38 @@ TEST_CASE("moving: a long backlog is not queued again while repair works through
   }
 }
 
+TEST_CASE("moving: swaps begin after the upgrade, and only on disks with room") {
+  const bool is_upgraded = GENERATE(false, true);
+  const uint64_t free_percent = GENERATE(12, 30);
+  // Four sets of six disks, each with 16 groups.
+  const auto cluster = Cluster(std::vector(24, kUp));
+  cluster->set_rules(is_upgraded ? 29 : 28);
+  pb::ClusterMap& map = *cluster->mutable_map();
+  for (pb::DataNode& node : *map.mutable_data_nodes())
+    node.set_az(std::to_string(node.node_id() % 3));
+  map.clear_placement_groups();
+  for (uint32_t id = 1; id <= 64; ++id) {
+    pb::PlacementGroup& group = *map.add_placement_groups();
+    group.set_id(id);
+    group.set_code(pb::RS_3_3);
+    for (uint32_t place = 1; place <= 6; ++place) group.add_node_ids(id % 4 * 6 + place);
+  }
+  int moves = 0;
+  JobFixture job(MakeMovePlacesJob(), cluster,
+                 [&](GroupId, const pb::Operation& op, pb::OperationResult& result) {
+                   if (op.has_get_cluster_state()) *result.mutable_cluster_state() = *cluster;
+                   moves += op.begin_moves().moves_size();
+                   return absl::OkStatus();
+                 });
+  for (const auto& [id, node] : job.nodes) {
+    node->reported.set_capacity_bytes(100);
+    node->reported.set_free_bytes(free_percent);
+    node->reported.set_live_bytes(100 - free_percent);
+  }
+  REQUIRE(job.Run().ok());
+  CHECK((moves > 0) == (is_upgraded && free_percent == 30));
+}
+
 TEST_CASE("moving: a blob that is lost for good holds up no place") {
   MoveFixture fixture(Moving());
   REQUIRE(fixture.job.Run().ok());

@@ -323,6 +323,41 @@ TEST_CASE("a node that drains says so in the map, until it is told otherwise") {
   CHECK_FALSE(cluster.Map().data_nodes(1).draining());
 }
 
+pb::Operation DefineCopies(uint32_t id, uint32_t generation) {
+  pb::Operation define;
+  pb::PlacementGroup* group = define.mutable_define_placement_group()->mutable_group();
+  group->set_id(id);
+  group->set_generation(generation);
+  group->set_code(pb::RS_1_2);
+  for (uint32_t node = 1; node <= 3; ++node) group->add_node_ids(node);
+  return define;
+}
+
+TEST_CASE("groups have generations, and the ids for them, from feature version 29") {
+  const bool is_upgraded = GENERATE(false, true);
+  Cluster cluster(is_upgraded ? kRulesGenerations : kRulesGenerations - 1);
+  REQUIRE(cluster.Run({DefineCopies(2'049, 1)}).error() == pb::FS_OK);
+  CHECK(cluster.Map().placement_groups(1).generation() == (is_upgraded ? 1 : 0));
+  CHECK(cluster.Run({DefineCopies(8'191, 0)}).error() == pb::FS_INVAL);
+  CHECK(cluster.Run({DefineCopies(8'191, 1)}).error() == (is_upgraded ? pb::FS_OK : pb::FS_INVAL));
+}
+
+TEST_CASE("a drained node is removed from a map with the most placement groups") {
+  Cluster cluster;
+  for (const StorageClass storage_class :
+       {StorageClass::kStandard, StorageClass::kInfrequentAccess, StorageClass::kArchive}) {
+    for (uint32_t first = 64; first < 6'000; first += 64) {
+      std::vector<pb::Operation> defines;
+      for (uint32_t number = first; number < first + 64; ++number)
+        defines.push_back(DefineCopies(MakePlacementGroupId(storage_class, false, number), 1));
+      REQUIRE(cluster.Run(defines).error() == pb::FS_OK);
+    }
+  }
+  pb::Operation remove = SetStatus(5, pb::NODE_GONE);
+  remove.mutable_set_node_status()->set_store_id(std::string(16, 'f'));
+  CHECK(cluster.Run({remove}).error() == pb::FS_OK);
+}
+
 TEST_CASE("the map says how long a silent node is waited for") {
   Cluster cluster;
   const auto set = [&cluster](uint64_t rebuild_after_ms) {

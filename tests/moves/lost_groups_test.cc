@@ -1,0 +1,173 @@
+// Group 0 is recovered to a time before placement groups were defined that files use by now.
+#include <catch2/catch.hpp>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/placement/fragment_places.h"
+#include "control/placement/placement_plan.h"
+#include "metadata/schema/keys.h"
+#include "metadata/state/id_gap.h"
+#include "tests/moves/control_process.h"
+#include "tests/moves/world.h"
+
+namespace openefs::moves {
+namespace {
+
+class Rollback {
+ public:
+  // Six nodes with RS 3+3, whose state is the one that returns.
+  Rollback() : world({.seed = 2, .grows = true}), control_(&world) {
+    world.Calm();
+    REQUIRE(Map().placement_groups(0).code() == pb::RS_3_3);
+    old_rows_ = world.group(kSystemGroup).Contents();
+  }
+
+  const pb::ClusterMap& Map() { return world.NewestState()->map(); }
+
+  void AddNodes() {
+    for (const char* zone : {"a", "b", "c"}) added_nodes_.push_back(world.AddNode(zone));
+  }
+
+  void Define(pb::PlacementGroup group, uint32_t id) {
+    group.set_id(id);
+    pb::Operation define;
+    *define.mutable_define_placement_group()->mutable_group() = std::move(group);
+    REQUIRE(world.group(kSystemGroup).Run({define}).error() == pb::FS_OK);
+  }
+  pb::PlacementGroup Plan(const Pool& pool, pb::Code code) {
+    const auto& nodes = Map().data_nodes();
+    return control::PlanPlacementGroups({nodes.begin(), nodes.end()}, 1, pool, code)->front();
+  }
+
+  // As a front-end with the newest map would.
+  pb::FsError Write(uint32_t group_id) {
+    const pb::PlacementGroup group = *control::FindPlacementGroup(Map(), group_id);
+    const auto now_ms = static_cast<uint64_t>(world.clock().WallMs());
+    const BlobId id = BlobId::Make(static_cast<uint16_t>(group_id), now_ms, blobs_.size() + 1);
+    for (int i = 0; i < group.node_ids_size(); ++i)
+      world.node(group.node_ids(i))->fragments.insert({id, static_cast<uint32_t>(i)});
+    pb::Operation write;
+    pb::WriteCommit& commit = *write.mutable_write_commit();
+    commit.set_offset(blobs_.size() * kBlobLength);
+    commit.set_length(kBlobLength);
+    *commit.mutable_blob()->mutable_id() = ToProto(id);
+    commit.mutable_blob()->set_length(kBlobLength);
+    commit.mutable_blob()->set_membership(group.membership());
+    blobs_.emplace_back(id, group);
+    return world.group(1)
+        .Run({metadata::testing::PutRoot(), metadata::testing::Lookup("f"), write})
+        .error();
+  }
+
+  void Fence(uint32_t group_id, uint64_t membership) {
+    pb::Operation operation;
+    auto& fence = *operation.mutable_fence_placement_groups()->add_fences();
+    fence.set_placement_group(group_id);
+    fence.set_membership(membership);
+    REQUIRE(world.group(1).Run({operation}).error() == pb::FS_OK);
+  }
+
+  // Nodes that the old state lacks register again.
+  void Recover() {
+    metadata::testing::TestGroup& system = world.group(kSystemGroup);
+    for (const auto& [key, value] : system.Contents()) system.Damage(key, std::nullopt);
+    for (const auto& [key, value] : old_rows_) system.Damage(key, value);
+    metadata::Transaction txn(system.Snapshot());
+    metadata::SkipLostIds(txn, /*lost_seconds=*/60);
+    for (const auto& [key, value] : txn.TakeWrites()) {
+      if (key != metadata::keys::AppliedIndex()) system.Damage(key, value);
+    }
+    for (const NodeId id : added_nodes_) world.Register(*world.node(id));
+  }
+
+  // For longer than unreferenced blobs are kept.
+  void RunJobs() {
+    for (int round = 0; round < 150; ++round) {
+      control_.RunAll();
+      world.Advance(round < 100 ? 2'000 : 600'000);
+    }
+  }
+
+  // Each blob's group has its code and zone, and each of its members has its fragment.
+  void CheckBlobs() {
+    for (const auto& [id, written_to] : blobs_) {
+      CAPTURE(written_to.id());
+      const pb::PlacementGroup* group = control::FindPlacementGroup(Map(), written_to.id());
+      REQUIRE(group != nullptr);
+      CHECK(group->code() == written_to.code());
+      CHECK(group->zone() == written_to.zone());
+      for (int i = 0; i < group->node_ids_size(); ++i)
+        CHECK(world.node(group->node_ids(i))->fragments.contains({id, static_cast<uint32_t>(i)}));
+    }
+  }
+
+  World world;
+
+ private:
+  ControlProcess control_;
+  std::vector<std::pair<std::string, std::string>> old_rows_;
+  std::vector<NodeId> added_nodes_;
+  std::vector<std::pair<BlobId, pb::PlacementGroup>> blobs_;
+};
+
+TEST_CASE("added groups that a recovery has lost return with their blobs, and take writes") {
+  Rollback cluster;
+  cluster.AddNodes();
+  cluster.RunJobs();
+  REQUIRE(cluster.Map().placement_groups_size() == 2 * kFirstGroups);
+  const uint32_t first = control::kFirstAddedNumber;
+  for (const uint32_t id : {first, first + 2}) REQUIRE(cluster.Write(id) == pb::FS_OK);
+  for (const uint32_t id : {first, first + 1}) cluster.Fence(id, 1'000);
+  cluster.Recover();
+  REQUIRE(cluster.Map().placement_groups_size() == kFirstGroups);
+  cluster.RunJobs();
+  CHECK(cluster.Map().placement_groups_size() == 2 * kFirstGroups);
+  for (const uint32_t id : {first, first + 1}) CHECK(cluster.Write(id) == pb::FS_OK);
+  cluster.CheckBlobs();
+}
+
+TEST_CASE("lost groups of every pool return with their own code") {
+  Rollback cluster;
+  cluster.AddNodes();
+  const Pool cold{StorageClass::kArchive};
+  const Pool one_zone{.zone = "b"};
+  const std::map<uint32_t, pb::PlacementGroup> lost = {
+      {kFirstGroups + 1, cluster.Plan({}, pb::RS_1_2)},
+      {control::kFirstAddedNumber, cluster.Plan({}, pb::RS_1_2)},
+      {MakePlacementGroupId(cold.storage_class, false, 1), cluster.Plan(cold, pb::RS_5_4)},
+      {MakePlacementGroupId(one_zone.storage_class, true, 1), cluster.Plan(one_zone, pb::RS_1_1)}};
+  for (const auto& [id, group] : lost) {
+    cluster.Define(group, id);
+    REQUIRE(cluster.Write(id) == pb::FS_OK);
+  }
+  SECTION("all fragments are there") {}
+  SECTION("a node has lost its fragments") {
+    cluster.world.node(lost.begin()->second.node_ids(0))->fragments.clear();
+  }
+  cluster.Recover();
+  cluster.RunJobs();
+  cluster.CheckBlobs();
+}
+
+TEST_CASE("the id of a lost group is not given away while its fragments are out of reach") {
+  Rollback cluster;
+  cluster.AddNodes();
+  const pb::PlacementGroup group = cluster.Plan({}, pb::RS_1_2);
+  cluster.Define(group, control::kFirstAddedNumber);
+  REQUIRE(cluster.Write(control::kFirstAddedNumber) == pb::FS_OK);
+  std::map<NodeId, std::set<FragmentId>> away;
+  for (const NodeId id : group.node_ids()) away[id].swap(cluster.world.node(id)->fragments);
+  cluster.Recover();
+  cluster.RunJobs();
+  CHECK(cluster.Map().placement_groups_size() == 2 * kFirstGroups);
+  CHECK(control::FindPlacementGroup(cluster.Map(), control::kFirstAddedNumber) == nullptr);
+  for (auto& [id, fragments] : away) cluster.world.node(id)->fragments = fragments;
+  cluster.RunJobs();
+  cluster.CheckBlobs();
+}
+
+}  // namespace
+}  // namespace openefs::moves
