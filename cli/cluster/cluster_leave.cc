@@ -54,6 +54,7 @@ absl::Status RemoveFiles(const HostOptions& host, const std::vector<HostRole>& r
     if (error) return absl::PermissionDeniedError(role.name + ".yaml: " + error.message());
     if (!role.config.certificate.empty()) std::filesystem::remove(role.config.certificate, error);
     if (!role.config.data_dir.empty()) left.insert(role.config.data_dir);
+    if (!role.config.index_dir.empty()) left.insert(role.config.index_dir);
     if (!role.config.root_key_file.empty()) root_key = role.config.root_key_file;
   }
   std::printf(

@@ -27,11 +27,13 @@ class DataNodeRole final : public RunningRole {
     options.node_id = config.node_id;
     options.az = config.az;
     options.directory = config.data_dir;
+    options.index_directory = config.index_dir;
     options.cluster_id = config.cluster_id;
     options.segment_bytes = config.segment_bytes;
     options.reserve_bytes = config.reserve_bytes;
     options.watch_disk = true;
     mount_watch_ = std::make_unique<MountWatch>(config.data_dir);
+    if (!config.index_dir.empty()) index_watch_ = std::make_unique<MountWatch>(config.index_dir);
     absl::StatusOr<std::unique_ptr<datastore::DataNode>> node = datastore::OpenDataNode(options);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
@@ -58,6 +60,7 @@ class DataNodeRole final : public RunningRole {
 
  private:
   std::unique_ptr<MountWatch> mount_watch_;
+  std::unique_ptr<MountWatch> index_watch_;
   std::unique_ptr<datastore::DataNode> node_;
   std::unique_ptr<calls::Server> server_;
   std::unique_ptr<metadata::MetadataClient> client_;

@@ -24,10 +24,14 @@ fs::path PathOf(const HostRole& role) {
 
 // A directory that systemd does not make may be written to. As long as its disk is not mounted it
 // must not look like an empty one.
-std::string Writable(const std::string& directory) {
-  if (directory.empty() || directory.starts_with(HostOptions().data_dir + "/")) return "";
+std::string AlwaysWritable(const std::string& directory) {
+  if (directory.empty()) return "";
   return absl::StrCat("[Unit]\nRequiresMountsFor=\"", directory, "\"\n[Service]\nReadWritePaths=\"",
                       directory, "\"\n");
+}
+
+std::string Writable(const std::string& directory) {
+  return directory.starts_with(HostOptions().data_dir + "/") ? "" : AlwaysWritable(directory);
 }
 
 // Data nodes and front-ends need neither the root key nor the others' private keys. All roles run
@@ -48,9 +52,9 @@ std::string WithoutSecrets(const HostOptions& options, const HostRole& role) {
 
 absl::Status WriteDropIn(const HostOptions& options, const HostRole& role) {
   if (!HasUnits(options)) return absl::OkStatus();
-  const std::string text = absl::StrCat(Writable(role.config.data_dir),
-                                        Writable(fs::path(role.config.members_file).parent_path()),
-                                        WithoutSecrets(options, role));
+  const std::string text = absl::StrCat(
+      Writable(role.config.data_dir), AlwaysWritable(role.config.index_dir),
+      Writable(fs::path(role.config.members_file).parent_path()), WithoutSecrets(options, role));
   if (text.empty()) return RemoveDropIn(options, role);
   const fs::path directory = PathOf(role).parent_path();
   std::error_code error;

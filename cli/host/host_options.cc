@@ -48,6 +48,8 @@ void AddHostOptions(CLI::App& command, HostOptions* options) {
   command.add_option(
       "--disk", options->disks,
       "Mount point of a data disk; repeat for each disk. Default: a directory in --data-dir");
+  command.add_option("--index-disk", options->index_disk,
+                     "Mount point of an SSD for the indexes of the new disks. Default: each disk");
   command
       .add_option("--class", options->storage_classes,
                   "Storage classes of the new disks. Default: all")

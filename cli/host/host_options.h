@@ -17,6 +17,7 @@ struct HostOptions {
   std::string address;                       // or name, to advertise; empty: found out
   std::string bind;                          // empty: as ChooseBindAddress says
   std::vector<std::string> disks;            // directories; empty: one below data_dir
+  std::string index_disk;                    // for the indexes of new disks; empty: their own
   std::vector<std::string> roles;            // names; empty: all
   std::vector<std::string> storage_classes;  // of the disks that are new; empty: all
   int nfs_port = 2049;

@@ -15,8 +15,11 @@
 #include "cli/host/drop_in.h"
 #include "cli/host/host_address.h"
 #include "cli/host/root_key_file.h"
+#include "common/assign_or_return.h"
 #include "common/config/print_role_config.h"
 #include "common/files.h"
+#include "common/paths.h"
+#include "common/return_if_error.h"
 
 namespace openefs::cli {
 namespace {
@@ -38,6 +41,16 @@ absl::Status CheckIsFree(const std::string& directory) {
       "configuration it had"));
 }
 
+// A directory below the mount point is missing while the disk is not mounted.
+absl::StatusOr<std::string> IndexDirectoryOf(const HostOptions& options) {
+  if (options.index_disk.empty()) return std::string();
+  if (!fs::is_directory(options.index_disk)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--index-disk ", options.index_disk, ": not a directory; format and mount the disk first"));
+  }
+  return (fs::canonical(options.index_disk) / "openefs-index").string();
+}
+
 // Each disk has a data node, and a port, of its own.
 absl::Status AddDataNodes(const HostOptions& options, const std::string& address,
                           std::vector<HostRole>* roles) {
@@ -56,6 +69,7 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
     wanted.push_back((fs::canonical(disk) / "openefs").string());
   }
   if (wanted.empty() && known.empty()) wanted.push_back(options.data_dir + "/datanode-disk1");
+  OPENEFS_ASSIGN_OR_RETURN(const std::string index_dir, IndexDirectoryOf(options));
   for (const std::string& directory : wanted) {
     if (!known.insert(directory).second) continue;
     int nth = 0;
@@ -63,6 +77,11 @@ absl::Status AddDataNodes(const HostOptions& options, const std::string& address
     HostRole role = NewHostRole(options, *roles, address, Role::kDataNode,
                                 absl::StrCat(kDataNodePrefix, "disk", nth + 1), nth);
     role.config.data_dir = directory;
+    role.config.index_dir = index_dir;
+    if (LiesIn(index_dir, directory)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--index-disk ", options.index_disk, ": lies in ", directory));
+    }
     role.config.storage_classes = options.storage_classes;
     if (absl::Status free = CheckIsFree(directory); !free.ok()) return free;
     roles->push_back(std::move(role));
@@ -201,6 +220,9 @@ absl::Status WriteHostRole(const HostOptions& options, HostRole* role) {
   for (const std::string& directory : {role->config.data_dir, members.string()}) {
     if (directory.empty() || directory.starts_with(HostOptions().data_dir + "/")) continue;
     if (absl::Status made = MakeDirectory(directory); !made.ok()) return made;
+  }
+  if (!role->config.index_dir.empty()) {
+    OPENEFS_RETURN_IF_ERROR(MakeDirectory(role->config.index_dir));
   }
   if (absl::Status told = WriteDropIn(options, *role); !told.ok()) return told;
   const absl::Status written = WriteFileDurably(

@@ -73,14 +73,21 @@ absl::Status CheckHostFlagsApply(const HostOptions& options, const std::vector<H
     WarnOfUnusedFlag(options, "--tunnel-port", "frontend");
   }
   if (Wants(options, Role::kDataNode)) {
-    check("--class", "class", [&](const RoleConfig& config) {
+    const auto is_named_disk = [&](const RoleConfig& config) {
       const auto holds = [&](const std::string& disk) { return LiesBelow(config.data_dir, disk); };
       return config.role == Role::kDataNode &&
-             (options.disks.empty() || std::ranges::any_of(options.disks, holds)) &&
+             (options.disks.empty() || std::ranges::any_of(options.disks, holds));
+    };
+    check("--class", "class", [&](const RoleConfig& config) {
+      return is_named_disk(config) &&
              StorageClassBits(config.storage_classes) == StorageClassBits(options.storage_classes);
+    });
+    check("--index-disk", "index_dir", [&](const RoleConfig& config) {
+      return is_named_disk(config) && LiesBelow(config.index_dir, options.index_disk);
     });
   } else {
     WarnOfUnusedFlag(options, "--disk", "datanode");
+    WarnOfUnusedFlag(options, "--index-disk", "datanode");
     WarnOfUnusedFlag(options, "--class", "datanode");
   }
   return status;

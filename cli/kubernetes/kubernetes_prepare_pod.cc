@@ -47,6 +47,18 @@ absl::Status MakePodDirectory(const std::filesystem::path& path) {
   return SyncDirectory(path.parent_path());
 }
 
+// The chart mounts `indexDisk` at /index. Once a data node has its index outside its own disk, a
+// missing directory probably means a missing mount.
+absl::Status MakePodIndexDirectory(const PodOptions& options) {
+  if (::access("/index", F_OK) != 0) return absl::OkStatus();
+  for (size_t nth = 0; nth < options.disks.size(); ++nth) {
+    const std::string record = NewPodDataNode(options, "", nth).config.data_dir + "/index_place";
+    std::error_code unreadable;  // that data node reports its disk
+    if (std::filesystem::exists(record, unreadable)) return absl::OkStatus();
+  }
+  return MakePodDirectory("/index/openefs-index");
+}
+
 // Kubernetes leaves host directories to root. A known disk without its directory is probably not
 // mounted, so that its data node must fail rather than fill the disk below.
 absl::Status TakeVolumesAndDropRoot(const PodOptions& options) {
@@ -59,6 +71,7 @@ absl::Status TakeVolumesAndDropRoot(const PodOptions& options) {
     if (::access(StoredPodRolePath(disk.name).c_str(), F_OK) == 0) continue;
     OPENEFS_RETURN_IF_ERROR(MakePodDirectory(disk.config.data_dir));
   }
+  OPENEFS_RETURN_IF_ERROR(MakePodIndexDirectory(options));
   if (::geteuid() != 0) return absl::OkStatus();
   if (::setgroups(0, nullptr) == 0 && ::setgid(kPodUser) == 0 && ::setuid(kPodUser) == 0) {
     return absl::OkStatus();

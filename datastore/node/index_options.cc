@@ -18,7 +18,7 @@ namespace openefs::datastore {
 namespace {
 
 constexpr size_t kMemtableBytes = 16u << 20;  // of about 250 bytes per fragment
-constexpr size_t kCacheBytes = 32u << 20;  // a data node's share of its host's memory
+constexpr size_t kCacheBytes = 32u << 20;     // a data node's share of its host's memory
 // Each segment adds a table of some 40 KB whose keys span the whole index, so every fourth segment
 // rewrites the first level. That level must therefore be small.
 constexpr uint64_t kFirstLevelBytes = uint64_t{1} << 20;

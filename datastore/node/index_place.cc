@@ -235,9 +235,10 @@ class IndexPlacer {
   }
 
   absl::Status MoveError(const absl::Status& status) const {
+    const std::string way_out = absl::StrCat("; if its former disk is lost, delete ",
+                                             options_.directory, kPlaceFile, " to rebuild it");
     return Explained(status, "cannot move the index to " + wanted_.directory,
-                     absl::StrCat("; to rebuild it from the segments instead, delete ",
-                                  inside_.IndexPath(), " and ", options_.directory, kPlaceFile));
+                     record_.has_value() ? way_out : "");
   }
 
   void LogRebuild(const char* why) const {

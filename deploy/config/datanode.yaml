@@ -10,6 +10,8 @@ az: az-a
 node_id: 1
 # A disk of its own.
 data_dir: /var/lib/openefs/datanode
+# For a rotating disk: an existing directory on an SSD for its index. Data nodes may share it.
+# index_dir: /mnt/ssd/openefs-index
 calls_listen: 10.0.1.21:7002
 # Under which the others reach it, where that is not calls_listen.
 calls_advertise: 10.0.1.21:7002

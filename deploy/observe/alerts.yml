@@ -56,6 +56,14 @@ groups:
           summary: "The last backup of {{ $value }} file systems failed"
           what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
 
+      - alert: OpenefsLimitNear
+        expr: max by (limit) (openefs_cluster_limit_used_percent) >= 80
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }}% of the limit {{ $labels.limit }} is used"
+          what_to_do: "Run openefs cluster status: it says where, and what fails at the limit"
+
       - alert: OpenefsBackupLate
         expr: max(openefs_backups_late) > 0
         for: 5m
@@ -202,7 +210,7 @@ groups:
           summary: "Nodes of {{ $labels.az }} reach peers only through relays: openefs cluster status names them"
 
       - alert: OpenefsDiskNearlyFull
-        expr: openefs_datanode_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_metadata_disk_free_bytes < 2 * 1024 * 1024 * 1024
+        expr: openefs_datanode_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_datanode_index_free_bytes < 2 * 1024 * 1024 * 1024 or openefs_metadata_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 5m
         labels: {severity: ticket}
         annotations:

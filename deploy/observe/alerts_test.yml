@@ -87,6 +87,20 @@ tests:
               summary: "Backups of 2 file systems have made no progress for an hour"
               what_to_do: "Run openefs cluster status or openefs backup jobs: they name the cause"
 
+  - name: a limit is nearly reached
+    interval: 15s
+    input_series:
+      - {series: 'openefs_cluster_limit_used_percent{limit="clients", instance="c1"}', values: '85x40'}
+      - {series: 'openefs_cluster_limit_used_percent{limit="connections", instance="c1"}', values: '79x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: OpenefsLimitNear
+        exp_alerts:
+          - exp_labels: {severity: ticket, limit: clients}
+            exp_annotations:
+              summary: "85% of the limit clients is used"
+              what_to_do: "Run openefs cluster status: it says where, and what fails at the limit"
+
   - name: a quiet cluster is silent
     interval: 15s
     input_series:

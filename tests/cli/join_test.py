@@ -476,8 +476,14 @@ class JoinTest(Hosts):
         self.assertEqual(sorted(self.read_configurations(host)), ["control.yaml", "datanode-disk1.yaml", "frontend.yaml"])
         self.assertTrue(os.path.exists(host.path("disk/openefs/STORE")))
         os.makedirs(host.path("more"))
-        self.join(host, token, ZONES[0], "--disk", host.path("more"))
+        os.makedirs(host.path("ssd"))
+        self.join(host, token, ZONES[0], "--disk", host.path("more"), "--index-disk", host.path("ssd"))
         self.assertIn("datanode-disk2.yaml", self.read_configurations(host))
+        index, = os.listdir(host.path("ssd/openefs-index"))
+        self.assertTrue(os.path.exists(host.path(f"ssd/openefs-index/{index}/index/CURRENT")))
+        self.assertFalse(os.path.exists(host.path("more/openefs/index")))
+        changed = ["--disk", host.path("disk"), "--index-disk", host.path("ssd")]
+        self.assert_refused(host.set_up("join", token, *host.options(ZONES[0]), *changed), "--index-disk differs from `index_dir`")
         self.assertEqual(len(host.status()["data_nodes"]), 5)
 
     def check_refusals(self, token):
@@ -487,6 +493,7 @@ class JoinTest(Hosts):
         new = self.hosts[4]
         self.assert_refused(new.set_up("join", "nonsense", *new.options(ZONES[1])), "token")
         self.assert_refused(new.set_up("join", token, *new.options(ZONES[1]), "--disk", "/no/such/disk"), "/no/such/disk")
+        self.assert_refused(new.set_up("join", token, *new.options(ZONES[1]), "--index-disk", "/no/such/ssd"), "/no/such/ssd")
         os.makedirs(new.path("data/datanode-disk1/something"))
         self.assert_refused(new.set_up("join", token, *new.options(ZONES[1])), "not empty")
         self.assertFalse(os.path.exists(new.path("etc")))

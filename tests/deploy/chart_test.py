@@ -16,7 +16,8 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "deploy/helm/openefs"
 NODES = [{"name": "node-a"}, {"name": "node-b", "zone": "rack-b"}, {"name": "node-c"}]
-EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "csi": {"snapshots": True, "clusterName": "prod"},
+EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "indexDisk": "/mnt/ssd",
+              "csi": {"snapshots": True, "clusterName": "prod"},
               "monitoring": {"podMonitor": True, "rules": (ROOT / "deploy/observe/alerts.yml").read_text()},
               "extraEnv": [{"name": "TZ", "value": "UTC"}], "extraVolumes": [{"name": "backups", "hostPath": {"path": "/backups"}}],
               "extraVolumeMounts": [{"name": "backups", "mountPath": "/backups"}]}
@@ -106,6 +107,12 @@ class ChartTest(unittest.TestCase):
             volumes = {each["name"] for each in pod["volumes"]} | {"state"}
             self.assertLessEqual({each["name"] for each in container["volumeMounts"]}, volumes, name)
 
+    def test_data_nodes_get_the_index_disk(self):
+        self.assertEqual(self.full.mounting("index"), {"openefs/prepare", "openefs/disk1", "openefs/disk2"})
+        self.assertEqual(self.default.mounting("index"), set())
+        settings = [yaml.safe_load(each.objects["ConfigMap", "openefs-settings"]["data"]["datanode.yaml"]) for each in (self.default, self.full)]
+        self.assertEqual(settings, [{}, {"index_dir": "/index/openefs-index"}])
+
     def test_secrets_reach_only_those_who_need_them(self):
         trusted = {"openefs/prepare", "openefs/metadata", "openefs/control", "openefs/agent"}
         self.assertEqual(self.full.mounting("root-key"), trusted)
@@ -160,6 +167,7 @@ class ChartTest(unittest.TestCase):
             ({"nodes": [{"name": "node-a", "zone": "rack 1"}]}, "/nodes/0/zone"),
             ({"disks": ["mnt/disk"]}, "/disks/0"),
             ({"disks": ["/var/lib"]}, "overlaps the metadata"),
+            ({"indexDisk": "/var/lib"}, "indexDisk: /var/lib overlaps the metadata"),
             ({"config": {"metadata": {"node_id": 7}}}, "config.metadata.node_id: the chart sets this key itself"),
             ({"config": {"frontend": {"read_cache_byte": 1}}}, "read_cache_byte'"),
             ({"storageClasses": {"openefs": {"parameters": {"backup": True}}}}, "backup'"),

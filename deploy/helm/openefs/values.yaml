@@ -16,6 +16,8 @@ hostPath: /var/lib/openefs-pods
 # The mount points of the data disks, which all nodes must have. Directories below hostPath are created.
 # Default: HOSTPATH/disk
 disks: []
+# A directory on an SSD for the indexes of all data disks, which all nodes must have. Default: each disk holds its own.
+indexDisk: ""
 
 # For `openefs cluster recover`: a pod that starts without its metadata node.
 stopMetadataOf: ""

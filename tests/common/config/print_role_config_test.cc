@@ -73,6 +73,7 @@ TEST_CASE("the names of the API are read back") {
 TEST_CASE("the keys of each role are read back") {
   RoleConfig node = Example(Role::kDataNode);
   node.calls_advertise = "node.example:7002";
+  node.index_dir = "/mnt/ssd/openefs-index";
   node.segment_bytes = 8 << 20;
   node.reserve_bytes = 0;
   node.storage_classes = {"ia", "archive"};
@@ -85,6 +86,7 @@ TEST_CASE("the keys of each role are read back") {
   CHECK(read.data_dir == node.data_dir);
   CHECK(read.calls_listen == node.calls_listen);
   CHECK(read.calls_advertise == node.calls_advertise);
+  CHECK(read.index_dir == node.index_dir);
   CHECK(read.segment_bytes == node.segment_bytes);
   CHECK(read.reserve_bytes == node.reserve_bytes);
   CHECK(read.storage_classes == node.storage_classes);

@@ -127,6 +127,9 @@ TEST_CASE("the optional keys of a role may be left out") {
   CHECK(ConfigFile(store).Error(Role::kDataNode) == "");
   CHECK(ConfigFile(store + "class: ia\n").Error(Role::kDataNode) == "");
   CHECK(ConfigFile(store + "class: [ia, cold]\n").Error(Role::kDataNode) != "");
+  CHECK(ConfigFile(store + "index_dir: /d2\n").Error(Role::kDataNode) == "");
+  CHECK_THAT(ConfigFile(store + "index_dir: /d/ssd\n").Error(Role::kDataNode),
+             Catch::Contains("index_dir: lies in data_dir"));
   CHECK(ConfigFile(store + "class: []\n").Error(Role::kDataNode) != "");
   CHECK(ConfigFile(store + "metadata_cache_bytes: 8388608\n").Error(Role::kMetadata) == "");
   CHECK(ConfigFile(store + "metadata_cache_bytes: 8388607\n").Error(Role::kMetadata) != "");

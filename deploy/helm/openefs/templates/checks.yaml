@@ -24,8 +24,13 @@
 {{- fail (print "disks: " . " overlaps the metadata in " $state ". Choose a directory beside it") }}
 {{- end }}
 {{- end }}
+{{- with .Values.indexDisk }}
+{{- if or (hasPrefix $state (print . "/")) (hasPrefix (print . "/") $state) }}
+{{- fail (print "indexDisk: " . " overlaps the metadata in " $state ". Choose a directory beside it") }}
+{{- end }}
+{{- end }}
 
-{{- $owned := list "cluster_id" "az" "node_id" "metadata_nodes" "members_file" "joins" "data_dir" "root_key_file" "certificate" "certificate_key" "cluster_ca" "allow_plaintext" "advertise" "host" "calls_listen" "calls_advertise" "rpc_listen" "rpc_advertise" "metrics_listen" "api_listen" "api_names" "region" "nfs_listen" "tunnel_port" }}
+{{- $owned := list "cluster_id" "az" "node_id" "metadata_nodes" "members_file" "joins" "data_dir" "index_dir" "root_key_file" "certificate" "certificate_key" "cluster_ca" "allow_plaintext" "advertise" "host" "calls_listen" "calls_advertise" "rpc_listen" "rpc_advertise" "metrics_listen" "api_listen" "api_names" "region" "nfs_listen" "tunnel_port" }}
 {{- range $role, $settings := .Values.config }}
 {{- range keys $settings }}
 {{- if has . $owned }}{{ fail (print "config." $role "." . ": the chart sets this key itself") }}{{ end }}

@@ -3,6 +3,7 @@
 {{- $services := print "*." .Release.Namespace ".svc" }}
 {{- $names := concat (list $services (print $services ".cluster.local") (include "openefs.name" .)) .Values.api.names }}
 {{- $settings := dict "metadata" dict "datanode" dict "frontend" (dict "tunnel_port" 2050 "tunnel_only" true) "control" (dict "region" .Values.region "api_names" $names "api_limits" (dict "file_systems" 10000)) }}
+{{- if .Values.indexDisk }}{{ $_ := set $settings.datanode "index_dir" "/index/openefs-index" }}{{ end }}
 {{- range $role, $keys := mergeOverwrite $settings (deepCopy .Values.config) }}
 {{ $role }}.yaml: {{ toYaml $keys | quote }}
 {{- end }}

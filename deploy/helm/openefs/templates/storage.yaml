@@ -82,6 +82,9 @@ spec:
             {{- range $disks }}
             - {name: disk-{{ .name }}, mountPath: /disks/{{ .name }}}
             {{- end }}
+            {{- if .Values.indexDisk }}
+            - {name: index, mountPath: /index}
+            {{- end }}
       containers:
         - name: metadata
           {{- include "openefs.container" (list . "metadata" 9101) | nindent 10 }}
@@ -99,6 +102,9 @@ spec:
           ports: [{name: disk{{ add1 $nth }}, containerPort: {{ $port }}}]
           volumeMounts:
             - {name: disk-{{ .name }}, mountPath: /disks/{{ .name }}}
+            {{- if $.Values.indexDisk }}
+            - {name: index, mountPath: /index}
+            {{- end }}
             - {name: config, mountPath: /etc/openefs, readOnly: true}
             - {name: state, subPath: members, mountPath: /var/lib/openefs/members}
             - name: state
@@ -169,6 +175,12 @@ spec:
           hostPath:
             path: {{ quote .path }}
             type: {{ hasPrefix (print $.Values.hostPath "/") .path | ternary "DirectoryOrCreate" "Directory" }}
+        {{- end }}
+        {{- with .Values.indexDisk }}
+        - name: index
+          hostPath:
+            path: {{ quote . }}
+            type: {{ hasPrefix (print $.Values.hostPath "/") . | ternary "DirectoryOrCreate" "Directory" }}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
