@@ -12,6 +12,7 @@
 #include "common/worker_pool.h"
 #include "datastore/client/client_metrics.h"
 #include "datastore/client/delete_blobs.h"
+#include "datastore/client/map_refresh.h"
 #include "datastore/client/operation.h"
 #include "datastore/client/read_blob.h"
 #include "datastore/client/repair_blob.h"
@@ -32,6 +33,10 @@ constexpr size_t kMaxQueuedForCoders = 16'384;
 absl::Status NoGroup(const BlobId& id) {
   return absl::UnavailableError(
       absl::StrCat("placement group ", id.placement_group(), " is not in the cluster map"));
+}
+
+const PlacementGroup* GroupOfBlob(const std::shared_ptr<const Placement>& placement, BlobId id) {
+  return placement == nullptr ? nullptr : placement->Find(id.placement_group());
 }
 
 absl::Status NoMap() { return absl::UnavailableError("no cluster map yet"); }
@@ -236,9 +241,13 @@ void StripedBlobClient::Read(BlobRange range,
     return done(absl::UnavailableError("encrypted by a newer data key than is known here yet"));
   }
   const std::shared_ptr<const Placement> placement = context_->placement();
-  const PlacementGroup* group =
-      placement == nullptr ? nullptr : placement->Find(id.placement_group());
-  if (group == nullptr) return done(NoGroup(id));
+  const PlacementGroup* group = GroupOfBlob(placement, id);
+  if (group == nullptr) {
+    return AfterMapRefresh(context_, [this, range, done = std::move(done)]() mutable {
+      if (GroupOfBlob(context_->placement(), range.id) == nullptr) return done(NoGroup(range.id));
+      Read(range, std::move(done));
+    });
+  }
   if (!group->IsReadable() && !MayWaitForNodes(context_, *group, length, &done)) {
     return done(TooManyWait(*group));
   }
@@ -266,9 +275,13 @@ void StripedBlobClient::Repair(BlobId id, uint32_t blob_length, uint32_t mask,
     return done(absl::InvalidArgumentError("a blob has 1 byte to 8 MiB"));
   }
   const std::shared_ptr<const Placement> placement = context_->placement();
-  const PlacementGroup* group =
-      placement == nullptr ? nullptr : placement->Find(id.placement_group());
-  if (group == nullptr) return done(NoGroup(id));
+  const PlacementGroup* group = GroupOfBlob(placement, id);
+  if (group == nullptr) {
+    return AfterMapRefresh(context_, [=, this, done = std::move(done)]() mutable {
+      if (GroupOfBlob(context_->placement(), id) == nullptr) return done(NoGroup(id));
+      Repair(id, blob_length, mask, std::move(done));
+    });
+  }
   std::make_shared<RepairBlob>(context_, *group->spec, id, blob_length, mask, std::move(done))
       ->Start();
 }

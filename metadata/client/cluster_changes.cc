@@ -4,11 +4,40 @@
 #include <utility>
 
 namespace openefs::metadata {
+namespace {
+
+// The lists of a state are ordered by id.
+template <typename Row, typename Id>
+auto LowerBoundOfId(google::protobuf::RepeatedPtrField<Row>& rows, uint64_t id,
+                    Id (Row::*id_of)() const) {
+  return std::partition_point(rows.begin(), rows.end(),
+                              [&](const Row& row) { return (row.*id_of)() < id; });
+}
+
+template <typename Row, typename Id>
+void Upsert(google::protobuf::RepeatedPtrField<Row>& rows,
+            google::protobuf::RepeatedPtrField<Row>& changed, Id (Row::*id_of)() const) {
+  for (Row& row : changed) {
+    const auto place = LowerBoundOfId(rows, (row.*id_of)(), id_of);
+    if (place != rows.end() && ((*place).*id_of)() == (row.*id_of)()) {
+      *place = std::move(row);
+      continue;
+    }
+    const auto index = place - rows.begin();
+    rows.Add(std::move(row));
+    std::rotate(rows.pointer_begin() + index, rows.pointer_end() - 1, rows.pointer_end());
+  }
+}
+
+}  // namespace
 
 pb::Operation GetClusterChanges(const pb::ClusterState* known) {
   pb::Operation get;
-  get.mutable_get_cluster_state()->set_known_epoch(known == nullptr ? 0 : known->map().epoch());
-  get.mutable_get_cluster_state()->set_accepts_changes(known != nullptr);
+  pb::GetClusterState& request = *get.mutable_get_cluster_state();
+  if (known == nullptr) return get;
+  request.set_known_epoch(known->map().epoch());
+  request.set_known_stamp(known->epoch_stamp());
+  request.set_accepts_changes(true);
   return get;
 }
 
@@ -17,25 +46,27 @@ std::shared_ptr<const pb::ClusterState> ApplyClusterChanges(
   if (known != nullptr && answer.map().epoch() <= known->map().epoch()) return known;
   if (answer.since_epoch() == 0) return std::make_shared<const pb::ClusterState>(std::move(answer));
   auto state = std::make_shared<pb::ClusterState>(*known);
-  state->mutable_map()->set_epoch(answer.map().epoch());
-  state->mutable_map()->set_migration_steps(answer.map().migration_steps());
+  pb::ClusterMap& map = *state->mutable_map();
+  // The answer has the whole head of the map. Only its lists are partial.
+  pb::ClusterMap& changes = *answer.mutable_map();
+  map.Swap(&changes);
+  map.mutable_data_nodes()->Swap(changes.mutable_data_nodes());
+  map.mutable_placement_groups()->Swap(changes.mutable_placement_groups());
+  state->set_epoch_stamp(answer.epoch_stamp());
   state->set_time_ms(answer.time_ms());
   state->set_rules(answer.rules());
   state->set_serves_rpc_with_tls(answer.serves_rpc_with_tls());
-  auto& all = *state->mutable_file_systems();  // ordered by id
-  const auto place_of = [&all](uint64_t id) {
-    return std::partition_point(all.begin(), all.end(),
-                                [id](const pb::FileSystem& each) { return each.fs_id() < id; }) -
-           all.begin();
-  };
+  state->set_first_group_crowded(answer.first_group_crowded());
+  Upsert(*map.mutable_data_nodes(), *changes.mutable_data_nodes(), &pb::DataNode::node_id);
+  Upsert(*map.mutable_placement_groups(), *changes.mutable_placement_groups(),
+         &pb::PlacementGroup::id);
+  Upsert(*state->mutable_metadata_groups(), *answer.mutable_metadata_groups(),
+         &pb::MetadataGroup::id);
+  auto& file_systems = *state->mutable_file_systems();
+  Upsert(file_systems, *answer.mutable_file_systems(), &pb::FileSystem::fs_id);
   for (const uint64_t id : answer.removed_file_systems()) {
-    const auto place = all.begin() + place_of(id);
-    if (place != all.end() && place->fs_id() == id) all.erase(place);
-  }
-  for (pb::FileSystem& added : *answer.mutable_file_systems()) {
-    const auto place = place_of(added.fs_id());
-    all.Add(std::move(added));
-    std::rotate(all.pointer_begin() + place, all.pointer_end() - 1, all.pointer_end());
+    const auto place = LowerBoundOfId(file_systems, id, &pb::FileSystem::fs_id);
+    if (place != file_systems.end() && place->fs_id() == id) file_systems.erase(place);
   }
   return state;
 }

@@ -1,4 +1,4 @@
-// Keeps a copy of the cluster state up to date without fetching all file systems for each new one.
+// Keeps a copy of the cluster state up to date by fetching only what has changed.
 #pragma once
 
 #include <memory>

@@ -71,7 +71,7 @@ void ClusterWatcher::Loop() {
     const ClusterStatePtr known = Latest();
     const auto refreshes = TakeRefreshes();  // those that come later want a later answer
     if (!refreshes.empty()) poll_index = 0;
-    Ask(known == nullptr ? 0 : known->map().epoch(), poll_index);
+    Ask(known.get(), poll_index);
     auto reply = AwaitReply(poll_index != 0);
     const bool fresh = reply != nullptr && IsState(*reply);
     poll_index = fresh ? reply->poll_index() : 0;
@@ -80,12 +80,10 @@ void ClusterWatcher::Loop() {
   } while (Sleep());
 }
 
-void ClusterWatcher::Ask(uint64_t known_epoch, uint64_t poll_index) {
+void ClusterWatcher::Ask(const pb::ClusterState* known, uint64_t poll_index) {
   auto request = std::make_unique<pb::SegmentRequest>();
   request->set_group(kSystemGroup);
-  pb::GetClusterState& get = *request->add_operations()->mutable_get_cluster_state();
-  get.set_known_epoch(known_epoch);
-  get.set_accepts_changes(known_epoch != 0);
+  *request->add_operations() = GetClusterChanges(known);
   request->set_wait_ms(kStateWaitMs);
   request->set_poll_index(poll_index);
   uint64_t question = 0;

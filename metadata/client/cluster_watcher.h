@@ -63,7 +63,7 @@ class ClusterWatcher {
 
   void Loop();
   std::vector<std::function<void(bool)>> TakeRefreshes();
-  void Ask(uint64_t known_epoch, uint64_t poll_index);
+  void Ask(const pb::ClusterState* known, uint64_t poll_index);
   std::unique_ptr<pb::SegmentResponse> AwaitReply(bool is_held);
   void Take(std::unique_ptr<pb::SegmentResponse> reply);
   void TakeTime(int64_t time_ms) const;

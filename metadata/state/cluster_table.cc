@@ -4,7 +4,6 @@
 
 #include "absl/strings/match.h"
 #include "common/check.h"
-#include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 
@@ -65,21 +64,7 @@ void BumpEpoch(Transaction& txn) {
   pb::ClusterMap head;
   OPENEFS_CHECK(txn.GetRecord(keys::ClusterMap(), &head));
   head.set_epoch(head.epoch() + 1);
-  head.clear_changed_file_systems();
   txn.PutRecord(keys::ClusterMap(), head);
-}
-
-void BumpEpochFor(OperationContext& context, FileSystemId fs) {
-  constexpr int kMaxChanges = 256;  // more than an API creates between two polls of a role
-  if (context.environment.rules < kRulesFileSystemChanges || IsSharded(fs))
-    return BumpEpoch(context.txn);
-  pb::ClusterMap head;
-  OPENEFS_CHECK(context.txn.GetRecord(keys::ClusterMap(), &head));
-  head.set_epoch(head.epoch() + 1);
-  auto& changed = *head.mutable_changed_file_systems();
-  if (changed.size() == kMaxChanges) changed.erase(changed.begin());
-  changed.Add(fs);
-  context.txn.PutRecord(keys::ClusterMap(), head);
 }
 
 uint64_t MigrationSteps(const Transaction& txn) {

@@ -15,16 +15,14 @@ inline constexpr size_t kClusterIdBytes = 16;
 inline constexpr size_t kStoreIdBytes = 16;
 inline constexpr size_t kMaxFsNameBytes = 128;
 
-// The map travels whole to every role; this and kMaxFileSystems keep it below a few megabytes.
+// A role that starts fetches the whole map; this and kMaxFileSystems keep it to some megabytes.
 inline constexpr size_t kMaxDataNodes = 4'096;
 
 // 0: the cluster has not been formatted.
 uint64_t ClusterEpoch(const Transaction& txn);
 
-// After every change that roles must hear of.
+// Once in every operation with a change that roles must hear of.
 void BumpEpoch(Transaction& txn);
-// Instead, if nothing has changed but the row of this file system. Roles then fetch only that row.
-void BumpEpochFor(OperationContext& context, FileSystemId fs);
 
 // ClusterMap.migration_steps; the second adds one and returns the sum.
 uint64_t MigrationSteps(const Transaction& txn);

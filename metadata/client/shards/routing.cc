@@ -110,6 +110,10 @@ class Router : public std::enable_shared_from_this<Router> {
     MutexLock lock(mu_);
     if (changes.since_epoch() > epoch_ || changes.map().epoch() <= epoch_) return;
     epoch_ = changes.map().epoch();
+    epoch_stamp_ = changes.epoch_stamp();
+    crowded_.erase(kFirstNamespaceGroup);
+    for (const pb::MetadataGroup& group : changes.metadata_groups()) crowded_.erase(group.id());
+    crowded_.merge(CrowdedGroups(changes));
     for (const FileSystemId fs_id : changes.removed_file_systems()) groups_.erase(fs_id);
     for (const pb::FileSystem& fs : changes.file_systems()) groups_[fs.fs_id()] = fs.groups(0);
   }
@@ -123,6 +127,7 @@ class Router : public std::enable_shared_from_this<Router> {
     MutexLock lock(mu_);
     if (state.map().epoch() <= epoch_) return;
     epoch_ = state.map().epoch();
+    epoch_stamp_ = state.epoch_stamp();
     groups_.swap(groups);
     crowded_ = CrowdedGroups(state);
   }
@@ -138,6 +143,7 @@ class Router : public std::enable_shared_from_this<Router> {
       waiting.swap(waiting_);
       pb::GetClusterState& get = *question->add_operations()->mutable_get_cluster_state();
       get.set_known_epoch(epoch_);
+      get.set_known_stamp(epoch_stamp_);
       get.set_accepts_changes(epoch_ != 0);
     }
     Send(std::move(question),
@@ -178,6 +184,7 @@ class Router : public std::enable_shared_from_this<Router> {
   mutable Mutex mu_;
   CondVar sent_;
   uint64_t epoch_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t epoch_stamp_ ABSL_GUARDED_BY(mu_) = 0;
   absl::flat_hash_map<FileSystemId, GroupId> groups_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_set<GroupId> crowded_ ABSL_GUARDED_BY(mu_);
   Waiting waiting_ ABSL_GUARDED_BY(mu_);

@@ -62,7 +62,7 @@ pb::FsError CreateFileSystemOp::Apply(OperationContext& context, const Request& 
   *fs->mutable_groups() = request.groups();
   fs->set_created_ms(context.environment.wall_time_ns / 1'000'000);
   InsertFileSystem(context, *fs);
-  BumpEpochFor(context, fs->fs_id());
+  BumpEpoch(context.txn);
   return pb::FS_OK;
 }
 

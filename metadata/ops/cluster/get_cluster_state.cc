@@ -4,27 +4,49 @@
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/cluster_table.h"
+#include "metadata/state/epoch_log.h"
 
 namespace openefs::metadata {
 namespace {
 
-// False: more than file systems has changed since `known_epoch`, or that is too long ago.
-bool ReadFileSystemChanges(const Transaction& txn, const pb::ClusterMap& head, uint64_t known_epoch,
-                           pb::ClusterState* state) {
-  const auto& changed = head.changed_file_systems();
-  const uint64_t missed = head.epoch() - known_epoch;
-  if (known_epoch > head.epoch() || missed > static_cast<uint64_t>(changed.size())) return false;
-  for (auto id = changed.end() - missed; id != changed.end(); ++id) {
-    pb::FileSystem fs;
-    if (txn.GetRecord(keys::FileSystem(*id), &fs)) {
-      *state->add_file_systems() = std::move(fs);
-    } else {
-      state->add_removed_file_systems(*id);
+// False: the row is gone, and only a whole state can say so.
+bool ReadChangedRow(const Transaction& txn, const std::string& key, pb::ClusterState* changes) {
+  switch (TagOf(key)) {
+    case KeyTag::kNode:
+      return txn.GetRecord(key, changes->mutable_map()->add_data_nodes());
+    case KeyTag::kPlacementGroup:
+      return txn.GetRecord(key, changes->mutable_map()->add_placement_groups());
+    case KeyTag::kMetadataGroup:
+      return key == keys::MetadataGroup(kFirstNamespaceGroup) ||
+             txn.GetRecord(key, changes->add_metadata_groups());
+    case KeyTag::kFileSystem: {
+      if (txn.GetRecord(key, changes->add_file_systems())) return true;
+      changes->mutable_file_systems()->RemoveLast();
+      KeyReader reader(key);
+      reader.SkipPrefix();
+      changes->add_removed_file_systems(reader.U64());
+      return true;
     }
+    default:
+      return false;
   }
-  state->set_since_epoch(known_epoch);
-  state->mutable_map()->set_epoch(head.epoch());
-  state->mutable_map()->set_migration_steps(head.migration_steps());
+}
+
+// False: the caller needs the whole state, and `state` is unchanged.
+bool ReadChanges(const Transaction& txn, const pb::GetClusterState& request,
+                 pb::ClusterState* state) {
+  const auto changed =
+      RowsChangedSince(txn, request.known_epoch(), request.known_stamp(), state->map().epoch());
+  if (!changed.has_value()) return false;
+  pb::ClusterState changes = *state;
+  for (const std::string& key : *changed) {
+    if (!ReadChangedRow(txn, key, &changes)) return false;
+  }
+  pb::MetadataGroup first;
+  (void)txn.GetRecord(keys::MetadataGroup(kFirstNamespaceGroup), &first);  // none: not crowded
+  changes.set_first_group_crowded(first.crowded());
+  changes.set_since_epoch(request.known_epoch());
+  *state = std::move(changes);
   return true;
 }
 
@@ -44,10 +66,9 @@ pb::FsError GetClusterStateOp::Apply(OperationContext& context, const Request& r
     state->mutable_map()->set_migration_steps(head.migration_steps());
     return pb::FS_OK;
   }
-  if (request.accepts_changes() && ReadFileSystemChanges(txn, head, request.known_epoch(), state))
-    return pb::FS_OK;
-  head.clear_changed_file_systems();
+  state->set_epoch_stamp(StampOfEpoch(txn, head.epoch()));
   *state->mutable_map() = std::move(head);
+  if (request.accepts_changes() && ReadChanges(txn, request, state)) return pb::FS_OK;
   for (pb::DataNode& node : AllNodes(txn)) {
     *state->mutable_map()->add_data_nodes() = std::move(node);
   }

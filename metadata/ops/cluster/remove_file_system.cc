@@ -15,7 +15,7 @@ pb::FsError RemoveFileSystemOp::Apply(OperationContext& context, const Request& 
     if (fs.has_migration()) return pb::FS_DELAY;  // without the record nobody would end it
     DeleteFileSystem(context, fs);
   }
-  BumpEpochFor(context, request.fs_id());
+  BumpEpoch(context.txn);
   return pb::FS_OK;
 }
 
