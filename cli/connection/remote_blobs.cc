@@ -1,12 +1,14 @@
 #include "cli/connection/remote_blobs.h"
 
+#include "control/nodes/data_nodes.h"
+
 #include "common/calls/channel.h"
 #include "common/clock.h"
 
 namespace openefs::cli {
+namespace {
 
-ConnectDataNode RemoteDataNodes(calls::SecurityPtr security,
-                                std::shared_ptr<calls::Router> router) {
+ConnectDataNode ConnectToEach(calls::SecurityPtr security, std::shared_ptr<calls::Router> router) {
   return [security = std::move(security), router = std::move(router)](const pb::DataNode& node) {
     const calls::ExpectedPeer peer{security, Role::kDataNode, node.node_id(),
                                    calls::Method::kPutFragment};
@@ -17,10 +19,17 @@ ConnectDataNode RemoteDataNodes(calls::SecurityPtr security,
   };
 }
 
+}  // namespace
+
+ConnectDataNode RemoteDataNodes(calls::SecurityPtr security,
+                                std::shared_ptr<calls::Router> router) {
+  return control::ShareConnections(ConnectToEach(std::move(security), std::move(router)));
+}
+
 std::unique_ptr<datastore::BlobClient> MakeRemoteBlobClient(
     calls::SecurityPtr security, const datastore::BlobClientOptions& options,
     std::shared_ptr<calls::Router> router) {
-  return datastore::MakeBlobClient(RemoteDataNodes(std::move(security), std::move(router)), options,
+  return datastore::MakeBlobClient(ConnectToEach(std::move(security), std::move(router)), options,
                                    SystemClock::Get());
 }
 

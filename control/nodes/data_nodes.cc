@@ -1,9 +1,11 @@
 #include "control/nodes/data_nodes.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/log.h"
+#include "common/mutex.h"
 #include "control/placement/fragment_places.h"
 
 namespace openefs::control {
@@ -34,6 +36,33 @@ std::vector<std::vector<FragmentId>> SplitIntoCalls(const std::vector<FragmentId
 
 }  // namespace
 
+ConnectDataNode ShareConnections(ConnectDataNode connect) {
+  struct Shared {
+    Mutex mu;
+    std::map<std::tuple<NodeId, std::string, std::string>, std::weak_ptr<datastore::DataNodeClient>>
+        clients ABSL_GUARDED_BY(mu);
+  };
+  return [connect = std::move(connect), shared = std::make_shared<Shared>()](
+             const pb::DataNode& node) -> std::shared_ptr<datastore::DataNodeClient> {
+    MutexLock lock(shared->mu);
+    auto& known = shared->clients[{node.node_id(), node.address(), node.store_id()}];
+    std::shared_ptr<datastore::DataNodeClient> client = known.lock();
+    if (client == nullptr) known = client = connect(node);
+    return client;
+  };
+}
+
+void DataNodes::DropOutdatedClients(const pb::ClusterMap& map) {
+  for (const pb::DataNode& node : map.data_nodes()) {
+    auto client = clients_.lower_bound({node.node_id(), "", ""});
+    while (client != clients_.end() && std::get<0>(client->first) == node.node_id()) {
+      const bool is_outdated =
+          node.status() == pb::NODE_GONE || std::get<1>(client->first) != node.address();
+      client = is_outdated ? clients_.erase(client) : std::next(client);
+    }
+  }
+}
+
 DataNodes::Client DataNodes::Connect(JobContext& context, NodeId node) {
   const pb::DataNode* known = FindDataNode(context.cluster->map(), node);
   if (known == nullptr || known->status() != pb::NODE_UP) return nullptr;
@@ -59,6 +88,7 @@ template <typename Answer>
 std::vector<std::pair<NodeId, Answer>> DataNodes::AskAll(
     JobContext& context, const std::vector<Question<Answer>>& questions) {
   const auto inbox = std::make_shared<Inbox<std::pair<NodeId, Answer>>>(context.signal);
+  DropOutdatedClients(context.cluster->map());
   std::multiset<NodeId> waiting;
   for (const Question<Answer>& question : questions) {
     const Client client = Connect(context, question.node);
@@ -87,20 +117,30 @@ std::vector<std::pair<NodeId, Answer>> DataNodes::AskAll(
 }
 
 std::map<NodeId, DataNodes::Page> DataNodes::List(JobContext& context,
-                                                  const std::set<NodeId>& nodes, BlobId after) {
+                                                  const std::set<NodeId>& nodes, BlobId after,
+                                                  size_t limit) {
+  std::map<NodeId, size_t> limits;
+  for (const NodeId node : nodes) limits[node] = limit;
+  return ListEach(context, limits, after);
+}
+
+std::map<NodeId, DataNodes::Page> DataNodes::ListEach(JobContext& context,
+                                                      const std::map<NodeId, size_t>& limits,
+                                                      BlobId after) {
   using Listed = absl::StatusOr<pb::ListFragmentsResponse>;
   pb::ListFragmentsRequest request;
   *request.mutable_after() = ToProto(after);
-  request.set_limit(kMaxFragments);
   std::vector<Question<Listed>> questions;
-  for (const NodeId node : nodes) {
-    questions.push_back(
-        {node, [&request](auto& client, auto done) { client.List(request, done); }});
+  for (const auto& [node, limit] : limits) {
+    request.set_limit(static_cast<uint32_t>(std::min(limit, kMaxFragments)));
+    questions.push_back({node, [request](auto& client, auto done) { client.List(request, done); }});
   }
   std::map<NodeId, Page> pages;
   for (auto& [node, listed] : AskAll(context, questions)) {
     Page& page = pages[node];
-    page.entries.assign(listed->entries().begin(), listed->entries().end());
+    auto& entries = *listed->mutable_entries();
+    page.entries.assign(std::make_move_iterator(entries.begin()),
+                        std::make_move_iterator(entries.end()));
     page.end = listed->end() || page.entries.empty();
   }
   return pages;

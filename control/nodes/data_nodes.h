@@ -16,6 +16,10 @@ namespace openefs::control {
 
 using FragmentsByNode = std::map<NodeId, std::vector<FragmentId>>;
 
+// Callers of the result get the same client for a node, for as long as any of them keeps it. So the
+// jobs of a control node need one connection to each data node, and not one for each job.
+ConnectDataNode ShareConnections(ConnectDataNode connect);
+
 // One thread.
 class DataNodes {
  public:
@@ -28,7 +32,11 @@ class DataNodes {
   };
 
   // One page of each node behind `after`. Nodes that are not up or do not answer are missing.
-  std::map<NodeId, Page> List(JobContext& context, const std::set<NodeId>& nodes, BlobId after);
+  std::map<NodeId, Page> List(JobContext& context, const std::set<NodeId>& nodes, BlobId after,
+                              size_t limit = kMaxFragments);
+  // The same with a limit for each node.
+  std::map<NodeId, Page> ListEach(JobContext& context, const std::map<NodeId, size_t>& limits,
+                                  BlobId after);
 
   // What they say of themselves; as List.
   std::map<NodeId, pb::DataNodeStatus> Status(JobContext& context, const std::set<NodeId>& nodes);
@@ -60,6 +68,8 @@ class DataNodes {
   template <typename Answer>
   std::vector<std::pair<NodeId, Answer>> AskAll(JobContext& context,
                                                 const std::vector<Question<Answer>>& questions);
+  // A channel to a removed or moved node would try to reconnect for ever.
+  void DropOutdatedClients(const pb::ClusterMap& map);
   // Null: there is no use in asking it now.
   Client Connect(JobContext& context, NodeId node);
   // At least for `ms`, and longer each time in a row.

@@ -23,8 +23,13 @@ namespace openefs::control {
 namespace {
 
 constexpr int64_t kIntervalMs = 1'000;
-// A round deletes no more of one group: some thousand fragments, one batch for each data node.
+// In one page of a queue, and in the log entry that forgets them.
 constexpr uint32_t kMaxBlobs = 1'024;
+// A deletion costs every data node a sync, however few fragments it names. So a batch has a page
+// for so many nodes, which gives each some 500 fragments.
+constexpr int kNodesPerPage = 12;
+constexpr int kMaxPagesInBatch = 32;
+constexpr int64_t kForgetPatienceMs = 20'000;
 // Blobs that wait for nodes are listed again this often, or when another set of nodes is down.
 constexpr int64_t kRevisitWaitingMs = 10 * 60'000;
 
@@ -47,6 +52,32 @@ bool WaitsForDownNodes(BlobId id, const pb::PlacementGroup& group, const std::se
   return now_ms <= id.created_ms() + kBlobOrphanMs || code == nullptr || left >= code->k;
 }
 
+// Where the fragments of blobs can be deleted now. It reads each placement group once.
+class DeletionTargets {
+ public:
+  struct Group {
+    const pb::PlacementGroup* group = nullptr;
+    std::vector<FragmentPlace> places;  // on nodes that are up
+  };
+
+  explicit DeletionTargets(const pb::ClusterMap& map) : map_(map) {}
+
+  const Group& Of(BlobId id) {
+    const auto [known, is_new] = groups_.try_emplace(id.placement_group());
+    Group& target = known->second;
+    if (is_new) target.group = FindPlacementGroup(map_, id.placement_group());
+    if (is_new && target.group != nullptr) {
+      target.places = PlacesOf(*target.group);
+      std::erase_if(target.places, [this](const auto& place) { return !IsUp(map_, place.node); });
+    }
+    return target;
+  }
+
+ private:
+  const pb::ClusterMap& map_;
+  std::map<uint16_t, Group> groups_;
+};
+
 class CollectJob final : public Job {
  public:
   const char* name() const override { return "collect"; }
@@ -63,26 +94,62 @@ class CollectJob final : public Job {
     std::set<NodeId> down;
     int64_t revisit_ms = 0;  // monotonic
   };
-  struct Collected {
-    int forgotten = 0;
-    int waiting = 0;
-    int failed = 0;
+  struct QueuePage {
+    GroupId group = 0;
+    pb::CollectableResult listed;
+  };
+  struct Round {
+    std::vector<QueuePage> batch;  // listed, and not yet deleted
+    size_t batch_blobs = 0;
+    size_t listed = 0;
+    size_t failed = 0;
+    size_t forgotten = 0;
+    absl::Status forget_error;
+    int busy_groups = 0;
   };
 
-  absl::StatusOr<RoundEnd> CollectGroup(JobContext& context, GroupId group);
-  absl::StatusOr<Collected> CollectBlobs(JobContext& context, GroupId group,
-                                         const pb::CollectableResult& blobs);
+  absl::StatusOr<RoundEnd> ListGroup(JobContext& context, GroupId group, Round& round);
+  absl::StatusOr<RoundEnd> ListPage(JobContext& context, GroupId group, Round& round);
+  void CollectBatch(JobContext& context, Round& round);
+  void Forget(JobContext& context, std::vector<pb::SegmentRequest> requests, Round& round);
 
   DataNodes nodes_;
   GroupTurns turns_;
   std::map<GroupId, Cursor> cursors_;
+  int busy_groups_ = 0;  // that had more to list in the last round
 };
 
-absl::StatusOr<RoundEnd> CollectJob::RunRound(JobContext& context) {
-  return turns_.Run(context, [&](GroupId group) { return CollectGroup(context, group); });
+int PagesInBatch(const pb::ClusterMap& map) {
+  const auto up = std::ranges::count(map.data_nodes(), pb::NODE_UP, &pb::DataNode::status);
+  return std::clamp(static_cast<int>(up) / kNodesPerPage, 1, kMaxPagesInBatch);
 }
 
-absl::StatusOr<RoundEnd> CollectJob::CollectGroup(JobContext& context, GroupId group) {
+absl::StatusOr<RoundEnd> CollectJob::RunRound(JobContext& context) {
+  Round round;
+  const absl::StatusOr<RoundEnd> end =
+      turns_.Run(context, [&](GroupId group) { return ListGroup(context, group, round); });
+  CollectBatch(context, round);
+  busy_groups_ = round.busy_groups;
+  if (!end.ok()) return end;
+  if (round.forgotten == 0 && !round.forget_error.ok()) return round.forget_error;
+  if (*end != RoundEnd::kMore && round.listed > 0 && round.failed == round.listed)
+    return absl::UnavailableError("deletion failed on data nodes that are up");
+  return end;
+}
+
+// Busy groups share the pages of a batch, so that a round stays short.
+absl::StatusOr<RoundEnd> CollectJob::ListGroup(JobContext& context, GroupId group, Round& round) {
+  const int pages = PagesInBatch(context.cluster->map());
+  for (int left = std::max(pages / std::max(busy_groups_, 1), 1); left > 0; --left) {
+    const absl::StatusOr<RoundEnd> end = ListPage(context, group, round);
+    if (round.batch_blobs >= static_cast<size_t>(pages) * kMaxBlobs) CollectBatch(context, round);
+    if (!end.ok() || *end != RoundEnd::kMore) return end;
+  }
+  ++round.busy_groups;
+  return RoundEnd::kMore;
+}
+
+absl::StatusOr<RoundEnd> CollectJob::ListPage(JobContext& context, GroupId group, Round& round) {
   Cursor& cursor = cursors_[group];
   const bool begins_pass = !cursor.in_pass;
   const std::set<NodeId> down = NodesMarkedDown(context.cluster->map());
@@ -95,62 +162,73 @@ absl::StatusOr<RoundEnd> CollectJob::CollectGroup(JobContext& context, GroupId g
   pb::Operation list;
   list.mutable_list_collectable()->set_limit(kMaxBlobs);
   list.mutable_list_collectable()->set_after(cursor.after);
-  const auto listed = Execute(context.signal, context.metadata, group, std::move(list));
+  auto listed = Execute(context.signal, context.metadata, group, std::move(list));
   if (!listed.ok()) return listed.status();
-  const auto& blobs = listed->collectable().blobs();
-  const absl::StatusOr<Collected> collected = CollectBlobs(context, group, listed->collectable());
-  if (!collected.ok()) return collected.status();
-  // What could not be deleted stays in the queue, and has its next turn when the end was reached.
-  cursor.passed_failed |= collected->failed > 0;
-  cursor.passed_waiting |= collected->waiting > 0;
-  if (!blobs.empty()) cursor.after = blobs.rbegin()->key();
-  cursor.in_pass = static_cast<uint32_t>(blobs.size()) == kMaxBlobs;
-  if (cursor.in_pass) return RoundEnd::kMore;
-  if (!blobs.empty() && collected->failed == blobs.size()) {
-    return absl::UnavailableError("deletion failed on data nodes that are up");
-  }
-  return blobs.empty() && begins_pass ? RoundEnd::kIdle : RoundEnd::kDone;
+  const auto blobs = static_cast<size_t>(listed->collectable().blobs_size());
+  cursor.in_pass = blobs == kMaxBlobs;
+  if (blobs == 0) return begins_pass ? RoundEnd::kIdle : RoundEnd::kDone;
+  cursor.after = listed->collectable().blobs().rbegin()->key();
+  round.batch.push_back({group, std::move(*listed->mutable_collectable())});
+  round.batch_blobs += blobs;
+  round.listed += blobs;
+  return cursor.in_pass ? RoundEnd::kMore : RoundEnd::kDone;
 }
 
-absl::StatusOr<CollectJob::Collected> CollectJob::CollectBlobs(JobContext& context, GroupId group,
-                                                               const pb::CollectableResult& blobs) {
+// What could not be deleted stays in its queue, and has its next turn when the end was reached.
+void CollectJob::CollectBatch(JobContext& context, Round& round) {
+  const std::vector<QueuePage> batch = std::exchange(round.batch, {});
+  if (std::exchange(round.batch_blobs, 0) == 0) return;
   const pb::ClusterMap& map = context.cluster->map();
+  DeletionTargets targets(map);
   FragmentsByNode fragments;
-  std::map<uint16_t, std::set<NodeId>> nodes_of;  // by placement group: those that are up
-  for (const pb::CollectableResult::Blob& blob : blobs.blobs()) {
-    const BlobId id = FromProto(blob.id());
-    const pb::PlacementGroup* placement = FindPlacementGroup(map, id.placement_group());
-    if (placement == nullptr) continue;
-    for (const FragmentPlace& place : PlacesOf(*placement)) {
-      if (!IsUp(map, place.node)) continue;
-      fragments[place.node].push_back({id, place.fragment});
-      nodes_of[id.placement_group()].insert(place.node);
+  for (const QueuePage& page : batch) {
+    for (const pb::CollectableResult::Blob& blob : page.listed.blobs()) {
+      const BlobId id = FromProto(blob.id());
+      for (const FragmentPlace& place : targets.Of(id).places)
+        fragments[place.node].push_back({id, place.fragment});
     }
   }
-  const std::set<NodeId> forgotten = nodes_.Delete(context, fragments);
+  const std::set<NodeId> deleted = nodes_.Delete(context, fragments);
+  const auto has_deleted = [&](const FragmentPlace& place) { return deleted.contains(place.node); };
   const std::set<NodeId> down = NodesMarkedDown(map);
   const auto now_ms = static_cast<uint64_t>(context.clock.WallMs());
-  Collected collected;
-  pb::Operation finish;
-  for (const pb::CollectableResult::Blob& blob : blobs.blobs()) {
-    const BlobId id = FromProto(blob.id());
-    const auto nodes = nodes_of.find(id.placement_group());
-    // Without any node that is up nothing was deleted yet.
-    if (nodes == nodes_of.end() || !std::includes(forgotten.begin(), forgotten.end(),
-                                                  nodes->second.begin(), nodes->second.end())) {
-      ++collected.failed;
-    } else if (WaitsForDownNodes(id, *FindPlacementGroup(map, nodes->first), down, now_ms)) {
-      ++collected.waiting;
-    } else {
-      ++collected.forgotten;
-      finish.mutable_finish_collect()->add_keys(blob.key());
+  std::vector<pb::SegmentRequest> requests;
+  for (const QueuePage& page : batch) {
+    pb::FinishCollect finish;
+    for (const pb::CollectableResult::Blob& blob : page.listed.blobs()) {
+      const BlobId id = FromProto(blob.id());
+      const DeletionTargets::Group& target = targets.Of(id);
+      // Without any node that is up nothing was deleted yet.
+      if (target.places.empty() || !std::ranges::all_of(target.places, has_deleted)) {
+        cursors_[page.group].passed_failed = true;
+        ++round.failed;
+      } else if (WaitsForDownNodes(id, *target.group, down, now_ms)) {
+        cursors_[page.group].passed_waiting = true;
+      } else {
+        finish.add_keys(blob.key());
+      }
     }
+    if (finish.keys().empty()) continue;
+    requests.emplace_back().set_group(page.group);
+    *requests.back().add_operations()->mutable_finish_collect() = std::move(finish);
   }
-  if (collected.forgotten == 0) return collected;
-  const auto finished = Execute(context.signal, context.metadata, group, std::move(finish));
-  if (!finished.ok()) return finished.status();
-  context.items.Add(static_cast<uint64_t>(collected.forgotten));
-  return collected;
+  Forget(context, std::move(requests), round);
+}
+
+void CollectJob::Forget(JobContext& context, std::vector<pb::SegmentRequest> requests,
+                        Round& round) {
+  const auto results =
+      ExecuteEachWithin(kForgetPatienceMs, context.metadata, requests, context.signal);
+  for (size_t i = 0; i < requests.size(); ++i) {
+    if (!results[i].ok()) {
+      cursors_[requests[i].group()].passed_failed = true;
+      round.forget_error.Update(results[i].status());
+      continue;
+    }
+    const auto blobs = static_cast<size_t>(requests[i].operations(0).finish_collect().keys_size());
+    round.forgotten += blobs;
+    context.items.Add(blobs);
+  }
 }
 
 }  // namespace

@@ -31,18 +31,28 @@ constexpr int64_t kDamageLookMs = 60 * 1'000;             // whether a node has 
 constexpr int64_t kRetryMs = 10 * 60 * 1'000;  // after a pass that did not hear everybody
 // By then front-ends have the map of the last move, which they poll twice a second.
 constexpr int64_t kAfterRebalancingMs = 10'000;
-// It rests so many times as long as it worked: nodes and metadata belong to the clients.
-constexpr int64_t kRest = 9;
 constexpr int64_t kMaxRestMs = 5'000;
+constexpr int64_t kMaxRestFactor = 9;
+constexpr int64_t kShortStretchMs = 6;
 constexpr int64_t kPollAgainMs = 5'000;  // after a sweep, and while a node does not answer
 // Repeating fewer costs less than storing the progress.
 constexpr uint64_t kCheckpointFragments = 1'000;
 constexpr char kReconciliationKey[] = "reconciliation";
 
+// The job rests so many times as long as it worked, which leaves nine tenths of each data node's
+// time to clients. A stretch occupies about six nodes, so a larger cluster needs less rest. The
+// metadata takes part in every stretch, so some rest remains.
+int64_t RestFactor(const pb::ClusterMap& map) {
+  const int64_t up = std::ranges::count(map.data_nodes(), pb::NODE_UP, &pb::DataNode::status);
+  return std::clamp<int64_t>(10 * 6 / std::max<int64_t>(up, 1) - 1, 1, kMaxRestFactor);
+}
+
 class CompareJob final : public Job {
  public:
   const char* name() const override { return "compare"; }
   int64_t interval_ms() const override { return kLookMs; }
+  // For the many small placement groups of a large cluster, the usual pause would outlast the rest.
+  int64_t longest_pause_ms() const override { return kShortStretchMs * rest_factor_; }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
@@ -79,7 +89,8 @@ class CompareJob final : public Job {
   std::optional<Visit> visit_;
   std::string stored_progress_;  // the records, as last read or written
   std::set<uint64_t> stored_marks_;
-  uint64_t unstored_fragments_ = 0;       // compared since the last checkpoint
+  uint64_t unstored_fragments_ = 0;  // compared since the last checkpoint
+  int64_t rest_factor_ = kMaxRestFactor;
   int64_t rest_until_ms_ = 0;             // monotonic
   int64_t next_poll_ms_ = 0;              // monotonic
   std::optional<uint64_t> memberships_;   // their sum over all placement groups
@@ -117,7 +128,8 @@ absl::StatusOr<RoundEnd> CompareJob::RunRound(JobContext& context) {
   if (started_ms < rest_until_ms_) return RoundEnd::kMore;
   const absl::Status compared = CompareStretch(context);
   const int64_t ended_ms = context.clock.MonotonicMs();
-  rest_until_ms_ = ended_ms + std::min((ended_ms - started_ms) * kRest, kMaxRestMs);
+  rest_factor_ = RestFactor(context.cluster->map());
+  rest_until_ms_ = ended_ms + std::min((ended_ms - started_ms) * rest_factor_, kMaxRestMs);
   if (!compared.ok()) return compared;
   return comparison_.HasFinished(visit_->group) ? EndVisit(context) : RoundEnd::kMore;
 }
@@ -289,6 +301,9 @@ void CompareJob::EndPass(JobContext& context) {
   held_.Set(static_cast<int64_t>(decision_.held_blobs));
   if (decision_.more) RequestPass();
   const int64_t now_ms = context.clock.WallMs();
+  // The next pass does not follow at once merely because this one outlasted the interval.
+  if (progress_.next_pass_ms() != 0 && progress_.next_pass_ms() < now_ms)
+    progress_.set_next_pass_ms(now_ms + kPassIntervalMs);
   if (progress_.pass().incomplete()) {
     progress_.set_next_pass_ms(std::min(progress_.next_pass_ms(), now_ms + ScaledWaitMs(kRetryMs)));
   } else {

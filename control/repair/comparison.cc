@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/assign_or_return.h"
+#include "common/return_if_error.h"
 #include "control/placement/fragment_places.h"
 #include "control/records/system_client.h"
 #include "control/repair/check_blobs.h"
@@ -53,19 +54,28 @@ NodeId HomeNodeOf(const pb::PlacementGroup& group, uint32_t fragment) {
   return taker;
 }
 
+// What one metadata group has listed of a placement group.
+struct GroupListing {
+  BlobId last;
+  bool has_more = true;
+  uint32_t limit = 0;  // of its next page; 0: it needs none
+};
+using GroupListings = std::map<GroupId, GroupListing>;
+
 // All groups are asked at once: a pass has hundreds of stretches, however little is stored.
-absl::Status AddPages(JobContext& context, const std::vector<GroupId>& groups,
-                      uint16_t placement_group, BlobId after, PlacedBlobs* placed) {
-  // A stretch ends with the first full page, so groups share the size of one.
-  constexpr size_t kMostParts = 16;
+absl::Status AddPages(JobContext& context, uint16_t placement_group, GroupListings& listings,
+                      PlacedBlobs* placed) {
   constexpr int64_t kPatienceMs = 120'000;
+  std::vector<GroupId> groups;
   std::vector<pb::SegmentRequest> requests;
-  for (const GroupId group : groups) {
+  for (const auto& [group, listing] : listings) {
+    if (listing.limit == 0) continue;
+    groups.push_back(group);
     requests.emplace_back().set_group(group);
     pb::ListPlacedBlobs* list = requests.back().add_operations()->mutable_list_placed_blobs();
     list->set_placement_group(placement_group);
-    *list->mutable_after() = ToProto(after);
-    list->set_limit(kMaxBlobs / std::min(groups.size(), kMostParts));
+    *list->mutable_after() = ToProto(listing.last);
+    list->set_limit(listing.limit);
   }
   const auto pages =
       ExecuteEachWithin(kPatienceMs, context.metadata, std::move(requests), context.signal);
@@ -77,11 +87,39 @@ absl::Status AddPages(JobContext& context, const std::vector<GroupId>& groups,
       if (!blob.elsewhere())
         placed->blobs.push_back({FromProto(blob.id()), blob.length(), groups[i]});
     }
-    if (!page.end() && !page.blobs().empty()) {
-      placed->end = std::min(placed->end, FromProto(page.blobs().rbegin()->id()));
-    }
+    GroupListing& listing = listings[groups[i]];
+    listing.has_more = !page.end() && !page.blobs().empty();
+    if (listing.has_more) listing.last = FromProto(page.blobs().rbegin()->id());
+  }
+  placed->end = LastBlobOf(placement_group);
+  for (const auto& [group, listing] : listings) {
+    if (listing.has_more) placed->end = std::min(placed->end, listing.last);
   }
   return absl::OkStatus();
+}
+
+// A stretch ends with the first full page, so the groups begin with equal parts of one. If few of
+// them have most blobs, those get a second page in proportion to their share.
+absl::Status ListStretch(JobContext& context, const std::vector<GroupId>& groups,
+                         uint16_t placement_group, BlobId after, PlacedBlobs* placed) {
+  constexpr uint32_t kLeastPage = 32;
+  const uint32_t first = std::max(kMaxBlobs / static_cast<uint32_t>(groups.size()), kLeastPage);
+  GroupListings listings;
+  for (const GroupId group : groups) listings[group] = {.last = after, .limit = first};
+  OPENEFS_RETURN_IF_ERROR(AddPages(context, placement_group, listings, placed));
+  std::map<GroupId, uint32_t> shares;
+  uint32_t blobs = 0;
+  for (const PlacedBlobs::Blob& blob : placed->blobs) {
+    if (blob.id > placed->end) continue;
+    ++shares[blob.group];
+    ++blobs;
+  }
+  if (groups.size() == 1 || blobs == 0 || blobs >= kMaxBlobs / 2) return absl::OkStatus();
+  for (auto& [group, listing] : listings) {
+    const uint32_t wanted = shares[group] * kMaxBlobs / blobs;
+    listing.limit = listing.has_more && wanted > first ? wanted - first : 0;
+  }
+  return AddPages(context, placement_group, listings, placed);
 }
 
 // Adds the group whose files use it for each of `ids` that has one.
@@ -175,7 +213,7 @@ absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_g
   PlacedBlobs placed;
   const absl::Status listed = AskAllGroups(context, *context.cluster, [&](const auto& groups) {
     placed = {{}, LastBlobOf(placement_group)};
-    return AddPages(context, groups, placement_group, after, &placed);
+    return ListStretch(context, groups, placement_group, after, &placed);
   });
   if (!listed.ok()) return listed;
   // Both groups of a migration may have named a blob. Whoever still refers to it counts.
@@ -189,18 +227,27 @@ absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_g
   return placed;
 }
 
-// Who has places of the group, and who may have something of it all the same.
-std::set<NodeId> Comparison::WhomToAsk(const pb::ClusterMap& map, uint16_t placement_group,
-                                       BlobId end) const {
-  std::set<NodeId> nodes;
+size_t PlacedBlobs::FragmentPageLimit() const {
+  constexpr size_t kSpareFragments = 256;  // for garbage and writes in flight
+  return std::min(blobs.size() + blobs.size() / 4 + kSpareFragments, DataNodes::kMaxFragments);
+}
+
+// Who has places of the group, and who may have something of it all the same. The latter nearly
+// always have nothing, and only have to say where their next fragments are.
+std::map<NodeId, size_t> Comparison::WhomToAsk(const pb::ClusterMap& map, uint16_t placement_group,
+                                               const PlacedBlobs& placed) const {
+  constexpr size_t kProbedFragments = 16;
+  std::map<NodeId, size_t> limits;
   for (const pb::DataNode& node : map.data_nodes()) {
     const auto next = next_of_.find(node.node_id());
-    if (next == next_of_.end() || next->second <= end) nodes.insert(node.node_id());
+    if (next != next_of_.end() && next->second > placed.end) continue;
+    limits[node.node_id()] = wants_full_pages_ ? DataNodes::kMaxFragments : kProbedFragments;
   }
   if (const pb::PlacementGroup* group = FindPlacementGroup(map, placement_group)) {
-    for (const FragmentPlace& place : PlacesOf(*group)) nodes.insert(place.node);
+    const size_t limit = wants_full_pages_ ? DataNodes::kMaxFragments : placed.FragmentPageLimit();
+    for (const FragmentPlace& place : PlacesOf(*group)) limits[place.node] = limit;
   }
-  return nodes;
+  return limits;
 }
 
 void Comparison::RememberNext(const Pages& pages, BlobId end) {
@@ -311,14 +358,15 @@ void Comparison::Seek(uint16_t group) {
   const BlobId before = group == 0 ? BlobId{} : LastBlobOf(static_cast<uint16_t>(group - 1));
   if (before < after_) next_of_.clear();
   after_ = before;
+  wants_full_pages_ = false;
 }
 
 absl::StatusOr<Stretch> Comparison::NextIn(JobContext& context, uint16_t group) {
   const pb::ClusterMap& map = context.cluster->map();
   absl::StatusOr<PlacedBlobs> placed = ListPlaced(context, group, after_);
   if (!placed.ok()) return placed.status();
-  const Pages pages = nodes_.List(context, WhomToAsk(map, group, placed->end),
-                                  std::max(after_, BlobId::Make(group, 0, 0)));
+  const Pages pages = nodes_.ListEach(context, WhomToAsk(map, group, *placed),
+                                      std::max(after_, BlobId::Make(group, 0, 0)));
   if (context.signal->Stopped()) return absl::CancelledError("stopping");
   BlobId end = placed->end;
   for (const auto& [node, page] : pages) {
@@ -329,6 +377,7 @@ absl::StatusOr<Stretch> Comparison::NextIn(JobContext& context, uint16_t group) 
   const absl::Status checked = DropUnused(context, &stretch.lacking);
   if (!checked.ok()) return checked;
   RememberNext(pages, end);
+  wants_full_pages_ = end < placed->end;
   after_ = end;
   return stretch;
 }

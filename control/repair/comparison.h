@@ -68,6 +68,9 @@ struct PlacedBlobs {
   };
   std::vector<Blob> blobs;
   BlobId end;
+
+  // Enough of a node's fragments to reach `end`, as a rule. More would be of later groups.
+  size_t FragmentPageLimit() const;
 };
 absl::StatusOr<PlacedBlobs> ListPlaced(JobContext& context, uint16_t placement_group, BlobId after);
 
@@ -105,7 +108,9 @@ class Comparison {
  private:
   using Pages = std::map<NodeId, DataNodes::Page>;
 
-  std::set<NodeId> WhomToAsk(const pb::ClusterMap& map, uint16_t group, BlobId end) const;
+  // With the size of each node's page.
+  std::map<NodeId, size_t> WhomToAsk(const pb::ClusterMap& map, uint16_t group,
+                                     const PlacedBlobs& placed) const;
   static Stretch Compare(const pb::PlacementGroup* group, const PlacedBlobs& placed,
                          const Pages& pages, BlobId end);
   void RememberNext(const Pages& pages, BlobId end);
@@ -113,6 +118,7 @@ class Comparison {
   DataNodes nodes_;
   BlobId after_;                      // all up to here are done
   std::map<NodeId, BlobId> next_of_;  // a node has nothing between after_ and this
+  bool wants_full_pages_ = false;     // a node's page ended the last stretch
 };
 
 }  // namespace openefs::control

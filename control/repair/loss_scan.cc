@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <memory>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +22,11 @@ namespace {
 constexpr int kLossScanRetries = 10;
 constexpr int64_t kLossScanRetryMs = 1'000;
 
+// Pages of different placement groups come from different disks, so a large cluster reads several
+// at once. The scanning host's processors set the limit.
+constexpr int kNodesPerLane = 12;
+constexpr int kMaxLanes = 8;
+
 constexpr BlobId kLastBlob = LastBlobOf(UINT16_MAX);
 
 // Null: the node has no disk to lose.
@@ -33,18 +39,22 @@ const pb::DataNode* FindRemovable(const pb::ClusterMap& map, NodeId id) {
 std::vector<Stretch::Lacking> FindUnreadable(const PlacedBlobs& placed,
                                              const std::map<NodeId, DataNodes::Page>& pages,
                                              int needed) {
-  std::map<BlobId, uint32_t> sound;
+  std::vector<uint32_t> sound(placed.blobs.size());
   for (const auto& [node, page] : pages) {
+    size_t at = 0;
     for (const auto& entry : page.entries) {
       const BlobId id = FromProto(entry.fragment().blob());
-      if (id > placed.end) break;
+      while (at < sound.size() && placed.blobs[at].id < id) ++at;
+      if (at == sound.size()) break;
       const uint32_t index = entry.fragment().index();
-      if (!entry.corrupt() && index < 32) sound[id] |= uint32_t{1} << index;
+      if (placed.blobs[at].id == id && !entry.corrupt() && index < 32)
+        sound[at] |= uint32_t{1} << index;
     }
   }
   std::vector<Stretch::Lacking> unreadable;
-  for (const PlacedBlobs::Blob& blob : placed.blobs) {
-    if (blob.id <= placed.end && blob.length != 0 && std::popcount(sound[blob.id]) < needed)
+  for (size_t i = 0; i < sound.size() && placed.blobs[i].id <= placed.end; ++i) {
+    const PlacedBlobs::Blob& blob = placed.blobs[i];
+    if (blob.length != 0 && std::popcount(sound[i]) < needed)
       unreadable.push_back({blob.group, blob.id});
   }
   return unreadable;
@@ -55,24 +65,69 @@ std::vector<Stretch::Lacking> FindUnreadable(const PlacedBlobs& placed,
 absl::StatusOr<bool> LossScan::Step(JobContext& context) {
   OPENEFS_RETURN_IF_ERROR(TakeNewestState(context).status());
   OPENEFS_RETURN_IF_ERROR(FenceLateWrites(context));
-  SkipBlobsNotStored(context);
-  const metadata::ClusterStatePtr cluster = context.cluster;
-  const pb::ClusterMap& map = cluster->map();
-  if (const pb::PlacementGroup* group = NextGroup(map)) {
-    OPENEFS_RETURN_IF_ERROR(CheckPage(context, *group));
-    return false;
-  }
-  const auto remains = [&](const auto& store) {
-    return IsUp(map, store.first) && FindDataNode(map, store.first)->store_id() == store.second;
-  };
-  if (std::ranges::all_of(counted_stores_, remains)) return true;
-  Restart();
-  return false;
+  if (lanes_.empty()) Restart(context.cluster->map());
+  OPENEFS_RETURN_IF_ERROR(CheckPages(context));
+  if (ranges_.empty()) RepeatGroupsOfAbsentStores(context.cluster->map());
+  return ranges_.empty();
 }
 
-void LossScan::Restart() {
-  after_ = {};
-  counted_stores_.clear();
+void LossScan::Restart(const pb::ClusterMap& map) {
+  lanes_.resize(std::clamp(map.data_nodes_size() / kNodesPerLane, 1, kMaxLanes));
+  counted_.clear();
+  ranges_ = {{BlobId(), kLastBlob}};
+  std::vector<uint16_t> ids;
+  for (const auto& group : map.placement_groups()) ids.push_back(static_cast<uint16_t>(group.id()));
+  std::ranges::sort(ids);
+  for (size_t lane = 1; lane < lanes_.size() && ids.size() > lanes_.size(); ++lane) {
+    const BlobId border = LastBlobOf(ids[ids.size() * lane / lanes_.size() - 1]);
+    ranges_.back().last = border;
+    ranges_.push_back({border, kLastBlob});
+  }
+}
+
+absl::Status LossScan::CheckPages(JobContext& context) {
+  const size_t busy = std::min(lanes_.size(), ranges_.size());
+  {
+    std::vector<std::jthread> threads;
+    for (size_t i = 0; i < busy; ++i) {
+      const auto advance = [this, &context, i] {
+        lanes_[i].status = Advance(context, lanes_[i], ranges_[i]);
+      };
+      if (context.concurrent && busy > 1) {
+        threads.emplace_back(advance);
+      } else {
+        advance();
+      }
+    }
+  }
+  absl::Status status;
+  for (size_t i = 0; i < busy; ++i) {
+    for (const auto& [store, group] : std::exchange(lanes_[i].counted, {}))
+      counted_[store].insert(group);
+    // A blob that is known to need the disks outweighs what is not known.
+    if (status.ok() || absl::IsFailedPrecondition(lanes_[i].status)) status = lanes_[i].status;
+  }
+  std::erase_if(ranges_, [](const Range& range) { return range.after >= range.last; });
+  return status;
+}
+
+void LossScan::RepeatGroupsOfAbsentStores(const pb::ClusterMap& map) {
+  std::set<uint16_t> groups;
+  std::erase_if(counted_, [&](const auto& each) {
+    const auto& [node, store_id] = each.first;
+    if (IsUp(map, node) && FindDataNode(map, node)->store_id() == store_id) return false;
+    groups.insert(each.second.begin(), each.second.end());
+    return true;
+  });
+  for (const uint16_t id : groups) ranges_.push_back({BlobId::Make(id, 0, 0), LastBlobOf(id)});
+}
+
+absl::Status LossScan::Advance(JobContext context, Lane& lane, Range& range) const {
+  SkipBlobsNotStored(context, lane, range);
+  const pb::PlacementGroup* group = NextGroup(context.cluster->map(), range);
+  if (group != nullptr) return CheckPage(context, lane, *group, range.after);
+  range.after = range.last;
+  return absl::OkStatus();
 }
 
 // A paused front-end may have stored a blob on a lost disk, and commit it behind the scan. Once it
@@ -98,7 +153,7 @@ absl::Status LossScan::FenceLateWrites(JobContext& context) {
     }
     outages_ = std::move(outages);
     is_fenced_ = outages_.empty();
-    Restart();
+    Restart(context.cluster->map());
   }
   if (is_fenced_) return absl::OkStatus();
   OPENEFS_RETURN_IF_ERROR(TakeNewestState(context).status());
@@ -108,9 +163,9 @@ absl::Status LossScan::FenceLateWrites(JobContext& context) {
 }
 
 // Nodes that run can tell which blobs they have. So a drained node costs one call.
-void LossScan::SkipBlobsNotStored(JobContext& context) {
-  if (!outages_.empty() || after_ == kLastBlob) return;
-  const auto pages = nodes_.List(context, loss_.nodes, after_);
+void LossScan::SkipBlobsNotStored(JobContext& context, Lane& lane, Range& range) const {
+  if (!outages_.empty()) return;
+  const auto pages = lane.nodes.List(context, loss_.nodes, range.after, 1);
   BlobId last_not_stored = kLastBlob;
   for (const NodeId node : loss_.nodes) {
     if (FindRemovable(context.cluster->map(), node) == nullptr) continue;
@@ -120,10 +175,10 @@ void LossScan::SkipBlobsNotStored(JobContext& context) {
     const BlobId first = FromProto(page->second.entries.front().fragment().blob());
     last_not_stored = std::min(last_not_stored, BlobBefore(first));
   }
-  after_ = std::max(after_, last_not_stored);
+  range.after = std::max(range.after, last_not_stored);
 }
 
-const pb::PlacementGroup* LossScan::NextGroup(const pb::ClusterMap& map) const {
+const pb::PlacementGroup* LossScan::NextGroup(const pb::ClusterMap& map, const Range& range) const {
   std::set<std::string> zones;  // of the groups that count; "" stands for Regional ones
   for (const NodeId id : loss_.nodes) {
     const pb::DataNode* node = FindRemovable(map, id);
@@ -133,22 +188,25 @@ const pb::PlacementGroup* LossScan::NextGroup(const pb::ClusterMap& map) const {
   }
   const pb::PlacementGroup* next = nullptr;
   for (const pb::PlacementGroup& group : map.placement_groups()) {
-    if (LastBlobOf(static_cast<uint16_t>(group.id())) <= after_) continue;
+    const BlobId last = LastBlobOf(static_cast<uint16_t>(group.id()));
+    if (last <= range.after || last > range.last) continue;
     if (next != nullptr && next->id() < group.id()) continue;
     if (zones.contains(group.zone())) next = &group;
   }
   return next;
 }
 
-absl::Status LossScan::CheckPage(JobContext& context, const pb::PlacementGroup& group) {
+absl::Status LossScan::CheckPage(JobContext& context, Lane& lane, const pb::PlacementGroup& group,
+                                 BlobId& after) const {
   const datastore::CodeSpec* code = datastore::FindCode(group.code());
   if (code == nullptr) return absl::UnimplementedError("unknown erasure code");
   const auto id = static_cast<uint16_t>(group.id());
-  after_ = std::max(after_, BlobId::Make(id, 0, 0));
+  after = std::max(after, BlobId::Make(id, 0, 0));
   // The metadata comes first: a blob that is in use had its fragments stored before.
-  OPENEFS_ASSIGN_OR_RETURN(PlacedBlobs placed, ListPlaced(context, id, after_));
+  OPENEFS_ASSIGN_OR_RETURN(PlacedBlobs placed, ListPlaced(context, id, after));
   std::map<NodeId, DataNodes::Page> pages;
-  if (!placed.blobs.empty()) pages = ListSurvivors(context, group);
+  if (!placed.blobs.empty())
+    pages = ListSurvivors(context, lane, group, after, placed.FragmentPageLimit());
   for (const auto& [node, page] : pages) {
     if (!page.end)
       placed.end = std::min(placed.end, FromProto(page.entries.back().fragment().blob()));
@@ -156,7 +214,7 @@ absl::Status LossScan::CheckPage(JobContext& context, const pb::PlacementGroup& 
   std::vector<Stretch::Lacking> unreadable = FindUnreadable(placed, pages, code->k);
   OPENEFS_RETURN_IF_ERROR(DropUnused(context, &unreadable));
   if (unreadable.empty()) {
-    after_ = placed.end;
+    after = placed.end;
     return absl::OkStatus();
   }
   for (const NodeId node : group.node_ids()) {
@@ -170,8 +228,9 @@ absl::Status LossScan::CheckPage(JobContext& context, const pb::PlacementGroup& 
       ": bring back the data nodes that are down, and let repair finish"));
 }
 
-std::map<NodeId, DataNodes::Page> LossScan::ListSurvivors(JobContext context,
-                                                          const pb::PlacementGroup& group) {
+std::map<NodeId, DataNodes::Page> LossScan::ListSurvivors(JobContext context, Lane& lane,
+                                                          const pb::PlacementGroup& group,
+                                                          BlobId after, size_t limit) const {
   const auto survivors = std::make_shared<pb::ClusterState>();
   const std::vector<FragmentPlace> places = PlacesOf(group);
   std::set<NodeId> ids;
@@ -188,10 +247,11 @@ std::map<NodeId, DataNodes::Page> LossScan::ListSurvivors(JobContext context,
     node.set_status(pb::NODE_UP);
   }
   context.cluster = survivors;
-  auto pages = nodes_.List(context, ids, after_);
+  auto pages = lane.nodes.List(context, ids, after, limit);
   for (const auto& [node, page] : pages) {
-    if (!loss_.nodes.contains(node))
-      counted_stores_.try_emplace(node, FindDataNode(survivors->map(), node)->store_id());
+    if (loss_.nodes.contains(node)) continue;
+    const Store store(node, FindDataNode(survivors->map(), node)->store_id());
+    lane.counted[store] = static_cast<uint16_t>(group.id());
   }
   return pages;
 }
@@ -211,6 +271,7 @@ absl::Status LossScanRunner::Run() {
                      std::make_shared<StopSignal>(),
                      std::make_shared<const pb::ClusterState>(std::move(state)),
                      items};
+  context.concurrent = true;
   for (int retries = 0;;) {
     const absl::StatusOr<bool> done = scan_.Step(context);
     if (done.ok() && !*done) {

@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "control/nodes/data_nodes.h"
 #include "control/scheduler/job.h"
@@ -30,9 +31,10 @@ class LossScan {
  public:
   explicit LossScan(DiskLoss loss) : loss_(std::move(loss)) {}
 
-  // Checks one page of blobs. True: all blobs are readable without the disks. Later calls say so
-  // again at once, unless a node that matters has come or gone; then the scan starts over.
-  // After an error, the next call checks the same page.
+  // Checks one page of blobs, or a few in a large cluster. True: all blobs are readable without the
+  // disks. Later calls say so again at once, unless a node that matters has come or gone. If that
+  // is one of the lost nodes, the scan starts over; otherwise it repeats that node's placement
+  // groups. After an error, the next call checks the same page.
   //   FAILED_PRECONDITION  Some blob is not.
   //   UNAVAILABLE          It is not known, because a node or a metadata group did not answer.
   absl::StatusOr<bool> Step(JobContext& context);
@@ -40,20 +42,40 @@ class LossScan {
  private:
   using Outages = std::map<NodeId, uint64_t>;  // since when each node is down
 
-  void Restart();
+  using Store = std::pair<NodeId, std::string>;
+  // The blobs that remain to be checked of some consecutive placement groups.
+  struct Range {
+    BlobId after;
+    BlobId last;
+  };
+  // What a thread works with during a step.
+  struct Lane {
+    DataNodes nodes;
+    std::map<Store, uint16_t> counted;  // with the placement group
+    absl::Status status;
+  };
+
+  void Restart(const pb::ClusterMap& map);
   absl::Status FenceLateWrites(JobContext& context);
-  void SkipBlobsNotStored(JobContext& context);
-  const pb::PlacementGroup* NextGroup(const pb::ClusterMap& map) const;
-  absl::Status CheckPage(JobContext& context, const pb::PlacementGroup& group);
-  std::map<NodeId, DataNodes::Page> ListSurvivors(JobContext context,
-                                                  const pb::PlacementGroup& group);
+  absl::Status CheckPages(JobContext& context);
+  void RepeatGroupsOfAbsentStores(const pb::ClusterMap& map);
+
+  // These run in the lanes.
+  absl::Status Advance(JobContext context, Lane& lane, Range& range) const;
+  void SkipBlobsNotStored(JobContext& context, Lane& lane, Range& range) const;
+  const pb::PlacementGroup* NextGroup(const pb::ClusterMap& map, const Range& range) const;
+  absl::Status CheckPage(JobContext& context, Lane& lane, const pb::PlacementGroup& group,
+                         BlobId& after) const;
+  std::map<NodeId, DataNodes::Page> ListSurvivors(JobContext context, Lane& lane,
+                                                  const pb::PlacementGroup& group, BlobId after,
+                                                  size_t limit) const;
 
   const DiskLoss loss_;
-  DataNodes nodes_;
   Outages outages_;  // of the lost nodes, when their groups got new memberships
   bool is_fenced_ = true;
-  BlobId after_;
-  std::map<NodeId, std::string> counted_stores_;
+  std::vector<Lane> lanes_;  // empty before the first step
+  std::vector<Range> ranges_;
+  std::map<Store, std::set<uint16_t>> counted_;  // the groups in which its fragments counted
 };
 
 // Whole scans, for commands. `client` must outlive it.

@@ -79,14 +79,46 @@ std::map<NodeId, uint64_t> FindAbsent(const pb::ClusterMap& map) {
   return absent;
 }
 
+pb::Operation ListRepairsAfter(const std::string& after, uint32_t limit) {
+  pb::Operation list;
+  list.mutable_list_repairs()->set_limit(limit);
+  list.mutable_list_repairs()->set_after(after);
+  return list;
+}
+
+// Asks all placed groups at once, so that those without a leader cost one timeout together. Returns
+// the groups that may have something to count.
+std::vector<GroupId> FindGroupsWithRepairs(const std::shared_ptr<StopSignal>& signal,
+                                           metadata::MetadataClient& client,
+                                           const pb::ClusterState& cluster,
+                                           RepairBacklog& backlog) {
+  std::vector<GroupId> found;
+  std::vector<pb::SegmentRequest> requests;
+  for (const GroupId group : NamespaceGroups(cluster)) {
+    if (!IsPlacedGroup(group)) {
+      found.push_back(group);
+      continue;
+    }
+    requests.emplace_back().set_group(group);
+    *requests.back().add_operations() = ListRepairsAfter("", 1);
+  }
+  const auto answers = ExecuteEachWithin(kApiPatienceMs, client, requests, signal);
+  for (size_t i = 0; i < requests.size(); ++i) {
+    if (!answers[i].ok()) {
+      backlog.uncounted.insert(requests[i].group());
+    } else if (!answers[i]->repairs().repairs().empty()) {
+      found.push_back(requests[i].group());
+    }
+  }
+  return found;
+}
+
 absl::Status CountGroup(const std::shared_ptr<StopSignal>& signal, metadata::MetadataClient& client,
                         GroupId group, const FragmentsByGroup& fragments, uint64_t now_ms,
                         RepairBacklog& backlog) {
   std::string after;
   for (int page = 0; page < kMaxPages; ++page) {
-    pb::Operation list;
-    list.mutable_list_repairs()->set_limit(kMaxListed);
-    list.mutable_list_repairs()->set_after(after);
+    pb::Operation list = ListRepairsAfter(after, kMaxListed);
     // A placed group without a leader is shown as such, and its repairs are not counted.
     const auto listed = IsPlacedGroup(group)
                             ? ExecuteWithin(kApiPatienceMs, client, group, std::move(list), signal)
@@ -127,7 +159,7 @@ absl::StatusOr<RepairBacklog> CountRepairs(const std::shared_ptr<StopSignal>& si
   RepairBacklog backlog;
   backlog.absent = FindAbsent(cluster.map());
   const FragmentsByGroup fragments = FindGroupFragments(cluster.map());
-  for (const GroupId group : NamespaceGroups(cluster)) {
+  for (const GroupId group : FindGroupsWithRepairs(signal, client, cluster, backlog)) {
     const absl::Status counted =
         CountGroup(signal, client, group, fragments, cluster.time_ms(), backlog);
     if (!counted.ok() && !IsPlacedGroup(group)) return counted;
