@@ -8,6 +8,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "common/front_ends.h"
+#include "common/limit_use.h"
 #include "common/log.h"
 #include "common/mutex.h"
 #include "common/random.h"
@@ -284,6 +285,10 @@ class FrontEndImpl final : public FrontEnd {
     self->mutable_load()->set_read_bytes(load.read_bytes);
     self->mutable_load()->set_written_bytes(load.written_bytes);
     self->mutable_load()->set_connections(static_cast<uint32_t>(server_->connections()));
+    const std::string scope = "the front-end on " + self->host();
+    *self->add_limits() = LimitUseOf("connections", server_->connections(),
+                                     rpc::ServerOptions().max_connections, scope);
+    *self->add_limits() = FileDescriptorUse(scope);
     services()->name_clashes().Tell(self);
     *self->mutable_probe() = probe_->Report();
     if (!with_clients) return;

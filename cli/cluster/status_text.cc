@@ -190,13 +190,14 @@ std::string DataNodeCell(const Observation& seen, const pb::DataNode& node) {
 
 Table DataNodeTable(const Observation& seen) {
   Table table({"DATA", "ZONE", "ADDRESS", "CLASSES", "SLOTS", "USED", "FREE", "STATE"});
+  auto places = control::PlacesByNode(seen.state.map());
   for (const pb::DataNode& node : seen.state.map().data_nodes()) {
     const auto disk = seen.data_nodes.find(node.node_id());
     const bool answers = disk != seen.data_nodes.end();
     table.Add(
         {absl::StrCat("node ", node.node_id()), node.az(), node.address(),
          node.storage_classes() == 0 ? "all" : ListCell(StorageClassNames(node.storage_classes())),
-         absl::StrCat(control::PlacesOn(seen.state.map(), node.node_id())),
+         absl::StrCat(places[node.node_id()]),
          answers ? ByteSizeText(disk->second.live_bytes() + disk->second.dead_bytes()) : "-",
          answers ? ByteSizeText(disk->second.free_bytes()) : "-", DataNodeCell(seen, node)});
   }

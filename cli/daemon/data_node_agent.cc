@@ -15,6 +15,15 @@ constexpr int64_t kHeartbeatMs = 1'000;
 constexpr int64_t kUnreadyAfterMs = 10'000;
 constexpr int64_t kRegisterRetryMs = 200;
 
+absl::Status MeaningOfRegistration(const absl::StatusOr<pb::OperationResult>& result) {
+  if (!result.ok() || result->error() == pb::FS_OK) return result.status();
+  if (result->error() == pb::FS_DQUOT) {
+    return absl::ResourceExhaustedError(
+        "the cluster has reached its limit of data nodes, including removed ones");
+  }
+  return absl::FailedPreconditionError("refused: " + pb::FsError_Name(result->error()));
+}
+
 }  // namespace
 
 DataNodeAgent::DataNodeAgent(metadata::MetadataClient* client, std::string cluster_id,
@@ -50,8 +59,8 @@ bool DataNodeAgent::Register() {
   node->set_full(status.full());
   node->set_low_space(status.low_space());
   node->set_capacity_bytes(status.capacity_bytes());
-  const absl::Status registered =
-      control::Execute(worker_.signal(), *client_, kSystemGroup, std::move(operation)).status();
+  const absl::Status registered = MeaningOfRegistration(
+      control::ExecuteOne(worker_.signal(), *client_, kSystemGroup, std::move(operation)));
   if (registered.ok()) return true;
   std::string why = registered.ToString();
   if (why != last_refusal_ && !worker_.signal()->Stopped()) {

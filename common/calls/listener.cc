@@ -17,6 +17,7 @@
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/host_port.h"
+#include "common/limit_use.h"
 #include "common/log.h"
 #include "common/log_gate.h"
 
@@ -74,7 +75,7 @@ int PortOf(int socket) {
 bool LeavesTooFew(int descriptor) {
   rlimit limit{};
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
-         static_cast<rlim_t>(descriptor) >= limit.rlim_cur / 4 * 3;
+         static_cast<rlim_t>(descriptor) >= DescriptorsForConnections(limit.rlim_cur);
 }
 
 void TellOfRefusal(const char* why) {

@@ -84,8 +84,20 @@ bool AcceptsConnections(const std::string& address) {
   return TryEachAddress(address, [](int) { return PortState::kOpen; }) == PortState::kOpen;
 }
 
+std::vector<std::string> ChoosePortsToProbe(const std::vector<std::string>& addresses) {
+  std::map<std::string, size_t> ports_of_host;
+  std::multimap<size_t, std::string> by_rank;
+  for (const std::string& address : addresses)
+    by_rank.emplace(ports_of_host[HostIn(address)]++, address);
+  std::vector<std::string> chosen;
+  for (const auto& [rank, address] : by_rank) {
+    if (chosen.size() < kMaxProbedPorts) chosen.push_back(address);
+  }
+  return chosen;
+}
+
 PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s) {
-  if (addresses.size() > kMaxProbedPorts) addresses.resize(kMaxProbedPorts);
+  addresses = ChoosePortsToProbe(addresses);
   std::map<std::string, std::future<PortState>> probes;
   for (const std::string& address : addresses)
     probes[address] = std::async(std::launch::async, ProbePort, address, now_s);

@@ -16,7 +16,11 @@ using PortStates = std::map<std::string, PortState>;  // by host:port
 // Whether host:port takes a TCP connection, at any address of the host.
 bool AcceptsConnections(const std::string& address);
 
-// Probes the first few dozen addresses at once, for about three seconds at most.
+// The few dozen that ProbePorts takes. Every host gets a probe before any gets a second one,
+// because a host without one counts as unreachable.
+std::vector<std::string> ChoosePortsToProbe(const std::vector<std::string>& addresses);
+
+// Probes those at once, for about three seconds at most.
 PortStates ProbePorts(std::vector<std::string> addresses, int64_t now_s);
 
 }  // namespace openefs::control

@@ -11,6 +11,7 @@
 #include "control/placement/fragment_places.h"
 #include "control/placement/placement_plan.h"
 #include "control/status/growth_status.h"
+#include "control/status/limit_uses.h"
 #include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
 #include "control/status/node_builds.h"
@@ -87,6 +88,7 @@ const char* StatusName(pb::NodeStatus status) {
 }
 
 json::array DescribeDataNodes(const pb::ClusterMap& map) {
+  std::map<NodeId, uint32_t> places = PlacesByNode(map);
   json::array nodes;
   for (const pb::DataNode& node : map.data_nodes()) {
     const std::vector<std::string> classes = StorageClassNames(node.storage_classes());
@@ -94,7 +96,7 @@ json::array DescribeDataNodes(const pb::ClusterMap& map) {
                      {"az", node.az()},
                      {"address", node.address()},
                      {"status", StatusName(node.status())},
-                     {"places", PlacesOn(map, node.node_id())},
+                     {"places", places[node.node_id()]},
                      {"classes", json::array(classes.begin(), classes.end())},
                      {"draining", node.draining()},
                      {"low_space", node.low_space()},
@@ -211,6 +213,17 @@ json::array DescribeMigrations(const pb::ClusterState& state) {
   return all;
 }
 
+json::array DescribeLimits(const Observation& seen) {
+  json::array limits;
+  for (const pb::LimitUse& use : FullestLimits(seen)) {
+    limits.push_back({{"name", use.name()},
+                      {"scope", use.scope()},
+                      {"used", use.used()},
+                      {"limit", use.limit()}});
+  }
+  return limits;
+}
+
 json::object DescribeVerdict(const ClusterVerdict& verdict) {
   json::array findings;
   for (const HealthFinding& finding : verdict.findings) {
@@ -298,6 +311,7 @@ json::object DescribeCluster(const MetadataNodes& metadata, const Observation& s
   status["file_systems"] = std::move(file_systems);
   json::object& group_of = status["group_of_file_system"].emplace_object();
   for (const pb::FileSystem& fs : state->file_systems()) group_of[fs.name()] = fs.groups(0);
+  status["limits"] = DescribeLimits(seen);
   status["migrations"] = DescribeMigrations(*state);
   status["name_clashes"] = DescribeNameClashes(FindNameClashes(seen.front_ends));
   return status;

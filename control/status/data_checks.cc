@@ -48,6 +48,9 @@ void HealthChecks::CheckDataNode(const ClusterHost& host, NodeId id) {
     ReportSilentNode(who, where, port);
   } else if (node.status() != pb::NODE_UP) {
     Degrade(who + " is down.", {"systemctl start openefs.target", or_replace});
+  } else if (node.full() && seen_.data_nodes.contains(id) && seen_.data_nodes.at(id).index_full()) {
+    Degrade(who + " has a full index disk.",
+            {"df -h", where + "; free space on the disk of its index_dir"});
   } else if (node.full()) {
     Degrade(who + " has a full disk.",
             AddHosts(absl::StrCat("a host with a new disk in ", node.az(), "; or delete files")));

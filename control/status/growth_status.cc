@@ -14,8 +14,9 @@ namespace {
 
 size_t CountHostsWithSlots(const pb::ClusterMap& map) {
   std::set<std::string> hosts;
+  const auto places = PlacesByNode(map);
   for (const pb::DataNode& node : map.data_nodes()) {
-    if (PlacesOn(map, node.node_id()) > 0) hosts.insert(MachineOf(node));
+    if (places.contains(node.node_id())) hosts.insert(MachineOf(node));
   }
   return hosts.size();
 }

@@ -37,6 +37,7 @@ std::vector<HealthFinding> HealthChecks::Run() && {
   CheckWritablePools();
   CheckRepairs();
   CheckZones();
+  CheckLimits();
   AdviseOnStorage();
   CheckBackups();
   CheckFirstFileSystem();

@@ -31,6 +31,9 @@ class HealthChecks {
   void CheckRepairs();
   void AdviseOnStorage();
 
+  // limit_checks.cc
+  void CheckLimits();
+
   // zone_checks.cc
   void CheckZones();
 

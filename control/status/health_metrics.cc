@@ -6,6 +6,7 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_server.h"
 #include "control/records/test_scale.h"
+#include "control/status/limit_uses.h"
 #include "control/status/verdict.h"
 
 namespace openefs::control {
@@ -40,6 +41,14 @@ void ExportBackupHealth(const BackupHealth& backups) {
       .Set(std::ssize(backups.failed_probes) + std::ssize(backups.fenced_stores));
 }
 
+void ExportLimits(const Observation& seen) {
+  for (const pb::LimitUse& use : FullestLimits(seen)) {
+    metrics::GetGauge("openefs_cluster_limit_used_percent", "The fullest use of each hard limit",
+                      {{"limit", use.name()}})
+        .Set(static_cast<int64_t>(PercentUsed(use)));
+  }
+}
+
 }  // namespace
 
 HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes metadata,
@@ -59,6 +68,7 @@ HealthMetrics::HealthMetrics(metadata::MetadataClient* client, MetadataNodes met
     if (!worker_.signal()->Stopped()) ExportVerdict(verdict);
     ExportPlannedOutage(FindPlannedOutage(seen, verdict));
     if (seen.error.ok()) ExportBackupHealth(seen.backups);
+    if (seen.error.ok()) ExportLimits(seen);
     ExportZones(seen);
     return pause_ms;
   });

@@ -135,6 +135,18 @@ std::map<std::pair<Pool, pb::Code>, PoolState> PoolsOf(const pb::ClusterMap& map
   return pools;
 }
 
+std::map<NodeId, uint32_t> PlacesByNode(const pb::ClusterMap& map) {
+  std::map<NodeId, uint32_t> places;
+  for (const pb::PlacementGroup& group : map.placement_groups()) {
+    std::set<NodeId> nodes;
+    for (const FragmentPlace& place : PlacesOf(group)) {
+      if (place.role != FragmentPlace::kTakes) nodes.insert(place.node);
+    }
+    for (const NodeId node : nodes) ++places[node];
+  }
+  return places;
+}
+
 std::vector<std::string> DescribeProgress(const Observation& seen) {
   return {"Repair: " + RepairProgress(seen), "Rebalancing: " + RebalancingProgress(seen)};
 }

@@ -79,6 +79,9 @@ struct PoolState {
 };
 std::map<std::pair<Pool, pb::Code>, PoolState> PoolsOf(const pb::ClusterMap& map);
 
+// As PlacesOn, in one pass over the map. Nodes without places are left out.
+std::map<NodeId, uint32_t> PlacesByNode(const pb::ClusterMap& map);
+
 // One line about repair, and one about rebalancing.
 std::vector<std::string> DescribeProgress(const Observation& seen);
 

@@ -104,10 +104,9 @@ absl::Status ReadStatusRecords(metadata::RecordStore& records, Observation& seen
   const auto reconciled = ReadReconciledMarks(records);
   seen.needs_upgrade = absl::IsFailedPrecondition(reconciled.status());
   if (!reconciled.ok()) return seen.needs_upgrade ? absl::OkStatus() : reconciled.status();
+  const std::map<NodeId, uint32_t> places = PlacesByNode(seen.state.map());
   for (const auto& [id, status] : seen.data_nodes) {
-    if (!IsReconciled(*reconciled, id, status) && PlacesOn(seen.state.map(), id) > 0) {
-      seen.unreconciled.insert(id);
-    }
+    if (!IsReconciled(*reconciled, id, status) && places.contains(id)) seen.unreconciled.insert(id);
   }
   OPENEFS_ASSIGN_OR_RETURN(seen.maintenance, ReadMaintenance(records));
   HoldRebuildTimers(seen.maintenance, seen.state.time_ms(), *seen.state.mutable_map());

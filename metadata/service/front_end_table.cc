@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include "common/limit_use.h"
 #include "metadata/contract/features.h"
 #include "metadata/rules.h"
 
@@ -137,6 +138,8 @@ pb::OperationResult FrontEndTable::List(int64_t now_ms, bool with_clients) {
   if (now_ms > control_seen_ms_) {
     result.mutable_front_ends()->set_control_silent_ms(now_ms - control_seen_ms_);
   }
+  *result.mutable_front_ends()->add_limits() =
+      LimitUseOf("front_ends", front_ends_.size(), kMaxFrontEnds);
   size_t clients = 0;
   size_t activities = 0;
   for (const auto& [id, entry] : front_ends_) {

@@ -24,6 +24,7 @@
 #include "metadata/service/condemned_store.h"
 #include "metadata/service/group.h"
 #include "metadata/service/group_table.h"
+#include "metadata/service/limit_uses.h"
 #include "metadata/service/live_check.h"
 #include "metadata/service/request_check.h"
 #include "metadata/service/root_key_use.h"
@@ -145,6 +146,20 @@ class Service final : public MetadataService {
     return status;
   }
 
+  std::vector<pb::LimitUse> Limits() const override {
+    std::vector<pb::LimitUse> limits;
+    if (!serving_.load(std::memory_order_acquire)) return limits;
+    for (const auto* entry : groups_.AllHere()) {
+      Group& group = *entry->group;
+      if (!group.leads()) continue;
+      const std::vector<pb::LimitUse> uses =
+          LimitsOfGroup(group.Snapshot(), entry->id, group.Machine().rules);
+      limits.insert(limits.end(), uses.begin(), uses.end());
+      for (pb::LimitUse& use : group.ClientLimits()) limits.push_back(std::move(use));
+    }
+    return limits;
+  }
+
   absl::StatusOr<pb::StoreCheckStatus> CheckStore(const pb::StoreCheckRequest& request) override {
     if (!serving_.load(std::memory_order_acquire)) {
       return absl::UnavailableError("the metadata service is not running");
@@ -154,7 +169,10 @@ class Service final : public MetadataService {
     if (group == nullptr) {
       return absl::InvalidArgumentError(absl::StrCat("no group ", request.group(), " here"));
     }
-    return check_.Begin([group] { return group->Snapshot(); });
+    return check_.Begin([group] { return group->Snapshot(); },
+                        {.memory_bytes = options_.fsck_memory_bytes,
+                         .scratch_directory = directory_->path(),
+                         .has_room = [this] { return !low_space_; }});
   }
 
   void ChangeMembers(GroupId group, replication::MemberChange change,

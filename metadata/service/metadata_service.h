@@ -52,6 +52,7 @@ struct MetadataServiceOptions {
   // Memory for what the tables hold: half of it for blocks, which all services of the process share
   // (the last to start says how much), half for single rows of the groups that this node leads.
   uint64_t cache_bytes = uint64_t{64} << 20;
+  uint64_t fsck_memory_bytes = uint64_t{32} << 20;  // as CheckOptions::memory_bytes
   // A data node not heard of for this long is set DOWN in the map (by the system group's leader).
   int64_t data_node_timeout_ms = 3'000;
   // While less than this is free on the disks of too many voters, nothing is added to the group:
@@ -108,6 +109,8 @@ class MetadataService {
   virtual void NoteCutOffDataNodes(const std::set<NodeId>&) {}
 
   virtual MetadataStatus Status() const = 0;
+  // Of the groups that this node leads. It reads their stores.
+  virtual std::vector<pb::LimitUse> Limits() const { return {}; }
 
   // Begins a check of one group's store in the background, or tells how one is getting on. It works
   // on a snapshot of what this replica has applied, leader or not. INVALID_ARGUMENT: no such group

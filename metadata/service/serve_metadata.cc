@@ -9,6 +9,7 @@
 #include "common/calls/parse.h"
 #include "common/calls/peer_rights.h"
 #include "common/calls/revocation_list.h"
+#include "common/limit_use.h"
 #include "common/text.h"
 #include "common/this_build.h"
 #include "metadata/client/file_bytes.h"
@@ -149,6 +150,18 @@ void FillCutOffNodes(const MetadataStatus& status, const LinkMonitor& links,
   }
 }
 
+// Every metadata node is a member of the system group.
+void FillLimits(const MetadataService& service, const MetadataStatus& status,
+                pb::MetadataNodeStatus* answer) {
+  for (pb::LimitUse& use : service.Limits()) *answer->add_limits() = std::move(use);
+  *answer->add_limits() = FileDescriptorUse(absl::StrCat("metadata node ", status.node_id));
+  for (const replication::GroupStatus& group : status.groups) {
+    if (group.group != kSystemGroup) continue;
+    *answer->add_limits() = LimitUseOf("metadata_nodes", group.configuration.Members().size(),
+                                       replication::raft::kMaxMembers);
+  }
+}
+
 void ServeStatus(const MetadataService* service, RelayService* relay, const LinkMonitor* links,
                  const LeaderHints& hints, const calls::RevocationList* revocations,
                  calls::ReplyCallback reply) {
@@ -164,6 +177,7 @@ void ServeStatus(const MetadataService* service, RelayService* relay, const Link
   answer.set_root_keys(static_cast<uint32_t>(status.root_keys));
   FillNode(status, &answer);
   FillFaults(status, relay, &answer);
+  FillLimits(*service, status, &answer);
   if (links != nullptr) FillCutOffNodes(status, *links, &answer);
   answer.set_max_rules(kNewestRules);
   *answer.mutable_build() = ThisBuild();

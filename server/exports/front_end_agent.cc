@@ -62,6 +62,10 @@ void FrontEndAgent::Tell() {
   want_clients_ = false;  // what is refused with them may be taken without
   if (worker_.signal()->Stopped()) return;
   if (!result.ok()) return SayWhyNot(result.status());
+  if (result->error() == pb::FS_RESOURCE) {
+    return SayWhyNot(
+        absl::ResourceExhaustedError("the cluster has reached its limit of front-ends"));
+  }
   if (result->error() != pb::FS_OK) {
     return SayWhyNot(absl::FailedPreconditionError(pb::FsError_Name(result->error())));
   }

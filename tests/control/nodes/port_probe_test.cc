@@ -31,5 +31,14 @@ TEST_CASE("status: a port tells a running node from a stopped one, and shows its
   CHECK(probe(end_s + 1) == PortState::kClosed);
 }
 
+TEST_CASE("status: when a zone of 80 disks is silent, each of its hosts is probed") {
+  std::vector<std::string> silent;
+  for (int disk = 0; disk < 80; ++disk)
+    silent.push_back("host-" + std::to_string(disk / 8) + ":" + std::to_string(7'000 + disk % 8));
+  const std::vector<std::string> chosen = ChoosePortsToProbe(silent);
+  CHECK(chosen.size() == 64);
+  CHECK(chosen[9] == "host-9:7000");
+}
+
 }  // namespace
 }  // namespace openefs::control

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/limit_use.h"
 
 namespace openefs::control {
 namespace {
@@ -166,6 +167,26 @@ struct VerdictCase {
 constexpr VerdictCase kVerdictCases[] = {
     {"full redundancy", "healthy, safe", "", [](Scene&) {}},
     {"full redundancy", "healthy, safe", "", [](Scene& s) { s.backlog.blobs = 9; }},
+    {"full redundancy", "healthy, safe", "",
+     [](Scene& s) { *s.metadata_nodes[1].add_limits() = LimitUseOf("clients", 79, 100); }},
+    {"nearly reached: group 4 has 80 of 100 clients", "healthy, safe", "migrate",
+     [](Scene& s) {
+       *s.metadata_nodes[1].add_limits() = LimitUseOf("clients", 700, 1'000, "group 3");
+       *s.metadata_nodes[2].add_limits() = LimitUseOf("clients", 80, 100, "group 4");
+     }},
+    {"100 of 100 file descriptors, so new connections are refused", "degraded, safe", "edit",
+     [](Scene& s) { *s.data_nodes[2].add_limits() = LimitUseOf("file_descriptors", 100, 100); }},
+    {"the cluster has 9 of 10 of_a_later_release", "healthy, safe", "",
+     [](Scene& s) { *s.front_ends.add_limits() = LimitUseOf("of_a_later_release", 9, 10); }},
+    {"8000 of 10000 file systems", "healthy, safe", "fs list",
+     [](Scene& s) {
+       for (int i = 0; i < 8'000; ++i) s.state.add_file_systems()->add_groups(1);
+     }},
+    {"has a full index disk", "degraded, safe", "df -h",
+     [](Scene& s) {
+       s.Data(1).set_full(true);
+       s.data_nodes[1].set_index_full(true);
+     }},
     {"no backup store", "healthy, safe", "set-store",
      [](Scene& s) { s.backups.lacks_store = true; }},
     {"backup failed", "healthy, safe", "backup jobs",
