@@ -17,7 +17,7 @@
 #include "control/records/typed_records.h"
 #include "control/scheduler/queued_job.h"
 #include "datastore/codes/code_table.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 

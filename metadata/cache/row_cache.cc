@@ -217,7 +217,12 @@ class RowCache final : public KvEngine {
     MutexLock lock(write_mu_);
     return WriteBack(limits_.rows);
   }
-  void NoteDroppedBytes(uint64_t bytes) override { inner_->NoteDroppedBytes(bytes); }
+  // The engine can free only what it has seen replaced, so the next write passes through.
+  void NoteDroppedBytes(uint64_t bytes) override {
+    inner_->NoteDroppedBytes(bytes);
+    MutexLock lock(write_mu_);
+    bytes_ = limits_.bytes + 1;
+  }
   absl::Status Flush() override {
     if (absl::Status status = WriteBack(); !status.ok()) return status;
     return inner_->Flush();

@@ -69,6 +69,15 @@ TEST_CASE("rows that change often reach the engine once, and not for a snapshot"
   CHECK(stack.below->rows == 102);
 }
 
+TEST_CASE("a write that drops many bytes reaches the engine at once") {
+  Stack stack;
+  stack.engine->NoteDroppedBytes(1 << 20);
+  REQUIRE(stack.engine->Write({{"extent", "packed"}}).ok());
+  CHECK(stack.below->batches == 1);
+  REQUIRE(stack.engine->Write({{"slot", "1"}}).ok());
+  CHECK(stack.below->batches == 1);
+}
+
 ChangedRow Unused(std::string key, std::optional<std::string> value) {
   ChangedRow row(std::move(key), std::move(value));
   row.unused_before = true;
