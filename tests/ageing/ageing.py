@@ -18,6 +18,7 @@ import time
 from checks import CHECKS, SPACE_CHECKS, space_ratio
 from cluster import Cluster
 from faults import FAULTS
+from small_files import SmallFiles
 from snapshots import Snapshots
 from status_watch import StatusWatch
 from supervisor import WAIT_LIMIT_S, Supervisor
@@ -124,6 +125,8 @@ def age(options, directory):
     run.say(f"seed {options.seed}, {options.minutes:g} minutes, logs in {directory}")
     with watchdog():
         workload = Workload(run.cluster, options.seed, run.fail)
+        small_files = SmallFiles(workload, options.seed)
+    small_loop = Loop(small_files.step, run.fail)
     for fullness in FILL_BELOW / 3, FILL_BELOW * 2 / 3, FILL_BELOW:
         run.wait_for(lambda: workload.fullness() >= fullness, "the disks fill")
     sampler, stalls = Sampler(run, workload), collections.defaultdict(list)
@@ -134,13 +137,15 @@ def age(options, directory):
     for name in filter(stalls.get, FAULTS):
         run.say(f"{name:24} {len(stalls[name]):2} times, longest stall {max(stalls[name]):5.1f} s")
     run.stop_loops(status_watch.loop)  # before the clients, which it would find stalled
-    run.stop_loops(sampler.loop, snapshot_loop, *workload.worker_loops)
+    run.stop_loops(sampler.loop, snapshot_loop, small_loop, *workload.worker_loops)
     with run.recording_failure("status"):
         status_watch.report()
     with run.recording_failure("snapshots"):
         run.say(f"snapshots: {snapshots.verified} of {snapshots.tried} were taken and read as they were")
         assert snapshots.verified > 0
         run.wait_for(snapshots.delete_all, "all snapshots are gone")
+    with run.recording_failure("packing"), watchdog():
+        small_files.finish(run)
     with run.recording_failure("disk fullness"):
         sampler.report()
     for check in CHECKS + ([] if options.no_space_checks else SPACE_CHECKS):

@@ -10,6 +10,7 @@ TARGET_RATIO = 1.5
 MAX_FRAGMENT_RATIO = 1.25  # kLeastLivePercent
 COLLECTION_DELAY_S = 60  # kCollectDelayMs
 MERGE_DELAY_S = 60  # kQuietMs
+RELOCATION_DELAY_S = 120  # kRelocationDelayMs
 STABLE_S = 8
 # An empty node keeps its index and its active segment. Fragments of writes that a fault interrupted
 # stay for two hours.
@@ -109,6 +110,7 @@ def sliding_writes_are_compact(run, workload):
 
 
 def slow_log_is_compact(run, workload):
+    time.sleep(RELOCATION_DELAY_S)  # after a long stall, lines of the log share a pack with deleted files
     run.stop_loops(workload.log_loop)
     size, stored = measure_by_deleting(run, workload, workload.log)
     inline = max(0, size - stored / CODE_EXPANSION)

@@ -115,7 +115,7 @@ class Cluster:
             return None
         finally:
             connection.close()
-        return sum(map(float, re.findall(rf"^openefs_{name}(?:{{.*}})? (\S+)$", page, re.M)))
+        return sum(map(float, re.findall(rf"^openefs_{re.escape(name)}(?:{{.*}})? (\S+)$", page, re.M)))
 
     def data_disk_bytes(self):
         return sum(self.disks[node].node_bytes() for node in DATA_NODES)
