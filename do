@@ -147,7 +147,7 @@ fuzz() {
   done
 }
 
-long_parts=(benches upgrade defaults hosts simulators guests quotas partition s3 ageing asan tsan fuzz lab kubernetes packages debian13 rocksdb arm64)
+long_parts=(benches upgrade defaults hosts simulators fsck guests quotas partition s3 ageing asan tsan fuzz lab kubernetes packages debian13 rocksdb arm64)
 
 long_part() {  # PART [CTEST_ARGUMENT...]
   local part=$1; shift
@@ -158,6 +158,10 @@ long_part() {  # PART [CTEST_ARGUMENT...]
   [[ $part != s3 ]] || install_missing ceph-mon ceph-osd radosgw
   case $part in
     benches) build release benches ;;
+    fsck)
+      build release fsck_bench metadata_test
+      run_tests release fsck -C long -L '^fsck$' --verbose "$@"
+      ;;
     fuzz) fuzz ;;
     ageing)
       build release openefs

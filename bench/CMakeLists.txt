@@ -17,6 +17,7 @@ set(limits_bench_libraries openefs_common)
 set(idle_groups_bench_libraries openefs_replication)
 set(metadata_apply_bench_libraries openefs_metadata)
 set(raft_bench_libraries openefs_replication)
+set(fsck_bench_libraries openefs_metadata)
 set(fs_snapshot_bench_libraries openefs_metadata)
 set(snapshot_bench_libraries openefs_replication)
 

@@ -18,7 +18,9 @@
 #include "common/clock.h"
 #include "common/config/role_config.h"
 #include "common/crypto/root_key.h"
+#include "common/disk/file_system.h"
 #include "common/limits.h"
+#include "common/resource_limits.h"
 #include "control/placement/fragment_places.h"
 #include "control/repair/data_check.h"
 #include "control/status/record_check.h"
@@ -39,9 +41,16 @@ constexpr int64_t kPollMs = 500;
 // A node that does not answer for so many questions in a row is given up.
 constexpr int kMaxSilentPolls = 20;
 
+// Of an offline check. It leaves room on the scratch disk for the host's other roles.
+constexpr uint64_t kScratchReserveBytes = uint64_t{512} << 20;
+constexpr uint64_t kOfflineCacheBytes = uint64_t{64} << 20;
+constexpr uint64_t kMostFsckMemoryMib = 1 << 22;
+
 struct FsckOptions {
   std::string store;  // a stopped node's data directory; empty: ask running ones
   std::string root_key_file;
+  uint64_t memory_mib = DefaultFsckMemoryBytes() >> 20;
+  std::string scratch_directory = metadata::CheckOptions().scratch_directory;
   ClusterLocation location;
   NodeId node = 0;  // 0: all
   bool data = false;
@@ -51,8 +60,10 @@ struct FsckOptions {
 class Outcome {
  public:
   void Report(const std::string& what, const metadata::CheckReport& report) {
-    if (!report.complete)
-      return NotChecked(what, absl::UnavailableError("the check was interrupted"));
+    if (!report.complete) {
+      const std::string why = report.failure.empty() ? "the check was interrupted" : report.failure;
+      return NotChecked(what, absl::UnavailableError(why));
+    }
     for (const std::string& problem : report.problems) {
       SafePrintf("%s: %s\n", what, problem);
     }
@@ -96,12 +107,23 @@ absl::StatusOr<RootKeyPtr> FindRootKey(const FsckOptions& options) {
   return LoadRootKey(config->root_key_file);
 }
 
+metadata::CheckOptions OfflineOptions(const FsckOptions& options) {
+  const auto has_room = [directory = options.scratch_directory] {
+    // A disk that does not say is taken to have room: the write then tells what is wrong.
+    return PosixFileSystem()->FreeBytes(directory).value_or(UINT64_MAX) > kScratchReserveBytes;
+  };
+  return {.memory_bytes = options.memory_mib << 20,
+          .scratch_directory = options.scratch_directory,
+          .has_room = has_room};
+}
+
 int CheckOffline(const FsckOptions& options) {
   const absl::StatusOr<RootKeyPtr> root_key = FindRootKey(options);
   if (!root_key.ok()) {
     (void)ReportError(root_key.status());
     return kNotChecked;
   }
+  metadata::SetRocksCacheBytes(FitToMemoryLimit(kOfflineCacheBytes, /*divisor=*/8));
   Outcome outcome;
   const absl::Status opened = metadata::CheckStoppedNode(
       options.store,
@@ -111,7 +133,7 @@ int CheckOffline(const FsckOptions& options) {
         if (absl::IsDataLoss(report.status())) return outcome.Damaged(what, report.status());
         outcome.NotChecked(what, report.status());
       },
-      *root_key);
+      *root_key, OfflineOptions(options));
   if (!opened.ok()) {
     (void)ReportError(opened);
     return kNotChecked;
@@ -175,6 +197,7 @@ metadata::CheckReport ToReport(const pb::StoreCheckStatus& status) {
   report.states = status.states();
   report.lock_ranges = status.lock_ranges();
   report.complete = status.complete();
+  report.failure = status.failure();
   report.problem_count = status.problem_count();
   report.problems.assign(status.problems().begin(), status.problems().end());
   return report;
@@ -304,6 +327,16 @@ void AddFsckCommand(CLI::App& app, int* exit_code) {
   fsck->add_option("--root-key-file", options->root_key_file,
                    "With --store: the root key of the cluster, if --config does not name it")
       ->envname("OPENEFS_ROOT_KEY_FILE");
+  fsck->add_option("--memory-mib", options->memory_mib,
+                   "With --store: memory for the check; the rest is sorted in --scratch-dir")
+      ->check(CLI::Range(kMinFsckMemoryBytes >> 20, kMostFsckMemoryMib))
+      ->capture_default_str()
+      ->needs(store);
+  fsck->add_option("--scratch-dir", options->scratch_directory,
+                   "With --store: directory for the check's temporary files")
+      ->check(CLI::ExistingDirectory)
+      ->capture_default_str()
+      ->needs(store);
   AddClusterLocationOptions(*fsck, &options->location);
   CLI::Option* node = fsck->add_option("--node", options->node,
                                        "Check only this metadata node of a running cluster");

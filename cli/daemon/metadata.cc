@@ -76,6 +76,7 @@ class MetadataRole final : public RunningRole {
     options.election_timeout_ms = config.election_timeout_ms;
     options.read_leases = config.read_leases;
     options.cache_bytes = config.metadata_cache_bytes;
+    options.fsck_memory_bytes = config.fsck_memory_bytes;
     options.reserve_bytes = config.reserve_bytes;
     options.on_fatal = [this](const absl::Status& why) { Fail(why); };
     server_ = calls::MakeServer(security);

@@ -1,7 +1,5 @@
 #include "metadata/fsck/blob_table.h"
 
-#include <algorithm>
-
 #include "common/blob_ids.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/schema/versions.h"
@@ -21,12 +19,8 @@ void BlobTable::Load(const KvSnapshot& snapshot, Reporter* reporter) {
     pb::BlobRecord record;
     if (!ParseRecord(rows.Value(), &record)) continue;
     const BlobId id = rows.Key().Blob();
-    // The extents of such a file system are not counted.
-    const uint64_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
     back_references_ += record.tracked();
     if (record.triggers() != 0) ++relocations_;
-    const auto unmatched = static_cast<uint32_t>(counted == 0 ? record.tracked() : 0);
-    entries_.push_back({id, record.blob_length(), unmatched, record.references(), counted});
     ++reporter->report.blobs;
     const bool queued = record.queued_ms() != 0;
     if (queued != (record.references() == 0)) {
@@ -93,8 +87,8 @@ void BlobTable::CheckRepairQueue(const KvSnapshot& snapshot, Reporter* reporter)
   SoundRows rows(snapshot, keys::kClusterWide, KeyTag::kRepairQueue);
   for (; rows.Valid() && reporter->Row(); rows.Next()) {
     const BlobId id = rows.Key().Blob();
-    const Entry* entry = Find(id);
-    if (entry == nullptr || entry->said == 0) {
+    pb::BlobRecord blob;
+    if (!FindRecord(snapshot, keys::Blob(id), &blob) || blob.references() == 0) {
       reporter->Problem(Name(id), " is in the repair queue but unreferenced");
     }
     pb::RepairRecord record;
@@ -118,27 +112,52 @@ void BlobTable::CheckRepairOrder(const KvSnapshot& snapshot, Reporter* reporter)
   }
 }
 
-BlobTable::Entry* BlobTable::Find(BlobId id) {
-  auto it = std::lower_bound(entries_.begin(), entries_.end(), id,
-                             [](const Entry& entry, BlobId wanted) { return entry.id < wanted; });
-  return it == entries_.end() || it->id != id ? nullptr : &*it;
+void BlobTable::Refer(const pb::BlobExtent& extent, Holder holder, FileSystemId fs, InodeId inode,
+                      uint64_t place) {
+  const BlobId id = FromProto(extent.id());
+  references_.Add(
+      {id.high, id.low, fs, inode, place, extent.blob_length(), holder, extent.tracked()});
 }
 
-bool BlobTable::Refer(const pb::BlobExtent& extent) {
-  Entry* entry = Find(FromProto(extent.id()));
-  if (entry == nullptr) return false;
-  ++entry->counted;
-  if (extent.tracked()) --entry->unmatched;
-  return entry->length == extent.blob_length();
+void BlobTable::CompareCounts(const KvSnapshot& snapshot, Reporter* reporter) {
+  references_.Sort();
+  SoundRows rows(snapshot, keys::kClusterWide, KeyTag::kBlob);
+  for (; rows.Valid() && reporter->Row(); rows.Next()) {
+    const BlobId id = rows.Key().Blob();
+    for (; !references_.empty() && references_.front().blob() < id; references_.Pop())
+      ReportMisfit(references_.front(), reporter);
+    pb::BlobRecord record;
+    if (ParseRecord(rows.Value(), &record)) CompareCount(id, record, reporter);
+  }
+  for (; !references_.empty() && !reporter->ended(); references_.Pop())
+    ReportMisfit(references_.front(), reporter);
 }
 
-void BlobTable::CompareCounts(Reporter* reporter) const {
-  for (const Entry& entry : entries_) {
-    if (entry.unmatched != 0)
-      reporter->Problem(Name(entry.id), " has other tracked references than its record says");
-    if (entry.said == entry.counted) continue;
-    reporter->Problem(Name(entry.id), " has ", entry.counted, " references, its record says ",
-                      entry.said);
+void BlobTable::CompareCount(BlobId id, const pb::BlobRecord& record, Reporter* reporter) {
+  // The extents of a file system that is here only in part are not counted.
+  uint64_t counted = reporter->partial.contains(record.fs_id()) ? record.references() : 0;
+  uint64_t tracked = counted == 0 ? 0 : record.tracked();
+  for (; !references_.empty() && references_.front().blob() == id; references_.Pop()) {
+    const Reference& reference = references_.front();
+    ++counted;
+    tracked += reference.tracked;
+    if (reference.length != record.blob_length()) ReportMisfit(reference, reporter);
+  }
+  if (tracked != record.tracked())
+    reporter->Problem(Name(id), " has other tracked references than its record says");
+  if (counted == record.references()) return;
+  reporter->Problem(Name(id), " has ", counted, " references, its record says ",
+                    record.references());
+}
+
+// The blob has no record, or one of another length.
+void BlobTable::ReportMisfit(const Reference& reference, Reporter* reporter) {
+  if (reference.holder == Holder::kExtent) {
+    reporter->FileProblem(reference.fs, reference.inode, "extent at ", reference.place,
+                          " has no blob record that fits");
+  } else if (reference.holder == Holder::kVersion) {
+    reporter->Problem("fs ", absl::Hex(reference.fs), " snapshot ", reference.place,
+                      ": an extent of inode ", reference.inode, " has no blob record that fits");
   }
 }
 

@@ -94,6 +94,15 @@ void CheckKeptOrphans(const KvSnapshot& snapshot, Reporter* reporter) {
   }
 }
 
+void CheckTreesAndBlobs(const KvSnapshot& snapshot, const std::vector<FileSystemId>& file_systems,
+                        Reporter* reporter) {
+  BlobTable blobs(reporter);
+  blobs.Load(snapshot, reporter);
+  for (const FileSystemId fs : file_systems) CheckNamespace(snapshot, fs, &blobs, reporter);
+  for (const FileSystemId fs : file_systems) CheckSnapshots(snapshot, fs, &blobs, reporter);
+  if (!reporter->ended()) blobs.CompareCounts(snapshot, reporter);
+}
+
 }  // namespace
 
 CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options) {
@@ -102,11 +111,7 @@ CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options) 
   std::vector<FileSystemId> file_systems = CheckForms(snapshot, &reporter);
   CheckResidences(snapshot, file_systems, &reporter);
   std::erase_if(file_systems, [&](FileSystemId fs) { return reporter.partial.contains(fs); });
-  BlobTable blobs;
-  blobs.Load(snapshot, &reporter);
-  for (const FileSystemId fs : file_systems) CheckNamespace(snapshot, fs, &blobs, &reporter);
-  for (const FileSystemId fs : file_systems) CheckSnapshots(snapshot, fs, &blobs, &reporter);
-  if (!reporter.ended()) blobs.CompareCounts(&reporter);
+  CheckTreesAndBlobs(snapshot, file_systems, &reporter);
   if (reporter.partial.empty()) {
     CheckClients(snapshot, &reporter);
     CheckStates(snapshot, file_systems, &reporter);

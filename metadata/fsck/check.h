@@ -29,7 +29,8 @@ struct CheckReport {
   // One line each, naming what it is about; the first kMaxProblems of them.
   std::vector<std::string> problems;
   uint64_t problem_count = 0;
-  bool complete = false;  // false: CheckOptions::pace ended it early
+  bool complete = false;  // false: CheckOptions::pace ended it early, or it has failed
+  std::string failure;    // one line, if it has
 
   bool Clean() const { return complete && problem_count == 0; }
 };
@@ -41,8 +42,15 @@ inline constexpr size_t kMaxProblems = 1'000;
 inline constexpr uint64_t kRowsPerPace = 1'024;
 
 struct CheckOptions {
-  // Called every kRowsPerPace rows with the number of rows read so far; may sleep. False: give up.
-  std::function<bool(uint64_t rows)> pace;
+  // Called every kRowsPerPace rows, and while scratch files are written, with the number of rows
+  // read so far; may sleep. False: give up.
+  std::function<bool(uint64_t rows)> pace = nullptr;
+  // For the check's tables, without the store's own caches. The report is the same with any value.
+  uint64_t memory_bytes = uint64_t{256} << 20;
+  // What does not fit is sorted there, in encrypted files without a name.
+  std::string scratch_directory = "/var/tmp";
+  // Asked before each write to these files. False: the check fails. Null: there is room.
+  std::function<bool()> has_room = nullptr;
 };
 
 // Whether keys have a form that exists and values parse; both directory indices against each other
@@ -53,8 +61,9 @@ struct CheckOptions {
 // but an engine that cannot read does.
 //
 // It reads every row some three times, in key order but for directories, states and sessions, which
-// are looked up. Memory: 24 bytes for each inode of the largest file system, 16 more for each
-// directory, 32 for each blob, 32 for each lock state: 600 MB for ten million files of one blob.
+// are looked up. Names meet their inodes, and extents their blobs, by a sort-merge join. Scratch
+// space: 24 bytes for each name of the largest file system and 64 for each directory, and 48 for
+// each extent of the group. Twice that if the memory is too small for a single merge.
 CheckReport CheckStore(const KvSnapshot& snapshot, const CheckOptions& options = {});
 
 }  // namespace openefs::metadata

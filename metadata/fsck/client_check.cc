@@ -1,8 +1,9 @@
-#include <map>
+#include <algorithm>
 
 #include "absl/strings/escaping.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/fsck/state_check.h"
+#include "metadata/fsck/tally.h"
 #include "metadata/state/client_id.h"
 
 namespace openefs::metadata {
@@ -21,6 +22,7 @@ class ClientCheck : RowCheck {
     CheckClientRecords();
     CheckOwners();
     CheckUsageRows();
+    sessions_.Finish();
   }
 
  private:
@@ -37,7 +39,7 @@ class ClientCheck : RowCheck {
   void CheckOwners();
   void CheckUsageRows();
 
-  std::map<uint64_t, uint32_t> sessions_;  // of each client
+  Tally sessions_{&reporter_};  // of each client
 };
 
 void ClientCheck::CheckSessions() {
@@ -46,7 +48,7 @@ void ClientCheck::CheckSessions() {
     const std::string id(key.Rest());
     pb::SessionRecord session;
     if (!ParseRecord(value, &session)) return;
-    ++sessions_[session.client_id()];
+    sessions_.Add({session.client_id()}, {1});
     if (ClientOfSession(id) != session.client_id() || !HasClient(session.client_id())) {
       Problem(session.client_id(), "session ", absl::BytesToHexString(id), " has no client");
     }
@@ -82,6 +84,7 @@ void ClientCheck::CheckSlots() {
 
 void ClientCheck::CheckClientRecords() {
   uint64_t count = 0;
+  uint64_t guests = 0;  // of these
   uint64_t last_counter = 0;
   ForEach(KeyTag::kClient, [&](KeyReader key, absl::string_view value) {
     ++count;
@@ -90,8 +93,9 @@ void ClientCheck::CheckClientRecords() {
     pb::ClientRecord client;
     if (!ParseRecord(value, &client)) return;
     if (client.client_id() != id) Problem(id, "its record says ", absl::Hex(client.client_id()));
-    if (client.sessions() != sessions_[id]) {
-      Problem(id, "has ", sessions_[id], " sessions, its record says ", client.sessions());
+    guests += client.counts_as_guest() ? 1 : 0;
+    if (const uint64_t sessions = sessions_.Take({id}).first; client.sessions() != sessions) {
+      Problem(id, "has ", sessions, " sessions, its record says ", client.sessions());
     }
     if (!client.confirmed() && client.sessions() > 0) Problem(id, "unconfirmed, with sessions");
     pb::ClientOwnerRecord owner;
@@ -103,7 +107,11 @@ void ClientCheck::CheckClientRecords() {
   reporter_.report.clients += count;
   if (reporter_.ended()) return;
   const uint64_t said = FindNumber(snapshot_, keys::ClientCount());
-  if (said != count) reporter_.Problem("there are ", count, " clients, the counter says ", said);
+  if (said != count - guests)
+    reporter_.Problem("there are ", count - guests, " clients, the counter says ", said);
+  const uint64_t said_guests = FindNumber(snapshot_, keys::GuestCount());
+  if (said_guests != guests)
+    reporter_.Problem("there are ", guests, " shadow clients, the counter says ", said_guests);
   if (reporter_.has_migrations) return;
   if (last_counter > 0 && FindNumber(snapshot_, keys::ClientCounter()) <= last_counter) {
     reporter_.Problem("a client is not below the counter of client ids");

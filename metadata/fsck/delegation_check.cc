@@ -1,7 +1,6 @@
-#include <map>
-
 #include "metadata/fsck/row_form.h"
 #include "metadata/fsck/state_check.h"
+#include "metadata/fsck/tally.h"
 
 namespace openefs::metadata {
 namespace {
@@ -29,7 +28,7 @@ class DelegationCheck : RowCheck {
   void CheckFiles(FileSystemId fs);
   void CheckCounts();
 
-  std::map<uint64_t, pb::ClientDelegationsRecord> clients_;
+  Tally clients_{&reporter_};  // held and revoked
   uint64_t held_ = 0;
 };
 
@@ -49,9 +48,8 @@ void DelegationCheck::CheckRecord(uint64_t id, const pb::DelegationRecord& recor
   if (!HasKey(snapshot_, keys::DelegationByClient(client, id))) {
     Problem(id, "is not in the index by client");
   }
-  pb::ClientDelegationsRecord& counted = clients_[client];
-  if (record.revoked()) return counted.set_revoked(counted.revoked() + 1);
-  counted.set_held(counted.held() + 1);
+  if (record.revoked()) return clients_.Add({client}, {0, 1});
+  clients_.Add({client}, {1, 0});
   ++held_;
   const pb::FileRef& file = record.file();
   const std::string by_file = keys::DelegationByFile(file.fs_id(), file.inode(), client);
@@ -100,21 +98,19 @@ void DelegationCheck::CheckFiles(FileSystemId fs) {
 }
 
 void DelegationCheck::CheckCounts() {
-  ForEach(keys::kClusterWide, KeyTag::kClientDelegations,
-          [this](KeyReader key, absl::string_view value) {
-            const uint64_t client = key.U64();
-            pb::ClientDelegationsRecord said;
-            if (!ParseRecord(value, &said)) return;
-            const pb::ClientDelegationsRecord counted = clients_[client];
-            clients_.erase(client);
-            if (said.held() == counted.held() && said.revoked() == counted.revoked()) return;
-            reporter_.Problem("client ", absl::Hex(client), ": holds ", counted.held(),
-                              " delegations and ", counted.revoked(), " were revoked, it says ",
-                              said.held(), " and ", said.revoked());
-          });
-  for (const auto& [client, counted] : clients_) {
-    reporter_.Problem("client ", absl::Hex(client), ": has delegations but no counter");
-  }
+  const auto uncounted = [this](Tally::Key client, Tally::Sums) {
+    reporter_.Problem("client ", absl::Hex(client.id), ": has delegations but no counter");
+  };
+  ForEach(KeyTag::kClientDelegations, [&](KeyReader key, absl::string_view value) {
+    const uint64_t client = key.U64();
+    pb::ClientDelegationsRecord said;
+    if (!ParseRecord(value, &said)) return;
+    const auto [held, revoked] = clients_.Take({client}, uncounted);
+    if (said.held() == held && said.revoked() == revoked) return;
+    reporter_.Problem("client ", absl::Hex(client), ": holds ", held, " delegations and ", revoked,
+                      " were revoked, it says ", said.held(), " and ", said.revoked());
+  });
+  clients_.TakeRest(uncounted);
   pb::DelegationTotalsRecord totals;
   (void)FindRecord(snapshot_, keys::DelegationTotals(), &totals);  // none yet: all zero
   if (totals.held() == held_ || reporter_.ended()) return;

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
-#include <set>
+#include <utility>
 
 #include "absl/hash/hash.h"
-#include "absl/strings/escaping.h"
 #include "common/limits.h"
 #include "common/metering/storage.h"
 #include "common/shards.h"
-#include "metadata/fsck/inode_table.h"
+#include "metadata/fsck/link_check.h"
+#include "metadata/fsck/reachability.h"
 #include "metadata/fsck/row_form.h"
 #include "metadata/fsck/snapshot_check.h"
 #include "metadata/schema/blobs.h"
@@ -100,7 +100,6 @@ class NamespaceCheck {
         delegations_(snapshot, fs, KeyTag::kDelegationByFile) {}
 
   void Run() {
-    LoadInodes();
     while (!reporter_.ended()) {
       const InodeId next =
           std::min({inode_rows_.inode(), names_.inode(), cookies_.inode(), extents_.inode(),
@@ -109,10 +108,10 @@ class NamespaceCheck {
       CheckOne(next);
     }
     if (reporter_.ended()) return;  // nothing is counted to its end
-    CheckLinks();
-    if (!has_legs_)
-      inodes_.VisitLostDirectories(
-          [this](InodeId inode) { Problem(inode, "directory is not reachable from the root"); });
+    std::move(links_).Run([this](InodeId inode, const std::string& text) { Problem(inode, text); });
+    std::move(directories_).VisitLost([this](InodeId inode) {
+      Problem(inode, "directory is not reachable from the root");
+    });
     if (is_view_) return;
     CheckCounters();
     CheckIdleFiles();
@@ -126,11 +125,13 @@ class NamespaceCheck {
     if (!is_purged_ && !is_half_built_) reporter_.FileProblem(fs_, inode, parts...);
   }
 
-  void LoadInodes();
+  void CountInode(InodeId inode, const pb::InodeRecord& record);
+  void NoteParent(InodeId directory, InodeId parent);
+  void CheckInodeCounter();
   void CheckOne(InodeId inode);
   void CheckNothing(InodeId inode, const Uses& uses, const Counted& counted);
   void ReadOrphan(Uses* uses);
-  void ReadName(InodeId directory, Counted* counted);
+  void ReadName(Counted* counted);
   void ReadCookie(InodeId directory, const pb::InodeRecord* record, Counted* counted);
   void ReadExtent(InodeId inode, const pb::InodeRecord* record, Counted* counted);
   void CheckExtent(InodeId inode, uint64_t begin, uint64_t end, const pb::ExtentRecord& extent);
@@ -144,7 +145,6 @@ class NamespaceCheck {
   void CheckData(InodeId inode, const pb::InodeRecord& record, const Counted& counted);
   void CheckLifecycle(InodeId inode, const pb::InodeRecord& record, const Counted& counted);
   void CheckIdleFiles();
-  void CheckLinks();
   void CheckCounters();
 
   const KvSnapshot& snapshot_;
@@ -157,25 +157,43 @@ class NamespaceCheck {
   CheckReport& totals_ = is_view_ ? view_totals_ : reporter_.report;
   const bool has_legs_ = !is_view_ && SoundRows(snapshot_, fs_, KeyTag::kLeg).Valid();
   const bool is_purged_ = IsPurged(snapshot_, fs_);
-  InodeTable inodes_;
+  LinkCheck links_{&snapshot_, fs_, has_legs_, &reporter_};
+  Reachability directories_{&reporter_};
+  bool has_root_ = false;
+  std::optional<InodeId> last_numbered_;  // the last inode so far that is no part
   pb::UsageRecord usage_;
   uint64_t idle_files_ = 0;  // rows of the life cycle's index that inodes account for
   // In step, inode by inode.
   Cursor inode_rows_, names_, cookies_, extents_, xattrs_, orphans_, opens_, delegations_;
 };
 
-void NamespaceCheck::LoadInodes() {
-  Cursor rows(snapshot_, fs_, KeyTag::kInode);
-  for (InodeId inode = rows.inode();
-       inode != std::numeric_limits<InodeId>::max() && !reporter_.ended(); inode = rows.inode()) {
-    rows.ForEach(inode, &reporter_, [&] {
-      pb::InodeRecord record;
-      if (!ParseRecord(rows.Value(), &record)) return;
-      inodes_.Add(inode, record);
-      metering::AddUsage(UsageOfInode(record), 1, &usage_);
-    });
+// Inodes come in order.
+void NamespaceCheck::CountInode(InodeId inode, const pb::InodeRecord& record) {
+  ++totals_.inodes;
+  metering::AddUsage(UsageOfInode(record), 1, &usage_);
+  has_root_ |= inode == kRootInode;
+  if (record.type() == pb::DIRECTORY && !has_legs_) NoteParent(inode, record.parent());
+  if (IsPart(inode) || is_view_) return;
+  if (last_numbered_.has_value() && ShardOf(*last_numbered_) != ShardOf(inode)) CheckInodeCounter();
+  last_numbered_ = inode;
+}
+
+// The way up may go on in another shard, which this store cannot tell of.
+void NamespaceCheck::NoteParent(InodeId directory, InodeId parent) {
+  if (directory == kRootInode || ShardOf(parent) != ShardOf(directory)) return;
+  pb::InodeRecord record;
+  if (FindRecord(snapshot_, keys::Inode(fs_, parent), &record) && record.type() == pb::DIRECTORY) {
+    directories_.Add(directory, parent);
+  } else {
+    directories_.AddLost(directory);
   }
-  totals_.inodes += inodes_.entries().size();
+}
+
+// At the last inode of each shard.
+void NamespaceCheck::CheckInodeCounter() {
+  const uint16_t shard = ShardOf(*last_numbered_);
+  if (*last_numbered_ >= MakeInodeId(shard, FindNumber(snapshot_, keys::InodeCounter(fs_, shard))))
+    Problem(*last_numbered_, "is not below its shard's inode counter");
 }
 
 void NamespaceCheck::CheckOne(InodeId inode) {
@@ -184,9 +202,10 @@ void NamespaceCheck::CheckOne(InodeId inode) {
     if (!ParseRecord(inode_rows_.Value(), &record.emplace())) record.reset();
   });
   const pb::InodeRecord* known = record.has_value() ? &*record : nullptr;
+  if (known != nullptr) CountInode(inode, *known);
   Counted counted;
   Uses uses;
-  names_.ForEach(inode, &reporter_, [&] { ReadName(inode, &counted); });
+  names_.ForEach(inode, &reporter_, [&] { ReadName(&counted); });
   cookies_.ForEach(inode, &reporter_, [&] { ReadCookie(inode, known, &counted); });
   extents_.ForEach(inode, &reporter_, [&] { ReadExtent(inode, known, &counted); });
   xattrs_.ForEach(inode, &reporter_, [&] {
@@ -242,7 +261,7 @@ void NamespaceCheck::ReadOrphan(Uses* uses) {
   if (!orphans_.Value().empty()) uses->kept_until_ms = DecodeU64(orphans_.Value());
 }
 
-void NamespaceCheck::ReadName(InodeId directory, Counted* counted) {
+void NamespaceCheck::ReadName(Counted* counted) {
   ++totals_.entries;
   const absl::string_view name = names_.Key().Rest();
   pb::DirentRecord entry;
@@ -251,17 +270,7 @@ void NamespaceCheck::ReadName(InodeId directory, Counted* counted) {
   counted->name_bytes += name.size();
   counted->names_sum += EntryHash(name, entry);
   if (entry.type() == pb::DIRECTORY) ++counted->subdirectories;
-  if (ShardIdOfInode(fs_, entry.inode()) != fs_) return;
-  InodeTable::Entry* child = inodes_.Find(entry.inode());
-  if (child == nullptr) {
-    if (has_legs_) return;  // a transaction may be about to remove the name
-    return Problem(directory, "entry ", absl::CHexEscape(name), " of inode ", entry.inode(),
-                   ", which does not exist");
-  }
-  ++child->links;
-  if (child->generation != entry.generation() || child->type != entry.type()) {
-    Problem(directory, "entry ", absl::CHexEscape(name), " disagrees with its inode");
-  }
+  links_.AddName(entry);
 }
 
 void NamespaceCheck::ReadCookie(InodeId directory, const pb::InodeRecord* record,
@@ -281,7 +290,8 @@ void NamespaceCheck::ReadCookie(InodeId directory, const pb::InodeRecord* record
 // Only where the sums differ: looks up the name behind every cookie.
 void NamespaceCheck::CompareIndices(InodeId directory) {
   const std::string prefix = keys::DirentsByCookie(fs_, directory);
-  for (auto it = snapshot_.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
+  for (auto it = snapshot_.Scan(prefix, PrefixEnd(prefix)); it->Valid() && reporter_.Row();
+       it->Next()) {
     pb::DirentRecord entry, named;
     if (!ParseRecord(it->Value(), &entry)) continue;
     const bool found =
@@ -335,9 +345,12 @@ void NamespaceCheck::CheckExtent(InodeId inode, uint64_t begin, uint64_t end,
   if (blob.blob_offset() + extent.length() > blob.blob_length()) {
     Problem(inode, "extent at ", begin, " reaches beyond its blob");
   }
-  if (!is_view_ && !blobs_->Refer(blob)) {
-    Problem(inode, "extent at ", begin, " has no blob record that fits");
-  }
+  if (is_view_) return;
+  if (blob.packed() && (!blob.tracked() || ClassOfExtent(extent) != StorageClass::kStandard))
+    Problem(inode, "packed extent at ", begin, " is not tracked, or not in Standard");
+  using Holder = BlobTable::Holder;
+  blobs_->Refer(blob, is_purged_ || is_half_built_ ? Holder::kUnreported : Holder::kExtent, fs_,
+                inode, begin);
 }
 
 // Whether the purge queue has the file, and has not come past `end`.
@@ -439,19 +452,6 @@ void NamespaceCheck::CheckIdleFiles() {
                     " rows of the lifecycle index belong to no file");
 }
 
-void NamespaceCheck::CheckLinks() {
-  for (const InodeTable::Entry& entry : inodes_.entries()) {
-    if (entry.links == entry.nlink) continue;
-    // Other shards may have further names of it, and a transaction may be about to count one.
-    if (IsSharded(fs_) && (entry.links < entry.nlink || has_legs_)) continue;
-    if (entry.type == pb::DIRECTORY) {
-      Problem(entry.inode, "directory is listed in ", entry.links, " directories");
-    } else {
-      Problem(entry.inode, "nlink is ", entry.nlink, " with ", entry.links, " names");
-    }
-  }
-}
-
 void NamespaceCheck::CheckCounters() {
   pb::UsageRecord said;
   (void)FindRecord(snapshot_, keys::Usage(fs_), &said);  // none: all zero
@@ -465,21 +465,10 @@ void NamespaceCheck::CheckCounters() {
     reporter_.Problem("fs ", absl::Hex(fs_), ": usage by class says ", said.ShortDebugString(),
                       ", counted ", usage_.ShortDebugString());
   }
-  if (ShardNumber(fs_) == 0 && !is_purged_ && inodes_.Find(kRootInode) == nullptr) {
+  if (ShardNumber(fs_) == 0 && !is_purged_ && !has_root_) {
     reporter_.Problem("fs ", absl::Hex(fs_), ": no root directory");
   }
-  // The last inode of each shard must be below the shard's counter.
-  const auto& entries = inodes_.entries();
-  for (size_t i = 0; i < entries.size(); ++i) {
-    const uint16_t shard = ShardOf(entries[i].inode);
-    const bool has_next = i + 1 < entries.size() && ShardOf(entries[i + 1].inode) == shard &&
-                          !IsPart(entries[i + 1].inode);
-    if (has_next || IsPart(entries[i].inode)) continue;
-    const uint64_t counter = FindNumber(snapshot_, keys::InodeCounter(fs_, shard));
-    if (entries[i].inode >= MakeInodeId(shard, counter)) {
-      Problem(entries[i].inode, "is not below its shard's inode counter");
-    }
-  }
+  if (last_numbered_.has_value()) CheckInodeCounter();
 }
 
 }  // namespace

@@ -1,11 +1,16 @@
-#include <map>
-
 #include "metadata/fsck/row_form.h"
 #include "metadata/fsck/state_check.h"
+#include "metadata/fsck/tally.h"
 #include "metadata/state/replay_key.h"
 
 namespace openefs::metadata {
 namespace {
+
+Tally::Key KeyOfAddress(KeyReader address) {
+  static_assert(kReplayAddressBytes == sizeof(Tally::Key));
+  const uint64_t first_half = address.U64();
+  return {first_half, address.U64()};
+}
 
 // What only clients of NFSv4.0 have: owners with their sequences, and results kept by address.
 class OwnerCheck : RowCheck {
@@ -32,14 +37,14 @@ class OwnerCheck : RowCheck {
   void CheckUsage();
   void CheckAddresses();
 
-  std::map<uint64_t, uint32_t> open_owners_;  // of each client
+  Tally open_owners_{&reporter_};  // of each client
 };
 
 void OwnerCheck::CheckOwners() {
   ForEach(KeyTag::kStateOwner, [this](KeyReader key, absl::string_view value) {
     const uint64_t client = key.U64();
     const uint8_t kind = key.U8();
-    if (kind == pb::StateRecord::OPEN) ++open_owners_[client];
+    if (kind == pb::StateRecord::OPEN) open_owners_.Add({client}, {1});
     if (!HasKey(snapshot_, keys::Client(client)) && !HasKey(snapshot_, keys::GoneClient(client))) {
       Problem(client, "an owner of a client that does not exist");
     }
@@ -90,24 +95,28 @@ void OwnerCheck::CheckUsage() {
   ForEach(KeyTag::kClientUsage, [this](KeyReader key, absl::string_view value) {
     const uint64_t client = key.U64();
     pb::ClientUsageRecord usage;
-    if (!ParseRecord(value, &usage) || usage.open_owners() == open_owners_[client]) return;
-    Problem(client, "has ", open_owners_[client], " open-owners, usage says ", usage.open_owners());
+    const uint64_t counted = open_owners_.Take({client}).first;
+    if (!ParseRecord(value, &usage) || usage.open_owners() == counted) return;
+    Problem(client, "has ", counted, " open-owners, usage says ", usage.open_owners());
   });
+  open_owners_.Finish();
 }
 
 void OwnerCheck::CheckAddresses() {
-  std::map<std::string, uint64_t> clients;
+  Tally clients(&reporter_);
   ForEach(KeyTag::kClient, [&](KeyReader, absl::string_view value) {
     pb::ClientRecord client;
     if (!ParseRecord(value, &client)) return;
-    if (client.confirmed() && !client.replay_address().empty()) ++clients[client.replay_address()];
+    if (client.confirmed() && client.replay_address().size() == kReplayAddressBytes)
+      clients.Add(KeyOfAddress(KeyReader(client.replay_address())), {1});
   });
   ForEach(KeyTag::kReplayAddress, [&](KeyReader key, absl::string_view value) {
-    const uint64_t counted = clients[std::string(key.Rest())];
+    const uint64_t counted = clients.Take(KeyOfAddress(key)).first;
     if (counted != DecodeU64(value)) {
       reporter_.Problem("an address has ", counted, " clients and says ", DecodeU64(value));
     }
   });
+  clients.Finish();
   ForEach(KeyTag::kReplay, [this](KeyReader key, absl::string_view) {
     if (HasKey(snapshot_, keys::ReplayAddress(key.Rest().substr(0, kReplayAddressBytes)))) return;
     reporter_.Problem("results are kept for an address without clients");

@@ -1,9 +1,8 @@
 #include "metadata/fsck/quota_check.h"
 
-#include <map>
-
 #include "common/quota_amount.h"
 #include "metadata/fsck/row_form.h"
+#include "metadata/fsck/tally.h"
 #include "metadata/schema/quotas.h"
 
 namespace openefs::metadata {
@@ -61,26 +60,31 @@ class QuotaCheck {
       const QuotaShare share = QuotaShareOf(ParseStored<pb::InodeRecord>("", rows.Value()));
       if (share.is_queued && !HasKey(snapshot_, UnlabelledKey(fs_, share.tree, inode)))
         reporter_.FileProblem(fs_, inode, "is missing from the queue for quota labels");
-      for (const pb::QuotaId& id : AccountsOf(head_, inode, share)) {
-        pb::QuotaAmount& sum = sums_[{id.kind(), id.number()}];
-        sum = Plus(sum, MakeAmount(share.bytes, 1));
-      }
+      for (const pb::QuotaId& id : AccountsOf(head_, inode, share))
+        sums_.Add(KeyOf(id), {static_cast<uint64_t>(share.bytes), 1});
     }
+  }
+
+  static Tally::Key KeyOf(const pb::QuotaId& id) {
+    return {static_cast<uint64_t>(id.kind()), id.number()};
   }
 
   void CheckAccounts() {
+    const auto without_account = [this](Tally::Key key, Tally::Sums sums) {
+      Compare(MakeQuotaId(static_cast<pb::QuotaId::Kind>(key.id), key.minor), sums, {});
+    };
     for (SoundRows rows(snapshot_, fs_, KeyTag::kQuotaUsage); rows.Valid() && reporter_.Row();
          rows.Next()) {
       const pb::QuotaId id = ReadQuotaId(rows.Key());
-      Compare(id, sums_[{id.kind(), id.number()}],
+      Compare(id, sums_.Take(KeyOf(id), without_account),
               ParseStored<pb::QuotaAccount>("", rows.Value()).used());
-      sums_.erase({id.kind(), id.number()});
     }
-    if (reporter_.ended()) return;
-    for (const auto& [id, sum] : sums_) Compare(MakeQuotaId(id.first, id.second), sum, {});
+    sums_.TakeRest(without_account);
   }
 
-  void Compare(const pb::QuotaId& id, const pb::QuotaAmount& sum, const pb::QuotaAmount& said) {
+  void Compare(const pb::QuotaId& id, Tally::Sums sums, const pb::QuotaAmount& said) {
+    const pb::QuotaAmount sum =
+        MakeAmount(static_cast<int64_t>(sums.first), static_cast<int64_t>(sums.second));
     if (IsSameAmount(sum, said)) return;
     Problem(id, absl::StrCat("covers ", sum.bytes(), " bytes in ", sum.files(),
                              " files, its account says ", said.bytes(), " in ", said.files()));
@@ -95,7 +99,7 @@ class QuotaCheck {
   const FileSystemId fs_;
   Reporter& reporter_;
   pb::QuotaHead head_;
-  std::map<std::pair<pb::QuotaId::Kind, uint64_t>, pb::QuotaAmount> sums_;
+  Tally sums_{&reporter_};  // bytes and files of each account
 };
 
 }  // namespace

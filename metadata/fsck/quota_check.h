@@ -6,7 +6,6 @@
 
 namespace openefs::metadata {
 
-// Needs memory for each account, and none for each file.
 void CheckQuotaRows(const KvSnapshot& snapshot, FileSystemId fs, Reporter* reporter);
 
 }  // namespace openefs::metadata

@@ -89,9 +89,9 @@ class SnapshotCheck {
     if (!value.has_value()) return;
     const auto extent = ParseStored<pb::ExtentRecord>(row.WholeKey(), *value);
     metering::AddUsage(UsageOfVersion(extent), 1, &usage_);
-    bytes_[id.snapshot] += static_cast<int64_t>(extent.length());
-    if (extent.has_blob() && !blobs_.Refer(extent.blob()))
-      Problem(id.snapshot, "an extent of inode ", inode, " has no blob record that fits");
+    if (record != nullptr) bytes_[id.snapshot] += static_cast<int64_t>(extent.length());
+    if (extent.has_blob())
+      blobs_.Refer(extent.blob(), BlobTable::Holder::kVersion, fs_, inode, id.snapshot);
   }
 
   void ReadChanged(const SoundRows& row) {

@@ -1,11 +1,9 @@
 #include "metadata/fsck/state_check.h"
 
-#include <map>
-
-#include "absl/container/flat_hash_map.h"
 #include "common/snapshots.h"
 #include "metadata/contract/inode_leases.h"
 #include "metadata/fsck/row_form.h"
+#include "metadata/fsck/tally.h"
 #include "metadata/schema/range_counts.h"
 
 namespace openefs::metadata {
@@ -32,12 +30,8 @@ class StateCheck : RowCheck {
       CheckRangeCounts(fs);
     }
     if (reporter_.ended()) return;
-    for (const auto& [state, missing] : ranges_missing_) {
-      if (missing != 0) Problem(state, "counts ", missing, " lock ranges that do not exist");
-    }
-    for (const auto& [open, missing] : locks_missing_) {
-      if (missing != 0) Problem(open, "counts ", missing, " lock states that do not exist");
-    }
+    CompareCounts(&ranges_, " lock ranges that do not exist");
+    CompareCounts(&locks_, " lock states that do not exist");
     CheckUsage();
   }
 
@@ -76,12 +70,13 @@ class StateCheck : RowCheck {
   void CheckRange(FileSystemId fs, InodeId inode, const Range& range, const pb::LockRecord& record);
   void CheckConflicts(FileSystemId fs, InodeId inode, const std::vector<Range>& ranges);
   void CheckRangeCounts(FileSystemId fs);
+  void CompareCounts(Tally* counts, const char* what);
   void CheckUsage();
 
   uint64_t last_id_ = 0;
-  absl::flat_hash_map<uint64_t, int64_t> ranges_missing_;  // of lock states
-  absl::flat_hash_map<uint64_t, int64_t> locks_missing_;   // of opens
-  std::map<uint64_t, pb::ClientUsageRecord> usage_;        // of clients
+  Tally ranges_{&reporter_};  // of lock states: by their record, and found
+  Tally locks_{&reporter_};   // of opens: the same
+  Tally usage_{&reporter_};   // of clients: states and lock ranges
 };
 
 void StateCheck::CheckRecords() {
@@ -111,13 +106,12 @@ void StateCheck::CheckRecord(uint64_t id, const pb::StateRecord& record) {
   const std::string by_owner = keys::StateByOwner(client, static_cast<uint8_t>(record.kind()),
                                                   file.fs_id(), FileIdOf(file), record.owner());
   if (FindNumber(snapshot_, by_owner) != id) Problem(id, "is not in the index by owner");
-  pb::ClientUsageRecord& usage = usage_[client];
-  usage.set_states(usage.states() + 1);
   if (record.kind() == pb::StateRecord::OPEN) {
     CheckOpen(id, record);
+    usage_.Add({client}, {1, 0});
   } else {
     CheckLock(id, record);
-    usage.set_lock_ranges(usage.lock_ranges() + record.lock_count());
+    usage_.Add({client}, {1, record.lock_count()});
   }
 }
 
@@ -128,12 +122,12 @@ void StateCheck::CheckOpen(uint64_t id, const pb::StateRecord& record) {
     Expect(id, keys::DenyByFile(file.fs_id(), FileIdOf(file), id), "denial");
   }
   if (record.share_access() == 0) Problem(id, "an open of nothing");
-  if (record.lock_states() > 0) locks_missing_[id] += record.lock_states();
+  if (record.lock_states() > 0) locks_.Add({id}, {record.lock_states(), 0});
 }
 
 void StateCheck::CheckLock(uint64_t id, const pb::StateRecord& record) {
-  ranges_missing_[id] += record.lock_count();
-  --locks_missing_[record.open_state()];
+  ranges_.Add({id}, {record.lock_count(), 0});
+  locks_.Add({record.open_state()}, {0, 1});
   Expect(id, keys::LockStateByOpen(record.open_state(), id), "open");
   pb::StateRecord open;
   if (!Find(record.open_state(), &open) || open.kind() != pb::StateRecord::OPEN ||
@@ -226,7 +220,7 @@ void StateCheck::CheckRanges(FileSystemId fs) {
 
 void StateCheck::CheckRange(FileSystemId fs, InodeId inode, const Range& range,
                             const pb::LockRecord& record) {
-  --ranges_missing_[range.state];
+  ranges_.Add({range.state}, {0, 1});
   pb::StateRecord state;
   if (range.end < range.start || !Find(range.state, &state) ||
       state.kind() != pb::StateRecord::LOCK || state.file().fs_id() != fs ||
@@ -265,23 +259,27 @@ void StateCheck::CheckRangeCounts(FileSystemId fs) {
   });
 }
 
+void StateCheck::CompareCounts(Tally* counts, const char* what) {
+  counts->TakeRest([&](Tally::Key state, Tally::Sums sums) {
+    const auto missing = static_cast<int64_t>(sums.first - sums.second);
+    if (missing != 0) Problem(state.id, "counts ", missing, what);
+  });
+}
+
 void StateCheck::CheckUsage() {
-  ForEach(keys::kClusterWide, KeyTag::kClientUsage, [this](KeyReader key, absl::string_view value) {
+  const auto uncounted = [this](Tally::Key client, Tally::Sums) {
+    reporter_.Problem("client ", absl::Hex(client.id), ": has states and no usage row");
+  };
+  ForEach(KeyTag::kClientUsage, [&](KeyReader key, absl::string_view value) {
     const uint64_t client = key.U64();
     pb::ClientUsageRecord said;
     if (!ParseRecord(value, &said)) return;
-    const pb::ClientUsageRecord counted = usage_[client];
-    usage_.erase(client);
-    if (said.states() == counted.states() && said.lock_ranges() == counted.lock_ranges()) {
-      return;
-    }
-    reporter_.Problem("client ", absl::Hex(client), ": has ", counted.states(), " states and ",
-                      counted.lock_ranges(), " lock ranges, usage says ", said.states(), " and ",
-                      said.lock_ranges());
+    const auto [states, lock_ranges] = usage_.Take({client}, uncounted);
+    if (said.states() == states && said.lock_ranges() == lock_ranges) return;
+    reporter_.Problem("client ", absl::Hex(client), ": has ", states, " states and ", lock_ranges,
+                      " lock ranges, usage says ", said.states(), " and ", said.lock_ranges());
   });
-  for (const auto& [client, counted] : usage_) {
-    reporter_.Problem("client ", absl::Hex(client), ": has states and no usage row");
-  }
+  usage_.TakeRest(uncounted);
 }
 
 }  // namespace

@@ -33,13 +33,14 @@ absl::StatusOr<std::map<GroupId, std::string>> FindStores(const std::string& dat
   return stores;
 }
 
-absl::StatusOr<CheckReport> CheckOne(const std::string& store, const NodeKeyPtr& node_key) {
+absl::StatusOr<CheckReport> CheckOne(const std::string& store, const NodeKeyPtr& node_key,
+                                     const CheckOptions& options) {
   if (const absl::Status usable = CheckNotCondemned(store); !usable.ok()) {
     return absl::DataLossError(usable.message());
   }
   const absl::StatusOr<std::unique_ptr<KvSnapshot>> snapshot = ReadRocksKv(store, node_key);
   if (!snapshot.ok()) return snapshot.status();
-  return CheckStore(**snapshot);
+  return CheckStore(**snapshot, options);
 }
 
 }  // namespace
@@ -47,7 +48,7 @@ absl::StatusOr<CheckReport> CheckOne(const std::string& store, const NodeKeyPtr&
 absl::Status CheckStoppedNode(
     const std::string& data_dir,
     const std::function<void(GroupId group, const absl::StatusOr<CheckReport>& report)>& each,
-    const RootKeyPtr& root_key) {
+    const RootKeyPtr& root_key, const CheckOptions& options) {
   const absl::StatusOr<std::unique_ptr<StoreDirectory>> directory =
       StoreDirectory::OpenForReading(data_dir, {{"role", "metadata"}});
   if (!directory.ok()) return directory.status();
@@ -56,7 +57,7 @@ absl::Status CheckStoppedNode(
   if (!node_key.ok()) return node_key.status();
   const auto stores = FindStores(data_dir);
   if (!stores.ok()) return stores.status();
-  for (const auto& [group, store] : *stores) each(group, CheckOne(store, *node_key));
+  for (const auto& [group, store] : *stores) each(group, CheckOne(store, *node_key, options));
   return absl::OkStatus();
 }
 

@@ -21,6 +21,6 @@ namespace openefs::metadata {
 absl::Status CheckStoppedNode(
     const std::string& data_dir,
     const std::function<void(GroupId group, const absl::StatusOr<CheckReport>& report)>& each,
-    const RootKeyPtr& root_key = nullptr);
+    const RootKeyPtr& root_key = nullptr, const CheckOptions& options = {});
 
 }  // namespace openefs::metadata

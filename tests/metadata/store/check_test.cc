@@ -13,6 +13,7 @@
 #include "metadata/schema/keys.h"
 #include "tests/metadata/ops/shell.h"
 #include "tests/metadata/state/test_group.h"
+#include "tests/metadata/store/random_damage.h"
 
 namespace openefs::metadata {
 namespace {
@@ -104,6 +105,11 @@ const std::map<std::string, Damage> kDamages = {
        f.Change<pb::BlobRecord>(FirstOf(f, KeyTag::kBlob),
                                 [](pb::BlobRecord* r) { r->set_references(2); });
      }},
+    {"packed and not tracked",
+     [](Fixture& f) {
+       f.Change<pb::ExtentRecord>(keys::Extent(kTestFs, f.file, 100),
+                                  [](pb::ExtentRecord* r) { r->mutable_blob()->set_packed(true); });
+     }},
     {"extent overlaps",
      [](Fixture& f) {
        pb::ExtentRecord extent;
@@ -144,7 +150,7 @@ TEST_CASE("every damage is seen") {
     Fixture fixture;
     damage(fixture);
     CHECK_FALSE(fixture.shell->Check().Clean());
-    CHECK_FALSE(fixture.shell->Check().problems.empty());
+    CHECK_FALSE(CheckAtEveryBudget(*fixture.engine->Snapshot()).problems.empty());
   }
 }
 
@@ -227,6 +233,8 @@ const std::vector<NamedStateDamage> kStateDamages = {
                                            [](pb::ClientRecord* r) { r->set_confirmed(false); });
      }},
     {"the counter says", [](auto& f) { f.group.SetClientCount(7); }},
+    {"0 shadow clients, the counter says 3",
+     [](auto& f) { f.group.Damage(keys::GuestCount(), EncodeU64(3)); }},
     {"counter of client ids", [](auto& f) { f.Delete(keys::ClientCounter()); }},
     {"a session that does not exist", [](auto& f) { f.Delete(keys::Session(f.client.session())); }},
     {"is not in the index",
@@ -316,7 +324,7 @@ TEST_CASE("every damage of clients, opens and locks is seen and named") {
   for (const auto& [expected, damage] : kStateDamages) {
     StateFixture fixture;
     damage(fixture);
-    const CheckReport report = CheckStore(*fixture.group.Snapshot());
+    const CheckReport report = CheckAtEveryBudget(*fixture.group.Snapshot());
     INFO(expected << "; said: " << absl::StrJoin(report.problems, "\n"));
     CHECK(absl::StrJoin(report.problems, "\n").find(expected) != std::string::npos);
   }
