@@ -25,6 +25,9 @@ constexpr int64_t kPatienceMs = 2'000;
 // After so long without a survey another process may have told the shards something newer.
 constexpr int64_t kForgetAfterMs = 3 * kSurveyEveryMs;
 
+// Guests that one group is asked to dismiss at once. Its clients' changes queue behind them.
+constexpr int kGuestsAtOnce = 4'096;
+
 // What one round leaves to the next, of one file system.
 struct Memory {
   std::string ended_after;                     // where it goes on in the list of what has ended
@@ -38,7 +41,8 @@ class Tending {
   Tending(JobContext& context, FileSystemId fs, Memory* memory, std::set<GroupId>* silent)
       : context_(context), fs_(fs), memory_(*memory), silent_(*silent) {}
 
-  void CarryEnds();
+  // True: all shards have heard of these, and more have ended.
+  bool CarryEnds();
   void Survey();
 
   const absl::Status& failure() const { return failure_; }
@@ -49,6 +53,8 @@ class Tending {
   Results AskWhoAnswers(const std::vector<pb::SegmentRequest>& segments) const;
   Results Ask(std::vector<pb::SegmentRequest> segments);
   Results AskShards(uint32_t begin, uint32_t end, const pb::Operation& operation);
+  int EndsAtOnce() const;
+  bool DismissEverywhere(const google::protobuf::RepeatedPtrField<std::string>& ended);
   void Settle(const pb::Leg& leg);
   void ShareUsage(const Results& shards);
 
@@ -58,10 +64,6 @@ class Tending {
   std::set<GroupId>& silent_;
   absl::Status failure_;
 };
-
-bool AreAllThere(const std::vector<absl::StatusOr<pb::OperationResult>>& results) {
-  return std::ranges::all_of(results, [](const auto& result) { return result.ok(); });
-}
 
 Tending::Results Tending::AskWhoAnswers(const std::vector<pb::SegmentRequest>& segments) const {
   std::vector<pb::SegmentRequest> asked;
@@ -98,15 +100,46 @@ Tending::Results Tending::AskShards(uint32_t begin, uint32_t end, const pb::Oper
   return Ask(std::move(segments));
 }
 
-void Tending::CarryEnds() {
+int Tending::EndsAtOnce() const {
+  std::map<GroupId, int> shards;
+  int most = 1;
+  for (uint32_t shard = 1; shard < ShardCount(fs_); ++shard)
+    most = std::max(most, ++shards[context_.metadata.GroupOf(ShardId(fs_, shard))]);
+  return kGuestsAtOnce / most;
+}
+
+// A shard that fails is not asked again, so it costs one timeout. True: none failed.
+bool Tending::DismissEverywhere(const google::protobuf::RepeatedPtrField<std::string>& ended) {
+  std::vector<FileSystemId> shards;
+  for (uint32_t shard = 1; shard < ShardCount(fs_); ++shard) shards.push_back(ShardId(fs_, shard));
+  const int at_once = EndsAtOnce();
+  for (int begin = 0; begin < ended.size(); begin += at_once) {
+    pb::Operation operation;
+    operation.mutable_dismiss_guests()->mutable_ended()->Add(
+        ended.begin() + begin, ended.begin() + std::min(begin + at_once, ended.size()));
+    std::vector<pb::SegmentRequest> segments;
+    for (const FileSystemId shard : shards)
+      segments.push_back(metadata::SegmentFor(shard, operation));
+    const Results results = Ask(std::move(segments));
+    const std::vector<FileSystemId> asked = std::exchange(shards, {});
+    for (size_t i = 0; i < asked.size(); ++i) {
+      if (results[i].ok()) shards.push_back(asked[i]);
+    }
+  }
+  return shards.size() + 1 == ShardCount(fs_);
+}
+
+bool Tending::CarryEnds() {
   pb::Operation operation;
   operation.mutable_read_shard()->set_ended_after(std::exchange(memory_.ended_after, ""));
   const auto first = AskShards(0, 1, operation).front();
-  if (!first.ok() || first->shard().ended().empty()) return;
+  if (!first.ok() || first->shard().ended().empty()) return false;
   const auto& ended = first->shard().ended();
   *operation.mutable_dismiss_guests()->mutable_ended() = ended;
-  if (AreAllThere(AskShards(1, ShardCount(fs_), operation))) (void)AskShards(0, 1, operation);
-  if (ended.size() == kMaxEndedAtOnce) memory_.ended_after = *ended.rbegin();
+  const bool is_done = DismissEverywhere(ended) && AskShards(0, 1, operation).front().ok();
+  if (ended.size() < kMaxEndedAtOnce) return false;
+  memory_.ended_after = *ended.rbegin();
+  return is_done;
 }
 
 void Tending::Survey() {
@@ -193,11 +226,12 @@ absl::StatusOr<RoundEnd> TendShardsJob::RunRound(JobContext& context) {
   auto memories = std::exchange(memories_, {});
   // An end that waits for one stuck shard must not keep its whole group out of the survey.
   std::set<GroupId> silent_to_ends, silent_to_surveys;
+  bool has_more = false;
   for (const pb::FileSystem& fs : InAnyOrder(*context.cluster)) {
     memories_.insert(memories.extract(fs.fs_id()));
     Tending ends(context, fs.fs_id(), &memories_[fs.fs_id()], &silent_to_ends);
     Tending survey(context, fs.fs_id(), &memories_[fs.fs_id()], &silent_to_surveys);
-    ends.CarryEnds();
+    has_more |= ends.CarryEnds();
     if (surveys) survey.Survey();
     const absl::Status& failure = ends.failure().ok() ? survey.failure() : ends.failure();
     if (failure.ok() || context.signal->Stopped()) continue;
@@ -205,7 +239,7 @@ absl::StatusOr<RoundEnd> TendShardsJob::RunRound(JobContext& context) {
         {{"file_system", fs.name()}, {"error", failure.ToString()}});
     FailuresOf(*this).Add();
   }
-  return RoundEnd::kDone;
+  return has_more ? RoundEnd::kMore : RoundEnd::kDone;
 }
 
 }  // namespace

@@ -48,6 +48,17 @@ void ApplyEntry(Transaction& txn, ApplyEnvironment& environment, const pb::Metad
   }
 }
 
+// The inline bytes that leave the store, unless a pack is refused.
+uint64_t PackedBytesOf(const pb::MetadataEntry& entry) {
+  uint64_t bytes = 0;
+  for (const pb::SegmentRequest& segment : entry.segments()) {
+    for (const pb::Operation& operation : segment.operations()) {
+      if (operation.has_commit_pack()) bytes += operation.commit_pack().blob().length();
+    }
+  }
+  return bytes;
+}
+
 }  // namespace
 
 MetadataStateMachine::MetadataStateMachine(GroupId group, std::unique_ptr<KvEngine> engine,
@@ -106,6 +117,7 @@ absl::Status MetadataStateMachine::Apply(absl::Span<const replication::Committed
   if (hash_known_) txn.Put(keys::StateHash(), EncodeU64(hash));
   Changes changes = txn.TakeChanges();
   const std::bitset<kTopics> topics = TopicsOf(changes);
+  if (callbacks_.on_rows) callbacks_.on_rows(changes);
   if (absl::Status status = WriteAll(std::move(changes)); !status.ok()) return status;
   applied_index_.store(applied, std::memory_order_release);
   state_hash_ = hash;
@@ -168,6 +180,7 @@ absl::Status MetadataStateMachine::ApplyOne(Transaction& txn,
   if (proposal != nullptr) proposal->responses.resize(static_cast<size_t>(entry.segments_size()));
   if (TakeSteps(txn, committed.term, entry)) {
     ApplyEntry(txn, environment, entry, &arena, proposal);
+    if (const uint64_t bytes = PackedBytesOf(entry)) engine_->NoteDroppedBytes(bytes);
   }
   last_wall_time_ns_.store(environment.wall_time_ns, std::memory_order_release);
   if (environment.raised_rules != 0) rules_.store(environment.raised_rules);

@@ -42,6 +42,8 @@ class MetadataStateMachine final : public replication::StateMachine {
     std::function<absl::Status()> on_cleared;
     // The entries up to `index` have changed rows that requests may wait for; the store shows that.
     std::function<void(Topic topic, uint64_t index)> on_changed = nullptr;
+    // The rows that entries have changed, just before the store takes them.
+    std::function<void(const Changes&)> on_rows = nullptr;
   };
 
   // Takes up where the store on disk stands. `voters` judge over `self`'s state; 0: nobody does.

@@ -13,7 +13,7 @@ namespace openefs::metadata {
 // Writes or removes a row as the old group sent it.
 //   FS_INVAL  No walk over this file system finds such a row.
 //   FS_EXIST  Its blob, client or state has an id that this group uses or is going to use.
-//   FS_DQUOT  The group has kMaxClients.
+//   FS_DQUOT  The group has kMaxClients, or kMaxGuests.
 [[nodiscard]] pb::FsError TakeMovedRow(OperationContext& context, FileSystemId fs,
                                        const MovedRow& row);
 

@@ -1,13 +1,16 @@
 #include "metadata/migration/row_walk.h"
 
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "common/blob_ids.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/versions.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/client_scan.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/guest_table.h"
 
 namespace openefs::metadata {
 namespace {
@@ -152,22 +155,49 @@ bool RowGatherer::WalkStates(pb::WalkPosition* position) {
   return true;
 }
 
-// False: the batch is full.
+// False: the batch is full. Clients wait for this walk, so it passes over other shards' guests.
 bool RowGatherer::BeginNextClient(pb::WalkPosition* position) {
+  if (context_.environment.rules < kRulesManyGuests) return BeginNextOfAllClients(position);
+  if (ShardNumber(fs_) != 0) return BeginNextGuest(position);
+  for (ClientScan clients(&txn_, position->client_id()); clients.Valid(); clients.Next()) {
+    if (IsFull()) return false;
+    position->set_client_id(clients.id());
+    if (!clients.IsAtGuest() && BeginIfOurs(clients.Record(), position)) return true;
+  }
+  position->set_part(kIndicesByFile);
+  return true;
+}
+
+bool RowGatherer::BeginNextGuest(pb::WalkPosition* position) {
+  const std::string index = GuestIndexOf(fs_);
+  const std::string begin = index + EncodeU64(position->client_id()) + '\0';
+  for (auto it = txn_.Scan(begin, PrefixEnd(index)); it->Valid(); it->Next()) {
+    if (IsFull()) return false;
+    const std::optional<pb::ClientRecord> guest = FindClient(txn_, LastNumberOf(it->Key()));
+    if (guest.has_value() && BeginIfOurs(*guest, position)) return true;
+  }
+  position->set_part(kIndicesByFile);
+  return true;
+}
+
+bool RowGatherer::BeginNextOfAllClients(pb::WalkPosition* position) {
   const std::string end = PrefixEnd(keys::Prefix(keys::kClusterWide, KeyTag::kClient));
   for (auto it = txn_.Scan(keys::Client(position->client_id()) + '\0', end); it->Valid();
        it->Next()) {
     if (IsFull()) return false;
-    auto client = ParseStored<pb::ClientRecord>(it->Key(), it->Value());
-    position->set_client_id(client.client_id());
-    if (FileSystemOfClient(txn_, client) != fs_) continue;
-    client.set_fs_id(fs_);
-    Put(it->Key(), client.SerializeAsString());
-    position->set_replay_address(client.confirmed() ? client.replay_address() : "");
-    position->set_part(kFirstOfClient);
-    return true;
+    if (BeginIfOurs(ParseStored<pb::ClientRecord>(it->Key(), it->Value()), position)) return true;
   }
   position->set_part(kIndicesByFile);
+  return true;
+}
+
+bool RowGatherer::BeginIfOurs(pb::ClientRecord client, pb::WalkPosition* position) {
+  position->set_client_id(client.client_id());
+  if (FileSystemOfClient(txn_, client) != fs_) return false;
+  client.set_fs_id(fs_);
+  Put(keys::Client(client.client_id()), client.SerializeAsString());
+  position->set_replay_address(client.confirmed() ? client.replay_address() : "");
+  position->set_part(kFirstOfClient);
   return true;
 }
 

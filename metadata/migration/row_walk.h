@@ -58,6 +58,9 @@ class RowGatherer {
 
   bool WalkRanges(absl::Span<const Range> ranges, uint32_t first_part, pb::WalkPosition* position);
   bool BeginNextClient(pb::WalkPosition* position);
+  bool BeginNextGuest(pb::WalkPosition* position);
+  bool BeginNextOfAllClients(pb::WalkPosition* position);
+  bool BeginIfOurs(pb::ClientRecord client, pb::WalkPosition* position);
   void Put(absl::string_view key, absl::string_view value);
   void AddIfThere(const std::string& key);
   void AddDependents(absl::string_view key, absl::string_view value);

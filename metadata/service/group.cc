@@ -24,12 +24,6 @@
 namespace openefs::metadata {
 namespace {
 
-// Overdue clients expired in one round: each may hold tens of thousands of states.
-constexpr size_t kExpiriesPerRound = 16;
-// Those that never did anything are a few rows each. Whoever makes clients without end makes some
-// thousands in a second, and they go as fast once their leases have run out.
-constexpr size_t kIdleExpiriesPerRound = 1'024;
-
 // A follower's row cache serves its applier alone: some ten thousand rows of sessions and inodes.
 constexpr size_t kFollowerCacheBytes = size_t{4} << 20;
 
@@ -76,7 +70,8 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_unlogged = [this](uint64_t term, uint64_t last) { unlogged_.OnApplied(term, last); },
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
            .on_cleared = [this] { return OnCleared(); },
-           .on_changed = std::bind_front(&Group::OnChanged, this)},
+           .on_changed = std::bind_front(&Group::OnChanged, this),
+           .on_rows = std::bind_front(&ClientLimitWatch::Notice, &limit_watch_)},
           options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
       ready_reads_(
@@ -115,25 +110,6 @@ void Group::OnLeader(uint64_t term) {
   unlogged_.Begin(term);
   BeginWaits(term);
   leading_.store(!odd_.load(std::memory_order_acquire), std::memory_order_release);
-}
-
-// The clients could do nothing here while their file system migrated, so their silence does not
-// count.
-void Group::OnServed(FileSystemId fs) {
-  if (leading_.load(std::memory_order_acquire)) GrantLeases(*machine_.Snapshot(), fs);
-}
-
-// To the clients of `fs`, or to all. A client whose record names no file system may be of any.
-void Group::GrantLeases(const KvSnapshot& state, std::optional<FileSystemId> fs) {
-  const std::string prefix = keys::Prefix(keys::kClusterWide, KeyTag::kClient);
-  pb::ClientRecord client;
-  for (auto it = state.Scan(prefix, PrefixEnd(prefix)); it->Valid(); it->Next()) {
-    if (!ParseRecord(it->Value(), &client)) CorruptRecord(it->Key());
-    if (fs.has_value() && client.fs_id() != *fs && client.fs_id() != 0) continue;
-    if (IsGuest(client.client_id())) continue;
-    leases_.Grant(client.client_id(), NowMs());
-    if (client.confirmed()) leases_.Renew(client.client_id(), NowMs());
-  }
 }
 
 void Group::OnFollower() {
@@ -212,7 +188,7 @@ void Group::Execute(SharedRequest request, size_t bytes, SegmentCallback done) {
     if (response.ok()) NoteClients(client, front_end, **response);
     done(std::move(response));
   };
-  if (request->operations_size() == 1 && request->operations(0).has_acquire_job_lease()) {
+  if (IsJobLeasePoll(*request)) {
     AcquireJobLease(std::move(request), bytes, std::move(observed));
   } else if (SegmentMutates(*request)) {
     const bool may_be_step = MayStayUnlogged(*request, machine_.rules());
@@ -240,8 +216,11 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
     if (outcome == JoinedRequests::Outcome::kJoined) return CountJoined();
     if (outcome == JoinedRequests::Outcome::kOther) key.clear();
   }
-  auto answer = [this, key = std::move(key), done = std::move(done)](Response response) mutable {
+  const bool low_space = parts_.low_space != nullptr && *parts_.low_space;
+  auto answer = [this, low_space, key = std::move(key),
+                 done = std::move(done)](Response response) mutable {
     if (!response.ok()) response = Meaning(response.status());
+    if (low_space && response.ok()) ReportLowSpace(response->get());
     if (key.empty()) return done(std::move(response));
     std::vector<SegmentCallback> copies = joined_.Take(key);
     for (size_t i = 1; i < copies.size(); ++i) {
@@ -253,8 +232,7 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
     }
     copies[0](std::move(response));
   };
-  const bool pauses_job =
-      parts_.low_space != nullptr && *parts_.low_space && IsGrowthOfJob(*request);
+  const bool pauses_job = low_space && IsGrowthOfJob(*request);
   if (pauses_job || (parts_.node->LacksRoom(parts_.id) && MayGrow(*request))) {
     return ProposeWithoutGrowth(std::move(request), std::move(answer));
   }
@@ -505,6 +483,7 @@ void Group::Tend(size_t sharing) {
   ShowDelegations(*machine_.Snapshot());
   if (unlogged_.IsDue()) LogSteps();
   ExpireOverdue();
+  limit_watch_.Look(Transaction(machine_.Snapshot()), machine_.rules(), NowMs());
   if (parts_.id != kSystemGroup) return;
   const Transaction txn(machine_.Snapshot());
   const auto groups = [&txn] { return AllPlacementGroups(txn); };
@@ -527,35 +506,6 @@ void Group::ShowDelegations(const KvSnapshot& state) const {
   SetDelegations(parts_.id, totals);
 }
 
-void Group::ExpireOverdue() {
-  const LeaseTable::Overdue overdue =
-      leases_.FindOverdue(NowMs(), kExpiriesPerRound, kIdleExpiriesPerRound);
-  for (const uint64_t client : overdue.silent) {
-    Log(LogLevel::kInfo, "metadata.expire_client", {{"client", client}});
-    Expire({&client, 1});
-  }
-  const absl::Span<const uint64_t> idle = overdue.idle;
-  if (!idle.empty()) Log(LogLevel::kInfo, "metadata.expire_idle_clients", {{"count", idle.size()}});
-  for (size_t i = 0; i < idle.size(); i += kMaxOperations) {
-    Expire(idle.subspan(i, kMaxOperations));
-  }
-}
-
-// In one segment. What does not get through is found again in the next round.
-void Group::Expire(absl::Span<const uint64_t> clients) {
-  std::vector<pb::Operation> operations(clients.size());
-  for (size_t i = 0; i < clients.size(); ++i) {
-    operations[i].mutable_expire_client()->set_client_id(clients[i]);
-  }
-  Propose(std::move(operations), [this, ids = std::vector(clients.begin(), clients.end())](
-                                     const pb::SegmentResponse& response) {
-    // A segment ends early where its entry is full.
-    for (size_t i = 0; const pb::OperationResult& result : response.results()) {
-      if (result.error() == pb::FS_OK) leases_.Remove(ids[i++]);
-    }
-  });
-}
-
 void Group::Propose(std::vector<pb::Operation> operations,
                     std::function<void(const pb::SegmentResponse&)> applied) {
   auto request = std::make_unique<pb::SegmentRequest>();
@@ -565,20 +515,6 @@ void Group::Propose(std::vector<pb::Operation> operations,
   proposals_.Push(std::move(request), bytes, [applied = std::move(applied)](Response response) {
     if (response.ok() && applied) applied(**response);
   });
-}
-
-void Group::NoteClients(uint64_t client, uint64_t front_end, const pb::SegmentResponse& response) {
-  const int64_t now_ms = NowMs();
-  for (const pb::OperationResult& result : response.results()) {
-    if (result.error() == pb::FS_BADSESSION || result.error() == pb::FS_MOVED) return;
-    if (result.error() != pb::FS_OK) continue;
-    if (result.has_exchange_id()) leases_.Grant(result.exchange_id().client_id(), now_ms);
-    if (result.has_create_session()) {
-      leases_.Renew(ClientOfSession(result.create_session().session_id()), now_ms, front_end);
-    }
-  }
-  if (client != 0) leases_.Renew(client, now_ms, front_end);
-  if (response.client_id() != 0) leases_.Renew(response.client_id(), now_ms, front_end);
 }
 
 absl::Status Group::NotLeader() const {

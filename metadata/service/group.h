@@ -21,6 +21,7 @@
 #include "common/worker_pool.h"
 #include "metadata/machine/state_machine.h"
 #include "metadata/machine/topic.h"
+#include "metadata/service/client_limit_watch.h"
 #include "metadata/service/clock_watch.h"
 #include "metadata/service/front_end_table.h"
 #include "metadata/service/group_clock.h"
@@ -96,6 +97,8 @@ class Group {
   // Fails the held requests, and holds no more until this replica is elected again.
   void EndWaits();
   bool leads() const { return leading_; }
+  // As of the last Tend. Empty unless this replica leads. Any thread.
+  std::vector<pb::LimitUse> ClientLimits() const;
   // Empty unless this replica leads the system group. Any thread.
   std::map<NodeId, std::string> SickDataDisks();
   std::set<NodeId> CutOffDataNodes();
@@ -202,6 +205,7 @@ class Group {
   std::atomic<bool> follows_{false};  // it takes part in the group, so its store may be read
   LeaseRenewals renewals_;
   LeaseTable leases_;
+  ClientLimitWatch limit_watch_{parts_.id};
   NodeMonitor monitor_;
   FrontEndTable front_ends_;
   ThroughputTable throughput_;

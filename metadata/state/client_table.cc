@@ -68,6 +68,15 @@ bool EvictLapsed(OperationContext& context) {
   return true;
 }
 
+uint64_t CountOfKind(const Transaction& txn, const pb::ClientRecord& client) {
+  return client.counts_as_guest() ? CountGuests(txn) : CountClients(txn);
+}
+
+void SetCountOfKind(Transaction& txn, const pb::ClientRecord& client, uint64_t count) {
+  if (!client.counts_as_guest()) return txn.Put(keys::ClientCount(), EncodeU64(count));
+  count == 0 ? txn.Delete(keys::GuestCount()) : txn.Put(keys::GuestCount(), EncodeU64(count));
+}
+
 void UnlinkFromOwner(Transaction& txn, const pb::ClientRecord& client) {
   pb::ClientOwnerRecord owner = FindOwner(txn, client.owner_id());
   if (owner.confirmed() == client.client_id()) owner.set_confirmed(0);
@@ -147,6 +156,8 @@ std::optional<pb::ClientRecord> FindMinorZeroClient(const Transaction& txn, uint
 }
 
 uint64_t CountClients(const Transaction& txn) { return ReadNumber(txn, keys::ClientCount()); }
+
+uint64_t CountGuests(const Transaction& txn) { return ReadNumber(txn, keys::GuestCount()); }
 
 void NoteEnd(Transaction& txn, const pb::ClientRecord& client, const std::string& id) {
   const bool may_have_guests = IsSharded(client.fs_id()) && !IsGuest(client.client_id());
@@ -251,9 +262,9 @@ pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& clien
   RemoveClient(context, rival(FindOwner(txn, client.owner_id())));
   pb::ClientOwnerRecord owner = FindOwner(txn, client.owner_id());
   if (rival(owner) != 0 || txn.Contains(keys::Client(client.client_id()))) return pb::FS_EXIST;
-  const uint64_t count = CountClients(txn);
-  if (count >= kMaxClients) return pb::FS_DQUOT;
-  txn.Put(keys::ClientCount(), EncodeU64(count + 1));
+  const uint64_t count = CountOfKind(txn, client);
+  if (count >= (client.counts_as_guest() ? kMaxGuests : kMaxClients)) return pb::FS_DQUOT;
+  SetCountOfKind(txn, client, count + 1);
   if (client.confirmed()) {
     owner.set_confirmed(client.client_id());
     AddClientOfAddress(txn, client.replay_address());
@@ -272,9 +283,9 @@ void ForgetClient(OperationContext& context, const pb::ClientRecord& client) {
     DropClientOfAddress(txn, client.replay_address(), context.environment.rules);
   txn.Delete(keys::Client(client.client_id()));
   context.environment.removed_clients.push_back(client.client_id());
-  const uint64_t count = CountClients(txn);
+  const uint64_t count = CountOfKind(txn, client);
   OPENEFS_CHECK(count > 0);
-  txn.Put(keys::ClientCount(), EncodeU64(count - 1));
+  SetCountOfKind(txn, client, count - 1);
 }
 
 void RemoveClient(OperationContext& context, uint64_t client_id) {

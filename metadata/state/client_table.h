@@ -18,7 +18,9 @@ void PutClient(Transaction& txn, const pb::ClientRecord& client);
 std::optional<pb::ClientRecord> FindSessionsClient(const Transaction& txn, uint64_t client_id);
 std::optional<pb::ClientRecord> FindMinorZeroClient(const Transaction& txn, uint64_t client_id);
 
+// Each record is in one of the two counts: see ClientRecord.counts_as_guest.
 uint64_t CountClients(const Transaction& txn);
+uint64_t CountGuests(const Transaction& txn);
 
 // Max I/O: notes for the other shards that the client has ended, or one of its sessions. `id` is
 // of whichever it is.
@@ -63,7 +65,7 @@ FileSystemId FileSystemOfClient(const Transaction& txn, const pb::ClientRecord& 
 void LabelClient(Transaction& txn, FileSystemId fs, uint64_t client_id);
 
 // Adds the record of a client whose file system migrates to this group; the caller adds its other
-// rows. FS_EXIST: its id or its owner is taken. FS_DQUOT: there are kMaxClients.
+// rows. FS_EXIST: its id or its owner is taken. FS_DQUOT: there are kMaxClients, or kMaxGuests.
 pb::FsError AdoptClient(OperationContext& context, const pb::ClientRecord& client);
 
 // Removes a client's record and its place under its owner; the caller removes its other rows.

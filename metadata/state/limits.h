@@ -34,6 +34,12 @@ inline constexpr uint32_t kMaxDelegationsPerFile = 256;
 // EFS allows 25,000 connections per file system.
 inline constexpr uint64_t kMaxClients = 100'000;
 
+// Guests of a group (guest_table.h): enough for 10,000 clients in 1,024 shards, or kMaxClients in
+// 128. They take no memory. The limit bounds the store while nobody dismisses them.
+inline constexpr uint64_t kMaxGuests = 16'000'000;
+// Before kRulesManyGuests they count as clients, and leave room for those of other file systems.
+inline constexpr uint64_t kMostClientsForGuests = kMaxClients / 4 * 3;
+
 // Linux keeps one session per server; nconnect and trunking do not add any.
 inline constexpr uint32_t kMaxSessionsPerClient = 64;
 

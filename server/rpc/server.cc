@@ -102,7 +102,8 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
                     &budget,
                     options.proxy_protocol_from,
                     &balancer_log},
-        balancer_log(clock) {
+        balancer_log(clock),
+        refusal_log(clock) {
     for (size_t i = 0; i < io->size(); ++i) shards.emplace_back(io->at(i));
   }
 
@@ -139,6 +140,7 @@ struct TcpServer::Impl : std::enable_shared_from_this<TcpServer::Impl> {
   ByteBudget budget;
   ConnectionEnvironment environment;
   LogGate balancer_log;
+  LogGate refusal_log;
   std::deque<Shard> shards;
   uint16_t port = 0;
   uint16_t tunnel_port = 0;
@@ -263,6 +265,10 @@ awaitable<void> TcpServer::Impl::AcceptLoop(Listener& listener) {
       co_await listener.pause.async_wait(kUseTuple);
     } else if (!error && connections >= options.max_connections) {
       refused.Add();  // the socket closes itself
+      if (const auto left_out = refusal_log.Pass()) {
+        Log(LogLevel::kWarning, "server.connection_refused",
+            {{"max_connections", options.max_connections}, {"left_out", *left_out}});
+      }
     } else if (!error) {
       Adopt(shard, std::move(socket), listener.kind);
     }

@@ -396,7 +396,7 @@ Task<absl::Status> Journey::Admit(uint64_t dismissals) {
   result = co_await client_.Ask(SegmentFor(ShardId(fs_, stop_.shard()), operation));
   if (!result.ok() || result->error() == pb::FS_OK || result->error() == pb::FS_NOT_SAME)
     co_return result.status();
-  co_return absl::UnavailableError("the group of a shard has reached its client limit");
+  co_return absl::UnavailableError("the group of a shard has reached its limit of shadow clients");
 }
 
 Task<bool> Journey::Pause() {

@@ -7,6 +7,7 @@
 #include "common/shards.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/client_instance.h"
+#include "metadata/state/client_scan.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/limits.h"
 #include "metadata/state/shard_table.h"
@@ -50,16 +51,15 @@ void AddIfHolder(const OperationContext& context, const pb::ClientRecord& client
 void ScanHolders(const OperationContext& context, const pb::ListHolders& request,
                  pb::HoldersResult* list) {
   const int limit = static_cast<int>(std::clamp(request.limit(), 1u, kMaxListedHolders));
-  const std::string end = PrefixEnd(keys::Prefix(keys::kClusterWide, KeyTag::kClient));
-  const auto it = context.txn.Scan(keys::Client(request.after()) + '\0', end);
-  pb::ClientRecord client;
-  for (int examined = 0; it->Valid(); ++examined, it->Next()) {
+  ClientScan clients(&context.txn, request.after());
+  uint64_t last = 0;
+  for (int examined = 0; clients.Valid(); ++examined, clients.Next()) {
     if (examined == ListHoldersOp::kMaxExamined || list->holders_size() == limit) {
-      list->set_next(client.client_id());
+      list->set_next(last);
       return;
     }
-    if (!ParseRecord(it->Value(), &client)) CorruptRecord(it->Key());
-    AddIfHolder(context, client, list);
+    last = clients.id();
+    if (!clients.IsAtGuest()) AddIfHolder(context, clients.Record(), list);
   }
 }
 

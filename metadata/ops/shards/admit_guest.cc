@@ -12,8 +12,7 @@ pb::FsError AdmitGuestOp::Apply(OperationContext& context, const Request& reques
   const uint64_t guest = ClientOfSession(request.session_id());
   if (!IsGuest(guest) || ShardOfClient(guest) != ShardNumber(context.fs_id)) return pb::FS_INVAL;
   if (context.txn.Contains(keys::Session(request.session_id()))) return pb::FS_OK;
-  if (LoadShard(context.txn, context.fs_id).dismissals() != request.dismissals())
-    return pb::FS_NOT_SAME;
+  if (MayHaveBeenDismissed(context, guest, request.dismissals())) return pb::FS_NOT_SAME;
   return AddGuestSession(context, request.session_id(), request.client_instance());
 }
 

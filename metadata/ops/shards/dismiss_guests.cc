@@ -1,8 +1,11 @@
 #include "metadata/ops/shards/dismiss_guests.h"
 
+#include <vector>
+
 #include "metadata/state/budget.h"
 #include "metadata/state/client_id.h"
 #include "metadata/state/client_table.h"
+#include "metadata/state/guest_table.h"
 #include "metadata/state/shard_table.h"
 
 namespace openefs::metadata {
@@ -23,9 +26,10 @@ pb::FsError DismissGuestsOp::Apply(OperationContext& context, const Request& req
                                    pb::OperationResult*) {
   if (!IsShardInUse(context.txn, context.fs_id)) return pb::FS_STALE;
   if (request.ended_size() > kMaxEndedAtOnce) return pb::FS_INVAL;
-  pb::ShardRecord shard = LoadShard(context.txn, context.fs_id);
-  shard.set_dismissals(shard.dismissals() + 1);
-  StoreShard(context.txn, context.fs_id, shard);
+  std::vector<uint64_t> clients;
+  for (const std::string& id : request.ended())
+    clients.push_back(id.size() == sizeof(uint64_t) ? DecodeU64(id) : ClientOfSession(id));
+  CountDismissal(context, clients);
   for (const std::string& id : request.ended()) {
     if (MustPause(context)) return GoOnLater(context);
     Dismiss(context, id);
