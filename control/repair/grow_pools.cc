@@ -14,7 +14,7 @@
 #include "control/records/test_scale.h"
 #include "control/repair/jobs.h"
 #include "control/repair/lost_groups.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {

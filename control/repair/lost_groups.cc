@@ -16,7 +16,7 @@
 #include "control/placement/pool_growth.h"
 #include "control/repair/comparison.h"
 #include "control/scheduler/ask_all_groups.h"
-#include "datastore/codes/stripe.h"
+#include "datastore/client/fragment_length.h"
 
 namespace openefs::control {
 namespace {
@@ -124,8 +124,8 @@ const datastore::CodeSpec* InferCode(uint16_t id, const std::vector<FoundFragmen
     const bool is_for_one_zone = code.code == pb::RS_1_1 || code.code == pb::RS_4_2_ONE_ZONE;
     const auto fits = [&](const FoundFragment& fragment) {
       return std::cmp_less(fragment.index, code.n()) &&
-             fragment.length == datastore::Stripe(code, fragment.blob_length)
-                                    .LengthOf(static_cast<int>(fragment.index));
+             fragment.length ==
+                 datastore::FragmentLength(code, fragment.blob_length, fragment.index);
     };
     if (is_for_one_zone == IsOneZoneId(id) && std::ranges::all_of(found, fits))
       fitting.push_back(&code);

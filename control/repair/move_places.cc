@@ -22,7 +22,7 @@
 #include "control/repair/place_check.h"
 #include "control/scheduler/fence.h"
 #include "control/scheduler/job.h"
-#include "metadata/rules.h"
+#include "metadata/contract/features.h"
 
 namespace openefs::control {
 namespace {
