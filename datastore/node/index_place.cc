@@ -149,8 +149,9 @@ class IndexPlacer {
       return absl::OkStatus();
     }
     auto lock = StoreDirectory::OpenForReading(record_->directory, Identity());
-    if (lock.ok()) former_ = {record_->directory, *std::move(lock)};
-    return absl::IsNotFound(lock.status()) ? absl::OkStatus() : lock.status();
+    if (!lock.ok()) return absl::IsNotFound(lock.status()) ? absl::OkStatus() : lock.status();
+    former_ = {record_->directory, *std::move(lock)};
+    return absl::OkStatus();
   }
 
   // Null: no place has this store's index.
