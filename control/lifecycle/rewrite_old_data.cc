@@ -1,24 +1,32 @@
 // After a change of a file system's data key: what earlier versions of it encrypt is written anew
 // (rewrite_run.h). Passes over all its extents go on until one finds nothing. Progress stands in a
 // record; whoever loses some of it looks at a part again, and finds it done.
+//
+// The record has the passes of the lease holder, which also notice what is left in other shares.
+// Other control nodes keep theirs in memory, and only add to the count of bytes.
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/assign_or_return.h"
 #include "common/log.h"
 #include "common/return_if_error.h"
 #include "common/shards.h"
 #include "control/lifecycle/jobs.h"
 #include "control/lifecycle/rewrite_run.h"
+#include "control/lifecycle/rewrite_share.h"
+#include "control/lifecycle/wide_blobs.h"
 #include "control/placement/headroom.h"
 #include "control/records/test_scale.h"
 #include "control/scheduler/job.h"
 #include "metadata/client/cluster_time.h"
 #include "metadata/client/each_record.h"
 #include "metadata/client/record_store.h"
+#include "metadata/contract/merge_key.h"
 #include "proto/efs.pb.h"
 #include "proto/efs_keys.h"
 
@@ -27,8 +35,8 @@ namespace {
 
 constexpr int64_t kIntervalMs = 10'000;
 constexpr int64_t kPatienceMs = 5'000;
-// In a round, each up to 1 MiB.
-constexpr uint32_t kRuns = 8;
+// Of a record that the other control nodes are changing too.
+constexpr int kSaveAttempts = 8;
 // By then every front-end has heard of the new version.
 constexpr uint64_t kSettledMs = 60'000;
 
@@ -37,13 +45,21 @@ class RewriteOldDataJob final : public Job {
   explicit RewriteOldDataJob(HomeOf home_of) : home_of_(std::move(home_of)) {}
   const char* name() const override { return "rewrite_old_data"; }
   int64_t interval_ms() const override { return ScaledWaitMs(kIntervalMs); }
+  int64_t longest_pause_ms() const override { return 0; }
+  bool is_partitioned() const override { return true; }
+  bool NeedsWorkers() const override { return has_backlog_; }
   absl::StatusOr<RoundEnd> RunRound(JobContext& context) override;
 
  private:
   absl::StatusOr<RoundEnd> GoOn(JobContext& context, metadata::RecordStore& records,
                                 const metadata::Record& record, std::set<GroupId>* silent);
+  absl::StatusOr<uint64_t> RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
+                                         const metadata::DataHome& home, pb::EfsKeyChange* pass);
 
   const HomeOf home_of_;
+  std::map<std::string, pb::EfsKeyChange> own_passes_;  // by record, unless this node leads
+  RewriteWindow window_;
+  bool has_backlog_ = false;  // in the last round
 };
 
 const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std::string& id,
@@ -55,18 +71,55 @@ const pb::FileSystem* FindFileSystem(const pb::ClusterState& cluster, const std:
   return found == all.end() ? nullptr : &*found;
 }
 
-absl::Status RewriteListed(JobContext& context, GroupId group, pb::MergesResult runs,
-                           const metadata::DataHome& home, pb::EfsKeyChange* change) {
+// Moves `pass` behind the list, and returns the bytes that were rewritten.
+absl::StatusOr<uint64_t> RewriteOldDataJob::RewriteListed(JobContext& context, GroupId group,
+                                                          pb::MergesResult runs,
+                                                          const metadata::DataHome& home,
+                                                          pb::EfsKeyChange* pass) {
+  const int64_t began_ms = context.clock.MonotonicMs();
+  const int listed = runs.merges_size() - 1;
+  pass->set_after(runs.merges(listed).key());
+  const int kept = pass->after().empty()
+                       ? listed
+                       : RunsOfFilledBlobs(context.cluster->map(), home.zone, runs, listed);
+  if (kept < listed)
+    pass->set_after(metadata::OldDataFrom(runs.merges(kept).key(), runs.merges(kept).offset()));
   std::vector<Rewrite> rewrites;
-  for (pb::MergesResult::Merge& run : *runs.mutable_merges()) {
-    if (run.plan().pieces_size() > 0) rewrites.push_back({std::move(run), home});
-  }
+  for (int i = 0; i < kept; ++i) rewrites.push_back({std::move(*runs.mutable_merges(i)), home});
   for (const pb::TrackExtents& track : runs.track())
     OPENEFS_RETURN_IF_ERROR(TrackRows(context, group, track));
-  if (!rewrites.empty() || !runs.track().empty()) change->set_found(true);
-  const auto bytes = RewriteRuns(context, group, std::move(rewrites), /*old_data=*/true);
-  if (bytes.ok()) change->set_rewritten_bytes(change->rewritten_bytes() + *bytes);
-  return bytes.status();
+  if (!rewrites.empty() || !runs.track().empty() || runs.skipped()) pass->set_found(true);
+  has_backlog_ |= runs.divided() && !rewrites.empty() && !pass->after().empty();
+  const RewriteOptions options = {.old_data = true, .divided = runs.divided()};
+  OPENEFS_ASSIGN_OR_RETURN(const Rewritten rewritten,
+                           RewriteRuns(context, group, std::move(rewrites), options));
+  window_.Note(rewritten.bytes, context.clock.MonotonicMs() - began_ms);
+  return rewritten.bytes;
+}
+
+std::string WithoutByteCount(pb::EfsKeyChange change) {
+  change.clear_rewritten_bytes();
+  return change.SerializeAsString();
+}
+
+// Adds `bytes` to the record, and stores `pass` if given. Where the key was changed again or a
+// restore has reopened the change meanwhile, that record counts.
+absl::Status SaveKeyChange(metadata::RecordStore& records, metadata::Record record,
+                           const pb::EfsKeyChange& before, const pb::EfsKeyChange* pass,
+                           uint64_t bytes) {
+  for (int attempt = 0; attempt < kSaveAttempts && (pass != nullptr || bytes > 0); ++attempt) {
+    pb::EfsKeyChange now;
+    if (!now.ParseFromString(record.value)) return absl::DataLossError(record.key);
+    if (record.revision == 0 || now.data_key() != before.data_key()) break;
+    const uint64_t total = now.rewritten_bytes() + bytes;
+    if (pass != nullptr && WithoutByteCount(now) == WithoutByteCount(before)) now = *pass;
+    now.set_rewritten_bytes(total);
+    OPENEFS_ASSIGN_OR_RETURN(const bool saved, records.Change(metadata::RecordChange().Replace(
+                                                   record, now.SerializeAsString())));
+    if (saved) break;
+    OPENEFS_ASSIGN_OR_RETURN(record, records.Read(record.key));
+  }
+  return absl::OkStatus();
 }
 
 // A pass that met something, or began too early, is followed by another one.
@@ -88,8 +141,14 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
                                                  metadata::RecordStore& records,
                                                  const metadata::Record& record,
                                                  std::set<GroupId>* silent) {
-  pb::EfsKeyChange change;
-  if (!change.ParseFromString(record.value)) return absl::DataLossError(record.key);
+  pb::EfsKeyChange stored;
+  if (!stored.ParseFromString(record.value)) return absl::DataLossError(record.key);
+  const bool leads = context.partition.index == 0;
+  pb::EfsKeyChange change = stored;
+  if (const auto own = own_passes_.extract(record.key);
+      own && !leads && stored.done_ms() == 0 && own.mapped().data_key() == stored.data_key()) {
+    change = own.mapped();
+  }
   const std::string id = record.key.substr(efs_keys::KeyChanges().size());
   const pb::FileSystem* const file_system = FindFileSystem(*context.cluster, id, change.shard());
   if (change.done_ms() != 0 || file_system == nullptr) return RoundEnd::kIdle;
@@ -102,10 +161,12 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
     return RoundEnd::kDone;
   const GroupId group = file_system->groups(0);
   if (silent->contains(group)) return RoundEnd::kIdle;
+  const pb::WorkShare share = window_.Share(context);
   pb::Operation list;
   list.mutable_list_old_data()->set_fs_id(file_system->fs_id());
   list.mutable_list_old_data()->set_data_key(change.data_key());
-  list.mutable_list_old_data()->set_limit(kRuns);
+  list.mutable_list_old_data()->set_limit(static_cast<uint32_t>(share.max_bytes() / kMaxIoBytes));
+  *list.mutable_list_old_data()->mutable_share() = share;
   list.mutable_list_old_data()->set_after(change.after());
   auto listed = ExecuteOne(context.signal, context.metadata, group, std::move(list));
   if (absl::IsUnavailable(listed.status())) silent->insert(group);
@@ -114,20 +175,17 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::GoOn(JobContext& context,
   if (listed->error() != pb::FS_OK)
     return absl::FailedPreconditionError("refused: " + pb::FsError_Name(listed->error()));
   if (listed->merges().merges().empty()) return absl::InternalError("a list without an end");
-  change.set_after(listed->merges().merges().rbegin()->key());
-  const absl::Status written =
-      RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change);
-  if (!written.ok()) return written;
+  // A group below feature version 29 gives all its work to whoever asks.
+  if (!leads && !listed->merges().divided()) return RoundEnd::kIdle;
+  OPENEFS_ASSIGN_OR_RETURN(
+      const uint64_t bytes,
+      RewriteListed(context, group, std::move(*listed->mutable_merges()), *home, &change));
   if (change.after().empty())
     change.set_shard((change.shard() + 1) % ShardCount(file_system->fs_id()));
   const bool ended = change.after().empty() && change.shard() == 0;
-  if (ended) {
-    if (auto status = EndPass(context, id, &change); !status.ok()) return status;
-  }
-  // Where the key was changed again meanwhile, that record counts.
-  const auto changed =
-      records.Change(metadata::RecordChange().Replace(record, change.SerializeAsString()));
-  if (!changed.ok()) return changed.status();
+  if (ended && leads) OPENEFS_RETURN_IF_ERROR(EndPass(context, id, &change));
+  if (!leads) own_passes_[record.key] = change;
+  OPENEFS_RETURN_IF_ERROR(SaveKeyChange(records, record, stored, leads ? &change : nullptr, bytes));
   return ended ? RoundEnd::kDone : RoundEnd::kMore;
 }
 
@@ -141,6 +199,7 @@ absl::StatusOr<RoundEnd> RewriteOldDataJob::RunRound(JobContext& context) {
       });
   if (absl::IsFailedPrecondition(read)) return RoundEnd::kIdle;  // rules without records
   if (!read.ok()) return read;
+  has_backlog_ = false;
   RoundEnd end = RoundEnd::kIdle;
   absl::Status failed;
   std::set<GroupId> silent;  // nobody waits for them again in this round

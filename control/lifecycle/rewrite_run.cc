@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include "common/log.h"
+#include "control/lifecycle/wide_blobs.h"
 #include "control/placement/fragment_places.h"
 #include "control/placement/headroom.h"
 #include "datastore/codes/code_table.h"
@@ -38,19 +39,17 @@ BlobParts PartsOf(const pb::ReadPlanResult& plan) {
 }
 
 // Holes in it are zeros.
-std::string Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts) {
-  std::string bytes;
+void Assemble(const pb::ReadPlanResult& plan, const BlobParts& parts, std::string* bytes) {
   for (const Piece& piece : plan.pieces()) {
     if (piece.has_blob()) {
       const BlobPart& part = parts.at(FromProto(piece.blob().id()));
-      bytes.append(part.bytes, piece.blob().blob_offset() - part.begin, piece.length());
+      bytes->append(part.bytes, piece.blob().blob_offset() - part.begin, piece.length());
     } else if (piece.hole()) {
-      bytes.append(piece.length(), '\0');
+      bytes->append(piece.length(), '\0');
     } else {
-      bytes.append(piece.inline_data());
+      bytes->append(piece.inline_data());
     }
   }
-  return bytes;
 }
 
 Pool PoolOf(const Rewrite& rewrite) {
@@ -107,20 +106,28 @@ class Calls {
 
 class Rewriting {
  public:
-  Rewriting(JobContext& context, GroupId group, bool old_data)
-      : context_(context), group_(group), old_data_(old_data), calls_(context.signal) {}
+  Rewriting(JobContext& context, GroupId group, RewriteOptions options)
+      : context_(context),
+        group_(group),
+        options_(options),
+        calls_(context.signal),
+        filler_(context.cluster->map()) {}
 
   // A run that cannot be read now is left for a later pass.
-  void Add(Rewrite rewrite) {
+  void Add(Rewrite& rewrite) {
     BlobParts parts = PartsOf(rewrite.run.plan());
     if (!IsReadable(context_.cluster->map(), parts)) return;
-    tasks_.push_back({std::move(rewrite), std::move(parts), std::nullopt});
+    if (!options_.divided || filler_.Add(rewrite.run, PoolOf(rewrite))) tasks_.emplace_back();
+    tasks_.back().runs.push_back({&rewrite, std::move(parts)});
+    ++tasks_.back().unread;
   }
 
-  absl::StatusOr<uint64_t> Run() {
-    for (Task& task : tasks_) Read(task, task.parts.begin());
-    if (!calls_.Finish()) return absl::CancelledError("stopping");
+  absl::StatusOr<Rewritten> Run() {
     for (size_t i = 0; i < tasks_.size(); ++i) {
+      for (Source& source : tasks_[i].runs) Read(i, source, source.parts.begin());
+    }
+    if (!calls_.Finish()) return absl::CancelledError("stopping");
+    for (size_t i = 0; i < tasks_.size() && !options_.divided; ++i) {
       if (!FollowsInFile(i)) Commit(i, 0);
     }
     if (!calls_.Finish()) return absl::CancelledError("stopping");
@@ -128,62 +135,86 @@ class Rewriting {
       Log(LogLevel::kWarning, "control.rewrite.failed",
           {{"group", group_}, {"error", failure_.ToString()}});
     }
-    return bytes_;
+    return std::move(rewritten_);
   }
 
  private:
-  struct Task {
-    Rewrite rewrite;
+  struct Source {
+    Rewrite* rewrite;
     BlobParts parts;
+  };
+  // One new blob.
+  struct Task {
+    std::vector<Source> runs;
+    size_t unread = 0;
     std::optional<datastore::WrittenBlob> blob;
+
+    const Rewrite& first() const { return *runs.front().rewrite; }
   };
 
   bool FollowsInFile(size_t i) const {
-    return i > 0 && i < tasks_.size() &&
-           tasks_[i].rewrite.run.key() == tasks_[i - 1].rewrite.run.key();
+    return !options_.divided && i > 0 && i < tasks_.size() &&
+           tasks_[i].first().run.key() == tasks_[i - 1].first().run.key();
   }
 
-  void Read(Task& task, BlobParts::iterator next) {
-    if (next == task.parts.end()) return Write(task);
+  void Read(size_t i, Source& source, BlobParts::iterator next) {
+    if (next == source.parts.end()) {
+      if (--tasks_[i].unread == 0) Write(i);
+      return;
+    }
     const BlobPart& part = next->second;
     const uint32_t length = part.end - part.begin;
-    const auto then = [this, &task, next, length](absl::StatusOr<BufferList> read) {
+    const auto then = [this, i, &source, next, length](absl::StatusOr<BufferList> read) {
       if (read.ok() && TotalBytes(*read) != length)
         read = absl::InternalError("a blob gave fewer bytes than asked");
       if (!read.ok()) return failure_.Update(read.status());
+      next->second.bytes.reserve(length);
       for (const Buffer& buffer : *read) next->second.bytes.append(buffer.view());
-      Read(task, std::next(next));
+      Read(i, source, std::next(next));
     };
-    context_.blobs.Read({next->first, part.blob_length, part.begin, length, task.rewrite.home.key,
-                         task.rewrite.requester},
+    context_.blobs.Read({next->first, part.blob_length, part.begin, length,
+                         source.rewrite->home.key, source.rewrite->requester},
                         calls_.Expect(then));
   }
 
-  void Write(Task& task) {
-    std::string bytes = Assemble(task.rewrite.run.plan(), std::exchange(task.parts, {}));
-    const auto then = [this, &task](absl::StatusOr<datastore::WrittenBlob> written) {
+  void Write(size_t i) {
+    Task& task = tasks_[i];
+    uint64_t length = 0;
+    for (const Source& source : task.runs) length += BytesOfRun(source.rewrite->run);
+    std::string bytes;
+    bytes.reserve(length);
+    for (Source& source : task.runs)
+      Assemble(source.rewrite->run.plan(), std::exchange(source.parts, {}), &bytes);
+    const auto then = [this, i](absl::StatusOr<datastore::WrittenBlob> written) {
       if (!written.ok()) return failure_.Update(written.status());
-      task.blob = *written;
+      tasks_[i].blob = *written;
+      if (options_.divided) Commit(i, 0);
     };
     context_.blobs.Write({Buffer::FromString(std::move(bytes))},
-                         {task.rewrite.home.key, PoolOf(task.rewrite), task.rewrite.requester},
+                         {task.first().home.key, PoolOf(task.first()), task.first().requester},
                          calls_.Expect(then));
   }
 
-  // Runs of one file are all as of one generation of its data. Each commit that is taken makes a
-  // new one, so a run may expect as many more as were seen to be `taken` before it. After a
-  // client's write the file is further than that for good: the remaining blobs are judged by
-  // their source, or refused and collected.
+  // Unless the list is divided, the runs of one file are committed in order. They are all as of one
+  // generation of its data. Each commit that is taken makes a new one, so a run may expect as many
+  // more as were seen to be `taken` before it. After a client's write the file is further than that
+  // for good: the remaining blobs are judged by their source, or refused and collected.
   void Commit(size_t i, uint64_t taken) {
     if (!tasks_[i].blob.has_value()) return CommitNext(i, taken);
     const auto then = [this, i,
                        taken](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> answer) {
       if (!answer.ok()) return failure_.Update(answer.status());
+      const Task& task = tasks_[i];
+      rewritten_.offered.insert(task.first().run.key());
       const auto& results = (*answer)->results();
-      if (results.empty() || !results[0].write().has_kept_blob()) return CommitNext(i, taken);
-      bytes_ += tasks_[i].blob->length;
-      context_.items.Add();
-      CommitNext(i, taken + 1);
+      uint64_t kept = 0;
+      for (int run = 0; run < std::min<ptrdiff_t>(results.size(), std::ssize(task.runs)); ++run) {
+        if (!results[run].write().has_kept_blob()) continue;
+        rewritten_.bytes += BytesOfRun(task.runs[static_cast<size_t>(run)].rewrite->run);
+        ++kept;
+      }
+      context_.items.Add(kept);
+      CommitNext(i, taken + kept);
     };
     context_.metadata.Execute(CommitOf(tasks_[i], taken), calls_.Expect(then));
   }
@@ -195,24 +226,33 @@ class Rewriting {
   std::unique_ptr<pb::SegmentRequest> CommitOf(Task& task, uint64_t taken) const {
     auto request = std::make_unique<pb::SegmentRequest>();
     request->set_group(group_);
-    pb::MergesResult::Merge& run = task.rewrite.run;
-    run.set_data_generation(run.data_generation() + taken);
     pb::NewBlob blob;
     *blob.mutable_id() = ToProto(task.blob->id);
     blob.set_length(task.blob->length);
     blob.set_missing_mask(task.blob->missing_mask);
     blob.set_membership(task.blob->membership);
-    *request->add_operations() = metadata::CommitOfRewrite(run, &blob, old_data_);
+    uint32_t part_offset = 0;
+    for (const Source& source : task.runs) {
+      pb::MergesResult::Merge& run = source.rewrite->run;
+      run.set_data_generation(run.data_generation() + taken);
+      pb::Operation& commit = *request->add_operations();
+      commit = metadata::CommitOfRewrite(run, &blob, options_.old_data);
+      if (task.runs.size() == 1) break;
+      commit.mutable_commit_merge()->set_part_offset(part_offset);
+      commit.mutable_commit_merge()->set_part_length(static_cast<uint32_t>(BytesOfRun(run)));
+      part_offset += commit.commit_merge().part_length();
+    }
     return request;
   }
 
   JobContext& context_;
   const GroupId group_;
-  const bool old_data_;
+  const RewriteOptions options_;
   Calls calls_;
+  BlobFiller filler_;
   std::vector<Task> tasks_;
   absl::Status failure_;  // the first
-  uint64_t bytes_ = 0;
+  Rewritten rewritten_;
 };
 
 }  // namespace
@@ -242,15 +282,15 @@ absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtent
   return Execute(context.signal, context.metadata, group, std::move(operation)).status();
 }
 
-absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
-                                     std::vector<Rewrite> rewrites, bool old_data) {
-  Rewriting rewriting(context, group, old_data);
+absl::StatusOr<Rewritten> RewriteRuns(JobContext& context, GroupId group,
+                                      std::vector<Rewrite> rewrites, RewriteOptions options) {
+  Rewriting rewriting(context, group, options);
+  const auto is_open = options.old_data ? TakesMoves : TakesRewrites;
   std::map<Pool, bool> takes;
   for (Rewrite& rewrite : rewrites) {
     const auto [pool, is_new] = takes.try_emplace(PoolOf(rewrite));
-    if (is_new)
-      pool->second = (old_data ? TakesMoves : TakesRewrites)(context.cluster->map(), pool->first);
-    if (pool->second) rewriting.Add(std::move(rewrite));
+    if (is_new) pool->second = is_open(context.cluster->map(), pool->first);
+    if (pool->second) rewriting.Add(rewrite);
   }
   return rewriting.Run();
 }

@@ -4,13 +4,12 @@
 // does not take is collected.
 #pragma once
 
+#include <set>
+#include <string>
 #include <vector>
 #include "control/scheduler/job.h"
 
 namespace openefs::control {
-
-// What a job moves at once: about 1 MiB for each node of a placement group.
-inline constexpr uint64_t kMoveBytesInFlight = 4 << 20;
 
 struct Rewrite {
   pb::MergesResult::Merge run;
@@ -28,11 +27,20 @@ bool TakesMoves(const pb::ClusterMap& map, const Pool& pool);
 // Hands the shared extents that a list has named over to relocation.
 absl::Status TrackRows(JobContext& context, GroupId group, const pb::TrackExtents& track);
 
-// Runs as LIST_MERGES or, with `old_data`, LIST_OLD_DATA gave them, in that order; all are under
-// way at once. Returns the bytes that files have taken. Runs that fail are logged and left for a
-// later list, and so are those for a colder class while its data nodes are not all there. CANCELLED
-// is the only error.
-absl::StatusOr<uint64_t> RewriteRuns(JobContext& context, GroupId group,
-                                     std::vector<Rewrite> rewrites, bool old_data);
+struct RewriteOptions {
+  bool old_data = false;  // the list is of LIST_OLD_DATA
+  bool divided = false;   // as the list says. Its runs may also share blobs (wide_blobs.h)
+};
+
+struct Rewritten {
+  uint64_t bytes = 0;             // that files have taken
+  std::set<std::string> offered;  // keys with a blob that was taken, or refused after a change
+};
+
+// Runs as a list gave them, in that order; all are under way at once. Runs that fail are logged and
+// left for a later list, and so are those for a colder class while its data nodes are not all
+// there. CANCELLED is the only error.
+absl::StatusOr<Rewritten> RewriteRuns(JobContext& context, GroupId group,
+                                      std::vector<Rewrite> rewrites, RewriteOptions options);
 
 }  // namespace openefs::control

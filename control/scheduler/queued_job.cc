@@ -59,7 +59,8 @@ absl::StatusOr<RoundEnd> QueuedJob::RunRound(JobContext& context) {
 std::optional<std::string> QueuedJob::TakeOwn(const JobContext& context, int64_t now_ms) {
   if (context.signal->Stopped()) return std::nullopt;
   while (auto key = queue_.Take(now_ms)) {
-    if (Crc32c(*key) % context.partition.count == context.partition.index) return key;
+    if (!DividesKeys() || Crc32c(*key) % context.partition.count == context.partition.index)
+      return key;
     queue_.Finish(*key, now_ms + kForeignKeyRecheckMs);
   }
   return std::nullopt;

@@ -43,6 +43,9 @@ class QueuedJob : public Job {
   // version 1 refuses to read records, means that there is no work.
   virtual absl::Status Discover(JobContext& context) = 0;
 
+  // False: every process runs all keys, and each step does only `JobContext::partition`.
+  virtual bool DividesKeys() const { return true; }
+
   // As WorkQueue::Add. Replaces the key's step, which otherwise keeps its state between calls.
   void Add(const std::string& key, Step step, const std::string& lane = "", int64_t delay_ms = 0);
   // A running step is not interrupted.

@@ -15,4 +15,11 @@ std::string BehindMergesOf(FileSystemId fs) {
   return keys::Merge(ShardId(fs, ShardCount(fs) - 1), UINT64_MAX);
 }
 
+std::string OldDataFrom(std::string_view key, uint64_t offset) {
+  KeyReader ids(absl::string_view(key.data(), key.size()));
+  ids.SkipPrefix();
+  const FileSystemId fs = ids.U64();
+  return keys::Extent(fs, ids.U64(), offset + 1);
+}
+
 }  // namespace openefs::metadata

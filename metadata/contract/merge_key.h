@@ -16,4 +16,7 @@ absl::StatusOr<FileSystemId> FileSystemOfMerge(std::string_view key);
 // one.
 std::string BehindMergesOf(FileSystemId fs);
 
+// As pb::ListOldData.after: the list begins at `offset` of the file of that key.
+std::string OldDataFrom(std::string_view key, uint64_t offset);
+
 }  // namespace openefs::metadata

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/ids.h"
 #include "metadata/schema/plan_digest.h"
 
 namespace openefs::metadata {
@@ -25,12 +24,10 @@ void FillMergeCommit(const pb::MergesResult::Merge& item, const pb::NewBlob* blo
   commit->set_data_generation(item.data_generation());
   commit->set_old_data(old_data);
   commit->set_whole_pass(item.whole_pass());
+  commit->set_drained_bytes(item.drained_bytes());
   if (blob == nullptr) return;
   *commit->mutable_blob() = *blob;
   *commit->mutable_extent_ends() = item.extent_ends();
-  const bool is_judged = old_data || !item.extent_ends().empty() ||
-                         item.storage_class() == static_cast<uint32_t>(StorageClass::kStandard);
-  if (!is_judged) return;
   // Groups below feature version 28 know only `source`.
   if (std::ranges::none_of(item.plan().pieces(), &pb::ReadPlanResult::Piece::has_inline_data))
     *commit->mutable_source() = item.plan();

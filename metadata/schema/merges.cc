@@ -1,6 +1,7 @@
 #include "metadata/schema/merges.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/blob_ids.h"
 #include "common/limits.h"
@@ -20,6 +21,8 @@ namespace {
 
 // Runs end at multiples of this, so that looking at a merged file again finds one blob in each.
 constexpr uint64_t kWindowBytes = kMaxIoBytes;
+// A window in so many pieces is merged also while clients write. 16 KiB appends just reach it.
+constexpr int kMostBusyPieces = 64;
 
 bool IsMisplaced(const pb::InodeRecord& file, const pb::ReadPlanResult::Piece& piece) {
   const StorageClass in =
@@ -88,7 +91,7 @@ bool MustMove(const pb::InodeRecord& file, const Extent& extent) {
 
 // The file's own extents that have to move, or else its inline data if that is worth a blob.
 std::optional<ScatteredRun> FirstPack(const pb::InodeRecord& file, const ExtentWindow& window,
-                                      bool only_wasteful) {
+                                      const RunSearch& search) {
   ScatteredRun run;
   uint64_t bytes = 0;
   for (const Extent& extent : window.extents()) {
@@ -103,8 +106,9 @@ std::optional<ScatteredRun> FirstPack(const pb::InodeRecord& file, const ExtentW
     run.extent_ends.push_back(extent.end);
     AddPiece(extent, &run.plan);
   }
-  const bool is_scattered = !only_wasteful && run.plan.pieces_size() >= kLeastMerged;
-  const bool is_worth = file.moving() ? bytes > 0 : bytes >= kSmallWriteBytes || is_scattered;
+  const bool is_scattered = !search.only_wasteful && run.plan.pieces_size() >= kLeastMerged;
+  const bool is_worth =
+      file.moving() || search.drains ? bytes > 0 : bytes >= kSmallWriteBytes || is_scattered;
   if (!is_worth) return std::nullopt;
   return run;
 }
@@ -117,6 +121,22 @@ bool NeedsTracking(const Transaction& txn, const pb::InodeRecord& file, const Ex
   const Transaction::Exemption exemption(txn);
   return window.SharesBlob(extent) &&
          (!blob.tracked() || IsRelocatable(LoadBlobRecord(txn, FromProto(blob.id()))));
+}
+
+// Of a window that nobody else uses. `plan` begins at `begin`.
+std::optional<ScatteredRun> FirstUnsharedRun(const Transaction& txn, FileSystemId fs, InodeId inode,
+                                             const pb::InodeRecord& file, const RunSearch& search,
+                                             const pb::ReadPlanResult& plan, uint64_t begin) {
+  std::optional<ScatteredRun> merged;
+  if (!search.only_wasteful) merged = FirstRun(file, plan, begin);
+  if (merged.has_value() || file.moving()) return merged;
+  std::optional<ScatteredRun> wasteful = FirstWastefulRun(txn, fs, inode, file, plan, begin);
+  if (!search.only_wasteful || !search.bounds_rows) return wasteful;
+  // Rewriting only the remains of a blob would make a blob of each gap between small writes.
+  const bool frees_blob =
+      wasteful.has_value() && InlineBytesOf(wasteful->plan) < BytesOf(wasteful->plan);
+  if (frees_blob || plan.pieces_size() >= kMostBusyPieces) merged = FirstRun(file, plan, begin);
+  return merged.has_value() ? std::move(merged) : std::move(wasteful);
 }
 
 uint64_t EndOfRun(const ScatteredRun& run) {
@@ -139,11 +159,44 @@ uint64_t BytesOf(const pb::ReadPlanResult& plan) {
   return bytes;
 }
 
-void NoteWrite(const FileData& data, uint64_t length) {
+uint64_t InlineBytesOf(const pb::ReadPlanResult& plan) {
+  uint64_t bytes = 0;
+  for (const pb::ReadPlanResult::Piece& piece : plan.pieces()) bytes += piece.inline_data().size();
+  return bytes;
+}
+
+pb::MergesResult::Merge ItemOfMerge(std::string key, const pb::InodeRecord& file, uint64_t offset,
+                                    uint64_t now_ms) {
+  pb::MergesResult::Merge merge;
+  merge.set_key(std::move(key));
+  merge.set_offset(offset);
+  merge.set_listed_ms(now_ms);
+  merge.set_data_generation(file.data_generation());
+  merge.set_storage_class(static_cast<uint32_t>(ClassOfMerges(file)));
+  return merge;
+}
+
+void AddRowsToTrack(FileSystemId fs, pb::TrackExtents track, pb::MergesResult* list) {
+  if (track.rows().empty()) return;
+  track.set_fs_id(fs);
+  const bool is_same_fs = !list->track().empty() && list->track().rbegin()->fs_id() == fs;
+  (is_same_fs ? &*list->mutable_track()->rbegin() : list->add_track())->MergeFrom(track);
+}
+
+uint64_t NoteWrite(const FileData& data, uint64_t length) {
   if (length >= kSmallWriteBytes || data.record.data_generation() % kSmallWritesPerLook != 0) {
-    return;
+    return 0;
   }
-  QueueMerge(data);
+  if (data.rules < kRulesDividedRewrites) {
+    QueueMerge(data);
+    return 0;
+  }
+  std::string key = keys::Merge(data.fs, data.inode);
+  pb::MergeRecord merge;
+  if (!data.txn.GetRecord(key, &merge)) merge.set_due_ms(data.now_ms + kQuietMs);
+  merge.set_unmerged_bytes(merge.unmerged_bytes() + kSmallWritesPerLook * length);
+  data.txn.PutRecord(std::move(key), merge);
+  return merge.unmerged_bytes() < kMaxIoBytes ? 0 : merge.unmerged_bytes();
 }
 
 void NoteTrimmedBlob(const FileData& data) {
@@ -164,6 +217,22 @@ uint64_t BusyPassIntervalMs(const pb::InodeRecord& file) {
   return std::max(2 * kQuietMs, file.data_bytes() / kBytesPerMs);
 }
 
+// An eighth of the file gives blobs of 128 KiB on average after random writes.
+uint64_t BacklogToDrain(const pb::InodeRecord& file) {
+  return std::clamp<uint64_t>(file.data_bytes() / 8, 32 << 20, 256 << 20);
+}
+
+bool IsMergeDue(const pb::MergeRecord& merge, const pb::InodeRecord& file, uint64_t now_ms,
+                uint32_t rules) {
+  if (file.moving()) return true;  // a chmod or a rename does not put off a move
+  if (!IsBusy(file, now_ms)) return now_ms >= merge.due_ms();
+  return rules >= kRulesReclaimedSpace && now_ms >= merge.due_ms() + BusyPassIntervalMs(file);
+}
+
+bool WaitsForPurge(const pb::InodeRecord& file) {
+  return IsOnItsWayBack(file) && !IsSettled(file) && file.cuts_size() > 0;
+}
+
 StorageClass ClassOfMerges(const pb::InodeRecord& record) {
   const bool was_written = !record.moving() && !IsSettled(record);
   return was_written ? StorageClass::kStandard : static_cast<StorageClass>(record.storage_class());
@@ -177,10 +246,10 @@ void ForgetMerge(const FileData& data) {
 }
 
 std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemId fs, InodeId inode,
-                                             const pb::InodeRecord& record, uint64_t max_rows,
-                                             uint64_t* from, bool only_wasteful,
-                                             pb::TrackExtents* track) {
-  const uint64_t last_row = txn.rows() + max_rows;
+                                             const pb::InodeRecord& record, const RunSearch& search,
+                                             uint64_t* from) {
+  const uint64_t last_row = txn.rows() + search.max_rows;
+  pb::TrackExtents* const track = search.track;
   if (track == nullptr && record.moving() && IsInSnapshot(txn, fs, inode)) {
     const auto is_misplaced = [&](const pb::ExtentRecord& extent) {
       return !extent.lost() && ClassOfExtent(extent) != ClassOfMerges(record);
@@ -192,11 +261,12 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
   }
   while (txn.rows() < last_row && (track == nullptr || track->rows_size() < kRowsToTrack)) {
     const uint64_t begin = FirstExtentAt(txn, fs, inode, *from);
-    if (begin >= record.size()) {
-      *from = UINT64_MAX;
+    if (begin >= std::min(record.size(), search.until)) {
+      *from = begin >= record.size() ? UINT64_MAX : begin;
       return std::nullopt;
     }
     const uint64_t end = std::min(record.size(), (begin / kWindowBytes + 1) * kWindowBytes);
+    std::optional<ScatteredRun> drain;
     if (track != nullptr) {
       // A move takes whole extents, and would leave a small blob at every border.
       const ExtentWindow window(txn, fs, inode, record, begin,
@@ -207,19 +277,21 @@ std::optional<ScatteredRun> FindScatteredRun(const Transaction& txn, FileSystemI
             track->add_rows(keys::Extent(fs, inode, extent.end));
         }
         std::optional<ScatteredRun> run;
-        if (!only_wasteful && !record.moving()) run = FirstOwnRun(record, window, begin);
-        if (!run.has_value()) run = FirstPack(record, window, only_wasteful);
+        if (!search.only_wasteful && !search.drains && !record.moving())
+          run = FirstOwnRun(record, window, begin);
+        if (!run.has_value()) run = FirstPack(record, window, search);
         *from = run.has_value() ? EndOfRun(*run) : window.end();
         if (run.has_value()) return run;
         continue;
       }
+      if (search.drains && !record.moving()) drain = FirstPack(record, window, search);
     }
     pb::ReadPlanResult plan;
     const uint64_t planned =
         PlanExtents(txn, fs, inode, record, begin, end - begin, kMaxExtentsPerEntry, &plan);
-    std::optional<ScatteredRun> run = only_wasteful ? std::nullopt : FirstRun(record, plan, begin);
-    if (!run.has_value() && !record.moving())
-      run = FirstWastefulRun(txn, fs, inode, record, plan, begin);
+    std::optional<ScatteredRun> run = FirstUnsharedRun(txn, fs, inode, record, search, plan, begin);
+    if (drain.has_value() && (!run.has_value() || InlineBytesOf(run->plan) < InlineBytesOf(plan)))
+      run = std::move(drain);
     if (run.has_value()) {
       *from = EndOfRun(*run);
       return run;

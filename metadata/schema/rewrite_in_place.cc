@@ -16,10 +16,11 @@ Extent PlacedExtentAt(const KvIterator& row) {
   return {end - record.length(), end, std::move(record)};
 }
 
-// `blob` has the bytes of `extents`, one after the other.
+// `part` has the bytes of `extents`, one after the other.
 void PointAtBlob(const FileData& data, const std::vector<Extent>& extents,
-                 const pb::NewBlob& blob) {
-  uint64_t blob_offset = 0;
+                 const NewBlobPart& part) {
+  const pb::NewBlob& blob = part.blob;
+  uint64_t blob_offset = part.offset;
   for (const Extent& old : extents) {
     pb::ExtentRecord fresh = old.record;
     fresh.clear_blob();
@@ -81,14 +82,14 @@ std::optional<ScatteredRun> FindWholeExtents(
   return run;
 }
 
-bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob) {
-  const std::vector<Extent> extents = ExtentsThatTile(data, offset, offset + blob.length());
+bool RewriteInPlace(const FileData& data, uint64_t offset, const NewBlobPart& part) {
+  const std::vector<Extent> extents = ExtentsThatTile(data, offset, offset + part.length);
   if (extents.empty()) return false;
-  PointAtBlob(data, extents, blob);
+  PointAtBlob(data, extents, part);
   return true;
 }
 
-bool PackInPlace(const FileData& data, const pb::CommitMerge& request) {
+bool PackInPlace(const FileData& data, const pb::CommitMerge& request, const NewBlobPart& part) {
   if (request.extent_ends_size() > int{kMostExtentsInPlace}) return false;
   std::vector<Extent> extents;
   pb::ReadPlanResult plan;
@@ -98,9 +99,8 @@ bool PackInPlace(const FileData& data, const pb::CommitMerge& request) {
     extents.push_back({end - record->length(), end, *record});
     AddPiece(extents.back(), &plan);
   }
-  if (BytesOf(plan) != request.blob().length() || DigestOfPlan(plan) != request.source_digest())
-    return false;
-  PointAtBlob(data, extents, request.blob());
+  if (BytesOf(plan) != part.length || DigestOfPlan(plan) != request.source_digest()) return false;
+  PointAtBlob(data, extents, part);
   return true;
 }
 

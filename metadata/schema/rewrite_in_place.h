@@ -18,12 +18,19 @@ std::optional<ScatteredRun> FindWholeExtents(
     const Transaction& txn, FileSystemId fs, InodeId inode, const pb::InodeRecord& file,
     absl::FunctionRef<bool(const pb::ExtentRecord&)> wanted, uint64_t* from);
 
-// `blob` has the file's bytes from `offset` on. False: those are not adjacent whole extents, and
+struct NewBlobPart {
+  const pb::NewBlob& blob;
+  uint32_t offset;
+  uint32_t length;
+};
+
+// `part` has the file's bytes from `offset` on. False: those are not adjacent whole extents, and
 // nothing was done.
-[[nodiscard]] bool RewriteInPlace(const FileData& data, uint64_t offset, const pb::NewBlob& blob);
+[[nodiscard]] bool RewriteInPlace(const FileData& data, uint64_t offset, const NewBlobPart& part);
 
 // The same for the extents that the request names, with others between them. False: one of them has
 // changed since it was listed.
-[[nodiscard]] bool PackInPlace(const FileData& data, const pb::CommitMerge& request);
+[[nodiscard]] bool PackInPlace(const FileData& data, const pb::CommitMerge& request,
+                               const NewBlobPart& part);
 
 }  // namespace openefs::metadata

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/blob_ids.h"
+#include "common/limits.h"
 
 namespace openefs::metadata {
 namespace {
@@ -27,6 +28,7 @@ class LiveBytes {
 };
 
 // A blob stays at the file offset where it was written, so its other extents lie next to the plan.
+// Those of a blob that was packed in place lie in the same MiB of the file.
 // Where they are too many to read, a blob is rewritten although it need not be.
 LiveBytes CountLiveBytes(const Transaction& txn, FileSystemId fs, InodeId inode,
                          const pb::InodeRecord& file, const pb::ReadPlanResult& plan,
@@ -39,7 +41,7 @@ LiveBytes CountLiveBytes(const Transaction& txn, FileSystemId fs, InodeId inode,
   for (const auto& piece : plan.pieces()) {
     if (live.PinsGarbage(piece)) {
       const uint64_t written_at = at - std::min<uint64_t>(at, piece.blob().blob_offset());
-      lowest = std::min(lowest, written_at);
+      lowest = std::min({lowest, written_at, offset / kMaxIoBytes * kMaxIoBytes});
       highest = std::max(highest, written_at + piece.blob().blob_length());
     }
     at += piece.length();

@@ -96,6 +96,12 @@ bool IsGrowthOfJob(const pb::SegmentRequest& request) {
   });
 }
 
+void ReportLowSpace(pb::SegmentResponse* response) {
+  for (pb::OperationResult& result : *response->mutable_results()) {
+    if (result.write().unmerged_bytes() > 0) result.mutable_write()->set_low_space(true);
+  }
+}
+
 void RefuseGrowth(std::unique_ptr<KvSnapshot> state, uint32_t rules, pb::SegmentRequest* request) {
   if (IsShardVisit(*request)) return request->mutable_travel()->set_lacks_room(true);
   Transaction txn(std::move(state));

@@ -15,6 +15,9 @@ bool MayGrow(const pb::SegmentRequest& request);
 // leader's disk is low on space.
 bool IsGrowthOfJob(const pb::SegmentRequest& request);
 
+// Asks front-ends to send the small writes of heavily written files to the data nodes.
+void ReportLowSpace(pb::SegmentResponse* response);
+
 // Puts FS_NOSPC in the place of the first operation that would add something, and drops what is
 // behind it. The refusal goes through the log like any result: a copy of the request that comes
 // late must not do what its client was told had failed. An operation that has run before stays, so

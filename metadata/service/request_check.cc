@@ -205,4 +205,12 @@ Requester RequesterOf(const pb::SegmentRequest& request) {
   return {current == 0 && client != 0 ? request.fs_id() : current, client};
 }
 
+bool IsJobLeasePoll(const pb::SegmentRequest& request) {
+  const auto& operations = request.operations();
+  if (operations.empty() || operations.size() > 2 || !operations[0].has_acquire_job_lease())
+    return false;
+  return operations.size() == 1 || (operations[1].has_acquire_job_lease() &&
+                                    operations[1].acquire_job_lease().lease_ms() == 0);
+}
+
 }  // namespace openefs::metadata

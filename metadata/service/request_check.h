@@ -39,4 +39,7 @@ bool MayStayUnlogged(const pb::SegmentRequest& request, uint32_t rules);
 // Background work, and what is about clients and sessions, has file system 0.
 Requester RequesterOf(const pb::SegmentRequest& request);
 
+// Asks for one job lease, and perhaps also whether a second one is held.
+bool IsJobLeasePoll(const pb::SegmentRequest& request);
+
 }  // namespace openefs::metadata

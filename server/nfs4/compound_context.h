@@ -57,6 +57,7 @@ struct CompoundContext {
   // Why a WRITE could not store its data. Later ones then store nothing, because a retry gives
   // blobs to WRITEs by their order.
   absl::Status store_failure;
+  bool has_written = false;  // a WRITE has been prepared
 
   // From SEQUENCE; null and 0 before it and in COMPOUNDs without one. In NFSv4.0 the client is the
   // last that an operation named.

@@ -16,6 +16,7 @@
 #include "server/nfs4/name_clashes.h"
 #include "server/nfs4/read_ahead.h"
 #include "server/nfs4/repeated_opens.h"
+#include "server/nfs4/spilled_files.h"
 
 namespace openefs::cache {
 class LeaseCache;  // server/cache/lease_cache.h
@@ -39,6 +40,7 @@ class Services {
   Load& load() { return load_; }
   NameClashes& name_clashes() { return name_clashes_; }
   RepeatedOpens& repeated_opens() { return repeated_opens_; }
+  SpilledFiles& spilled_files() { return spilled_files_; }
   const Clock& clock() const { return *clock_; }
   SessionTable& sessions() const { return *sessions_; }
 
@@ -82,6 +84,7 @@ class Services {
 
   NameClashes name_clashes_;
   RepeatedOpens repeated_opens_;
+  SpilledFiles spilled_files_{clock_};
 };
 
 }  // namespace openefs::nfs4

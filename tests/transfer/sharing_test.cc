@@ -104,6 +104,9 @@ TEST_CASE("sharing: random histories store little more than their distinct bytes
     INFO("seed " << seed);
     TendedVolume fs(metadata::kNewestRules, seed % 3 == 2 ? 2 : 1);
     if (seed % 2 == 1) fs.EnablePacking();
+    for (pb::PlacementGroup& group : *fs.cluster->mutable_map()->mutable_placement_groups()) {
+      if (seed % 4 < 2) group.set_code(pb::RS_3_3);  // cold blobs are wide
+    }
     worst = std::max(worst, SharingWalk(&fs, seed).Run(12));
     REQUIRE(worst <= kMostOverhead);
     CHECK(fs.Measure().keys.size() <= 1);

@@ -25,7 +25,8 @@ pb::FsError CheckRequest(const pb::WriteCommit& request) {
 }
 
 // Returns how many bytes are written now.
-uint64_t PutData(OperationContext& context, const pb::WriteCommit& request, Inode* inode) {
+uint64_t PutData(OperationContext& context, const pb::WriteCommit& request, Inode* inode,
+                 pb::WriteResult* result) {
   bool trimmed_blob = false;
   FileData data = DataOf(context, inode);
   data.trimmed_blob = &trimmed_blob;
@@ -34,7 +35,8 @@ uint64_t PutData(OperationContext& context, const pb::WriteCommit& request, Inod
       request.has_blob()
           ? WriteBlobExtent(data, request.offset(), request.blob(), max_extents)
           : WriteInlineExtent(data, request.offset(), request.inline_data(), max_extents);
-  if (context.environment.rules >= kRulesMerges) NoteWrite(data, request.length());
+  if (context.environment.rules >= kRulesMerges)
+    result->set_unmerged_bytes(NoteWrite(data, request.length()));
   if (trimmed_blob) NoteTrimmedBlob(data);
   if (context.environment.rules >= kRulesMetering) NoteDataChanged(data);
   return written;
@@ -58,7 +60,7 @@ pb::FsError WriteCommitOp::Apply(OperationContext& context, const Request& reque
   if (request.has_blob()) *write->mutable_kept_blob() = request.blob().id();
   write->set_count(request.length());
   if (request.length() == 0) return pb::FS_OK;  // POSIX: no bytes, no change
-  const uint64_t written = PutData(context, request, &inode);
+  const uint64_t written = PutData(context, request, &inode, write);
   const pb::FsError stored = FinishDataChange(context, request.offset() + written, &inode);
   if (stored != pb::FS_OK) {
     write->Clear();

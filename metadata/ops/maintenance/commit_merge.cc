@@ -61,11 +61,21 @@ bool AreSameBytes(const pb::ReadPlanResult::Piece& a, const pb::ReadPlanResult::
          a.blob().blob_offset() == b.blob().blob_offset();
 }
 
+NewBlobPart PartOfCommit(const OperationContext& context, const pb::CommitMerge& request) {
+  if (context.environment.rules < kRulesWideBlobs || request.part_length() == 0)
+    return {request.blob(), 0, request.blob().length()};
+  return {request.blob(), request.part_offset(), request.part_length()};
+}
+
+bool IsValidPart(const NewBlobPart& part) {
+  return part.length <= kMaxIoBytes && part.blob.length() <= kMaxWideBlobBytes &&
+         uint64_t{part.offset} + part.length <= part.blob.length();
+}
+
 // The pieces that the blob would replace. Unset: the file is shorter now, or they are too many.
 std::optional<pb::ReadPlanResult> ReplacedPieces(const Transaction& txn, const Inode& inode,
-                                                 const pb::CommitMerge& request) {
+                                                 const pb::CommitMerge& request, uint64_t length) {
   const uint64_t size = inode.record.size();
-  const uint64_t length = request.blob().length();
   if (length == 0 || request.offset() > size || length > size - request.offset())
     return std::nullopt;
   pb::ReadPlanResult now;
@@ -91,11 +101,29 @@ bool OutlivesWrites(const OperationContext& context, const Inode& inode,
                           FromProto(request.blob().id()).storage_class() == StorageClass::kStandard;
   const bool by_digest =
       context.environment.rules >= kRulesReclaimedSpace && !request.source_digest().empty();
-  if (!request.old_data() && !(stays_warm && (by_digest || inode.record.moving()))) return false;
-  const std::optional<pb::ReadPlanResult> now = ReplacedPieces(context.txn, inode, request);
+  // Other control nodes commit other runs of the same file meanwhile.
+  const bool is_divided =
+      context.environment.rules >= kRulesDividedRewrites && by_digest &&
+      FromProto(request.blob().id()).storage_class() == ClassOfMerges(inode.record);
+  if (!request.old_data() && !is_divided && !(stays_warm && (by_digest || inode.record.moving())))
+    return false;
+  const std::optional<pb::ReadPlanResult> now =
+      ReplacedPieces(context.txn, inode, request, PartOfCommit(context, request).length);
   if (!now.has_value()) return false;
   return by_digest ? DigestOfPlan(*now) == request.source_digest()
                    : std::ranges::equal(now->pieces(), request.source().pieces(), AreSameBytes);
+}
+
+// The list, or else the digest, has bounded the extents that the part replaces.
+uint64_t WritePartOfBlob(const FileData& data, uint64_t offset, const NewBlobPart& part) {
+  Extent fresh{offset, offset + part.length, {}};
+  fresh.record.set_length(part.length);
+  *fresh.record.mutable_blob()->mutable_id() = part.blob.id();
+  fresh.record.mutable_blob()->set_blob_length(part.blob.length());
+  fresh.record.mutable_blob()->set_blob_offset(part.offset);
+  ReplaceExtents(data, fresh.begin, fresh.end, {fresh}, /*staged=*/false);
+  QueueRepair(data.txn, FromProto(part.blob.id()), part.blob.missing_mask());
+  return part.length;
 }
 
 // Returns how far the blob's bytes now reach from the request's offset; 0: it is refused.
@@ -103,16 +131,18 @@ uint64_t TakeMergedBlob(OperationContext& context, const pb::CommitMerge& reques
   if (CheckNewBlob(context, request.blob()) != pb::FS_OK) return 0;
   if (LoadSnapshotHead(context.txn, inode->fs).transferring()) return 0;
   const FileData data = DataOf(context, inode);
+  const NewBlobPart part = PartOfCommit(context, request);
   if (IsPack(context, request)) {
     const uint64_t end = *request.extent_ends().rbegin();
-    return end > request.offset() && PackInPlace(data, request) ? end - request.offset() : 0;
+    return end > request.offset() && PackInPlace(data, request, part) ? end - request.offset() : 0;
   }
   if ((request.old_data() || inode->record.moving()) &&
       IsInSnapshot(context.txn, inode->fs, inode->id)) {
     // A run that was listed before the snapshot may cut through extents. It is then merged.
-    if (RewriteInPlace(data, request.offset(), request.blob())) return request.blob().length();
+    if (RewriteInPlace(data, request.offset(), part)) return part.length;
   }
   if (IsPinned(context.txn, inode->fs)) return 0;
+  if (part.length < request.blob().length()) return WritePartOfBlob(data, request.offset(), part);
   return WriteBlobExtent(data, request.offset(), request.blob(), kMaxExtentsPerEntry);
 }
 
@@ -121,7 +151,7 @@ uint64_t TakeMergedBlob(OperationContext& context, const pb::CommitMerge& reques
 pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& request,
                                  pb::OperationResult* result) {
   if (!IsQueueKey(request.key(), KeyTag::kMergeQueue, kIdBytes)) return pb::FS_INVAL;
-  if (request.blob().length() > kMaxIoBytes) return pb::FS_INVAL;
+  if (!IsValidPart(PartOfCommit(context, request))) return pb::FS_INVAL;
   Transaction& txn = context.txn;
   result->mutable_write();
   KeyReader key(request.key());
@@ -143,6 +173,11 @@ pb::FsError CommitMergeOp::Apply(OperationContext& context, const Request& reque
     if (context.environment.rules >= kRulesKeptSharing && inode.record.moving())
       inode.record.set_awaits_relocation(request.whole_pass() && unchanged &&
                                          !IsSettled(inode.record));
+    if (context.environment.rules >= kRulesDividedRewrites) {
+      if (request.whole_pass()) merge.set_next_offset(0);
+      merge.set_unmerged_bytes(merge.unmerged_bytes() -
+                               std::min(merge.unmerged_bytes(), request.drained_bytes()));
+    }
     // A repeated commit looks like a pass that has found nothing.
     const bool stays = context.environment.rules >= kRulesWholeWayBack;
     if (goes_back && (stays || !unchanged || IsSettled(inode.record))) {

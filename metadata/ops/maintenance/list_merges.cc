@@ -5,6 +5,7 @@
 #include <string>
 
 #include "metadata/ops/maintenance/background.h"
+#include "metadata/ops/maintenance/list_merge_share.h"
 #include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/lifecycle.h"
@@ -38,11 +39,6 @@ std::optional<Place> ParsePlace(const std::string& after) {
   return Place{after.substr(0, key_bytes), DecodeU64(after.substr(key_bytes))};
 }
 
-// What a large truncation has left behind counts as cold until it is purged, and has no run.
-bool WaitsForPurge(const pb::InodeRecord& file) {
-  return IsOnItsWayBack(file) && !IsSettled(file) && file.cuts_size() > 0;
-}
-
 class Lister {
  public:
   Lister(const OperationContext& context, uint32_t limit, pb::MergesResult* list)
@@ -73,20 +69,13 @@ class Lister {
            rows_to_track_ < kRowsToTrack;
   }
 
-  bool IsDue(const pb::MergeRecord& merge, const pb::InodeRecord& file) const {
-    if (file.moving()) return true;  // a chmod or a rename does not put off a move
-    if (!IsBusy(file, now_ms_)) return now_ms_ >= merge.due_ms();
-    return context_.environment.rules >= kRulesReclaimedSpace &&
-           now_ms_ >= merge.due_ms() + BusyPassIntervalMs(file);
-  }
-
   // False: it is too early, and there is no answer.
   bool Look(const std::string& queue_key, const pb::MergeRecord& record, uint64_t from) {
     KeyReader key(queue_key);
     key.SkipPrefix();
     const FileSystemId fs = key.U64();
     const Inode inode = MustLoad(txn_, fs, key.U64());
-    if (!IsDue(record, inode.record)) return false;
+    if (!IsMergeDue(record, inode.record, now_ms_, context_.environment.rules)) return false;
     if (!inode.record.moving() && IsPinned(txn_, fs)) return false;
     // Its move ends first. Its small pieces are merged once it is quiet.
     const bool is_back = IsOnItsWayBack(inode.record) && IsSettled(inode.record);
@@ -108,15 +97,13 @@ class Lister {
     const uint64_t left = last_row_ - std::min(last_row_, txn_.rows());
     pb::TrackExtents track;
     const bool keeps_sharing = context_.environment.rules >= kRulesKeptSharing;
+    const RunSearch search = {.max_rows = left,
+                              .only_wasteful = IsBusy(inode.record, now_ms_),
+                              .track = keeps_sharing ? &track : nullptr};
     std::optional<ScatteredRun> run =
-        FindScatteredRun(txn_, inode.fs, inode.id, inode.record, left, from,
-                         IsBusy(inode.record, now_ms_), keeps_sharing ? &track : nullptr);
-    if (!track.rows().empty()) {
-      rows_to_track_ += track.rows_size();
-      track.set_fs_id(inode.fs);
-      const bool is_same_fs = !list_.track().empty() && list_.track().rbegin()->fs_id() == inode.fs;
-      (is_same_fs ? &*list_.mutable_track()->rbegin() : list_.add_track())->MergeFrom(track);
-    }
+        FindScatteredRun(txn_, inode.fs, inode.id, inode.record, search, from);
+    rows_to_track_ += track.rows_size();
+    AddRowsToTrack(inode.fs, std::move(track), &list_);
     if (!run.has_value()) return false;
     bytes_ += *from - run->offset;
     pb::MergesResult::Merge* merge = Add(queue_key, inode, run->offset);
@@ -130,11 +117,7 @@ class Lister {
 
   pb::MergesResult::Merge* Add(std::string key, const Inode& inode, uint64_t offset) {
     pb::MergesResult::Merge* merge = list_.add_merges();
-    merge->set_key(std::move(key));
-    merge->set_offset(offset);
-    merge->set_listed_ms(now_ms_);
-    merge->set_data_generation(inode.record.data_generation());
-    merge->set_storage_class(static_cast<uint32_t>(ClassOfMerges(inode.record)));
+    *merge = ItemOfMerge(std::move(key), inode.record, offset, now_ms_);
     return merge;
   }
 
@@ -154,7 +137,11 @@ pb::FsError ListMergesOp::Apply(OperationContext& context, const Request& reques
                                 pb::OperationResult* result) {
   const std::optional<Place> place = ParsePlace(request.after());
   if (!place.has_value()) return pb::FS_INVAL;
-  Lister(context, request.limit(), result->mutable_merges()).Run(*place);
+  if (WorkShare(context.environment, request.share()).divided()) {
+    ListMergeShare(context, request, place->key, result->mutable_merges());
+  } else {
+    Lister(context, request.limit(), result->mutable_merges()).Run(*place);
+  }
   if (context.environment.rules >= kRulesKeptSharing) {
     const std::string queue = keys::Prefix(keys::kClusterWide, KeyTag::kRelocationQueue);
     result->mutable_merges()->set_has_relocations(!KeysUnder(context.txn, queue, 1).empty());

@@ -5,6 +5,7 @@
 //   offset UINT64_MAX, no plan   nothing is worth it: COMMIT_MERGE without a blob
 //   no plan                      it takes longer to look: go on behind this key
 // A file that moves to another class may have several runs, all as of one generation.
+// With a share, see list_merge_share.h.
 // FS_INVAL: no key of the queue.
 #pragma once
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "common/limits.h"
+#include "metadata/ops/maintenance/work_share.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/extent_window.h"
 #include "metadata/schema/extents.h"
@@ -43,7 +44,10 @@ class Lister {
         fs_(request.fs_id()),
         data_key_(request.data_key()),
         limit_(request.limit() == 0 ? kMostRuns : std::min(request.limit(), kMostRuns)),
-        list_(*list) {}
+        share_(context.environment, request.share()),
+        list_(*list) {
+    list_.set_divided(share_.divided());
+  }
 
   // From the extent on that covers `offset` of `inode`, or the first one behind it.
   void Run(InodeId inode, uint64_t offset) {
@@ -63,8 +67,11 @@ class Lister {
       const uint64_t extent_end = key.U64();
       pb::ExtentRecord extent;
       if (!ParseRecord(rows->Value(), &extent)) CorruptRecord(rows->Key());
-      if (extent.has_blob() && IsOld(extent.blob().id())) {
-        const uint64_t begin = std::max(offset, extent_end - extent.length());
+      const uint64_t begin = std::max(offset, extent_end - extent.length());
+      // All tracked rows of a blob are in the same share, so that one node relocates it.
+      const pb::BlobExtent& blob = extent.blob();
+      if (extent.has_blob() && IsOld(blob.id()) &&
+          Claim(blob.tracked() ? share_.Has(FromProto(blob.id())) : share_.Has(inode, begin))) {
         offset = keeps_sharing_ ? AddWindow(inode, {begin, extent_end, extent})
                                 : AddRun(inode, begin, extent_end);
         rows = txn_.Scan(keys::Extent(fs_, inode, offset + 1), end);
@@ -82,7 +89,8 @@ class Lister {
          rows->Next()) {
       if (IsFull()) return list_.add_merges()->set_key(std::string(rows->Key()));
       const std::optional<pb::BlobExtent> blob = BlobInRow(rows->Key(), rows->Value());
-      if (blob.has_value() && IsOld(blob->id())) Relocate(std::string(rows->Key()), *blob);
+      if (blob.has_value() && IsOld(blob->id()) && Claim(share_.Has(FromProto(blob->id()))))
+        Relocate(std::string(rows->Key()), *blob);
     }
     list_.add_merges();
   }
@@ -91,6 +99,11 @@ class Lister {
   bool IsFull() const {
     return txn_.rows() >= last_row_ || static_cast<uint32_t>(list_.merges_size()) >= limit_ ||
            (!list_.track().empty() && list_.track(0).rows_size() >= kRowsToTrack);
+  }
+
+  bool Claim(bool is_in_share) {
+    if (!is_in_share) list_.set_skipped(true);
+    return is_in_share;
   }
 
   // One pass tracks all rows of the blob, and the next one relocates it.
@@ -182,6 +195,7 @@ class Lister {
   const FileSystemId fs_;
   const uint32_t data_key_;
   const uint32_t limit_;
+  const WorkShare share_;
   pb::MergesResult& list_;
   std::set<BlobId> relocated_;
 };

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "metadata/ops/maintenance/work_share.h"
 #include "metadata/schema/blobs.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/relocation.h"
@@ -14,7 +15,6 @@ namespace {
 
 // Of one list. The job holds all its bytes in memory.
 constexpr int kMaxRelocations = 64;
-constexpr uint64_t kMaxRelocatedBytes = 4 << 20;
 
 // Returns the bytes to read.
 uint64_t ListRelocation(const OperationContext& context, absl::string_view queue_key,
@@ -43,11 +43,14 @@ pb::FsError ListRelocationsOp::Apply(OperationContext& context, const Request& r
   if (request.after().size() > kKeyPrefixBytes)
     begin += request.after().substr(kKeyPrefixBytes) + '\0';
   pb::MergesResult& list = *result->mutable_merges();
+  const WorkShare share(context.environment, request.share());
+  list.set_divided(share.divided());
   uint64_t bytes = 0;
   for (auto it = ScanServed(context, KeyTag::kRelocationQueue, begin); it->Valid(); it->Next()) {
-    const bool is_due = DecodeU64(it->Value()) <= context.environment.WallMs();
+    const BlobId id = KeyReader(it->Key().substr(kKeyPrefixBytes + sizeof(FileSystemId))).Blob();
+    const bool is_due = share.Has(id) && DecodeU64(it->Value()) <= context.environment.WallMs();
     if (is_due) bytes += ListRelocation(context, it->Key(), list.add_merges());
-    if (MustPause(context) || bytes >= kMaxRelocatedBytes ||
+    if (MustPause(context) || bytes >= share.max_bytes() ||
         list.merges_size() >= kMaxRelocations) {
       if (!is_due) list.add_merges()->set_key(std::string(it->Key()));
       break;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/asio/any_io_executor.hpp>
 #include <optional>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "common/blob_ids.h"
@@ -39,10 +40,12 @@ class Write final : public Operation {
   using StoredBlob = absl::StatusOr<datastore::WrittenBlob>;
 
   nfsstat4 Check() const;
+  bool TravelsInline(CompoundContext& context) const;
   awaitable<StoredBlob> Store(CompoundContext& context);
   void PlanRefusal(pb::RefuseWrite* refusal) const;
 
   pb::Stateid stateid_;
+  InodeId inode_ = 0;  // of the last PUTFH
   uint64_t offset_ = 0;
   Buffer data_;                     // shares the request's memory
   std::optional<StoredBlob> blob_;  // of data that are too much to travel in the commit
@@ -101,11 +104,22 @@ awaitable<Write::StoredBlob> Write::Store(CompoundContext& context) {
   co_return blob;
 }
 
-awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
-  const nfsstat4 status = Check();
+// A retry gives the blobs of the earlier attempt to its WRITEs by their order. So only the first
+// WRITE may spill, and the length of the first blob shows whether it did.
+bool Write::TravelsInline(CompoundContext& context) const {
+  const bool is_first = !std::exchange(context.has_written, true);
+  if (data_.empty()) return true;
   // The metadata is in all zones, so it takes no data of a One Zone file system.
-  const size_t most_inline = context.exported->zone.empty() ? kInlineBytes : 0;
-  if (status != NFS4_OK || data_.size() <= most_inline) co_return status;
+  if (data_.size() > kInlineBytes || !context.exported->zone.empty()) return false;
+  if (!is_first) return true;
+  if (!context.earlier_blobs.empty()) return context.earlier_blobs.front().length > kInlineBytes;
+  return !context.services->spilled_files().Contains(context.exported->fs_id(), inode_);
+}
+
+awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
+  inode_ = context.put_inode;
+  const nfsstat4 status = Check();
+  if (status != NFS4_OK || TravelsInline(context)) co_return status;
   if (!context.store_failure.ok()) {
     blob_ = context.store_failure;
   } else if (context.blobs.size() < context.earlier_blobs.size()) {
@@ -148,6 +162,7 @@ awaitable<nfsstat4> Write::Finish(CompoundContext& context, const pb::OperationR
                                   xdr::Writer& reply) {
   Load::Add(context.services->load().written_bytes, result.write().count());
   context.io.written_bytes += result.write().count();
+  context.services->spilled_files().Note(context.exported->fs_id(), inode_, result.write());
   reply.U32(result.write().count());
   reply.U32(FILE_SYNC4);
   reply.FixedOpaque(context.services->write_verifier());

@@ -135,16 +135,19 @@ TEST_CASE("life cycle: the meter says how far behind the policy it is") {
   CHECK(overdue_hours() == 0);
 }
 
-TEST_CASE("life cycle: moves keep a fixed amount in flight") {
+TEST_CASE("life cycle: moves keep a bounded amount in flight") {
   World world;
-  for (int i = 0; i < 9; ++i) world.Make(std::string(1 << 20, 'x'));
+  for (int i = 0; i < 8 + 16 + 32 + 33; ++i) world.Make(std::string(1 << 20, 'x'));
   world.SetPolicy(1, 0, false);
   std::vector<uint64_t> committed;  // runs, when each blob is written
   world.blobs.on_write = [&] { committed.push_back(world.on.items.Value()); };
   world.Pass(48);
-  REQUIRE(committed.size() == 9);
-  CHECK(std::ranges::count(committed, committed.front()) == 4);
-  CHECK(std::ranges::count(committed, committed[4]) == 4);
+  std::vector<int> in_flight;
+  for (size_t i = 0; i < committed.size(); ++i) {
+    if (i == 0 || committed[i] != committed[i - 1]) in_flight.push_back(0);
+    ++in_flight.back();
+  }
+  CHECK(in_flight == std::vector{8, 16, 32, 32, 1});
 }
 
 TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do not") {
@@ -170,7 +173,7 @@ TEST_CASE("life cycle: reads count, once in an hour, and names and attributes do
 }
 
 TEST_CASE("life cycle: a client that writes to a file while it moves always wins") {
-  const int when = GENERATE(range(0, 6));
+  const int when = GENERATE(0, 1);  // it gets two blobs
   const uint64_t where = GENERATE(uint64_t{7}, uint64_t{3} << 20, uint64_t{5} << 20);
   World world;
   std::string bytes = SeededRandom(2).Bytes(6 << 20);

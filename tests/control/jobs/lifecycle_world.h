@@ -42,11 +42,12 @@ class Blobs final : public datastore::BlobClient {
 
   datastore::WrittenBlob Store(const std::string& bytes, StorageClass in) {
     stored.push_back(bytes);
-    return {BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, stored.size() - 1),
+    return {BlobId::Make(MakePlacementGroupId(in, false, 1), now_ms, stored.size() - 1, data_key),
             static_cast<uint32_t>(bytes.size())};
   }
 
   uint64_t now_ms = 1'700'000'000'000;
+  uint8_t data_key = 0;  // of new blobs
   std::vector<std::string> stored;
   std::function<void()> on_write;
 };
@@ -85,15 +86,22 @@ struct World {
     Settle(most_rounds);
   }
 
+  std::shared_ptr<pb::ClusterState> Cluster() {
+    auto cluster = std::make_shared<pb::ClusterState>(*on.groups.State());
+    pb::FileSystem& fs = *cluster->add_file_systems();
+    fs.set_fs_id(kFs);
+    fs.set_name("fs");
+    fs.add_groups(kFirstNamespaceGroup);
+    change_map(*cluster->mutable_map());
+    return cluster;
+  }
+
   // With new jobs, as after a crash.
   void Settle(int most_rounds = INT32_MAX) {
     const auto lifecycle = MakeLifecycleJob();
     const auto merge = MakeMergeExtentsJob([](FileSystemId) { return metadata::DataHome(); });
     for (bool more = true; more && most_rounds-- > 0;) {
-      auto cluster = std::make_shared<pb::ClusterState>(*on.groups.State());
-      cluster->add_file_systems()->set_fs_id(kFs);
-      cluster->mutable_file_systems(0)->add_groups(kFirstNamespaceGroup);
-      change_map(*cluster->mutable_map());
+      const auto cluster = Cluster();
       JobContext context{on.groups, blobs, on.connect, on.clock, on.signal, cluster, on.items};
       const RoundEnd end = lifecycle->RunRound(context).value();
       if (end == RoundEnd::kDone) on.clock.AdvanceMs(lifecycle->interval_ms());

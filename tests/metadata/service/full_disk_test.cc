@@ -164,6 +164,29 @@ TEST_CASE("jobs stop adding rows before clients have to") {
   CHECK(client.Run({of_restore}).error() == pb::FS_OK);
 }
 
+TEST_CASE("while space is low, front-ends hear of it for heavily written files") {
+  TestCluster cluster;
+  Client client(&cluster);
+  const pb::Stateid stateid =
+      client.Run({Open("file", 3, "o", pb::Open::UNCHECKED)}).open().stateid();
+  const pb::Operation write = WriteInline(stateid, std::string(16 << 10, 'x'));
+  const auto reports_in = [&](int writes) {
+    int reports = 0;
+    while (writes-- > 0) reports += client.Run({Lookup("file"), write}).write().low_space();
+    return reports;
+  };
+  const auto leave_free = [&](uint64_t bytes, bool is_low) {
+    for (auto& free_bytes : cluster.free_bytes) free_bytes = bytes;
+    for (NodeId node = 1; node <= TestCluster::kNodes; ++node)
+      Await([&] { return cluster.StatusOf(node).low_space == is_low; });
+  };
+  leave_free(MetadataServiceOptions().reserve_bytes + kLittle, true);
+  CHECK(reports_in(48) == 0);  // under a MiB
+  CHECK(reports_in(16) == 1);
+  leave_free(UINT64_MAX, false);
+  CHECK(reports_in(16) == 0);
+}
+
 TEST_CASE("file events are dropped and counted while space is low, and clients go on") {
   TestCluster cluster;
   Client client(&cluster);

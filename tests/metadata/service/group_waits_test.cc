@@ -245,13 +245,21 @@ TEST_CASE("long polls: a change of the cluster state or of a record ends one") {
 TEST_CASE("a job lease is refused without a log entry") {
   Harness h(kSystemGroup);
   h.node.Lead();
-  const auto acquires = [&h](const std::string& holder) {
+  const bool is_partitioned = GENERATE(false, true);
+  const auto acquires = [&](const std::string& holder) {
     pb::Operation operation;
     operation.mutable_acquire_job_lease()->set_job("job");
     operation.mutable_acquire_job_lease()->set_holder(holder);
     operation.mutable_acquire_job_lease()->set_lease_ms(1'000);
     operation.mutable_acquire_job_lease()->set_known_rules(kKnownRules);
-    return h.One(operation).job_lease().acquired();
+    pb::SegmentRequest request;
+    *request.add_operations() = operation;
+    operation.mutable_acquire_job_lease()->set_job("job/0");
+    operation.mutable_acquire_job_lease()->set_lease_ms(0);
+    if (is_partitioned) *request.add_operations() = operation;
+    const Answer answer = h.Run(request);
+    REQUIRE(answer.value()->results_size() == request.operations_size());
+    return answer.value()->results(0).job_lease().acquired();
   };
   const int before = h.node.proposals;
   CHECK(acquires("a"));

@@ -208,6 +208,41 @@ TEST_CASE("WRITE: small data goes inline, stable whatever was asked") {
   CHECK(fixture.blobs.blobs.empty());
 }
 
+TEST_CASE("WRITE: small data goes to the data nodes while merging is behind") {
+  Fixture fixture;
+  const auto spills = [&](InodeId inode, const pb::OperationResult& result = Written(5)) {
+    fixture.context.put_inode = inode;
+    fixture.context.has_written = false;
+    fixture.context.blobs.clear();
+    const Outcome outcome = fixture.Run(kWriteEntry, WriteArguments(0, 0, "hello"), result);
+    REQUIRE(outcome.status == NFS4_OK);
+    return outcome.planned->write_commit().has_blob();
+  };
+  pb::OperationResult behind = Written(5);
+  behind.mutable_write()->set_unmerged_bytes(SpilledFiles::kMaxUnmergedBytes - 1);
+  CHECK_FALSE(spills(7, behind));
+  if (GENERATE(false, true)) {
+    behind.mutable_write()->set_unmerged_bytes(SpilledFiles::kMaxUnmergedBytes);
+  } else {
+    behind.mutable_write()->set_low_space(true);
+  }
+  CHECK_FALSE(spills(7, behind));
+  CHECK(spills(7));
+  const std::vector<datastore::WrittenBlob> spilled = fixture.context.blobs;
+  const Outcome second = fixture.Run(kWriteEntry, WriteArguments(5, 0, "again"), Written(5));
+  CHECK_FALSE(second.planned->write_commit().has_blob());
+  CHECK_FALSE((spills(8) && spills(9) && spills(10)));  // one may share the slot
+
+  // A retry decides as its first attempt did.
+  fixture.context.earlier_blobs = {{BlobId{7, 7}, kInlineBytes + 1}};  // of a later WRITE
+  CHECK_FALSE(spills(7));
+  fixture.clock.AdvanceMs(SpilledFiles::kSpillMs);
+  fixture.context.earlier_blobs = spilled;
+  CHECK(spills(7));
+  fixture.context.earlier_blobs.clear();
+  CHECK_FALSE(spills(7));
+}
+
 TEST_CASE("WRITE: larger data becomes a blob, straight from the request's memory") {
   Fixture fixture;
   std::string data(kInlineBytes + 1, 'd');
