@@ -74,9 +74,9 @@ TEST_CASE("of each limit on opens and locks the fullest use is reported") {
   txn.Put(keys::GuestCount(), EncodeU64(640'000));
   txn.Put(keys::ClientByOwner(std::string(17, '\0')), "");
   ClientLimitWatch watch(3);
-  Changes changes = txn.TakeChanges();
+  const Changes changes = txn.TakeChanges();
   watch.Notice(changes);
-  REQUIRE(engine->Consume(std::move(changes)).ok());
+  REQUIRE(engine->Write(KvWrites(changes.begin(), changes.end())).ok());
   const auto look = [&](uint32_t rules, const std::string& name) {
     watch.Look(Transaction(engine->Snapshot()), rules, 0);
     const pb::LimitUse found = LimitNamed(watch.uses(), name);
