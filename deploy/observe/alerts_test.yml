@@ -93,6 +93,7 @@ tests:
       - {series: 'openefs_cluster_limit_used_percent{limit="clients", instance="c1"}', values: '85x40'}
       - {series: 'openefs_cluster_limit_used_percent{limit="connections", instance="c1"}', values: '79x40'}
     alert_rule_test:
+      - {alertname: OpenefsLimitNear, eval_time: 4m, exp_alerts: []}
       - eval_time: 6m
         alertname: OpenefsLimitNear
         exp_alerts:
