@@ -36,7 +36,8 @@ constexpr int64_t kPackPatienceMs = 15'000;
 // Other control nodes help for so long after the last backlog.
 constexpr int64_t kPackWorkersMs = 60'000;
 
-// Inline bytes have a copy on every replica. They do not trade that for a degraded blob.
+// Inline bytes have a copy on every replica, so they stay there while a member is marked down. A
+// member that only lags behind the write quorum gets its fragment from repair, as after any write.
 bool HasAllFragments(const pb::ClusterMap& map, const pb::PlacementGroup* group) {
   const datastore::CodeSpec* code = group == nullptr ? nullptr : datastore::FindCode(group->code());
   return code != nullptr && PlacesUp(map, *group) == code->n();

@@ -40,12 +40,13 @@ class Write final : public Operation {
   using StoredBlob = absl::StatusOr<datastore::WrittenBlob>;
 
   nfsstat4 Check() const;
-  bool TravelsInline(CompoundContext& context) const;
+  bool TravelsInline(CompoundContext& context);
   awaitable<StoredBlob> Store(CompoundContext& context);
   void PlanRefusal(pb::RefuseWrite* refusal) const;
 
   pb::Stateid stateid_;
   InodeId inode_ = 0;  // of the last PUTFH
+  SpilledFiles::Spill spill_ = SpilledFiles::Spill::kNo;
   uint64_t offset_ = 0;
   Buffer data_;                     // shares the request's memory
   std::optional<StoredBlob> blob_;  // of data that are too much to travel in the commit
@@ -106,14 +107,15 @@ awaitable<Write::StoredBlob> Write::Store(CompoundContext& context) {
 
 // A retry gives the blobs of the earlier attempt to its WRITEs by their order. So only the first
 // WRITE may spill, and the length of the first blob shows whether it did.
-bool Write::TravelsInline(CompoundContext& context) const {
+bool Write::TravelsInline(CompoundContext& context) {
   const bool is_first = !std::exchange(context.has_written, true);
   if (data_.empty()) return true;
   // The metadata is in all zones, so it takes no data of a One Zone file system.
   if (data_.size() > kInlineBytes || !context.exported->zone.empty()) return false;
   if (!is_first) return true;
   if (!context.earlier_blobs.empty()) return context.earlier_blobs.front().length > kInlineBytes;
-  return !context.services->spilled_files().Contains(context.exported->fs_id(), inode_);
+  spill_ = context.services->spilled_files().Of(context.exported->fs_id(), inode_);
+  return spill_ == SpilledFiles::Spill::kNo;
 }
 
 awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
@@ -126,6 +128,11 @@ awaitable<nfsstat4> Write::Prepare(CompoundContext& context) {
     blob_ = context.earlier_blobs[context.blobs.size()];
   } else {
     blob_ = co_await Store(context);
+  }
+  if (!blob_->ok() && spill_ == SpilledFiles::Spill::kIfPossible) {
+    context.services->spilled_files().NoteFailure();
+    blob_.reset();
+    co_return NFS4_OK;
   }
   context.store_failure = blob_->status();
   if (blob_->ok()) context.blobs.push_back(**blob_);

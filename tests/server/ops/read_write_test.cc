@@ -243,6 +243,34 @@ TEST_CASE("WRITE: small data goes to the data nodes while merging is behind") {
   CHECK_FALSE(spills(7));
 }
 
+TEST_CASE("WRITE: small data that the data nodes refuse stays inline while the metadata has room") {
+  Fixture fixture;
+  pb::OperationResult behind = Written(5);
+  behind.mutable_write()->set_unmerged_bytes(SpilledFiles::kMaxUnmergedBytes);
+  const auto write = [&] {
+    fixture.context.has_written = false;
+    return *fixture.Run(kWriteEntry, WriteArguments(0, 0, "hello"), behind).planned;
+  };
+  write();
+  fixture.blobs.fail =
+      GENERATE(absl::ResourceExhaustedError("full"), absl::UnavailableError("two nodes away"));
+  CHECK(write().write_commit().inline_data() == "hello");
+  CHECK(fixture.context.store_failure.ok());
+
+  SECTION("the data nodes are tried again after a pause") {
+    fixture.blobs.fail = absl::OkStatus();
+    fixture.clock.AdvanceMs(SpilledFiles::kSpillMs - 1);
+    CHECK_FALSE(write().write_commit().has_blob());
+    fixture.clock.AdvanceMs(1);
+    CHECK(write().write_commit().has_blob());
+  }
+  SECTION("the last space on the metadata disks is kept for other files") {
+    behind.mutable_write()->set_low_space(true);
+    write();
+    CHECK(write().has_refuse_write());
+  }
+}
+
 TEST_CASE("WRITE: larger data becomes a blob, straight from the request's memory") {
   Fixture fixture;
   std::string data(kInlineBytes + 1, 'd');
