@@ -50,8 +50,7 @@ pb::FsError ListRelocationsOp::Apply(OperationContext& context, const Request& r
     const BlobId id = KeyReader(it->Key().substr(kKeyPrefixBytes + sizeof(FileSystemId))).Blob();
     const bool is_due = share.Has(id) && DecodeU64(it->Value()) <= context.environment.WallMs();
     if (is_due) bytes += ListRelocation(context, it->Key(), list.add_merges());
-    if (MustPause(context) || bytes >= share.max_bytes() ||
-        list.merges_size() >= kMaxRelocations) {
+    if (MustPause(context) || bytes >= share.max_bytes() || list.merges_size() >= kMaxRelocations) {
       if (!is_due) list.add_merges()->set_key(std::string(it->Key()));
       break;
     }
