@@ -82,9 +82,13 @@ absl::Status FetchExtents(const TransferContext& context, std::vector<ExtentFetc
     for (const Buffer& buffer : *buffers) data.append(buffer.view());
     if (data.size() != range.length)
       return absl::InternalError("a blob gave fewer bytes than asked");
+    if (parts.size() == 1) {
+      parts.front().row->set_data(std::move(data));
+      return absl::OkStatus();
+    }
     size_t offset = 0;
     for (auto& [extent, row] : parts) {
-      row->set_data(parts.size() == 1 ? std::move(data) : data.substr(offset, extent.length()));
+      row->set_data(data.substr(offset, extent.length()));
       offset += extent.length();
     }
     return absl::OkStatus();
