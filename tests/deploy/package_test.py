@@ -27,6 +27,7 @@ import hosts as lab
 
 BUILD = OPENEFS = ""
 HOSTS = 3
+ZONES = 3  # only the first host of each has a metadata node
 NFS_PORT = 2049
 OLD_PROGRAM, OLD_UNIT = "/usr/local/bin/openefs", "/etc/systemd/system/openefs-control.service"
 GUEST = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "guest", "guest")
@@ -298,7 +299,7 @@ class PackageTest(HostsCase):
                 self.assertFalse(before & self.pids(host), said.stdout + said.stderr + host.log())
                 self.assertEqual(host.run("openefs", "--version").stdout.strip(), "openefs " + version)
             self.await_whole(everybody[0])
-        self.await_versions(everybody[0], {version: [HOSTS, HOSTS + 1, HOSTS]})
+        self.await_versions(everybody[0], {version: [ZONES, HOSTS + 1, HOSTS]})
         build, = self.status(everybody[0])["builds"]
         self.assertRegex(build["commit"], r"^([0-9a-f]{12}(-modified)?|unknown)$")
         self.assertEqual(everybody[0].run("openefs", "--version").stderr, "commit %(commit)s, feature version %(feature_version)d\n" % build)
