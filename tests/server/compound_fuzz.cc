@@ -48,10 +48,13 @@ class FuzzServer {
 
   void RunArguments(std::string_view arguments) { RunBody(std::string(arguments)); }
 
-  void RunInSession(std::string_view script) { RunOperations(InSession().PutRootFh(), script); }
+  void RunInSession(std::string_view script) {
+    FollowSlot(RunOperations(InSession().PutRootFh(), script));
+  }
 
   void RunMinorTwo(std::string_view script) {
-    RunOperations(InSession(2).PutRootFh().Lookup("f").SaveFh().PutRootFh().Lookup("g"), script);
+    FollowSlot(RunOperations(InSession(2).PutRootFh().Lookup("f").SaveFh().PutRootFh().Lookup("g"),
+                             script));
   }
 
   // By a client that is known, on a file that may be open.
@@ -61,7 +64,13 @@ class FuzzServer {
   }
 
  private:
-  void RunOperations(Compound compound, std::string_view script) {
+  // A refused SEQUENCE leaves the slot as it was. Counting on would make every later one
+  // misordered.
+  void FollowSlot(CompoundReply reply) {
+    if (reply.count == 0 || reply.Next(nfs4::OP_SEQUENCE) != nfs4::NFS4_OK) --sequence_id_;
+  }
+
+  CompoundReply RunOperations(Compound compound, std::string_view script) {
     while (script.size() >= 2) {
       const uint32_t opcode = static_cast<unsigned char>(script[0]) % 80;
       const size_t bytes = 4 * (static_cast<unsigned char>(script[1]) % 32);
@@ -71,7 +80,7 @@ class FuzzServer {
       arguments.resize(bytes);
       compound.Op(opcode, [&](xdr::Writer& writer) { writer.FixedOpaque(arguments); });
     }
-    ReplyOf(RunBody(compound.Build()));
+    return Run(compound.Build());
   }
 
   pb::ClusterState Cluster() {
