@@ -173,9 +173,9 @@ long_part() {  # PART [CTEST_ARGUMENT...]
       OPENEFS_TEST_SCALE=production run_tests release defaults -L system -LE guest -j 1 "$@"
       ;;
     asan)
-      build asan
+      build fuzz  # the preset asan with coverage counters, so that one build serves both parts
       # UBSan needs a free file descriptor for its own checks.
-      run_tests asan asan -L 'unit|net' -E 'had no file descriptor left' "$@"
+      run_tests fuzz asan -L 'unit|net' -E 'had no file descriptor left' "$@"
       ;;
     tsan) thread_sanitizer "$@" ;;
     *)

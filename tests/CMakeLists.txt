@@ -14,8 +14,9 @@ add_compile_options($<$<CONFIG:Release>:-g0>)
 add_compile_definitions(CATCH_CONFIG_FAST_COMPILE)
 
 # Optimizing assertions takes minutes and saves seconds. The product and the simulators are optimized.
-if(NOT OPENEFS_SANITIZE)
-  set(unoptimized -O0)
+set(unoptimized -O0)
+if(OPENEFS_FUZZ)
+  list(APPEND unoptimized -fno-sanitize=fuzzer-no-link)
 endif()
 
 # test_headers(name optimization HEADER...): precompiled headers that several targets can share.
@@ -240,14 +241,13 @@ if(NOT OPENEFS_SANITIZE)
   set_tests_properties("cli: join_test" PROPERTIES PROCESSORS ${processor_slots})
 endif()
 
-# tests/<folder>/*_fuzz.cc: one libFuzzer program each, with tests/<folder>/support if there is one.
+# tests/<folder>/*_fuzz.cc: one libFuzzer program each.
 if(OPENEFS_FUZZ)
   file(GLOB_RECURSE fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
   foreach(source ${fuzzers})
     get_filename_component(name ${source} NAME_WE)
     get_filename_component(directory ${source} DIRECTORY)
-    file(GLOB support CONFIGURE_DEPENDS ${directory}/support/*.cc)
-    add_executable(${name} ${source} ${support})
+    add_executable(${name} EXCLUDE_FROM_ALL ${source})
     target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     file(RELATIVE_PATH folder ${CMAKE_CURRENT_SOURCE_DIR} ${directory})
@@ -257,6 +257,7 @@ if(OPENEFS_FUZZ)
       target_link_libraries(${name} PRIVATE openefs_control openefs_metadata)
     endif()
   endforeach()
+  target_sources(compound_fuzz PRIVATE server/support/local_metadata.cc server/support/nfs_client.cc server/support/rpc_client.cc)
 endif()
 
 add_subdirectory(guest)
