@@ -66,7 +66,7 @@ TEST_CASE("4.2: fsck and the purge of a file system know extended attributes") {
     REQUIRE(On(shell, path, SetXattr("a", "1")).error() == pb::FS_OK);
   SECTION("a row that no inode counts") {
     KvWrites stray;
-    stray.emplace_back(keys::Xattr(kTestFs, GENERATE(kRootInode, InodeId{99}), "b"), "2");
+    stray.emplace_back(keys::Xattr(kTestFs, GENERATE(as<InodeId>{}, kRootInode, 99), "b"), "2");
     REQUIRE(store.Write(stray).ok());
     const CheckReport report = CheckStore(*store.Snapshot());
     REQUIRE(report.problems.size() == 1);
