@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/text.h"
+#include "common/violations.h"
 #include "control/groups/group_choice.h"
 
 namespace openefs::control {
@@ -306,7 +307,7 @@ absl::StatusOr<pb::ResidenceResult> Migrator::SetResidence(GroupId group, Reside
 Migrator::Result Migrator::Ask(GroupId group, pb::Operation operation) {
   Result result = metadata::Execute(client_, group, std::move(operation),
                                     {.signal = signal_, .timeout_ms = kPatienceMs});
-  if (result.ok()) return result;
+  if (result.ok() || IsViolation(result.status())) return result;
   if (const auto error = metadata::RefusalOf(result.status())) return MeaningOf(group, *error);
   return absl::UnavailableError(absl::StrCat("group ", group, " does not answer"));
 }

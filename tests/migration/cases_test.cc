@@ -11,6 +11,7 @@
 #include "metadata/schema/keys.h"
 #include "metadata/service/request_check.h"
 #include "metadata/state/limits.h"
+#include "tests/harness/fatal_violations.h"
 #include "tests/metadata/state/minor_two_operations.h"
 #include "tests/metadata/state/test_group.h"
 #include "tests/migration/workload.h"
@@ -292,6 +293,25 @@ TEST_CASE_METHOD(Migrating, "the old group warns of a blob that it collects") {
   pb::SegmentRequest late = SegmentOf({write});
   late.set_fs_id(fs);
   CHECK(world.Execute(1, fs, late).brings_garbage() == is_overwritten);
+}
+
+TEST_CASE_METHOD(Migrating, "a migration that meets a violated invariant names it") {
+  Create("f", Mount("c", fs));
+  const BlobId blob = BlobId::Make(1, world.now_ms(), 1);
+  pb::Operation write = Write(0, 20'000);
+  *write.mutable_write_commit()->mutable_blob()->mutable_id() = ToProto(blob);
+  write.mutable_write_commit()->mutable_blob()->set_length(20'000);
+  REQUIRE(Do({ops::Lookup("f"), write}).error() == pb::FS_OK);
+  wire.before = [&](pb::SegmentRequest& request) {
+    if (request.operations(0).has_drop_rows()) world.store(1).Set(keys::Blob(blob), "");
+    return true;
+  };
+  ExpectedViolations expected;
+  Begin(2);
+  const absl::Status status = RunOn(wire).status();
+  CHECK_THAT(expected.Take(), Contains(std::string(status.message())));
+  CHECK(IsViolation(status));
+  CHECK(world.ServerOf(fs) == 2);
 }
 
 TEST_CASE_METHOD(Migrating, "what has changed during an outage is copied before the seal") {
