@@ -1,7 +1,7 @@
 // A job that meets a violated invariant (common/violations.h) stops for that subject: a file
 // system, or its backups in one store. The stop is a record of the system group, so it holds for
-// all control nodes and outlasts restarts. It ends with the file system, or when an operator
-// resumes the job. Calls block; other errors are those of the record store.
+// all control nodes and outlasts restarts. It ends when an operator resumes the job, or with the
+// file system if that is its subject. Calls block; other errors are those of the record store.
 #pragma once
 
 #include <string>
