@@ -108,3 +108,14 @@ class Protection:
         assert_same(tree_at(self.address), self.mount["stages"][name]["tree"], "the restored tree")
         self.ask("snapshot", "restore", self.id, undo)
         assert_same(tree_at(self.address), self.mount["tree"], "the tree after undoing the restore")
+
+    def check_deletion(self):
+        """Deleting checks the invariants of what it deletes. The newest go first, so each hands versions to an older one."""
+        for name, stage in reversed(self.mount["stages"].items()):
+            assert_same(without_inodes(tree_at(self.address, ".snapshot/" + name)), without_inodes(stage["tree"]), "snapshot " + name)
+            self.cluster.admin("snapshot", "delete", self.id, name)
+            self.cluster.admin("quota", "delete", self.id, "--path", f"/{name}-clones")
+            self.cluster.admin("backup", "delete", stage["point"])
+            wait_for(lambda: name not in [each.get("Name") for each in self.ask("snapshot", "list", self.id)], name + " is purged")
+        wait_for(lambda: [each["Type"] for each in self.ask("quota", "list", self.id)] == ["USER"], "directory quotas are gone")
+        self.check_point(self.back_up(), self.mount["tree"])

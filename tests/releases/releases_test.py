@@ -357,9 +357,12 @@ class ThirdRelease(Release):
             protection.check_restore_in_place("flushed")
             protection.check()
         self.verify_backups()
+        self.check_json_and_metrics(mounts[0]["id"])
+        for protection in protections:
+            protection.check_deletion()
+        self.check_files(mounts)
         cluster.admin("fsck")
         self.assert_no_alarm(*NODES)
-        self.check_json_and_metrics(mounts[0]["id"])
 
     def verify_backups(self):
         self.cluster.run("backup", "verify", self.cluster.directory / "backups", "--recovery-key", "recovery-key")
