@@ -147,6 +147,11 @@ def slow_log_is_compact(run, workload):
     assert ratio <= TARGET_RATIO
 
 
-CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete]
+def no_invariant_was_violated(run, _):
+    nodes = [node for node in (*METADATA_NODES, *CONTROL_NODES) if run.cluster.times_logged(node, "common.invariant_violated")]
+    assert not nodes, f"see the logs of {nodes}"
+
+
+CHECKS = [every_operation_ran, files_are_intact, metadata_is_consistent, data_is_complete, no_invariant_was_violated]
 SPACE_CHECKS = [orphans_are_deleted, space_is_within_target, deleting_frees_space, slow_log_is_compact,
-                sliding_writes_are_compact, metadata_is_consistent]
+                sliding_writes_are_compact, metadata_is_consistent, no_invariant_was_violated]

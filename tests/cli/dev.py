@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 from ports import free_port
+from violations import logged_violations
 from waiting import wait_for
 
 PATIENCE_S = 60
@@ -113,4 +114,6 @@ class Dev:
 
     def stop(self):
         self.end()
+        violations = logged_violations(self.directory, "log")
         shutil.rmtree(self.directory, ignore_errors=True)
+        assert not violations, violations

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import tempfile
 
-from shared import FIRST, HERE, SECOND, THIRD, wait_for
+from shared import FIRST, HERE, SECOND, THIRD, logged_violations, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
 NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11"}
@@ -37,7 +37,7 @@ def zone_of(node):
 class Cluster:
     def __init__(self, program, release):
         self.program, self.release, self.network = program, release, NETWORKS[release]
-        self.processes, self.launcher = {}, []
+        self.processes, self.launcher, self.violations = {}, [], []
         self.claim = socket.socket(socket.AF_UNIX)
         wait_for(self.claim_network, "no other test uses " + self.network, 600)
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-release-"))
@@ -58,8 +58,13 @@ class Cluster:
         if failure:
             for log in sorted(self.directory.glob("*.log")):
                 print(log.name, *log.read_text().splitlines()[-5:], sep="\n  ")
+        self.note_violations("*")
         shutil.rmtree(self.directory)
         self.claim.close()
+        assert not self.violations, self.violations
+
+    def note_violations(self, name):
+        self.violations += logged_violations(self.directory, f"{name}.log")
 
     def address(self, node):
         return f"{self.network}.{ROLES.index(role_of(node)) + 1}.{id_of(node)}"
@@ -94,6 +99,7 @@ class Cluster:
         return wait_for(lambda: (status := self.status()).get("whole") and status, "the cluster is healthy")
 
     def spawn(self, name, *words):
+        self.note_violations(name)
         with open(self.directory / f"{name}.log", "w") as log:
             self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log,
                                                     cwd=self.directory)
