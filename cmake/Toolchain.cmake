@@ -34,6 +34,10 @@ if(OPENEFS_COMPILER_MAJOR GREATER_EQUAL 18)
 endif()
 set(OPENEFS_WARNINGS ${OPENEFS_TEST_WARNINGS} -Wthread-safety)
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND OPENEFS_COMPILER_MAJOR GREATER_EQUAL 18)
+  # Newer versions mangle some templates unlike g++, so they miss the instances in Debian's Abseil.
+  add_compile_options(-fclang-abi-compat=17)
+endif()
 add_compile_options(-fno-omit-frame-pointer)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   add_compile_options(-march=x86-64-v2)
