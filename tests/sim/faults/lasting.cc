@@ -19,14 +19,19 @@ void ElectOnSlowDisks(Cluster& cluster, SimNode& leader) {
   for (const auto& node : cluster.nodes()) node->sickness.extra_ns = kSecond;
   leader.Crash();
   leader.Start();
-  const auto commits = [&cluster](const auto& group) {
+  // A candidate of a later term that still syncs its vote will depose even a leader that commits.
+  const auto is_decided = [&cluster](const auto& group) {
     const SimNode* const node = cluster.Leader(group.first);
     if (node == nullptr) return false;
     const replication::raft::Raft& core = node->process()->core(group.first);
-    return core.commit_index() >= core.term_start();
+    const auto is_ahead = [&](const auto& other) {
+      return other->up() && other->process()->core(group.first).term() > core.term();
+    };
+    return core.commit_index() >= core.term_start() &&
+           std::ranges::none_of(cluster.nodes(), is_ahead);
   };
   const int64_t end_ns = env.scheduler.now_ns() + kLongestSlowElection;
-  while (!std::ranges::all_of(env.checkers, commits)) {
+  while (!std::ranges::all_of(env.checkers, is_decided)) {
     if (env.scheduler.now_ns() > end_ns) throw Violation("liveness: slow disks elect no leader");
     env.scheduler.RunUntil(env.scheduler.now_ns() + kLastingFaultStep);
   }
