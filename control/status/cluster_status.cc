@@ -15,6 +15,7 @@
 #include "control/status/maintenance_status.h"
 #include "control/status/name_clashes.h"
 #include "control/status/node_builds.h"
+#include "control/status/replica_lag.h"
 #include "control/status/sick_parts.h"
 #include "control/status/verdict.h"
 #include "control/status/zone_health.h"
@@ -123,15 +124,9 @@ json::array DescribePlacementGroups(const pb::ClusterMap& map) {
   return groups;
 }
 
-// Every follower has what is committed.
 bool ReplicasFollow(const MetadataNodes& metadata) {
-  const auto views = metadata.LeadersViews();
-  return std::all_of(views.begin(), views.end(), [](const auto& view) {
-    const pb::MetadataNodeStatus::Group& group = view.second;
-    return group.need_snapshot().empty() &&
-           std::all_of(
-               group.match_index().begin(), group.match_index().end(),
-               [&group](const auto& match) { return match.second >= group.commit_index(); });
+  return std::ranges::all_of(metadata.LeadersViews(), [&](const auto& view) {
+    return FollowersKeepUp(view.second, metadata.nodes());
   });
 }
 
