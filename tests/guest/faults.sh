@@ -89,6 +89,7 @@ wait_whole() {
 fresh_cluster() {
   guest_kill_all
   target_stop
+  cat "$LAB_DIR"/cluster/log/*.log >>"$LAB_DIR/earlier.log"  # for check_invariants
   rm -rf "$LAB_DIR/cluster"
   cluster up --openefs "$OPENEFS" --lease-seconds "$LEASE_SECONDS" >/dev/null || fault_fail "no new cluster"
 }
