@@ -39,22 +39,22 @@ each_load() {  # FUNCTION ARGUMENT...: called with GUEST DIR LOG JOB ARGUMENT...
 
 # load_progress N: every process of every load has had N more operations acknowledged; proof that it works, not that time went by.
 load_progress() { each_load await_progress "$1"; }
+# Logs reach the host only when the guest writes them back. That takes seconds under load, so all are flushed at once.
 await_progress() {  # GUEST DIR LOG JOB N
-  local guest=$1 log=$3 job=$4 wanted=$5 before deadline=$((SECONDS + RECOVERY_LIMIT_S)) process
-  for ((process = 0; process < LOAD_PROCESSES; process++)); do
-    before=$(acknowledged "$guest" "$log.$process")
-    until (( $(acknowledged "$guest" "$log.$process") >= before + wanted )); do
+  local guest=$1 job=$4 wanted=$5 logs=() before=() deadline=$((SECONDS + RECOVERY_LIMIT_S)) process
+  for ((process = 0; process < LOAD_PROCESSES; process++)); do logs+=("$3.$process"); done
+  guest_flush "$guest" "${logs[@]}"
+  for process in "${!logs[@]}"; do before+=("$(acknowledged "${logs[process]}")"); done
+  for process in "${!logs[@]}"; do
+    until (( $(acknowledged "${logs[process]}") >= before[process] + wanted )); do
       guest_done "$guest" "$job" && { guest_wait "$guest" "$job" 1; fault_fail "the load of $guest ended"; }
       (( SECONDS < deadline )) || fault_fail "process $process of the load of $guest stands still since $RECOVERY_LIMIT_S s"
       sleep 0.3
+      guest_flush "$guest" "${logs[@]}"
     done
   done
 }
-# The log reaches the host only when the guest writes it back.
-acknowledged() {  # GUEST LOG
-  guest_flush "$1" "$2"
-  echo $(( $(grep -c '^A' "$2" 2>/dev/null) + 0 ))
-}
+acknowledged() { echo $(( $(grep -c '^A' "$1" 2>/dev/null) + 0 )); }  # LOG
 
 # Stops the load in order; every operation it began must have succeeded.
 load_stop() {

@@ -253,10 +253,10 @@ guest_wait() {
 guest_done() { [[ -e $(guest_dir "$1")/jobs/$2.rc ]]; }
 
 # What a guest has written to a file of the host may still be in its page cache; this brings it to the host.
-guest_flush() {  # NAME FILE
+guest_flush() {  # NAME FILE...
   local request deadline=$((SECONDS + 5))
   request=$(guest_dir "$1")/flush/$(date +%s%N)
-  echo "$2" >"$LAB_DIR/flush-request" && mv "$LAB_DIR/flush-request" "$request"
+  printf '%s\n' "${@:2}" >"$LAB_DIR/flush-request" && mv "$LAB_DIR/flush-request" "$request"
   while [[ -e $request ]] && (( SECONDS < deadline )); do lab_pause 0.05; done
   rm -f "$request"
 }
