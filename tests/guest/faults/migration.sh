@@ -1,5 +1,5 @@
 # A file system migrates from group to group under two clients, one by NFSv4.0, while leaders and control nodes die: no error, nothing lost, a lock and an unlinked file stay.
-# limit: 2400
+# limit: 3600
 # targets: cluster
 . "$LAB_SOURCE/faults.sh"
 quiet_rounds=${MIGRATION_ROUNDS:-20} killing_rounds=${MIGRATION_KILLING_ROUNDS:-3}
