@@ -11,14 +11,20 @@ openefs() { cluster exec "$OPENEFS" "$@" --config "$LAB_DIR/cluster/nodes/contro
 address() { openefs fs describe floating | sed -n "s/^$1 .* \([0-9.]*\):\/ .*/\1/p"; }
 # The only host that has the address, or nothing while there are two or none, or another zone stands in.
 holder() { local all; all=$(cluster holders "$target"); [[ $all == *$'\n'* || $all != frontend-a* ]] || echo "$all"; }
-await_holder() {
+choose_victim() {
   local deadline=$((SECONDS + RECOVERY_LIMIT_S))
-  until [[ -n $(holder) ]]; do (( SECONDS < deadline )) || fault_fail "held by: $(cluster holders "$target")"; sleep 0.1; done
+  until victim=$(holder); [[ -n $victim ]]; do
+    (( SECONDS < deadline )) || fault_fail "held by: $(cluster holders "$target")"
+    sleep 0.1
+  done
 }
 silences() { wc -l <"$LAB_DIR/silences"; }
-await_answer() {  # SILENCES-BEFORE
+await_answer() {
   local deadline=$((SECONDS + RECOVERY_LIMIT_S))
-  until (( $(silences) > $1 )); do (( SECONDS < deadline )) || fault_fail "nobody answers at $target"; sleep 0.1; done
+  until cluster exec python3 "$LAB_SOURCE/tools/answers.py" "$target"; do
+    (( SECONDS < deadline )) || fault_fail "nobody answers at $target"
+    sleep 0.3
+  done
 }
 mend() {  # FAULT NODE
   case $1 in
@@ -26,6 +32,21 @@ mend() {  # FAULT NODE
     pause) cluster resume "$2" 2>/dev/null ;;
     *) cluster start "$2" ;;
   esac
+}
+# Status 1: the fault missed, because the front-end mended last took the address back just before it.
+inject() {  # FAULT
+  local victim before said silent_ms
+  choose_victim
+  before=$(silences)
+  stall_mark "$1"
+  said=$(cluster "$1" "$victim" 2>&1) || fault_fail "$1 $victim: $said"
+  await_answer
+  load_progress 3
+  silent_ms=$(tail -n "+$((before + 1))" "$LAB_DIR/silences")
+  times+=("$1" $silent_ms)
+  mend "$1" "$victim"
+  load_progress 3  # it takes its part again, perhaps this address
+  [[ $1 == stop || -n $silent_ms ]]  # who stops in order is not missed
 }
 
 cluster add frontend-a2
@@ -41,15 +62,7 @@ touch "$LAB_DIR/silences"
 asking=$!
 trap 'kill "$asking"' EXIT
 for fault in "${faults[@]}"; do
-  await_holder
-  victim=$(holder) before=$(silences)
-  stall_mark "$fault"
-  cluster "$fault" "$victim" 2>/dev/null
-  [[ $fault == stop ]] || await_answer "$before"  # who stops in order is not missed
-  load_progress 3
-  times+=("$fault" $(tail -n "+$((before + 1))" "$LAB_DIR/silences"))
-  mend "$fault" "$victim"
-  load_progress 3  # it takes its part again, perhaps this address
+  inject "$fault" || inject "$fault" || inject "$fault" || fault_fail "$fault never interrupted $target"
 done
 note "ms for which $target did not answer: ${times[*]}"
 stall_report

@@ -2,6 +2,7 @@
 """Asks an NFS server without a pause whether it is there, and says for how long it was not.
 
 usage: answers.py ADDRESS LOG      a line for each silence: its length in ms, from the last answer to the next one
+       answers.py ADDRESS          asks once; status 0 if it answers
 """
 import socket
 import struct
@@ -22,6 +23,8 @@ def answers(address):
 
 
 def main():
+    if len(sys.argv) == 2:
+        sys.exit(not answers(sys.argv[1]))
     address, log = sys.argv[1:]
     last, silent = time.monotonic(), False
     while True:
