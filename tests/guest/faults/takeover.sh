@@ -26,6 +26,13 @@ await_answer() {
     sleep 0.3
   done
 }
+await_successor() {  # VICTIM; another zone that stands in would answer too
+  local deadline=$((SECONDS + RECOVERY_LIMIT_S))
+  until cluster holders "$target" | grep -vx "$1" | grep -q '^frontend-a'; do
+    (( SECONDS < deadline )) || fault_fail "the zone's other front-end did not take over from $1"
+    sleep 0.3
+  done
+}
 mend() {  # FAULT NODE
   case $1 in
     cut) cluster heal "$2" ;;
@@ -41,6 +48,7 @@ inject() {  # FAULT
   stall_mark "$1"
   said=$(cluster "$1" "$victim" 2>&1) || fault_fail "$1 $victim: $said"
   await_answer
+  await_successor "$victim"
   load_progress 3
   silent_ms=$(tail -n "+$((before + 1))" "$LAB_DIR/silences")
   times+=("$1" $silent_ms)
@@ -49,7 +57,9 @@ inject() {  # FAULT
   [[ $1 == stop || -n $silent_ms ]]  # who stops in order is not missed
 }
 
+# A node's name can be used again while its deleted network namespace lives on, here through an open descriptor.
 cluster add frontend-a2
+{ cluster forget frontend-a2 2>/dev/null; cluster add frontend-a2 9<&-; } 9<"/run/netns/${LAB_NET%-hub}-frontend-a2"
 openefs fs create floating >/dev/null || fault_fail "no file system"
 target=$(address az-a)
 TARGET_ADDRESSES+=("$target" "$(address az-b)")
