@@ -76,14 +76,34 @@ compare() {  # GUEST DIR LOG JOB CHECKER
 
 # wait_whole WHEN [SECONDS]: all nodes are up, nothing moves, and what was written without one of them is complete again. Until then
 # it survives fewer losses.
+# On saturated processors, writes keep leaving their slowest fragment to repair, so the queue is short but seldom empty. Once repair
+# has caught up that far under load, the loads pause for it to drain.
 wait_whole() {
-  local limit=${2:-$RECOVERY_LIMIT_S} deadline
+  local limit=${2:-$RECOVERY_LIMIT_S} deadline next_pause=$((SECONDS + 30))
   deadline=$((SECONDS + limit))
   until cluster whole; do
     (( SECONDS < deadline )) || { cluster status; fault_fail "not whole after $limit s: $1"; }
+    if (( SECONDS >= next_pause )) && few_repairs_remain; then
+      whole_without_load && return
+      next_pause=$((SECONDS + 30))
+    fi
     sleep 1
   done
 }
+few_repairs_remain() {
+  openefs_cluster status --json 2>/dev/null | python3 -c 'import json, sys
+status = json.load(sys.stdin)
+sys.exit(not (status["verdict"] == "healthy" and status["places_moving"] == 0 and 0 < status["repairs_waiting"] < 10))' 2>/dev/null
+}
+whole_without_load() {
+  local deadline=$((SECONDS + 10)) status
+  each_load pause_load
+  until cluster whole; status=$?; (( status == 0 || SECONDS >= deadline )); do sleep 0.5; done
+  each_load resume_load
+  return "$status"
+}
+pause_load() { touch "$3.pause"; }
+resume_load() { rm "$3.pause"; }
 
 # The cases that follow want the six data nodes of the beginning, and little data.
 fresh_cluster() {

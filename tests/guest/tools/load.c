@@ -3,6 +3,7 @@
 //   load run   DIR LOG SECONDS PROCESSES SEED MIX PAUSE_MS
 //                                                   works in DIR/pN (one directory per process)
 //                                                   until the time is over or LOG.stop exists;
+//                                                   waits while LOG.pause exists;
 //                                                   every operation must succeed
 //   load check DIR LOG PROCESSES                    replays the log and compares: everything
 //                                                   acknowledged is there
@@ -260,7 +261,8 @@ static void LogAcknowledgement(FILE* log, double seconds) {
 
 static void RunProcess(const char* dir, const char* log_base, int process, double seconds,
                        uint64_t seed, const char* mix, int pause_ms) {
-  char path[kPathBytes], stop[kPathBytes];
+  char path[kPathBytes], stop[kPathBytes], paused[kPathBytes];
+  snprintf(paused, sizeof paused, "%s.pause", log_base);
   snprintf(stop, sizeof stop, "%s.stop", log_base);
   snprintf(path, sizeof path, "%s.%d", log_base, process);
   FILE* log = fopen(path, "w");
@@ -282,6 +284,7 @@ static void RunProcess(const char* dir, const char* log_base, int process, doubl
     live += LiveChange(op.kind);
     LogAcknowledgement(log, taken);
     if (pause_ms > 0) usleep((useconds_t)pause_ms * 1000);
+    while (access(paused, F_OK) == 0) usleep(100000);
   }
   if (fclose(log) != 0) Fail("close the log");
   printf("process %d: %u operations, longest %.1f s\n", process, version - 1, longest);
