@@ -9,7 +9,7 @@ namespace openefs::testing {
 namespace {
 
 using namespace nfs4;
-using Catch::Matchers::Contains;
+using Catch::Contains;
 
 std::string KeyPolicy(const std::string& actions, const std::string& more = "") {
   return R"({"Statement": {"Effect": "Allow", "Resource": "*", "Action": [)" + actions + "]" +
