@@ -239,6 +239,8 @@ inline constexpr uint32_t kRulesDividedRewrites = 29;
 inline constexpr uint32_t kRulesWideBlobs = 29;
 // An operation that meets a violated invariant changes nothing (schema/invariants.h).
 inline constexpr uint32_t kRulesCheckedInvariants = 29;
+// A directory that gets its quota label from another shard keeps its ctime.
+inline constexpr uint32_t kRulesLabelsKeepCtime = 29;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesKeptSharing;

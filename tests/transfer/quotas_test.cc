@@ -137,6 +137,31 @@ TEST_CASE("a restore counts all quotas that it deletes, and names the first") {
   CHECK(test.volume.Quotas().empty());
 }
 
+TEST_CASE("setting, keeping and deleting a directory quota changes no time of a file") {
+  const uint32_t rules = GENERATE(metadata::kRulesLabelsKeepCtime - 1, metadata::kNewestRules);
+  const uint32_t shards = GENERATE(1, 4);
+  CAPTURE(rules, shards);
+  Limited test(shards, rules);
+  const pb::QuotaId id = test.MakeTree("/d");
+  for (int i = 0; i < 8; ++i) test.MakeTree(absl::StrCat("/d/", i));
+  if (shards > 1) REQUIRE(test.volume.At("/d/0", "spread_directory {}").error() == pb::FS_OK);
+  const pb::EfsSnapshot target = test.volume.Snapshot();
+  const Tree before = test.volume.Dump();
+  test.world.names.AdvanceMs(1'000);
+
+  test.volume.SetQuota(id, 100);
+  if (shards > 1 && rules < metadata::kRulesLabelsKeepCtime) {
+    CHECK(test.volume.Dump() != before);  // as replicas of that version apply it
+    return;
+  }
+  RequireSame(test.volume.Dump(), before);
+  if (rules < metadata::kRulesKeptQuotas) return;
+  test.volume.Restore(target);
+  RequireSame(test.volume.Dump(), before);
+  test.DeleteQuota(id);
+  RequireSame(test.volume.Dump(), before);
+}
+
 TEST_CASE("an aborted restore leaves quotas as they were") {
   Limited test(GENERATE(1, 4));
   const pb::QuotaId id = test.MakeTree("/d");

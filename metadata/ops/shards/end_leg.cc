@@ -49,11 +49,17 @@ bool TakeDirectory(OperationContext& context, const pb::Loan& loan, const pb::In
                              [&](const auto& name) { return TakeName(context, name, directory); });
 }
 
+// The borrower changed nothing that clients see: a quota label, for example.
+bool KeepsCtime(const OperationContext& context, const pb::InodeRecord& lent, const Inode& inode) {
+  return context.environment.rules >= kRulesLabelsKeepCtime && inode.IsDirectory() &&
+         lent.change() == inode.record.change();
+}
+
 // Jobs go on with the data of a file that is locked, so only what is about names is taken.
 bool TakeChanges(OperationContext& context, const pb::Loan& loan, Inode* inode) {
   pb::InodeRecord lent;
   if (!ParseRecord(loan.record(), &lent)) return false;
-  TouchStatus(context.environment, inode);
+  if (!KeepsCtime(context, lent, *inode)) TouchStatus(context.environment, inode);
   inode->record.set_tree(lent.tree());
   if (inode->IsDirectory()) {
     if (!TakeDirectory(context, loan, lent, inode)) return false;
