@@ -104,14 +104,17 @@ class MeteringTest(Cluster):
         self.assertEqual(self.ask("fs describe limited")["ThroughputMode"], "elastic")
 
     def test_describe_says_when_a_limit_slows_a_file_system(self):
-        made = self.ask("fs create throttled --highest-mibps 1")
-        with nfs.Client(made["MountTargets"][0]["IpAddress"], self.dev.nfs_port) as client:
+        def mount(arguments):
+            address = self.ask("fs create " + arguments)["MountTargets"][0]["IpAddress"]
+            return nfs.Client(address, self.dev.nfs_port)
+
+        with mount("free --limits off") as free, mount("throttled --highest-mibps 1") as throttled:
             def slowed():
-                for _ in range(20):
+                for client in (free, throttled) * 20:
                     self.assertEqual(client.write(b"file", bytes(FILE_BYTES)), nfs.OK)
                 return "SLOWED  a limit delayed" in self.say("fs describe throttled")
             dev.wait(slowed)
-        self.assertNotIn("SLOWED", self.say("fs describe filled"))
+        self.assertNotIn("SLOWED", self.say("fs describe free"))
 
     def test_a_life_cycle_is_changed_in_parts(self):
         self.say("fs create cold --no-mount-targets --ia-after 30 --back-after-access")
