@@ -168,7 +168,7 @@ long_test("simulators: lifecycle" env OPENEFS_LIFECYCLE_FILES=1000000 $<TARGET_F
   "life cycle: every file is in the right class*")
 long_test("s3: radosgw" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnRadosgw)
 long_test("s3: SeaweedFS" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup/s3_test.py $<TARGET_FILE:openefs> OnSeaweedFs)
-foreach(release dfcfc7c9 7d5d84a7)
+foreach(release dfcfc7c9 7d5d84a7 373c7fd2)
   long_test("upgrade: rolling from ${release}" ${CMAKE_CURRENT_SOURCE_DIR}/releases/rolling_upgrade ${release} $<TARGET_FILE:openefs>)
 endforeach()
 long_test("upgrade: peers on 7d5d84a7" ${CMAKE_CURRENT_SOURCE_DIR}/releases/mixed_peers $<TARGET_FILE:openefs>)

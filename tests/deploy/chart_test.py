@@ -7,6 +7,7 @@ usage: chart_test.py OPENEFS_BINARY
 import json
 import pathlib
 import re
+import runpy
 import subprocess
 import sys
 import unittest
@@ -15,6 +16,7 @@ import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "deploy/helm/openefs"
+RELEASES = ROOT / "tests/releases"
 NODES = [{"name": "node-a"}, {"name": "node-b", "zone": "rack-b"}, {"name": "node-c"}]
 EVERYTHING = {"nodes": NODES, "disks": ["/mnt/disk 1", "/mnt/disk2"], "indexDisk": "/mnt/ssd",
               "csi": {"snapshots": True, "clusterName": "prod"},
@@ -157,6 +159,15 @@ class ChartTest(unittest.TestCase):
         keys = re.findall(r'^ +{"(\w+)", (?:k[A-Z]|Bit)', (ROOT / "common/config/role_config.cc").read_text(), re.M)
         schema = json.loads((CHART / "values.schema.json").read_text())
         self.assertEqual(schema["definitions"]["roleConfig"]["propertyNames"]["enum"], sorted(keys))
+
+    def test_the_values_of_each_release_are_still_accepted(self):
+        accepted = runpy.run_path(str(RELEASES / "chart_values.py"))["accepted"](json.loads((CHART / "values.schema.json").read_text()))
+        releases = [path.parent for path in RELEASES.glob("*/chart-keys.txt")]
+        self.assertTrue(releases)
+        for release in releases:
+            with self.subTest(release=release.name):
+                self.assertEqual(set((release / "chart-keys.txt").read_text().splitlines()) - accepted, set())
+                self.assertIn(("StatefulSet", "openefs"), Rendered(yaml.safe_load((release / "chart-values.yaml").read_text())).objects)
 
     def test_a_wrong_value_is_named(self):
         for values, message in [

@@ -52,6 +52,13 @@ class Client:
         self.owner = client[:8] + text("owner")
         self.call(u32(58, 0))  # RECLAIM_COMPLETE
 
+    @classmethod
+    def resume(cls, server, session, sequence):
+        """Goes on in the session of an earlier client. It cannot open or lock."""
+        client = cls.__new__(cls)
+        client.server, client.connection, client.session, client.sequence = server, None, session, sequence
+        return client
+
     def __del__(self):
         self.disconnect()
 
@@ -105,6 +112,10 @@ class Client:
         opened = self.call(putfh(directory), u32(18, 0, 3, 0) + self.owner + u32(1, 0) + mode_attribute(mode) + u32(0) + text(name))
         return self.lookup(directory, name), opened.read(16)
 
+    def open_for_reading(self, directory, name):
+        """Returns the stateid."""
+        return self.call(putfh(directory), u32(18, 0, 1, 0) + self.owner + u32(0, 0) + text(name)).read(16)
+
     def close(self, file, stateid):
         self.call(putfh(file), u32(4, 0) + stateid)
 
@@ -123,6 +134,9 @@ class Client:
 
     def truncate(self, file, size):
         self.call(putfh(file), u32(34) + ANONYMOUS + u32(1, 1 << 4) + opaque(struct.pack(">Q", size)))
+
+    def chmod(self, file, mode):
+        self.call(putfh(file), u32(34) + ANONYMOUS + mode_attribute(mode))
 
     def clone(self, source, target):
         """Needs minor version 2."""
@@ -144,10 +158,10 @@ class Client:
     def remove(self, directory, name):
         self.call(putfh(directory), u32(28) + text(name))
 
-    def read(self, file):
+    def read(self, file, stateid=ANONYMOUS):
         data, at_end = b"", False
         while not at_end:
-            result = self.call(putfh(file), u32(25) + ANONYMOUS + struct.pack(">QI", len(data), IO_BYTES))
+            result = self.call(putfh(file), u32(25) + stateid + struct.pack(">QI", len(data), IO_BYTES))
             at_end = result.take("I")
             data += result.opaque()
         return data

@@ -1,17 +1,22 @@
 """A cluster of separate processes on loopback addresses, each of which may run another build."""
 
+import contextlib
+import http.client
 import json
+import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
 import subprocess
 import tempfile
 
-from shared import FIRST, HERE, SECOND, THIRD, logged_violations, wait_for
+from clock import shifted_clock
+from shared import FEATURE_VERSIONS, FIRST, FOURTH, HERE, SECOND, THIRD, logged_violations, wait_for
 
 # Stores hold the addresses of their nodes, so each release has a range of its own.
-NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11"}
+NETWORKS = {FIRST: "127.9", SECOND: "127.10", THIRD: "127.11", FOURTH: "127.12"}
 NFS_PORT, API_PORT = 12049, 12999
 ROLES = ("metadata", "datanode", "frontend", "control")
 METADATA = [f"metadata-{n}" for n in (1, 2, 3)]
@@ -35,9 +40,14 @@ def zone_of(node):
 
 
 class Cluster:
+    networks = NETWORKS
+    nodes = NODES
+    config_directory = "."
+
     def __init__(self, program, release):
-        self.program, self.release, self.network = program, release, NETWORKS[release]
+        self.program, self.release, self.network = program, release, self.networks[release]
         self.processes, self.launcher, self.violations = {}, [], []
+        self.clock = {}
         self.claim = socket.socket(socket.AF_UNIX)
         wait_for(self.claim_network, "no other test uses " + self.network, 600)
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="openefs-release-"))
@@ -78,8 +88,22 @@ class Cluster:
     def log(self, node):
         return (self.directory / f"{node}.log").read_text()
 
-    def attempt(self, *words):
-        return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120, cwd=self.directory)
+    def metrics(self, node):
+        with contextlib.closing(http.client.HTTPConnection(self.metrics_address(node), timeout=60)) as connection:
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode()
+
+    def metric(self, node, series):
+        """0 until it appears."""
+        return sum(map(float, re.findall(rf"(?m)^{re.escape(series)} (\S+)", self.metrics(node))))
+
+    def set_clock(self, seconds_ahead):
+        """Of the metadata nodes that start from now on. Theirs is the cluster's time."""
+        self.clock = shifted_clock(self.directory, seconds_ahead) if seconds_ahead else {}
+
+    def attempt(self, *words, **variables):
+        return subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, timeout=120, cwd=self.directory,
+                              env={**os.environ, **variables})
 
     def run(self, *words):
         done = self.attempt(*words)
@@ -90,19 +114,27 @@ class Cluster:
         return self.run(*words, "--config", self.config("control-1"))
 
     def status(self):
-        return json.loads(self.attempt("cluster", "status", "--json", "--config", self.config("metadata-1")).stdout or "{}")
+        """The command compares the nodes' clocks with its own."""
+        return json.loads(self.attempt("cluster", "status", "--json", "--config", self.config("metadata-1"), **self.clock).stdout or "{}")
 
     def rules(self):
         return {group["rules"] for group in self.await_healthy()["groups"]}
+
+    def newest_rules(self):
+        """The program's. It may be that of the last release."""
+        newest = self.status()["metadata_nodes"][0]["max_rules"]
+        assert newest >= max(FEATURE_VERSIONS.values()), newest
+        return newest
 
     def await_healthy(self):
         return wait_for(lambda: (status := self.status()).get("whole") and status, "the cluster is healthy")
 
     def spawn(self, name, *words):
         self.note_violations(name)
+        variables = self.clock if role_of(name) == "metadata" else {}
         with open(self.directory / f"{name}.log", "w") as log:
             self.processes[name] = subprocess.Popen([*self.launcher, self.program, *map(str, words)], stdout=log, stderr=log,
-                                                    cwd=self.directory)
+                                                    cwd=self.directory, env={**os.environ, **variables})
 
     def await_line(self, name, line):
         def look():
@@ -131,6 +163,15 @@ class Cluster:
         for name in names:
             assert self.processes[name].wait(60) == 0, self.log(name)
             del self.processes[name]
+
+    def restart(self, seconds_ahead=None):
+        """In order, so that the metadata nodes write their tables."""
+        self.stop(*(node for node in self.nodes if role_of(node) != "metadata"))
+        self.stop(*self.processes)
+        if seconds_ahead is not None:
+            self.set_clock(seconds_ahead)
+        self.start(*self.nodes)
+        self.await_healthy()
 
     def kill(self, *names):
         processes = [self.processes.pop(name) for name in names or list(self.processes)]
@@ -187,12 +228,16 @@ class Cluster:
         with open(self.config(node), "a") as file:
             file.writelines(f"{key}: {json.dumps(value)}\n" for key, value in keys.items())
 
-    def certify(self):
-        """Certificates expire, so no archive holds them."""
+    def root_key(self):
         key = self.directory / "root-key"
         key.touch(0o600)
         key.write_text(bytes(range(32)).hex())
-        for node in NODES:
+        return key
+
+    def certify(self):
+        """Certificates expire, so no archive holds them."""
+        key = self.root_key()
+        for node in self.nodes:
             self.run("cluster", "certificates", "renew", role_of(node), "--config", self.config(node), "--root-key-file", key)
 
     def format(self):
@@ -212,15 +257,18 @@ class Cluster:
         self.admin("backup", "set-store", BACKUP_STORE, "--recovery-key", "recovery-key")
 
     def move_configs(self, old, new):
-        for config in self.directory.glob("*.yaml"):
+        for config in (self.directory / self.config_directory).glob("*.yaml"):
             config.write_text(config.read_text().replace(str(old), str(new)))
+
+    def stores(self):
+        return sorted(path.name for path in self.directory.iterdir()
+                      if path.suffix == ".yaml" or path.name in ("backups", "recovery-key") or (path / "STORE").exists())
 
     def pack(self, name, manifest):
         self.move_configs(self.directory, PLACEHOLDER)
-        stores = sorted(path.name for path in self.directory.iterdir()
-                        if path.suffix == ".yaml" or path.name in ("backups", "recovery-key") or (path / "STORE").exists())
         subprocess.run(["tar", "--create", "--xz", "--sparse", "--hole-detection=raw", "--owner=0", "--group=0", "--sort=name",
-                        "--exclude=LOG", "--exclude=LOG.old.*", "--file", HERE / self.release / f"{name}.tar.xz", *stores],
+                        "--exclude=LOG", "--exclude=LOG.old.*", "--exclude=etc/*.pem",
+                        "--file", HERE / self.release / f"{name}.tar.xz", *self.stores()],
                        cwd=self.directory, check=True)
         (HERE / self.release / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
 

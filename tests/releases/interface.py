@@ -1,12 +1,11 @@
 """What a build offers to programs, as sets of lines: commands, flags, JSON fields and metrics."""
 
-import contextlib
-import http.client
 import json
 import re
 
-from cluster import NODES
-from shared import FIRST, THIRD
+from client import Client
+from cluster import NFS_PORT, NODES
+from shared import FIRST, FOURTH, THIRD, is_from
 
 JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
@@ -38,6 +37,13 @@ def answer(cluster, command, *arguments):
     return fields(json.loads(cluster.admin(*command.split(), *arguments, "--json")), f"json {command} $")
 
 
+def answers(cluster, command, *arguments):
+    """Of a command that prints an object on each line."""
+    printed = cluster.admin(*command.split(), *arguments, "--json").splitlines()
+    assert printed, command
+    return set().union(*(fields(json.loads(line), f"json {command} $") for line in printed))
+
+
 def changes(cluster):
     """The JSON of the commands that create and change things."""
     if cluster.release == FIRST:
@@ -46,8 +52,10 @@ def changes(cluster):
                                                         "--path", "/new", "--owner", "1,2")
     point = json.loads(cluster.admin("access-point", "list", "new", "--json"))[0]["AccessPointId"]
     lines |= answer(cluster, "access-point update", point, "--highest-mibps", "5")
-    if cluster.release == THIRD:
+    if is_from(cluster.release, THIRD):
         lines |= protection_changes(cluster)
+    if is_from(cluster.release, FOURTH):
+        lines |= administration(cluster)
     return lines | answer(cluster, "mount-target create", "new", "--access-point", point)
 
 
@@ -58,17 +66,30 @@ def protection_changes(cluster):
                  "replication protection new on", "replication create new", "replication sync new"):
         noun, verb, *arguments = call.split()
         lines |= answer(cluster, f"{noun} {verb}", *arguments)
-    for change in cluster.admin("snapshot", "diff", "sharded", "flushed", "logged", "--json").splitlines():
-        lines |= fields(json.loads(change), "json snapshot diff $")
+    lines |= answers(cluster, "snapshot diff", "sharded", "flushed", "logged")
     point = json.loads(cluster.admin("backup", "list", "new", "--json"))[0]["RecoveryPointArn"]
     lines |= answer(cluster, "backup restore", point) | answer(cluster, "backup list") | answer(cluster, "backup jobs")
     return lines | answer(cluster, "quota list", "sharded") | answer(cluster, "snapshot list", "new")
 
 
+def administration(cluster):
+    """Locks, audit logs, holds, the contents of backups, and maintenance."""
+    client = Client((json.loads(cluster.admin("mount-target", "list", "new", "--json"))[0]["IpAddress"], NFS_PORT))
+    client.lock(*client.open(client.mount(), "locked"))
+    lines = answer(cluster, "fs locks", "new") | answer(cluster, "fs clients", "new")
+    holder = json.loads(cluster.admin("fs", "clients", "new", "--json"))[0]["ClientId"]
+    lines |= answer(cluster, "fs evict", "new", holder)
+    lines |= answers(cluster, "fs audit", "sharded") | answer(cluster, "fs audit", "sharded", "--status")
+    # Other events have the members of their requests and responses.
+    lines |= answer(cluster, "audit", "--event", "DeleteFileSystem") | answer(cluster, "audit", "--event", "cluster set")
+    lines |= answer(cluster, "snapshot hold", "new", "first", "test") | answer(cluster, "snapshot release", "new", "first", "test")
+    lines |= answers(cluster, "backup ls", "sharded", "/logged") | answers(cluster, "backup find", "sharded", "s*")
+    lines |= answer(cluster, "security-group members", "default", "--set", "127.0.0.0/8")
+    return lines | answer(cluster, "cluster maintenance check", "--all", "--wait", "60")
+
+
 def metrics(cluster, node):
-    with contextlib.closing(http.client.HTTPConnection(cluster.metrics_address(node), timeout=60)) as connection:
-        connection.request("GET", "/metrics")
-        page = connection.getresponse().read().decode()
+    page = cluster.metrics(node)
     lines = {f"metric {name} {kind}" for name, kind in re.findall(r"^# TYPE (openefs\w+) (\w+)", page, re.M)}
     for name, labels in re.findall(r"^(openefs\w+?)(?:_bucket|_sum|_count)?\{(.*)\}", page, re.M):
         lines |= {f"label {name} {label}" for label in re.findall(r'(\w+)="', labels) if label != "le"}
@@ -86,7 +107,7 @@ def observe(cluster, first):
         lines |= answer(cluster, "top", "--once") | answer(cluster, "fs list") | answer(cluster, "fs usage")
         for command in ("fs describe", "fs du", "mount-target list", "access-point list"):
             lines |= answer(cluster, command, "plain")
-    if cluster.release == THIRD:
+    if is_from(cluster.release, THIRD):
         lines |= answer(cluster, "replication list")
     return lines.union(*(metrics(cluster, node) for node in NODES))
 

@@ -70,11 +70,14 @@ class Protection:
             self.mount["replica"] = self.serve(self.ask("replication", "create", self.id)["Destinations"][0]["FileSystemId"])
         self.check_sync()
 
-    def check(self):
+    def check(self, restores=True):
         for name, stage in self.mount["stages"].items():
             assert_same(without_inodes(tree_at(self.address, ".snapshot/" + name)), without_inodes(stage["tree"]), "snapshot " + name)
-            self.check_point(stage["point"], stage["tree"])
-        self.check_point(self.back_up(), self.mount["tree"])
+            if restores:
+                self.check_point(stage["point"], stage["tree"])
+        point = self.back_up()
+        if restores:
+            self.check_point(point, self.mount["tree"])
         self.check_quotas()
         self.check_sync()
 

@@ -15,22 +15,29 @@ import unittest
 
 import boto3
 
+import audit
 import interface
+from blobs import Blobs
 from client import ACCESS, NOENT, ROFS, STALE, Client, status_of
-from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of
+from clock import DAY_S
+from cluster import API_PORT, DATA, METADATA, NFS_PORT, NODES, Cluster, role_of, zone_of
+from leases import Leases
+from one_host import OneHost
 from protection import Protection
-from shared import FEATURE_VERSIONS, FIRST, HERE, SECOND, SOURCE, THIRD, wait_for
+from shared import FEATURE_VERSIONS, FIRST, FOURTH, HERE, SECOND, SOURCE, THIRD, wait_for
 
 OPENEFS = ""
 BRIDGE = "10.77.0.1"
+FOLDERS = ("cli", "common", "control", "csi", "datastore", "metadata", "replication", "server")
 
 
 class Release(unittest.TestCase):
     maxDiff = None
     release = ""
+    kind = Cluster
 
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(OPENEFS, self.release))
+        self.cluster = self.enterContext(self.kind(OPENEFS, self.release))
 
     def promised(self, *kinds):
         lines = {line for line in (HERE / self.release / "interface.txt").read_text().splitlines() if line.split()[0] in kinds}
@@ -53,7 +60,7 @@ class Release(unittest.TestCase):
             config.write_text(f"{outer}: {{{inner}: 1}}" if inner else f"{outer}: 1")
             said = self.cluster.attempt("control", "--config", config).stderr
             self.assertEqual(bool(re.search("unknown key|there is no", said)), "wrong" in key, said)
-        source = "".join(file.read_text() for folder in ("cli", "common", "control", "datastore", "metadata", "replication", "server")
+        source = "".join(file.read_text() for folder in FOLDERS
                          for pattern in ("*.cc", "*.h") for file in (SOURCE / folder).rglob(pattern))
         self.assertEqual([line for line in self.promised("rare-metric") if f'"{line.split()[1]}"' not in source], [])
 
@@ -105,10 +112,8 @@ class Release(unittest.TestCase):
         self.assertEqual("openefs cluster upgrade" in commands, rules == 1)
         self.add_files(mounts, "before")
         cluster.admin("cluster", "upgrade")
-        newest = cluster.status()["metadata_nodes"][0]["max_rules"]
-        self.assertGreater(newest, max(FEATURE_VERSIONS.values()))
-        self.assertEqual(cluster.rules(), {newest})
-        self.assert_no_alarm(*NODES)
+        self.assertEqual(cluster.rules(), {cluster.newest_rules()})
+        self.assert_no_alarm(*cluster.nodes)
         cluster.kill("frontend-1")  # and its cache of file data
         cluster.start("frontend-1")
         self.check_files(mounts)
@@ -333,6 +338,7 @@ class SecondRelease(Release):
 
 class ThirdRelease(Release):
     release = THIRD
+    restores_before_upgrade = True
 
     def test_commands_flags_and_keys(self):
         self.check_names()
@@ -350,9 +356,11 @@ class ThirdRelease(Release):
         for protection in protections:
             protection.check_replica()
             self.add_files([protection.mount], "first")
-            protection.check()
+            protection.check(self.restores_before_upgrade)
+        self.check_before_upgrade(manifest)
         self.check_upgrade(mounts)
         self.check_records(manifest)
+        self.check_after_upgrade(manifest)
         for protection in protections:
             protection.check_restore_in_place("flushed")
             protection.check()
@@ -363,15 +371,86 @@ class ThirdRelease(Release):
         self.check_files(mounts)
         cluster.admin("fsck")
         self.assert_no_alarm(*NODES)
+        self.check_last(manifest)
+
+    def check_before_upgrade(self, manifest):
+        """This and the next two are for what later releases add."""
+
+    def check_after_upgrade(self, manifest):
+        pass
+
+    def check_last(self, manifest):
+        pass
 
     def verify_backups(self):
         self.cluster.run("backup", "verify", self.cluster.directory / "backups", "--recovery-key", "recovery-key")
 
     def check_records(self, manifest):
         """Replicas and restored file systems are younger than the manifest's records."""
-        records, ids = interface.records(self.cluster), [mount["id"] for mount in manifest["mounts"]]
+        records, ids = interface.records(self.cluster), [each["FileSystemId"] for each in manifest["records"]["file systems"]]
         records["file systems"] = [each for each in records["file systems"] if each["FileSystemId"] in ids]
         self.assert_contains(records, manifest["records"])
+
+
+class FourthRelease(ThirdRelease):
+    release = FOURTH
+    restores_before_upgrade = False  # they take long, and the same points are restored afterwards
+
+    def check_before_upgrade(self, manifest):
+        blobs = Blobs(self.cluster, manifest["blobs"])
+        blobs.check_files()
+        blobs.check_classes()
+        blobs.change(0)
+        Leases(self.cluster, manifest["leases"]).check(0)
+        audit.check(self.cluster, manifest["audit"], self.assert_contains, "first")
+        self.cluster.admin("fsck")
+
+    def check_after_upgrade(self, manifest):
+        blobs = Blobs(self.cluster, manifest["blobs"])
+        blobs.check_files()
+        blobs.change(1)
+        Leases(self.cluster, manifest["leases"]).check(1)
+        audit.check(self.cluster, manifest["audit"], self.assert_contains, "after")
+
+    def check_last(self, manifest):
+        """Without a zone, reads of packs and wide blobs need their parity."""
+        self.cluster.kill("frontend-1", *(node for node in DATA if zone_of(node) == "az-a"))
+        self.cluster.start("frontend-1")
+        Blobs(self.cluster, manifest["blobs"]).check_files()
+
+
+class FourthReleaseOnOneHost(Release):
+    release = FOURTH
+    kind = OneHost
+
+    def test_host(self):
+        host = self.cluster
+        manifest = host.unpack("host")
+        mounts, leases = manifest["mounts"], Leases(host, manifest["leases"])
+        seconds_ahead = manifest["killed_at"] - time.time()  # the day of the kept file has only begun
+        host.set_clock(seconds_ahead)
+        host.start(*host.nodes)
+        self.check_files(mounts)
+        self.assertEqual(self.count_nameless(mounts, leases), 2)  # "kept" and "registered"
+        leases.check(0)
+        self.check_upgrade(mounts)
+        leases.check(1)
+        leases.check_registered_open(then_close=True)
+        host.admin("fsck")
+        self.assert_no_alarm(*host.nodes)
+
+        host.restart(seconds_ahead + 2 * DAY_S)
+        wait_for(lambda: self.count_nameless(mounts, leases) == 0, "the removed files are freed")
+        leases.check_all_is_gone()
+        self.check_files(mounts)
+        host.admin("fsck", "--data")
+        self.assert_no_alarm(*host.nodes)
+
+    def count_nameless(self, mounts, leases):
+        """Of the inodes that a clean fsck finds."""
+        trees = [mount["tree"] for mount in (*mounts, leases.mount)]
+        named = sum(1 + len({line.split()[2] for line in tree.values()}) for tree in trees)
+        return sum(map(int, re.findall(r"(\d+) inodes", self.cluster.admin("fsck")))) - named
 
 
 if __name__ == "__main__":

@@ -6,11 +6,15 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 SOURCE = HERE.parent.parent
-FIRST, SECOND, THIRD = "4417d8a", "dfcfc7c9", "7d5d84a7"
-FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28}
+FIRST, SECOND, THIRD, FOURTH = "4417d8a", "dfcfc7c9", "7d5d84a7", "373c7fd2"
+FEATURE_VERSIONS = {FIRST: 1, SECOND: 27, THIRD: 28, FOURTH: 29}
 
 sys.path.append(str(SOURCE / "tests" / "cli"))
 logged_violations = importlib.import_module("violations").logged_violations
 opaque = importlib.import_module("nfs").opaque
 u32 = importlib.import_module("nfs").u32
 wait_for = importlib.import_module("waiting").wait_for
+
+
+def is_from(release, oldest):
+    return FEATURE_VERSIONS[release] >= FEATURE_VERSIONS[oldest]

@@ -1,0 +1,137 @@
+"""What front-ends that die with leases leave in a file system: made by one build, checked by another.
+
+| File       | State in the archive                                                                       |
+| kept       | Removed after its lease had expired. Nobody has it open, but it is stored for a day        |
+| lost-N     | Counts as open for that day, because the same front-end had leased it                      |
+| registered | Opened by the second front-end alone, registered later, and then removed. It is still open |
+| held-N     | Leased by the second front-end, which has a claim on a client                              |
+| local      | The same, and open in that front-end alone                                                 |
+"""
+
+import time
+
+from client import STALE, Client, status_of
+from cluster import NFS_PORT, role_of
+from protection import assert_same, connect, tree_at
+from shared import wait_for
+
+TURNS = range(4)
+PUBLISHED_S = 0.3  # a front-end publishes its metrics four times a second
+EVENTS = 'openefs_nfs_lease_events_total{event="%s"}'
+
+
+def content(name):
+    return name.encode() * 1000 if name in ("kept", "registered") else name.encode()
+
+
+def is_local(stateid):
+    return stateid[8] >= 0x80  # the top bit of the state's number
+
+
+def await_expiry(cluster, before):
+    wait_for(lambda: expiries(cluster) > before, "a holder expires")
+
+
+def expiries(cluster):
+    return sum(cluster.metric(node, "openefs_metadata_lease_expiries_total") for node in cluster.nodes if role_of(node) == "metadata")
+
+
+def open_locally(client, name):
+    """Returns the stateid of an open that the leader does not know yet."""
+    def look():
+        stateid = client.open_for_reading(client.mount(), name)
+        return stateid if is_local(stateid) else client.close(client.mount(name), stateid)
+    return wait_for(look, f"the front-end opens {name} alone")
+
+
+class Leases:
+    """Keeps what it makes in `mount`, its entry in a manifest."""
+
+    def __init__(self, cluster, mount):
+        self.cluster, self.mount, self.address = cluster, mount, mount["address"]
+
+    @classmethod
+    def create(cls, cluster):
+        return cls(cluster, dict(zip(("id", "address"), cluster.create_file_system("leased"))))
+
+    def lease(self, *names):
+        """Makes the files. Returns a client that the front-end has a claim on."""
+        writer = connect(self.address)
+        for name in names:
+            writer.put(writer.mount(), name, content(name))
+        client = connect(self.address)
+        for name in names:
+            client.close(client.mount(name), open_locally(client, name))
+        return client
+
+    def record_expired_holder(self):
+        client = self.lease("kept", *(f"lost-{turn}" for turn in TURNS))
+        kept, before = client.mount("kept"), expiries(self.cluster)
+        self.cluster.kill("frontend-1")
+        await_expiry(self.cluster, before)
+        self.cluster.start("frontend-1")
+        self.assert_removal_keeps("kept")
+        self.mount["kept"] = kept.hex()
+
+    def assert_removal_keeps(self, name):
+        """Only for the release's own program."""
+        client = connect(self.address)
+        file = client.mount(name)
+        client.remove(client.mount(), name)
+        assert_same(client.read(file), content(name), "the removed file " + name)
+
+    def record_live_holder(self):
+        """The caller must kill the cluster at once, because the last open is registered after a second."""
+        cluster, client = self.cluster, self.lease("registered")
+        before = cluster.metric("frontend-1", EVENTS % "registration")
+        file, stateid = client.mount("registered"), open_locally(client, "registered")
+        wait_for(lambda: cluster.metric("frontend-1", EVENTS % "registration") > before, "the open is registered")
+        client.remove(client.mount(), "registered")
+        self.mount["registered"] = {"handle": file.hex(), "stateid": stateid.hex(), "session": client.session.hex(),
+                                    "sequence": client.sequence}
+        client = self.lease(*(f"held-{turn}" for turn in TURNS), "local")
+        self.mount["tree"] = tree_at(self.address)
+        time.sleep(PUBLISHED_S)
+        assert cluster.metric("frontend-1", "openefs_nfs_leased_blocks") > 0
+        open_locally(client, "local")
+
+    def assert_recorded(self):
+        """With the release's own program, on the unpacked archive. Only a holder with a claim leaves lost opens."""
+        await_expiry(self.cluster, 0)
+        for name in "held-0", "local", "lost-0":
+            self.assert_removal_keeps(name)
+        assert_same(connect(self.address).read(bytes.fromhex(self.mount["kept"])), content("kept"), "the kept file")
+
+    def check(self, turn):
+        """Each turn, 0 or 1, writes some of the files, and removes others."""
+        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
+        self.check_registered_open()
+        client = connect(self.address)
+        root = client.mount()
+        for name in f"held-{2 * turn}", f"lost-{2 * turn}", "local":
+            file, stateid = client.open(root, name)
+            data = f"written in turn {turn}".encode()
+            client.write(file, 0, data, stateid)
+            client.close(file, stateid)
+            assert_same(connect(self.address).read(file), data, name)
+            self.mount["tree"][name] = client.tree(root)[name]
+        for name in f"held-{2 * turn + 1}", f"lost-{2 * turn + 1}":
+            client.remove(root, name)
+            del self.mount["tree"][name]
+        assert_same(tree_at(self.address), self.mount["tree"], "the leased files")
+
+    def check_registered_open(self, then_close=False):
+        """The client that has the removed file open goes on in its session."""
+        held = self.mount["registered"]
+        client = Client.resume((self.address, NFS_PORT), bytes.fromhex(held["session"]), held["sequence"])
+        file, stateid = bytes.fromhex(held["handle"]), bytes.fromhex(held["stateid"])
+        assert_same(client.read(file, stateid), content("registered"), "the open file")
+        if then_close:
+            client.close(file, stateid)
+        held["sequence"] = client.sequence
+
+    def check_all_is_gone(self):
+        """A day after the last removal."""
+        client = connect(self.address)
+        for handle in self.mount["kept"], self.mount["registered"]["handle"]:
+            assert_same(status_of(client.read, bytes.fromhex(handle)), STALE, "a read of a removed file")
