@@ -33,6 +33,7 @@ boost::asio::awaitable<rpc::Results> EfsProxyProgram::Run(rpc::Call call) {
   reader.Opaque(kMaxProxyIdBytes);
   reader.Opaque(kMaxIncarnationBytes);
   if (!reader.ok()) co_return rpc::Results{rpc::AcceptStatus::kGarbageArguments};
+  call.connection->proxied = true;
   xdr::Writer writer;
   writer.U32(kReady);
   writer.FixedOpaque(partition_id_);

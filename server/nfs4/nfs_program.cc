@@ -36,8 +36,11 @@ class Mount final : public rpc::ConnectionState {
   traffic::Connection* traffic() { return traffic_.has_value() ? &*traffic_ : nullptr; }
 
   LegacyMounts* legacy_mounts() { return &legacy_mounts_; }
-  // Null unless TLS ends in a tunnel. With RFC 9289, all connections of a host are one client.
-  uint64_t* tunnel_client() { return arrival_.secure && !upgraded ? &tunnel_client_ : nullptr; }
+  // Null unless the peer is a tunnel: stunnel, or efs-proxy with or without TLS. With RFC 9289, all
+  // connections of a host are one client.
+  uint64_t* tunnel_client() {
+    return proxied || (arrival_.secure && !upgraded) ? &tunnel_client_ : nullptr;
+  }
 
   void End() override {
     ConnectionState::End();

@@ -56,6 +56,8 @@ class ConnectionState {
   // Set before Program::Identify: its TLS began with a probe (RFC 9289), so the RPC client itself
   // is the peer, not a tunnel.
   bool upgraded = false;
+  // Set when the peer has introduced itself as a proxy on the RPC client's host.
+  bool proxied = false;
 
   // Set when the connection is being closed: the client may send again elsewhere what was not
   // answered, so that nothing must begin any more.

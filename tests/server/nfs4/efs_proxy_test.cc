@@ -46,6 +46,22 @@ TEST_CASE("efs-proxy hears which connections lead to one front-end") {
   CHECK(Bind(first, std::string(17, 'x')) == std::string("\0\0\0\4", 4));  // GARBAGE_ARGS
 }
 
+TEST_CASE("two proxies of one host are two clients also without TLS, and two direct mounts one") {
+  LocalServer server;
+  const bool is_proxied = GENERATE(false, true);
+  const auto exchange_id = [](NfsClient& client) {
+    CompoundReply reply = client.Run(client.ExchangeId("host", 1));
+    REQUIRE(reply.Next(nfs4::OP_EXCHANGE_ID) == nfs4::NFS4_OK);
+    return reply.results.U64();
+  };
+  NfsClient first(server.port());
+  NfsClient second(server.port());
+  if (is_proxied) REQUIRE(Bind(first.rpc()) == Bind(second.rpc(), "another proxy"));
+  first.Mount("host");
+  CHECK((exchange_id(second) != first.client_id) == is_proxied);
+  CHECK(exchange_id(first) == first.client_id);
+}
+
 TEST_CASE("one session over several connections that take turns") {
   LocalServer server;
   NfsClient client(server.port());
