@@ -35,24 +35,19 @@ enum class PlantedBug {
   kEveryCloseIsHeld,        // a leader takes the CLOSEs of its predecessors for held
 
   // Read leases.
-  kDenialWithoutRecall,       // a share reservation is made while its file is leased
-  kClaimNotRecalled,          // a client's state changes behind the front-end that opens for it
-  kOwnerOpensTwice,           // an owner with an open at the leader gets another in the front-end
-  kRenewWhileExpiring,        // a lease is renewed after its expiry was proposed
-  kLeaseFromReply,            // a lease is counted from the reply, not from the request
-  kCacheOutlivesLease,        // the cache answers after the lease has run out
-  kCacheLateReply,            // a result is cached although its lease changed during the call
-  kCacheIgnoresCredentials,   // one user gets the cached result of another
-  kFollowerBeforeGrant,       // a follower answers before it has applied the grant
-  kFollowerReadsUnleased,     // a follower's answer counts although it read an unleased inode
-  kChangeWithoutRecall,       // a change does not wait for the holders
-  kRecallKeepsCache,          // a holder confirms a recall and keeps the results
-  kRecallForgetsOpens,        // a holder confirms a recall before its opens are registered
-  kSuccessorExpiresAtOnce,    // a new leader does not wait for its predecessor's renewals to end
-  kRenewWithoutBarrier,       // a deposed leader renews leases
-  kExpiryForgetsOpens,        // removed files of an expired holder are not kept
-  kCloseForgetsRegistration,  // the CLOSE of a registered open stays in the front-end
-  kRestoreWithoutRecall,      // a restore or a migration does not wait for the holders
+  kDenialWithoutRecall,      // a share reservation is made while its file is leased
+  kRenewWhileExpiring,       // a lease is renewed after its expiry was proposed
+  kLeaseFromReply,           // a lease is counted from the reply, not from the request
+  kCacheOutlivesLease,       // the cache answers after the lease has run out
+  kCacheLateReply,           // a result is cached although its lease changed during the call
+  kCacheIgnoresCredentials,  // one user gets the cached result of another
+  kFollowerBeforeGrant,      // a follower answers before it has applied the grant
+  kFollowerReadsUnleased,    // a follower's answer counts although it read an unleased inode
+  kChangeWithoutRecall,      // a change does not wait for the holders
+  kRecallKeepsCache,         // a holder confirms a recall and keeps the results
+  kSuccessorExpiresAtOnce,   // a new leader does not wait for its predecessor's renewals to end
+  kRenewWithoutBarrier,      // a deposed leader renews leases
+  kRestoreWithoutRecall,     // a restore or a migration does not wait for the holders
 };
 
 // Passed in options, like the clock, so that the Raft core and the state machine stay pure.

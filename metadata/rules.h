@@ -6,7 +6,7 @@
 //
 // A group's version stands in its state. It begins with the newest that its first leader knows, and
 // `openefs cluster upgrade` raises it once every replica runs a build that can.
-// docs/internals/metadata.md says how to add one. Releases stored versions 1, 10, 27 and 28 only.
+// docs/internals/metadata.md says how to add one. Releases stored only 1, 10, 27, 28 and 29.
 #pragma once
 
 #include <cstdint>
@@ -242,7 +242,16 @@ inline constexpr uint32_t kRulesCheckedInvariants = 29;
 // A directory that gets its quota label from another shard keeps its ctime.
 inline constexpr uint32_t kRulesLabelsKeepCtime = 29;
 
+// A file without a name is stale to every client that does not hold it (state/orphans.h).
+inline constexpr uint32_t kRulesStaleOrphans = 30;
+// No front-end gets the right to open files, and no lost open is accepted (state/leased_opens.h).
+inline constexpr uint32_t kRulesNoLeasedOpens = 30;
+// A new directory entry takes the cookie of the last one that was removed.
+inline constexpr uint32_t kRulesReusedCookies = 30;
+// OPEN tells front-ends that every leader can hold a poll for a lock.
+inline constexpr uint32_t kRulesLockNotices = 30;
+
 // The last of the list: what this program can apply.
-inline constexpr uint32_t kNewestRules = kRulesKeptSharing;
+inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;
 
 }  // namespace openefs::metadata

@@ -19,6 +19,7 @@ inline constexpr uint32_t kProcCbNull = 0;
 inline constexpr uint32_t kProcCbCompound = 1;
 inline constexpr uint32_t OP_CB_RECALL = 4;
 inline constexpr uint32_t OP_CB_SEQUENCE = 11;
+inline constexpr uint32_t OP_CB_NOTIFY_LOCK = 13;
 
 inline constexpr uint32_t NFS4_FHSIZE = 128;
 inline constexpr uint32_t NFS4_VERIFIER_SIZE = 8;

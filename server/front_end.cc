@@ -33,6 +33,7 @@
 #include "server/exports/tunnel_program.h"
 #include "server/nfs4/cache_tender.h"
 #include "server/nfs4/lease_keeper.h"
+#include "server/nfs4/lock_notifier.h"
 #include "server/nfs4/nfs_program.h"
 #include "server/nfs4/recaller.h"
 #include "server/nfs4/services.h"
@@ -102,7 +103,11 @@ class FrontEndImpl final : public FrontEnd {
     program_ = std::make_unique<NfsProgram>(services(), exports(),
                                             traffic::Depths{options_.io_depth_bytes});
     lease_keeper_ = std::make_unique<LeaseKeeper>(services(), io_);
-    if (options_.read_delegations) recaller_ = std::make_unique<Recaller>(services(), io_);
+    if (options_.read_delegations) {
+      recaller_ = std::make_unique<Recaller>(services(), io_);
+      lock_notifier_ = std::make_unique<LockNotifier>(services(), io_);
+      services()->UseLockNotifier(lock_notifier_.get());
+    }
     if (options_.lease_cache_bytes != 0) {
       cache_tender_ = std::make_unique<CacheTender>(
           services(), io_,
@@ -137,6 +142,7 @@ class FrontEndImpl final : public FrontEnd {
     stop_->Stop();
     if (lease_keeper_ != nullptr) lease_keeper_->Stop();
     if (recaller_ != nullptr) recaller_->Stop();
+    if (lock_notifier_ != nullptr) lock_notifier_->Stop();
     if (probe_ != nullptr) probe_->Stop();
     server_->Stop(options_.stop_grace_ms);
     if (holds) keeper_->DropAll();
@@ -300,9 +306,8 @@ class FrontEndImpl final : public FrontEnd {
                                      rpc::ServerOptions().max_connections, scope);
     *self->add_limits() = FileDescriptorUse(scope);
     if (cache_tender_ != nullptr) {
-      const uint64_t clients = cache_tender_->cache().stats().most_clients;
-      *self->add_limits() =
-          LimitUseOf("claimed_clients", clients, metadata::kMaxClientsPerHolder, scope);
+      // No client is claimed, but programs written for release 0.2.0 read this limit.
+      *self->add_limits() = LimitUseOf("claimed_clients", 0, metadata::kMaxClientsPerHolder, scope);
     }
     if (keeper_ != nullptr) {
       *self->add_limits() =
@@ -326,7 +331,7 @@ class FrontEndImpl final : public FrontEnd {
     return listeners_;
   }
 
-  // Otherwise writers wait until the leases have expired, and unregistered opens are lost.
+  // Otherwise writers wait until the leases have expired.
   void AwaitReturnOfLeases() {
     constexpr auto kPatience = std::chrono::seconds(1);
     const auto deadline = std::chrono::steady_clock::now() + kPatience;
@@ -367,8 +372,9 @@ class FrontEndImpl final : public FrontEnd {
   std::unique_ptr<NfsProgram> program_;
   std::unique_ptr<TunnelProgram> tunnel_program_;
   std::unique_ptr<LeaseKeeper> lease_keeper_;
-  std::unique_ptr<Recaller> recaller_;         // null: clients get no delegations
-  std::unique_ptr<CacheTender> cache_tender_;  // null: it takes no leases
+  std::unique_ptr<Recaller> recaller_;           // null: clients get no delegations
+  std::unique_ptr<LockNotifier> lock_notifier_;  // null: clients have no back channels
+  std::unique_ptr<CacheTender> cache_tender_;    // null: it takes no leases
   std::unique_ptr<NfsProbe> probe_;
   std::unique_ptr<AddressCertificates> certificates_;
   std::unique_ptr<rpc::TcpServer> server_;

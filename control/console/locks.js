@@ -10,6 +10,7 @@ const TONES = { active: 'good', extended: 'busy', expired: 'bad', ended: 'quiet'
 const pathOf = (lock) => lock.Path ?? `${lock.Deleted ? 'deleted, ' : ''}inode ${lock.Inode}`;
 
 function modeOf({ Type: type, Mode: mode, Start: start, End: end, Deny: deny, Recalled: recalled }) {
+  if (type === 'KEPT') return 'kept for its client to reopen';
   const notes = [
     `${type} for ${mode}`,
     start && `bytes ${start} to ${end ?? 'the end'}`,

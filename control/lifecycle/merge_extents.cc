@@ -281,12 +281,7 @@ absl::StatusOr<RoundEnd> MergeExtentsJob::WorkOff(JobContext& context, GroupWork
 // A recovery from that replica would lose files that nobody has changed, such as the rest of a
 // pack. So relocations wait for it, unless the disks need the space.
 bool MergeExtentsJob::MayRelocate(const JobContext& context, GroupId group) {
-  const auto needs_space = [](const pb::DataNode& node) {
-    return node.status() == pb::NODE_UP && (node.low_space() || node.full());
-  };
-  const bool waits = lags_ != nullptr &&
-                     std::ranges::none_of(context.cluster->map().data_nodes(), needs_space) &&
-                     lags_(context, group);
+  const bool waits = lags_ != nullptr && !NeedsSpace(*context.cluster) && lags_(context, group);
   MutexLock lock(mu_);
   if (!waits) {
     postponed_.erase(group);

@@ -39,6 +39,7 @@ absl::StatusOr<RoundEnd> PurgeOrphansJob::PurgeGroup(JobContext& context, GroupI
   for (int entry = 0; entry < kMaxEntries; ++entry) {
     pb::Operation purge;
     purge.mutable_purge_orphans()->set_max_extents(kMaxExtents);
+    purge.mutable_purge_orphans()->set_needs_space(NeedsSpace(*context.cluster));
     const auto purged =
         Execute(context.metadata, group, std::move(purge), {.signal = context.signal});
     if (!purged.ok()) return purged.status();

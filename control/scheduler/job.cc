@@ -1,5 +1,6 @@
 #include "control/scheduler/job.h"
 
+#include <algorithm>
 #include <set>
 
 #include "metadata/client/cluster_changes.h"
@@ -15,6 +16,12 @@ absl::StatusOr<uint64_t> TakeNewestState(JobContext& context) {
   context.cluster =
       metadata::ApplyClusterChanges(context.cluster, std::move(*got->mutable_cluster_state()));
   return now_ms;
+}
+
+bool NeedsSpace(const pb::ClusterState& cluster) {
+  return std::ranges::any_of(cluster.map().data_nodes(), [](const pb::DataNode& node) {
+    return node.status() == pb::NODE_UP && (node.low_space() || node.full());
+  });
 }
 
 std::vector<GroupId> NamespaceGroups(const pb::ClusterState& cluster) {

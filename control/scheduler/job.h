@@ -96,6 +96,9 @@ class Job {
 // Replaces `context.cluster` if the system group has a newer state, and returns that group's time.
 absl::StatusOr<uint64_t> TakeNewestState(JobContext& context);
 
+// Whether a data node that is up is nearly full.
+bool NeedsSpace(const pb::ClusterState& cluster);
+
 // The groups that hold names of files, and so refer to blobs, in ascending order.
 std::vector<GroupId> NamespaceGroups(const pb::ClusterState& cluster);
 

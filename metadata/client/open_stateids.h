@@ -1,4 +1,4 @@
-// What a front-end that makes opens itself has to know of stateids (metadata/contract/stateid.h).
+// What a front-end's cache has to know of stateids (metadata/contract/stateid.h).
 #pragma once
 
 #include <cstdint>

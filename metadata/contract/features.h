@@ -17,6 +17,7 @@ inline constexpr uint32_t kKnownRules = kNewestRules;
 
 // Whether a build that says so finds every file system of a cluster with these rules.
 constexpr bool FindsFileSystems(uint32_t known_rules, uint32_t rules) {
+  if (rules >= kRulesStaleOrphans) return known_rules >= kRulesStaleOrphans;
   if (rules >= kRulesFencedCopies) return known_rules >= kRulesFencedCopies;
   if (rules >= kRulesSnapshots) return known_rules >= kRulesSnapshots;
   if (rules >= kRulesShards) return known_rules >= kRulesShards;

@@ -36,6 +36,7 @@ bool IsMutatingKind(pb::Operation::KindCase kind) {
     case pb::Operation::kLockTest:
     case pb::Operation::kLookup:
     case pb::Operation::kLookupParent:
+    case pb::Operation::kPollLock:
     case pb::Operation::kPutFile:
     case pb::Operation::kPutRoot:
     case pb::Operation::kReadAuditEvents:

@@ -282,6 +282,8 @@ void NamespaceCheck::ReadCookie(InodeId directory, const pb::InodeRecord* record
   counted->cookies_sum += EntryHash(entry.name(), entry);
   if (entry.cookie() != cookie)
     Problem(directory, "cookie ", cookie, " is stored under another cookie");
+  if (record != nullptr && cookie == record->vacant_cookie())
+    Problem(directory, "cookie ", cookie, " counts as vacant");
   if (record != nullptr && cookie >= record->next_cookie()) {
     Problem(directory, "cookie ", cookie, " has not been handed out");
   }
@@ -397,6 +399,7 @@ void NamespaceCheck::CheckFile(InodeId inode, const pb::InodeRecord& record, con
     Problem(inode, "is unlinked without an orphan row, or the other way round");
   }
   if (uses.orphan) CheckOrphan(inode, uses);
+  if (record.kept() && uses.kept_until_ms == 0) Problem(inode, "is kept without a time");
   if (record.type() == pb::SYMLINK && record.size() != record.symlink_target().size()) {
     Problem(inode, "size is not that of its target");
   }

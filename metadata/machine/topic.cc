@@ -17,6 +17,7 @@ std::bitset<kTopics> TopicsOf(const Changes& changes) {
     if (row.first == map) add(Topic::kClusterState);
     if (row.first == revision) add(Topic::kRecords);
     if (row.first.starts_with(holders)) add(Topic::kLeases);
+    if (TagOf(row.first) == KeyTag::kLockRange) add(Topic::kLocks);
     if (row.first.starts_with(recalls)) {
       add(row.second.has_value() ? Topic::kNewRecalls : Topic::kEndedRecalls);
     }
@@ -33,6 +34,8 @@ std::optional<Topic> PolledTopic(const pb::SegmentRequest& request) {
       return Topic::kRecords;
     case pb::Operation::kListRecalls:
       return Topic::kNewRecalls;
+    case pb::Operation::kPollLock:
+      return Topic::kLocks;
     default:
       return std::nullopt;
   }

@@ -10,8 +10,8 @@
 
 namespace openefs::metadata {
 
-enum class Topic { kClusterState, kRecords, kNewRecalls, kEndedRecalls, kLeases };
-inline constexpr size_t kTopics = 5;
+enum class Topic { kClusterState, kRecords, kNewRecalls, kEndedRecalls, kLeases, kLocks };
+inline constexpr size_t kTopics = 6;
 
 std::bitset<kTopics> TopicsOf(const Changes& changes);
 

@@ -121,6 +121,7 @@ void ChargeAccount(Transaction& txn, FileSystemId fs, const pb::QuotaId& id,
 }
 
 QuotaShare QuotaShareOf(const pb::InodeRecord& record) {
+  if (record.kept()) return {};  // nobody could remove it
   return {.bytes = static_cast<int64_t>(record.space_used()),
           .files = 1,
           .uid = record.uid(),

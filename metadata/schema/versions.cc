@@ -48,6 +48,8 @@ std::string WithoutBookkeeping(pb::InodeRecord inode) {
   inode.clear_recall_until_ms();
   inode.clear_recall_stands();
   inode.clear_revoked_ms();
+  inode.clear_remover();
+  inode.clear_kept();
   inode.clear_idle_since_minute();
   inode.clear_indexed();
   inode.clear_storage_class();

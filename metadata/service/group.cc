@@ -48,6 +48,14 @@ std::unique_ptr<pb::SegmentResponse> OneResult(pb::FsError error) {
   return response;
 }
 
+// The job that purges orphans knows only whether data nodes are full.
+SharedRequest AskingForSpace(SharedRequest request) {
+  if (!request->operations(0).has_purge_orphans()) return request;
+  auto urgent = std::make_shared<pb::SegmentRequest>(*request);
+  urgent->mutable_operations(0)->mutable_purge_orphans()->set_needs_space(true);
+  return urgent;
+}
+
 }  // namespace
 
 Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServiceOptions& options)
@@ -72,7 +80,11 @@ Group::Group(Parts parts, std::unique_ptr<KvEngine> engine, const MetadataServic
            .on_difference = [this](const StateVerdict& verdict) { OnDifference(verdict); },
            .on_cleared = [this] { return OnCleared(); },
            .on_changed = std::bind_front(&Group::OnChanged, this),
-           .on_rows = std::bind_front(&ClientLimitWatch::Notice, &limit_watch_)},
+           .on_rows =
+               [this](const Changes& changes) {
+                 limit_watch_.Notice(changes);
+                 lock_changes_.Note(changes, machine_.AppliedIndex() + 1);
+               }},
           options.node_id, options.voters),
       unlogged_(parts.id, parts.node, &machine_, parts.clock),
       ready_reads_(
@@ -233,6 +245,7 @@ void Group::Mutate(SharedRequest request, size_t bytes, SegmentCallback done) {
     }
     copies[0](std::move(response));
   };
+  if (low_space) request = AskingForSpace(std::move(request));
   const bool pauses_job = low_space && IsGrowthOfJob(*request);
   if (pauses_job || (parts_.node->LacksRoom(parts_.id) && MayGrow(*request))) {
     return ProposeWithoutGrowth(std::move(request), std::move(answer));

@@ -28,6 +28,7 @@
 #include "metadata/service/joined_requests.h"
 #include "metadata/service/lease_renewals.h"
 #include "metadata/service/lease_table.h"
+#include "metadata/service/lock_changes.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/node_monitor.h"
 #include "metadata/service/proposal_queue.h"
@@ -212,6 +213,7 @@ class Group {
   JoinedRequests joined_;
   std::array<WaitList, kTopics> waits_;
   std::array<std::atomic<uint64_t>, kTopics> changed_index_{};  // no later entry changed the topic
+  LockChanges lock_changes_;
   MetadataStateMachine machine_;
   UnloggedRows unlogged_;
   const std::shared_ptr<ReadyReads> ready_reads_;

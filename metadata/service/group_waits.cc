@@ -13,7 +13,8 @@ namespace {
 
 // No caller's RPC lasts longer.
 constexpr uint32_t kMaxHoldMs = 30'000;
-// A process has one poll for each topic. Beyond the limit, callers poll at intervals.
+// A process has one poll for each topic, and one for each awaited lock range. Beyond the limit,
+// callers poll at intervals.
 constexpr WaitList::Limits kPollLimits = {.total = 8'192, .per_client = 8'192};
 // A held mutation occupies a slot of its session and of its front-end's scheduler. Enough must stay
 // free for DELEGRETURN.
@@ -39,6 +40,7 @@ SharedRequest WithoutWaiting(const pb::SegmentRequest& request) {
 void Group::BeginWaits(uint64_t term) {
   renewals_.Reset(term);
   for (std::atomic<uint64_t>& index : changed_index_) index = machine_.AppliedIndex();
+  lock_changes_.Reset(machine_.AppliedIndex());
   for (WaitList& waits : waits_) waits.Open();
 }
 
@@ -64,8 +66,11 @@ void Group::LongPoll(Topic topic, SharedRequest request, SegmentCallback done) {
   const int64_t began_ms = NowMs();
   WaitList::Waiter waiter;
   waiter.deadline_ms = began_ms + std::min(request->wait_ms(), kMaxHoldMs);
-  waiter.is_ready = [this, list, known = request->poll_index()] {
-    return known == 0 || known < changed_index_.at(list) || known > machine_.AppliedIndex();
+  const std::atomic<uint64_t>* const changed =
+      topic == Topic::kLocks ? &lock_changes_.IndexOf(request->operations(0).poll_lock().file())
+                             : &changed_index_.at(list);
+  waiter.is_ready = [this, changed, known = request->poll_index()] {
+    return known == 0 || known < *changed || known > machine_.AppliedIndex();
   };
   waiter.wake = [this, began_ms, request = std::move(request),
                  done = std::move(done)](WaitList::End end) mutable {

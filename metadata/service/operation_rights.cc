@@ -87,6 +87,7 @@ bool IsFrontEndsWork(const pb::Operation& operation) {
     case pb::Operation::kNoteAccess:
     case pb::Operation::kChangeLeases:
     case pb::Operation::kWatchLeases:
+    case pb::Operation::kPollLock:
     case pb::Operation::kReadQuotas:
     case pb::Operation::kSyncQuota:
     case pb::Operation::kLendQuota:

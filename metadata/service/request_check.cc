@@ -84,6 +84,7 @@ bool LooksAtLapsed(const pb::Operation& operation) {
     case pb::Operation::kOpen:
     case pb::Operation::kLock:
     case pb::Operation::kLockTest:
+    case pb::Operation::kPollLock:
     case pb::Operation::kExchangeId:
     case pb::Operation::kSetClientId:
     // They may find delegations in their way.

@@ -83,6 +83,8 @@ struct OperationContext {
   // Null: changes are not audited (metadata/state/file_audit.h).
   const pb::FileAuditRequest* audit = nullptr;
   uint64_t claim = 0;  // SegmentRequest.claim
+  // Max I/O: the client of a read that has come to this shard without its session; 0: none.
+  uint64_t reading_client_id = 0;
 };
 
 }  // namespace openefs::metadata

@@ -31,7 +31,8 @@ void CountOneLess(Inode* inode) {
 void Revoke(OperationContext& context, const Delegation& delegation, Inode* inode) {
   RevokeDelegation(context.txn, delegation);
   CountOneLess(inode);
-  if (context.environment.rules < kRulesRevokedOpens) return;
+  const uint32_t rules = context.environment.rules;
+  if (rules < kRulesRevokedOpens || rules >= kRulesStaleOrphans) return;
   inode->record.set_revoked_ms(context.environment.WallMs());
 }
 

@@ -16,8 +16,6 @@
 #include "metadata/schema/versions.h"
 #include "metadata/schema/xattrs.h"
 #include "metadata/state/delegations.h"
-#include "metadata/state/leased_opens.h"
-#include "metadata/state/open_files.h"
 #include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
 #include "metadata/state/shard_visit.h"
@@ -168,7 +166,7 @@ pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file, I
     return pb::FS_STALE;
   const bool is_meant =
       inode->fs == file.fs_id() && inode->record.generation() == file.generation();
-  return is_meant ? pb::FS_OK : pb::FS_STALE;
+  return is_meant && !IsStaleOrphan(context, *inode, OrphanUse::kAny) ? pb::FS_OK : pb::FS_STALE;
 }
 
 pb::FsError LoadRoot(const OperationContext& context, FileSystemId fs, Inode* inode) {
@@ -290,7 +288,14 @@ void EraseInode(Transaction& txn, Inode* inode) {
 }
 
 void DropLink(OperationContext& context, Inode* inode) {
-  if (inode->loan != nullptr) return inode->loan->set_unlinked(true);
+  DropLink(context, context.client_id, inode);
+}
+
+void DropLink(OperationContext& context, uint64_t remover, Inode* inode) {
+  if (inode->loan != nullptr) {
+    if (context.environment.rules >= kRulesStaleOrphans) inode->loan->set_unlinked_by(remover);
+    return inode->loan->set_unlinked(true);
+  }
   OPENEFS_CHECK(inode->record.nlink() > 0);
   if (inode->IsDirectory()) {
     OPENEFS_CHECK(inode->record.entries() == 0);
@@ -300,12 +305,7 @@ void DropLink(OperationContext& context, Inode* inode) {
   TouchStatus(context.environment, inode);
   if (inode->record.nlink() > 0) return StoreInode(context.txn, inode);
   EndDelegationsOfFile(context, inode);
-  const bool is_kept = MayBeOpenByDelegation(context, *inode) ||
-                       (inode->IsRegular() && MayHaveLostOpens(context, inode->Ref()));
-  if (!is_kept && !FileHasOpens(context.txn, inode->Ref())) return DeleteInode(context, inode);
-  context.txn.Put(keys::Orphan(inode->fs, inode->id), "");
-  StoreInode(context.txn, inode);
-  if (is_kept) KeepOrphan(context, inode->Ref());
+  if (!MakeOrphan(context, remover, inode)) DeleteInode(context, inode);
 }
 
 FileData DataOf(OperationContext& context, Inode* inode) {

@@ -57,8 +57,9 @@ struct Inode {
 // Makes `file` current; the current stateid belongs to the file before (RFC 8881 16.2.3.1.2).
 void SetCurrent(OperationContext& context, const pb::FileRef& file);
 
-// As LoadFile, for an operation of a client. In a shard the file may be a loan, and a lock on it is
-// noted in the visit.
+// As LoadFile, for an operation of a client: every handle passes here, and gets FS_STALE if it
+// names an orphan that the client does not hold. In a shard the file may be a loan, and a lock on
+// it is noted in the visit.
 [[nodiscard]] pb::FsError LoadFile(const OperationContext& context, const pb::FileRef& file,
                                    Inode* inode);
 
@@ -95,12 +96,21 @@ void StoreInode(Transaction& txn, Inode* inode);
 // One name less. Without any name left the file goes: at once, or with its last open, when it
 // becomes an orphan. Stores it. A directory must be empty.
 void DropLink(OperationContext& context, Inode* inode);
+// The same on behalf of another client than the segment's.
+void DropLink(OperationContext& context, uint64_t remover, Inode* inode);
 
 // Removes a file that has neither names nor opens any more. Bounded: the extents of a big file are
 // left to PurgeOrphans.
 void DeleteInode(OperationContext& context, Inode* inode);
 // The opposite of StoreInode. Extents and extended attributes are left to the caller.
 void EraseInode(Transaction& txn, Inode* inode);
+
+// A new entry takes the place of the one that was removed last. If all went to the end, a listing
+// would never end while a program renames, moves back or recreates each entry that it is given.
+inline uint64_t CookieOfNewEntry(const Inode& directory) {
+  const uint64_t vacant = directory.record.vacant_cookie();
+  return vacant != 0 ? vacant : directory.record.next_cookie();
+}
 
 // The file's bytes, for the functions of metadata/schema that change them.
 FileData DataOf(OperationContext& context, Inode* inode);

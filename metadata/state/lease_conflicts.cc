@@ -55,7 +55,7 @@ class LeaseConflicts {
  private:
   // The front-end that opens files for a client has to see all of the client's opens begin and end.
   void CheckClaim() {
-    if (!DependsOnClaim(request_) || faults_.Injects(PlantedBug::kClaimNotRecalled)) return;
+    if (!DependsOnClaim(request_)) return;
     const uint64_t client = SessionClientOf(request_);
     const std::optional<pb::LeaseClaimRecord> claim = FindClaim(txn_, client);
     if (!claim.has_value() || claim->number() == request_.claim()) return;

@@ -21,6 +21,11 @@ InodeSet FilesWithLostOpens(const OperationContext& context, FileSystemId fs, ui
 
 }  // namespace
 
+bool AllowsLeasedOpens(const OperationContext& context) {
+  const uint32_t rules = context.environment.rules;
+  return rules >= kRulesInodeLeases && rules < kRulesNoLeasedOpens;
+}
+
 void RegisterOpen(OperationContext& context, const pb::LeasedOpen& open) {
   Transaction& txn = context.txn;
   const uint64_t client = open.client_id();
@@ -52,8 +57,7 @@ void RegisterOpen(OperationContext& context, const pb::LeasedOpen& open) {
 }
 
 void NoteLostOpens(OperationContext& context, FileSystemId fs, const LeaseHolder& holder) {
-  if (holder.record().clients().empty()) return;
-  if (context.environment.faults.Injects(PlantedBug::kExpiryForgetsOpens)) return;
+  if (holder.record().clients().empty() || !AllowsLeasedOpens(context)) return;
   for (const uint64_t block : holder.record().blocks()) {
     pb::LostOpensRecord lost;
     lost.set_inodes(EncodeInodeSet(FilesWithLostOpens(context, fs, block) | holder.Held(block)));
@@ -63,7 +67,7 @@ void NoteLostOpens(OperationContext& context, FileSystemId fs, const LeaseHolder
 }
 
 bool MayHaveLostOpens(const OperationContext& context, const pb::FileRef& file) {
-  if (context.environment.rules < kRulesInodeLeases || IsSharded(file.fs_id())) return false;
+  if (!AllowsLeasedOpens(context) || IsSharded(file.fs_id())) return false;
   return file.snapshot() == 0 &&
          FilesWithLostOpens(context, file.fs_id(),
                             BlockOf(file.inode()))[PlaceInBlock(file.inode())];

@@ -1,12 +1,18 @@
 // Opens that a front-end has made under its leases. It registers those that last, and all that a
 // recall concerns. The others are *lost* if it expires: nobody knows them, so every file that it
 // held may be open.
+//
+// Only front-ends of release 0.2.0 make such opens. This code serves them during an upgrade, and
+// replays their logs.
 #pragma once
 
 #include "metadata/state/context.h"
 #include "metadata/state/inode_leases.h"
 
 namespace openefs::metadata {
+
+// False: no client is claimed any more, and a lost open is an unknown stateid.
+bool AllowsLeasedOpens(const OperationContext& context);
 
 // Makes it an ordinary open. Does nothing if its client or file is gone, or the client is at its
 // limit of states.

@@ -1,13 +1,18 @@
 #include "metadata/state/orphans.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "common/shards.h"
 #include "metadata/rules.h"
 #include "metadata/schema/invariants.h"
 #include "metadata/schema/keys.h"
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/client_instance.h"
+#include "metadata/state/client_table.h"
+#include "metadata/state/leased_opens.h"
 #include "metadata/state/open_files.h"
 #include "metadata/state/residence.h"
 
@@ -19,6 +24,17 @@ constexpr uint64_t kLongAgoMs = 1;
 
 bool KeepsOrphans(const OperationContext& context) {
   return context.environment.rules >= kRulesKeptOrphans;
+}
+
+bool HidesOrphans(const OperationContext& context) {
+  return context.environment.rules >= kRulesStaleOrphans;
+}
+
+// The remover has another client id after it has lost its state.
+bool IsKeptFor(const Transaction& txn, const Inode& inode, uint64_t client_id) {
+  if (!inode.record.kept()) return false;
+  const std::optional<pb::ClientRecord> client = FindClient(txn, client_id);
+  return client.has_value() && InstanceOf(*client) == inode.record.remover().instance();
 }
 
 // Until when an orphan is kept for who lost it; 0: for nobody.
@@ -83,12 +99,47 @@ bool FreeAll(OperationContext& context, const std::vector<std::string>& rows, In
     key.SkipPrefix();
     Inode inode = inode_of(key);
     ForgetTime(context.txn, inode);
-    if (!FileHasOpens(context.txn, inode.Ref())) FreeOrphan(context, &inode);
+    if (!FileHasOpens(context.txn, inode.Ref())) {
+      FreeOrphan(context, &inode);
+    } else if (inode.record.kept()) {
+      inode.record.clear_kept();
+      StoreInode(context.txn, &inode);
+    }
   }
   return true;
 }
 
 }  // namespace
+
+bool IsStaleOrphan(const OperationContext& context, const Inode& inode, OrphanUse use) {
+  // The shard that lends an inode has checked it.
+  if (inode.record.nlink() > 0 || inode.loan != nullptr || !HidesOrphans(context)) return false;
+  const uint64_t client = context.client_id != 0 ? context.client_id : context.reading_client_id;
+  // Most requests of NFSv4.0 name no client. It opens files by name only.
+  if (client == 0 || context.counts_owners) return !FileHasOpens(context.txn, inode.Ref());
+  if (IsKeptFor(context.txn, inode, client)) return false;
+  if (use == OrphanUse::kOpen && inode.record.remover().client_id() != client) return true;
+  return !ClientHasOpen(context.txn, client, inode.Ref());
+}
+
+bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode) {
+  Transaction& txn = context.txn;
+  const pb::FileRef file = inode->Ref();
+  const bool is_kept = MayBeOpenByDelegation(context, *inode) ||
+                       (inode->IsRegular() && MayHaveLostOpens(context, file));
+  if (!is_kept && !FileHasOpens(txn, file)) return false;
+  if (IsShardedClient(remover)) remover = ClientInShard(remover, ShardNumber(inode->fs));
+  if (HidesOrphans(context) && ClientHasOpen(txn, remover, file)) {
+    if (const std::optional<pb::ClientRecord> client = FindClient(txn, remover)) {
+      inode->record.mutable_remover()->set_client_id(remover);
+      inode->record.mutable_remover()->set_instance(InstanceOf(*client));
+    }
+  }
+  txn.Put(keys::Orphan(inode->fs, inode->id), "");
+  StoreInode(txn, inode);
+  if (is_kept) KeepOrphan(context, file);
+  return true;
+}
 
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
   Inode inode;
@@ -101,6 +152,17 @@ void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
     KeepUntil(context.txn, inode, kLongAgoMs);
 }
 
+void LoseOrphan(OperationContext& context, const pb::FileRef& file, uint64_t client_id) {
+  if (!HidesOrphans(context)) return KeepOrphan(context, file);
+  Inode inode;
+  if (!LoadOrphan(context.txn, file, &inode)) return;
+  if (inode.record.remover().client_id() != client_id) return ReleaseOrphan(context, file);
+  inode.record.set_kept(true);
+  // A damaged file must not keep its client from ending.
+  RunIsolated(context.txn, [&] { StoreInode(context.txn, &inode); });
+  KeepOrphan(context, file);
+}
+
 void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
   if (!KeepsOrphans(context)) return ReleaseOrphan(context, file);
   Inode inode;
@@ -111,15 +173,28 @@ void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
 
 bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode) {
   const uint64_t revoked_ms = inode.record.revoked_ms();
-  return revoked_ms != 0 && context.environment.WallMs() < revoked_ms + kKeepOrphansMs;
+  return !HidesOrphans(context) && revoked_ms != 0 &&
+         context.environment.WallMs() < revoked_ms + kKeepOrphansMs;
 }
 
 void ReopenOrphan(OperationContext& context, const Inode& inode) {
   // An entry that frees the file may be under way.
   StepEnvironment* step = context.environment.step;
   if (step != nullptr && inode.record.nlink() == 0) step->runs_alone = true;
+  // `inode` may be that of a pinned snapshot, which cannot be stored.
+  if (Inode live; inode.record.kept() && LoadOrphan(context.txn, inode.Ref(), &live)) {
+    ForgetTime(context.txn, live);
+    live.record.clear_kept();
+    live.record.mutable_remover()->set_client_id(context.client_id);
+    StoreInode(context.txn, &live);
+  }
   if (context.environment.rules >= kRulesWholeDay) return;
   if (inode.record.nlink() == 0 && KeepsOrphans(context)) ForgetTime(context.txn, inode);
+}
+
+uint64_t OrphanKeptUntilMs(const Transaction& txn, const Inode& inode) {
+  const uint64_t until_ms = KeptUntilMs(txn, inode);
+  return until_ms == kLongAgoMs ? 0 : until_ms;
 }
 
 void AdoptOrphan(Transaction& txn, const Inode& inode) { KeepUntil(txn, inode, kLongAgoMs); }
@@ -129,9 +204,11 @@ void ForgetOrphan(Transaction& txn, const Inode& inode) {
   txn.Delete(keys::Orphan(inode.fs, inode.id));
 }
 
-bool FreeKeptOrphans(OperationContext& context) {
+bool FreeKeptOrphans(OperationContext& context, bool needs_space) {
   if (!KeepsOrphans(context)) return true;
-  const std::string end = keys::KeptOrphan(context.environment.WallMs() + 1, 0, 0);
+  const uint64_t early_ms =
+      needs_space && HidesOrphans(context) ? kKeepOrphansMs - kKeepOrphansBrieflyMs : 0;
+  const std::string end = keys::KeptOrphan(context.environment.WallMs() + early_ms + 1, 0, 0);
   // Each look begins behind the last one: it does not pass again over what has gone.
   std::string from = keys::Prefix(keys::kClusterWide, KeyTag::kKeptOrphan);
   while (true) {  // ends: every turn passes rows

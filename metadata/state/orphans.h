@@ -1,9 +1,18 @@
 // Files without a name. A client may go on using a file that was unlinked while it had it open
 // (OPEN promises so: OPEN4_RESULT_PRESERVE_UNLINKED, RFC 8881 18.16.3), so such a file is an orphan
-// until its last CLOSE. A client that loses its state without having asked for that (its lease ran
-// out while another wanted its lock, or a second host has the same name) opens its files anew by
-// their handles. So an orphan that somebody had open who lost it is kept for a day, whoever opens
-// and closes it meanwhile: nobody can tell whether all who lost it are back.
+// until its last CLOSE.
+//
+// Linux opens a name by the handle that it has cached, and looks the name up again only after
+// NFS4ERR_STALE. A client that could reach an orphan so would read old data, and its writes would
+// vanish. Therefore an orphan is stale to every client that does not hold it, however long its rows
+// stay, and only its *remover* can open it again: no other host's cache knows that the name is
+// gone.
+//
+// The promise above keeps Linux from renaming a file that it removes while it has it open. So if
+// the remover loses its state (its lease ran out while another wanted its lock, or a second host
+// has the same name), the file is *kept* for it for a day, as the renamed file would have been.
+//
+// Before kRulesStaleOrphans every client can reach an orphan, and it is kept for any that lost it.
 #pragma once
 
 #include "metadata/state/context.h"
@@ -13,16 +22,29 @@ namespace openefs::metadata {
 
 // As long as a silent client may keep its state (kMaxCourtesyMs).
 inline constexpr uint64_t kKeepOrphansMs = 24ull * 60 * 60 * 1000;
+// While disks are nearly full. A client that is running recovers its state within a lease.
+inline constexpr uint64_t kKeepOrphansBrieflyMs = 10ull * 60 * 1000;
 
+enum class OrphanUse { kAny, kOpen };
+// Whether the caller gets FS_STALE for the file. False for every file that has a name.
+bool IsStaleOrphan(const OperationContext& context, const Inode& inode, OrphanUse use);
+
+// Makes an orphan of a file whose last name `remover` has removed, and stores it. False: nobody
+// needs the file, and the caller deletes it.
+[[nodiscard]] bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode);
 // After an open of the file was closed. Frees an orphan that nobody has open any more, unless it is
 // kept. A step frees nothing, because it may be lost: it leaves the orphan to FreeKeptOrphans.
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file);
-// After an open of the file went with its client's state. Keeps an orphan for kKeepOrphansMs.
+// After an open of the file went with the state of `client_id`.
+void LoseOrphan(OperationContext& context, const pb::FileRef& file, uint64_t client_id);
+// Keeps an orphan for kKeepOrphansMs.
 void KeepOrphan(OperationContext& context, const pb::FileRef& file);
 // Whether a client may have the file open by a delegation that was revoked, unknown to the server.
 bool MayBeOpenByDelegation(const OperationContext& context, const Inode& inode);
-// Before an open is added to a file. Under rules before kRulesWholeDay it ends an orphan's day.
+// Before an open is added to a file. The remover's ends the keeping.
 void ReopenOrphan(OperationContext& context, const Inode& inode);
+// By the group's time. 0: the orphan is not kept.
+uint64_t OrphanKeptUntilMs(const Transaction& txn, const Inode& inode);
 
 // For a transfer that brings a file without a name. It is freed once nobody has it open.
 void AdoptOrphan(Transaction& txn, const Inode& inode);
@@ -31,7 +53,7 @@ void ForgetOrphan(Transaction& txn, const Inode& inode);
 
 // Frees orphans that were kept long enough, but for those that others have open: their last CLOSE
 // frees them. False: there are more.
-[[nodiscard]] bool FreeKeptOrphans(OperationContext& context);
+[[nodiscard]] bool FreeKeptOrphans(OperationContext& context, bool needs_space = false);
 // Frees all kept orphans of a file system. False: there are more.
 [[nodiscard]] bool FreeKeptOrphansOf(OperationContext& context, FileSystemId fs);
 

@@ -34,7 +34,7 @@ void LabelMovedEntry(uint64_t cookie, Inode* directory, Inode* entry) {
   pb::InodeRecord& record = directory->record;
   if (!entry->IsDirectory()) return SetLabel(record.tree(), entry);
   // A directory may have stripes in other shards, so it is left to the job.
-  if (cookie == 0) cookie = record.next_cookie();
+  if (cookie == 0) cookie = CookieOfNewEntry(*directory);
   if (record.unlabelled_from() == 0 || cookie < record.unlabelled_from())
     record.set_unlabelled_from(cookie);
 }

@@ -14,7 +14,7 @@ inline bool NeedsLabel(const Inode& directory, const Inode& entry) {
 // Queues a directory whose label changes. The caller stores the inode.
 void SetLabel(InodeId tree, Inode* inode);
 
-// Before RENAME or LINK adds `entry` to `directory` at `cookie` (0: at the next one). The caller
+// Before RENAME or LINK adds `entry` to `directory` at `cookie` (0: CookieOfNewEntry). The caller
 // stores both.
 void LabelMovedEntry(uint64_t cookie, Inode* directory, Inode* entry);
 

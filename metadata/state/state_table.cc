@@ -281,7 +281,7 @@ bool RemoveOpen(OperationContext& context, const HeldState& open, OpenEnd end) {
   if (end == OpenEnd::kClosed) {
     ReleaseOrphan(context, open.record.file());
   } else {
-    KeepOrphan(context, open.record.file());
+    LoseOrphan(context, open.record.file(), open.record.client_id());
   }
   return true;
 }
@@ -307,6 +307,12 @@ bool RemoveStatesOfClient(OperationContext& context, uint64_t client_id, RangeRe
 
 bool FileHasOpens(const Transaction& txn, const pb::FileRef& file) {
   const std::string prefix = keys::StatesOfFile(file.fs_id(), FileIdOf(file));
+  return txn.Scan(prefix, PrefixEnd(prefix))->Valid();
+}
+
+bool ClientHasOpen(const Transaction& txn, uint64_t client_id, const pb::FileRef& file) {
+  const std::string prefix =
+      keys::StateByOwner(client_id, pb::StateRecord::OPEN, file.fs_id(), FileIdOf(file), "");
   return txn.Scan(prefix, PrefixEnd(prefix))->Valid();
 }
 

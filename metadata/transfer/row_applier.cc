@@ -223,6 +223,10 @@ void RowApplier::ReplaceInode(pb::InodeRecord record, Inode* inode) {
   const bool was_orphan = old.type() != pb::FILE_TYPE_NONE && old.nlink() == 0;
   const bool stays_orphan = was_orphan && is_same_file && record.nlink() == 0;
   if (was_orphan && !stays_orphan) ForgetOrphan(txn_, *inode);
+  if (stays_orphan && old.has_remover()) {
+    *record.mutable_remover() = old.remover();
+    record.set_kept(old.kept());
+  }
   if (record.nlink() == 0 && !stays_orphan) AdoptOrphan(txn_, *inode);
   if (!old.cuts().empty()) txn_.Delete(keys::Purge(fs_, id));
 

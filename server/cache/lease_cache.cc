@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
@@ -14,6 +13,7 @@
 #include "common/shards.h"
 #include "metadata/client/open_stateids.h"
 #include "server/cache/holder.h"
+#include "server/cache/known_opens.h"
 #include "server/cache/read_only_segment.h"
 #include "server/cache/result_table.h"
 
@@ -40,6 +40,23 @@ struct Pending {
   uint64_t epoch = 0;
 };
 using PendingPtr = std::unique_ptr<Pending>;
+
+bool ChangesOpens(const pb::SegmentRequest& request) {
+  const auto changes_open = [](const pb::Operation& operation) {
+    return operation.has_open() || operation.has_close() || operation.has_open_downgrade();
+  };
+  return metadata::SessionClientOf(request) != 0 &&
+         std::ranges::any_of(request.operations(), changes_open);
+}
+
+// The open of a segment's last current file that the leader confirms if the whole segment succeeds.
+struct OpenToConfirm {
+  uint64_t client_id = 0;
+  int opened_at = ReadOnlySegment::kNone;  // this OPEN's result names it
+  NamedOpen read = {};                     // or else a READ does
+
+  bool exists() const { return opened_at != ReadOnlySegment::kNone || read.state != 0; }
+};
 
 // Calls and callbacks, which run once the lock is released.
 class Deferrals {
@@ -69,8 +86,7 @@ class LeaseCacheImpl final : public LeaseCache,
     const FileSystemId fs_id = request->fs_id();
     if (fs_id == 0 || IsSharded(fs_id)) return send_(std::move(request), std::move(done));
     std::optional<ReadOnlySegment> segment = ReadOnlySegment::Of(*request);
-    if (segment.has_value() && segment->UsesOpens() && !caller.may_open) segment.reset();
-    if (!segment.has_value() && !(caller.may_open && metadata::DependsOnClaim(*request))) {
+    if (!segment.has_value() && !ChangesOpens(*request)) {
       return send_(std::move(request), std::move(done));
     }
     auto pending = std::make_unique<Pending>(
@@ -80,11 +96,11 @@ class LeaseCacheImpl final : public LeaseCache,
     MutexLock lock(mu_);
     const int64_t now_ms = NowMs();
     FileSystem* const fs = FindOrAdd(*pending->request);
-    if (fs == nullptr) return SendToLeader(std::move(pending), std::nullopt, &later);
+    if (fs == nullptr) return SendToLeader(std::move(pending), {}, &later);
     if (pending->segment.has_value()) {
       Read(*fs, std::move(pending), now_ms, &later);
     } else {
-      Forward(*fs, std::move(pending), /*target=*/0, now_ms, &later);
+      ForwardChange(*fs, std::move(pending), &later);
     }
     SendDue(fs_id, *fs, now_ms, &later);
   }
@@ -95,9 +111,12 @@ class LeaseCacheImpl final : public LeaseCache,
     const int64_t now_ms = NowMs();
     for (auto& [fs_id, fs] : file_systems_) {
       fs.holder.Tend(now_ms);
+      fs.opens.DropExpired(now_ms);
       SendDue(fs_id, fs, now_ms, &later);
     }
-    std::erase_if(file_systems_, [](const auto& each) { return each.second.holder.IsIdle(); });
+    std::erase_if(file_systems_, [](const auto& each) {
+      return each.second.holder.IsIdle() && each.second.opens.empty();
+    });
     if (file_systems_.empty() && results_.bytes() != 0) results_.Clear();
   }
 
@@ -120,10 +139,7 @@ class LeaseCacheImpl final : public LeaseCache,
   Stats stats() const override {
     MutexLock lock(mu_);
     Stats stats = shared_.stats;
-    for (const auto& [fs_id, fs] : file_systems_) {
-      stats.blocks += fs.holder.blocks().size();
-      stats.most_clients = std::max<uint64_t>(stats.most_clients, fs.holder.opens().clients());
-    }
+    for (const auto& [fs_id, fs] : file_systems_) stats.blocks += fs.holder.blocks().size();
     stats.bytes = results_.bytes() + shared_.allowance.used();
     return stats;
   }
@@ -131,11 +147,13 @@ class LeaseCacheImpl final : public LeaseCache,
  private:
   struct FileSystem {
     FileSystem(Allowance::Share share, SharedState* shared, const pb::SegmentRequest& first)
-        : memory(std::move(share)), holder(shared, first.fs_id(), first.group()) {}
+        : memory(std::move(share)),
+          holder(shared, first.fs_id(), first.group()),
+          opens(&shared->allowance) {}
 
     Allowance::Share memory;
     Holder holder;
-    std::vector<PendingPtr> waiting;  // until the opens that they name are registered
+    KnownOpens opens;
   };
   using TakeResponse = void (Holder::*)(const Holder::Call&, const Response&, int64_t);
 
@@ -187,31 +205,19 @@ class LeaseCacheImpl final : public LeaseCache,
     return holds_all;
   }
 
-  static bool MayServe(Holder& holder, const Pending& pending, int64_t now_ms) {
-    const ReadOnlySegment& segment = *pending.segment;
-    if (!segment.UsesOpens()) return !pending.caller.needs_leader;
-    const uint64_t client = metadata::SessionClientOf(*pending.request);
-    if (!holder.opens().MayServe(client, segment, now_ms)) return false;
-    if (segment.open_at != ReadOnlySegment::kNone && pending.caller.may_be_retry) return false;
-    // A local open is young, and the session was checked shortly before it.
-    return !pending.caller.needs_leader || segment.closed.state != 0 ||
-           holder.opens().IsLocal(client, segment.read.state);
-  }
-
   void Read(FileSystem& fs, PendingPtr pending, int64_t now_ms, Deferrals* later)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     Holder& holder = fs.holder;
     const bool holds_handles = Need(holder, pending->segment->handles, now_ms);
-    const bool may_serve = MayServe(holder, *pending, now_ms);
-    if (!may_serve || !holds_handles || !holder.IsValid(now_ms)) {
-      return ForwardRead(fs, std::move(pending), /*target=*/0, now_ms, later);
+    if (pending->caller.needs_leader || !holds_handles || !holder.IsValid(now_ms)) {
+      return ForwardRead(std::move(pending), later);
     }
     const LeasedResultPtr result = results_.Find(pending->key);
     if (result != nullptr && now_ms < result->expires_ms) {
       if (result->answer.empty()) {
         // The replica is asked again once a grant has brought what was missing.
         if (result->inodes.empty() || !Need(holder, result->inodes, now_ms))
-          return ForwardRead(fs, std::move(pending), /*target=*/0, now_ms, later);
+          return ForwardRead(std::move(pending), later);
       } else if (HasHeld(holder, result->inodes, result->epoch, now_ms)) {
         return Answer(fs, std::move(pending), result, nullptr, now_ms, later);
       }
@@ -264,7 +270,7 @@ class LeaseCacheImpl final : public LeaseCache,
     MutexLock lock(mu_);
     const int64_t now_ms = NowMs();
     FileSystem* const fs = Find(fs_id);
-    if (fs == nullptr) return SendToLeader(std::move(pending), std::nullopt, &later);
+    if (fs == nullptr) return SendToLeader(std::move(pending), {}, &later);
     Holder& holder = fs->holder;
     const NodeId asked = pending->read.replica();
     if (asked != 0 && asked != read.replica()) holder.AvoidReplica(now_ms);
@@ -281,7 +287,7 @@ class LeaseCacheImpl final : public LeaseCache,
       Answer(*fs, std::move(pending), result, std::move(answer), now_ms, &later);
     } else {
       result->expires_ms = now_ms + shared_.options.first_backoff_ms;
-      AnswerWithoutLease(*fs, std::move(pending), read, std::move(answer), now_ms, &later);
+      AnswerWithoutLease(std::move(pending), read, std::move(answer), &later);
     }
     results_.Put(result);
     SendDue(fs_id, *fs, now_ms, &later);
@@ -291,81 +297,93 @@ class LeaseCacheImpl final : public LeaseCache,
   void Answer(FileSystem& fs, PendingPtr pending, LeasedResultPtr result,
               std::unique_ptr<pb::SegmentResponse> answer, int64_t now_ms, Deferrals* later)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    pb::Stateid opened;
-    if (pending->segment->UsesOpens() && result->file.inode() != 0 &&
-        !fs.holder.opens().Serve(*pending->request, *pending->segment, result->file, now_ms,
-                                 &opened)) {
-      return ForwardRead(fs, std::move(pending), result->file.inode(), now_ms, later);
+    const NamedOpen& open = pending->segment->read;
+    const uint64_t client_id = metadata::SessionClientOf(*pending->request);
+    if (open.state != 0 && result->file.inode() != 0 &&
+        !fs.opens.Has(client_id, open, result->file.inode(), now_ms)) {
+      return ForwardRead(std::move(pending), later);
     }
     ++(answer == nullptr ? shared_.stats.hits : shared_.stats.replica_reads);
     later->Add([pending = std::move(pending), result = std::move(result),
-                answer = std::move(answer), opened = std::move(opened)]() mutable {
+                answer = std::move(answer)]() mutable {
       if (answer == nullptr) {
         answer = std::make_unique<pb::SegmentResponse>();
         OPENEFS_CHECK(answer->ParseFromString(result->answer));
       }
-      pending->segment->Complete(*pending->request, opened, answer.get());
+      pending->segment->Complete(*pending->request, answer.get());
       pending->done(std::move(answer));
     });
   }
 
   // The replica has read an inode that is not leased. That will do if the replica leads.
-  void AnswerWithoutLease(FileSystem& fs, PendingPtr pending, const pb::LeasedReadResult& read,
-                          std::unique_ptr<pb::SegmentResponse> answer, int64_t now_ms,
-                          Deferrals* later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+  void AnswerWithoutLease(PendingPtr pending, const pb::LeasedReadResult& read,
+                          std::unique_ptr<pb::SegmentResponse> answer, Deferrals* later)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     const ReadOnlySegment& segment = *pending->segment;
-    if (!read.is_current() || segment.UsesOpens() || !segment.IsSettledBy(*answer)) {
-      return ForwardRead(fs, std::move(pending), /*target=*/0, now_ms, later);
+    if (!read.is_current() || segment.read.state != 0 || !segment.IsSettledBy(*answer)) {
+      return ForwardRead(std::move(pending), later);
     }
     ++shared_.stats.leader_reads;
     later->Add([pending = std::move(pending), answer = std::move(answer)]() mutable {
-      pending->segment->Complete(*pending->request, pb::Stateid(), answer.get());
+      pending->segment->Complete(*pending->request, answer.get());
       pending->done(std::move(answer));
     });
   }
 
   // ---- segments for the leader
 
-  void ForwardRead(FileSystem& fs, PendingPtr pending, InodeId target, int64_t now_ms,
-                   Deferrals* later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+  void ForwardRead(PendingPtr pending, Deferrals* later) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     ++shared_.stats.leader_reads;
-    Forward(fs, std::move(pending), target, now_ms, later);
+    const OpenToConfirm open{.client_id = metadata::SessionClientOf(*pending->request),
+                             .read = pending->segment->read};
+    SendToLeader(std::move(pending), open, later);
   }
 
-  void Forward(FileSystem& fs, PendingPtr pending, InodeId target, int64_t now_ms, Deferrals* later)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    pb::SegmentRequest& request = *pending->request;
-    if (!pending->caller.may_open || !metadata::DependsOnClaim(request)) {
-      return SendToLeader(std::move(pending), std::nullopt, later);
+  // Of a segment with an OPEN, CLOSE or OPEN_DOWNGRADE.
+  void ForwardChange(FileSystem& fs, PendingPtr pending, Deferrals* later) {
+    const pb::SegmentRequest& request = *pending->request;
+    OpenToConfirm open{.client_id = metadata::SessionClientOf(request)};
+    for (int i = 0; i < request.operations_size(); ++i) {
+      const pb::Operation& operation = request.operations(i);
+      const bool ends = operation.has_close() || operation.has_open_downgrade();
+      if (ends || SetsCurrentFile(operation))
+        open.opened_at = operation.has_open() ? i : ReadOnlySegment::kNone;
+      if (!ends) continue;
+      const pb::Stateid& stateid = operation.has_close() ? operation.close().stateid()
+                                                         : operation.open_downgrade().stateid();
+      fs.opens.Forget(ResolveOpen(request, i, stateid).value_or(NamedOpen()).state);
     }
-    if (fs.holder.opens().RegisterNamed(request)) return fs.waiting.push_back(std::move(pending));
-    std::optional<ClientOpens::Ticket> ticket = fs.holder.opens().Forward(&request, target, now_ms);
-    SendToLeader(std::move(pending), std::move(ticket), later);
+    SendToLeader(std::move(pending), open, later);
   }
 
-  void SendToLeader(PendingPtr pending, std::optional<ClientOpens::Ticket> ticket,
-                    Deferrals* later) {
-    later->Add([this, pending = std::move(pending), ticket = std::move(ticket)]() mutable {
-      if (!ticket.has_value()) return send_(std::move(pending->request), std::move(pending->done));
+  void SendToLeader(PendingPtr pending, OpenToConfirm open, Deferrals* later) {
+    later->Add([this, pending = std::move(pending), open]() mutable {
+      if (!open.exists()) return send_(std::move(pending->request), std::move(pending->done));
       const FileSystemId fs_id = pending->request->fs_id();
       send_(std::move(pending->request),
-            [self = shared_from_this(), fs_id, ticket = *std::move(ticket),
+            [self = shared_from_this(), fs_id, open,
              done = std::move(pending->done)](Response response) mutable {
-              self->OnLeaderAnswer(fs_id, ticket, response);
+              if (response.ok()) self->OnLeaderAnswer(fs_id, open, **response);
               done(std::move(response));
             });
     });
   }
 
-  void OnLeaderAnswer(FileSystemId fs_id, const ClientOpens::Ticket& ticket,
-                      const Response& response) {
-    Deferrals later;
+  void OnLeaderAnswer(FileSystemId fs_id, const OpenToConfirm& open,
+                      const pb::SegmentResponse& response) {
+    const pb::FileRef& file = response.registers().current();
+    const bool succeeded = !response.results().empty() && file.snapshot() == 0 &&
+                           response.results().rbegin()->error() == pb::FS_OK;
+    NamedOpen named = open.read;
+    if (open.opened_at < response.results_size()) {
+      const pb::Stateid& stateid = response.results(open.opened_at).open().stateid();
+      named = {metadata::OpenNamedBy(stateid), stateid.seqid()};
+    }
     MutexLock lock(mu_);
     FileSystem* const fs = Find(fs_id);
-    if (fs == nullptr) return;
-    const int64_t now_ms = NowMs();
-    fs->holder.opens().OnAnswer(ticket, response.ok() ? response->get() : nullptr, now_ms);
-    SendDue(fs_id, *fs, now_ms, &later);
+    if (fs == nullptr || named.state == 0) return;
+    if (!succeeded) return fs->opens.Forget(named.state);
+    fs->opens.Confirm(open.client_id, named, file.inode(), NowMs());
   }
 
   // ---- the holders' own calls
@@ -395,15 +413,6 @@ class LeaseCacheImpl final : public LeaseCache,
     if (fs == nullptr) return;
     const int64_t now_ms = NowMs();
     (fs->holder.*take)(call, response, now_ms);
-    for (PendingPtr& pending : std::exchange(fs->waiting, {})) {
-      if (response.ok() || take != &Holder::OnChanged) {
-        Forward(*fs, std::move(pending), /*target=*/0, now_ms, &later);
-        continue;
-      }
-      later.Add([pending = std::move(pending)] {
-        pending->done(absl::UnavailableError("an open could not be registered"));
-      });
-    }
     SendDue(fs_id, *fs, now_ms, &later);
   }
 

@@ -1,8 +1,8 @@
-// Serves segments that only read, and read-only opens, under leases (docs/internals/leases.md).
+// Serves segments that only read under leases (docs/internals/leases.md).
 //
 //   Execute -> a result whose inodes have been leased ever since   -> answer
 //           -> its handles are leased: the zone's replica reads    -> keep, answer
-//           -> anything else: the leader, once it knows the opens that the segment names
+//           -> anything else: the leader
 //
 // It has no thread and no timer, so the simulator runs it as it is.
 #pragma once
@@ -27,26 +27,18 @@ class LeaseCache {
   struct Caller {
     // The leader has not seen the session lately. It alone knows whether the session still exists.
     bool needs_leader = false;
-    // False: the session belongs to another file system than the segment.
-    bool may_open = true;
-    // An earlier copy of the request may be on its way to the leader, and only the leader's slot
-    // keeps that from opening the file again.
-    bool may_be_retry = false;
   };
 
   struct Stats {
     uint64_t hits = 0;
     uint64_t replica_reads = 0;  // misses that a replica answered under a lease
     uint64_t leader_reads = 0;   // reads that no lease covered
-    uint64_t local_opens = 0;
-    uint64_t registered_opens = 0;  // of those
-    uint64_t grants = 0;            // of blocks
-    uint64_t recalls = 0;           // of blocks, clients or everything
-    uint64_t expiries = 0;          // how often the leases of a file system were lost
+    uint64_t grants = 0;         // of blocks
+    uint64_t recalls = 0;        // of blocks or everything
+    uint64_t expiries = 0;       // how often the leases of a file system were lost
     // Now:
     uint64_t blocks = 0;
     uint64_t bytes = 0;
-    uint64_t most_clients = 0;  // of one file system; at most kMaxClientsPerHolder
   };
 
   virtual ~LeaseCache() = default;
@@ -56,11 +48,10 @@ class LeaseCache {
   virtual void Execute(std::unique_ptr<pb::SegmentRequest> request, Caller caller,
                        metadata::SegmentCallback done) = 0;
 
-  // Several times in options.register_after_ms: registers opens, returns what is idle, and repeats
-  // calls that have failed.
+  // Several times a second: returns what is idle, and repeats calls that have failed.
   virtual void Tend() = 0;
 
-  // For an orderly stop: registers all opens, returns all leases, and requests no more.
+  // For an orderly stop: returns all leases, and requests no more.
   virtual void Leave() = 0;
   virtual bool HasLeft() const = 0;
 

@@ -17,9 +17,7 @@ struct LeaseCacheOptions {
   uint32_t reads_before_lease = 4;
   // A file that has just changed is likely to change again.
   uint32_t quiet_ms = 1'000;
-  // Most opens end sooner, and then the leader never hears of them.
-  int64_t register_after_ms = 1'000;
-  // Unused blocks and clients are returned, so that their writers need no recall.
+  // Unused blocks are returned, so that their writers need no recall.
   int64_t idle_ms = 60'000;
   // After a recall nothing is requested again for the first of these. It doubles up to the second.
   int64_t first_backoff_ms = 1'000;

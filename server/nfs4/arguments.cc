@@ -61,8 +61,10 @@ void SetSequence(const CompoundContext& context, uint32_t seqid, pb::Operation* 
   operation->mutable_sequence()->set_lock_seqid(lock_seqid);
 }
 
-bool DecodeExclusiveLock(xdr::Reader& reader) {
-  switch (reader.U32()) {
+bool DecodeExclusiveLock(xdr::Reader& reader, bool* blocks) {
+  const uint32_t type = reader.U32();
+  if (blocks != nullptr) *blocks = type == READW_LT || type == WRITEW_LT;
+  switch (type) {
     case READ_LT:
     case READW_LT:
       return false;

@@ -39,9 +39,9 @@ void SetClient(const CompoundContext& context, pb::StateOwner* owner);
 void SetSequence(const CompoundContext& context, uint32_t seqid, pb::Operation* operation,
                  uint32_t lock_seqid = 0);
 
-// nfs_lock_type4: true for WRITE_LT and WRITEW_LT. A blocking type asks nothing more of a server
-// without callbacks. Other values fail the reader.
-bool DecodeExclusiveLock(xdr::Reader& reader);
+// nfs_lock_type4: true for WRITE_LT and WRITEW_LT. `blocks`: the client waits for the lock. Other
+// values fail the reader.
+bool DecodeExclusiveLock(xdr::Reader& reader, bool* blocks = nullptr);
 
 // OPEN and OPEN_DOWNGRADE (RFC 8881 18.16.1): one or both of read and write; none, either or both.
 constexpr bool IsShareAccess(uint32_t access) {

@@ -84,17 +84,28 @@ bool BackChannel::Add(RecalledDelegation recalled, int64_t now_ms) {
   return !std::exchange(taken_out_, true);
 }
 
-std::optional<RecalledDelegation> BackChannel::Next() {
+bool BackChannel::Add(LockNotice notice) {
   MutexLock lock(mu_);
-  if (!up_) {  // all are found again once the client has bound a connection
+  if (notices_.size() >= kMostRemembered) return false;
+  notices_.push_back(std::move(notice));
+  return !std::exchange(taken_out_, true);
+}
+
+std::optional<Callback> BackChannel::Next() {
+  MutexLock lock(mu_);
+  if (!up_) {  // recalls are found again once the client has bound a connection
     waiting_.clear();
     again_ms_.clear();
+    notices_.clear();
   }
-  taken_out_ = !waiting_.empty();
-  if (waiting_.empty()) return std::nullopt;
-  RecalledDelegation next = std::move(waiting_.front());
-  waiting_.pop_front();
-  return next;
+  taken_out_ = !waiting_.empty() || !notices_.empty();
+  if (!taken_out_) return std::nullopt;
+  const auto take = [](auto& queue) {
+    Callback next = std::move(queue.front());
+    queue.pop_front();
+    return next;
+  };
+  return waiting_.empty() ? take(notices_) : take(waiting_);
 }
 
 void BackChannel::Forget(uint64_t id) {
@@ -136,8 +147,9 @@ std::optional<BackChannel::Outcome> BackChannel::Judge(const std::weak_ptr<rpc::
   }
 }
 
-boost::asio::awaitable<BackChannel::Outcome> BackChannel::Recall(std::string_view session_id,
-                                                                 RecalledDelegation recalled) {
+boost::asio::awaitable<BackChannel::Outcome> BackChannel::Call(std::string_view session_id,
+                                                               Callback callback) {
+  const RecalledDelegation* const recalled = std::get_if<RecalledDelegation>(&callback);
   Outcome outcome = Outcome::kUnanswered;
   for (int tries = 0; tries < kTries; ++tries) {
     std::weak_ptr<rpc::CallbackPath> path;
@@ -147,16 +159,17 @@ boost::asio::awaitable<BackChannel::Outcome> BackChannel::Recall(std::string_vie
       path = path_;
       call = CallOf(kProcCbCompound);
       const uint32_t minor_version = attributes_.minor_two() ? 2 : 1;
-      call.arguments =
-          EncodeRecall({session_id, slot_.value_or(0), sequence_id_ + 1, minor_version},
-                       recalled.stateid, recalled.handle);
+      const CallbackTurn turn{session_id, slot_.value_or(0), sequence_id_ + 1, minor_version};
+      call.arguments = recalled != nullptr ? EncodeRecall(turn, recalled->stateid, recalled->handle)
+                                           : EncodeLockNotice(turn, std::get<LockNotice>(callback));
     }
     const std::shared_ptr<rpc::CallbackPath> client = path.lock();
     if (client == nullptr) break;
     const auto results = co_await rpc::Await<absl::StatusOr<Buffer>>(
         [&](auto done) { client->CallBack(std::move(call), std::move(done)); });
     std::optional<RecallAnswer> answer;
-    if (results.ok()) answer = DecodeRecallAnswer(*results);
+    const uint32_t operation = recalled != nullptr ? OP_CB_RECALL : OP_CB_NOTIFY_LOCK;
+    if (results.ok()) answer = DecodeRecallAnswer(*results, operation);
     if (!answer.has_value()) {
       SetUp(path, false);
       break;
@@ -166,7 +179,7 @@ boost::asio::awaitable<BackChannel::Outcome> BackChannel::Recall(std::string_vie
       break;
     }
   }
-  if (outcome != Outcome::kTold) Forget(recalled.id);
+  if (recalled != nullptr && outcome != Outcome::kTold) Forget(recalled->id);
   co_return outcome;
 }
 

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
@@ -24,6 +25,8 @@ struct RecalledDelegation {
   pb::Stateid stateid;
   std::string handle;
 };
+
+using Callback = std::variant<RecalledDelegation, LockNotice>;
 
 // Any thread.
 class BackChannel : public std::enable_shared_from_this<BackChannel> {
@@ -49,7 +52,9 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   // Notes a delegation to be recalled, unless that was done lately. True: somebody must begin to
   // take them out with Next, until there is none.
   bool Add(RecalledDelegation recalled, int64_t now_ms);
-  std::optional<RecalledDelegation> Next();
+  bool Add(LockNotice notice);
+  // Recalls come first, because writers wait for them.
+  std::optional<Callback> Next();
   // The client was not told of it: it may be added again at once.
   void Forget(uint64_t id) ABSL_LOCKS_EXCLUDED(mu_);
 
@@ -57,12 +62,12 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   void SetSlot(uint32_t slot);
 
   enum class Outcome {
-    kTold,        // the client gives it back
+    kTold,        // the client gives the delegation back, or asks for the lock again
     kRefused,     // it knows nothing of it, or has no time
     kUnanswered,  // the channel is down now
   };
   // One at a time.
-  boost::asio::awaitable<Outcome> Recall(std::string_view session_id, RecalledDelegation recalled);
+  boost::asio::awaitable<Outcome> Call(std::string_view session_id, Callback callback);
 
  private:
   rpc::Callback CallOf(uint32_t procedure) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -82,6 +87,7 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   std::optional<uint32_t> slot_ ABSL_GUARDED_BY(mu_);
   uint32_t sequence_id_ ABSL_GUARDED_BY(mu_) = 0;  // of the last call that the client has taken
   std::deque<RecalledDelegation> waiting_ ABSL_GUARDED_BY(mu_);
+  std::deque<LockNotice> notices_ ABSL_GUARDED_BY(mu_);
   bool taken_out_ ABSL_GUARDED_BY(mu_) = false;  // somebody goes on until there is none
   absl::flat_hash_map<uint64_t, int64_t> again_ms_ ABSL_GUARDED_BY(mu_);  // by delegation
 };

@@ -21,7 +21,7 @@ struct CacheCounter {
   metrics::Counter* counter;
 };
 
-const std::array<CacheCounter, 8>& CacheCounters() {
+const std::array<CacheCounter, 6>& CacheCounters() {
   const auto reads = [](const char* source) {
     return &metrics::GetCounter("openefs_nfs_lease_reads_total",
                                 "Operation batches that only read, by who answered them",
@@ -29,15 +29,14 @@ const std::array<CacheCounter, 8>& CacheCounters() {
   };
   const auto events = [](const char* event) {
     return &metrics::GetCounter("openefs_nfs_lease_events_total",
-                                "What happened to this front-end's leases and its own opens",
-                                {{"event", event}});
+                                "What happened to this front-end's leases", {{"event", event}});
   };
-  static const std::array<CacheCounter, 8> kCounters = {{
+  // Programs written for release 0.2.0 read these two, which stay 0.
+  [[maybe_unused]] static const std::array kUnused = {events("open"), events("registration")};
+  static const std::array<CacheCounter, 6> kCounters = {{
       {&CacheStats::hits, reads("cache")},
       {&CacheStats::replica_reads, reads("replica")},
       {&CacheStats::leader_reads, reads("leader")},
-      {&CacheStats::local_opens, events("open")},
-      {&CacheStats::registered_opens, events("registration")},
       {&CacheStats::grants, events("grant")},
       {&CacheStats::recalls, events("recall")},
       {&CacheStats::expiries, events("expiry")},

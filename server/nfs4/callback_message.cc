@@ -6,10 +6,9 @@
 #include "server/xdr/xdr.h"
 
 namespace openefs::nfs4 {
+namespace {
 
-std::string EncodeRecall(const CallbackTurn& turn, const pb::Stateid& stateid,
-                         std::string_view handle) {
-  xdr::Writer writer;
+void BeginCallback(const CallbackTurn& turn, uint32_t operation, xdr::Writer& writer) {
   writer.Opaque("");  // tag
   writer.U32(turn.minor_version);
   writer.U32(0);  // callback_ident: of NFSv4.0
@@ -21,16 +20,37 @@ std::string EncodeRecall(const CallbackTurn& turn, const pb::Stateid& stateid,
   writer.U32(turn.slot);  // csa_highest_slotid
   writer.Bool(false);     // csa_cachethis
   writer.U32(0);          // csa_referring_call_lists
-  writer.U32(OP_CB_RECALL);
-  EncodeStateid(stateid, writer);
-  writer.Bool(false);  // truncate
-  writer.Opaque(handle);
+  writer.U32(operation);
+}
+
+std::string EndCallback(xdr::Writer& writer) {
   std::string bytes;
   for (const Buffer& piece : writer.Finish()) bytes += piece.view();
   return bytes;
 }
 
-std::optional<RecallAnswer> DecodeRecallAnswer(Buffer results) {
+}  // namespace
+
+std::string EncodeRecall(const CallbackTurn& turn, const pb::Stateid& stateid,
+                         std::string_view handle) {
+  xdr::Writer writer;
+  BeginCallback(turn, OP_CB_RECALL, writer);
+  EncodeStateid(stateid, writer);
+  writer.Bool(false);  // truncate
+  writer.Opaque(handle);
+  return EndCallback(writer);
+}
+
+std::string EncodeLockNotice(const CallbackTurn& turn, const LockNotice& notice) {
+  xdr::Writer writer;
+  BeginCallback(turn, OP_CB_NOTIFY_LOCK, writer);
+  writer.Opaque(notice.handle);
+  writer.U64(notice.wire_client_id);
+  writer.Opaque(notice.owner);
+  return EndCallback(writer);
+}
+
+std::optional<RecallAnswer> DecodeRecallAnswer(Buffer results, uint32_t operation) {
   xdr::Reader reader(std::move(results));
   RecallAnswer answer;
   const auto status = static_cast<nfsstat4>(reader.U32());
@@ -43,9 +63,10 @@ std::optional<RecallAnswer> DecodeRecallAnswer(Buffer results) {
   if (answer.sequence != NFS4_OK) return answer;
   reader.FixedOpaque(NFS4_SESSIONID_SIZE);
   for (int i = 0; i < 4; ++i) reader.U32();  // sequence id, slot, highest slots
-  const bool has_recall = reader.U32() == OP_CB_RECALL;
+  const bool has_operation = reader.U32() == operation;
   answer.recall = static_cast<nfsstat4>(reader.U32());
-  if (!reader.ok() || !has_recall) return std::nullopt;
+  // A client that lacks the operation may name it OP_CB_ILLEGAL.
+  if (!reader.ok() || (!has_operation && answer.recall != NFS4ERR_OP_ILLEGAL)) return std::nullopt;
   return answer;
 }
 

@@ -1,5 +1,5 @@
-// CB_COMPOUND with CB_SEQUENCE and CB_RECALL (RFC 8881 20): the only callback that this server
-// makes.
+// The callbacks that this server makes: CB_COMPOUND with CB_SEQUENCE, and CB_RECALL or
+// CB_NOTIFY_LOCK (RFC 8881 20).
 #pragma once
 
 #include <cstdint>
@@ -24,11 +24,19 @@ struct CallbackTurn {
 std::string EncodeRecall(const CallbackTurn& turn, const pb::Stateid& stateid,
                          std::string_view handle);
 
+// A lock that its owner waits for may be free.
+struct LockNotice {
+  std::string handle;
+  uint64_t wire_client_id = 0;
+  std::string owner;
+};
+std::string EncodeLockNotice(const CallbackTurn& turn, const LockNotice& notice);
+
 struct RecallAnswer {
   nfsstat4 sequence = NFS4_OK;  // anything else: the rest was not looked at
   nfsstat4 recall = NFS4_OK;
 };
-// Nothing: it is no CB_COMPOUND4res of those two operations.
-std::optional<RecallAnswer> DecodeRecallAnswer(Buffer results);
+// Nothing: it is no CB_COMPOUND4res of CB_SEQUENCE and that operation.
+std::optional<RecallAnswer> DecodeRecallAnswer(Buffer results, uint32_t operation = OP_CB_RECALL);
 
 }  // namespace openefs::nfs4

@@ -116,6 +116,15 @@ bool MustRenewApart(const CompoundContext& context, const DecodedCompound& compo
          !MayRenewLease(context, context.services->clock().MonotonicNs());
 }
 
+// A client that waits for a lock sends nothing more, so this very reply asks for a back channel.
+bool LacksPathForNotice(const CompoundContext& context, const DecodedCompound& compound) {
+  const auto may_await = [](const DecodedOperation& each) {
+    return each.operation != nullptr && each.operation->MayAwaitCallback();
+  };
+  return context.services->lock_notifier() != nullptr &&
+         std::ranges::any_of(compound.operations, may_await) && !context.session->back->up();
+}
+
 // Runs what is behind SEQUENCE, whose slot is ours.
 awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
                           const SequenceArguments& sequence, SlotEnd* end) {
@@ -128,6 +137,7 @@ awaitable<void> RunInSlot(CompoundContext& context, DecodedCompound& compound,
     end->reply = FirstFailed(compound, checked);
     co_return;
   }
+  if (LacksPathForNotice(context, compound)) session.misses_path = true;
   CompoundReply reply(compound.tag);
   EncodeSequenceResult(sequence, &session, context.services->clock().MonotonicMs(), reply.writer());
   if (reply.writer().size() > limit.bytes) {
@@ -199,7 +209,6 @@ awaitable<ReplyBody> RunInSession(CompoundContext& context, DecodedCompound& com
     switch (verdict.kind) {
       case SlotVerdict::Kind::kExecute:
         context.earlier_blobs = std::move(verdict.blobs);
-        context.may_be_retry = verdict.may_be_retry;
         co_return co_await ExecuteInSlot(context, compound, sequence, verdict.run);
       case SlotVerdict::Kind::kReplay:
         co_return std::move(verdict.reply);

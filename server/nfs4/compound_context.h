@@ -33,7 +33,7 @@ struct CompoundContext {
   std::shared_ptr<const Export> exported;  // to the connection, when the COMPOUND came
 
   std::weak_ptr<rpc::CallbackPath> client;  // on the connection by which the COMPOUND came
-  // The client that last used this TLS connection, or 0. Null without TLS.
+  // The client that last used this tunnel's connection, or 0. Null: it is no tunnel.
   uint64_t* tunnel_client = nullptr;
 
   traffic::Connection* traffic = nullptr;  // null: the COMPOUND is neither throttled nor counted
@@ -65,7 +65,6 @@ struct CompoundContext {
   uint64_t client_id = 0;
   // By which the metadata knows the request again; without one, nothing of it is kept.
   std::optional<pb::SlotRef> slot;
-  bool may_be_retry = false;  // as in SlotVerdict
 
   // The registers after the last run, as the metadata left them; sent with the next. An operation
   // that ended its run may change them.

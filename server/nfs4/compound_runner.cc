@@ -87,9 +87,7 @@ cache::LeaseCache::Caller CallerOf(const CompoundContext& context, int64_t now_n
   constexpr int64_t kCheckSessionNs = 1'000'000'000;
   const Session* const session = context.session.get();
   if (session == nullptr) return {};
-  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs,
-          .may_open = session->fs_id == context.exported->fs_id(),
-          .may_be_retry = context.may_be_retry};
+  return {.needs_leader = now_ns - session->renewed_ns > kCheckSessionNs};
 }
 
 // Data that reached the data nodes count as written even if the file did not take them, or refused

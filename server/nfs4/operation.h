@@ -57,6 +57,9 @@ class Operation {
   // and sessions are none of these.
   virtual bool ChangesFiles() const { return false; }
 
+  // Whether the client sleeps until a callback if the operation is denied.
+  virtual bool MayAwaitCallback() const { return false; }
+
   // The handle of a PUTFH, or the name of a LOOKUP. Empty for other operations.
   virtual std::string_view Target() const { return {}; }
 

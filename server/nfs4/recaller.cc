@@ -1,20 +1,17 @@
 #include "server/nfs4/recaller.h"
 
-#include <array>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <chrono>
-#include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "common/limits.h"
-#include "common/metrics/metrics.h"
 #include "metadata/client/metadata_client.h"
-#include "server/nfs4/find_session.h"
+#include "server/nfs4/call_client.h"
 #include "server/nfs4/rounds.h"
 #include "server/nfs4/session_table.h"
 #include "server/rpc/await.h"
@@ -23,7 +20,6 @@ namespace openefs::nfs4 {
 namespace {
 
 using boost::asio::awaitable;
-using Outcome = BackChannel::Outcome;
 using Response = absl::StatusOr<std::unique_ptr<pb::SegmentResponse>>;
 
 // In between only what is new is asked for. Once in a while everything: a client may have come here
@@ -37,28 +33,6 @@ constexpr int64_t kRegroupMs = 500;
 
 // Pages of recalls in one turn.
 constexpr int kMostPages = 8;
-
-void Count(Outcome outcome) {
-  const auto counter = [](const char* name) {
-    return &metrics::GetCounter("openefs_nfs_recalls_total", "Delegation recalls sent to clients",
-                                {{"outcome", name}});
-  };
-  static const std::array<metrics::Counter*, 3> kCounters = {counter("told"), counter("refused"),
-                                                             counter("unanswered")};
-  kCounters.at(static_cast<size_t>(outcome))->Add();
-}
-
-// Tells the client of a session, one by one, until there is nothing more to tell.
-awaitable<void> CallClient(Services& services, std::shared_ptr<Session> session) {
-  BackChannel& back = *session->back;
-  while (std::optional<RecalledDelegation> recalled = back.Next()) {
-    if (!back.has_slot() && !co_await TakeCallbackSlot(services, *session)) {
-      back.Forget(recalled->id);  // it comes again when all are asked for
-      continue;
-    }
-    Count(co_await back.Recall(session->id, *std::move(recalled)));
-  }
-}
 
 }  // namespace
 

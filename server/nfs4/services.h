@@ -24,6 +24,7 @@ class LeaseCache;  // server/cache/lease_cache.h
 
 namespace openefs::nfs4 {
 
+class LockNotifier;  // server/nfs4/lock_notifier.h
 class SessionTable;  // server/nfs4/session_table.h
 
 // Any thread. `clock` outlives it; `metadata` and `blobs` until Close.
@@ -47,6 +48,11 @@ class Services {
   // Null: the segments of clients go straight to metadata(). Once set, it outlives all requests.
   cache::LeaseCache* lease_cache() const { return lease_cache_.load(std::memory_order_acquire); }
   void UseLeaseCache(cache::LeaseCache* cache) { lease_cache_ = cache; }
+
+  // Null: waiting clients are not told of free locks. Set before the first request, and outlives
+  // all.
+  LockNotifier* lock_notifier() const { return lock_notifier_; }
+  void UseLockNotifier(LockNotifier* notifier) { lock_notifier_ = notifier; }
 
   // From here on calls of metadata() and blobs() end with CANCELLED; those under way go on.
   void Close() { gate_.Close(); }
@@ -72,6 +78,7 @@ class Services {
   ReadAhead read_ahead_{&metadata_, &blobs_};
   Load load_;
   std::atomic<cache::LeaseCache*> lease_cache_ = nullptr;
+  LockNotifier* lock_notifier_ = nullptr;
 
   // Constant.
   const Clock* const clock_;

@@ -108,11 +108,6 @@ SlotVerdict Session::BeginIdle(Slot& slot, const SlotRequest& request) {
 }
 
 SlotVerdict Session::Start(Slot& slot, const SlotRequest& request) {
-  // A client sends a request again on a new connection, or after NFS4ERR_DELAY.
-  const bool is_new = slot.known && StepsAhead(request.sequence_id, slot.sequence_id) == 1 &&
-                      request.connection_id <= slot.newest_connection_id &&
-                      request.sequence_id != slot.undecided.sequence_id;
-  slot.newest_connection_id = std::max(slot.newest_connection_id, request.connection_id);
   DropKept(slot);
   slot.running = true;
   slot.previous = {slot.known, slot.sequence_id, slot.fingerprint, slot.connection_id};
@@ -121,7 +116,6 @@ SlotVerdict Session::Start(Slot& slot, const SlotRequest& request) {
   slot.fingerprint = request.fingerprint;
   slot.connection_id = request.connection_id;
   SlotVerdict verdict = {.kind = SlotVerdict::Kind::kExecute, .run = {request.slot, ++slot.runs}};
-  verdict.may_be_retry = !is_new;
   const auto undecided = std::exchange(slot.undecided, {});
   if (undecided.sequence_id == request.sequence_id &&
       undecided.fingerprint == request.fingerprint) {

@@ -66,7 +66,6 @@ struct SlotVerdict {
   ReplyBody reply = nullptr;
   // kExecute:
   SlotRun run = {};
-  bool may_be_retry = false;  // the client may have sent it before, here or elsewhere
   std::vector<datastore::WrittenBlob> blobs =
       {};  // of the same request, when it was left undecided
 };
@@ -155,7 +154,6 @@ struct Session {
     uint32_t sequence_id = 0;
     uint64_t fingerprint = 0;
     uint64_t connection_id = 0;  // 0: the slot was not used yet
-    uint64_t newest_connection_id = 0;
     ReplyBody kept;
     size_t kept_bytes = 0;
     // While running: what to go back to unless it ends with kDone; and who waits for it.

@@ -44,8 +44,10 @@ class LeasesTest(unittest.TestCase):
         made = json.loads(self.must("fs", "create", name, *options, "--json"))
         return made["FileSystemId"], *(Client((each["IpAddress"], self.dev.nfs_port)) for each in made["MountTargets"][:2])
 
-    def warm(self, request, *arguments, series='openefs_nfs_lease_reads_total{source="cache"}'):
+    def warm(self, request, *arguments):
         """Repeats a request until the front-end answers it alone."""
+        series = 'openefs_nfs_lease_reads_total{source="cache"}'
+
         def hits():
             time.sleep(PUBLISHED_S)
             before = self.metric(series)
@@ -112,7 +114,7 @@ class LeasesTest(unittest.TestCase):
 
         def open_for_reading():
             return reader.call(putfh(root), u32(18, 0, 1, 0) + reader.owner + u32(0, 0) + text("file")).read(16)
-        self.warm(lambda: reader.close(file, open_for_reading()), series='openefs_nfs_lease_events_total{event="open"}')
+        self.warm(reader.read, file)
         stateid = open_for_reading()
         writer.call(putfh(file), u32(34) + ANONYMOUS + mode_attribute(0o600))
         writer.remove(root, "file")

@@ -130,6 +130,11 @@ class Leases:
             client.close(file, stateid)
         held["sequence"] = client.sequence
 
+    def check_kept_is_stale(self):
+        """After the upgrade, while the file is still stored."""
+        client = connect(self.address)
+        assert_same(status_of(client.read, bytes.fromhex(self.mount["kept"])), STALE, "a read of the kept file")
+
     def check_all_is_gone(self):
         """A day after the last removal."""
         client = connect(self.address)

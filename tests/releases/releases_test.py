@@ -434,6 +434,7 @@ class FourthReleaseOnOneHost(Release):
         self.assertEqual(self.count_nameless(mounts, leases), 2)  # "kept" and "registered"
         leases.check(0)
         self.check_upgrade(mounts)
+        leases.check_kept_is_stale()
         leases.check(1)
         leases.check_registered_open(then_close=True)
         host.admin("fsck")

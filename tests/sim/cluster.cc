@@ -368,7 +368,7 @@ void Cluster::CheckStores() {
     reference.exactly_once().CheckKept(metadata::Transaction(reference.engine().Snapshot()));
     checkers.closed_opens().CheckGone(metadata::Transaction(reference.engine().Snapshot()));
     if (!MayHaveLeakedOpens()) {
-      CheckNoOpens(metadata::Transaction(reference.engine().Snapshot()), env_.stray_opens);
+      CheckNoOpens(metadata::Transaction(reference.engine().Snapshot()));
       env_.counts.Add("stores without a leaked open");
     }
     env_.counts.Add("copies without effect", reference.exactly_once().repeats());

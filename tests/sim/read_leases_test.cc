@@ -22,8 +22,7 @@ TEST_CASE("front-ends that cache keep the promises under faults", "[seeds]") {
     counts.Add(result.counts);
   }
   WARN("seeds " << kCachedSeeds << "\n" << counts.ToString());
-  for (const char* usual : {"cache hits", "reads served by a follower", "leases recalled",
-                            "opens in front-ends", "opens registered"}) {
+  for (const char* usual : {"cache hits", "reads served by a follower", "leases recalled"}) {
     INFO(usual);
     CHECK(counts[usual] >= kCachedSeeds);
   }
@@ -31,7 +30,8 @@ TEST_CASE("front-ends that cache keep the promises under faults", "[seeds]") {
        {"holders expired", "changes that outlasted a holder", "leases lost by a live front-end",
         "open files used after an unlink", "denials met", "restores", "migrations",
         "pauses of a front-end", "front-ends cut off", "crashes of a leader", "transfers done",
-        "stores without a leaked open"}) {
+        "stores without a leaked open",
+        "open files that another client's unlink kept from being reopened"}) {
     INFO(event);
     CHECK(counts[event] > 0);
   }
@@ -137,16 +137,6 @@ void DeposedLeaders(SimOptions& options) {
   options.safety_ms = 5'000;
 }
 
-void DyingHolders(SimOptions& options) {
-  options.front_end_crashes = 100;
-  options.reader_think_us = 60'000;
-  options.think_us = 100'000;
-}
-
-void RoamingClients(SimOptions& options) { options.hasty = 30; }
-
-void LongOpens(SimOptions& options) { options.register_after_ms = 50; }
-
 void Restores(SimOptions& options) { options.restores = 2; }
 
 void Migrations(SimOptions& options) {
@@ -182,11 +172,6 @@ constexpr LeaseBug kLeaseBugs[] = {
     OPENEFS_LEASE_BUG(kRenewWithoutBarrier, kStaleRead, DeposedLeaders, 117),
     OPENEFS_LEASE_BUG(kRestoreWithoutRecall, kStaleRead, Restores, 1),
     OPENEFS_LEASE_BUG(kRestoreWithoutRecall, kWrongOpen, Migrations, 1),
-    OPENEFS_LEASE_BUG(kClaimNotRecalled, kWrongOpen, RoamingClients, 1),
-    OPENEFS_LEASE_BUG(kOwnerOpensTwice, kWrongOpen, NoFaults, 1),
-    OPENEFS_LEASE_BUG(kRecallForgetsOpens, kWrongOpen, NoFaults, 1),
-    OPENEFS_LEASE_BUG(kExpiryForgetsOpens, kWrongOpen, DyingHolders, 1),
-    OPENEFS_LEASE_BUG(kCloseForgetsRegistration, kWrongOpen, LongOpens, 1),
 };
 #undef OPENEFS_LEASE_BUG
 

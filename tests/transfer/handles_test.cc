@@ -1,3 +1,4 @@
+#include "common/shards.h"
 #include "tests/transfer/volume.h"
 
 namespace openefs::transfer_test {
@@ -29,6 +30,28 @@ TEST_CASE("a directory gets a new handle whenever it returns, and the old one wo
     REQUIRE(list.read_dir().entries_size() == 1);
     CHECK(list.read_dir().entries(0).attributes().file().ShortDebugString() == returned);
   }
+}
+
+TEST_CASE("a file that was open without a name is stale after a restore, and on a replica") {
+  World world;
+  const uint32_t shards = GENERATE(1, 4);
+  Volume source(&world, shards);
+  REQUIRE(source.MakeFile("/f") == pb::FS_OK);
+  const pb::FileRef file = source.Handle("/f");
+  const pb::Stateid open = source.Open("/f");
+  REQUIRE(source.Remove("/f") == pb::FS_OK);
+  const pb::EfsSnapshot target = source.Snapshot();
+  REQUIRE(source.Run({ops::PutFile(file), ops::Close(open)}).error() == pb::FS_OK);
+  source.Restore(target);
+  CHECK(source.Run({ops::PutFile(file)}).error() == pb::FS_STALE);
+
+  Volume replica(&world, shards);
+  control::Transfer transfer = replica.Receive(metadata::kEmptyState, /*replica=*/true);
+  RequireOk(WriteStream(transfer, source.Send(metadata::kEmptyState, target.number())));
+  RequireOk(transfer.CommitAsReplica(replica.Fresh()));
+  pb::FileRef copy = file;
+  copy.set_fs_id(ShardIdOfInode(replica.fs, file.inode()));
+  CHECK(replica.Run({ops::PutFile(copy)}).error() == pb::FS_STALE);
 }
 
 TEST_CASE("a failback renews the handles of removed directories, and no transfer any other") {

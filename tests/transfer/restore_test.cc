@@ -193,6 +193,14 @@ TEST_CASE("changes are listed with their paths, in pages of any size") {
   CHECK(list(first, second) == Lines{"M/link", "M/saved", "M/a", "D/b/g", "D/b", "A/a/c"});
   CHECK(list(second, first) == Lines{"M/link", "M/saved", "M/a", "A/b/g", "A/b", "D/a/c"});
   CHECK(list(second, metadata::kLiveState).empty());
+  // Each new entry takes the cookie of the one that was removed before it.
+  volume.Rename("/saved", "/renamed");
+  volume.Remove("/link");
+  volume.Mkdir("/link");
+  volume.Rename("/a/c", "/c");
+  volume.Mkdir("/a/c");
+  CHECK(list(second, metadata::kLiveState) ==
+        Lines{"D/saved", "A/renamed", "D/link", "A/link", "D/a/c", "A/a/c", "A/c"});
   CHECK(absl::IsInvalidArgument(
       control::ListFileChanges(test.world, {volume.fs, first, second, "0.xx"}).status()));
 }

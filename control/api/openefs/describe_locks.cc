@@ -43,6 +43,9 @@ boost::json::object HoldingDescription(const pb::Holding& holding, const HeldPat
   } else if (holding.kind() == pb::Holding::OPEN) {
     description["Mode"] = ShareBitsText(holding.share_access());
     if (holding.share_deny() != 0) description["Deny"] = ShareBitsText(holding.share_deny());
+  } else if (holding.kind() == pb::Holding::KEPT) {
+    description["Mode"] = "NONE";
+    description["KeptUntil"] = holding.kept_until_ms() / 1'000;
   } else {
     description["Mode"] = "READ";
     if (holding.recalled()) description["Recalled"] = true;

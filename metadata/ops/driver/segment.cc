@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/limits.h"
+#include "common/shards.h"
 #include "google/protobuf/arena.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
@@ -21,6 +22,7 @@
 #include "metadata/ops/driver/slot_row.h"
 #include "metadata/ops/driver/table.h"
 #include "metadata/ops/fingerprint.h"
+#include "metadata/ops/nfs_state/deleg_return.h"
 #include "metadata/ops/shards/notes.h"
 #include "metadata/ops/shards/visit.h"
 #include "metadata/rules.h"
@@ -438,6 +440,7 @@ void RunSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segme
       response->clear_decided();
       return txn.RollbackTo(mark);
     }
+    if (result->error() == pb::FS_STALE) ReturnRevokedDelegations(context, request);
     if (result->error() != pb::FS_OK) break;
     if (!request.has_slot() && IsMutating(operation)) may_run_again = false;
   }
@@ -527,6 +530,8 @@ void ReadSegment(Transaction& txn, ApplyEnvironment& environment, const pb::Segm
   context.claim = request.claim();
   std::optional<ShardVisit> visit;
   if (IsShardVisit(request)) context.visit = &visit.emplace(ShardVisit{request, *response, true});
+  if (visit && IsShardedClient(request.host()))
+    context.reading_client_id = ClientInShard(request.host(), ShardNumber(request.fs_id()));
   uint32_t index = request.first_operation_index();
   for (const pb::Operation& operation : request.operations()) {
     pb::OperationResult* result = response->add_results();

@@ -111,6 +111,7 @@
 #include "metadata/ops/nfs_state/open.h"
 #include "metadata/ops/nfs_state/open_confirm.h"
 #include "metadata/ops/nfs_state/open_downgrade.h"
+#include "metadata/ops/nfs_state/poll_lock.h"
 #include "metadata/ops/nfs_state/reclaim_complete.h"
 #include "metadata/ops/nfs_state/release_lock_owner.h"
 #include "metadata/ops/nfs_state/repeat_closes.h"
@@ -261,6 +262,7 @@ using AllOperations = OperationList<
     OpenDowngradeOp,
     PublishSnapshotOp,
     PinSnapshotOp,
+    PollLockOp,
     PurgeFileSystemOp,
     PurgeOrphansOp,
     PurgeSnapshotOp,

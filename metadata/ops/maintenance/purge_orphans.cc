@@ -65,7 +65,7 @@ bool PurgeFile(OperationContext& context, const Queued& queued, size_t* budget) 
 
 pb::FsError PurgeOrphansOp::Apply(OperationContext& context, const Request& request,
                                   pb::OperationResult* result) {
-  if (!PurgeClients(context) || !FreeKeptOrphans(context)) {
+  if (!PurgeClients(context) || !FreeKeptOrphans(context, request.needs_space())) {
     result->mutable_purge()->set_more(true);
     return pb::FS_OK;
   }

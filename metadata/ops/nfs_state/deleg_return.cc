@@ -17,4 +17,15 @@ pb::FsError DelegReturnOp::Apply(OperationContext& context, const Request& reque
   return pb::FS_OK;
 }
 
+void ReturnRevokedDelegations(OperationContext& context, const pb::SegmentRequest& request) {
+  if (context.environment.rules < kRulesStaleOrphans) return;
+  for (const pb::Operation& operation : request.operations()) {
+    if (!operation.has_deleg_return()) continue;
+    Delegation delegation;
+    const pb::Stateid& stateid = operation.deleg_return().stateid();
+    if (FindDelegation(context, stateid, &delegation) == pb::FS_DELEG_REVOKED)
+      EndDelegation(context, delegation.id);
+  }
+}
+
 }  // namespace openefs::metadata

@@ -17,4 +17,8 @@ struct DelegReturnOp {
                            pb::OperationResult* result);
 };
 
+// For a segment that ends at a stale handle before its DELEGRETURN. Linux forgets the delegation
+// then, and would never free one that was revoked. It would search for it after every request.
+void ReturnRevokedDelegations(OperationContext& context, const pb::SegmentRequest& request);
+
 }  // namespace openefs::metadata

@@ -10,6 +10,7 @@
 #include "metadata/schema/snapshots.h"
 #include "metadata/state/client_table.h"
 #include "metadata/state/delegation_table.h"
+#include "metadata/state/orphans.h"
 #include "metadata/state/shard_table.h"
 
 namespace openefs::metadata {
@@ -25,6 +26,7 @@ std::string IndexOfHoldings(FileSystemId fs, const pb::ListHoldings& request, ui
   KeyTag tag = KeyTag::kStateByFile;
   if (request.kind() == pb::Holding::LOCK) tag = KeyTag::kLockRange;
   if (request.kind() == pb::Holding::DELEGATION) tag = KeyTag::kDelegationByFile;
+  if (request.kind() == pb::Holding::KEPT) tag = KeyTag::kOrphan;
   if (request.file_id() != 0) return KeyBuilder(fs, tag).U64(request.file_id());
   if (client != 0 && tag == KeyTag::kStateByFile) return keys::StatesOfClient(client);
   return keys::Prefix(fs, tag);
@@ -52,7 +54,18 @@ void ReadHeldRange(const KvIterator& row, pb::Holding* holding) {
   holding->set_exclusive(range.exclusive());
 }
 
+bool ReadKeptFile(const Transaction& txn, absl::string_view key, pb::Holding* holding) {
+  const InodeId id = DecodeU64(key.substr(kKeyPrefixBytes));
+  Inode file;
+  if (!FindInode(txn, KeyReader(key).U64(), id, &file)) return false;
+  holding->set_client_id(file.record.remover().client_id());
+  *holding->mutable_file() = file.Ref();
+  holding->set_kept_until_ms(OrphanKeptUntilMs(txn, file));
+  return holding->kept_until_ms() != 0;
+}
+
 bool ReadHolding(const Transaction& txn, const KvIterator& row, pb::Holding* holding) {
+  if (holding->kind() == pb::Holding::KEPT) return ReadKeptFile(txn, row.Key(), holding);
   if (holding->kind() == pb::Holding::LOCK) {
     ReadHeldRange(row, holding);
     return ReadHeldState(txn, row.Key(), pb::StateRecord::LOCK, holding);
@@ -71,7 +84,7 @@ bool ReadHolding(const Transaction& txn, const KvIterator& row, pb::Holding* hol
 bool IsListedHolding(const OperationContext& context, const pb::Holding& holding, uint64_t client) {
   return holding.file().fs_id() == context.fs_id &&
          (client == 0 || holding.client_id() == client) &&
-         !IsGone(context.txn, holding.client_id());
+         (holding.kind() == pb::Holding::KEPT || !IsGone(context.txn, holding.client_id()));
 }
 
 void NameSnapshotOfHolding(const Transaction& txn, pb::Holding* holding) {

@@ -157,6 +157,7 @@ bool KnowsOwnDenial(const OperationContext& context) {
 
 // All that may stand between the caller and a file it has not just made.
 pb::FsError CheckExisting(OperationContext& context, const pb::Open& request, Target* target) {
+  if (IsStaleOrphan(context, target->file, OrphanUse::kOpen)) return pb::FS_STALE;
   pb::FsError error = RequireRegular(target->file);
   if (error != pb::FS_OK) return error;
   error = CheckAccess(context, request, *target);
@@ -261,6 +262,7 @@ pb::FsError OpenOp::Apply(OperationContext& context, const Request& request,
   *answer->mutable_change() = target.change;
   answer->set_created(target.created || target.own_exclusive);
   answer->set_attributes_applied(answer->created());
+  answer->set_serves_lock_polls(context.environment.rules >= kRulesLockNotices);
   *context.registers.mutable_current() = target.file.Ref();
   *context.registers.mutable_current_stateid() = answer->stateid();
   return pb::FS_OK;

@@ -1,6 +1,7 @@
 #include "metadata/ops/shards/end_leg.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "metadata/ops/namespace/directory.h"
 #include "metadata/schema/keys.h"
@@ -45,7 +46,11 @@ bool TakeDirectory(OperationContext& context, const pb::Loan& loan, const pb::In
   record.set_next_cookie(lent.next_cookie());
   record.set_spread(lent.spread());
   record.set_unlabelled_from(lent.unlabelled_from());
-  return std::ranges::all_of(loan.names(),
+  std::vector<pb::Loan::Name> names(loan.names().begin(), loan.names().end());
+  // A new name may have the cookie of one that goes.
+  if (context.environment.rules >= kRulesReusedCookies)
+    std::ranges::stable_partition(names, [](const auto& name) { return name.entry().empty(); });
+  return std::ranges::all_of(names,
                              [&](const auto& name) { return TakeName(context, name, directory); });
 }
 
@@ -72,9 +77,9 @@ bool TakeChanges(OperationContext& context, const pb::Loan& loan, Inode* inode) 
   return true;
 }
 
-bool Unlink(OperationContext& context, Inode* inode) {
+bool Unlink(OperationContext& context, uint64_t remover, Inode* inode) {
   if (inode->record.nlink() == 0 || inode->record.entries() > 0) return false;
-  DropLink(context, inode);
+  DropLink(context, remover, inode);
   return true;
 }
 
@@ -86,7 +91,7 @@ bool ReleaseInode(OperationContext& context, InodeId id, const pb::Verdict& verd
   const auto loan = std::ranges::find(verdict.changes(), id, &pb::Loan::inode);
   if (loan != verdict.changes().end()) {
     TakeForeignNames(context, *loan);
-    if (loan->unlinked()) return Unlink(context, &inode);
+    if (loan->unlinked()) return Unlink(context, loan->unlinked_by(), &inode);
     if (!TakeChanges(context, *loan, &inode)) return false;
   }
   StoreInode(context.txn, &inode);
@@ -100,7 +105,7 @@ bool ReleasePart(OperationContext& context, const pb::Leg& leg, const pb::Verdic
       !ParseRecord(verdict.parts_follow(), &whole))
     return false;
   const bool commits = !verdict.parts_follow().empty();
-  if (commits ? verdict.removes_parts() : leg.made_part()) return Unlink(context, &part);
+  if (commits ? verdict.removes_parts() : leg.made_part()) return Unlink(context, 0, &part);
   if (commits) TakeOwnerAndMode(whole, &part.record);
   if (commits) SetLabel(whole.tree(), &part);
   if (verdict.sets_mtime()) *part.record.mutable_mtime() = whole.mtime();

@@ -1,4 +1,5 @@
 // LOCK: a byte-range lock (RFC 8881 18.10).
+#include "server/nfs4/lock_notifier.h"
 #include "server/nfs4/operation_table.h"
 #include "server/nfs4/ops/lock_denied.h"
 #include "server/nfs4/synchronous_operation.h"
@@ -16,12 +17,16 @@ class Lock final : public SynchronousOperation {
   void FinishError(CompoundContext& context, nfsstat4 status, const pb::OperationResult& result,
                    xdr::Writer& reply) override;
   void Plan(CompoundContext& context, pb::Operation* operation) override;
+  bool MayAwaitCallback() const override { return blocks_; }
 
  protected:
   nfsstat4 Encode(CompoundContext& context, const pb::OperationResult& result,
                   xdr::Writer& reply) override;
 
  private:
+  void AwaitRelease(const CompoundContext& context) const;
+
+  bool blocks_ = false;  // READW_LT or WRITEW_LT
   uint32_t seqid_ = 0;
   uint32_t lock_seqid_ = 0;  // with a new owner: of that one
   pb::Lock lock_;
@@ -30,7 +35,7 @@ class Lock final : public SynchronousOperation {
 std::unique_ptr<Operation> Lock::Decode(xdr::Reader& reader) {
   auto operation = std::make_unique<Lock>();
   pb::Lock& lock = operation->lock_;
-  lock.set_exclusive(DecodeExclusiveLock(reader));
+  lock.set_exclusive(DecodeExclusiveLock(reader, &operation->blocks_));
   lock.set_reclaim(reader.Bool());
   lock.mutable_range()->set_offset(reader.U64());
   lock.mutable_range()->set_length(reader.U64());
@@ -61,7 +66,26 @@ nfsstat4 Lock::Encode(CompoundContext&, const pb::OperationResult& result, xdr::
 
 void Lock::FinishError(CompoundContext& context, nfsstat4 status, const pb::OperationResult& result,
                        xdr::Writer& reply) {
-  if (status == NFS4ERR_DENIED) EncodeLockDenied(context, result.conflict(), reply);
+  if (status != NFS4ERR_DENIED) return;
+  EncodeLockDenied(context, result.conflict(), reply);
+  if (blocks_) AwaitRelease(context);
+}
+
+// The run has ended at this operation, so the registers have its file.
+void Lock::AwaitRelease(const CompoundContext& context) const {
+  LockNotifier* const notifier = context.services->lock_notifier();
+  if (notifier == nullptr || context.session == nullptr) return;
+  const pb::FileRef& file = context.registers.current();
+  const FileHandleCodec::Bytes handle =
+      context.services->handles().Encode(file, context.exported->handle_realm);
+  LockWaiter waiter{.session = context.session,
+                    .request = {},
+                    .handle = std::string(handle.data(), handle.size()),
+                    .wire_client_id = context.exported->ClientIdToWire(context.client_id)};
+  *waiter.request.mutable_file() = file;
+  waiter.request.set_client_id(context.client_id);
+  *waiter.request.mutable_lock() = lock_;
+  notifier->Add(std::move(waiter));
 }
 
 }  // namespace

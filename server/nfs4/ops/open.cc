@@ -28,11 +28,15 @@ constexpr uint32_t kNotSupportedForFileType = 3;
 constexpr uint32_t kCancelled = 7;
 
 // Byte-range locks are POSIX's, and an unlinked file stays as long as it is open, which NFSv4.0 has
-// no word for.
-uint32_t ResultFlags(uint32_t minor_version, const pb::OpenResult& result) {
-  const uint32_t confirm = result.confirm() ? uint32_t{OPEN4_RESULT_CONFIRM} : 0;
-  const uint32_t unlinked = minor_version == 0 ? 0 : uint32_t{OPEN4_RESULT_PRESERVE_UNLINKED};
-  return OPEN4_RESULT_LOCKTYPE_POSIX | unlinked | confirm;
+// no word for. Linux sleeps for 30 s between attempts at a lock if it expects a notice, so one is
+// promised only to a client that can be called.
+uint32_t ResultFlags(const CompoundContext& context, const pb::OpenResult& result) {
+  uint32_t flags = OPEN4_RESULT_LOCKTYPE_POSIX;
+  if (result.confirm()) flags |= OPEN4_RESULT_CONFIRM;
+  if (context.minor_version != 0) flags |= OPEN4_RESULT_PRESERVE_UNLINKED;
+  if (result.serves_lock_polls() && context.session != nullptr && context.session->back->up())
+    flags |= OPEN4_RESULT_MAY_NOTIFY_LOCK;
+  return flags;
 }
 
 // Stands for a client and a file, which is `inode` itself or has `name` in it.
@@ -241,7 +245,7 @@ nfsstat4 Open::Encode(CompoundContext& context, const pb::OperationResult& resul
   }
   EncodeStateid(result.open().stateid(), reply);
   EncodeChangeInfo(result.open().change(), reply);
-  reply.U32(ResultFlags(context.minor_version, result.open()));
+  reply.U32(ResultFlags(context, result.open()));
   EncodeAttributeMask(AttributesSet(result.open()), reply);
   if (result.open().has_delegation()) {
     EncodeDelegation(context, result.open(), reply);

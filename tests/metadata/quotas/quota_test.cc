@@ -1,5 +1,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "metadata/contract/client_id.h"
+#include "metadata/schema/keys.h"
 #include "metadata/schema/quotas.h"
 #include "tests/metadata/ops/minor_two_shell.h"
 #include "tests/metadata/quotas/quota_shell.h"
@@ -26,6 +28,29 @@ pb::QuotaId MakeNearlyFullQuota(QuotaShell& fs) {
   REQUIRE(fs.shell.WriteBlob("q/f", 0, 8 * kQuotaBlock, &bytes) == pb::FS_OK);
   fs.Limit(fs.Of("q"), 11 * kQuotaBlock, 0);
   return fs.Of("q");
+}
+
+TEST_CASE("quotas: a removed file counts while it is open, and not while it is kept") {
+  QuotaShell fs;
+  const pb::QuotaId quota = MakeNearlyFullQuota(fs);
+  Shell& shell = fs.shell;
+  shell.check_every_entry = true;
+  pb::Stateid open;
+  pb::FileRef file;
+  REQUIRE(shell.OpenFile("q/f", 1, &open, &file) == pb::FS_OK);
+  std::string name;
+  pb::SegmentRequest by_holder = shell.AtParent("q/f", &name);
+  by_holder.mutable_slot()->set_session_id(shell.SessionId());
+  by_holder.mutable_slot()->set_sequence_id(2);
+  by_holder.add_operations()->mutable_remove()->set_name(name);
+  REQUIRE(Shell::ErrorOf(shell.Apply(by_holder)) == pb::FS_OK);
+  CHECK(fs.Used(quota).bytes() == 9 * kQuotaBlock);
+  pb::Operation evict;
+  evict.mutable_expire_client()->set_client_id(ClientOfSession(shell.SessionId()));
+  REQUIRE(shell.Background(evict).error() == pb::FS_OK);
+  CHECK(fs.Used(quota).bytes() == kQuotaBlock);
+  CHECK(fs.Used(quota).files() == 1);
+  CHECK(Transaction(shell.machine().Snapshot()).Contains(keys::Inode(kTestFs, file.inode())));
 }
 
 TEST_CASE("quotas: above a lowered limit only growth is refused") {

@@ -147,8 +147,19 @@ TEST_CASE("steps: who removes a file knows who has it open") {
   CHECK(h.Find(7) == pb::FS_STALE);
 }
 
-TEST_CASE("steps: an unlinked file that is opened again before the job comes lives on") {
+TEST_CASE("steps: an unlinked file is stale from its last close, before the job comes") {
   Files h;
+  const pb::Stateid open = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  h.Ok(OnRoot(h.session, 4, Remove("file")));
+  const int before = h.node.proposals;
+  h.Ok(h.Closing(5, open));
+  const Answer again = h.Run(OnFile(h.session, 6, h.file, OpenCurrent(1, "owner")));
+  CHECK(again.value()->results(0).error() == pb::FS_STALE);
+  CHECK(h.node.proposals == before);
+}
+
+TEST_CASE("steps: by the rules of 0.2.0 an unlinked file that is opened again lives on") {
+  Files h(kRulesStaleOrphans - 1);
   const pb::Stateid first = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
   h.Ok(OnRoot(h.session, 4, Remove("file")));
   const int before = h.node.proposals;

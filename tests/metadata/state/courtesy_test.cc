@@ -40,8 +40,8 @@ TEST_CASE("a lock in the way of a live client ends the lapsed one") {
   CHECK(live.Last({Lookup("f"), LockNew(mine, "p", true, 5, 1)}).error() == pb::FS_OK);
   group.lapsed = {};
   CHECK(silent.Last({Lookup("f")}).error() == pb::FS_BADSESSION);
-  CHECK(States(group) == 2);                                 // the live one's open and lock
-  CHECK(live.Last({PutFile(orphan)}).error() == pb::FS_OK);  // orphan_test.cc: it may come back
+  CHECK(States(group) == 2);  // the live one's open and lock
+  CHECK(live.Last({PutFile(orphan)}).error() == pb::FS_STALE);
   CHECK(group.Run({CreateSession(silent.id(), 2)}).error() == pb::FS_STALE_CLIENTID);
 }
 

@@ -102,7 +102,8 @@ namespace {
 
 // Two clients have a file without a name open, and one of them has lost its state.
 struct SharedFixture {
-  SharedFixture() {
+  explicit SharedFixture(uint32_t rules = kRulesStaleOrphans - 1)
+      : group(kFirstNamespaceGroup, rules) {
     lost.MustOpen("f");
     open = live.MustOpen("f");
     file = live.Last({Lookup("f"), GetFile()}).file();
@@ -126,7 +127,8 @@ struct SharedFixture {
 
 }  // namespace
 
-TEST_CASE("a lost unlinked file is there for its client though another one closes it") {
+TEST_CASE(
+    "below version 30, a lost unlinked file is there for its client though another one closes it") {
   SharedFixture f;
   f.CloseLive();
   TestClient again(&f.group, "lost", 2);
@@ -139,7 +141,9 @@ TEST_CASE("a lost unlinked file is there for its client though another one close
   CHECK(Kept(&f.group) == 0);
 }
 
-TEST_CASE("a client that comes back to an unlinked file does not end another one's day") {
+TEST_CASE(
+    "below version 30, a client that comes back to an unlinked file does not end another one's "
+    "day") {
   SharedFixture f;
   for (const char* name : {"live", "lost"}) {
     TestClient again(&f.group, name, 2);
@@ -150,9 +154,9 @@ TEST_CASE("a client that comes back to an unlinked file does not end another one
   RequireSound(&f.group);
 }
 
-TEST_CASE("a file that may be open by a revoked delegation outlives its name by a day") {
+TEST_CASE("below version 30, a file with a revoked delegation outlives its name by a day") {
   constexpr uint32_t kLeaseMs = 60'000;
-  TestGroup group;
+  TestGroup group(kFirstNamespaceGroup, kRulesStaleOrphans - 1);
   TestClient holder(&group, "holder"), other(&group, "other");
   REQUIRE(other.Last({Lookup("f"), Close(other.MustOpen("f"))}).error() == pb::FS_OK);
   const pb::FileRef file = other.Last({Lookup("f"), GetFile()}).file();
@@ -175,7 +179,7 @@ TEST_CASE("a file that may be open by a revoked delegation outlives its name by 
 }
 
 TEST_CASE("an unlinked file outlives its day while somebody has it open") {
-  SharedFixture f;
+  SharedFixture f(GENERATE(kRulesStaleOrphans - 1, kNewestRules));
   f.group.AdvanceMs(kKeepOrphansMs);
   CHECK_FALSE(Purge(&f.group));
   CHECK(Inodes(&f.group) == 1);

@@ -103,14 +103,7 @@ void LeaseWorld::Deliver(Message message) {
   to->group->Execute(request, request->ByteSizeLong(),
                      [this, message = std::move(message)](WorldResponse response) mutable {
                        if (!response.ok()) return messages_.push_back(std::move(message));
-                       if (message.from == nullptr || !message.from->delays_changes ||
-                           !message.request->operations(0).has_change_leases()) {
-                         return message.done(std::move(response));
-                       }
-                       message.from->delayed.push_back(
-                           [done = std::move(message.done), late = std::move(response)]() mutable {
-                             done(std::move(late));
-                           });
+                       message.done(std::move(response));
                      });
 }
 
@@ -214,18 +207,6 @@ bool LeaseClient::Hits(const Operations& operations) {
 void LeaseClient::Warm(const Operations& operations) {
   for (int tries = 0; !Hits(operations); ++tries) {
     REQUIRE(tries < 400);
-    world_.AdvanceMs(250);
-  }
-}
-
-void LeaseClient::WarmOpens(const std::string& name) {
-  for (int tries = 0;; ++tries) {
-    REQUIRE(tries < 400);
-    const int calls = via->calls;
-    const pb::SegmentResponse opened = Run({PutRoot(), Open(name, 1, "o")});
-    const pb::Registers& after = opened.registers();
-    REQUIRE(Last({PutFile(after.current()), Close(after.current_stateid())}).error() == pb::FS_OK);
-    if (via->calls == calls) return;
     world_.AdvanceMs(250);
   }
 }

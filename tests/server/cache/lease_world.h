@@ -34,8 +34,6 @@ class LeaseWorld {
     std::shared_ptr<cache::LeaseCache> cache;  // null: it has crashed
     // Requests for which this is true are lost, and the cache hears that they have failed.
     std::function<bool(const pb::SegmentRequest&)> loses = nullptr;
-    bool delays_changes = false;  // their responses wait in `delayed`
-    std::vector<absl::AnyInvocable<void()>> delayed = {};
     int calls = 0;  // on behalf of clients
     std::vector<pb::SegmentRequest> changes = {};
   };
@@ -102,8 +100,6 @@ class LeaseClient {
   bool Hits(const Operations& operations);
   // Repeats it until then.
   void Warm(const Operations& operations);
-  // Opens and closes the file for reading until the front-end does that alone.
-  void WarmOpens(const std::string& name);
   // The front-end's answer, which has to be the leader's.
   pb::SegmentResponse Checked(const Operations& operations);
   pb::Stateid MustOpen(const std::string& name, uint32_t access = 1,

@@ -224,7 +224,6 @@ TEST_CASE("leases: a file system that becomes a replica shows each sync, and is 
 
 TEST_CASE("leases: none is left when a file system migrates, and the new group grants others") {
   WarmWorld world;
-  world.reader.WarmOpens("f");
   const pb::Stateid open = world.reader.MustOpen("f");
   LeaseWorld::Replica* const from = world.leader;
   LeaseWorld::Replica* const to = world.AddEmptyGroup();
@@ -406,7 +405,7 @@ TEST_CASE("leases: a late copy of a change, or an expiry from another term, does
 
 TEST_CASE("leases: an idle front-end, or one that stops, leaves no row") {
   WarmWorld world;
-  world.reader.WarmOpens("f");
+  world.reader.MustOpen("f");
   if (GENERATE(false, true)) {
     world.front_end.cache->Leave();
     world.AdvanceMs(50);

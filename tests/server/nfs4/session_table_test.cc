@@ -58,22 +58,6 @@ struct Slots {
   SlotRun run;  // the last that was to be executed
 };
 
-TEST_CASE("a request may be a retry on a new connection, or after it was left undecided") {
-  Slots slots(true);
-  const auto may_be_retry = [&](uint32_t sequence_id, uint64_t connection, SlotOutcome outcome) {
-    const SlotVerdict verdict = slots.Begin(sequence_id, connection);
-    REQUIRE(verdict.kind == Kind::kExecute);
-    slots.End(outcome, "reply", /*keep=*/false);
-    return verdict.may_be_retry;
-  };
-  CHECK(may_be_retry(1, kHere, SlotOutcome::kDone));
-  CHECK_FALSE(may_be_retry(2, kHere, SlotOutcome::kDone));
-  CHECK(may_be_retry(2, kHere, SlotOutcome::kDone));
-  CHECK(may_be_retry(3, kElsewhere, SlotOutcome::kDone));
-  CHECK_FALSE(may_be_retry(4, kHere, SlotOutcome::kUndecided));  // as with nconnect
-  CHECK(may_be_retry(4, kHere, SlotOutcome::kDone));
-}
-
 TEST_CASE("a copy of a request that runs joins it") {
   // The rule that other servers got wrong: it comes first here.
   Slots slots(true);

@@ -198,7 +198,8 @@ OpenedFile FileClient::OpenWith(const std::string& path, const Compound::Argumen
   if (file.status != NFS4_OK) return file;
   reply.SkipTo(OP_OPEN);
   file.stateid = reply.results.FixedOpaque(16);
-  reply.results.FixedOpaque(4 + 8 + 8 + 4);  // change_info4 and flags
+  reply.results.FixedOpaque(4 + 8 + 8);  // change_info4
+  file.flags = reply.results.U32();
   const uint32_t words = reply.results.ArrayLength(3, 4);
   for (uint32_t i = 0; i < words; ++i) reply.results.U32();
   OPENEFS_CHECK(reply.results.U32() == OPEN_DELEGATE_NONE);

@@ -17,6 +17,7 @@ struct OpenedFile {
   nfs4::nfsstat4 status = nfs4::NFS4_OK;
   std::string handle;
   Stateid stateid;
+  uint32_t flags = 0;  // rflags
 };
 
 struct FileInfo {

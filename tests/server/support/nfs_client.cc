@@ -310,7 +310,8 @@ void NfsClient::AnswerCallback(const Callback& call) {
   results.FixedOpaque(reader.FixedOpaque(NFS4_SESSIONID_SIZE));
   for (int i = 0; i < 3; ++i) results.U32(reader.U32());  // sequence id, slot, highest slot
   results.U32(0);
-  results.U32(OP_CB_RECALL);
+  reader.FixedOpaque(2 * 4);  // csa_cachethis, csa_referring_call_lists
+  results.U32(reader.U32());
   results.U32(NFS4_OK);
   AnswerCallback(call, BytesOf(results));
 }

@@ -18,8 +18,7 @@ Checkers::Checkers(GroupId group, const SimOptions& options, const Scheduler* sc
           counts),
       reference_(group, static_cast<uint64_t>(options.entry_rows),
                  FaultHook(static_cast<PlantedBug>(options.planted_bug))) {
-  // The opens of a front-end that caches are in no log.
-  if (options.amnesia != 0 || options.readers != 0) reference_.exactly_once().AllowLostSteps();
+  if (options.amnesia != 0) reference_.exactly_once().AllowLostSteps();
   if (options.migrations != 0) reference_.exactly_once().AllowOtherGroups();
   const bool front_ends_go = options.front_end_crashes != 0 || options.front_end_stops != 0;
   if (options.amnesia != 0 || (options.early_answers != 0 && front_ends_go))

@@ -1,6 +1,5 @@
 #include "tests/sim/checkers/closed_opens.h"
 
-#include "metadata/client/open_stateids.h"
 #include "metadata/schema/keys.h"
 #include "proto/records.pb.h"
 #include "tests/sim/kernel/violation.h"
@@ -26,14 +25,12 @@ void ClosedOpens::CheckGone(const metadata::Transaction& state) const {
   }
 }
 
-void CheckNoOpens(const metadata::Transaction& state, const StrayOpens& strays) {
+void CheckNoOpens(const metadata::Transaction& state) {
   const std::string all =
       metadata::keys::Prefix(metadata::keys::kClusterWide, metadata::KeyTag::kState);
   for (auto row = state.Scan(all, metadata::PrefixEnd(all)); row->Valid(); row->Next()) {
     const auto open = metadata::ParseStored<pb::StateRecord>(row->Key(), row->Value());
-    const uint64_t id = metadata::DecodeU64(row->Key().substr(all.size()));
-    if (!open.counted() && !strays.Has(metadata::StateidOfOpen(id, 0).other(), open.owner()))
-      throw Violation("an open has leaked: " + open.ShortDebugString());
+    if (!open.counted()) throw Violation("an open has leaked: " + open.ShortDebugString());
   }
 }
 

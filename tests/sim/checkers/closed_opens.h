@@ -7,7 +7,6 @@
 #include "metadata/contract/stateid.h"
 #include "metadata/kv/transaction.h"
 #include "proto/metadata.pb.h"
-#include "tests/sim/checkers/stray_opens.h"
 
 namespace openefs::sim {
 
@@ -26,7 +25,7 @@ class ClosedOpens {
   std::vector<metadata::ParsedStateid> closed_;
 };
 
-// When all clients have closed their files: no open or lock of NFSv4.1 is left but stray ones.
-void CheckNoOpens(const metadata::Transaction& state, const StrayOpens& strays);
+// When all clients have closed their files: no open or lock of NFSv4.1 is left.
+void CheckNoOpens(const metadata::Transaction& state);
 
 }  // namespace openefs::sim

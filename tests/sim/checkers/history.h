@@ -55,9 +55,9 @@ struct Op {
   bool only_reads = false;    // kOpen, kLock: for reading. kOpen, kReadDir: with attributes
   bool keeps_handle = false;  // kOpen: clients may use a new file's handle after it has gone
   User user = User::kRoot;
-
-  // kOpen: a holder of read leases expired before the CLOSE, so share reservations may miss it.
-  bool may_be_overlooked = false;
+  uint8_t client = 0;  // of the owner
+  // The server may have lost a CLOSE of the client, or run a failed OPEN again.
+  bool may_have_stray_open = false;
 };
 
 enum class FileKind : uint8_t { kFifo, kDirectory, kRegular };

@@ -116,13 +116,9 @@ History With(History history, Op op, Outcome outcome) {
   return history;
 }
 
-History WithReader(bool may_be_overlooked) {
+History WithReader() {
   return With(WithFile(),
-              {.kind = OpKind::kOpen,
-               .owner = 1,
-               .only_reads = true,
-               .user = User::kStranger,
-               .may_be_overlooked = may_be_overlooked},
+              {.kind = OpKind::kOpen, .owner = 1, .only_reads = true, .user = User::kStranger},
               Seen(7));
 }
 
@@ -140,20 +136,32 @@ TEST_CASE("each user gets what the mode allows") {
       With(closed, lookup, {.inode = 7, .kind = FileKind::kRegular, .nlink = 1, .mode = 0640})));
 }
 
-TEST_CASE("an open file outlasts its name, even if its front-end has expired") {
-  const History history = With(WithReader(GENERATE(false, true)), Named(OpKind::kRemove), {});
+TEST_CASE("an open file outlasts its name") {
+  const History history = With(WithReader(), Named(OpKind::kRemove), {});
   CHECK(Good(With(history, kReadByOpen, {})));
   CHECK_FALSE(Good(With(history, kReadByOpen, Error(pb::FS_STALE))));
   CHECK_FALSE(Good(With(history, kReadByOpen, Error(pb::FS_BAD_STATEID))));
 }
 
-TEST_CASE("only an open of an expired front-end yields to a mode or a share reservation") {
-  const bool expired = GENERATE(false, true);
+TEST_CASE("an open yields to no mode and no share reservation") {
   const Op reserve = {.kind = OpKind::kOpen, .owner = 2, .denies_reads = true};
-  CHECK(Good(With(WithReader(expired), reserve, Error(pb::FS_SHARE_DENIED))));
-  CHECK(Good(With(WithReader(expired), reserve, Opened(7, false))) == expired);
-  const History history = With(WithReader(expired), kChmod640, {});
-  CHECK(Good(With(history, kReadByOpen, Error(pb::FS_ACCESS))) == expired);
+  CHECK(Good(With(WithReader(), reserve, Error(pb::FS_SHARE_DENIED))));
+  CHECK_FALSE(Good(With(WithReader(), reserve, Opened(7, false))));
+  const History history = With(WithReader(), kChmod640, {});
+  CHECK_FALSE(Good(With(history, kReadByOpen, Error(pb::FS_ACCESS))));
+}
+
+TEST_CASE("a removed file is stale to other clients, and only its remover opens it again") {
+  const uint8_t remover = GENERATE(0, 1);  // client 0 has it open
+  const History history = With(WithReader(), {.kind = OpKind::kRemove, .client = remover}, {});
+  const Op look = {.kind = OpKind::kGetAttr, .inode = 7, .client = 1};
+  Outcome unlinked = Seen(7, 0);
+  unlinked.kind = FileKind::kRegular;
+  CHECK(Good(With(history, look, Error(pb::FS_STALE))));
+  CHECK_FALSE(Good(With(history, look, unlinked)));
+  const Op reopen = {.kind = OpKind::kOpen, .owner = 2, .inode = 7};
+  CHECK(Good(With(history, reopen, Opened(7, false))) == (remover == 0));
+  CHECK(Good(With(history, reopen, Error(pb::FS_STALE))) == (remover != 0));
 }
 
 TEST_CASE("a restore brings the snapshot back") {

@@ -48,6 +48,10 @@ bool NamespaceModel::File::Denies(uint8_t access) const {
   return std::ranges::any_of(openers, [access](const Opener& o) { return (o.deny & access) != 0; });
 }
 
+bool NamespaceModel::File::IsOpenBy(uint8_t client) const {
+  return std::ranges::find(openers, client, &Opener::client) != openers.end();
+}
+
 bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
   if (op.inode == 0) {
     const uint32_t needed = op.kind == OpKind::kReadDir ? kMayRead : kMayExecute;
@@ -55,12 +59,8 @@ bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
     return StepFound(op, outcome);
   }
   File* file = Find(op.inode);
-  if (file != nullptr && IsRefusedAsLost(op, outcome, file)) {
-    return op.kind != OpKind::kClose || StepClose(op, {});
-  }
-  if (file != nullptr) {
-    return (file->IsGone() && outcome.error == pb::FS_STALE) || StepFound(op, outcome);
-  }
+  if (file != nullptr)
+    return file->nlink == 0 ? StepOrphan(op, outcome, *file) : StepFound(op, outcome);
   // Only a restore takes an open file away. It ends the opens a moment later.
   const bool is_of_state =
       op.kind == OpKind::kLock || op.kind == OpKind::kUnlock || op.kind == OpKind::kClose;
@@ -68,15 +68,13 @@ bool NamespaceModel::Step(const Op& op, const Outcome& outcome) {
   return outcome.error == pb::FS_STALE && (restored_ || op.kind == OpKind::kGetAttr);
 }
 
-// An open that only an expired front-end knew is good as long as its user could open the file.
-bool NamespaceModel::IsRefusedAsLost(const Op& op, const Outcome& outcome, File* file) {
-  const bool needs_open =
-      op.kind == OpKind::kRead || op.kind == OpKind::kLock || op.kind == OpKind::kClose;
-  const Opener* opener = file->OpenerOf(op.owner);
-  if (!needs_open || opener == nullptr || !opener->may_be_overlooked) return false;
-  if (outcome.error == pb::FS_SHARE_DENIED) return file->Denies(kForReading);
-  return (outcome.error == pb::FS_ACCESS || outcome.error == pb::FS_BAD_STATEID) &&
-         !AllowsReading(file->mode, op.user);
+// A file without a name is stale to a client that does not have it open, and only its remover opens
+// it again.
+bool NamespaceModel::StepOrphan(const Op& op, const Outcome& outcome, const File& file) {
+  const bool is_stale = outcome.error == pb::FS_STALE;
+  if (op.kind == OpKind::kOpen && op.client != file.remover) return is_stale;
+  if (file.IsOpenBy(op.client)) return StepFound(op, outcome);
+  return is_stale || (op.may_have_stray_open && StepFound(op, outcome));
 }
 
 // The user may search the directory, or the handle names a file.
@@ -133,7 +131,7 @@ uint64_t NamespaceModel::Hash() const {
   for (const File& file : files_) {
     uint64_t hash = Mix(~file.inode);
     hash = Mix(hash ^ (uint64_t{file.nlink} << 32 | file.mode));
-    hash = Mix(hash ^ static_cast<uint64_t>(file.kind));
+    hash = Mix(hash ^ (uint64_t{file.remover} << 8 | static_cast<uint64_t>(file.kind)));
     hash = Mix(hash ^ file.content);
     for (const Opener& opener : file.openers) hash = Mix(hash ^ std::bit_cast<uint64_t>(opener));
     sum += hash;
@@ -166,11 +164,12 @@ bool NamespaceModel::Make(const Op& op, const Outcome& outcome, FileKind kind) {
   return true;
 }
 
-void NamespaceModel::Unlink(uint32_t dir, uint32_t name) {
+void NamespaceModel::Unlink(uint8_t client, uint32_t dir, uint32_t name) {
   const uint64_t inode = At(dir, name);
   At(dir, name) = 0;
   File* file = Find(inode);
   file->nlink = file->kind == FileKind::kDirectory ? 0 : file->nlink - 1;
+  if (file->nlink == 0) file->remover = client;
   DropIfGone(inode);
 }
 
@@ -209,22 +208,15 @@ bool NamespaceModel::OpenExisting(const Op& op, const Outcome& outcome, File* fi
   const uint8_t access = op.only_reads ? kForReading : kForReading | kForWriting;
   const auto deny =
       static_cast<uint8_t>((op.denies ? kForWriting : 0) | (op.denies_reads ? kForReading : 0));
-  bool may_conflict = false;
-  bool must_conflict = false;
-  for (const Opener& other : file->openers) {
-    if (other.owner == op.owner) continue;
-    const bool is_denied = (other.deny & access) != 0;
-    const bool is_in_the_way = (other.access & deny) != 0;
-    const bool may_be_unknown = other.may_be_overlooked && other.access == kForReading;
-    may_conflict = may_conflict || is_denied || is_in_the_way;
-    must_conflict = must_conflict || is_denied || (is_in_the_way && !may_be_unknown);
-  }
-  if (outcome.error == pb::FS_SHARE_DENIED) return may_conflict;
-  if (must_conflict || outcome.error != pb::FS_OK || outcome.inode != file->inode) return false;
+  const bool conflicts = std::ranges::any_of(file->openers, [&](const Opener& other) {
+    return other.owner != op.owner && ((other.deny & access) != 0 || (other.access & deny) != 0);
+  });
+  if (conflicts) return outcome.error == pb::FS_SHARE_DENIED;
+  if (outcome.error != pb::FS_OK || outcome.inode != file->inode) return false;
   if (op.only_reads && (outcome.mode != file->mode || outcome.nlink != file->nlink)) return false;
   if (file->OpenerOf(op.owner) == nullptr) {
     file->openers.insert(std::ranges::lower_bound(file->openers, op.owner, {}, &Opener::owner),
-                         {.owner = op.owner, .may_be_overlooked = op.may_be_overlooked});
+                         {.owner = op.owner, .client = op.client});
   }
   file->OpenerOf(op.owner)->access |= access;
   file->OpenerOf(op.owner)->deny |= deny;
@@ -234,7 +226,7 @@ bool NamespaceModel::OpenExisting(const Op& op, const Outcome& outcome, File* fi
 bool NamespaceModel::StepRemove(const Op& op, const Outcome& outcome) {
   if (Named(op.dir, op.name) == nullptr) return outcome.error == pb::FS_NOENT;
   if (outcome.error != pb::FS_OK) return false;
-  Unlink(op.dir, op.name);
+  Unlink(op.client, op.dir, op.name);
   return true;
 }
 
@@ -249,7 +241,7 @@ bool NamespaceModel::StepRename(const Op& op, const Outcome& outcome) {
     if (old->inode == inode) return outcome.error == pb::FS_OK;
     if (directory && !old_directory) return outcome.error == pb::FS_NOTDIR;
     if (!directory && old_directory) return outcome.error == pb::FS_EXIST;
-    Unlink(op.to_dir, op.to_name);
+    Unlink(op.client, op.to_dir, op.to_name);
   }
   At(op.dir, op.name) = 0;
   At(op.to_dir, op.to_name) = inode;

@@ -37,7 +37,7 @@ class NamespaceModel {
     uint8_t access = 0;  // bits of RFC 8881 18.16, as is `deny`
     uint8_t deny = 0;
     Lock lock = Lock::kNone;
-    bool may_be_overlooked = false;
+    uint8_t client = 0;
   };
 
   struct File {
@@ -48,10 +48,11 @@ class NamespaceModel {
     uint64_t content = 0;
     absl::InlinedVector<Opener, 4> openers;  // by owner
     bool is_remembered = false;              // see Op::keeps_handle
+    uint8_t remover = 0;                     // the client that removed its last name
 
     Opener* OpenerOf(uint32_t owner);
     bool Denies(uint8_t access) const;
-    // The server frees such a file when it likes.
+    bool IsOpenBy(uint8_t client) const;
     bool IsGone() const { return nlink == 0 && openers.empty(); }
   };
 
@@ -60,10 +61,10 @@ class NamespaceModel {
   File* Named(uint32_t dir, uint32_t name) { return Find(At(dir, name)); }
   File* Target(const Op& op) { return op.inode != 0 ? Find(op.inode) : Named(op.dir, op.name); }
   bool Make(const Op& op, const Outcome& outcome, FileKind kind);
-  void Unlink(uint32_t dir, uint32_t name);
+  void Unlink(uint8_t client, uint32_t dir, uint32_t name);
   void DropIfGone(uint64_t inode);
 
-  static bool IsRefusedAsLost(const Op& op, const Outcome& outcome, File* file);
+  bool StepOrphan(const Op& op, const Outcome& outcome, const File& file);
   bool StepFound(const Op& op, const Outcome& outcome);
   bool StepOpen(const Op& op, const Outcome& outcome);
   static bool OpenExisting(const Op& op, const Outcome& outcome, File* file);

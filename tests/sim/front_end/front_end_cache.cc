@@ -17,7 +17,6 @@ cache::LeaseCacheOptions CacheOptions(const SimOptions& options, Address address
   cache.max_bytes = static_cast<size_t>(options.front_end_cache_bytes);
   cache.reads_before_lease = static_cast<uint32_t>(options.reads_before_lease);
   cache.quiet_ms = static_cast<uint32_t>(options.quiet_ms);
-  cache.register_after_ms = options.register_after_ms;
   cache.idle_ms = options.idle_lease_ms;
   cache.first_backoff_ms = options.first_backoff_ms;
   cache.last_backoff_ms = options.last_backoff_ms;
@@ -61,8 +60,6 @@ void FrontEndCache::Count() const {
   env_->counts.Add("cache hits", stats.hits);
   env_->counts.Add("cache misses under a lease", stats.replica_reads);
   env_->counts.Add("reads without a lease", stats.leader_reads);
-  env_->counts.Add("opens in front-ends", stats.local_opens);
-  env_->counts.Add("opens registered", stats.registered_opens);
   env_->counts.Add("leases granted", stats.grants);
   env_->counts.Add("leases recalled", stats.recalls);
   env_->counts.Add("leases lost by a live front-end", stats.expiries);
@@ -77,16 +74,17 @@ void FrontEndCache::Run(uint64_t incarnation, const std::function<void()>& task)
 }
 
 void FrontEndCache::Tend() {
-  const int64_t period_ms = std::clamp<int64_t>(env_->options.register_after_ms / 4, 50, 250);
-  env_->scheduler.After(clock.TrueNs(period_ms * kMs), [this, incarnation = incarnation_] {
-    Run(incarnation, [this] {
-      cache_->Tend();
-      if (!stopping()) return Tend();
-      if (cache_->HasLeft()) env_->counts.Add("front-ends that returned their leases and stopped");
-      const bool stops = cache_->HasLeft() || env_->scheduler.now_ns() >= stops_by_ns_;
-      stops ? front_end_->Crash() : Tend();
-    });
-  });
+  env_->scheduler.After(
+      clock.TrueNs(env_->options.tend_cache_ms * kMs), [this, incarnation = incarnation_] {
+        Run(incarnation, [this] {
+          cache_->Tend();
+          if (!stopping()) return Tend();
+          if (cache_->HasLeft())
+            env_->counts.Add("front-ends that returned their leases and stopped");
+          const bool stops = cache_->HasLeft() || env_->scheduler.now_ns() >= stops_by_ns_;
+          stops ? front_end_->Crash() : Tend();
+        });
+      });
 }
 
 // The network's own delays seldom outlast a lease without ending the leadership too.
@@ -111,15 +109,15 @@ void FrontEndCache::Send(const Request& request, metadata::SegmentCallback done)
   Later(chance, [this, request, answered] { front_end_->Execute(request, answered); });
 }
 
-void FrontEndCache::Serve(uint64_t connection, const Request& request, const FrontEnd::Done& done) {
+void FrontEndCache::Serve(const Request& request, const FrontEnd::Done& done) {
   Run(incarnation_, [=, this] {
     const bool known = sessions_[request->slot().session_id()].known;
-    known ? Begin(connection, request, done) : Share(connection, request, done);
+    known ? Begin(request, done) : Share(request, done);
   });
 }
 
 // As FindSession.
-void FrontEndCache::Share(uint64_t connection, const Request& request, const FrontEnd::Done& done) {
+void FrontEndCache::Share(const Request& request, const FrontEnd::Done& done) {
   auto share = std::make_unique<pb::SegmentRequest>();
   share->set_group(request->group());
   share->set_fs_id(request->fs_id());
@@ -127,67 +125,40 @@ void FrontEndCache::Share(uint64_t connection, const Request& request, const Fro
   Send(std::move(share), [=, this](const auto& response) {
     if (!response.ok()) return done(response.status());
     NoteSession(request->slot().session_id());
-    Begin(connection, request, done);
+    Begin(request, done);
   });
 }
 
-void FrontEndCache::Begin(uint64_t connection, const Request& request, const FrontEnd::Done& done) {
+void FrontEndCache::Begin(const Request& request, const FrontEnd::Done& done) {
   Session& session = sessions_[request->slot().session_id()];
   Slot& slot = session.slots[request->slot().slot()];
   const uint32_t sequence_id = request->slot().sequence_id();
   if (sequence_id < slot.sequence_id) return;  // nobody waits for it
   const bool is_repeated = sequence_id == slot.sequence_id;
-  if (is_repeated && slot.kept != nullptr) {
-    if (connection > slot.ended_on + 1) NoteDoubled(*request, *slot.kept);
-    return done(slot.kept);
-  }
+  if (is_repeated && slot.kept != nullptr) return done(slot.kept);
   const bool joins = is_repeated && slot.running != nullptr;
   slot.running = done;
-  slot.asked_on = connection;
   if (joins) return;
   cache::LeaseCache::Caller caller;
   caller.needs_leader = clock.MonotonicNs() - session.checked_ns >= kSecond;
-  caller.may_be_retry = is_repeated || std::exchange(slot.ended_on, 0) != connection;
   if (caller.needs_leader) session.checked_ns = clock.MonotonicNs();
   slot.sequence_id = sequence_id;
   slot.kept = nullptr;
-  auto end = [this, incarnation = incarnation_, connection,
+  auto end = [this, incarnation = incarnation_,
               request](absl::StatusOr<std::unique_ptr<pb::SegmentResponse>> response) {
     if (incarnation != incarnation_) return;
-    if (!response.ok()) return End(connection, *request, response.status());
-    End(connection, *request, std::shared_ptr<const pb::SegmentResponse>(*std::move(response)));
+    if (!response.ok()) return End(*request, response.status());
+    End(*request, std::shared_ptr<const pb::SegmentResponse>(*std::move(response)));
   };
   cache_->Execute(std::make_unique<pb::SegmentRequest>(*request), caller, std::move(end));
 }
 
-void FrontEndCache::NoteOpens(const pb::SegmentResponse& response) {
-  for (const pb::OperationResult& result : response.results()) {
-    const pb::Stateid& stateid = result.open().stateid();
-    if (response.has_leased_read() && stateid.seqid() == 1) env_->stray_opens.Made(stateid.other());
-  }
-}
-
-void FrontEndCache::NoteDoubled(const pb::SegmentRequest& request,
-                                const pb::SegmentResponse& kept) {
-  for (const pb::Operation& operation : request.operations()) {
-    if (!operation.has_open() || !kept.has_leased_read()) continue;
-    env_->counts.Add("opens in a front-end that may run twice");
-    env_->stray_opens.Doubled(operation.open().owner().owner());
-  }
-}
-
 // Linux asks to have the replies of its mutations kept.
-void FrontEndCache::End(uint64_t connection, const pb::SegmentRequest& request,
-                        const Response& response) {
+void FrontEndCache::End(const pb::SegmentRequest& request, const Response& response) {
   Slot& slot = sessions_[request.slot().session_id()].slots[request.slot().slot()];
   front_end_->Trace("answers", request, &response);
-  if (response.ok()) NoteOpens(**response);
   if (slot.sequence_id != request.slot().sequence_id()) return;
-  if (response.ok()) {
-    if (slot.asked_on > connection + 1) NoteDoubled(request, **response);
-    slot.ended_on = connection;
-    if (metadata::SegmentMutates(request)) slot.kept = *response;
-  }
+  if (response.ok() && metadata::SegmentMutates(request)) slot.kept = *response;
   std::exchange(slot.running, nullptr)(response);
 }
 

@@ -23,7 +23,7 @@ class FrontEndCache {
   // The session was created here.
   void NoteSession(const std::string& session_id) { sessions_[session_id].known = true; }
   // A request with a slot. `done` runs at most once.
-  void Serve(uint64_t connection, const Request& request, const FrontEnd::Done& done);
+  void Serve(const Request& request, const FrontEnd::Done& done);
 
   // A new process begins, which knows nothing.
   void Restart();
@@ -38,8 +38,6 @@ class FrontEndCache {
  private:
   struct Slot {
     uint32_t sequence_id = 0;
-    uint64_t asked_on = 0;   // the connection of the newest copy
-    uint64_t ended_on = 0;   // the connection of the last request that ended; 0: none
     FrontEnd::Done running;  // of the latest copy
     std::shared_ptr<const pb::SegmentResponse> kept;
   };
@@ -53,11 +51,9 @@ class FrontEndCache {
   void Run(uint64_t incarnation, const std::function<void()>& task);
   void Later(int64_t chance, const std::function<void()>& task);
   void Send(const Request& request, metadata::SegmentCallback done);
-  void Share(uint64_t connection, const Request& request, const FrontEnd::Done& done);
-  void Begin(uint64_t connection, const Request& request, const FrontEnd::Done& done);
-  void End(uint64_t connection, const pb::SegmentRequest& request, const Response& response);
-  void NoteOpens(const pb::SegmentResponse& response);
-  void NoteDoubled(const pb::SegmentRequest& request, const pb::SegmentResponse& kept);
+  void Share(const Request& request, const FrontEnd::Done& done);
+  void Begin(const Request& request, const FrontEnd::Done& done);
+  void End(const pb::SegmentRequest& request, const Response& response);
   void Tend();
   // Adds what this process has done to the run's counts.
   void Count() const;

@@ -64,7 +64,7 @@ constexpr Field kFields[] = {
     OPENEFS_SIM_FIELD(front_end_cache_bytes),
     OPENEFS_SIM_FIELD(reads_before_lease),
     OPENEFS_SIM_FIELD(quiet_ms),
-    OPENEFS_SIM_FIELD(register_after_ms),
+    OPENEFS_SIM_FIELD(tend_cache_ms),
     OPENEFS_SIM_FIELD(idle_lease_ms),
     OPENEFS_SIM_FIELD(first_backoff_ms),
     OPENEFS_SIM_FIELD(last_backoff_ms),
@@ -230,7 +230,7 @@ void PickLeaseTimes(Swarm& swarm, SimOptions& o) {
   o.read_lease_ms = swarm.OneIn(3) ? swarm.Pick(1'000, 2'000) : swarm.Pick(300, 1'000);
   o.reads_before_lease = swarm.Pick(1, 4);
   o.quiet_ms = swarm.Sometimes(1, 200);
-  o.register_after_ms = swarm.Pick(50, 1'500);
+  o.tend_cache_ms = swarm.Pick(50, 250);
   o.first_backoff_ms = swarm.Pick(1, 100);
   o.last_backoff_ms = swarm.Pick(100, 400);
   if (swarm.OneIn(4)) o.idle_lease_ms = swarm.Pick(50, 500);

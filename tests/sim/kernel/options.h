@@ -83,7 +83,7 @@ struct SimOptions {
   int64_t front_end_cache_bytes = 64 << 20;
   int64_t reads_before_lease = 4;
   int64_t quiet_ms = 1'000;
-  int64_t register_after_ms = 1'000;
+  int64_t tend_cache_ms = 250;
   int64_t idle_lease_ms = 60'000;
   int64_t first_backoff_ms = 1'000;
   int64_t last_backoff_ms = 60'000;

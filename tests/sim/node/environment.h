@@ -5,7 +5,6 @@
 #include <map>
 
 #include "tests/sim/checkers/checkers.h"
-#include "tests/sim/checkers/stray_opens.h"
 #include "tests/sim/kernel/counts.h"
 #include "tests/sim/kernel/options.h"
 #include "tests/sim/kernel/random.h"
@@ -41,8 +40,6 @@ struct Environment {
 
   // With migrations: where the file system is, as the system group would say.
   GroupId placed_group = kFirstNamespaceGroup;
-
-  StrayOpens stray_opens;
 
   // The groups that begin with a file system.
   size_t namespaces() const { return options.migrations != 0 ? 1 : checkers.size(); }

@@ -48,6 +48,7 @@ void MinorZeroWorker::Think() {
 
 Op MinorZeroWorker::Choose() {
   Op op{.kind = OpKind::kOpen, .owner = owner_, .inode = held_.file.inode(), .finds = true};
+  op.client = UINT8_MAX;  // its opens are not those of the host's session
   op.dir = static_cast<uint32_t>(env_->random.Below(2));
   op.name = static_cast<uint32_t>(env_->random.Below(static_cast<uint64_t>(env_->options.names)));
   if (op.inode != 0) op.kind = env_->random.Chance(500) ? OpKind::kClose : OpKind::kGetAttr;

@@ -112,7 +112,7 @@ void NfsClient::SendOnConnection(const CallPtr& call) {
     });
   };
   env_->network.Send(Network::Kind::kCall, me, to, [=, this] {
-    if (connection == connection_) front_end->cache()->Serve(connection, call->request, reply);
+    if (connection == connection_) front_end->cache()->Serve(call->request, reply);
   });
   env_->scheduler.After(env_->options.client_timeout_ms * kMs, [this, call, copy] {
     if (copy == call->copies && call->done) Reconnect();
@@ -138,9 +138,6 @@ void NfsClient::OnAnswer(const CallPtr& call, size_t copy, const Response& respo
     return;
   }
   --outstanding_;
-  for (const pb::OperationResult& result : (*response)->results()) {
-    env_->stray_opens.Received(result.open().stateid().other());
-  }
   CheckAnswer(*call->request, **response);
   std::exchange(call->done, nullptr)(**response);
 }

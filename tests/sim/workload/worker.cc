@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "metadata/state/orphans.h"
-
 namespace openefs::sim {
 namespace {
 
@@ -56,49 +54,34 @@ void Worker::Ask(const Op& op, size_t domain, uint64_t asked) {
   client_->Ask(std::move(request), [this, op, domain, asked](const auto& response) {
     if (OutcomeOf(op, response).error == pb::FS_DELAY) return AskLater(op, domain, asked);
     if (MissesSeqid(op, response)) return AskLater(op, domain, asked);
-    if (IsDeniedByStray(op, response)) return Think();
     if (IsHidden(op, response)) return Skip(op, response);
     if (IsLost(op, response)) return Forget();
     Record(op, domain, asked, response);
   });
 }
 
-// An open that was lost with its front-end lasts for a day, which passes when two clocks jump.
-bool Worker::HasOutlivedLostOpen() const {
-  return held_.file.inode() != 0 && env_->ExpiredHolders() != expired_at_open_ &&
-         env_->cluster_time_ms() >= opened_ms_ + metadata::kKeepOrphansMs;
-}
-
 bool Worker::IsLost(const Op& op, const pb::SegmentResponse& response) const {
   const pb::FsError error = OutcomeOf(op, response).error;
-  return (env_->options.amnesia != 0 || HasOutlivedLostOpen()) && op.inode != 0 && !held_.locked &&
+  return env_->options.amnesia != 0 && op.inode != 0 && !held_.locked &&
          (error == pb::FS_BAD_STATEID || error == pb::FS_STALE);
 }
 
 // The model keeps the open. That does no harm, since nobody asks about it any more.
 void Worker::Forget() {
   env_->counts.Add("opens lost with all their holders' memory");
-  if (HasOutlivedLostOpen()) NoteClose();
   held_ = {};
   Think();
 }
 
-// A copy of an OPEN has run whose reply the client has not got (checkers/stray_opens.h). Linux then
-// tries the next seqid.
+// A second copy of an OPEN that failed has succeeded. Linux then tries the next seqid.
 bool Worker::MissesSeqid(const Op& op, const pb::SegmentResponse& response) {
   const pb::FsError error = OutcomeOf(op, response).error;
   if (op.kind == OpKind::kOpen && error != pb::FS_OK && op.inode != 0 && WasResent())
     ++held_.missed_seqids;
-  if (error != pb::FS_OLD_STATEID) return false;
-  if (--held_.missed_seqids < 0 && !env_->stray_opens.IsDoubled(OwnerOf(op))) return false;
-  held_.missed_seqids = std::max(held_.missed_seqids, 0);
+  if (error != pb::FS_OLD_STATEID || held_.missed_seqids == 0) return false;
+  --held_.missed_seqids;
   held_.open.set_seqid(held_.open.seqid() + 1);
   return true;
-}
-
-bool Worker::IsDeniedByStray(const Op& op, const pb::SegmentResponse& response) const {
-  return op.kind == OpKind::kOpen && op.denies_reads && !env_->stray_opens.empty() &&
-         OutcomeOf(op, response).error == pb::FS_SHARE_DENIED;
 }
 
 // Clients read a snapshot while a restore runs, and a snapshot has no unlinked files.
@@ -110,10 +93,7 @@ bool Worker::IsHidden(const Op& op, const pb::SegmentResponse& response) const {
 
 void Worker::Skip(const Op& op, const pb::SegmentResponse& response) {
   env_->counts.Add("handles that a restore hid");
-  if (op.kind == OpKind::kClose) {
-    histories_->lost_opens = true;
-    NoteClose();
-  }
+  if (op.kind == OpKind::kClose) histories_->lost_opens = true;
   UpdateHeld(op, response, &held_);
   Think();
 }
@@ -133,11 +113,11 @@ void Worker::AskLater(Op op, size_t domain, uint64_t asked) {
 void Worker::Record(const Op& op, size_t domain, uint64_t asked,
                     const pb::SegmentResponse& response) {
   Operation operation{op, OutcomeOf(op, response), asked, histories_->moments++};
-  // One front-end may have repeated a lost CLOSE, or closed an open of its own, before the copy
-  // through another one arrives.
+  operation.op.client = static_cast<uint8_t>(client_->number());
+  operation.op.may_have_stray_open = env_->options.early_answers != 0 || env_->options.amnesia != 0;
+  // One front-end may have repeated a lost CLOSE before the copy through another one arrives.
   pb::FsError& error = operation.outcome.error;
-  const bool may_be_repeated =
-      (env_->options.early_answers != 0 || WasResent()) && op.kind == OpKind::kClose;
+  const bool may_be_repeated = env_->options.early_answers != 0 && op.kind == OpKind::kClose;
   if (may_be_repeated && !held_.locked && (error == pb::FS_BAD_STATEID || error == pb::FS_STALE))
     error = pb::FS_OK;
   env_->scheduler.Note(operation.outcome.inode << 8 | operation.outcome.error);
@@ -156,10 +136,9 @@ void Worker::Record(const Op& op, size_t domain, uint64_t asked,
   if (succeeded && ChangesFiles(op)) histories_->on_change(op, domain);
 }
 
-// An owner has one stateid for a file (RFC 8881 9.10), unless the first was lost with its
-// front-end. Linux would then leave the first one open until it unmounts.
+// An owner has one stateid for a file (RFC 8881 9.10), unless a restore has ended the first.
 void Worker::CloseReplaced(const HeldOpen& replaced) {
-  if (env_->ExpiredHolders() == expired_at_open_ && histories_->restore_events == 0)
+  if (histories_->restore_events == 0)
     throw Violation("an owner has got a second stateid for a file");
   env_->counts.Add("lost opens replaced");
   const Op close = {.kind = OpKind::kClose, .inode = replaced.file.inode(), .user = user()};
@@ -177,14 +156,12 @@ void Worker::NoteOpen(const Operation& operation, size_t domain) {
   const bool succeeded = operation.outcome.error == pb::FS_OK;
   if (operation.op.kind == OpKind::kOpen && succeeded && held_.file.inode() == 0) {
     held_domain_ = domain;
-    held_place_ = histories_->of_domain[domain].size();
-    expired_at_open_ = began_expired_;
-    opened_ms_ = env_->cluster_time_ms();
-  } else if (operation.op.kind == OpKind::kClose) {
-    NoteClose();
   } else if (operation.op.kind == OpKind::kGetAttr && succeeded && operation.outcome.nlink == 0 &&
              operation.op.inode == held_.file.inode()) {
     env_->counts.Add("open files used after an unlink");
+  } else if (operation.op.kind == OpKind::kOpen && operation.op.inode == held_.file.inode() &&
+             operation.outcome.error == pb::FS_STALE) {
+    env_->counts.Add("open files that another client's unlink kept from being reopened");
   }
 }
 
@@ -196,11 +173,6 @@ void Worker::NoteHandle(const Operation& operation, const Known& handle) {
   } else if (outcome.inode != 0 || outcome.error == pb::FS_STALE) {
     known_.erase(operation.op.inode);
   }
-}
-
-void Worker::NoteClose() {
-  Op& open = histories_->of_domain[held_domain_][held_place_].op;
-  open.may_be_overlooked = env_->ExpiredHolders() != expired_at_open_;
 }
 
 void Worker::CheckWait(const Op& op) const {

@@ -73,17 +73,14 @@ class Worker {
   void Next();
   void Ask(const Op& op, size_t domain, uint64_t asked);
   void AskLater(Op op, size_t domain, uint64_t asked);
-  bool HasOutlivedLostOpen() const;
   bool IsLost(const Op& op, const pb::SegmentResponse& response) const;
   void Forget();
   bool WasResent() const { return client_->connection() != began_connection_; }
   bool MissesSeqid(const Op& op, const pb::SegmentResponse& response);
-  bool IsDeniedByStray(const Op& op, const pb::SegmentResponse& response) const;
   bool IsHidden(const Op& op, const pb::SegmentResponse& response) const;
   void Skip(const Op& op, const pb::SegmentResponse& response);
   void NoteOpen(const Operation& operation, size_t domain);
   void NoteHandle(const Operation& operation, const Known& handle);
-  void NoteClose();
   void CloseReplaced(const HeldOpen& replaced);
   void CheckWait(const Op& op) const;
   Op ChooseOnOpen(Op op);
@@ -101,9 +98,6 @@ class Worker {
   uint32_t sequence_id_ = 1;
   HeldOpen held_;
   size_t held_domain_ = 0;
-  size_t held_place_ = 0;            // of its OPEN in the domain's history
-  uint64_t expired_at_open_ = 0;     // holders of read leases
-  uint64_t opened_ms_ = 0;           // in cluster time
   std::map<uint64_t, Known> known_;  // handles that it has seen, by inode
 
   // When the operation under way began.
