@@ -54,7 +54,10 @@ class ChangeLister {
     for (int calls = 0; calls < kDiffCallsPerPage && HasMore() && Room() > 0; ++calls)
       OPENEFS_RETURN_IF_ERROR(ReadSome());
     OPENEFS_RETURN_IF_ERROR(AddModifiedFiles());
-    if (HasMore()) page_.token = absl::StrCat(shard_, ".", absl::WebSafeBase64Escape(after_));
+    if (HasMore()) {
+      page_.token = absl::StrCat(shard_, ".", absl::WebSafeBase64Escape(after_),
+                                 has_listed_deletion_ ? ".d" : "");
+    }
     return std::move(page_);
   }
 
@@ -66,8 +69,9 @@ class ChangeLister {
 
   bool ParseToken() {
     const std::vector<std::string> parts = absl::StrSplit(query_.token, '.');
-    return parts.size() == 2 && absl::SimpleAtoi(parts[0], &shard_) && HasMore() &&
-           absl::WebSafeBase64Unescape(parts[1], &after_) &&
+    has_listed_deletion_ = parts.size() == 3 && parts[2] == "d";
+    return (parts.size() == 2 || has_listed_deletion_) && absl::SimpleAtoi(parts[0], &shard_) &&
+           HasMore() && absl::WebSafeBase64Unescape(parts[1], &after_) &&
            (after_.empty() || after_ == first_entry_ || metadata::ParseChangeKey(after_));
   }
 
@@ -85,8 +89,12 @@ class ChangeLister {
     const auto result =
         CallShard(client_, std::make_shared<StopSignal>(), ShardId(query_.fs, shard_), operation);
     if (!result.ok()) return result.status();
-    for (const pb::DiffResult::Row& row : result->diff().rows())
+    for (const pb::DiffResult::Row& row : result->diff().rows()) {
+      if (Room() <= 0) return absl::OkStatus();
       OPENEFS_RETURN_IF_ERROR(in_inodes ? AddInode(row) : AddEntry(row));
+      if (has_listed_deletion_) return absl::OkStatus();
+      after_ = row.key();
+    }
     after_ = result->diff().next();
     if (!result->diff().last()) return absl::OkStatus();
     after_ = in_inodes ? first_entry_ : "";
@@ -113,10 +121,16 @@ class ChangeLister {
     pb::DirentRecord before, after;
     if (!before.ParseFromString(row.old_value()) || !after.ParseFromString(row.value()))
       return absl::InternalError("a malformed entry");
-    // Another file was renamed over it, as editors save.
-    if (before.name() == after.name()) return Add(FileChange::kModified, directory, after);
-    if (row.has_old_value()) OPENEFS_RETURN_IF_ERROR(Add(FileChange::kDeleted, directory, before));
-    return row.has_value() ? Add(FileChange::kAdded, directory, after) : absl::OkStatus();
+    // Another file has taken its place, as editors save.
+    if (before.name() == after.name() && before.type() == after.type() &&
+        after.type() != pb::DIRECTORY)
+      return Add(FileChange::kModified, directory, after);
+    if (row.has_old_value() && !std::exchange(has_listed_deletion_, false)) {
+      OPENEFS_RETURN_IF_ERROR(Add(FileChange::kDeleted, directory, before));
+      has_listed_deletion_ = row.has_value() && Room() <= 0;
+    }
+    if (!row.has_value() || has_listed_deletion_) return absl::OkStatus();
+    return Add(FileChange::kAdded, directory, after);
   }
 
   absl::Status AddModifiedFiles() {
@@ -148,6 +162,8 @@ class ChangeLister {
   PathFinder new_paths_;
   uint32_t shard_ = 0;
   std::string after_;
+  // The row behind `after_` is a deletion and an addition, and a page has ended between them.
+  bool has_listed_deletion_ = false;
   PathFinder::Searches modified_;
   FileChangePage page_;
 };

@@ -35,9 +35,10 @@ void Shrink(Inode* directory, absl::string_view name, const pb::DirentRecord& en
   if (entry.type() == pb::DIRECTORY) record.set_nlink(record.nlink() - 1);
 }
 
+// The counter advances for a reused cookie too, because it also counts the directory's new names.
 uint64_t NextCookie(Inode* directory) {
-  const uint64_t cookie = directory->record.next_cookie();
-  directory->record.set_next_cookie(cookie + 1);
+  const uint64_t cookie = CookieOfNewEntry(*directory);
+  directory->record.set_next_cookie(directory->record.next_cookie() + 1);
   return cookie;
 }
 
@@ -144,6 +145,7 @@ void AddEntry(OperationContext& context, Inode* directory, absl::string_view nam
 void PutEntry(OperationContext& context, Inode* directory, absl::string_view name,
               pb::DirentRecord entry) {
   TouchContents(context.environment, directory);
+  if (entry.cookie() == directory->record.vacant_cookie()) directory->record.clear_vacant_cookie();
   if (directory->loan != nullptr) return SetLentName(*directory, name, entry.SerializeAsString());
   PutVersioned(context.txn, keys::DirentByName(directory->fs, directory->id, name),
                entry.SerializeAsString());
@@ -157,6 +159,8 @@ void RemoveEntry(OperationContext& context, Inode* directory, absl::string_view 
                  const pb::DirentRecord& entry) {
   NoteNameRemoved(context, *directory, name, entry);
   TouchContents(context.environment, directory);
+  if (context.environment.rules >= kRulesReusedCookies)
+    directory->record.set_vacant_cookie(entry.cookie());
   if (directory->loan != nullptr) return SetLentName(*directory, name, "");
   DeleteVersioned(context.txn, keys::DirentByName(directory->fs, directory->id, name));
   DeleteVersioned(context.txn, keys::DirentByCookie(directory->fs, directory->id, entry.cookie()));

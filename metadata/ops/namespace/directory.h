@@ -27,8 +27,8 @@ struct NamedFile {
                                     absl::string_view name, NamedFile* found);
 
 // The name must not be there. Changes the directory's record (entries, size, next cookie, nlink for
-// a directory, times); the caller stores it. `cookie` 0: the next one; otherwise that of the entry
-// it takes the place of, so that a READDIR under way does not meet the name twice.
+// a directory, times); the caller stores it. `cookie` 0: CookieOfNewEntry; otherwise that of the
+// entry it takes the place of, so that a READDIR under way does not meet the name twice.
 void AddEntry(OperationContext& context, Inode* directory, absl::string_view name,
               const Inode& child, uint64_t cookie = 0);
 // The same for an entry that has its cookie.
