@@ -13,6 +13,15 @@ readonly RECOVERY_LIMIT_S=150
 fault_fail() { echo "  FAILED: $*"; exit 1; }
 note() { echo "  note: $*"; }
 
+# await_flag FILE GUEST JOB: waits until the job has made this file.
+await_flag() {
+  local deadline=$((SECONDS + RECOVERY_LIMIT_S))
+  until [[ -e $1 ]]; do
+    if guest_done "$2" "$3" || (( SECONDS >= deadline )); then guest_wait "$2" "$3" 1; fault_fail "$2 has not made ${1##*/}"; fi
+    lab_pause 0.02
+  done
+}
+
 # load_start INDEX...: boots a client at each of these front-ends and starts the load in it. LOAD_DIR and LOAD_LOG are the first one's.
 load_start() {
   local index guest=client
@@ -123,6 +132,11 @@ metric() {
   address=$(sed -n 's/^metrics_listen: //p' "$LAB_DIR/cluster/nodes/$1.yaml")
   cluster exec timeout 5 bash -c "exec 3<>/dev/tcp/${address/:/\/}; printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3; cat <&3" 2>/dev/null |
     sed -n "s/^$2\({[^}]*}\)\? \([0-9]*\).*/\2/p" | head -n 1
+}
+
+# Where the front-ends of dev or of the cluster have their metrics, one address a line.
+front_end_metrics() {
+  if [[ $TARGET == dev ]]; then echo 127.0.0.1:9490; else sed -n 's/^metrics_listen: //p' "$LAB_DIR"/cluster/nodes/frontend-[abc].yaml; fi
 }
 
 # What files refer to, against what data nodes hold, both ways. Status 0: all fragments are there.

@@ -93,7 +93,8 @@ lab_network() {
   if [[ -n ${LAB_OUTER_NET:-} ]]; then LAB_NET=$LAB_OUTER_NET; return; fi
   mkdir -p /run/netns && ip netns add "$LAB_NET" 2>"$LAB_DIR/error" || return
   ip -n "$LAB_NET" link set lo up
-  ip -n "$LAB_NET" link add br0 type bridge || return
+  # Without an address of its own, a bridge takes that of a port, and guests lose the server when another boots or dies.
+  ip -n "$LAB_NET" link add br0 address 02:77:00:00:00:01 type bridge || return
   ip -n "$LAB_NET" addr add "$LAB_HUB_ADDRESS/16" dev br0
   ip -n "$LAB_NET" link set br0 up
 }
