@@ -329,10 +329,13 @@ TEST_CASE_METHOD(Migrating, "what has changed during an outage is copied before 
 }
 
 TEST_CASE_METHOD(Migrating, "a copy's missing fragments are repaired by the group that serves") {
-  Work(300);
   pb::Operation list;
   list.mutable_list_repairs();
-  const int missing = world.Run(1, list).repairs().repairs_size();
+  int missing = 0;
+  for (int round = 0; round < 10 && missing == 0; ++round) {
+    Work(300);
+    missing = world.Run(1, list).repairs().repairs_size();
+  }
   REQUIRE(missing > 0);
   wire.before = [&](pb::SegmentRequest&) {
     if (world.ServerOf(fs) == 1) CHECK(world.Run(2, list).repairs().repairs().empty());

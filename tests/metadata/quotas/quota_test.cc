@@ -41,7 +41,8 @@ TEST_CASE("quotas: a removed file counts while it is open, and not while it is k
   std::string name;
   pb::SegmentRequest by_holder = shell.AtParent("q/f", &name);
   by_holder.mutable_slot()->set_session_id(shell.SessionId());
-  by_holder.mutable_slot()->set_sequence_id(2);
+  by_holder.mutable_slot()->set_slot(1);
+  by_holder.mutable_slot()->set_sequence_id(1);
   by_holder.add_operations()->mutable_remove()->set_name(name);
   REQUIRE(Shell::ErrorOf(shell.Apply(by_holder)) == pb::FS_OK);
   CHECK(fs.Used(quota).bytes() == 9 * kQuotaBlock);
