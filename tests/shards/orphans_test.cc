@@ -31,6 +31,8 @@ TEST_CASE("a removed file is stale to other clients in every shard, and waits fo
   CHECK(run(twin, reopen) == pb::FS_STALE);
   Slot returned{tree.cluster.Mount("host", 1)};
   tree.cluster.Tend();
+  // Linux begins with a reclaim, of which only the PUTFH reaches a shard.
+  CHECK(run(returned, {ops::PutFile(file)}) == pb::FS_OK);
   CHECK(run(returned, reopen) == pb::FS_OK);
   tree.slot = returned;
   tree.Check();

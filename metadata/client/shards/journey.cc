@@ -122,7 +122,8 @@ class Journey {
   pb::SegmentResponse response_;  // so far
   bool has_ended_ = false;
   bool began_in_part_ = false;
-  InodeId lost_ = 0;  // the file for which it last began again
+  bool sends_session_ = false;  // also with reads that need none
+  InodeId lost_ = 0;            // the file for which it last began again
 
   // Of the first operation without a result.
   pb::Onward stop_;         // where it goes next
@@ -195,9 +196,16 @@ bool Journey::BeginsAgain() {
 }
 
 Task<absl::Status> Journey::Hop() {
-  const Response answer = co_await client_.Send(NextSegment());
+  pb::SegmentRequest segment = NextSegment();
+  const bool lacks_session = request_.has_slot() && !segment.has_slot();
+  const Response answer = co_await client_.Send(std::move(segment));
   if (!answer.ok()) co_return answer.status();
   pb::SegmentResponse& response = **answer;
+  // Only with the session can a shard tell that it keeps a removed file for this client.
+  if (lacks_session && response.results().rbegin()->error() == pb::FS_STALE) {
+    sends_session_ = true;
+    co_return absl::OkStatus();
+  }
   if (!response.passed().empty()) {
     const absl::StatusOr<bool> holds = co_await HasReadRightly(response);
     if (!holds.ok() || !*holds) co_return holds.status();
@@ -227,7 +235,7 @@ pb::SegmentRequest Journey::NextSegment() const {
   }
   if (!segment.has_slot() || stop_.shard() == 0) return segment;
   const std::string& session_id = request_.slot().session_id();
-  if (NeedsSession(segment)) {
+  if (sends_session_ || NeedsSession(segment)) {
     segment.mutable_slot()->set_session_id(SessionInShard(session_id, stop_.shard()));
   } else {
     segment.clear_slot();
