@@ -30,9 +30,13 @@ bool HidesOrphans(const OperationContext& context) {
   return context.environment.rules >= kRulesStaleOrphans;
 }
 
+bool AwaitsRemover(const Transaction& txn, const Inode& inode) {
+  return inode.record.has_remover() && OrphanKeptUntilMs(txn, inode) != 0;
+}
+
 // The remover has another client id after it has lost its state.
 bool IsKeptFor(const Transaction& txn, const Inode& inode, uint64_t client_id) {
-  if (!inode.record.kept()) return false;
+  if (!AwaitsRemover(txn, inode)) return false;
   const std::optional<pb::ClientRecord> client = FindClient(txn, client_id);
   return client.has_value() && InstanceOf(*client) == inode.record.remover().instance();
 }
@@ -99,12 +103,7 @@ bool FreeAll(OperationContext& context, const std::vector<std::string>& rows, In
     key.SkipPrefix();
     Inode inode = inode_of(key);
     ForgetTime(context.txn, inode);
-    if (!FileHasOpens(context.txn, inode.Ref())) {
-      FreeOrphan(context, &inode);
-    } else if (inode.record.kept()) {
-      inode.record.clear_kept();
-      StoreInode(context.txn, &inode);
-    }
+    if (!FileHasOpens(context.txn, inode.Ref())) FreeOrphan(context, &inode);
   }
   return true;
 }
@@ -144,6 +143,10 @@ bool MakeOrphan(OperationContext& context, uint64_t remover, Inode* inode) {
 void ReleaseOrphan(OperationContext& context, const pb::FileRef& file) {
   Inode inode;
   if (!LoadOrphan(context.txn, file, &inode) || FileHasOpens(context.txn, file)) return;
+  if (HidesOrphans(context) && OrphanKeptUntilMs(context.txn, inode) != 0) {
+    inode.record.set_kept(true);  // which takes it out of its quotas
+    RunIsolated(context.txn, [&] { StoreInode(context.txn, &inode); });
+  }
   if (KeepsOrphans(context) && KeptUntilMs(context.txn, inode) != 0) return;
   if (context.environment.step != nullptr || IsPinned(context.txn, inode.fs))
     return KeepUntil(context.txn, inode, kLongAgoMs);
@@ -156,11 +159,8 @@ void LoseOrphan(OperationContext& context, const pb::FileRef& file, uint64_t cli
   if (!HidesOrphans(context)) return KeepOrphan(context, file);
   Inode inode;
   if (!LoadOrphan(context.txn, file, &inode)) return;
-  if (inode.record.remover().client_id() != client_id) return ReleaseOrphan(context, file);
-  inode.record.set_kept(true);
-  // A damaged file must not keep its client from ending.
-  RunIsolated(context.txn, [&] { StoreInode(context.txn, &inode); });
-  KeepOrphan(context, file);
+  if (inode.record.remover().client_id() == client_id) KeepOrphan(context, file);
+  ReleaseOrphan(context, file);
 }
 
 void KeepOrphan(OperationContext& context, const pb::FileRef& file) {
@@ -182,7 +182,8 @@ void ReopenOrphan(OperationContext& context, const Inode& inode) {
   StepEnvironment* step = context.environment.step;
   if (step != nullptr && inode.record.nlink() == 0) step->runs_alone = true;
   // `inode` may be that of a pinned snapshot, which cannot be stored.
-  if (Inode live; inode.record.kept() && LoadOrphan(context.txn, inode.Ref(), &live)) {
+  if (Inode live;
+      AwaitsRemover(context.txn, inode) && LoadOrphan(context.txn, inode.Ref(), &live)) {
     ForgetTime(context.txn, live);
     live.record.clear_kept();
     live.record.mutable_remover()->set_client_id(context.client_id);

@@ -19,7 +19,7 @@ import dev
 from nfs import u32
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "releases"))
-from client import Client, putfh, status_of, text
+from client import STALE, Client, putfh, status_of, text
 
 DENIED, BADSESSION = 10010, 10052
 
@@ -71,7 +71,7 @@ class LocksTest(unittest.TestCase):
         for file in files:
             holder.lock(*file)
         deleted, _ = holder.open(root, "deleted")
-        waiter.remove(root, "deleted")
+        holder.remove(root, "deleted")
         wanted = list(map(waiter.open, directories, names))
         self.assertEqual(status_of(waiter.lock, *wanted[1]), DENIED)
 
@@ -96,9 +96,9 @@ class LocksTest(unittest.TestCase):
         for file in wanted:
             dev.wait(lambda: status_of(waiter.lock, *file) == 0)
         self.assertEqual(status_of(holder.write, files[1][0], 0, b"late", files[1][1]), BADSESSION)
-        self.assertEqual(waiter.read(deleted), b"")  # the evicted client may reopen it
+        self.assertEqual(status_of(waiter.read, deleted), STALE)  # it is kept for the evicted client alone
         self.assertEqual(len(self.ask("fs", "clients", fs)), 1)
-        self.assertEqual(self.held(fs), [(kind, path) for kind in ("LOCK", "OPEN") for path in paths])
+        self.assertEqual(self.held(fs), [("KEPT", ""), *((kind, path) for kind in ("LOCK", "OPEN") for path in paths)])
         record, = self.ask("audit", "--resource", fs, "--event", "EvictClient")["Records"]
         self.assertEqual(record["responseElements"]["clientName"], lock["Client"]["ClientName"])
         self.assertIn("ClientNotFound", self.dev.run("fs", "evict", fs, client).stderr)

@@ -158,6 +158,21 @@ TEST_CASE("steps: an unlinked file is stale from its last close, before the job 
   CHECK(h.node.proposals == before);
 }
 
+TEST_CASE("steps: the last close of a kept file is logged, because it changes quotas") {
+  Files h;
+  const std::string remover = h.Connect("remover");
+  const pb::Stateid open = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();
+  h.Ok(OnRoot(remover, 1, OpenIt()));
+  h.Ok(OnRoot(remover, 2, Remove("file")));
+  pb::Operation evict;
+  evict.mutable_expire_client()->set_client_id(ClientOfSession(remover));
+  REQUIRE(h.One(evict).error() == pb::FS_OK);
+  const int before = h.node.proposals;
+  h.Ok(h.Closing(4, open));
+  CHECK(h.node.proposals > before);
+  h.Purge();
+}
+
 TEST_CASE("steps: by the rules of 0.2.0 an unlinked file that is opened again lives on") {
   Files h(kRulesStaleOrphans - 1);
   const pb::Stateid first = h.Ok(OnRoot(h.session, 3, OpenIt())).results(1).open().stateid();

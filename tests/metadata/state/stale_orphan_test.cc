@@ -12,6 +12,7 @@
 #include "metadata/contract/stateid.h"
 #include "metadata/fsck/check.h"
 #include "metadata/schema/keys.h"
+#include "metadata/schema/quotas.h"
 #include "metadata/state/delegation_table.h"
 #include "metadata/state/orphans.h"
 #include "tests/metadata/state/data_operations.h"
@@ -206,6 +207,26 @@ TEST_CASE("orphans: a kept one is listed, and is for the same boot of its remove
   for (const char* owner : {"o", "p"}) CHECK(test.On(again, OpenCurrent(3, owner)) == pb::FS_OK);
   CHECK(kept().holdings().empty());
   CHECK(test.Exists());
+}
+
+TEST_CASE("orphans: a kept one counts against its quotas for as long as another has it open") {
+  Removal test;
+  test.remover.MustOpen("f");
+  const pb::Stateid open = test.holder.MustOpen("f");
+  test.RemoveBy(test.remover);
+  test.Evict(test.remover);
+  const auto charged_files = [&] {
+    Inode inode;
+    REQUIRE(FindInode(Transaction(test.group.Snapshot()), test.file.fs_id(), test.file.inode(),
+                      &inode));
+    return QuotaShareOf(inode.record).files;
+  };
+  CHECK(charged_files() == 1);
+  REQUIRE(test.On(test.holder, Close(open)) == pb::FS_OK);
+  CHECK(charged_files() == 0);
+  TestClient again(&test.group, "remover", 1);
+  CHECK(test.On(again, OpenCurrent(3, "o")) == pb::FS_OK);
+  CHECK(charged_files() == 1);
 }
 
 TEST_CASE("orphans: a kept one gives way to full disks, once its remover has had time to return") {
