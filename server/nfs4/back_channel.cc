@@ -21,6 +21,7 @@ void BackChannel::Configure(const pb::ChannelAttributes& attributes, bool made_h
   if (std::exchange(configured_, true)) return;
   attributes_ = attributes;
   if (made_here) slot_ = 0;
+  may_answer_ = !made_here;
 }
 
 void BackChannel::SetSecurity(const pb::ChannelAttributes& how) {
@@ -61,11 +62,17 @@ bool BackChannel::IsCurrent(const std::weak_ptr<rpc::CallbackPath>& path) const 
 void BackChannel::SetUp(const std::weak_ptr<rpc::CallbackPath>& path, bool up) {
   MutexLock lock(mu_);
   if (IsCurrent(path)) up_ = up;
+  may_answer_ |= up;
 }
 
 bool BackChannel::up() const {
   MutexLock lock(mu_);
   return up_ && !lost_ && !path_.expired();
+}
+
+bool BackChannel::awaits_bind() const {
+  MutexLock lock(mu_);
+  return may_answer_ && !lost_ && path_.expired();
 }
 
 bool BackChannel::lost() const {

@@ -45,6 +45,8 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   // once the client has answered there.
   void Bind(std::weak_ptr<rpc::CallbackPath> path);
   bool up() const;
+  // It has no connection, but the client has answered before, or has made the session elsewhere.
+  bool awaits_bind() const;
   // Nobody knows how to count the calls any more, and the client has to make a new session
   // (SEQ4_STATUS_BACKCHANNEL_FAULT).
   bool lost() const;
@@ -83,6 +85,7 @@ class BackChannel : public std::enable_shared_from_this<BackChannel> {
   bool configured_ ABSL_GUARDED_BY(mu_) = false;
   std::weak_ptr<rpc::CallbackPath> path_ ABSL_GUARDED_BY(mu_);
   bool up_ ABSL_GUARDED_BY(mu_) = false;
+  bool may_answer_ ABSL_GUARDED_BY(mu_) = true;
   bool lost_ ABSL_GUARDED_BY(mu_) = false;
   std::optional<uint32_t> slot_ ABSL_GUARDED_BY(mu_);
   uint32_t sequence_id_ ABSL_GUARDED_BY(mu_) = 0;  // of the last call that the client has taken

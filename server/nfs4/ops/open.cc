@@ -27,15 +27,24 @@ constexpr uint32_t kContention = 1;
 constexpr uint32_t kNotSupportedForFileType = 3;
 constexpr uint32_t kCancelled = 7;
 
+// Linux sleeps for 30 s between attempts at a lock if it expects a notice, so one is promised only
+// to a client that can be called. The answer holds until the file is closed.
+bool PromisesLockNotices(const CompoundContext& context, const pb::OpenResult& result) {
+  if (!result.serves_lock_polls() || context.session == nullptr ||
+      context.services->lock_notifier() == nullptr)
+    return false;
+  if (!context.session->back->awaits_bind()) return context.session->back->up();
+  AskForPathOnce(*context.session);
+  return true;
+}
+
 // Byte-range locks are POSIX's, and an unlinked file stays as long as it is open, which NFSv4.0 has
-// no word for. Linux sleeps for 30 s between attempts at a lock if it expects a notice, so one is
-// promised only to a client that can be called.
+// no word for.
 uint32_t ResultFlags(const CompoundContext& context, const pb::OpenResult& result) {
   uint32_t flags = OPEN4_RESULT_LOCKTYPE_POSIX;
   if (result.confirm()) flags |= OPEN4_RESULT_CONFIRM;
   if (context.minor_version != 0) flags |= OPEN4_RESULT_PRESERVE_UNLINKED;
-  if (result.serves_lock_polls() && context.session != nullptr && context.session->back->up())
-    flags |= OPEN4_RESULT_MAY_NOTIFY_LOCK;
+  if (PromisesLockNotices(context, result)) flags |= OPEN4_RESULT_MAY_NOTIFY_LOCK;
   return flags;
 }
 

@@ -309,7 +309,7 @@ TEST_CASE("delegations: a file that is opened again and again gets one unasked")
   CHECK_FALSE(kernel.Open("", OPEN4_SHARE_ACCESS_READ, handle).delegation.empty());
 }
 
-TEST_CASE("delegations: a client on another connection is asked for a way back when one is due") {
+TEST_CASE("delegations: a client on another connection is asked for a way back at its first OPEN") {
   constexpr int kLeaseMs = 1'000;
   LocalServer server(1, {"fs-1"}, kLeaseMs);
   FileClient writer(server.port(), "writer");
@@ -322,12 +322,9 @@ TEST_CASE("delegations: a client on another connection is asked for a way back w
     REQUIRE(opened.status == NFS4_OK);
     return !opened.delegation.empty();
   };
-  uint32_t flags = 0;
-  for (int i = 0; i < 5 && flags == 0; ++i) {
-    CHECK_FALSE(gets());
-    flags = holder.StatusFlags();
-  }
-  CHECK(flags == SEQ4_STATUS_CB_PATH_DOWN_SESSION);
+  CHECK_FALSE(gets());
+  CHECK(holder.StatusFlags() == SEQ4_STATUS_CB_PATH_DOWN_SESSION);
+  for (int i = 0; i < 2; ++i) CHECK_FALSE(gets());
   holder.BindBackChannel();
   CHECK(holder.StatusFlags() == 0);
   CHECK(gets());

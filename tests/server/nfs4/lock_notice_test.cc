@@ -117,6 +117,12 @@ TEST_CASE("lock notices: one for a lock state names its owner") {
   CHECK(test.waiter.NextNotice() == "has a lock");
 }
 
+TEST_CASE("lock notices: after a failover, the first OPEN promises them") {
+  LockContest test;
+  test.waiter.files.nfs().Reconnect(test.cluster.port(0));
+  CHECK((test.waiter.files.Open("f").flags & OPEN4_RESULT_MAY_NOTIFY_LOCK) != 0);
+}
+
 TEST_CASE("lock notices: after a failover, the denial asks for a back channel") {
   LockContest test;
   NfsClient& nfs = test.waiter.files.nfs();
