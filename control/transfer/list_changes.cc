@@ -56,7 +56,7 @@ class ChangeLister {
     OPENEFS_RETURN_IF_ERROR(AddModifiedFiles());
     if (HasMore()) {
       page_.token = absl::StrCat(shard_, ".", absl::WebSafeBase64Escape(after_),
-                                 has_listed_deletion_ ? ".d" : "");
+                                 lists_additions_ ? ".a" : "");
     }
     return std::move(page_);
   }
@@ -69,8 +69,8 @@ class ChangeLister {
 
   bool ParseToken() {
     const std::vector<std::string> parts = absl::StrSplit(query_.token, '.');
-    has_listed_deletion_ = parts.size() == 3 && parts[2] == "d";
-    return (parts.size() == 2 || has_listed_deletion_) && absl::SimpleAtoi(parts[0], &shard_) &&
+    lists_additions_ = parts.size() == 3 && parts[2] == "a";
+    return (parts.size() == 2 || lists_additions_) && absl::SimpleAtoi(parts[0], &shard_) &&
            HasMore() && absl::WebSafeBase64Unescape(parts[1], &after_) &&
            (after_.empty() || after_ == first_entry_ || metadata::ParseChangeKey(after_));
   }
@@ -89,16 +89,13 @@ class ChangeLister {
     const auto result =
         CallShard(client_, std::make_shared<StopSignal>(), ShardId(query_.fs, shard_), operation);
     if (!result.ok()) return result.status();
-    for (const pb::DiffResult::Row& row : result->diff().rows()) {
-      if (Room() <= 0) return absl::OkStatus();
+    for (const pb::DiffResult::Row& row : result->diff().rows())
       OPENEFS_RETURN_IF_ERROR(in_inodes ? AddInode(row) : AddEntry(row));
-      if (has_listed_deletion_) return absl::OkStatus();
-      after_ = row.key();
-    }
     after_ = result->diff().next();
     if (!result->diff().last()) return absl::OkStatus();
-    after_ = in_inodes ? first_entry_ : "";
-    if (!in_inodes) ++shard_;
+    if (!in_inodes && ++shard_ == ShardCount(query_.fs) && !std::exchange(lists_additions_, true))
+      shard_ = 0;
+    after_ = in_inodes || lists_additions_ ? first_entry_ : "";
     return absl::OkStatus();
   }
 
@@ -122,15 +119,14 @@ class ChangeLister {
     if (!before.ParseFromString(row.old_value()) || !after.ParseFromString(row.value()))
       return absl::InternalError("a malformed entry");
     // Another file has taken its place, as editors save.
-    if (before.name() == after.name() && before.type() == after.type() &&
-        after.type() != pb::DIRECTORY)
-      return Add(FileChange::kModified, directory, after);
-    if (row.has_old_value() && !std::exchange(has_listed_deletion_, false)) {
-      OPENEFS_RETURN_IF_ERROR(Add(FileChange::kDeleted, directory, before));
-      has_listed_deletion_ = row.has_value() && Room() <= 0;
+    const bool is_replaced = before.name() == after.name() && before.type() == after.type() &&
+                             after.type() != pb::DIRECTORY;
+    if (lists_additions_) {
+      return row.has_value() && !is_replaced ? Add(FileChange::kAdded, directory, after)
+                                             : absl::OkStatus();
     }
-    if (!row.has_value() || has_listed_deletion_) return absl::OkStatus();
-    return Add(FileChange::kAdded, directory, after);
+    if (is_replaced) return Add(FileChange::kModified, directory, after);
+    return row.has_old_value() ? Add(FileChange::kDeleted, directory, before) : absl::OkStatus();
   }
 
   absl::Status AddModifiedFiles() {
@@ -162,8 +158,8 @@ class ChangeLister {
   PathFinder new_paths_;
   uint32_t shard_ = 0;
   std::string after_;
-  // The row behind `after_` is a deletion and an addition, and a page has ended between them.
-  bool has_listed_deletion_ = false;
+  // The second pass. Entries are read by cookie, and a new name may have the cookie of any old one.
+  bool lists_additions_ = false;
   PathFinder::Searches modified_;
   FileChangePage page_;
 };

@@ -172,11 +172,16 @@ TEST_CASE("changes are listed with their paths, in pages of any size") {
   const auto list = [&](uint64_t from, uint64_t to) {
     Lines lines;
     control::FileChangePage page;
+    bool has_added = false;
     do {
       page = control::ListFileChanges(test.world, {volume.fs, from, to, page.token, page_size})
                  .value();
       CHECK(page.changes.size() <= page_size);
-      for (const auto& change : page.changes) lines.insert("ADM"[change.kind] + change.path);
+      for (const auto& change : page.changes) {
+        has_added |= change.kind == control::FileChange::kAdded;
+        CHECK_FALSE((has_added && change.kind == control::FileChange::kDeleted));
+        lines.insert("ADM"[change.kind] + change.path);
+      }
     } while (!page.token.empty());
     return lines;
   };
