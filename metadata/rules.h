@@ -250,6 +250,10 @@ inline constexpr uint32_t kRulesNoLeasedOpens = 30;
 inline constexpr uint32_t kRulesReusedCookies = 30;
 // OPEN tells front-ends that every leader can hold a poll for a lock.
 inline constexpr uint32_t kRulesLockNotices = 30;
+// From NFSv4.1 on, LOCK accepts an earlier seqid of its open.
+inline constexpr uint32_t kRulesOldOpenLocks = 30;
+// A change stream's small extents may arrive as packs.
+inline constexpr uint32_t kRulesPackedTransfers = 30;
 
 // The last of the list: what this program can apply.
 inline constexpr uint32_t kNewestRules = kRulesStaleOrphans;

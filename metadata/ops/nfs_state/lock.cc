@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "common/check.h"
 #include "metadata/ops/nfs_state/find_open.h"
+#include "metadata/rules.h"
 #include "metadata/schema/keys.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/client_table.h"
@@ -24,11 +25,20 @@ struct Holder {
   uint32_t share_access = 0;
 };
 
+// A late copy of a failed OPEN can succeed, and raise the seqid unknown to the client. Linux would
+// then repeat its LOCK for ever.
+pb::FsError FindOpenToLock(OperationContext& context, pb::Stateid stateid, HeldState* open) {
+  const pb::FsError error = FindOpen(context, stateid, open);
+  if (error != pb::FS_OLD_STATEID || context.environment.rules < kRulesOldOpenLocks) return error;
+  stateid.set_seqid(0);  // the latest, except in NFSv4.0
+  return FindOpen(context, stateid, open);
+}
+
 pb::FsError FindNewHolder(OperationContext& context, const pb::Lock& request, Holder* holder) {
   const std::string& owner = request.owner().owner();
   if (owner.size() > kMaxOwnerBytes) return pb::FS_INVAL;
   HeldState open;
-  pb::FsError error = FindOpen(context, request.open_stateid(), &open);
+  pb::FsError error = FindOpenToLock(context, request.open_stateid(), &open);
   if (error != pb::FS_OK) return error;
   holder->share_access = open.record.share_access();
   // A client may call an owner new that we know: it forgot, or its last answer was lost.

@@ -54,6 +54,14 @@ TEST_CASE("two clients exclude each other") {
   CHECK(two.Last({Lookup("f"), LockNew(open2, "p", true, 0, kToEnd)}).error() == pb::FS_OK);
 }
 
+TEST_CASE("a lock is granted although an OPEN that the client does not know raised the seqid") {
+  TestGroup group;
+  TestClient client(&group, "c1");
+  const pb::Stateid known = client.MustOpen("f");
+  REQUIRE(client.MustOpen("f").seqid() > known.seqid());
+  CHECK(client.Last({Lookup("f"), LockNew(known, "p", true, 0, 1)}).error() == pb::FS_OK);
+}
+
 TEST_CASE("readers share, and an upgrade waits for the other reader") {
   TestGroup group;
   TestClient one(&group, "c1");
